@@ -71,7 +71,7 @@ mutants: node_modules ## mutation testing: check that the simulator finds each b
 bench: node_modules ## run the benchmarks, with a bare node:http server as the baseline: ONLY="throughput disk"; PEERS=1 adds Redis, etcd and NATS; RUNTIME=...
 	@npm run --silent bench
 
-bench-quick: node_modules ## run the benchmarks on less data (two minutes)
+bench-quick: node_modules ## run the benchmarks on less data (about five minutes)
 	@QUICK=1 npm run --silent bench
 
 bench-report: node_modules ## print the latest results and render docs/benchmark.svg; FILES="..." selects other result files

@@ -10,7 +10,7 @@ import { ServerProcess, until } from '../measure/processes.ts';
 import { settings } from '../settings.ts';
 import { type CatchUp, type DiskLog, MESSAGE, SLOW_POLL } from './disk-log.ts';
 
-const DAY_NS = 24 * 3600 * 1e9;
+export const DAY_NS = 24 * 3600 * 1e9;
 const PULL_MESSAGES = 50_000;
 const STREAM = {
   name: 'log',
@@ -135,7 +135,7 @@ async function storedMessages({ monitorPort }: Server): Promise<number> {
 }
 
 /** Calls the JetStream API on a new connection. A server that is not ready may never respond. */
-async function callOnce(port: number, route: string, body: object): Promise<ApiResponse> {
+export async function callOnce(port: number, route: string, body: object): Promise<ApiResponse> {
   const connection = new NatsConnection(port, 1000);
   try {
     return parse(await connection.request(`$JS.API.${route}`, JSON.stringify(body)));
@@ -144,7 +144,8 @@ async function callOnce(port: number, route: string, body: object): Promise<ApiR
   }
 }
 
-function parse(text: string): ApiResponse {
+/** Parses a response of the JetStream API, and throws if it is an error. */
+export function parse(text: string): ApiResponse {
   const response = JSON.parse(text) as ApiResponse;
   if (response.error !== undefined) throw new Error(`nats: ${response.error.description}`);
   return response;

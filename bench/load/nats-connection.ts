@@ -75,9 +75,14 @@ export class NatsConnection {
     this.#socket = socket;
   }
 
-  /** Resolves with the response's payload; rejects on a status message. All text must be ASCII. */
-  request(subject: string, payload: string, messageId?: string): Promise<string> {
-    const headers = messageId === undefined ? '' : `NATS/1.0\r\nNats-Msg-Id: ${messageId}\r\n\r\n`;
+  /**
+   * Resolves with the response's payload; rejects on a status message. All text must be ASCII.
+   * @param lastSeq the seq that the subject's newest message must have; 0 for no message
+   */
+  request(subject: string, payload: string, messageId?: string, lastSeq?: number): Promise<string> {
+    let fields = messageId === undefined ? '' : `Nats-Msg-Id: ${messageId}\r\n`;
+    if (lastSeq !== undefined) fields += `Nats-Expected-Last-Subject-Sequence: ${lastSeq}\r\n`;
+    const headers = fields === '' ? '' : `NATS/1.0\r\n${fields}\r\n`;
     return this.#send(subject, headers, payload, 1);
   }
 

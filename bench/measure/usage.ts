@@ -1,5 +1,5 @@
 /** The CPU time and resident memory of a process, as Linux reports them. */
-import { readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 
 /** Linux reports CPU time in hundredths of a second on all current platforms. */
 const TICK_MS = 10;
@@ -10,6 +10,19 @@ export function cpuMsOf(pid: number): number {
   // The command name in parentheses may contain spaces, so count the fields after it.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   return (Number(fields[11]) + Number(fields[12])) * TICK_MS;
+}
+
+/**
+ * As `cpuMsOf`, but not rounded to ticks if the kernel has scheduler statistics. It omits threads
+ * that have exited, so it suits differences over short periods.
+ */
+export function preciseCpuMsOf(pid: number): number {
+  if (!existsSync(`/proc/${pid}/schedstat`)) return cpuMsOf(pid);
+  let ns = 0;
+  for (const thread of readdirSync(`/proc/${pid}/task`)) {
+    ns += Number.parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'latin1'), 10);
+  }
+  return ns / 1e6;
 }
 
 /** Resident memory of a process now, in bytes. */

@@ -21,6 +21,7 @@ import type { Scenario } from './scenario.ts';
 import { secondaries } from './secondaries.ts';
 import { sizes } from './sizes.ts';
 import { streams } from './streams.ts';
+import { tags } from './tags.ts';
 import { throughput } from './throughput.ts';
 import { tls } from './tls.ts';
 
@@ -40,6 +41,7 @@ export const SCENARIOS: readonly Scenario[] = [
   keys,
   disk,
   largeLog,
+  tags,
   recovery,
   comeBack,
   failover,

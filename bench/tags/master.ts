@@ -1,0 +1,74 @@
+/** A master without secondaries, and the HTTP requests that the `tags` scenario sends to it. */
+import { Agent, request } from 'node:http';
+import { MESSAGE, SLOW_POLL } from '../large-log/disk-log.ts';
+import { health } from '../measure/cluster.ts';
+import { type Environment, type ServerProcess, startScript, until } from '../measure/processes.ts';
+
+const BATCH = 1000;
+
+export type TagsOf = (seq: number) => readonly string[];
+
+export class Master {
+  readonly process: ServerProcess;
+  readonly #agent = new Agent({ keepAlive: true });
+  #filled = 0;
+
+  /** @param options runtime options */
+  static async start(
+    env: Environment = {},
+    options: readonly string[] = [],
+    script = 'src/master.ts',
+  ): Promise<Master> {
+    const started = await startScript(script, { PORT: 0, SECONDARIES: '', ...env }, options);
+    await until('a ready master', async () => (await health(started)).status === 'ok', SLOW_POLL);
+    return new Master(started);
+  }
+
+  private constructor(started: ServerProcess) {
+    this.process = started;
+  }
+
+  get pid(): number {
+    return this.process.pid;
+  }
+
+  stop(): Promise<void> {
+    this.#agent.destroy();
+    return this.process.stop('SIGTERM');
+  }
+
+  /** Sends a GET, or a POST if there is a body. Rejects on an error response. */
+  send(path: string, body?: object): Promise<string> {
+    const post = { method: 'POST', headers: { 'content-type': 'application/json' } };
+    const target = { host: '127.0.0.1', port: this.process.port, path, agent: this.#agent };
+    return new Promise((resolve, reject) => {
+      const sent = request({ ...target, ...(body && post) }, (response) => {
+        let text = '';
+        response.setEncoding('utf8').on('error', reject);
+        response.on('data', (chunk: string) => {
+          text += chunk;
+        });
+        response.on('end', () => {
+          if ((response.statusCode as number) < 300) resolve(text);
+          else reject(new Error(`${path} returned ${response.statusCode}: ${text}`));
+        });
+      });
+      sent.on('error', reject).end(body && JSON.stringify(body));
+    });
+  }
+
+  /** Reads a page, and rejects unless it has `count` messages. */
+  async read(query: string, count: number): Promise<void> {
+    const { length } = JSON.parse(await this.send(`/messages?${query}`)) as string[];
+    if (length !== count) throw new Error(`${query} returned ${length} messages, not ${count}`);
+  }
+
+  /** Fills a log that has had no other appends to `length`, in batches without idempotency keys. */
+  async fillTo(length: number, tagsOf?: TagsOf): Promise<void> {
+    const messages: string[] = new Array(BATCH).fill(MESSAGE);
+    for (; this.#filled < length; this.#filled += BATCH) {
+      const tags = tagsOf && messages.map((_, i) => tagsOf(this.#filled + i + 1));
+      await this.send('/messages', { messages, tags, w: 1 });
+    }
+  }
+}
