@@ -27,6 +27,7 @@ import {
   removeIndexes,
   repairAll,
   scrub,
+  seedHashKeys,
   seqsOf,
 } from './sealed-support.ts';
 import { logFiles, type Opened, open, using } from './support.ts';
@@ -389,6 +390,7 @@ describe('a log on disk', () => {
   for (const seed of seeds(24)) {
     const fsync = seed % 2 === 0 ? 'always' : 'never';
     it(`reads like a log in memory, with FSYNC=${fsync} and seed ${seed}`, async (t) => {
+      seedHashKeys(t);
       const comparison = new Comparison(seed, newDirectory(t), fsync);
       await comparison.run().catch((error) => {
         t.diagnostic(`the last steps: ${comparison.history.slice(-25).join('; ')}`);

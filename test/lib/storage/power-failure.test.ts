@@ -18,7 +18,7 @@ import { COLUMN } from '../../../src/lib/storage/sealed/segment-index.ts';
 import { isInDepth } from '../../support/depth.ts';
 import { Dice, messagesOf } from '../support.ts';
 import { CrashDisk } from './crash-disk.ts';
-import { fetchFrom, repairAll } from './sealed-support.ts';
+import { fetchFrom, repairAll, seedHashKeys } from './sealed-support.ts';
 import { append } from './support.ts';
 
 const CRASHES = isInDepth ? 300 : 100;
@@ -326,7 +326,8 @@ function problemOf({ logId, log, keys }: Replica, written: Written): string | nu
 describe('crash recovery', () => {
   for (const isSynced of [true, false]) {
     const what = isSynced ? 'the machine' : 'the process with FSYNC=never';
-    it(`restores all durable entries after ${CRASHES} crashes of ${what}`, async () => {
+    it(`restores all durable entries after ${CRASHES} crashes of ${what}`, async (t) => {
+      seedHashKeys(t);
       const simulation = new CrashSimulation(7, isSynced);
       for (let crash = 0; crash < CRASHES; crash += 1) await simulation.runUntilCrash();
       const { files, trimmed, dropped, rejected, spoiled, damaged } = simulation.stats;
@@ -336,7 +337,8 @@ describe('crash recovery', () => {
     });
   }
 
-  it('never trusts an index whose segment was lost by a power failure with FSYNC=never', async () => {
+  it('never trusts an index whose segment was lost by a power failure with FSYNC=never', async (t) => {
+    seedHashKeys(t);
     const dice = new Dice(7);
     const disk = new CrashDisk(dice);
     let written: string[] = [];

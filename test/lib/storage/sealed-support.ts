@@ -1,23 +1,54 @@
 /** Helpers for tests of sealed segments: damage, repair from another replica, and comparison. */
 import assert from 'node:assert/strict';
+import crypto from 'node:crypto';
 import * as fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
+import type { TestContext } from 'node:test';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import type { Replica } from '../../../src/lib/core/log/replica.ts';
 import type { Disk } from '../../../src/lib/storage/disk.ts';
 import type { FetchEntries, Repairer } from '../../../src/lib/storage/sealed/repair.ts';
-import { textOf } from '../support.ts';
+import { Dice, textOf } from '../support.ts';
 import { diskWith, filesIn } from './support.ts';
 
-const syncNothing = (_: number, done: (error: null) => void) => void setImmediate(done, null);
+/** The callback form of a blocking call, which completes in the next event loop iteration. */
+function deferred(call: (...args: never[]) => unknown) {
+  return (...args: unknown[]): void => {
+    const done = args.pop() as (error: unknown, result?: unknown) => void;
+    try {
+      setImmediate(done, null, call(...(args as never[])));
+    } catch (error) {
+      setImmediate(done, error);
+    }
+  };
+}
 
-/** The real disk without syncs, which are slow and matter only if the power fails. */
+/** Makes the hash keys of indexes repeatable until the test ends. They affect the file sizes. */
+export function seedHashKeys(t: TestContext): void {
+  const dice = new Dice(1);
+  const { mock } = t.mock.method(crypto, 'randomInt', (end: number) => dice.integer(0, end - 1));
+  syncBuiltinESMExports();
+  t.after(() => {
+    mock.restore();
+    syncBuiltinESMExports();
+  });
+}
+
+/**
+ * The real disk without syncs, which are slow and matter only if the power fails, and without the
+ * thread pool, so that the order of events is repeatable.
+ */
 export function quickDisk(calls: Partial<Disk> = {}): Disk {
   return diskWith({
     fsyncSync: () => {},
     fdatasyncSync: () => {},
-    fsync: syncNothing as typeof fs.fsync,
-    fdatasync: syncNothing as typeof fs.fdatasync,
+    fsync: deferred(() => {}) as typeof fs.fsync,
+    fdatasync: deferred(() => {}) as typeof fs.fdatasync,
+    open: deferred(fs.openSync) as typeof fs.open,
+    read: deferred(fs.readSync) as typeof fs.read,
+    close: deferred(fs.closeSync) as typeof fs.close,
+    unlink: deferred(fs.unlinkSync) as typeof fs.unlink,
     ...calls,
   });
 }
