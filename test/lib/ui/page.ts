@@ -17,6 +17,7 @@ interface Modules {
   'data/appends.js': typeof import('../../../src/lib/ui/data/appends.js');
   'data/cluster.js': typeof import('../../../src/lib/ui/data/cluster.js');
   'data/message-cache.js': typeof import('../../../src/lib/ui/data/message-cache.js');
+  'data/tag-filter.js': typeof import('../../../src/lib/ui/data/tag-filter.js');
   'views/curl.js': typeof import('../../../src/lib/ui/views/curl.js');
   'views/history.js': typeof import('../../../src/lib/ui/views/history.js');
   'data/setup.js': typeof import('../../../src/lib/ui/data/setup.js');

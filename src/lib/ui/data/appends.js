@@ -27,6 +27,7 @@ const RESPONSE_TIMEOUT_MS = 15_000;
  * @typedef {object} TrackedAppend
  * @property {string} key the idempotency key of all its requests, so that the log stores it once
  * @property {string[]} messages
+ * @property {string[]} [tags] the tags of every message
  * @property {WriteConcern} w
  * @property {number | null} expectedLength the required length of the log; null for any
  * @property {number} needed `w` as a number of nodes
@@ -61,15 +62,22 @@ function newKey() {
 /**
  * Builds the body of an append request.
  * @param {string[]} messages @param {WriteConcern} w @param {number | null} expectedLength
+ * @param {string[]} [tags]
  */
-export function appendBody(messages, w, expectedLength) {
+export function appendBody(messages, w, expectedLength, tags = []) {
   const content = messages.length === 1 ? { message: messages[0] } : { messages };
-  return { ...content, w, expectedLength: expectedLength ?? undefined };
+  return {
+    ...content,
+    ...(tags.length > 0 && { tags }),
+    w,
+    expectedLength: expectedLength ?? undefined,
+  };
 }
 
 /**
  * Appends messages and starts tracking them. Throws if the node rejects the append.
- * @param {Pick<TrackedAppend, 'messages' | 'w' | 'expectedLength'>} input @param {number | null} waitS
+ * @param {Pick<TrackedAppend, 'messages' | 'tags' | 'w' | 'expectedLength'>} input
+ * @param {number | null} waitS
  */
 export async function append(input, waitS) {
   const startedAt = performance.now();
@@ -110,14 +118,14 @@ export async function append(input, waitS) {
  * @param {TrackedAppend} tracked @param {number} waitS the longest wait for the write concern
  */
 async function send(tracked, waitS) {
-  const { key, messages, w, expectedLength, startedAt } = tracked;
+  const { key, messages, tags, w, expectedLength, startedAt } = tracked;
   const wait = trackedAppends.some(({ state }) => state === 'sent')
     ? 0
     : Math.min(FIRST_WAIT_S, waitS);
   Object.assign(tracked, { state: 'sent', needed: nodesFor(w) });
   notifyAppendListeners();
   try {
-    const body = appendBody(messages, w, expectedLength);
+    const body = appendBody(messages, w, expectedLength, tags);
     const signal = AbortSignal.timeout(wait * 1000 + RESPONSE_TIMEOUT_MS);
     const response = await callApi('/messages', { method: 'POST', body, wait, key, signal });
     /** @type {Receipt} */

@@ -14,10 +14,10 @@ const SEARCH_STEP = 5000;
 export const MATCHES_MAX = 1000;
 
 /**
- * A loaded message: its text or an excerpt, its full length, its append time, and the
+ * A loaded message: its text or an excerpt, its full length, its tags, its append time, and the
  * `cacheVersion` at which it was read.
  * @typedef
- *   {{seq: number, text: string, length: number, at: Date | null, version: string, epoch: EpochInfo | null}}
+ *   {{seq: number, text: string, length: number, tags: string[], at: Date | null, version: string, epoch: EpochInfo | null}}
  *   CachedMessage
  */
 /**
@@ -38,7 +38,7 @@ let cachedLogId = '';
  * Changes whenever cached messages may have been truncated. Messages of an older version are loaded
  * again.
  */
-let cacheVersion = '';
+export let cacheVersion = '';
 
 /** Updates the cache version, and clears the cache if the log id has changed. */
 export function invalidateCache() {
@@ -81,7 +81,7 @@ export async function loadMessages(from, to) {
 /**
  * The part of a message that is cached. @param {CachedMessage} message @param {number} first its offset
  */
-function excerptOf(message, first) {
+export function excerptOf(message, first) {
   return {
     ...message,
     text: (first > 0 ? '…' : '') + message.text.slice(first, first + EXCERPT_LENGTH),
@@ -90,11 +90,11 @@ function excerptOf(message, first) {
 
 /**
  * Streams messages line by line, so that only one long message is in memory at a time. Epochs are
- * available only with `text/event-stream`.
+ * available only with `text/event-stream`. Returns the response headers.
  * @param {string} query @param {(message: CachedMessage) => void} onMessage
  * @param {{accept?: string, signal?: AbortSignal}} [options]
  */
-async function eachMessage(query, onMessage, options = {}) {
+export async function eachMessage(query, onMessage, options = {}) {
   const version = cacheVersion;
   const response = await callApi(`/messages?${query}`, {
     accept: 'application/x-ndjson',
@@ -107,12 +107,13 @@ async function eachMessage(query, onMessage, options = {}) {
       const [, epoch, firstSeq] = EVENT_ID.exec(line) ?? [];
       if (epoch !== undefined) last = { epoch: Number(epoch), firstSeq: Number(firstSeq) };
       const json = /^(data: )?\{/.test(line) ? line.replace(/^data: /, '') : '{}';
-      const { seq, message: text, time } = JSON.parse(json);
+      const { seq, message: text, time, tags = [] } = JSON.parse(json);
       const at = time === undefined ? null : new Date(time);
       if (text !== undefined)
-        onMessage({ seq, text, length: text.length, at, version, epoch: last });
+        onMessage({ seq, text, length: text.length, tags, at, version, epoch: last });
     }
   }
+  return response.headers;
 }
 
 /**

@@ -13,6 +13,7 @@ import {
 } from '../data/cluster.js';
 import { endpointUrl } from '../data/endpoint.js';
 import { defaultW } from '../data/setup.js';
+import { parseTags } from '../data/tag-filter.js';
 import { clusterStatus } from './cluster-status.js';
 import { copyButton } from './commands.js';
 import { curlOf } from './curl.js';
@@ -46,6 +47,12 @@ export function startComposer() {
     if (text.value === '') showFormNote('good', 'To append an empty message, press the button.');
     else if (!event.repeat) submitForm();
   });
+  inputById('tags').addEventListener('keydown', (event) => {
+    if (event.key !== 'Enter' || event.isComposing || text.value !== '') return;
+    // The user has typed the tags first, and does not mean to append an empty message.
+    event.preventDefault();
+    text.focus();
+  });
   inputById('expected').addEventListener('change', expectLength);
   byId('append').addEventListener('click', (event) => {
     // Neither must a double click.
@@ -75,6 +82,7 @@ export function startComposer() {
 function formValues() {
   return {
     text: inputById('text').value,
+    tags: parseTags(inputById('tags').value),
     count: Number(inputById('count').value),
     w: parseWriteConcern(inputById('w').value),
     wait: inputById('wait').value,
@@ -106,7 +114,7 @@ function showForm() {
 }
 
 async function submitForm() {
-  const { text, count, w, wait } = formValues();
+  const { text, tags, count, w, wait } = formValues();
   if (text.length * count > SENT_LENGTH_MAX) {
     showFormNote('bad', 'Nothing was appended. The request is too large for a node.');
     return;
@@ -114,11 +122,11 @@ async function submitForm() {
   const input = inputById('text');
   input.value = '';
   input.focus();
-  followEnd();
+  followEnd(tags);
   showFormNote('good', '');
   showForm();
   try {
-    const content = { messages: copiesOf(text, count), w, expectedLength };
+    const content = { messages: copiesOf(text, count), tags, w, expectedLength };
     const tracked = await append(content, wait === '' ? null : Number(wait));
     if (tracked.seq === 0) return;
     if (expectedLength !== null) expectedLength = tracked.seq;
@@ -147,10 +155,10 @@ function showFormNote(kind, text) {
  * limit
  */
 function curlOfForm(lengthMax = Number.POSITIVE_INFINITY) {
-  const { text, count, w, wait } = formValues();
+  const { text, tags, count, w, wait } = formValues();
   const fitting = Math.max(2, Math.ceil(lengthMax / (text.length + 1)));
   const messages = copiesOf(text.slice(0, lengthMax), Math.min(count, fitting));
-  return curlOf(endpointUrl, messages, w, wait, expectedLength);
+  return curlOf(endpointUrl, messages, w, wait, expectedLength, tags);
 }
 
 /** Lists one option per node count. Two of them are sent as `majority` and `all`. */

@@ -28,9 +28,10 @@ function shellJson(value) {
  * @param {string} url of the node @param {string[]} messages @param {WriteConcern} w
  * @param {string} wait in seconds; empty for no limit
  * @param {number | null} [expectedLength] of the log; null for any
+ * @param {string[]} [tags]
  */
-export function curlOf(url, messages, w, wait, expectedLength = null) {
-  const json = shellJson(appendBody(messages, w, expectedLength));
+export function curlOf(url, messages, w, wait, expectedLength = null, tags = []) {
+  const json = shellJson(appendBody(messages, w, expectedLength, tags));
   const options = ["-H 'content-type: application/json'"];
   if (needsToken) options.push('-H "authorization: Bearer $API_TOKEN"');
   if (wait !== '') options.push(`-H 'prefer: wait=${wait}'`);

@@ -9,6 +9,7 @@ import { isDamaged, messageCache } from '../data/message-cache.js';
 import { appendStatusText } from './appends.js';
 import { copyButton } from './commands.js';
 import { element, setAttributes, setData, setText } from './dom.js';
+import { tagButton } from './filter-bar.js';
 import { counted, formatTime, number } from './format.js';
 import { openPanel } from './panel.js';
 
@@ -22,6 +23,7 @@ export class Row {
   button = element('button', { class: 'text', type: 'button', dir: 'auto' });
   #time = element('td', 'time');
   #epoch = element('span', 'tag');
+  #tags = element('span', 'chips');
   #note = element('span', 'append-status');
   /** @type {CachedMessage | undefined} */
   #text;
@@ -32,7 +34,7 @@ export class Row {
   /** @param {number} seq */
   constructor(seq) {
     this.seq = seq;
-    const parts = element('div', '', this.#epoch, this.button, this.#note);
+    const parts = element('div', '', this.#epoch, this.button, this.#tags, this.#note);
     const message = element('td', 'message', parts);
     this.root = element('tr', '', element('td', 'seq', number(seq)), this.#time, message);
   }
@@ -49,6 +51,10 @@ export class Row {
       const parts =
         text === undefined ? [element('span', 'muted', placeholder)] : preview(text, term);
       this.button.replaceChildren(...parts);
+      const tags = (text?.tags ?? []).map(tagButton);
+      // Keyboard users reach the tags in the panel, so that the table stays one tab stop.
+      for (const tag of tags) tag.tabIndex = -1;
+      this.#tags.replaceChildren(...tags);
     }
     const { epoch = 0, firstSeq = 0 } = text?.epoch ?? {};
     const master = mastersByEpoch.get(epoch);
@@ -113,6 +119,7 @@ function prettyPrint(text) {
  */
 export async function showMessage(seq, ...actions) {
   const fullText = element('bdi', '', '…');
+  const tagList = element('p', 'chips');
   const about = element('p', 'muted');
   const tools = element('p', 'operations', ...actions);
   const nodeStates = element('ul', 'node-states');
@@ -123,10 +130,11 @@ export async function showMessage(seq, ...actions) {
     }
   };
   const box = element('pre', { tabindex: 0 }, fullText);
-  openPanel(`Message ${number(seq)}`, [box, tools, about, nodeStates], refresh);
+  openPanel(`Message ${number(seq)}`, [box, tagList, tools, about, nodeStates], refresh);
   try {
-    const { message, time } = await (await callApi(`/messages/${seq}`)).json();
+    const { message, time, tags = [] } = await (await callApi(`/messages/${seq}`)).json();
     setText(fullText, message === '' ? '(empty)' : prettyPrint(message));
+    tagList.append(...tags.map(tagButton));
     const epoch = messageCache.get(seq)?.epoch?.epoch;
     const at = time === undefined ? '' : `, ${new Date(time).toLocaleString('en-GB')}`;
     const under = epoch === undefined ? '' : `, epoch ${epoch}`;

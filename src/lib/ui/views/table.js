@@ -1,7 +1,8 @@
 /**
  * The log as a virtualized table: one row per message, one column per node. Only the rows in view
  * are rendered and all have the same height, so the cost does not depend on the log length. The
- * table follows the tail while it is scrolled to the end. A search filters the rows to its matches.
+ * table follows the tail while it is scrolled to the end. A search or a tag filter limits the rows
+ * to its matches; starting one ends the other.
  */
 
 import { isAuthorized, tokenListeners } from '../data/api.js';
@@ -27,6 +28,7 @@ import {
   setText,
   smallButton,
 } from './dom.js';
+import { filtered, refreshMatches, setFilter, startFilterBar } from './filter-bar.js';
 import { counted, number } from './format.js';
 import { Row, showMessage } from './row.js';
 
@@ -53,18 +55,23 @@ let searchAbort = new AbortController();
 let isReading = false;
 let nextFrame = 0;
 
+/** The rows of a search or a filter; null if the table shows the whole log. */
+function listedRows() {
+  return matches ?? filtered?.matches ?? null;
+}
+
 function rowCount() {
-  return matches?.length ?? (health?.length ?? 0) - logStart() + 1;
+  return listedRows()?.length ?? (health?.length ?? 0) - logStart() + 1;
 }
 
 /** @param {number} index @returns {number} */
 function seqAt(index) {
-  return matches?.[index].seq ?? logStart() + index;
+  return listedRows()?.[index].seq ?? logStart() + index;
 }
 
 /** @param {number} seq */
 function indexOf(seq) {
-  return matches?.findIndex((match) => match.seq === seq) ?? seq - logStart();
+  return listedRows()?.findIndex((match) => match.seq === seq) ?? seq - logStart();
 }
 
 /** The index range of the rows to render, and their position. */
@@ -105,7 +112,7 @@ function showTable() {
   for (let i = first; i < end; i += 1) {
     const seq = seqAt(i);
     const row = rows.get(seq) ?? new Row(seq);
-    row.show(nodes, matches?.[i] ?? messageCache.get(seq), searchTerm);
+    row.show(nodes, listedRows()?.[i] ?? messageCache.get(seq), searchTerm);
     row.button.tabIndex = i === end - 1 ? 0 : -1;
     row.root.ariaRowIndex = String(i + 2);
     next.set(seq, row);
@@ -123,11 +130,16 @@ function showTable() {
   byId('latest').hidden = isFollowing || matches !== null;
   setText(byId('latest'), `↓ Jump to latest, ${number(length)}`);
   readRows(first, end).catch(() => {});
+  refreshMatches(isFollowing);
 }
 
 function emptyTableText() {
   if (!isAuthorized()) return 'Enter the token to see the messages.';
   if (matches !== null) return searchTerm === '' ? '' : 'No matching messages.';
+  if (filtered !== null)
+    return filtered.needsReload || filtered.problem !== ''
+      ? ''
+      : 'No messages with these tags yet.';
   if (health?.logId === null) return 'The log is not available yet.';
   return 'No messages yet. Type one below: it gets a row here, with a square for each node that stores it.';
 }
@@ -138,7 +150,7 @@ function emptyTableText() {
  * @param {number} first @param {number} end
  */
 async function readRows(first, end) {
-  if (isReading || matches !== null || end <= first || !isConnected || !isAuthorized()) return;
+  if (isReading || listedRows() !== null || end <= first || !isConnected || !isAuthorized()) return;
   isReading = true;
   try {
     if (await loadMessages(seqAt(first), seqAt(end - 1))) requestTable();
@@ -162,7 +174,7 @@ function goToSeq(seq) {
 
 /** @param {string} text a seq or a time */
 async function goToSeqOrTime(text) {
-  endSearch();
+  showAll();
   if (/^[\d,]{1,9}$/.test(text)) {
     goToSeq(Number(text.replaceAll(',', '')));
     return showResult('');
@@ -199,6 +211,7 @@ async function findText() {
   const text = inputById('search').value;
   endSearch();
   if (text === '') return;
+  setFilter([]);
   const search = new AbortController();
   /** @type {CachedMessage[]} */
   const found = [];
@@ -235,8 +248,18 @@ function endSearch() {
   requestTable();
 }
 
-/** Scrolls to the end of the log and follows the tail. */
-export function followEnd() {
+/** Ends the search or the filter. */
+function showAll() {
+  setFilter([]);
+  endSearch();
+}
+
+/**
+ * Scrolls to the end of the log and follows the tail.
+ * @param {string[]} [tags] of a message that is about to be appended; a filter that hides it ends
+ */
+export function followEnd(tags = []) {
+  if (filtered?.accepts(tags) === false) setFilter([]);
   if (matches !== null) endSearch();
   isFollowing = true;
   requestTable();
@@ -264,10 +287,10 @@ function openRow({ target }) {
   if (selection?.isCollapsed === false && selection.containsNode(row.root, true)) return;
   const { seq } = row;
   const show = () => {
-    endSearch();
+    showAll();
     goToSeq(seq);
   };
-  const more = matches === null ? [] : [smallButton('Show in context', show)];
+  const more = listedRows() === null ? [] : [smallButton('Show in context', show)];
   showMessage(seq, ...more);
 }
 
@@ -284,7 +307,8 @@ export function startTable() {
   byId('rows').addEventListener('keydown', moveFocus);
   byId('rows').addEventListener('click', openRow);
   byId('latest').addEventListener('click', () => {
-    followEnd();
+    isFollowing = true;
+    requestTable();
     byId('text').focus();
   });
   onSubmit('find', findText);
@@ -298,6 +322,19 @@ export function startTable() {
     endSearch();
   });
   onSubmit('go', () => goToSeqOrTime(inputById('place').value.trim()));
+  startFilterBar({
+    onFilter() {
+      if (filtered !== null) inputById('search').value = '';
+      isFollowing = true;
+      // The rows are replaced, so a lower scroll position does not mean that the user scrolled up.
+      lastTopPx = 0;
+      endSearch();
+    },
+    onMatches(keepInView) {
+      if (keepInView === undefined) requestTable();
+      else goToSeq(keepInView);
+    },
+  });
   onCluster(invalidateCache);
   onCluster(requestTable);
   appendListeners.push(requestTable);
