@@ -7,8 +7,15 @@ import { browserTest, open, skip } from './browser.ts';
 
 /** More messages than fit on screen, each too long for one line. */
 const MESSAGES = Array(300).fill('x'.repeat(300));
-/** The web UI's CSP would correctly block axe. */
-const OPTIONS = { bypassCSP: true, hasTouch: true, tolerated: /401|503|ERR_|Failed to load/ };
+/**
+ * The web UI's CSP would correctly block axe. On a busy machine axe stalls the page, which then
+ * takes the master for hung and probes secondaries that do not allow its origin.
+ */
+const OPTIONS = {
+  bypassCSP: true,
+  hasTouch: true,
+  tolerated: /401|503|ERR_|Failed to load|\/health' .* blocked by CORS/,
+};
 
 describe('web UI accessibility', { skip, concurrency: 2 }, () => {
   browserTest(
@@ -60,7 +67,7 @@ describe('web UI accessibility', { skip, concurrency: 2 }, () => {
 
   browserTest('fits the latest messages and the form on the first screen of a phone', async (t) => {
     const { master } = await startCluster(t);
-    await mustAppend(master, { messages: MESSAGES });
+    await mustAppend(master, { messages: MESSAGES, tags: ['order:17', 'paid'] });
     const viewport = { width: 390, height: 844 };
     const page = await open(t, master, { ...OPTIONS, viewport, isMobile: true });
     await page.row('300').waitFor();
