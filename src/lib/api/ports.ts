@@ -16,6 +16,7 @@ import type { WaitPreference } from '../http/headers.ts';
 import { problemOf } from '../http/problems.ts';
 import type { Origin } from '../http/trace.ts';
 import type { ReplicationPort } from '../replication/stream-route.ts';
+import type { ConsumerViews } from './consumers/views.ts';
 
 /** A read-only view of a node's log. */
 export type LogView = Pick<Role, 'log' | 'logId' | 'logEpoch' | 'length' | 'committed'>;
@@ -59,7 +60,10 @@ export interface NodePort extends ReplicationPort {
   /** Like `after`, but first runs all work that is due in the core. */
   tick(): void;
   /** The body of `GET /metrics`. */
-  metrics(): string;
+  metrics(): Promise<string>;
+  readonly consumerViews: ConsumerViews;
+  /** Sends the master's changes to the secondaries, by the end of this turn of the event loop. */
+  flushSoon(): void;
   append(request: AppendRequest, listener: WaitListener, origin: Origin): Accepted | Rejection;
   /** @param appends how many appends share this wait, for the metrics; default 0 */
   await(

@@ -14,6 +14,7 @@ import type { AppendOptions } from './append/bulk-append.ts';
 import { bulkRoute } from './append/bulk-route.ts';
 import { singleRoute } from './append/single-route.ts';
 import { APPENDS_GO_TO_THE_MASTER, AppendPipeline } from './append/submit.ts';
+import { consumerRoutes } from './consumers/routes.ts';
 import { CorsOrigins } from './cors-origins.ts';
 import { readEntry } from './entry.ts';
 import { faultRoutes, secondaryFaultRoutes } from './faults.ts';
@@ -84,6 +85,7 @@ export function nodeRoutes(
       master?.electionWaitMs ?? null,
       route('GET', '/messages/{}', 'client', JSON_ONLY, entry),
     ),
+    ...consumerRoutes(port, port.consumerViews, master?.electionWaitMs ?? null),
     route('GET', '/metrics', 'client', ['text/plain'], (context) => sendMetrics(port, context)),
     openapiRoute(),
     ...membersRoutes(port, (master?.clusterToken ?? null) !== null),
@@ -144,7 +146,12 @@ function onTimeMsOf({ intervalMs, timeoutMs }: HeartbeatConfig): number {
 }
 
 /** Handles `GET /metrics`, in the Prometheus text format. */
-function sendMetrics(port: NodePort, { res, query }: RequestContext): void {
+async function sendMetrics(port: NodePort, { res, query }: RequestContext): Promise<void> {
   parseQuery(query, []);
-  send(res, 200, port.metrics(), ['Content-Type', EXPOSITION_TYPE, 'Cache-Control', 'no-store']);
+  send(res, 200, await port.metrics(), [
+    'Content-Type',
+    EXPOSITION_TYPE,
+    'Cache-Control',
+    'no-store',
+  ]);
 }

@@ -28,6 +28,9 @@ import {
   type WriteConcern,
   WriteConcernTracker,
 } from './concerns/write-concern.ts';
+import { Coordinator } from './consumers/coordinator.ts';
+import type { ConsumerSettings } from './consumers/settings.ts';
+import type { TableSnapshot } from './consumers/table.ts';
 import { Drain } from './drain.ts';
 import { isRetry, withSafeWriteConcern } from './election/append-admission.ts';
 import { ListedVoters } from './election/listed-voters.ts';
@@ -62,6 +65,8 @@ const READER_EXPIRY_MS = 24 * 60 * 60 * 1000;
 const FIXED_MEMBERS: Rejection = { kind: 'rejected', problem: 'fixed-members' };
 
 export class Master extends Role {
+  /** To be used only while `writeRejection` is null. The caller must call `flush` after a change. */
+  readonly consumers: Coordinator;
   readonly #config: MasterConfig;
   readonly #effects: MasterEffects;
   readonly #cluster: Cluster;
@@ -105,10 +110,13 @@ export class Master extends Role {
     // During shutdown, treat every entry as awaited so that no frame lingers.
     const lastAwaited = () =>
       this.#drain === null ? this.#tracker.lastAwaited : Number.POSITIVE_INFINITY;
-    this.#cluster = new Cluster(config, replica, voters, lastAwaited, effects);
+    this.consumers = new Coordinator(replica, (own) => this.#cluster.replicatedTable(own));
+    this.#cluster = new Cluster(config, replica, voters, lastAwaited, effects, this.consumers.feed);
     this.#leadershipChecks = new LeadershipChecks(this.#cluster, config.waitingMax);
     this.#changes = member && new MemberChanges(member.membership, this.#cluster);
-    this.#retention = new Retention(config.retention ?? KEEP_ALL, replica);
+    this.#retention = new Retention(config.retention ?? KEEP_ALL, replica, (start) =>
+      this.consumers.allowTrim(start),
+    );
     this.#appends = new Appends(config, this.replica, this.#tracker);
     this.#recovery = new Recovery(config, {
       replica,
@@ -351,6 +359,14 @@ export class Master extends Role {
     return this.#checkReady() ?? this.#retention.requestTrim(seq, deadline, now, onEnd);
   }
 
+  /** Creates a consumer or changes its limits; see `Coordinator.put`. */
+  putConsumer(name: string, settings: ConsumerSettings, id: string, now: number) {
+    const isNew = this.consumers.get(name) === undefined;
+    if (isNew && this.#cluster.members.some((peer) => peer.lacks('consumers')))
+      return { kind: 'rejected', problem: 'old-member', feature: 'consumers' } as const;
+    return this.consumers.put(name, settings, id, now);
+  }
+
   /** The rejection that every append would get now; null if appends are accepted. */
   writeRejection(): Rejection | null {
     if (this.#drain !== null) return { kind: 'rejected', problem: 'shutting-down' };
@@ -443,6 +459,11 @@ export class Master extends Role {
     if (this.fencedBy === null) this.#recovery.fetchEnded(fetch, reason, now);
   }
 
+  /** Handles the end of a fetch of the consumer table: the table, or the reason why there is none. */
+  tableFetched(fetch: number, outcome: TableSnapshot | string, now: number): void {
+    if (this.fencedBy === null) this.#recovery.tableFetched(fetch, outcome, now);
+  }
+
   /** Handles a completed fsync, and ends the waits that depended on it. */
   synced(): void {
     this.replica.settleTrim();
@@ -465,6 +486,7 @@ export class Master extends Role {
     else if (this.#hasLostQuorum(now))
       this.stepDown('no majority responded within the election timeout');
     else {
+      this.consumers.tick(now);
       this.#retention.enforce(now, this.#cluster.members);
       this.#tracker.endAll('trimmed', this.log.start - 1);
       this.#cluster.expireReaders(now, this.#config.readerExpiryMs ?? READER_EXPIRY_MS);
@@ -484,13 +506,13 @@ export class Master extends Role {
   nextWakeAt(): number {
     let at = this.#tracker.nextDeadline;
     if (this.#drain !== null && !this.isDrained) {
-      at = Math.min(at, this.#drain.deadline(this.waiting > 0));
+      at = Math.min(at, this.#drain.deadline(this.waiting + this.consumers.waiting > 0));
     }
     if (this.fencedBy !== null) return at;
     if (this.leadership === null) return Math.min(at, this.#recovery.attemptAt);
     const checkAt = this.#quorumCheck?.nextAt ?? Number.POSITIVE_INFINITY;
     const timersAt = Math.min(this.#leadershipChecks.nextDeadline, checkAt, this.#retention.nextAt);
-    return Math.min(at, timersAt, this.#cluster.nextWakeAt());
+    return Math.min(at, timersAt, this.consumers.nextAt, this.#cluster.nextWakeAt());
   }
 
   /**
@@ -531,7 +553,7 @@ export class Master extends Role {
 
   /** Whether shutdown can finish: no client is waiting, and replication is done or out of time. */
   get isDrained(): boolean {
-    if (this.waiting > 0) return false;
+    if (this.waiting + this.consumers.waiting > 0) return false;
     return this.#drain?.isFlushOver || !this.#cluster.members.some((peer) => peer.isCatchingUp);
   }
 
@@ -539,6 +561,7 @@ export class Master extends Role {
 
   #takeOver(leadership: Prepare, now: number): void {
     this.#leadership = leadership;
+    this.consumers.takeOver(leadership, now);
     this.#advanceCommit();
     if (this.#member === null) return;
     this.#quorumCheck = new QuorumCheck(this.#member.timeoutMs, now);
@@ -574,6 +597,7 @@ export class Master extends Role {
   #endWaits(end: 'stopping' | 'fenced'): void {
     this.#tracker.endAll(end);
     this.#leadershipChecks.endAll(end);
+    this.consumers.end(end);
   }
 
   /** `outcome` is the heartbeat response, or the reason why there is no valid one. */
@@ -631,6 +655,7 @@ export class Master extends Role {
       this.#cluster.heartbeatNow(now);
     }
     this.#advanceCommit();
+    this.consumers.settle();
   }
 
   /**

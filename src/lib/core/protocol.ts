@@ -5,6 +5,7 @@
  */
 
 import type { Ballot } from './ballot.ts';
+import type { TableUpdate, TableVersion } from './consumers/table.ts';
 import type { EpochStart, EpochsPart } from './log/epochs.ts';
 import type { EntryKeys } from './log/idempotency.ts';
 import type { Log } from './log/log.ts';
@@ -39,6 +40,8 @@ export interface Frame extends Ballot {
   readonly start?: number;
   /** Sent with `epochs`: the newest timestamp among the sender's trimmed entries. */
   readonly trimmedTime?: number;
+  /** The master's consumer table, or its newest changes. Such a frame has no messages. */
+  readonly consumers?: TableUpdate;
 }
 
 /**
@@ -78,6 +81,8 @@ export interface Ack {
    * does not count.
    */
   readonly isLogMatched?: false;
+  /** For a frame with `consumers`: the version of that master's table that the node now has. */
+  readonly consumers?: number;
 }
 
 /** A master's logId and ballot. A node that has promised a prepare rejects older masters. */
@@ -187,6 +192,8 @@ export interface HeartbeatResponse {
    * is then not a vote.
    */
   readonly master?: LiveMaster;
+  /** The version of the node's consumer table, if it has one. */
+  readonly consumers?: TableVersion;
   /** The node's features; see `features.ts`. */
   readonly features?: readonly string[];
 }

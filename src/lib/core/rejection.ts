@@ -40,6 +40,9 @@ export type Rejection = { readonly kind: 'rejected' } & (
   | { readonly problem: 'old-member'; readonly feature?: Feature }
   | { readonly problem: 'conflict'; readonly reason: 'match'; readonly seq: number }
   | { readonly problem: 'conflict'; readonly reason: 'trimmed' | 'cut' | 'other-log' }
+  | { readonly problem: 'no-such-consumer'; readonly name: string }
+  | { readonly problem: 'consumer-differs'; readonly setting: string }
+  | { readonly problem: 'too-many-consumers'; readonly limit: number }
   | { readonly problem: 'no-such-reader'; readonly id: string }
   | { readonly problem: 'reader-behind'; readonly length: number; readonly needed: number }
   | { readonly problem: 'too-few-members'; readonly required: number; readonly available: number }

@@ -39,6 +39,7 @@ interface TrimWait {
 export class Retention {
   readonly #limits: RetentionLimits;
   readonly #replica: Replica;
+  readonly #allowTrim: (start: number) => number;
   /** The log start requested by a client or decided by an earlier master. */
   #requestedStart = 1;
   /** The earliest time for the next pass. */
@@ -52,7 +53,9 @@ export class Retention {
   /** By secondary: its acked length, and when that last changed. */
   readonly #advances: { acked: number; at: number }[] = [];
 
-  constructor(limits: RetentionLimits, replica: Replica) {
+  /** @param allowTrim returns how much of a trim to this start the consumers allow now */
+  constructor(limits: RetentionLimits, replica: Replica, allowTrim = (start: number) => start) {
+    this.#allowTrim = allowTrim;
     this.#limits = limits;
     this.#replica = replica;
   }
@@ -111,7 +114,9 @@ export class Retention {
     const { ms } = this.#limits;
     if (ms > 0) this.#replica.recordAge(now);
     const wanted = Math.max(this.#requestedStart, this.#startByLimits(now));
-    const start = Math.min(wanted, committed + 1, this.#firstNeededBy(secondaries, now));
+    const start = this.#allowTrim(
+      Math.min(wanted, committed + 1, this.#firstNeededBy(secondaries, now)),
+    );
     this.#isBlocked = !this.#replica.trim(start) || start < wanted;
     this.#seen = { length: log.length, committed };
     this.#nextAt = now + TRIM_INTERVAL_MS;

@@ -1,5 +1,6 @@
 /** The base class of all roles: read access to a replica, which outlives the role. */
 
+import type { ConsumerTable } from './consumers/table.ts';
 import type { Log } from './log/log.ts';
 import type { LogKeys } from './log/log-keys.ts';
 import type { Replica } from './log/replica.ts';
@@ -20,6 +21,10 @@ export abstract class Role {
 
   get keys(): LogKeys {
     return this.replica.keys;
+  }
+
+  get consumerTable(): ConsumerTable {
+    return this.replica.consumers;
   }
 
   /** The id of the log; null until this node joins or creates one. */

@@ -37,6 +37,8 @@ interface Outcome extends Ballot {
   /** The length that must be durable before an ack. */
   readonly length: number;
   readonly rejection: Rejection | null;
+  /** The version of the consumer table, if the frame had an update of it. */
+  readonly consumers: number | undefined;
 }
 
 export class Secondary extends Role {
@@ -125,7 +127,11 @@ export class Secondary extends Role {
     if (request === null) return { ...report, prepareReply: null };
     const receivedBytes = this.#receivedBytes;
     const prepareReply = this.#prepareReply(request);
-    const response = { ...report, prepareReply, held: this.bufferedCount };
+    const { head } = this.consumerTable;
+    const table = head && {
+      consumers: { epoch: head.epoch, writer: head.writer, count: head.count },
+    };
+    const response = { ...report, prepareReply, held: this.bufferedCount, ...table };
     return receivedBytes === 0 ? response : { ...response, receivedBytes };
   }
 
@@ -202,7 +208,8 @@ export class Secondary extends Role {
       const { epoch, writer } = this.replica.ballot;
       const isPartial = part?.hasMore === true;
       const { length } = this.log;
-      pending.outcome = { logId, epoch, writer, isPartial, length, rejection };
+      const consumers = frame.consumers && this.consumerTable.countUnder(frame);
+      pending.outcome = { logId, epoch, writer, isPartial, length, rejection, consumers };
       this.#flushResponses();
     }
   }
@@ -286,8 +293,9 @@ export class Secondary extends Role {
       return { kind: 'rejected', problem: 'stale-epoch', epoch: ballot.epoch };
     }
     if (this.length < Math.min(frame.length, this.log.length)) return null;
-    const { logId, epoch } = frame;
-    const ack = { bootId: this.bootId, logId, epoch, length: this.length };
+    const { logId, epoch, consumers } = frame;
+    const table = consumers === undefined ? {} : { consumers };
+    const ack = { bootId: this.bootId, logId, epoch, length: this.length, ...table };
     return { kind: 'ack', ack: frame.isPartial ? { ...ack, isLogMatched: false } : ack };
   }
 }

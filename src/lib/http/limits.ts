@@ -62,6 +62,12 @@ export const DEFERRED_LINES_MAX = 10_000;
 export const DEFERRED_LINES_BYTES_MAX = 64 * 1024 * 1024;
 /** How long `POST /appends` delays its response headers in the hope of sending the results with them, in ms. */
 export const PLACED_NOTICE_MS = 5;
+/** The maximum size of a request to a consumer, which may settle thousands of deliveries. */
+export const CONSUMER_BODY_BYTES_MAX = 4 * 1024 * 1024;
+/** A pull takes no further message once its response has about this size. */
+export const PULL_BYTES_MAX = 1024 * 1024;
+/** The longest wait of a pull, in ms. `fetch`, which forwards it, gives up after 300 s. */
+export const PULL_WAIT_MS_MAX = 120_000;
 /** The maximum size of any other body. */
 export const SMALL_BODY_BYTES_MAX = 16 * 1024;
 /** How long the rest of a rejected body is read and discarded, in ms. */

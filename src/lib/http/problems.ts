@@ -20,6 +20,7 @@ export const PROBLEMS = {
   unauthorized: [401, 'A valid bearer token is required'],
   'foreign-page': [403, 'A web page of another site may not do this'],
   'not-found': [404, 'There is nothing here'],
+  'no-such-consumer': [404, 'There is no such consumer'],
   'method-not-allowed': [405, 'The method is not allowed here'],
   'not-acceptable': [406, 'No acceptable media type can be produced'],
   'request-timeout': [408, 'The request took too long to arrive'],
@@ -40,6 +41,8 @@ export const PROBLEMS = {
   'reader-behind': [409, 'The reader has not caught up'],
   'too-few-members': [409, 'Too few members would be available'],
   'no-such-reader': [404, 'There is no such reader'],
+  'consumer-differs': [409, 'The consumer exists with other settings'],
+  'too-many-consumers': [409, 'There are too many consumers'],
   'epochs-missing': [409, 'The two logs have not been compared yet'],
   trimmed: [410, 'The message is not kept any more'],
   'length-differs': [412, 'The log has another length'],
@@ -58,6 +61,7 @@ export const PROBLEMS = {
   'no-answer': [503, 'The secondary does not answer'],
   'not-linearizable': [503, 'The read could not be confirmed in time'],
   'log-damaged': [503, 'A part of the log is damaged on this node'],
+  'not-replicated': [503, 'A majority has not confirmed the change in time'],
   'not-ready': [503, 'Not ready yet'],
   'no-master': [503, 'No master is known'],
   'handover-failed': [503, 'The master has not changed'],
@@ -180,6 +184,12 @@ function detailOf(rejection: Rejection): string {
       return 'a member must persist its votes: start the read replica with DATA_DIR';
     case 'name-taken':
       return 'another running node has this id; set NODE_ID to a unique value';
+    case 'no-such-consumer':
+      return `no consumer is named ${rejection.name}; PUT /consumers/${rejection.name} creates it`;
+    case 'consumer-differs':
+      return `this consumer exists with another value of '${rejection.setting}', which cannot change; delete it first, or use another name`;
+    case 'too-many-consumers':
+      return `the limit of ${rejection.limit} consumers is reached; delete one first`;
     case 'no-such-reader':
       return `no read replica has the id ${rejection.id}: start it with --join, and check GET /members`;
     case 'reader-behind':

@@ -12,6 +12,7 @@ import { heartbeatJson, parseHeartbeatRequest } from '../wire/heartbeat.ts';
 import { exportLog } from './fetch-route.ts';
 import { exportRange } from './repair-route.ts';
 import { type ReplicationPort, replicate } from './stream-route.ts';
+import { exportTable } from './table-route.ts';
 
 const NDJSON = ['application/x-ndjson'];
 
@@ -34,6 +35,9 @@ export function replicationRoutes(port: ReplicationPort): Route[] {
       };
       return clusterCheck === null ? respond(null) : clusterCheck.then(respond);
     }),
+    route('GET', '/replicate/consumers', 'cluster', JSON_ONLY, (context) =>
+      exportTable(port.core.secondary, context),
+    ),
     route('POST', '/replicate', 'cluster', NDJSON, (context) => replicate(port, context)),
     route('GET', '/replicate', 'cluster', NDJSON, (context) =>
       exportLog(port.core.secondary, context),

@@ -5,6 +5,7 @@
  */
 import { performance } from 'node:perf_hooks';
 import { handOver } from '../api/admin.ts';
+import { ConsumerViews } from '../api/consumers/views.ts';
 import type { NodePort, WaitListener } from '../api/ports.ts';
 import type { Accepted, AppendRequest } from '../core/appends.ts';
 import { ReadBarrier, type ReadEnd } from '../core/concerns/read-barrier.ts';
@@ -41,10 +42,12 @@ import { discardConnection } from '../replication/peer-fetch.ts';
 import { fetchReaders } from '../replication/readers-client.ts';
 import { ReplicationStream } from '../replication/stream-client.ts';
 import type { CallerIdentity } from '../replication/stream-route.ts';
+import { fetchTable } from '../replication/table-route.ts';
 import { encodeFrame } from '../wire/frame.ts';
 import { AppendLogger } from './append-logging.ts';
 import { ClusterGuard } from './cluster-guard.ts';
 import type { Logger } from './logger.ts';
+import { renderConsumerMetrics } from './metrics/consumer-metrics.ts';
 import { LoopDelay } from './metrics/loop-delay.ts';
 import { MasterCounts } from './metrics/master-counts.ts';
 import { renderMetrics } from './metrics/metrics.ts';
@@ -94,6 +97,7 @@ export class NodeDriver implements NodePort, NodeEffects {
    */
   readonly #watchers = new Map<() => void, (master: MasterInfo | null) => boolean>();
   readonly responseTimeoutMs: number;
+  readonly consumerViews: ConsumerViews;
   readonly tagWatches: Readonly<Record<ReadConcern, TagWatch>>;
 
   /** The port that this node listens on; 0 until it is listening. */
@@ -114,6 +118,7 @@ export class NodeDriver implements NodePort, NodeEffects {
     this.responseTimeoutMs = master?.heartbeat.timeoutMs ?? 0;
     this.#clusterGuard = new ClusterGuard(core.nodeId, (url) => this.identify(url), logger);
     this.core = new Node(core, this, replica);
+    this.consumerViews = new ConsumerViews(this.core);
     const watchOf = (concern: ReadConcern) =>
       new TagWatch(replica.log, () => visibleLengthFor(this.core, concern));
     this.tagWatches = { local: watchOf('local'), majority: watchOf('majority') };
@@ -154,7 +159,7 @@ export class NodeDriver implements NodePort, NodeEffects {
         log?.ended(outcome, outcome.wait, master, 0);
       }
     }
-    this.#flushSoon();
+    this.flushSoon();
     return outcome;
   }
 
@@ -212,10 +217,14 @@ export class NodeDriver implements NodePort, NodeEffects {
     return () => this.#watchers.delete(onChange);
   }
 
-  metrics(): string {
+  async metrics(): Promise<string> {
+    const consumers = this.core.activeMaster?.leadership ? await this.consumerViews.list() : [];
     const [nodeId, delay, counts] = [this.#config.core.nodeId, this.#delay, this.#counts];
     const { core: node, scrubber } = this;
-    return renderMetrics({ nodeId, node, delay, counts, scrubber, now: this.now() });
+    return (
+      renderMetrics({ nodeId, node, delay, counts, scrubber, now: this.now() }) +
+      renderConsumerMetrics(consumers)
+    );
   }
 
   // --- other nodes -------------------------------------------------------------------------------
@@ -290,7 +299,7 @@ export class NodeDriver implements NodePort, NodeEffects {
     const opened = new ReplicationStream(url, this.#config.clusterToken, {
       onAck: (ack) => {
         master.acked(secondary, stream, ack, this.now(), Math.random());
-        this.#flushSoon();
+        this.flushSoon();
       },
       onTaken: () => master.advanced(secondary, stream, this.now()),
       onFailed: (failure) => {
@@ -318,7 +327,10 @@ export class NodeDriver implements NodePort, NodeEffects {
    */
   #encodeCached(frame: OutgoingFrame): readonly Uint8Array[] {
     const { epochs, logId, epoch, from, to, committed, log } = frame;
-    const name = epochs === null ? `${logId} ${epoch} ${from} ${to} ${committed} ${log.start}` : '';
+    const name =
+      epochs === null && frame.consumers === undefined
+        ? `${logId} ${epoch} ${from} ${to} ${committed} ${log.start}`
+        : '';
     if (name !== '' && name === this.#lastEncoded.name) return this.#lastEncoded.line;
     const line = encodeFrame(frame, this.#traces.within(from, to));
     // An encoded frame is a view into the log, so caching it keeps that memory from being freed.
@@ -367,6 +379,16 @@ export class NodeDriver implements NodePort, NodeEffects {
     const onFrame = (frame: Frame) => master.fetched(fetch, frame);
     fetchLog(url, clusterToken, from, timeoutMs, onFrame).then((reason) => {
       master.fetchEnded(fetch, reason, this.now());
+      this.after();
+    });
+  }
+
+  fetchTable(secondary: number, fetch: number): void {
+    const { clusterToken, core } = this.#config;
+    const master = this.#master;
+    const timeoutMs = core.master?.recoveryTimeoutMs ?? 0;
+    fetchTable(this.#peer(secondary).url, clusterToken, timeoutMs).then((outcome) => {
+      master.tableFetched(fetch, outcome, this.now());
       this.after();
     });
   }
@@ -465,7 +487,7 @@ export class NodeDriver implements NodePort, NodeEffects {
    * client is waiting, because that client sends nothing more until it gets its response.
    * `linger.ts` decides when a frame is actually sent.
    */
-  #flushSoon(): void {
+  flushSoon(): void {
     if (this.#isFlushScheduled) return;
     this.#isFlushScheduled = true;
     if (this.core.master?.waiting === 1) this.#flush();

@@ -11,6 +11,7 @@ import type { Log, LogBase } from '../core/log/log.ts';
 import type { LogKeys } from '../core/log/log-keys.ts';
 import { type PackedMessages, sliceMessages } from '../core/log/messages.ts';
 import type { MemberList, MemberStore } from '../core/member-list.ts';
+import { ConsumerFile } from './consumer-file.ts';
 import type { Directory } from './directory.ts';
 import { saveDiscarded } from './discarded.ts';
 import { isFull } from './disk.ts';
@@ -32,6 +33,7 @@ export interface JournalOptions extends SyncListener {
 
 export class DiskJournal implements Journal {
   readonly cold: SealedLog;
+  readonly consumers: ConsumerFile;
   readonly #indexes: IndexWriter;
   /** The blocks of the active segment. */
   #layout: SegmentLayout;
@@ -73,6 +75,7 @@ export class DiskJournal implements Journal {
     this.#directory = directory;
     this.#segments = segments;
     this.cold = sealed;
+    this.consumers = new ConsumerFile(directory);
     this.#indexes = indexes;
     this.#layout = restored.layout;
     sealed.onTrimmed = (start) => segments.release(start);
@@ -319,6 +322,7 @@ export class DiskJournal implements Journal {
   /** Waits for pending syncs and removals, then closes the segments. */
   async close(): Promise<void> {
     await this.#commit.idle();
+    await this.consumers.close();
     await this.#indexes.idle;
     this.#indexes.flush();
     await this.#directory.removed;

@@ -11,10 +11,11 @@ export function encodeAck({ isLogMatched: agreed, ...ack }: Ack): string {
 export function parseAck(line: Uint8Array): Ack | null {
   const fields = fieldsOf(line);
   if (fields === null) return null;
-  const { bootId, logId, epoch, length, agreed } = fields;
+  const { bootId, logId, epoch, length, agreed, consumers } = fields;
   if (!isPeerName(bootId) || !isPeerName(logId)) return null;
   if (!isEpochOrNone(epoch) || !isCount(length)) return null;
   if (agreed !== undefined && agreed !== false) return null;
-  const ack = { bootId, logId, epoch, length };
+  if (consumers !== undefined && !isCount(consumers)) return null;
+  const ack = { bootId, logId, epoch, length, ...(consumers !== undefined && { consumers }) };
   return agreed === false ? { ...ack, isLogMatched: false } : ack;
 }

@@ -92,8 +92,21 @@ const BODIES = {
   'POST /handover': ['to'],
   'POST /recovery': ['acceptLoss'],
   "'unless'": ['tags', 'after'],
+  'PUT /consumers/{name}': [
+    'tags',
+    'from',
+    'orderBy',
+    'ackTimeoutMs',
+    'maxAttempts',
+    'maxInFlight',
+    'holdRetention',
+  ],
+  'POST /consumers/{name}/pull': ['max', 'ack', 'nack', 'extend', 'release'],
+  "an item of 'nack'": ['id', 'error', 'retryMs'],
+  'POST /consumers/{name}/retry': ['seqs'],
   'POST /replicate': ['logId', 'epoch', 'from'],
 };
+const CONSUMER_BODY = /consumers|nack/;
 export type BodyOf = Exclude<keyof typeof BODIES, 'POST /replicate'>;
 
 /** Whether the body of this route may have this field. */
@@ -114,7 +127,13 @@ export function requireObject(value: unknown, route?: BodyOf): Fields {
   const known = route && BODIES[route];
   const unknown = known && Object.keys(value).find((name) => !known.includes(name));
   if (unknown !== undefined) {
-    const [other] = Object.entries(BODIES).find(([, fields]) => fields.includes(unknown)) ?? [];
+    // The fields of consumers have common names, such as `id`, which are more likely part of a payload.
+    const isRelated = (name: string) =>
+      CONSUMER_BODY.test(name) === CONSUMER_BODY.test(route ?? '');
+    const [other] =
+      Object.entries(BODIES).find(
+        ([name, fields]) => isRelated(name) && fields.includes(unknown),
+      ) ?? [];
     const looksLikePayload = !Object.keys(value).some(
       (name) => name !== 'tags' && known?.includes(name.toLowerCase()),
     );

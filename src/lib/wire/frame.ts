@@ -15,6 +15,7 @@ import {
 } from '../http/limits.ts';
 import { parsePosition } from '../http/query.ts';
 import { parseTrace } from '../http/trace.ts';
+import { parseTableUpdate } from './consumer-table.ts';
 import {
   badRequest,
   type Fields,
@@ -60,6 +61,8 @@ export function encodeFrame(
     // Without `from`, it rejects the frame.
     [tags.length === 0 ? 'from' : 'taggedFrom']: from,
     ...(epochs === null ? {} : epochsJson(epochs, part)),
+    // A string, so that its many numbers do not count towards the limits of the frame's JSON.
+    consumers: frame.consumers && JSON.stringify(frame.consumers),
     trimmedTime: (epochs !== null && frame.log.trimmedTime) || undefined,
   }).slice(0, -1);
   const members = bySeq('traces', traces) + bySeq('times', timesIn(frame)) + bySeq('tags', tags);
@@ -212,6 +215,7 @@ function frameOf(fields: Fields, packed: PackedMessages | null, foundKeys?: Entr
     ...optional(fields, 'committed', isCount, 'an integer from 0'),
     ...startJson({ start }),
     ...optional(fields, 'trimmedTime', isTime, 'ms since 1970'),
+    ...(fields.consumers === undefined ? {} : { consumers: parseConsumers(fields.consumers) }),
     ...(traces === undefined ? {} : { traces: parseTraces(traces, from, count) }),
   };
 }
@@ -243,6 +247,12 @@ function parseTraces(value: unknown, from: number, count: number): EntryTrace[] 
     const trace = typeof parent === 'string' ? parseTrace(parent) : null;
     return trace !== null && isWithin(seq, from, from + count - 1) ? [{ seq, ...trace }] : [];
   });
+}
+
+function parseConsumers(value: unknown): NonNullable<Frame['consumers']> {
+  const update = typeof value === 'string' ? parseTableUpdate(value) : null;
+  if (update !== null) return update;
+  throw badRequest("a frame's 'consumers' must be a string with a consumer table or its changes");
 }
 
 /** Parses the timestamps. Each applies from its seq up to the next one. */

@@ -16,6 +16,7 @@ import type {
 import { originIn } from '../http/node-address.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { parsePosition } from '../http/query.ts';
+import { isTableVersion } from './consumer-table.ts';
 import {
   badRequest,
   decodeName,
@@ -123,6 +124,7 @@ const OPTIONAL = {
   disk: isPeerName,
   calledAt: (value: unknown) => typeof value === 'string' && originIn(value) === value,
   cannotCall: isPeerName,
+  consumers: isTableVersion,
   features: (value: unknown) => Array.isArray(value) && value.every(isPeerName),
   list: (value: unknown) => parseMemberList(value) !== null,
 } satisfies { readonly [Name in keyof HeartbeatResponse]?: (value: unknown) => boolean };

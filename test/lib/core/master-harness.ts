@@ -117,6 +117,7 @@ export abstract class BaseHarness extends Transcript {
       this.record(`open ${this.#nameOf(index)}#${stream}`);
     },
     prefetch: (from, onLoaded) => this.master.log.cold?.prefetch(from, Infinity, 0, onLoaded),
+    fetchTable: (index, fetch) => this.record(`fetch consumers ${this.#nameOf(index)}#${fetch}`),
     sendFrame: (index, frame) => {
       const name = this.#nameOf(index);
       const { from, to, epochs } = frame;

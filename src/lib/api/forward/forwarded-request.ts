@@ -1,9 +1,14 @@
-/** Forwards the master's requests other than appends: `DELETE /messages` and `GET /messages/{seq}?w=`. Both are idempotent. */
+/**
+ * Forwards the master's requests other than appends: `DELETE /messages`, `GET /messages/{seq}?w=`, and
+ * those of consumers. All are safe to repeat.
+ */
 
+import type { Feature } from '../../core/features.ts';
 import { sendWithToken } from '../../http/bearer-token.ts';
 import { chunksOf } from '../../http/chunks.ts';
 import { CONDITIONS, parsePrefer, type WaitPreference } from '../../http/headers.ts';
 import { SMALL_BODY_BYTES_MAX } from '../../http/limits.ts';
+import { problemOf } from '../../http/problems.ts';
 import { type RequestContext, readyForMore, send } from '../../http/request-context.ts';
 import type { Route } from '../../http/server.ts';
 import { discardConnection, fetchPeer } from '../../replication/peer-fetch.ts';
@@ -59,7 +64,15 @@ export function withForwarding(
   return { ...served, handle };
 }
 
-class ForwardedRequest implements Forwardable {
+interface ForwardOptions {
+  /** JSON; null for a request without a body. */
+  readonly body?: Uint8Array | null;
+  /** The feature that a master lacks if it does not know the route. */
+  readonly feature?: Feature;
+}
+
+export class ForwardedRequest implements Forwardable {
+  readonly #options: ForwardOptions;
   readonly #context: RequestContext;
   readonly #preference: WaitPreference | null;
   readonly serve: Forwardable['serve'];
@@ -69,7 +82,9 @@ class ForwardedRequest implements Forwardable {
     context: RequestContext,
     preference: WaitPreference | null,
     serve: Forwardable['serve'],
+    options: ForwardOptions = {},
   ) {
+    this.#options = options;
     this.#context = context;
     this.#preference = preference;
     this.serve = serve;
@@ -95,8 +110,13 @@ class ForwardedRequest implements Forwardable {
       return 'done';
     }
     const body = await readResponseBody(response, signal, SMALL_BODY_BYTES_MAX);
+    const problem = problemNameOf(fieldsOf(body) ?? {});
+    const { feature } = this.#options;
+    if (problem === 'not-found' && feature !== undefined) {
+      this.#context.fail(problemOf({ kind: 'rejected', problem: 'old-member', feature }));
+      return 'done';
+    }
     if (status === 421 || status >= 500) {
-      const problem = problemNameOf(fieldsOf(body) ?? {});
       // The error comes from a proxy, not from a node.
       if (problem === null) return 'failed';
       if (NOT_MASTER_PROBLEMS.includes(problem)) {
@@ -118,8 +138,15 @@ class ForwardedRequest implements Forwardable {
     if (waitMs !== null) headers.prefer = `wait=${waitMs / 1000}`;
     const url = `${master.url}${path}${query === '' ? '' : `?${query}`}`;
     // HEAD becomes GET: without a body, an error would not show whether it comes from the master.
-    const method = req.method === 'DELETE' ? 'DELETE' : 'GET';
-    const init = { method, redirect: 'error', signal: scope.signal } as const;
+    const method = req.method === 'HEAD' ? 'GET' : (req.method as string);
+    const { body = null } = this.#options;
+    if (body !== null) headers['content-type'] = 'application/json';
+    const init = {
+      method,
+      body,
+      redirect: 'error',
+      signal: scope.signal,
+    } as const;
     return sendWithToken(master.url, headers, (withToken) =>
       fetchPeer(url, { ...init, headers: withToken }),
     );

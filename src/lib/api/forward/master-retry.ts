@@ -84,18 +84,22 @@ export class MasterRetry {
   readonly #pollMs: number | null;
   #giveUpAt = 0;
 
-  /** @param electionWaitMs how long a request without a preference waits for a master */
+  /**
+   * @param electionWaitMs how long a request without a preference waits for a master
+   * @param mayWait whether the master holds such a request without limit
+   */
   constructor(
     port: NodePort,
     context: RequestContext,
     preference: WaitPreference | null,
     electionWaitMs: number,
+    mayWait = context.req.method !== 'DELETE',
   ) {
     this.#port = port;
     this.#context = context;
     this.#hasDeadline = preference !== null;
     this.#timeoutMs = preference?.waitMs ?? electionWaitMs;
-    const isEndless = preference === null && context.req.method !== 'DELETE';
+    const isEndless = preference === null && mayWait;
     this.#pollMs = isEndless ? Math.min(2 * electionWaitMs, POLL_MS_MAX) : null;
   }
 

@@ -224,6 +224,8 @@ export class Applier {
     if (invalid !== null) return invalid;
     if (this.#replica.logId !== frame.logId && !this.#join(frame.logId)) return DISK_FULL;
     this.#promise(frame);
+    // Before the rest of the frame can make this node complete.
+    if (frame.consumers && !this.#replica.consumers.apply(frame.consumers, frame)) return DISK_FULL;
     if (frame.part?.hasMore) {
       this.#bufferPart(frame);
       return null;

@@ -5,6 +5,7 @@
  */
 
 import type { Ballot } from '../ballot.ts';
+import type { TableStore } from '../consumers/table.ts';
 import type { MemberStore } from '../member-list.ts';
 import type { ColdLog } from './cold-log.ts';
 import type { EpochStart } from './epochs.ts';
@@ -22,6 +23,8 @@ export interface Journal {
   readonly durableStart: number;
   /** The persistent store for membership; null if there is none. */
   readonly members?: MemberStore | null;
+  /** The persistent store for consumers; absent if there is none. */
+  readonly consumers?: TableStore;
   /** Reads the entries of sealed segments; absent if all entries stay in memory. */
   readonly cold?: ColdLog;
   /**

@@ -5,6 +5,7 @@
  */
 
 import { type Ballot, ballotMatches, compareBallots, NO_BALLOT, newerBallot } from '../ballot.ts';
+import { ConsumerTable } from '../consumers/table.ts';
 import type { MemberStore } from '../member-list.ts';
 import { AgeIndex, type LengthSample } from './age-index.ts';
 import { type EpochStart, isSameAt, sharedLength } from './epochs.ts';
@@ -41,6 +42,7 @@ export class Replica {
   readonly keys: LogKeys;
   /** Maintained in every role, because a node that takes over must know the age of its messages. */
   readonly ages: AgeIndex;
+  readonly consumers: ConsumerTable;
   readonly #journal: Journal;
   #logId: string | null;
   #ballot: Ballot;
@@ -69,6 +71,7 @@ export class Replica {
     this.keys = restored?.keys ?? keysOf(this.log, hashKey);
     this.ages = new AgeIndex(restored?.times);
     this.#logId = restored?.logId ?? null;
+    this.consumers = new ConsumerTable(journal.consumers ?? null, () => this.#logId);
     this.#ballot = restored?.ballot ?? NO_BALLOT;
     this.#durableBallot = this.#ballot;
     this.#isComplete = restored?.isComplete ?? false;
@@ -112,6 +115,11 @@ export class Replica {
   /** The length known to be committed. No later master can truncate these entries. */
   get committed(): number {
     return this.#committed;
+  }
+
+  /** The log's start once a pending trim is durable. */
+  get trimmedStart(): number {
+    return this.#trimTo;
   }
 
   /** The newest ballot seen. Older ballots are rejected. */

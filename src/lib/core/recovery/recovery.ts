@@ -4,8 +4,8 @@
  *   poll       Request the log state of every secondary. This changes nothing (pre-vote).
  *   prepare    If the responses would allow a takeover, promise the next epoch locally and then
  *              request the same promise from the responders. No older master can append after that.
- *   take over  If the promises are enough too, fetch the missing entries of the best log and
- *              start writing.
+ *   take over  If the promises are enough too, fetch the newest consumer table and the missing
+ *              entries of the best log, and start writing.
  *
  * A fixed master retries a failed attempt after a backoff; a candidate in an election makes only
  * one. See `completeness.ts` for which responses are enough, and `best-log.ts` for which log is
@@ -13,6 +13,7 @@
  */
 
 import { type Ballot, compareBallots, NO_BALLOT, newerBallot, nextBallot } from '../ballot.ts';
+import { compareVersions, type TableSnapshot, type TableVersion } from '../consumers/table.ts';
 import type { Applier } from '../log/apply.ts';
 import type { Replica } from '../log/replica.ts';
 import type { Frame, HeartbeatResponse, Prepare } from '../protocol.ts';
@@ -55,6 +56,8 @@ export interface RecoveryEffects {
    * the number `fetch`.
    */
   fetchLog(secondary: number, fetch: number, from: number): void;
+  /** Fetches this peer's consumer table. Exactly one `tableFetched` follows. */
+  fetchTable(secondary: number, fetch: number): void;
   logEvent(event: LogEvent): void;
 }
 
@@ -71,7 +74,7 @@ export interface Candidate {
   failed(reason: string): void;
 }
 
-type Phase = 'waiting' | 'polling' | 'preparing' | 'fetching' | 'over';
+type Phase = 'waiting' | 'polling' | 'preparing' | 'fetching-table' | 'fetching' | 'over';
 
 const DISK_FULL = 'the disk is full';
 const COMPETING_MASTER = 'another master is starting';
@@ -112,6 +115,8 @@ export class Recovery {
    */
   #newestSeen: Ballot = NO_BALLOT;
   #best: OfferedLog | null = null;
+  /** The version of the consumer table that is adopted. */
+  #tableVersion: TableVersion | null = null;
   /**
    * Fields for the `recovered` event: which log was adopted, by which rule, and which nodes
    * responded.
@@ -397,6 +402,46 @@ export class Recovery {
     const { logId } = this.#prepare as Prepare;
     if (this.#replica.logId !== logId && !this.#joinLog(logId)) return;
     this.#best = best;
+    const source = this.#newestTableSource();
+    if (source === null) {
+      this.#adoptLog();
+      return;
+    }
+    this.#phase = 'fetching-table';
+    this.#fetch += 1;
+    this.#candidate.effects.fetchTable(source, this.#fetch);
+  }
+
+  /** The responder with the newest consumer table of this log; null if none is newer than the local one. */
+  #newestTableSource(): number | null {
+    let newest: TableVersion | null = this.#replica.consumers.head;
+    let source: number | null = null;
+    for (const [secondary, { logId, consumers }] of this.#responses) {
+      if (consumers === undefined || logId !== this.#replica.logId) continue;
+      if (newest === null || compareVersions(consumers, newest) > 0)
+        [newest, source] = [consumers, secondary];
+    }
+    this.#tableVersion = newest;
+    return source;
+  }
+
+  /** Handles the end of a fetch of the consumer table: the table, or the reason why there is none. */
+  tableFetched(fetch: number, outcome: TableSnapshot | string, now: number): void {
+    if (fetch !== this.#fetch) return;
+    this.#now = now;
+    if (typeof outcome === 'string') this.#retryLater(`cannot fetch the consumers: ${outcome}`);
+    // Its source has restarted, or follows another master.
+    else if (
+      outcome.logId !== this.#replica.logId ||
+      compareVersions(outcome, this.#tableVersion as TableVersion) !== 0
+    )
+      this.#retryLater('the consumers have changed since the prepare');
+    else if (this.#replica.consumers.replace(outcome)) this.#adoptLog();
+    else this.#retryLater(DISK_FULL);
+  }
+
+  #adoptLog(): void {
+    const best = this.#best;
     if (best === null || best.secondary === null) {
       this.#takeOver();
       return;

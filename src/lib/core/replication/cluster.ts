@@ -4,6 +4,7 @@
  * acknowledged an entry, whether there is a quorum, and whether two ids lead to the same node.
  */
 
+import { NO_VERSION, type TableFeed } from '../consumers/table-feed.ts';
 import type { Replica } from '../log/replica.ts';
 import type { Member } from '../member-list.ts';
 import type { Ack, HeartbeatResponse, Prepare } from '../protocol.ts';
@@ -82,12 +83,13 @@ export class Cluster {
     voters: Voters,
     lastAwaited: () => number,
     effects: PeerEffects,
+    table: TableFeed,
   ) {
     this.#nodeId = config.nodeId;
     this.#replica = replica;
     const { heartbeatIds } = this;
     const readers = () => this.#readers.length;
-    this.#context = { config, replica, voters, heartbeatIds, effects, lastAwaited, readers };
+    this.#context = { config, replica, voters, table, heartbeatIds, effects, lastAwaited, readers };
     this.setMembers(config.secondaries);
   }
 
@@ -213,6 +215,14 @@ export class Cluster {
       this.#countedLengths[i + 1] = Math.min(ownLength, (this.#members[i] as Peer).countedLength);
     }
     return this.#countedLengths;
+  }
+
+  /** The newest version of the consumer table that a majority has, given the master's own. */
+  replicatedTable(own: number): number {
+    const others = this.#members.map((peer) =>
+      peer.counts ? peer.progress.tableVersion : NO_VERSION,
+    );
+    return [own, ...others].sort((a, b) => b - a)[majorityOf(this.nodes) - 1] as number;
   }
 
   /** The length that covers all committed entries and the whole log that this master took over. */

@@ -4,6 +4,8 @@
  * at a time, until the first ack reveals the secondary's length. In `Replicate` it pipelines a
  * window of consecutive frames.
  */
+import type { TableFeed } from '../consumers/table-feed.ts';
+import { lacksFeature } from '../features.ts';
 import { type DamagedError, unlessDamaged } from '../log/cold-log.ts';
 import {
   countStarts,
@@ -32,6 +34,18 @@ export const COMMIT_NOTICE_MS = 10;
 /** An idle stream is closed after this long. The next append opens a new one. */
 export const STREAM_IDLE_MS = 60_000;
 
+/** While this many updates of the consumer table are in flight, further changes accumulate. */
+const TABLE_FRAMES_MAX = 2;
+
+/** Whether a secondary that has this version of the consumer table should be sent a newer one. */
+export function lacksTable(
+  table: TableFeed,
+  { features, bootId }: Progress,
+  version: number,
+): boolean {
+  return version < table.version && bootId !== null && !lacksFeature(features, 'consumers');
+}
+
 /** A frame in flight: `from..to` was sent and is not acknowledged yet. */
 export interface SentFrame {
   readonly from: number;
@@ -41,6 +55,8 @@ export interface SentFrame {
    * Whether it carries a non-final part of the epoch list, so that the logs are not compared yet.
    */
   readonly isPartial: boolean;
+  /** The version of the consumer table that it carries, if any. */
+  readonly tableVersion: number | undefined;
 }
 
 /** What a stream needs from its peer and its master. */
@@ -83,6 +99,8 @@ export class OutgoingStream {
   /** The committed length and log start that were sent last. */
   #committedSent = 0;
   #startSent = 1;
+  /** The version of the consumer table that was sent last. */
+  #tableSent: number;
   #sentAt = Number.NEGATIVE_INFINITY;
   /**
    * When the oldest frame in flight last made progress, or when an idle stream got its last ack.
@@ -105,6 +123,7 @@ export class OutgoingStream {
     this.#epochsSent = sendsAllEpochs ? 0 : this.#sharedEpochs();
     this.#next = context.progress.acked + 1;
     this.#retryFrom = context.retryFrom;
+    this.#tableSent = context.progress.tableVersion;
     this.#lastActivityAt = now;
   }
 
@@ -146,6 +165,7 @@ export class OutgoingStream {
   #fill(now: number): void {
     const { log, keys } = this.#context.replica;
     if (this.isProbing) this.#probe(now);
+    else if (this.#maySendTable) this.#send(this.next - 1, now);
     while (this.#maySend) {
       const last = this.#loadedEnd();
       if (last === null) return;
@@ -175,9 +195,23 @@ export class OutgoingStream {
     return null;
   }
 
-  /** Records the ack of the oldest frame in flight. */
-  acked(now: number): void {
-    this.inFlight.shift();
+  get #lacksTable(): boolean {
+    return lacksTable(this.#context.table, this.#context.progress, this.#tableSent);
+  }
+
+  get #maySendTable(): boolean {
+    if (!this.#lacksTable) return false;
+    const updates = this.inFlight.filter(({ tableVersion }) => tableVersion !== undefined);
+    return updates.length < TABLE_FRAMES_MAX;
+  }
+
+  /** Records the ack of the oldest frame in flight, and the version of the consumer table in that ack. */
+  acked(now: number, tableVersion = -1): void {
+    const { progress } = this.#context;
+    const { tableVersion: sent = -1 } = this.inFlight.shift() as SentFrame;
+    progress.tableVersion = Math.max(progress.tableVersion, Math.min(tableVersion, sent));
+    // The secondary has ignored an update that overtook an earlier one.
+    if (tableVersion < sent) this.#tableSent = progress.tableVersion;
     this.#lastActivityAt = now;
     this.#pauseDetector.reset();
   }
@@ -301,7 +335,7 @@ export class OutgoingStream {
     // If every entry that the secondary is missing was trimmed, send only the new log start.
     const { start, length } = replica.log;
     const isTrimmed = progress.acked < start - 1 && this.next > length;
-    if (this.inFlight.length === 0 && (progress.mustCompare || isTrimmed)) {
+    if (this.inFlight.length === 0 && (progress.mustCompare || isTrimmed || this.#lacksTable)) {
       this.#send(this.next - 1, now);
     }
   }
@@ -335,10 +369,16 @@ export class OutgoingStream {
     this.#sentAt = now;
     this.#next = to + 1;
     const isPartial = part.hasMore;
-    this.inFlight.push({ from, to, atSend: progress.snapshot(now), isPartial });
+    // The table gets frames without messages, so that neither limits the size of the other.
+    const hasTable = to < from && !isPartial && this.#lacksTable;
+    const consumers = hasTable ? this.#context.table.updateFrom(this.#tableSent) : undefined;
+    this.#tableSent = consumers?.count ?? this.#tableSent;
+    const tableVersion = consumers?.count;
+    this.inFlight.push({ from, to, atSend: progress.snapshot(now), isPartial, tableVersion });
     if (!isPartial) this.#retryFrom = null;
     if (!isPartial) [this.#committedSent, this.#startSent] = [committed, log.start];
-    const frame = { logId, epoch, writer, committed, log, keys, from, to, epochs, part };
+    const entries = { logId, epoch, writer, committed, log, keys, from, to, epochs, part };
+    const frame = consumers === undefined ? entries : { ...entries, consumers };
     const bootId = progress.bootId as string;
     const completeness = completeFrom === null ? {} : { completeFrom };
     sendFrame(epochs === null ? frame : { ...frame, bootId, ...completeness });

@@ -1,5 +1,6 @@
 /** The configuration, shared context and effects of a `Peer`. */
 
+import type { TableFeed } from '../consumers/table-feed.ts';
 import type { Replica } from '../log/replica.ts';
 import type { HeartbeatRequest, OutgoingFrame } from '../protocol.ts';
 import type { LogEvent } from '../rejection.ts';
@@ -37,6 +38,7 @@ export interface PeerContext {
   readonly config: PeerConfig;
   readonly replica: Replica;
   readonly voters: Voters;
+  readonly table: TableFeed;
   /** The id of the last heartbeat that the master sent to any peer. */
   readonly heartbeatIds: { last: number };
   readonly effects: PeerEffects;

@@ -24,7 +24,7 @@ import { type LogEvent, seqFields } from '../rejection.ts';
 import { claimOf } from '../voters.ts';
 import { FailureDetector, type Status } from './failure-detector.ts';
 import { HeartbeatScheduler, NEVER_CONFIRMED } from './heartbeat.ts';
-import { OutgoingStream } from './outgoing-stream.ts';
+import { lacksTable, OutgoingStream } from './outgoing-stream.ts';
 import type { PeerContext } from './peer-ports.ts';
 import { Progress, type ProgressAtSend, type ProgressChange } from './progress.ts';
 import { isLogMatched, validateAck, validateHeartbeat } from './response-validation.ts';
@@ -86,8 +86,12 @@ export class Peer {
   get countedLength(): number {
     const start = this.#replica.newestEpochStart;
     const { acked } = this.progress;
-    const counts = this.#context.voters.isFixed ? this.isMember : this.isComplete;
-    return acked >= start.firstSeq - 1 && counts ? acked : 0;
+    return acked >= start.firstSeq - 1 && this.counts ? acked : 0;
+  }
+
+  /** Whether its acks count towards a majority. */
+  get counts(): boolean {
+    return this.#context.voters.isFixed ? this.isMember : this.isComplete;
   }
 
   /** Whether the secondary is complete, as of its last heartbeat; false before the first. */
@@ -248,7 +252,7 @@ export class Peer {
     const mayBeComplete = isLogMatched && ack.length >= completeFrom;
     const justCaughtUp = mayBeComplete && (stream.isProbing || acked < completeFrom);
     if (justCaughtUp && progress.isComplete === false) this.heartbeats.expedite(now);
-    stream.acked(now);
+    stream.acked(now, ack.consumers);
     this.#lastSeenAt = now;
     if (change === 'new-incarnation') this.#logRestart();
     // The first ack of a stream may report any length, and the next frame starts there. Later
@@ -499,7 +503,9 @@ export class Peer {
   #attemptAt(): number {
     const { progress } = this;
     const isHandshaking = progress.bootId === null && this.heartbeats.isInFlight;
-    const hasWork = this.#isBehind || progress.mustCompare || this.#retryFrom !== null;
+    const needsTable = lacksTable(this.#context.table, progress, progress.tableVersion);
+    const hasWork =
+      this.#isBehind || progress.mustCompare || this.#retryFrom !== null || needsTable;
     if (this.#stream !== null || !hasWork || isHandshaking) return Number.POSITIVE_INFINITY;
     return this.#retry.retryAt;
   }

@@ -12,6 +12,7 @@
  */
 
 import type { Ballot } from '../ballot.ts';
+import { NO_VERSION } from '../consumers/table-feed.ts';
 import { compareLists, type MemberList } from '../member-list.ts';
 import type { HeartbeatResponse } from '../protocol.ts';
 import type { StorageClaim } from '../voters.ts';
@@ -70,6 +71,8 @@ export class Progress {
   list: MemberList | null = null;
   /** Whether it runs a version without member lists; null until it responds. */
   isLegacy: boolean | null = null;
+  /** The version of this master's consumer table that this incarnation has acknowledged. */
+  tableVersion = NO_VERSION;
   /** The features that it last announced; see `features.ts`. */
   features: readonly string[] | undefined;
   /** The last reports of the disks that responded here earlier, by disk id. */
@@ -182,6 +185,7 @@ export class Progress {
     this.reachability = {};
     this.isLegacy = null;
     this.features = undefined;
+    this.tableVersion = NO_VERSION;
     this.#incarnations += 1;
     this.acked = 0;
     this.bootId = null;

@@ -9,6 +9,7 @@ import { STATUSES } from '../../core/replication/failure-detector.ts';
 import type { SecondaryHealth } from '../../core/replication/secondary-health.ts';
 import { formatMetric, type Sample } from '../../wire/exposition.ts';
 import type { Scrubber } from '../scrubber.ts';
+import { CONSUMER_METRIC_NAMES } from './consumer-metrics.ts';
 import { type LoopDelay, RESOLUTION_MS } from './loop-delay.ts';
 import type { MasterCounts } from './master-counts.ts';
 
@@ -268,6 +269,7 @@ function perSecondary(value: (health: SecondaryHealth, view: MasterView) => numb
 export const METRIC_NAMES = {
   all: [NODE_METRICS, MASTER_METRICS, SECONDARY_METRICS].flatMap(Object.keys),
   ofMembers: Object.keys(MEMBER_METRICS),
+  ofConsumers: CONSUMER_METRIC_NAMES,
 };
 
 /** The body of `GET /metrics`. */

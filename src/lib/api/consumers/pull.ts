@@ -1,0 +1,160 @@
+/**
+ * `POST /consumers/{name}/pull` at the master: settles deliveries, waits for messages if asked to,
+ * and responds once a majority has the resulting state. A deposed master therefore delivers nothing.
+ */
+import type { ServerResponse } from 'node:http';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { type Consumer, type DeliveryId, prefixOf } from '../../core/consumers/consumer.ts';
+import { DEAD_MAX } from '../../core/consumers/settings.ts';
+import type { ConsumerState } from '../../core/consumers/state.ts';
+import { DamagedError } from '../../core/log/cold-log.ts';
+import type { Log } from '../../core/log/log.ts';
+import type { Master } from '../../core/master.ts';
+import type { WaitPreference } from '../../http/headers.ts';
+import { PULL_BYTES_MAX, PULL_WAIT_MS_MAX } from '../../http/limits.ts';
+import { problemOf } from '../../http/problems.ts';
+import { type RequestContext, sendJson } from '../../http/request-context.ts';
+import { deliveryIdText, type PullRequest } from '../../wire/consumer-requests.ts';
+import { tagsField } from '../../wire/tags.ts';
+import type { NodePort } from '../ports.ts';
+import { textOf } from '../serializers.ts';
+import { awaitVisible } from '../sse-tail.ts';
+import { noSuchConsumer, replicated } from './access.ts';
+
+export const STOPPED = `the consumer has ${DEAD_MAX} dead letters, and delivers nothing until some are retried or acknowledged`;
+
+/** Encodes the messages of one consumer. `fields` are more JSON members, each with a leading comma. */
+export function deliveryEncoder(log: Log, state: ConsumerState) {
+  const prefix = prefixOf(state);
+  let [time, timeField] = [0, ''];
+  return (seq: number, attempt: number, serial: number, fields = ''): string => {
+    if (log.timeAt(seq) !== time) {
+      time = log.timeAt(seq);
+      timeField = time === 0 ? '' : `,"time":"${new Date(time).toISOString()}"`;
+    }
+    const entry = `"seq":${seq}${timeField}${tagsField(log.tagsAt(seq))},"message":${textOf(log, seq)}`;
+    // A prefix and a counter in base 36, so that an index on disk stores the keys of results as a range.
+    const key = `${state.id}${seq.toString(36)}`;
+    const id = deliveryIdText({ prefix, seq, serial });
+    return `{"id":"${id}",${entry},"attempt":${attempt},"idempotencyKey":"${key}"${fields}}`;
+  };
+}
+
+export class Pull {
+  readonly #port: NodePort;
+  readonly #master: Master;
+  readonly #consumer: Consumer;
+  readonly #context: RequestContext;
+  readonly #request: PullRequest;
+  readonly #ids: DeliveryId[] = [];
+  /** Encoded when they are taken, because retention may remove them before the response. */
+  #messages = '';
+
+  constructor(
+    port: NodePort,
+    master: Master,
+    consumer: Consumer,
+    context: RequestContext,
+    request: PullRequest,
+  ) {
+    this.#port = port;
+    this.#master = master;
+    this.#consumer = consumer;
+    this.#context = context;
+    this.#request = request;
+  }
+
+  async run(preference: WaitPreference | null): Promise<void> {
+    const [port, consumer, request] = [this.#port, this.#consumer, this.#request];
+    const { res } = this.#context;
+    const deadline = port.now() + Math.min(preference?.waitMs ?? 0, PULL_WAIT_MS_MAX);
+    const { ack, nack, extend, release } = request;
+    // Even a report that changes nothing here needs a majority: a newer master may have made the delivery.
+    if (ack.length + nack.length + extend.length + release.length > 0)
+      this.#master.consumers.changed(consumer);
+    port.flushSoon();
+    const expired = consumer.settle(request, port.now());
+    try {
+      if (request.max > 0) await this.#collect(expired.length > 0 ? 0 : deadline);
+      const skipped = res.destroyed ? 0 : consumer.reportSkipped();
+      await replicated(port, this.#master);
+      const rest = JSON.stringify({
+        expired: expired.map(deliveryIdText),
+        skipped: skipped || undefined,
+        stopped: consumer.isStopped ? STOPPED : undefined,
+      });
+      const headers = this.#context.logHeaders();
+      if (preference !== null) headers.push('Preference-Applied', preference.applied);
+      if (res.destroyed) this.#release();
+      else sendJson(res, 200, `{"messages":[${this.#messages}],${rest.slice(1)}`, headers);
+    } catch (error) {
+      this.#release();
+      throw error;
+    }
+  }
+
+  /** Whether this master may still change the consumer. */
+  get #isActive(): boolean {
+    const { consumers, fencedBy } = this.#master;
+    return fencedBy === null && consumers.get(this.#consumer.state.name) === this.#consumer;
+  }
+
+  /** Returns the messages that no worker will get, so that they do not wait for their timeout. */
+  #release(): void {
+    if (!this.#isActive) return;
+    this.#consumer.settle({ ack: [], nack: [], extend: [], release: this.#ids }, this.#port.now());
+    this.#port.flushSoon();
+  }
+
+  /** Takes messages. Waits until `deadline` if there is nothing to report. */
+  async #collect(deadline: number): Promise<void> {
+    const [port, consumer] = [this.#port, this.#consumer];
+    const { res } = this.#context;
+    for (;;) {
+      const hasMore = this.#take();
+      const { skipped, reported, name } = consumer.state;
+      const hasNews = this.#ids.length > 0 || skipped > reported;
+      if (hasMore) await nextTurn();
+      else if (hasNews || port.now() >= deadline) return;
+      else if (await this.#awaitWork(res, deadline)) return;
+      const rejection = this.#master.writeRejection();
+      if (rejection !== null) throw problemOf(rejection);
+      if (!this.#isActive) throw problemOf(noSuchConsumer(name));
+      if (res.destroyed) return;
+    }
+  }
+
+  /** Returns whether it has stopped only to let other requests run. */
+  #take(): boolean {
+    const { log, committed } = this.#master;
+    const { state } = this.#consumer;
+    const [encode, prefix] = [deliveryEncoder(log, state), prefixOf(state)];
+    try {
+      return this.#consumer.take(committed, this.#port.now(), (seq, attempt, serial) => {
+        this.#messages += (this.#ids.length > 0 ? ',' : '') + encode(seq, attempt, serial);
+        this.#ids.push({ prefix, seq, serial });
+        return this.#ids.length < this.#request.max && this.#messages.length < PULL_BYTES_MAX;
+      });
+    } catch (error) {
+      // The messages before the damage are delivered, and the next pull reports it.
+      if (error instanceof DamagedError && this.#ids.length > 0) return false;
+      throw error;
+    }
+  }
+
+  /** Waits until a match is committed or the consumer changes. Returns true if the node is stopping. */
+  async #awaitWork(res: ServerResponse, deadline: number): Promise<boolean> {
+    const port = this.#port;
+    const { filter, isBlocked, listeners, state } = this.#consumer;
+    const wake = { now: () => {} };
+    const onChange = () => wake.now();
+    const watch = port.tagWatches.majority;
+    const watcher = filter === null || isBlocked ? null : watch.watch(filter, onChange);
+    const seq = filter === null && !isBlocked ? state.next : Number.MAX_SAFE_INTEGER;
+    listeners.add(onChange);
+    const end = await awaitVisible(port, res, seq, deadline, 'majority', wake);
+    listeners.delete(onChange);
+    if (watcher !== null) watch.cancel(watcher);
+    return end === 'stopping';
+  }
+}

@@ -1,0 +1,228 @@
+/**
+ * The routes under `/consumers`. With elections, every node forwards them to the master. With a fixed
+ * master, the other nodes serve the reads from their own copy, and reject the rest with 405.
+ */
+import { randomBytes } from 'node:crypto';
+import type { ConsumerState } from '../../core/consumers/state.ts';
+import { parsePrefer } from '../../http/headers.ts';
+import { CONSUMER_BODY_BYTES_MAX } from '../../http/limits.ts';
+import { HttpProblem, problemOf } from '../../http/problems.ts';
+import { decodePathSegment, parseQuery } from '../../http/query.ts';
+import { type RequestContext, sendJson } from '../../http/request-context.ts';
+import { JSON_ONLY, type Route, route } from '../../http/server.ts';
+import {
+  parseConsumerName,
+  parsePull,
+  parseRetry,
+  parseSettings,
+} from '../../wire/consumer-requests.ts';
+import { parseJson } from '../../wire/fields.ts';
+import { ForwardedRequest } from '../forward/forwarded-request.ts';
+import {
+  confirmUnlessReplaced,
+  isForwarded,
+  MasterRetry,
+  NOT_MASTER_PROBLEMS,
+} from '../forward/master-retry.ts';
+import { readJsonBody } from '../json-body.ts';
+import { isElected } from '../leadership-check.ts';
+import { type NodePort, requireMaster } from '../ports.ts';
+import {
+  noSuchConsumer,
+  rejectConfirmed,
+  replicated,
+  requireWritable,
+  withConsumer,
+} from './access.ts';
+import { Pull } from './pull.ts';
+import type { ConsumerViews } from './views.ts';
+
+/** Twelve characters in base64, the prefix length of a key with a counter (`key-parts.ts`). */
+const ID_BYTES = 9;
+const NO_BODY = Buffer.from('{}');
+
+type Serve = () => Promise<void>;
+
+/** @param electionWaitMs how long a request waits for a master; null if the master is fixed */
+export function consumerRoutes(
+  port: NodePort,
+  views: ConsumerViews,
+  electionWaitMs: number | null,
+): Route[] {
+  const api = new ConsumerApi(port, views, electionWaitMs);
+  const one = (method: Route['method'], path: string, handle: Route['handle']) =>
+    route(method, `/consumers${path}`, 'client', JSON_ONLY, (context) => {
+      context.log = port.core;
+      if (path !== '/{}/dead') parseQuery(context.query, []);
+      return handle(context);
+    });
+  return [
+    one('GET', '', (context) => api.list(context)),
+    one('GET', '/{}', (context) => api.describe(context)),
+    one('GET', '/{}/dead', (context) => api.dead(context)),
+    one('PUT', '/{}', (context) => api.put(context)),
+    one('DELETE', '/{}', (context) => api.delete(context)),
+    one('POST', '/{}/pull', (context) => api.pull(context)),
+    one('POST', '/{}/retry', (context) => api.retry(context)),
+  ];
+}
+
+class ConsumerApi {
+  readonly #port: NodePort;
+  readonly #views: ConsumerViews;
+  readonly #electionWaitMs: number | null;
+
+  constructor(port: NodePort, views: ConsumerViews, electionWaitMs: number | null) {
+    this.#port = port;
+    this.#views = views;
+    this.#electionWaitMs = electionWaitMs;
+  }
+
+  list(context: RequestContext): Promise<void> {
+    return this.#read(context, async () => {
+      respond(context, 200, { consumers: await this.#views.list() });
+    });
+  }
+
+  describe(context: RequestContext): Promise<void> {
+    const name = nameIn(context);
+    return this.#read(context, async () => {
+      respond(context, 200, await this.#views.describe(this.#stateOf(name)));
+    });
+  }
+
+  dead(context: RequestContext): Promise<void> {
+    const name = nameIn(context);
+    return this.#read(context, () => this.#views.sendDead(this.#stateOf(name), context));
+  }
+
+  put(context: RequestContext): void {
+    const port = this.#port;
+    this.#write(context, "tags=@('paid')", parseSettings, async (name, settings) => {
+      const master = requireWritable(port);
+      const id = randomBytes(ID_BYTES).toString('base64url');
+      const outcome = master.putConsumer(name, settings, id, port.now());
+      if (typeof outcome !== 'string') return rejectConfirmed(port, outcome);
+      const state = this.#stateOf(name);
+      await replicated(port, master);
+      respond(context, outcome === 'created' ? 201 : 200, await this.#views.describe(state));
+    });
+  }
+
+  delete(context: RequestContext): Promise<void> {
+    this.#requireWritesHere(context);
+    const name = nameIn(context);
+    const serve = async () =>
+      withConsumer(this.#port, name, async (consumer, master) => {
+        const rejection = master.consumers.delete(consumer);
+        if (rejection !== null) throw problemOf(rejection);
+        await replicated(this.#port, master);
+        respond(context, 200, { name, deleted: true });
+      });
+    return this.#atMaster(context, null, serve);
+  }
+
+  pull(context: RequestContext): void {
+    const preference = parsePrefer(context.req.headers.prefer);
+    this.#write(context, 'max=10', parsePull, async (name, request) =>
+      withConsumer(this.#port, name, (consumer, master) =>
+        new Pull(this.#port, master, consumer, context, request).run(preference),
+      ),
+    );
+  }
+
+  retry(context: RequestContext): void {
+    const port = this.#port;
+    this.#write(context, 'seqs=@(17)', parseRetry, async (name, seqs) =>
+      withConsumer(port, name, async (consumer, master) => {
+        master.consumers.changed(consumer);
+        const retried = consumer.retry(seqs, port.now());
+        await replicated(port, master);
+        respond(context, 200, { retried });
+      }),
+    );
+  }
+
+  #stateOf(name: string): ConsumerState {
+    const state = this.#port.core.consumerTable.consumers.get(name);
+    if (state === undefined) throw problemOf(noSuchConsumer(name));
+    return state;
+  }
+
+  get #isElected(): boolean {
+    return this.#electionWaitMs !== null && isElected(this.#port);
+  }
+
+  #read(context: RequestContext, serve: Serve): Promise<void> {
+    const port = this.#port;
+    return this.#atMaster(context, null, async () => {
+      if (this.#isElected) {
+        await confirmUnlessReplaced(port);
+        requireMaster(port);
+      }
+      // A fixed master does not know the consumers until it has recovered them.
+      if (port.core.activeMaster?.leadership === null) requireWritable(port);
+      await serve();
+    });
+  }
+
+  /** Reads and validates the body, which may be absent, and serves the request at the master. */
+  #write<Body>(
+    context: RequestContext,
+    example: string,
+    parse: (body: unknown) => Body,
+    serve: (name: string, body: Body) => Promise<void>,
+  ): void {
+    this.#requireWritesHere(context);
+    const name = nameIn(context);
+    const onBody = (bytes: Uint8Array) => {
+      const body = parse(parseJson(bytes));
+      // The buffer is reused after this call.
+      const copy = this.#isElected ? Buffer.from(bytes) : null;
+      return this.#atMaster(context, copy, () => serve(name, body));
+    };
+    const { 'content-length': length = '0', 'transfer-encoding': encoding } = context.req.headers;
+    // A web page can send a POST without a body to any site, but not one with this content type.
+    const mayBeEmpty = context.req.method === 'PUT' || context.req.headers.origin === undefined;
+    if (length === '0' && encoding === undefined && mayBeEmpty)
+      onBody(NO_BODY).catch((error: unknown) => context.fail(error));
+    else readJsonBody(context, CONSUMER_BODY_BYTES_MAX, example, onBody);
+  }
+
+  #requireWritesHere({ req }: RequestContext): void {
+    if (this.#isElected || this.#port.core.activeMaster !== null) return;
+    const detail = 'this request goes to the master; a secondary only lists the consumers';
+    const headers = { Allow: req.method === 'POST' ? '' : 'GET, HEAD' };
+    throw new HttpProblem('method-not-allowed', detail, {}, headers);
+  }
+
+  /** Serves the request here if this node is the master, and otherwise, or if it steps down, forwards it. */
+  async #atMaster(context: RequestContext, body: Uint8Array | null, serve: Serve): Promise<void> {
+    const port = this.#port;
+    if (!this.#isElected || isForwarded(context)) return serve();
+    try {
+      if (port.core.activeMaster !== null) return await serve();
+    } catch (error) {
+      const isDeposed = error instanceof HttpProblem && NOT_MASTER_PROBLEMS.includes(error.problem);
+      if (!isDeposed || port.core.activeMaster !== null) throw error;
+    }
+    // Only a pull waits. With `wait=0` it is an ordinary request, which may wait for a master.
+    const preference = context.path.endsWith('/pull')
+      ? parsePrefer(context.req.headers.prefer)
+      : null;
+    const wait = preference?.waitMs ? preference : null;
+    const retry = new MasterRetry(port, context, wait, this.#electionWaitMs as number, false);
+    context.res.once('close', () => retry.cancel());
+    await retry.run(
+      new ForwardedRequest(context, preference, serve, { body, feature: 'consumers' }),
+    );
+  }
+}
+
+function nameIn({ parameter }: RequestContext): string {
+  return parseConsumerName(decodePathSegment(parameter));
+}
+
+function respond(context: RequestContext, status: number, body: object): void {
+  sendJson(context.res, status, JSON.stringify(body), context.logHeaders());
+}

@@ -1,0 +1,110 @@
+/** Describes the consumers, on any node: their settings and counts, and their dead letters. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { prefixOf } from '../../core/consumers/consumer.ts';
+import { DEAD_MAX } from '../../core/consumers/settings.ts';
+import { type ConsumerState, DEAD } from '../../core/consumers/state.ts';
+import { type ConsumerCounts, countMessages, countOpen } from '../../core/consumers/status.ts';
+import { unlessDamaged } from '../../core/log/cold-log.ts';
+import type { Role } from '../../core/role.ts';
+import { SEARCH_SLICE_MS } from '../../http/limits.ts';
+import { parseQuery, positiveParameter } from '../../http/query.ts';
+import { type RequestContext, readyForMore } from '../../http/request-context.ts';
+import { deliveryIdText } from '../../wire/consumer-requests.ts';
+import { deliveryEncoder, STOPPED } from './pull.ts';
+
+/** A count that takes longer is reused for `REUSE_FACTOR` times as long, which bounds its share of the CPU. */
+const [SLOW_COUNT_MS, REUSE_FACTOR] = [250, 10];
+const DEAD_CHUNK_BYTES = 16 * 1024;
+
+export type ConsumerView = Awaited<ReturnType<ConsumerViews['describe']>>;
+
+export class ConsumerViews {
+  readonly #core: Role;
+  readonly #slowCounts = new WeakMap<
+    ConsumerState,
+    { backlog: number; oldestTime: number; until: number }
+  >();
+
+  constructor(core: Role) {
+    this.#core = core;
+  }
+
+  /** All consumers, by name. */
+  async list(): Promise<ConsumerView[]> {
+    const states = [...this.#core.consumerTable.consumers.values()];
+    const views: ConsumerView[] = [];
+    let yieldAt = performance.now() + SEARCH_SLICE_MS;
+    for (const state of states.sort((a, b) => (a.name < b.name ? -1 : 1))) {
+      views.push(await this.describe(state));
+      if (performance.now() < yieldAt) continue;
+      await nextTurn();
+      yieldAt = performance.now() + SEARCH_SLICE_MS;
+    }
+    return views;
+  }
+
+  async describe(state: ConsumerState) {
+    const { name, settings } = state;
+    const { oldestTime, ...counts } = await this.#count(state);
+    const lagMs = oldestTime === 0 ? 0 : Math.max(0, Date.now() - oldestTime);
+    // One alternative is shown in the short form, as it is usually written.
+    const tags = settings.tags?.length === 1 ? settings.tags[0] : settings.tags;
+    const stopped = counts.dead >= DEAD_MAX ? { stopped: STOPPED } : {};
+    return { name, ...settings, tags, ...counts, lagMs, ...stopped };
+  }
+
+  async #count(state: ConsumerState): Promise<ConsumerCounts> {
+    const began = performance.now();
+    const slow = this.#slowCounts.get(state);
+    if (slow !== undefined && began < slow.until)
+      return { ...countOpen(state), backlog: slow.backlog, oldestTime: slow.oldestTime };
+    const steps = countMessages(state, this.#core.log, this.#core.committed);
+    for (let [sliceAt, busyMs] = [began, 0]; ; ) {
+      const step = steps.next();
+      const now = performance.now();
+      if (step.done) {
+        const until = now + REUSE_FACTOR * busyMs;
+        if (busyMs > SLOW_COUNT_MS) this.#slowCounts.set(state, { ...step.value, until });
+        return step.value;
+      }
+      if (now - sliceAt < SEARCH_SLICE_MS) continue;
+      busyMs += now - sliceAt;
+      await nextTurn();
+      sliceAt = performance.now();
+    }
+  }
+
+  /** Responds with the dead letters in log order; `from` and `limit` select a page. */
+  async sendDead(state: ConsumerState, context: RequestContext): Promise<void> {
+    const { res, query } = context;
+    const { log } = this.#core;
+    const parameters = parseQuery(query, ['from', 'limit']);
+    const from = positiveParameter(parameters, 'from', 1);
+    const dead = [...state.open.values()]
+      .filter(({ status, seq }) => status === DEAD && seq >= from)
+      .map((message) => ({ ...message }))
+      .sort((a, b) => a.seq - b.seq)
+      .slice(0, positiveParameter(parameters, 'limit', Number.MAX_SAFE_INTEGER));
+    const encode = deliveryEncoder(log, state);
+    const headers = ['Content-Type', 'application/json', 'Cache-Control', 'no-store'];
+    res.writeHead(200, [...headers, ...context.logHeaders()]);
+    let text = '{"messages":[';
+    for (const [index, { seq, attempts, serial, error }] of dead.entries()) {
+      const errorField = `,"error":${JSON.stringify(error)}`;
+      // This node may lag, or have damage; the dead letter is then listed without its message.
+      const id = deliveryIdText({ prefix: prefixOf(state), seq, serial });
+      const bare = () => `{"id":"${id}","seq":${seq},"attempt":${attempts}${errorField}}`;
+      const isHere = seq >= log.start && seq <= this.#core.committed;
+      text += index === 0 ? '' : ',';
+      text += isHere
+        ? unlessDamaged(() => encode(seq, attempts, serial, errorField), bare)
+        : bare();
+      if (text.length < DEAD_CHUNK_BYTES) continue;
+      res.write(text);
+      text = '';
+      await readyForMore(res);
+      if (res.destroyed) return;
+    }
+    res.end(`${text}]}\n`);
+  }
+}

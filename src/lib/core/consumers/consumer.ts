@@ -1,0 +1,459 @@
+/**
+ * One consumer on the master: which messages a pull gets, and what acks, nacks and timeouts do. It
+ * changes the replicated state in place and notes what has changed. Deadlines and keys are not
+ * replicated; a new master restarts the first and reads the second from the log.
+ *
+ * A method that reads the log may throw a `DamagedError`, and leaves the state consistent if it does.
+ */
+import type { Log } from '../log/log.ts';
+import { DEAD_MAX, ERROR_LENGTH_MAX, OPEN_MAX, RETRY_BASE_MS, RETRY_MAX_MS } from './settings.ts';
+import {
+  type ConsumerState,
+  DEAD,
+  DELAYED,
+  IN_FLIGHT,
+  type OpenMessage,
+  READY,
+  Selector,
+} from './state.ts';
+
+/** Identifies one delivery. `prefix` names the consumer and its generation. */
+export interface DeliveryId {
+  readonly prefix: string;
+  readonly seq: number;
+  readonly serial: number;
+}
+
+export interface Nack {
+  readonly id: DeliveryId;
+  readonly error: string;
+  /** Null for the usual delay. */
+  readonly retryMs: number | null;
+}
+
+/** What a worker reports about its deliveries. */
+export interface Settlement {
+  readonly ack: readonly DeliveryId[];
+  readonly nack: readonly Nack[];
+  readonly extend: readonly DeliveryId[];
+  /** Not begun: deliver them again at once, without counting an attempt. */
+  readonly release: readonly DeliveryId[];
+}
+
+/** What a consumer needs from the table that it is in. */
+export interface ConsumerHost {
+  /** Called before each change of the replicated state. */
+  changed(consumer: Consumer): void;
+  /** Whether a consumer with this many open messages may open another. */
+  mayOpen(open: number): boolean;
+  /** Counts open messages and the length of errors. Returns whether there was room for the error. */
+  account(open: number, errorLength: number): boolean;
+  /** A timer is due at this time. */
+  dueAt(at: number): void;
+}
+
+/** A key with an open message. */
+interface Key {
+  readonly tag: string;
+  /** No later message of the key has been passed over; Infinity if unknown. */
+  lastSeq: number;
+}
+
+/** The work of one `take` or one retention pass, in messages. A step of a search counts as `STEP_WORK`. */
+export const [WORK_MAX, STEP_WORK] = [10_000, 250];
+/** How many matches are found ahead of the position. */
+const LOOKAHEAD = 1024;
+/** Delayed messages are checked at most this often, in ms. */
+const DELAY_RESOLUTION_MS = 10;
+const TIMED_OUT = 'the ack timeout has passed';
+const NOT_KEPT = '(not kept: the dead letters have too much error text)';
+
+export function prefixOf({ id, generation }: ConsumerState): string {
+  return `${id}${generation}`;
+}
+
+export class Consumer {
+  readonly state: ConsumerState;
+  /** The seqs of the open messages that have changed since the last version. */
+  readonly changedSeqs = new Set<number>();
+  /** Called, once each, when a pull that found nothing should try again. */
+  readonly listeners = new Set<() => void>();
+  readonly #selector: Selector;
+  readonly #host: ConsumerHost;
+  readonly #ready = new Set<OpenMessage>();
+  /** Ack deadlines, ascending, because all have the same timeout. */
+  readonly #inFlight = new Map<OpenMessage, number>();
+  readonly #delayed = new Map<OpenMessage, number>();
+  #delayedDueAt = Number.POSITIVE_INFINITY;
+  #dead = 0;
+  /** The keys of the open messages, by tag and by seq; null until first needed. */
+  #keys: { readonly byTag: Map<string, Key>; readonly bySeq: Map<number, Key> } | null = null;
+  /** The matches from `next` to `#searchedTo`, in reverse order. */
+  #found: number[] = [];
+  #searchedTo = 0;
+
+  constructor(state: ConsumerState, log: Log, host: ConsumerHost, now: number) {
+    this.state = state;
+    this.#selector = new Selector(log, state.settings);
+    this.#host = host;
+    for (const message of [...state.open.values()].sort((a, b) => a.seq - b.seq)) {
+      host.account(1, message.error.length);
+      this.#enter(message, now, retryDelayMs(message));
+    }
+  }
+
+  get filter(): Selector['filter'] {
+    return this.#selector.filter;
+  }
+
+  /** Whether it has stopped because of too many dead letters. */
+  get isStopped(): boolean {
+    return this.#dead >= DEAD_MAX;
+  }
+
+  /** Whether only a change of the consumer, not a new message, can lead to a delivery. */
+  get isBlocked(): boolean {
+    return !this.#mayDeliver || !this.#mayOpen;
+  }
+
+  get #mayDeliver(): boolean {
+    return !this.isStopped && this.#inFlight.size < this.state.settings.maxInFlight;
+  }
+
+  get #mayOpen(): boolean {
+    const { size } = this.state.open;
+    return size < OPEN_MAX && this.#host.mayOpen(size);
+  }
+
+  // --- workers ---------------------------------------------------------------------------------
+
+  /** Applies a worker's report, and returns the ids whose timeout had passed. */
+  settle({ ack, nack, extend, release }: Settlement, now: number): DeliveryId[] {
+    this.expire(now);
+    const expired: DeliveryId[] = [];
+    const prefix = prefixOf(this.state);
+    const inFlight = (id: DeliveryId, apply: (message: OpenMessage) => void) => {
+      const message = id.prefix === prefix ? this.state.open.get(id.seq) : undefined;
+      if (message?.status === IN_FLIGHT && message.serial === id.serial) apply(message);
+      else expired.push(id);
+    };
+    for (const id of ack) {
+      const message = this.state.open.get(id.seq);
+      if (id.prefix !== prefix) expired.push(id);
+      else if (message !== undefined) {
+        const isAwaited = message.status === IN_FLIGHT || message.status === DEAD;
+        if (!isAwaited || message.serial !== id.serial) expired.push(id);
+        this.#finish(message, message.seq + 1);
+      }
+    }
+    for (const { id, error, retryMs } of nack)
+      inFlight(id, (message) => this.#fail(message, error, retryMs ?? retryDelayMs(message), now));
+    for (const id of extend) inFlight(id, (message) => this.#restartTimeout(message, now));
+    for (const id of release) {
+      inFlight(id, (message) => {
+        message.attempts -= 1;
+        this.#move(message, READY, now);
+      });
+    }
+    if (ack.length + nack.length + release.length > 0) this.wake();
+    return expired;
+  }
+
+  /**
+   * Delivers messages up to `committed`, until `deliver` returns false. It gets each message before
+   * the message is in flight, with the attempt and serial that it will have.
+   * @returns whether more work might yield more messages
+   */
+  take(
+    committed: number,
+    now: number,
+    deliver: (seq: number, attempt: number, serial: number) => boolean,
+  ): boolean {
+    this.expire(now);
+    for (let work = 0; this.#mayDeliver; work += 1) {
+      if (work >= WORK_MAX) return true;
+      const [message] = this.#ready;
+      if (message !== undefined) {
+        const wantsMore = deliver(message.seq, message.attempts + 1, message.serial + 1);
+        message.attempts += 1;
+        message.serial += 1;
+        this.#move(message, IN_FLIGHT, now);
+        if (!wantsMore) break;
+      } else if (!this.#mayOpen) break;
+      else if (this.#found.length > 0) this.#openNext();
+      else if (this.#search(committed)) work += STEP_WORK;
+      else break;
+    }
+    return false;
+  }
+
+  /** Makes dead letters ready again: those at `seqs`, or all for null. Returns how many. */
+  retry(seqs: readonly number[] | null, now: number): number {
+    let count = 0;
+    for (const seq of seqs ?? this.state.open.keys()) {
+      const message = this.state.open.get(seq);
+      if (message?.status !== DEAD) continue;
+      message.attempts = 0;
+      this.#move(message, READY, now);
+      count += 1;
+    }
+    this.wake();
+    return count;
+  }
+
+  /** The number of skipped matches that no pull has reported yet. They count as reported afterwards. */
+  reportSkipped(): number {
+    const count = this.state.skipped - this.state.reported;
+    if (count > 0) this.#host.changed(this);
+    this.state.reported = this.state.skipped;
+    return count;
+  }
+
+  /** Call after the ack timeout has changed. */
+  restartTimeouts(now: number): void {
+    for (const message of [...this.#inFlight.keys()]) this.#restartTimeout(message, now);
+  }
+
+  wake(): void {
+    const listeners = [...this.listeners];
+    this.listeners.clear();
+    for (const listener of listeners) listener();
+  }
+
+  /** Ends the deliveries and delays that are due, and schedules the next timer. */
+  expire(now: number): void {
+    const before = this.#ready.size + this.#dead;
+    for (const [message, deadline] of this.#inFlight) {
+      if (deadline > now) {
+        this.#host.dueAt(deadline);
+        break;
+      }
+      this.#fail(message, TIMED_OUT, 0, now);
+    }
+    if (now >= this.#delayedDueAt) {
+      let next = Number.POSITIVE_INFINITY;
+      for (const [message, dueAt] of this.#delayed) {
+        if (dueAt <= now) this.#move(message, READY, now);
+        else next = Math.min(next, dueAt);
+      }
+      this.#delayedDueAt = Math.max(next, now + DELAY_RESOLUTION_MS);
+    }
+    this.#host.dueAt(this.#delayedDueAt);
+    if (this.#ready.size + this.#dead > before) this.wake();
+  }
+
+  // --- retention -------------------------------------------------------------------------------
+
+  /** The first seq that the consumer still needs. */
+  get floor(): number {
+    let floor = this.state.next;
+    for (const seq of this.state.open.keys()) floor = Math.min(floor, seq);
+    return floor;
+  }
+
+  /**
+   * Moves towards `start`, because retention is about to remove the messages before it. Their matches
+   * count as skipped; with `holdRetention` it stops at the first match instead. Returns the work done.
+   */
+  skipBefore(start: number): number {
+    const { state } = this;
+    const { holdRetention } = state.settings;
+    const isCounted = this.filter !== null || state.settings.orderBy !== null;
+    let work = 0;
+    const end = state.open.size > 0 && isCounted ? Math.min(start, this.floor + WORK_MAX) : start;
+    for (const message of holdRetention ? [] : [...state.open.values()]) {
+      if (message.seq >= end) continue;
+      const blocked = this.#countBlocked(message, end);
+      this.#finish(message, end);
+      state.skipped += 1 + blocked;
+      work += 1 + blocked;
+    }
+    if (this.filter === null && !holdRetention && state.next < end) {
+      state.skipped += end - state.next;
+      this.#jumpTo(end);
+    }
+    while (state.next < end && work < WORK_MAX) {
+      const seq = this.#found.at(-1);
+      if (seq === undefined) {
+        this.#search(end - 1);
+        work += STEP_WORK;
+      } else if (holdRetention || seq >= end) {
+        this.#moveTo(seq);
+        break;
+      } else {
+        this.#moveTo((this.#found.pop() as number) + 1);
+        state.skipped += 1;
+        work += 1;
+      }
+    }
+    if (state.skipped > state.reported) this.wake();
+    return work;
+  }
+
+  /** How many later messages of its key, before `end`, an open message stands for. */
+  #countBlocked({ seq }: OpenMessage, end: number): number {
+    const key = this.#loadKeys().bySeq.get(seq);
+    if (key === undefined) return 0;
+    const to = Math.min(end - 1, this.state.next - 1, key.lastSeq);
+    let count = 0;
+    for (const [seqs] of this.#selector.matches(key.tag, seq + 1, to, WORK_MAX))
+      count += seqs.length;
+    return count;
+  }
+
+  /**
+   * Gives up the messages before `start`, which can no longer be read. All unexamined ones count as
+   * skipped. An open one may have stood for later messages of its unknown key, so with `orderBy` the
+   * consumer then begins again at `start`.
+   */
+  dropBefore(start: number): void {
+    const { state } = this;
+    const lost = [...state.open.values()].filter(({ seq }) => seq < start);
+    if (lost.length === 0 && state.next >= start) return;
+    const isRestarted = lost.length > 0 && state.settings.orderBy !== null;
+    state.skipped += lost.length + Math.max(0, start - state.next);
+    for (const message of isRestarted ? [...state.open.values()] : lost) this.#close(message);
+    this.#jumpTo(isRestarted ? start : Math.max(start, state.next));
+    this.wake();
+  }
+
+  // --- internals -------------------------------------------------------------------------------
+
+  /** Does one step of the search for matches up to `to`. Returns false if there is nothing to search. */
+  #search(to: number): boolean {
+    const [step] = this.#selector.matches(null, this.state.next, to, LOOKAHEAD);
+    if (step === undefined) return false;
+    [this.#found, this.#searchedTo] = [step[0].reverse(), step[1]];
+    if (this.#found.length === 0) this.#moveTo(this.#searchedTo + 1);
+    return true;
+  }
+
+  #moveTo(next: number): void {
+    if (next !== this.state.next) this.#host.changed(this);
+    this.state.next = next;
+  }
+
+  #jumpTo(next: number): void {
+    this.#host.changed(this);
+    this.state.next = next;
+    this.#found = [];
+  }
+
+  /** Opens the next match, or passes over it if its key has an open message. */
+  #openNext(): void {
+    const seq = this.#found.at(-1) as number;
+    const tag = this.#selector.keyAt(seq);
+    const key = tag === null ? undefined : this.#loadKeys().byTag.get(tag);
+    this.#found.pop();
+    this.#moveTo((this.#found.length === 0 ? this.#searchedTo : seq) + 1);
+    if (key === undefined) this.#open(seq, tag === null ? undefined : { tag, lastSeq: seq });
+    else key.lastSeq = seq;
+  }
+
+  #open(seq: number, key: Key | undefined): void {
+    const message = { seq, status: READY, attempts: 0, serial: 0, error: '' };
+    this.state.open.set(seq, message);
+    this.#host.account(1, 0);
+    this.changedSeqs.add(seq);
+    this.#ready.add(message);
+    if (key === undefined) return;
+    this.#keys?.byTag.set(key.tag, key);
+    this.#keys?.bySeq.set(seq, key);
+  }
+
+  /** Closes a message, and opens the next one of its key from `from` on. */
+  #finish(message: OpenMessage, from: number): void {
+    const key = this.#loadKeys().bySeq.get(message.seq);
+    const successor = key && this.#firstOfKey(key, from);
+    this.#close(message);
+    if (successor !== undefined) this.#open(successor, key);
+  }
+
+  #firstOfKey({ tag, lastSeq }: Key, from: number): number | undefined {
+    const to = Math.min(lastSeq, this.state.next - 1);
+    for (const [[seq]] of this.#selector.matches(tag, from, to, 1)) {
+      if (seq !== undefined) return seq;
+    }
+    return undefined;
+  }
+
+  #close(message: OpenMessage): void {
+    this.#leave(message);
+    this.state.open.delete(message.seq);
+    this.#host.account(-1, 0);
+    const key = this.#keys?.bySeq.get(message.seq);
+    if (key === undefined) return;
+    this.#keys?.byTag.delete(key.tag);
+    this.#keys?.bySeq.delete(message.seq);
+  }
+
+  #loadKeys() {
+    if (this.#keys !== null) return this.#keys;
+    const keys = { byTag: new Map<string, Key>(), bySeq: new Map<number, Key>() };
+    for (const seq of [...this.state.open.keys()].sort((a, b) => a - b)) {
+      const tag = this.#selector.keyAt(seq);
+      if (tag === null) continue;
+      const key = { tag, lastSeq: Number.POSITIVE_INFINITY };
+      keys.byTag.set(tag, key);
+      keys.bySeq.set(seq, key);
+    }
+    this.#keys = keys;
+    return keys;
+  }
+
+  #fail(message: OpenMessage, error: string, delayMs: number, now: number): void {
+    if (message.attempts < this.state.settings.maxAttempts) {
+      this.#move(message, delayMs === 0 ? READY : DELAYED, now, delayMs);
+      return;
+    }
+    this.#move(message, DEAD, now);
+    // A dead letter has an id of its own, so that a late ack of its delivery is reported as expired.
+    message.serial += 1;
+    const text = error.slice(0, ERROR_LENGTH_MAX).toWellFormed();
+    const isKept = this.#host.account(0, text.length);
+    message.error = isKept ? text : NOT_KEPT;
+    this.#host.account(0, message.error.length - text.length);
+  }
+
+  #restartTimeout(message: OpenMessage, now: number): void {
+    this.#inFlight.delete(message);
+    this.#enter(message, now, 0);
+  }
+
+  #move(message: OpenMessage, status: number, now: number, delayMs = 0): void {
+    this.#leave(message);
+    message.status = status;
+    this.#enter(message, now, delayMs);
+  }
+
+  #leave(message: OpenMessage): void {
+    this.#host.changed(this);
+    this.changedSeqs.add(message.seq);
+    if (message.status === READY) this.#ready.delete(message);
+    else if (message.status === IN_FLIGHT) this.#inFlight.delete(message);
+    else if (message.status === DELAYED) this.#delayed.delete(message);
+    else {
+      this.#dead -= 1;
+      this.#host.account(0, -message.error.length);
+      message.error = '';
+    }
+  }
+
+  #enter(message: OpenMessage, now: number, delayMs: number): void {
+    if (message.status === READY) this.#ready.add(message);
+    else if (message.status === DEAD) this.#dead += 1;
+    else if (message.status === IN_FLIGHT) {
+      const deadline = now + this.state.settings.ackTimeoutMs;
+      this.#inFlight.set(message, deadline);
+      this.#host.dueAt(deadline);
+    } else {
+      this.#delayed.set(message, now + delayMs);
+      this.#delayedDueAt = Math.min(this.#delayedDueAt, now + delayMs);
+      this.#host.dueAt(this.#delayedDueAt);
+    }
+  }
+}
+
+function retryDelayMs({ attempts }: OpenMessage): number {
+  return Math.min(RETRY_MAX_MS, RETRY_BASE_MS * 2 ** (attempts - 1));
+}

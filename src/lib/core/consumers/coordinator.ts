@@ -1,0 +1,271 @@
+/**
+ * The consumers on a master: it takes over their table, creates and deletes them, runs their timers,
+ * and tells requests when a majority has a version. See `table.ts` for what is replicated, and
+ * `consumer.ts` for one consumer.
+ */
+import { unlessDamaged } from '../log/cold-log.ts';
+import { sharedLength } from '../log/epochs.ts';
+import type { Replica } from '../log/replica.ts';
+import type { Prepare } from '../protocol.ts';
+import type { Rejection } from '../rejection.ts';
+import { Consumer, type ConsumerHost, WORK_MAX } from './consumer.ts';
+import {
+  CONSUMERS_MAX,
+  type ConsumerSettings,
+  differingSetting,
+  OPEN_GUARANTEED,
+  TABLE_ERRORS_LENGTH_MAX,
+  TABLE_OPEN_MAX,
+} from './settings.ts';
+import type { ConsumerState } from './state.ts';
+import { newState, type TableHead } from './table.ts';
+import { NO_VERSION, TableFeed } from './table-feed.ts';
+
+/** How many of the log's newest epochs the table records. */
+const EPOCHS_KEPT = 32;
+/** The work of one retention pass for all consumers together. */
+const PASS_WORK_MAX = 4 * WORK_MAX;
+const DISK_FULL: Rejection = { kind: 'rejected', problem: 'disk-full' };
+
+export type ReplicatedEnd = 'acked' | 'time-is-up' | 'fenced' | 'stopping';
+
+interface VersionWait {
+  readonly version: number;
+  readonly deadline: number;
+  readonly onEnd: (end: ReplicatedEnd) => void;
+}
+
+export class Coordinator implements ConsumerHost {
+  readonly feed: TableFeed;
+  readonly #replica: Replica;
+  /** Returns the newest version that a majority has, given this master's own. */
+  readonly #replicated: (own: number) => number;
+  readonly #consumers = new Map<string, Consumer>();
+  #leadership: Prepare | null = null;
+  #waits: VersionWait[] = [];
+  #open = 0;
+  #errorsLength = 0;
+  /** When `tick` is next due, in ms. It may be early. */
+  nextAt = Number.POSITIVE_INFINITY;
+  /** The log may be trimmed up to here: no consumer needs less in any table that a majority has. */
+  #safeStart = 1;
+  #pendingStart: { readonly start: number; readonly version: number } | null = null;
+
+  constructor(replica: Replica, replicated: (own: number) => number) {
+    this.#replica = replica;
+    this.#replicated = replicated;
+    this.feed = new TableFeed(replica.consumers);
+  }
+
+  /** Rewrites the recovered table under this master's ballot, so that it supersedes all others. */
+  takeOver(leadership: Prepare, now: number): void {
+    this.#leadership = leadership;
+    const { consumers: table, log } = this.#replica;
+    const { head } = table;
+    if (head === null) return;
+    const from = Math.max(log.start, head.epochs[0]?.firstSeq ?? 1);
+    const shared = sharedLength(log.epochs, log.length, head.epochs, from);
+    // If the logs differ before the recorded epochs begin, it is unknown where.
+    const isUnknown = from > log.start && shared < from && !this.#hasEpochOf(head);
+    table.advance({ ...leadership, count: 0, epochs: log.epochs.slice(-EPOCHS_KEPT) });
+    for (const state of table.consumers.values()) {
+      rewind(state, isUnknown ? log.start - 1 : shared);
+      this.#start(state, now);
+    }
+  }
+
+  #hasEpochOf({ epochs: [first] }: TableHead): boolean {
+    return this.#replica.log.epochs.some(
+      ({ epoch, writer }) => epoch === first?.epoch && writer === first.writer,
+    );
+  }
+
+  #start(state: ConsumerState, now: number): void {
+    const consumer = new Consumer(state, this.#replica.log, this, now);
+    this.#consumers.set(state.name, consumer);
+    consumer.dropBefore(this.#replica.trimmedStart);
+  }
+
+  get(name: string): Consumer | undefined {
+    return this.#consumers.get(name);
+  }
+
+  /**
+   * Creates a consumer, or changes its limits.
+   * @param id a random string, used if the consumer is new
+   */
+  put(
+    name: string,
+    settings: ConsumerSettings,
+    id: string,
+    now: number,
+  ): 'created' | 'existing' | Rejection {
+    const existing = this.#consumers.get(name);
+    if (existing !== undefined) return this.#update(existing, settings, now) ?? 'existing';
+    if (this.#consumers.size >= CONSUMERS_MAX)
+      return { kind: 'rejected', problem: 'too-many-consumers', limit: CONSUMERS_MAX };
+    const { log, trimmedStart } = this.#replica;
+    const next = settings.from === 'end' ? log.length + 1 : (settings.from ?? trimmedStart);
+    const state = newState({ name, id, generation: 0, settings }, next);
+    if (!this.#define((states) => states.set(name, state))) return DISK_FULL;
+    [this.#safeStart, this.#pendingStart] = [1, null];
+    this.#start(state, now);
+    return 'created';
+  }
+
+  #update(consumer: Consumer, settings: ConsumerSettings, now: number): Rejection | null {
+    const { state } = consumer;
+    const before = state.settings;
+    const setting = differingSetting(before, settings);
+    if (setting !== undefined) return { kind: 'rejected', problem: 'consumer-differs', setting };
+    if (JSON.stringify(before) === JSON.stringify(settings)) {
+      // A new version makes a majority confirm that this node is still the master.
+      this.changed(consumer);
+      return null;
+    }
+    state.settings = settings;
+    if (!this.#define(() => {})) {
+      state.settings = before;
+      return DISK_FULL;
+    }
+    if (settings.ackTimeoutMs !== before.ackTimeoutMs) consumer.restartTimeouts(now);
+    consumer.wake();
+    return null;
+  }
+
+  /** Deletes an existing consumer. */
+  delete(consumer: Consumer): Rejection | null {
+    const { name, open } = consumer.state;
+    if (!this.#define((states) => states.delete(name))) return DISK_FULL;
+    this.#consumers.delete(name);
+    for (const { error } of open.values()) this.account(-1, -error.length);
+    consumer.wake();
+    return null;
+  }
+
+  #define(change: (states: Map<string, ConsumerState>) => void): boolean {
+    const { consumers: table, log } = this.#replica;
+    const leadership = this.#leadership as Prepare;
+    this.feed.seal();
+    const count = this.feed.version + 1;
+    const definedAt = `${leadership.epoch}/${leadership.writer}/${count}`;
+    const states = new Map(table.consumers);
+    change(states);
+    const epochs = log.epochs.slice(-EPOCHS_KEPT);
+    if (!table.define({ ...leadership, count, definedAt, epochs }, states)) return false;
+    this.feed.reset();
+    return true;
+  }
+
+  // --- replication -----------------------------------------------------------------------------
+
+  /** Calls `onEnd` once, possibly synchronously: when a majority has all changes so far, or never will. */
+  awaitReplicated(deadline: number, onEnd: VersionWait['onEnd']): void {
+    this.#waits.push({ version: this.feed.version, deadline, onEnd });
+    this.dueAt(deadline);
+    this.settle();
+  }
+
+  /** The number of requests that wait for a majority. */
+  get waiting(): number {
+    return this.#waits.length;
+  }
+
+  /** Ends the waits whose version a majority now has. */
+  settle(): void {
+    if (this.#waits.length === 0) return;
+    const replicated = this.#replicated(this.feed.version);
+    // Without a secondary, no stream ends the version, and its changes would never be saved.
+    if (replicated === this.feed.version) this.feed.seal();
+    this.#endWaits('acked', ({ version }) => version <= replicated);
+  }
+
+  /** Ends all waits, including those of idle pulls, because this master serves no more requests. */
+  end(end: 'fenced' | 'stopping'): void {
+    this.#endWaits(end, () => true);
+    for (const consumer of this.#consumers.values()) consumer.wake();
+  }
+
+  #endWaits(end: ReplicatedEnd, isOver: (wait: VersionWait) => boolean): void {
+    const over = this.#waits.filter(isOver);
+    this.#waits = this.#waits.filter((wait) => !isOver(wait));
+    for (const { onEnd } of over) onEnd(end);
+  }
+
+  tick(now: number): void {
+    if (now < this.nextAt) return;
+    this.nextAt = Number.POSITIVE_INFINITY;
+    this.#endWaits('time-is-up', ({ deadline }) => deadline <= now);
+    for (const { deadline } of this.#waits) this.dueAt(deadline);
+    for (const consumer of this.#consumers.values()) consumer.expire(now);
+  }
+
+  // --- retention -------------------------------------------------------------------------------
+
+  /**
+   * How far retention may trim now, at most to `wanted`. The consumers count what they will miss
+   * first, and a majority must have the result, because no later master could count it.
+   */
+  allowTrim(wanted: number): number {
+    if (this.feed.version === NO_VERSION || wanted <= this.#replica.trimmedStart) return wanted;
+    let [start, work] = [wanted, 0];
+    for (const consumer of this.#consumers.values()) {
+      if (work < PASS_WORK_MAX) work += this.#skip(consumer, wanted);
+      start = Math.min(start, consumer.floor);
+    }
+    const { version } = this.feed;
+    const replicated = this.#replicated(version);
+    this.feed.seal();
+    for (const pending of [this.#pendingStart, { start, version }]) {
+      this.#pendingStart = pending;
+      if (pending === null) continue;
+      if (pending.version > replicated) break;
+      [this.#safeStart, this.#pendingStart] = [pending.start, null];
+    }
+    return Math.min(this.#safeStart, wanted);
+  }
+
+  #skip(consumer: Consumer, start: number): number {
+    return unlessDamaged(
+      () => consumer.skipBefore(start),
+      ({ to }) => {
+        // Trimming is the way out of damage that no node can repair.
+        if (to < start && !consumer.state.settings.holdRetention) consumer.dropBefore(to + 1);
+        return WORK_MAX;
+      },
+    );
+  }
+
+  // --- for the consumers -----------------------------------------------------------------------
+
+  changed(consumer: Consumer): void {
+    this.feed.changed(consumer);
+  }
+
+  mayOpen(open: number): boolean {
+    return open < OPEN_GUARANTEED || this.#open < TABLE_OPEN_MAX;
+  }
+
+  account(open: number, errorLength: number): boolean {
+    this.#open += open;
+    this.#errorsLength += errorLength;
+    return this.#errorsLength <= TABLE_ERRORS_LENGTH_MAX;
+  }
+
+  dueAt(at: number): void {
+    this.nextAt = Math.min(this.nextAt, at);
+  }
+}
+
+/**
+ * Moves a consumer back to where the log diverges from the one that it has read. Committed entries
+ * differ only after an accepted loss.
+ */
+function rewind(state: ConsumerState, shared: number): void {
+  const { from } = state.settings;
+  const next = Math.max(shared + 1, typeof from === 'number' ? from : 1);
+  if (state.next <= next) return;
+  state.next = next;
+  state.generation += 1;
+  for (const seq of state.open.keys()) if (seq >= next) state.open.delete(seq);
+}

@@ -1,0 +1,43 @@
+/** The settings of a consumer, and the limits that keep the table of all consumers within one frame. */
+
+export interface ConsumerSettings {
+  /** A filter, with its tags and alternatives sorted; null for all messages. */
+  readonly tags: readonly (readonly string[])[] | null;
+  /** As requested at creation; null for the start of the log. */
+  readonly from: number | 'end' | null;
+  /** The first tag of a message with this prefix is its key; null for no order. */
+  readonly orderBy: string | null;
+  readonly ackTimeoutMs: number;
+  readonly maxAttempts: number;
+  readonly maxInFlight: number;
+  readonly holdRetention: boolean;
+}
+
+export const DEFAULT_SETTINGS: ConsumerSettings = {
+  tags: null,
+  from: null,
+  orderBy: null,
+  ackTimeoutMs: 30_000,
+  maxAttempts: 5,
+  maxInFlight: 1000,
+  holdRetention: false,
+};
+
+export const CONSUMERS_MAX = 256;
+export const IN_FLIGHT_MAX = 10_000;
+/** With this many dead letters, a consumer stops delivering. */
+export const DEAD_MAX = 10_000;
+/** With this many open messages, a consumer takes no new ones from the log. */
+export const OPEN_MAX = 30_000;
+/** The same for all consumers together. Each may have `OPEN_GUARANTEED` regardless. */
+export const [TABLE_OPEN_MAX, OPEN_GUARANTEED] = [500_000, 1000];
+/** The length of a dead letter's error, and of all errors together, in characters. */
+export const [ERROR_LENGTH_MAX, TABLE_ERRORS_LENGTH_MAX] = [1000, 4_000_000];
+/** The delay after the first nack, and the longest delay, in ms. */
+export const [RETRY_BASE_MS, RETRY_MAX_MS] = [1000, 60 * 60 * 1000];
+
+/** The first of the settings that cannot change in which the two differ; undefined if there is none. */
+export function differingSetting(a: ConsumerSettings, b: ConsumerSettings) {
+  const fixed = ['tags', 'from', 'orderBy'] as const;
+  return fixed.find((name) => JSON.stringify(a[name]) !== JSON.stringify(b[name]));
+}

@@ -1,0 +1,152 @@
+/**
+ * The consumers of a log as every node keeps them: a versioned table beside the log. Consumers get
+ * only committed messages, so every state that a master ever had stays valid, and an older one only
+ * repeats work. The table therefore needs no order relative to the entries.
+ *
+ * Definitions are written to disk before they are acknowledged. Progress is written in the background.
+ */
+import { type Ballot, compareBallots, isSameBallot } from '../ballot.ts';
+import type { EpochStart } from '../log/epochs.ts';
+import {
+  applyChange,
+  type ConsumerChange,
+  type ConsumerState,
+  changeOf,
+  type Definition,
+} from './state.ts';
+
+/** The ballot of the master that wrote a table, and how many changes it has made. */
+export interface TableVersion extends Ballot {
+  readonly count: number;
+}
+
+export interface TableHead extends TableVersion {
+  readonly logId: string;
+  /** Changes whenever a consumer is created, changed or deleted. */
+  readonly definedAt: string;
+  /** The newest epochs of that master's log, which show where another log diverges from it. */
+  readonly epochs: readonly EpochStart[];
+}
+
+export interface TableSnapshot extends TableHead {
+  readonly consumers: readonly (Definition & ConsumerChange)[];
+}
+
+/** The changes from version `base` of the sender's table to version `count`. */
+export interface TableDelta {
+  readonly base: number;
+  readonly count: number;
+  readonly changes: readonly ConsumerChange[];
+}
+
+export type TableUpdate = TableSnapshot | TableDelta;
+
+/** The table's file. */
+export interface TableStore {
+  readonly restored: TableSnapshot | null;
+  /** Durable when it returns true; returns false if the disk is full. */
+  save(snapshot: TableSnapshot): boolean;
+  /** Saves a snapshot within about a second. */
+  saveSoon(snapshot: () => TableSnapshot): void;
+}
+
+export function compareVersions(a: TableVersion, b: TableVersion): number {
+  return compareBallots(a, b) || a.count - b.count;
+}
+
+export function snapshotOf(head: TableHead, consumers: Iterable<ConsumerState>): TableSnapshot {
+  const { logId, epoch, writer, count, definedAt, epochs } = head;
+  const rows = Array.from(consumers, (state) => {
+    const { id, generation, settings } = state;
+    return { id, generation, settings, ...changeOf(state, state.open.keys()) };
+  });
+  return { logId, epoch, writer, count, definedAt, epochs, consumers: rows };
+}
+
+export class ConsumerTable {
+  readonly #store: TableStore | null;
+  readonly #logId: () => string | null;
+  #head: TableHead | null = null;
+  #consumers = new Map<string, ConsumerState>();
+
+  /** @param logId returns the id of the node's log; a table of any other log counts as absent */
+  constructor(store: TableStore | null, logId: () => string | null) {
+    this.#store = store;
+    this.#logId = logId;
+    if (store?.restored) this.#load(store.restored);
+  }
+
+  /** Null if this log has never had a consumer, as far as this node knows. */
+  get head(): TableHead | null {
+    return this.#head?.logId === this.#logId() ? this.#head : null;
+  }
+
+  get consumers(): ReadonlyMap<string, ConsumerState> {
+    return this.head === null ? new Map() : this.#consumers;
+  }
+
+  /** Requires a `head`. */
+  snapshot(): TableSnapshot {
+    return snapshotOf(this.#head as TableHead, this.#consumers.values());
+  }
+
+  /** The version of the table if the master with this ballot wrote it; otherwise undefined. */
+  countUnder(ballot: Ballot): number | undefined {
+    const { head } = this;
+    return head !== null && isSameBallot(head, ballot) ? head.count : undefined;
+  }
+
+  /**
+   * Applies an update from the master with this ballot. One that is outdated, or does not continue
+   * the table, is ignored. Returns false if the disk is full.
+   */
+  apply(update: TableUpdate, ballot: Ballot): boolean {
+    const count = this.countUnder(ballot) ?? -1;
+    if (update.count <= count) return true;
+    if ('consumers' in update) return this.replace(update);
+    if (update.base > count) return true;
+    for (const change of update.changes) {
+      const state = this.#consumers.get(change.name);
+      if (state !== undefined) applyChange(state, change);
+    }
+    this.advance({ count: update.count });
+    return true;
+  }
+
+  /** Adopts another node's table. Returns false if the disk is full. */
+  replace(snapshot: TableSnapshot): boolean {
+    const isRedefined = snapshot.definedAt !== this.head?.definedAt;
+    if (isRedefined && this.#store?.save(snapshot) === false) return false;
+    this.#load(snapshot);
+    if (!isRedefined) this.advance({});
+    return true;
+  }
+
+  /** On the master: sets the consumers. Returns false, and changes nothing, if the disk is full. */
+  define(head: TableHead, consumers: Map<string, ConsumerState>): boolean {
+    if (this.#store?.save(snapshotOf(head, consumers.values())) === false) return false;
+    [this.#head, this.#consumers] = [head, consumers];
+    return true;
+  }
+
+  /** Records that the consumers have made progress. */
+  advance(head: Partial<TableHead>): void {
+    this.#head = { ...(this.#head as TableHead), ...head };
+    this.#store?.saveSoon(() => this.snapshot());
+  }
+
+  #load({ consumers, ...head }: TableSnapshot): void {
+    this.#head = head;
+    this.#consumers = new Map();
+    for (const row of consumers) {
+      const { name, id, generation, settings } = row;
+      const state = newState({ name, id, generation, settings }, row.next);
+      applyChange(state, row);
+      this.#consumers.set(name, state);
+    }
+  }
+}
+
+export function newState(definition: Definition, next: number): ConsumerState {
+  return { ...definition, next, skipped: 0, reported: 0, open: new Map() };
+}

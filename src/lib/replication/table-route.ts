@@ -1,0 +1,39 @@
+/** `GET /replicate/consumers`: a node's consumer table, for a candidate that has an older one. */
+import type { TableSnapshot } from '../core/consumers/table.ts';
+import type { Role } from '../core/role.ts';
+import { FRAME_LINE_BYTES_MAX } from '../http/limits.ts';
+import { HttpProblem } from '../http/problems.ts';
+import { parseQuery } from '../http/query.ts';
+import { type RequestContext, sendJson } from '../http/request-context.ts';
+import { parseTableSnapshot } from '../wire/consumer-table.ts';
+import { reasonOf, requestPeer } from './peer-rpc.ts';
+
+/** The largest table takes seconds on a slow link, unlike a heartbeat. */
+const TIMEOUT_MS_MIN = 5000;
+
+export function exportTable({ consumerTable }: Role, { res, query }: RequestContext): void {
+  parseQuery(query, []);
+  if (consumerTable.head === null) throw new HttpProblem('not-found', 'this node has no consumers');
+  sendJson(res, 200, JSON.stringify(consumerTable.snapshot()));
+}
+
+/** Resolves with the table of the node at `url`, or with the reason why not. Never rejects. */
+export async function fetchTable(
+  url: string,
+  token: string | null,
+  timeoutMs: number,
+): Promise<TableSnapshot | string> {
+  try {
+    const ms = Math.max(timeoutMs, TIMEOUT_MS_MIN);
+    const body = await requestPeer(
+      `${url}/replicate/consumers`,
+      token,
+      ms,
+      {},
+      FRAME_LINE_BYTES_MAX,
+    );
+    return parseTableSnapshot(new TextDecoder().decode(body)) ?? 'the table is invalid';
+  } catch (error) {
+    return reasonOf(error);
+  }
+}

@@ -1,0 +1,37 @@
+/** The metrics of consumers. Only the master exports samples, so that no consumer is counted twice. */
+import type { ConsumerView } from '../../api/consumers/views.ts';
+import { formatMetric, type Sample } from '../../wire/exposition.ts';
+
+const CONSUMER_METRICS: Readonly<
+  Record<string, readonly [string, (view: ConsumerView) => number]>
+> = {
+  replicated_log_consumer_backlog_messages: [
+    'Unfinished messages of a consumer that are neither in flight nor dead, counted up to 100,000.',
+    ({ backlog }) => backlog,
+  ],
+  replicated_log_consumer_in_flight_messages: [
+    'Deliveries of a consumer that are not settled yet.',
+    ({ inFlight }) => inFlight,
+  ],
+  replicated_log_consumer_dead_letters: ['Dead letters of a consumer.', ({ dead }) => dead],
+  replicated_log_consumer_lag_seconds: [
+    'Age of the oldest unfinished message of a consumer, which may be a dead letter.',
+    ({ lagMs }) => lagMs / 1000,
+  ],
+  replicated_log_consumer_skipped_messages_total: [
+    'Matches that retention removed before the consumer had finished them.',
+    ({ skipped }) => skipped,
+  ],
+};
+
+export const CONSUMER_METRIC_NAMES = Object.keys(CONSUMER_METRICS);
+
+/** Empty if there are no consumers. */
+export function renderConsumerMetrics(views: readonly ConsumerView[]): string {
+  if (views.length === 0) return '';
+  const texts = Object.entries(CONSUMER_METRICS).map(([name, [help, value]]) => {
+    const samples = views.map((view): Sample => [value(view), { consumer: view.name }]);
+    return formatMetric(name, name.endsWith('_total') ? 'counter' : 'gauge', help, samples);
+  });
+  return texts.join('');
+}

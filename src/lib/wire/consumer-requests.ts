@@ -1,0 +1,124 @@
+/** Parses the requests of the consumer API, and encodes delivery ids. */
+import type { DeliveryId, Nack, Settlement } from '../core/consumers/consumer.ts';
+import {
+  type ConsumerSettings,
+  DEAD_MAX,
+  DEFAULT_SETTINGS,
+  IN_FLIGHT_MAX,
+} from '../core/consumers/settings.ts';
+import { brokenTagRule } from '../core/tags/tags.ts';
+import { HttpProblem } from '../http/problems.ts';
+import { badRequest, isSeq, isWithin, kindOf, requireObject } from './fields.ts';
+import { parseFilter } from './tags.ts';
+
+const DAY_MS = 24 * 60 * 60 * 1000;
+const ATTEMPTS_MAX = 1_000_000;
+const NAME = /^\w[\w.:-]{0,99}$/;
+const DELIVERY_ID = /^([\w-]{1,32})\.([1-9]\d{0,14})\.([1-9]\d{0,14})$/;
+
+export function isConsumerName(name: string): boolean {
+  return NAME.test(name);
+}
+
+export function parseConsumerName(name: string): string {
+  if (isConsumerName(name)) return name;
+  throw badRequest(
+    "a consumer's name must be 1 to 100 letters, digits, dots, dashes, underscores or colons, and begin with a letter, digit or underscore",
+  );
+}
+
+function integerIn(value: unknown, name: string, min: number, max: number): number {
+  if (Number.isSafeInteger(value) && isWithin(value as number, min, max)) return value as number;
+  const got = typeof value === 'number' ? value : kindOf(value);
+  throw badRequest(`'${name}' must be an integer from ${min} to ${max}; got ${got}`);
+}
+
+/** Parses the body of `PUT /consumers/{name}`. An absent or null setting has its default. */
+export function parseSettings(body: unknown): ConsumerSettings {
+  const fields = requireObject(body, 'PUT /consumers/{name}');
+  const value = (name: keyof ConsumerSettings) => fields[name] ?? DEFAULT_SETTINGS[name];
+  const [tags, from, holdRetention] = [value('tags'), value('from'), value('holdRetention')];
+  if (from !== null && from !== 'end' && !isSeq(from))
+    throw badRequest('\'from\' must be a seq from 1, or "end"');
+  if (typeof holdRetention !== 'boolean')
+    throw badRequest(`'holdRetention' must be true or false, not ${kindOf(holdRetention)}`);
+  return {
+    tags: tags === null ? null : sorted(parseFilter(tags, 'tags').alternatives),
+    from,
+    orderBy: parseOrderBy(value('orderBy')),
+    ackTimeoutMs: integerIn(value('ackTimeoutMs'), 'ackTimeoutMs', 1, DAY_MS),
+    maxAttempts: integerIn(value('maxAttempts'), 'maxAttempts', 1, ATTEMPTS_MAX),
+    maxInFlight: integerIn(value('maxInFlight'), 'maxInFlight', 1, IN_FLIGHT_MAX),
+    holdRetention,
+  };
+}
+
+/** One form for all ways to write a filter, so that settings can be compared. */
+function sorted(alternatives: readonly (readonly string[])[]): string[][] {
+  const texts = new Set(alternatives.map((tags) => tags.toSorted().join()));
+  return [...texts].sort().map((text) => text.split(','));
+}
+
+function parseOrderBy(value: unknown): string | null {
+  if (value === null) return null;
+  if (typeof value !== 'string')
+    throw badRequest(`'orderBy' must be a prefix of tags, such as "order:", not ${kindOf(value)}`);
+  const rule = brokenTagRule(value);
+  if (rule === null) return value;
+  throw new HttpProblem('bad-tag', `'orderBy' must be the beginning of a tag: ${rule}`);
+}
+
+export interface PullRequest extends Settlement {
+  readonly max: number;
+}
+
+/** Parses the body of `POST /consumers/{name}/pull`. */
+export function parsePull(body: unknown): PullRequest {
+  const fields = requireObject(body, 'POST /consumers/{name}/pull');
+  const ids = (name: string) => listIn(fields[name], name).map((id) => parseDeliveryId(id, name));
+  return {
+    max: integerIn(fields.max ?? 1, 'max', 0, IN_FLIGHT_MAX),
+    ack: ids('ack'),
+    nack: listIn(fields.nack, 'nack').map(parseNack),
+    extend: ids('extend'),
+    release: ids('release'),
+  };
+}
+
+function listIn(value: unknown, name: string, lengthMax = IN_FLIGHT_MAX): readonly unknown[] {
+  if (value === undefined) return [];
+  if (Array.isArray(value) && value.length <= lengthMax) return value;
+  throw badRequest(`'${name}' must be a list of at most ${lengthMax} items`);
+}
+
+function parseNack(value: unknown): Nack {
+  if (typeof value !== 'object' || value === null)
+    throw badRequest(`an item of 'nack' must be an object with an 'id', not ${kindOf(value)}`);
+  const { id, error = '', retryMs } = requireObject(value, "an item of 'nack'");
+  if (typeof error !== 'string') throw badRequest(`'error' must be a string, not ${kindOf(error)}`);
+  return {
+    id: parseDeliveryId(id, 'nack'),
+    // JSON takes six bytes for most control characters, and the table must fit in a frame.
+    error: error.replace(/[^\P{Cc}\n\t]/gu, ' '),
+    retryMs: retryMs === undefined ? null : integerIn(retryMs, 'retryMs', 0, DAY_MS),
+  };
+}
+
+function parseDeliveryId(value: unknown, list: string): DeliveryId {
+  const match = typeof value === 'string' ? DELIVERY_ID.exec(value) : null;
+  if (match === null) throw badRequest(`an id in '${list}' is not the 'id' of a delivered message`);
+  return { prefix: match[1] as string, seq: Number(match[2]), serial: Number(match[3]) };
+}
+
+export function deliveryIdText({ prefix, seq, serial }: DeliveryId): string {
+  return `${prefix}.${seq}.${serial}`;
+}
+
+/** Parses the body of `POST /consumers/{name}/retry`: the seqs, or null for all dead letters. */
+export function parseRetry(body: unknown): readonly number[] | null {
+  const { seqs } = requireObject(body, 'POST /consumers/{name}/retry');
+  if (seqs === undefined) return null;
+  const list = listIn(seqs, 'seqs', DEAD_MAX);
+  if (list.every(isSeq)) return list;
+  throw badRequest("'seqs' must be a list of integers from 1");
+}

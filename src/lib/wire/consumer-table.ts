@@ -1,0 +1,65 @@
+/** Validates the consumer table and its changes, as other nodes send them and the disk stores them. */
+import { DEAD, OPEN_ROW } from '../core/consumers/state.ts';
+import type { TableSnapshot, TableUpdate, TableVersion } from '../core/consumers/table.ts';
+import { isConsumerName, parseSettings } from './consumer-requests.ts';
+import { type Fields, isCount, isEpochOrNone, isPeerName, isSeq } from './fields.ts';
+
+const isString = (value: unknown) => typeof value === 'string';
+
+function isListOf(value: unknown, isItem: (item: Fields, index: number) => boolean): boolean {
+  return Array.isArray(value) && value.every((item, i) => item !== null && isItem(item, i));
+}
+
+export function isTableVersion(value: unknown): value is TableVersion {
+  const { epoch, writer, count } = (value ?? {}) as Fields;
+  return isEpochOrNone(epoch) && isString(writer) && isCount(count);
+}
+
+function isChange({ name, next, skipped, reported, open, errors, finished }: Fields): boolean {
+  const isCell = (cell: unknown, at: number) =>
+    isCount(cell) && (at % OPEN_ROW !== 1 || cell <= DEAD);
+  return (
+    isString(name) &&
+    isConsumerName(name) &&
+    isSeq(next) &&
+    isCount(skipped) &&
+    isCount(reported) &&
+    isListOf(open, isCell) &&
+    (open as unknown[]).length % OPEN_ROW === 0 &&
+    isListOf(errors, (pair) => isSeq(pair[0]) && isString(pair[1])) &&
+    isListOf(finished, isSeq)
+  );
+}
+
+function isConsumer(row: Fields): boolean {
+  const { id, generation, settings } = row;
+  const isCanonical = JSON.stringify(parseSettings(settings)) === JSON.stringify(settings);
+  return isString(id) && /^[\w-]+$/.test(id) && isCount(generation) && isCanonical && isChange(row);
+}
+
+/** Parses a whole table or a delta; null if it is invalid. */
+export function parseTableUpdate(text: string): TableUpdate | null {
+  try {
+    const update = JSON.parse(text);
+    const { base, count, changes, logId, definedAt, epochs, consumers } = update;
+    const isEpochStart = ({ epoch, writer, firstSeq }: Fields) =>
+      isEpochOrNone(epoch) && isString(writer) && isSeq(firstSeq);
+    const isValid =
+      consumers === undefined
+        ? isCount(base) && isCount(count) && isListOf(changes, isChange)
+        : isTableVersion(update) &&
+          isPeerName(logId) &&
+          isString(definedAt) &&
+          isListOf(epochs, isEpochStart) &&
+          isListOf(consumers, isConsumer);
+    return isValid ? update : null;
+  } catch {
+    return null;
+  }
+}
+
+/** Parses a whole table; null if it is anything else. */
+export function parseTableSnapshot(text: string): TableSnapshot | null {
+  const update = parseTableUpdate(text);
+  return update !== null && 'consumers' in update ? update : null;
+}
