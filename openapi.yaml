@@ -570,6 +570,284 @@ paths:
                   - $ref: '#/components/schemas/ShuttingDownProblem'
         default: { $ref: '#/components/responses/AnyRequest' }
 
+  /consumers:
+    parameters:
+      - $ref: '#/components/parameters/RequestId'
+    get:
+      tags: [master, secondary]
+      operationId: listConsumers
+      summary: List the consumers
+      description: |
+        Returns all consumers, at most 256, sorted by name. With `MEMBERS`, every node forwards the requests under
+        `/consumers` to the master. With a fixed master, the other nodes serve the `GET`s from their own copy, which may
+        lag, and return 405 for the rest.
+      security: [{}, { apiToken: [] }]
+      responses:
+        '200':
+          description: The consumers
+          headers:
+            Cache-Control: { $ref: '#/components/headers/NoStore' }
+            Log-Committed: { $ref: '#/components/headers/LogCommittedAlways' }
+            Log-Id: { $ref: '#/components/headers/LogId' }
+            Log-Start: { $ref: '#/components/headers/LogStartAlways' }
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/ConsumerList' }
+              example: { consumers: [] }
+        '400': { $ref: '#/components/responses/BadConsumerRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '409': { $ref: '#/components/responses/ConsumerConflict' }
+        '421': { $ref: '#/components/responses/NotMaster' }
+        '503': { $ref: '#/components/responses/ConsumersUnavailable' }
+        default: { $ref: '#/components/responses/AnyRequest' }
+
+  /consumers/{name}:
+    parameters:
+      - $ref: '#/components/parameters/RequestId'
+      - $ref: '#/components/parameters/ConsumerName'
+    get:
+      tags: [master, secondary]
+      operationId: readConsumer
+      summary: Read a consumer's settings and counts
+      description: |
+        A consumer is a named position that the cluster keeps. Any number of workers share its messages.
+      security: [{}, { apiToken: [] }]
+      responses:
+        '200':
+          description: The consumer
+          headers:
+            Cache-Control: { $ref: '#/components/headers/NoStore' }
+            Log-Committed: { $ref: '#/components/headers/LogCommittedAlways' }
+            Log-Id: { $ref: '#/components/headers/LogId' }
+            Log-Start: { $ref: '#/components/headers/LogStartAlways' }
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/Consumer' }
+              example:
+                name: mailer
+                tags: [paid]
+                from: null
+                orderBy: 'order:'
+                ackTimeoutMs: 30000
+                maxAttempts: 5
+                maxInFlight: 1000
+                holdRetention: false
+                backlog: 120
+                inFlight: 10
+                dead: 1
+                skipped: 0
+                lagMs: 4200
+        '400': { $ref: '#/components/responses/BadConsumerRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '404': { $ref: '#/components/responses/NoSuchConsumer' }
+        '409': { $ref: '#/components/responses/ConsumerConflict' }
+        '421': { $ref: '#/components/responses/NotMaster' }
+        '503': { $ref: '#/components/responses/ConsumersUnavailable' }
+        default: { $ref: '#/components/responses/AnyRequest' }
+    put:
+      tags: [master, secondary]
+      operationId: putConsumer
+      summary: Create a consumer, or change its limits
+      description: |
+        Returns once a majority has the consumer, on disk where there are disks. Idempotent. An omitted setting gets its
+        default, also if the consumer exists. `tags`, `from` and `orderBy` cannot change: delete the consumer first.
+      security: [{}, { apiToken: [] }]
+      requestBody:
+        description: Up to 4 MiB. An absent body means `{}`.
+        content:
+          application/json:
+            schema: { $ref: '#/components/schemas/ConsumerSettings' }
+            example: { tags: [paid], orderBy: 'order:' }
+      responses:
+        '200':
+          description: The consumer existed, and now has these limits
+          headers:
+            Log-Committed: { $ref: '#/components/headers/LogCommittedAlways' }
+            Log-Id: { $ref: '#/components/headers/LogId' }
+            Log-Start: { $ref: '#/components/headers/LogStartAlways' }
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/Consumer' }
+        '201':
+          description: The consumer was created
+          headers:
+            Log-Committed: { $ref: '#/components/headers/LogCommittedAlways' }
+            Log-Id: { $ref: '#/components/headers/LogId' }
+            Log-Start: { $ref: '#/components/headers/LogStartAlways' }
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/Consumer' }
+        '400': { $ref: '#/components/responses/BadConsumerRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '405': { $ref: '#/components/responses/NotAtSecondary' }
+        '409': { $ref: '#/components/responses/ConsumerConflict' }
+        '413': { $ref: '#/components/responses/ContentTooLarge' }
+        '415': { $ref: '#/components/responses/UnsupportedMediaType' }
+        '421': { $ref: '#/components/responses/NotMaster' }
+        '503': { $ref: '#/components/responses/ConsumersUnavailable' }
+        '507': { $ref: '#/components/responses/ConsumersNotStored' }
+        default: { $ref: '#/components/responses/AnyRequest' }
+    delete:
+      tags: [master, secondary]
+      operationId: deleteConsumer
+      summary: Delete a consumer
+      description: |
+        Removes the consumer with its position and dead letters; the log is unchanged. Waiting pulls get 404. A retry of a
+        request that took effect gets 404 too.
+      security: [{}, { apiToken: [] }]
+      responses:
+        '200':
+          description: A majority has stored the deletion
+          headers:
+            Log-Committed: { $ref: '#/components/headers/LogCommittedAlways' }
+            Log-Id: { $ref: '#/components/headers/LogId' }
+            Log-Start: { $ref: '#/components/headers/LogStartAlways' }
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/DeletedConsumer' }
+              example: { name: mailer, deleted: true }
+        '400': { $ref: '#/components/responses/BadConsumerRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '404': { $ref: '#/components/responses/NoSuchConsumer' }
+        '405': { $ref: '#/components/responses/NotAtSecondary' }
+        '409': { $ref: '#/components/responses/ConsumerConflict' }
+        '421': { $ref: '#/components/responses/NotMaster' }
+        '503': { $ref: '#/components/responses/ConsumersUnavailable' }
+        '507': { $ref: '#/components/responses/ConsumersNotStored' }
+        default: { $ref: '#/components/responses/AnyRequest' }
+
+  /consumers/{name}/pull:
+    parameters:
+      - $ref: '#/components/parameters/RequestId'
+      - $ref: '#/components/parameters/ConsumerName'
+    post:
+      tags: [master, secondary]
+      operationId: pullMessages
+      summary: Settle deliveries, and get more messages
+      description: |
+        Applies `ack`, `nack`, `extend` and `release`, then delivers up to `max` committed messages, and no further one
+        after about 1 MiB. Returns once a majority has the new state in memory. With `Prefer: wait`, the request waits up
+        to 120 s for a message, unless it has `expired` or `skipped` to report. Safe to retry: the messages of a lost
+        response are delivered again after their ack timeout.
+      security: [{}, { apiToken: [] }]
+      parameters:
+        - $ref: '#/components/parameters/Prefer'
+      requestBody:
+        description: Up to 4 MiB. An absent body means `{}`.
+        content:
+          application/json:
+            schema: { $ref: '#/components/schemas/PullRequest' }
+            example: { max: 10 }
+      responses:
+        '200':
+          description: The deliveries, which may be none
+          headers:
+            Log-Committed: { $ref: '#/components/headers/LogCommittedAlways' }
+            Log-Id: { $ref: '#/components/headers/LogId' }
+            Preference-Applied: { $ref: '#/components/headers/PreferenceApplied' }
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/Pulled' }
+              example:
+                messages:
+                  - id: Zk3vQ1x8TtLm0.17.1
+                    seq: 17
+                    time: '2026-12-24T18:00:00.000Z'
+                    tags: ['order:17', paid]
+                    message: Msg17
+                    attempt: 1
+                    idempotencyKey: Zk3vQ1x8TtLmh
+                expired: []
+        '400': { $ref: '#/components/responses/BadConsumerRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '404': { $ref: '#/components/responses/NoSuchConsumer' }
+        '405': { $ref: '#/components/responses/NotAtSecondary' }
+        '409': { $ref: '#/components/responses/ConsumerConflict' }
+        '413': { $ref: '#/components/responses/ContentTooLarge' }
+        '415': { $ref: '#/components/responses/UnsupportedMediaType' }
+        '421': { $ref: '#/components/responses/NotMaster' }
+        '503': { $ref: '#/components/responses/ConsumersUnavailable' }
+        default: { $ref: '#/components/responses/AnyRequest' }
+
+  /consumers/{name}/dead:
+    parameters:
+      - $ref: '#/components/parameters/RequestId'
+      - $ref: '#/components/parameters/ConsumerName'
+    get:
+      tags: [master, secondary]
+      operationId: listDeadLetters
+      summary: List a consumer's dead letters
+      description: |
+        Returns the dead letters in log order, at most 10,000. Acknowledging the `id` of a dead letter discards it.
+      security: [{}, { apiToken: [] }]
+      parameters:
+        - $ref: '#/components/parameters/From'
+        - $ref: '#/components/parameters/Limit'
+      responses:
+        '200':
+          description: The dead letters
+          headers:
+            Cache-Control: { $ref: '#/components/headers/NoStore' }
+            Log-Committed: { $ref: '#/components/headers/LogCommittedAlways' }
+            Log-Id: { $ref: '#/components/headers/LogId' }
+            Log-Start: { $ref: '#/components/headers/LogStartAlways' }
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/DeadLetters' }
+              example:
+                messages:
+                  - id: Zk3vQ1x8TtLm0.17.6
+                    seq: 17
+                    message: Msg17
+                    attempt: 5
+                    idempotencyKey: Zk3vQ1x8TtLmh
+                    error: no such mailbox
+        '400': { $ref: '#/components/responses/BadConsumerRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '404': { $ref: '#/components/responses/NoSuchConsumer' }
+        '409': { $ref: '#/components/responses/ConsumerConflict' }
+        '421': { $ref: '#/components/responses/NotMaster' }
+        '503': { $ref: '#/components/responses/ConsumersUnavailable' }
+        default: { $ref: '#/components/responses/AnyRequest' }
+
+  /consumers/{name}/retry:
+    parameters:
+      - $ref: '#/components/parameters/RequestId'
+      - $ref: '#/components/parameters/ConsumerName'
+    post:
+      tags: [master, secondary]
+      operationId: retryDeadLetters
+      summary: Deliver dead letters again
+      description: |
+        Their attempts are counted from 1 again. A seq that is not a dead letter is ignored.
+      security: [{}, { apiToken: [] }]
+      requestBody:
+        description: Up to 4 MiB. An absent body means `{}`.
+        content:
+          application/json:
+            schema: { $ref: '#/components/schemas/RetryRequest' }
+            example: { seqs: [17] }
+      responses:
+        '200':
+          description: A majority has the new state
+          headers:
+            Log-Committed: { $ref: '#/components/headers/LogCommittedAlways' }
+            Log-Id: { $ref: '#/components/headers/LogId' }
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/Retried' }
+              example: { retried: 1 }
+        '400': { $ref: '#/components/responses/BadConsumerRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '404': { $ref: '#/components/responses/NoSuchConsumer' }
+        '405': { $ref: '#/components/responses/NotAtSecondary' }
+        '409': { $ref: '#/components/responses/ConsumerConflict' }
+        '413': { $ref: '#/components/responses/ContentTooLarge' }
+        '415': { $ref: '#/components/responses/UnsupportedMediaType' }
+        '421': { $ref: '#/components/responses/NotMaster' }
+        '503': { $ref: '#/components/responses/ConsumersUnavailable' }
+        default: { $ref: '#/components/responses/AnyRequest' }
+
   /health:
     parameters:
       - $ref: '#/components/parameters/RequestId'
@@ -1089,6 +1367,29 @@ paths:
             application/problem+json:
               schema: { $ref: '#/components/schemas/NotFoundProblem' }
         '503': { $ref: '#/components/responses/LogDamaged' }
+        default: { $ref: '#/components/responses/AnyRequest' }
+
+  /replicate/consumers:
+    parameters:
+      - $ref: '#/components/parameters/RequestId'
+    get:
+      tags: [secondary]
+      operationId: fetchConsumerTable
+      summary: Fetch the consumer table (internal)
+      description: A new master fetches the table from the node whose heartbeat response names the newest version.
+      security: [{}, { clusterToken: [] }]
+      responses:
+        '200':
+          description: The node's table
+          headers:
+            Cache-Control: { $ref: '#/components/headers/NoStore' }
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/ConsumerTable' }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '404': { $ref: '#/components/responses/NotFound' }
+        '421': { $ref: '#/components/responses/NotMaster' }
         default: { $ref: '#/components/responses/AnyRequest' }
 
   /repair:
@@ -1722,6 +2023,12 @@ components:
       description: The name of a node, as in `/members`.
       schema: { type: string, minLength: 1 }
       example: d
+    ConsumerName:
+      name: name
+      in: path
+      required: true
+      schema: { $ref: '#/components/schemas/ConsumerName' }
+      example: mailer
     From:
       name: from
       in: query
@@ -1946,6 +2253,10 @@ components:
       required: true
       description: The methods that this path supports.
       schema: { type: string, pattern: '^(GET|HEAD|POST|PUT|DELETE)(, (GET|HEAD|POST|PUT|DELETE))*$' }
+    AllowedReads:
+      required: true
+      description: The methods that this node supports on this path; empty if there are none.
+      schema: { type: string, enum: ['GET, HEAD', ''] }
     WwwAuthenticate:
       required: true
       schema: { const: 'Bearer realm="replicated-log"' }
@@ -2184,6 +2495,94 @@ components:
               - $ref: '#/components/schemas/NoMasterProblem'
               - $ref: '#/components/schemas/RecoveringProblem'
               - $ref: '#/components/schemas/FencedProblem'
+    BadConsumerRequest:
+      description: The name, the query or the body is invalid; nothing was changed
+      headers:
+        Cache-Control: { $ref: '#/components/headers/Uncached' }
+        Log-Committed: { $ref: '#/components/headers/LogCommitted' }
+        Log-Id: { $ref: '#/components/headers/LogId' }
+        Log-Start: { $ref: '#/components/headers/LogStart' }
+        X-Request-Id: { $ref: '#/components/headers/RequestId' }
+      content:
+        application/problem+json:
+          schema:
+            anyOf:
+              - $ref: '#/components/schemas/BadJsonProblem'
+              - $ref: '#/components/schemas/BadRequestProblem'
+              - $ref: '#/components/schemas/BadRangeProblem'
+              - $ref: '#/components/schemas/BadTagProblem'
+    NoSuchConsumer:
+      description: The consumer does not exist, or was deleted during the request
+      headers:
+        Cache-Control: { $ref: '#/components/headers/Uncached' }
+        Log-Committed: { $ref: '#/components/headers/LogCommitted' }
+        Log-Id: { $ref: '#/components/headers/LogId' }
+        Log-Start: { $ref: '#/components/headers/LogStart' }
+        X-Request-Id: { $ref: '#/components/headers/RequestId' }
+      content:
+        application/problem+json:
+          schema: { $ref: '#/components/schemas/NoSuchConsumerProblem' }
+    NotAtSecondary:
+      description: The master is fixed, and this node is not the master
+      headers:
+        Cache-Control: { $ref: '#/components/headers/Uncached' }
+        Log-Committed: { $ref: '#/components/headers/LogCommitted' }
+        Log-Id: { $ref: '#/components/headers/LogId' }
+        Log-Start: { $ref: '#/components/headers/LogStart' }
+        Allow: { $ref: '#/components/headers/AllowedReads' }
+        X-Request-Id: { $ref: '#/components/headers/RequestId' }
+      content:
+        application/problem+json:
+          schema: { $ref: '#/components/schemas/MethodNotAllowedProblem' }
+    ConsumerConflict:
+      description: >-
+        Nothing was changed. Only `PUT` gets `consumer-differs` and `too-many-consumers`. Any request gets `old-member` if
+        the master runs a version without consumers.
+      headers:
+        Cache-Control: { $ref: '#/components/headers/Uncached' }
+        Log-Committed: { $ref: '#/components/headers/LogCommitted' }
+        Log-Id: { $ref: '#/components/headers/LogId' }
+        Log-Start: { $ref: '#/components/headers/LogStart' }
+        X-Request-Id: { $ref: '#/components/headers/RequestId' }
+      content:
+        application/problem+json:
+          schema:
+            anyOf:
+              - $ref: '#/components/schemas/ConsumerDiffersProblem'
+              - $ref: '#/components/schemas/TooManyConsumersProblem'
+              - $ref: '#/components/schemas/OldMemberProblem'
+    ConsumersUnavailable:
+      description: The request cannot be served now. It may have taken effect, and is safe to retry.
+      headers:
+        Cache-Control: { $ref: '#/components/headers/Uncached' }
+        Log-Committed: { $ref: '#/components/headers/LogCommitted' }
+        Log-Id: { $ref: '#/components/headers/LogId' }
+        Log-Start: { $ref: '#/components/headers/LogStart' }
+        Retry-After: { $ref: '#/components/headers/RetryAfter' }
+        X-Request-Id: { $ref: '#/components/headers/RequestId' }
+      content:
+        application/problem+json:
+          schema:
+            anyOf:
+              - $ref: '#/components/schemas/NotReplicatedProblem'
+              - $ref: '#/components/schemas/ReadOnlyProblem'
+              - $ref: '#/components/schemas/RecoveringProblem'
+              - $ref: '#/components/schemas/FencedProblem'
+              - $ref: '#/components/schemas/NoMasterProblem'
+              - $ref: '#/components/schemas/OverloadedProblem'
+              - $ref: '#/components/schemas/ShuttingDownProblem'
+              - $ref: '#/components/schemas/LogDamagedProblem'
+    ConsumersNotStored:
+      description: The master's disk is full; nothing was changed
+      headers:
+        Cache-Control: { $ref: '#/components/headers/Uncached' }
+        Log-Committed: { $ref: '#/components/headers/LogCommitted' }
+        Log-Id: { $ref: '#/components/headers/LogId' }
+        Log-Start: { $ref: '#/components/headers/LogStart' }
+        X-Request-Id: { $ref: '#/components/headers/RequestId' }
+      content:
+        application/problem+json:
+          schema: { $ref: '#/components/schemas/LogFullProblem' }
     NoAnswer:
       description: The secondary did not return a usable response
       headers:
@@ -2475,6 +2874,258 @@ components:
             `from`
           type: string
           enum: [cut, other-log, trimmed]
+
+    ConsumerName:
+      type: string
+      pattern: '^[A-Za-z0-9_][A-Za-z0-9_.:-]{0,99}$'
+    ConsumerSettings:
+      description: An absent or null setting has its default
+      type: object
+      additionalProperties: false
+      properties:
+        tags:
+          description: The messages to deliver; null for all
+          anyOf:
+            - $ref: '#/components/schemas/Filter'
+            - { type: 'null' }
+        from:
+          description: The first seq to deliver, or `end` for new messages only; null for the start of the log
+          anyOf:
+            - $ref: '#/components/schemas/Position'
+            - { type: string, enum: [end] }
+            - { type: 'null' }
+        orderBy:
+          description: >-
+            A prefix. The first tag of a message with that prefix is its key. One message per key is in flight at a
+            time, in log order. Null for no order.
+          anyOf:
+            - $ref: '#/components/schemas/Tag'
+            - { type: 'null' }
+        ackTimeoutMs:
+          description: A delivery without an ack, nack or extension expires after this time; default 30,000
+          type: [integer, 'null']
+          minimum: 1
+          maximum: 86400000
+        maxAttempts:
+          description: After this many failed deliveries, a message is a dead letter; default 5
+          type: [integer, 'null']
+          minimum: 1
+          maximum: 1000000
+        maxInFlight:
+          description: The maximum number of unsettled deliveries; default 1,000
+          type: [integer, 'null']
+          minimum: 1
+          maximum: 10000
+        holdRetention:
+          description: Whether retention and trims wait for this consumer, including its dead letters; default false
+          type: [boolean, 'null']
+    Consumer:
+      type: object
+      required:
+        - name
+        - tags
+        - from
+        - orderBy
+        - ackTimeoutMs
+        - maxAttempts
+        - maxInFlight
+        - holdRetention
+        - backlog
+        - inFlight
+        - dead
+        - skipped
+        - lagMs
+      properties:
+        name: { $ref: '#/components/schemas/ConsumerName' }
+        tags:
+          description: The messages to deliver; null for all
+          anyOf:
+            - $ref: '#/components/schemas/Filter'
+            - { type: 'null' }
+        from:
+          description: The first seq to deliver, or `end` for new messages only; null for the start of the log
+          anyOf:
+            - $ref: '#/components/schemas/Position'
+            - { type: string, enum: [end] }
+            - { type: 'null' }
+        orderBy:
+          description: >-
+            A prefix. The first tag of a message with that prefix is its key. One message per key is in flight at a
+            time, in log order. Null for no order.
+          anyOf:
+            - $ref: '#/components/schemas/Tag'
+            - { type: 'null' }
+        ackTimeoutMs:
+          description: A delivery without an ack, nack or extension expires after this time
+          type: integer
+          minimum: 1
+          maximum: 86400000
+        maxAttempts:
+          description: After this many failed deliveries, a message is a dead letter
+          type: integer
+          minimum: 1
+          maximum: 1000000
+        maxInFlight:
+          description: The maximum number of unsettled deliveries
+          type: integer
+          minimum: 1
+          maximum: 10000
+        holdRetention:
+          description: Whether retention and trims wait for this consumer, including its dead letters
+          type: boolean
+        backlog:
+          description: Unfinished messages that are neither in flight nor dead, counted up to 100,000
+          $ref: '#/components/schemas/Count'
+        inFlight:
+          description: Deliveries that are not settled yet
+          $ref: '#/components/schemas/Count'
+        dead:
+          description: Dead letters
+          $ref: '#/components/schemas/Count'
+        skipped:
+          description: Matches that retention removed before they were finished
+          $ref: '#/components/schemas/Count'
+        lagMs:
+          description: The age of the oldest unfinished message, which may be a dead letter; 0 if there is none
+          $ref: '#/components/schemas/Count'
+        stopped:
+          description: Why the consumer delivers nothing; present only at the limit of 10,000 dead letters
+          type: string
+    ConsumerList:
+      type: object
+      required: [consumers]
+      properties:
+        consumers:
+          type: array
+          items: { $ref: '#/components/schemas/Consumer' }
+    DeletedConsumer:
+      type: object
+      required: [name, deleted]
+      properties:
+        name: { $ref: '#/components/schemas/ConsumerName' }
+        deleted: { const: true }
+    DeliveryId:
+      description: Identifies one delivery of a message. Opaque; any other string gets 400.
+      type: string
+    DeliveryIds:
+      type: array
+      maxItems: 10000
+      items: { $ref: '#/components/schemas/DeliveryId' }
+    Nack:
+      type: object
+      additionalProperties: false
+      required: [id]
+      properties:
+        id: { $ref: '#/components/schemas/DeliveryId' }
+        error:
+          description: A dead letter keeps the first 1,000 characters of its last error
+          type: string
+        retryMs:
+          description: The delay before the next attempt; by default 1 s, doubled for each attempt, up to 1 hour
+          type: integer
+          minimum: 0
+          maximum: 86400000
+    PullRequest:
+      type: object
+      additionalProperties: false
+      properties:
+        max:
+          description: The maximum number of messages; default 1. With 0, the request only settles deliveries.
+          type: integer
+          minimum: 0
+          maximum: 10000
+        ack:
+          description: Finished deliveries. Repeating an ack is harmless.
+          $ref: '#/components/schemas/DeliveryIds'
+        nack:
+          description: Failed deliveries
+          type: array
+          maxItems: 10000
+          items: { $ref: '#/components/schemas/Nack' }
+        extend:
+          description: Deliveries that are still being processed; their ack timeout restarts
+          $ref: '#/components/schemas/DeliveryIds'
+        release:
+          description: Deliveries that were not begun; they are delivered again at once, and count as no attempt
+          $ref: '#/components/schemas/DeliveryIds'
+    Delivery:
+      type: object
+      required: [id, seq, message, attempt, idempotencyKey]
+      properties:
+        id: { $ref: '#/components/schemas/DeliveryId' }
+        seq: { $ref: '#/components/schemas/Position' }
+        time: { $ref: '#/components/schemas/EntryTime' }
+        tags: { $ref: '#/components/schemas/EntryTags' }
+        message: { $ref: '#/components/schemas/Message' }
+        attempt:
+          description: 1 for the first delivery
+          $ref: '#/components/schemas/Position'
+        idempotencyKey:
+          description: >-
+            The same in every attempt, and different for every consumer. A result that is appended under this key is
+            stored exactly once.
+          type: string
+    Pulled:
+      type: object
+      required: [messages, expired]
+      properties:
+        messages:
+          type: array
+          items: { $ref: '#/components/schemas/Delivery' }
+        expired:
+          description: The ids of this request whose timeout had passed. Their ack still counts; their nack does not.
+          type: array
+          items: { $ref: '#/components/schemas/DeliveryId' }
+        skipped:
+          description: How many matches retention has removed since the last report; absent if none
+          $ref: '#/components/schemas/Position'
+        stopped:
+          description: Why the consumer delivers nothing; present only at the limit of 10,000 dead letters
+          type: string
+    DeadLetter:
+      description: A node that cannot read the entry returns only the required fields
+      type: object
+      required: [id, seq, attempt, error]
+      properties:
+        id: { $ref: '#/components/schemas/DeliveryId' }
+        seq: { $ref: '#/components/schemas/Position' }
+        time: { $ref: '#/components/schemas/EntryTime' }
+        tags: { $ref: '#/components/schemas/EntryTags' }
+        message: { $ref: '#/components/schemas/Message' }
+        attempt:
+          description: The number of failed deliveries
+          $ref: '#/components/schemas/Position'
+        idempotencyKey:
+          description: >-
+            The same in every attempt, and different for every consumer. A result that is appended under this key is
+            stored exactly once.
+          type: string
+        error:
+          description: The error of the last attempt; empty if its nack had none
+          type: string
+    DeadLetters:
+      type: object
+      required: [messages]
+      properties:
+        messages:
+          type: array
+          items: { $ref: '#/components/schemas/DeadLetter' }
+    RetryRequest:
+      type: object
+      additionalProperties: false
+      properties:
+        seqs:
+          description: The dead letters to deliver again; by default all
+          type: array
+          maxItems: 10000
+          items: { $ref: '#/components/schemas/Position' }
+    Retried:
+      type: object
+      required: [retried]
+      properties:
+        retried:
+          description: How many dead letters will be delivered again
+          $ref: '#/components/schemas/Count'
 
     Member:
       type: object
@@ -2903,6 +3554,9 @@ components:
           description: The features of the node's version, such as `tags`; only if the request has `Node-Features`
           type: array
           items: { $ref: '#/components/schemas/Name' }
+        consumers:
+          description: The version of the node's consumer table, if it has one
+          $ref: '#/components/schemas/TableVersion'
         master:
           description: >-
             The master that the member is in contact with; present if the member ignored the prepare for that reason
@@ -2911,6 +3565,34 @@ components:
           properties:
             id: { $ref: '#/components/schemas/Name' }
             epoch: { $ref: '#/components/schemas/Epoch' }
+    TableVersion:
+      description: The master that wrote a consumer table, and how many changes it has made
+      type: object
+      required: [epoch, writer, count]
+      properties:
+        epoch: { $ref: '#/components/schemas/EpochOrNone' }
+        writer: { type: string }
+        count: { $ref: '#/components/schemas/Count' }
+    ConsumerTable:
+      description: The state of all consumers. Only nodes interpret its rows.
+      type: object
+      required: [logId, epoch, writer, count, definedAt, epochs, consumers]
+      properties:
+        logId: { $ref: '#/components/schemas/Name' }
+        epoch: { $ref: '#/components/schemas/EpochOrNone' }
+        writer: { type: string }
+        count: { $ref: '#/components/schemas/Count' }
+        definedAt:
+          description: Changes whenever a consumer is created, changed or deleted
+          type: string
+        epochs:
+          description: The newest epochs of the writer's log
+          type: array
+          items: { type: object }
+        consumers:
+          description: The settings, the position and the open messages of each consumer
+          type: array
+          items: { type: object }
     Ack:
       type: object
       required: [bootId, logId, epoch, length]
@@ -2919,6 +3601,9 @@ components:
         logId: { $ref: '#/components/schemas/Name' }
         epoch: { $ref: '#/components/schemas/Epoch' }
         length: { $ref: '#/components/schemas/Count' }
+        consumers:
+          description: For a frame with `consumers`, the version of that master's table that the node now has
+          $ref: '#/components/schemas/Count'
         agreed:
           description: Present in the ack of a frame with `epochsMore`, because the logs have not been compared yet
           const: false
@@ -2986,6 +3671,11 @@ components:
           type: object
           propertyNames: { pattern: '^[1-9][0-9]{0,15}$' }
           additionalProperties: { type: string }
+        consumers:
+          description: >-
+            JSON text with the master's consumer table, as `GET /replicate/consumers` returns it, or with its changes
+            from version `base` to version `count`. Such a frame has no messages.
+          type: string
         traces:
           description: Trace contexts by seq; used only for logging
         epochs:
@@ -3378,6 +4068,43 @@ components:
         id:
           description: The requested name
           type: string
+    NoSuchConsumerProblem:
+      type: object
+      allOf: [{ $ref: '#/components/schemas/Problem' }]
+      required: [name]
+      properties:
+        type: { const: /problems/no-such-consumer }
+        title: { type: string, examples: [There is no such consumer] }
+        status: { const: 404 }
+        name: { $ref: '#/components/schemas/ConsumerName' }
+    ConsumerDiffersProblem:
+      type: object
+      allOf: [{ $ref: '#/components/schemas/Problem' }]
+      required: [setting]
+      properties:
+        type: { const: /problems/consumer-differs }
+        title: { type: string, examples: [The consumer exists with other settings] }
+        status: { const: 409 }
+        setting:
+          description: The first setting that differs
+          type: string
+          enum: [tags, from, orderBy]
+    TooManyConsumersProblem:
+      type: object
+      allOf: [{ $ref: '#/components/schemas/Problem' }]
+      required: [limit]
+      properties:
+        type: { const: /problems/too-many-consumers }
+        title: { type: string, examples: [There are too many consumers] }
+        status: { const: 409 }
+        limit: { $ref: '#/components/schemas/Position' }
+    NotReplicatedProblem:
+      type: object
+      allOf: [{ $ref: '#/components/schemas/Problem' }]
+      properties:
+        type: { const: /problems/not-replicated }
+        title: { type: string, examples: [A majority has not confirmed the change in time] }
+        status: { const: 503 }
     EpochsMissingProblem:
       type: object
       allOf: [{ $ref: '#/components/schemas/Problem' }]

@@ -214,7 +214,7 @@ describe('the query parameters of openapi.yaml', () => {
           .filter((parameter) => parameter.in === 'query')
           .map((parameter) => parameter.name);
         const { url } = byTag[tags[0] as keyof typeof byTag] as { url: string };
-        const target = `${path.replace('{seq}', '1').replace('{id}', 's1')}?nothing=1`;
+        const target = `${path.replace('{seq}', '1').replace(/\{\w+\}/, 's1')}?nothing=1`;
         const { body } = await request(url + target, { method: method.toUpperCase() });
         const known =
           names.length === 0 ? 'this route has none' : `known parameters: ${names.join(', ')}`;

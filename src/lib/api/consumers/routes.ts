@@ -7,7 +7,7 @@ import type { ConsumerState } from '../../core/consumers/state.ts';
 import { parsePrefer } from '../../http/headers.ts';
 import { CONSUMER_BODY_BYTES_MAX } from '../../http/limits.ts';
 import { HttpProblem, problemOf } from '../../http/problems.ts';
-import { decodePathSegment, parseQuery } from '../../http/query.ts';
+import { decodePathSegment, parseQuery, positiveParameter } from '../../http/query.ts';
 import { type RequestContext, sendJson } from '../../http/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../../http/server.ts';
 import {
@@ -93,7 +93,12 @@ class ConsumerApi {
 
   dead(context: RequestContext): Promise<void> {
     const name = nameIn(context);
-    return this.#read(context, () => this.#views.sendDead(this.#stateOf(name), context));
+    const parameters = parseQuery(context.query, ['from', 'limit']);
+    const from = positiveParameter(parameters, 'from', 1);
+    const limit = positiveParameter(parameters, 'limit', Number.MAX_SAFE_INTEGER);
+    return this.#read(context, () =>
+      this.#views.sendDead(this.#stateOf(name), from, limit, context),
+    );
   }
 
   put(context: RequestContext): void {

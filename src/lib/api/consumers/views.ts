@@ -7,7 +7,6 @@ import { type ConsumerCounts, countMessages, countOpen } from '../../core/consum
 import { unlessDamaged } from '../../core/log/cold-log.ts';
 import type { Role } from '../../core/role.ts';
 import { SEARCH_SLICE_MS } from '../../http/limits.ts';
-import { parseQuery, positiveParameter } from '../../http/query.ts';
 import { type RequestContext, readyForMore } from '../../http/request-context.ts';
 import { deliveryIdText } from '../../wire/consumer-requests.ts';
 import { deliveryEncoder, STOPPED } from './pull.ts';
@@ -74,17 +73,20 @@ export class ConsumerViews {
     }
   }
 
-  /** Responds with the dead letters in log order; `from` and `limit` select a page. */
-  async sendDead(state: ConsumerState, context: RequestContext): Promise<void> {
-    const { res, query } = context;
+  /** Responds with the dead letters in log order: at most `limit`, beginning at seq `from`. */
+  async sendDead(
+    state: ConsumerState,
+    from: number,
+    limit: number,
+    context: RequestContext,
+  ): Promise<void> {
+    const { res } = context;
     const { log } = this.#core;
-    const parameters = parseQuery(query, ['from', 'limit']);
-    const from = positiveParameter(parameters, 'from', 1);
     const dead = [...state.open.values()]
       .filter(({ status, seq }) => status === DEAD && seq >= from)
       .map((message) => ({ ...message }))
       .sort((a, b) => a.seq - b.seq)
-      .slice(0, positiveParameter(parameters, 'limit', Number.MAX_SAFE_INTEGER));
+      .slice(0, limit);
     const encode = deliveryEncoder(log, state);
     const headers = ['Content-Type', 'application/json', 'Cache-Control', 'no-store'];
     res.writeHead(200, [...headers, ...context.logHeaders()]);
