@@ -16,7 +16,7 @@ describe('parseAppend', () => {
     [/either 'message' .* or 'messages'/, {}, { message: 'a', messages: ['a'] }],
     [/unknown field 'user'; .*; if this is the message, .*JSON\.stringify/, { user: 'anna' }],
     [
-      /unknown field 'W'; known fields: message, messages, w, expectedLength$/,
+      /unknown field 'W'; known fields: message, messages, w, expectedLength, tags, unless$/,
       { message: 'a', W: 1 },
     ],
     [/unknown field '__proto__'/, JSON.parse('{"message":"a","__proto__":{}}')],

@@ -64,7 +64,7 @@ describe('toUtf8', () => {
 
 describe('requireObject', () => {
   const known =
-    /unknown field 'delayMs'; known fields: message, messages, w, expectedLength; 'delayMs' is for PUT \/faults/;
+    /unknown field 'delayMs'; known fields: message, messages, w, expectedLength, tags, unless; 'delayMs' is for PUT \/faults/;
   itRejects<unknown>((value) => requireObject(value, 'POST /messages'), 'bad-request', [
     [known, { delayMs: 1 }],
     [/the JSON was encoded twice/, '{"message":"a"}'],
