@@ -21,7 +21,7 @@ import {
   STRINGIFY_HINT,
 } from './fields.ts';
 import { findMessages } from './json-fast-path.ts';
-import { parseConditions, parseTags, Unless } from './tags.ts';
+import { parseBulkTags, parseConditions, parseTags, Unless } from './tags.ts';
 
 /** The options of an append; null for those that the body omits. */
 interface AppendFields {
@@ -107,9 +107,8 @@ function tagFieldsIn(fields: Fields, count: number, route: Route) {
     return { tags: parseTags(tags, count), conditions };
   }
   const isBatch = fields.key !== undefined;
-  const isBatchItem = isBatch && Array.isArray(tags) && tags.length === 1 && Array.isArray(tags[0]);
   return {
-    tags: parseTags(isBatchItem ? tags[0] : tags, count),
+    tags: parseBulkTags(tags, count, isBatch),
     conditions: parseConditions(unless, isBatch ? 1 : count),
   };
 }

@@ -44,10 +44,28 @@ export function parseTags(value: unknown, count: number): readonly string[] | un
     const lists = `'tags' has ${value.length} lists for ${count} messages`;
     throw badTag(`${lists}; send one list of tags for all messages, or one list for each`);
   }
-  const tags: string[] = isPerMessage
-    ? value.map((list, index) => parseTagList(list ?? [], `tags[${index}]`).join())
-    : new Array(count).fill(parseTagList(value, 'tags').join());
+  if (isPerMessage) return parseTagLists(value);
+  const tags = parseTagList(value, 'tags').join();
+  return tags === '' ? undefined : new Array(count).fill(tags);
+}
+
+function parseTagLists(lists: readonly unknown[]): readonly string[] | undefined {
+  const tags = lists.map((list, index) => parseTagList(list ?? [], `tags[${index}]`).join());
   return tags.some((one) => one !== '') ? tags : undefined;
+}
+
+/**
+ * As `parseTags`, for `POST /appends`, where `tags` has one item for each append. A flat list is
+ * rejected: `["a","b"]` could mean one tag for each append, or both for all.
+ */
+export function parseBulkTags(value: unknown, count: number, isBatch: boolean) {
+  if (value === undefined) return undefined;
+  const appends = isBatch ? 1 : count;
+  if (!Array.isArray(value) || value.length !== appends)
+    throw badTag(
+      `'tags' must be a list with a list of tags or null for each of ${appends} appends`,
+    );
+  return isBatch ? parseTags(value[0] ?? undefined, count) : parseTagLists(value);
 }
 
 /** Parses a filter in JSON: `["a","b"]` for a and b, `[["a","b"],["c"]]` for that or c. */
