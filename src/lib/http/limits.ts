@@ -175,12 +175,13 @@ export function appendBodyBytesMax(messageBytesMax: number): number {
  *
  * An append that cannot be split (one message, or a batch with a key) may fill a frame by itself.
  * Its messages take no more bytes than in the request body, because the log stores JSON in its
- * shortest form. So do its tags, and its key is written once. The frame may also carry an epoch list with writer names
- * of the maximum length.
+ * shortest form. So do its tags, except that a seq precedes those of each message. Its key is
+ * written once. The frame may also carry an epoch list with writer names of the maximum length.
  */
 export function frameLineBytesMax(messageBytesMax: number): number {
   const nameBytesMax = PEER_NAME_LENGTH_MAX * JSON_ESCAPE_FACTOR + '"",'.length;
   const epochBytesMax = '[281474976710656,9007199254740991],'.length + nameBytesMax;
-  const overhead = FRAME_OVERHEAD_BYTES + FRAME_EPOCHS_MAX * epochBytesMax;
+  const tagSeqBytes = BATCH_MESSAGES_MAX * '"9007199254740991":'.length;
+  const overhead = FRAME_OVERHEAD_BYTES + tagSeqBytes + FRAME_EPOCHS_MAX * epochBytesMax;
   return appendBodyBytesMax(messageBytesMax) + overhead;
 }
