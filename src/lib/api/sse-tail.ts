@@ -90,9 +90,10 @@ export async function tail(
   let unreached = isLastN && begin.first - 1 > visibleLengthFor(core, concern) ? begin : null;
   if (isRelativeStart) {
     // Many consumers treat every blank line as the end of an entry. So if an entry follows
-    // immediately, this id joins its event.
+    // immediately, this id joins its event. With a filter, the next entry may not match.
     const { next, last } = cursor;
-    res.write(`id: ${positionAt(core, next - 1)}\n${next > last ? '\n' : ''}`);
+    const isAlone = next > last || filter !== null;
+    res.write(`id: ${positionAt(core, next - 1)}\n${isAlone ? '\n' : ''}`);
   }
   let remaining = limit;
   let commentAt = port.now() + TAIL_COMMENT_MS;

@@ -17,6 +17,7 @@ const NO_FAULTS = { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 };
 export interface ServedSecondary {
   readonly url: string;
   readonly core: Secondary;
+  readonly driver: NodeDriver;
   /** The paths of all requests so far, with their queries. */
   readonly requestedPaths: readonly string[];
   /** Delivers a frame of log L, as a master would. */
@@ -49,5 +50,6 @@ export async function serveSecondary(
     const frame = { ...origin, from, messages: packMessages(texts), ...overrides };
     driver.receive(frame, () => {});
   };
-  return { url, core: driver.core.secondary, requestedPaths, feed, stop: () => driver.close() };
+  const stop = () => driver.close();
+  return { url, core: driver.core.secondary, driver, requestedPaths, feed, stop };
 }
