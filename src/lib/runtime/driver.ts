@@ -17,7 +17,7 @@ import {
   type Waiter,
   type WriteConcern,
 } from '../core/concerns/write-concern.ts';
-import { FEATURES } from '../core/features.ts';
+import { FEATURES, lacksFeature } from '../core/features.ts';
 import type { Replica } from '../core/log/replica.ts';
 import type { Master } from '../core/master.ts';
 import type { Member, MemberList } from '../core/member-list.ts';
@@ -103,6 +103,7 @@ export class NodeDriver implements NodePort, NodeEffects {
   /** The port that this node listens on; 0 until it is listening. */
   port = 0;
   lastMasterUrl: string | null = null;
+  epochWithoutTags: number | null = null;
   /** Null without a disk. */
   scrubber: Scrubber | null = null;
   /** The number of incoming replication streams that have ended. */
@@ -230,7 +231,11 @@ export class NodeDriver implements NodePort, NodeEffects {
   // --- other nodes -------------------------------------------------------------------------------
 
   heartbeat(request: HeartbeatRequest | null, from: string | null): HeartbeatResponse | Rejection {
-    if (request?.prepare && !request.isCandidate) this.lastMasterUrl = from;
+    if (request?.prepare && !request.isCandidate) {
+      this.lastMasterUrl = from;
+      if (lacksFeature(request.features ?? [], 'tags'))
+        this.epochWithoutTags = request.prepare.epoch;
+    }
     const response = this.core.heartbeat(
       request && { features: [], ...request },
       this.now(),

@@ -126,7 +126,7 @@ export class AppendPipeline {
         place(bulk, sink);
         return;
       }
-      const forwarded = new ForwardedAppend(bulk, sink, this.#coalescer, place);
+      const forwarded = new ForwardedAppend(port, bulk, sink, this.#coalescer, place);
       const { preference } = bulk.headers;
       retry = new MasterRetry(port, bulk.context, preference, options.electionWaitMs as number);
       await retry.run(forwarded).catch((error: unknown) => forwarded.rejectRemaining(error));

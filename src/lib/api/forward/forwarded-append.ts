@@ -18,6 +18,7 @@ import {
   type ResultSink,
   rejection,
 } from '../append/bulk-append.ts';
+import type { NodePort } from '../ports.ts';
 import type { ForwardCoalescer } from './forward-coalescer.ts';
 import {
   type AttemptOutcome,
@@ -38,6 +39,7 @@ const utf8 = new TextDecoder();
 type Place = (bulk: BulkAppend, sink: ResultSink) => void;
 
 export class ForwardedAppend implements Forwardable {
+  readonly #port: NodePort;
   readonly #bulk: BulkAppend;
   readonly #keys: readonly string[];
   readonly #sink: ResultSink;
@@ -49,7 +51,14 @@ export class ForwardedAppend implements Forwardable {
   readonly #knownNew = new Set<number>();
   #mayBeAppended = false;
 
-  constructor(bulk: BulkAppend, sink: ResultSink, coalescer: ForwardCoalescer, place: Place) {
+  constructor(
+    port: NodePort,
+    bulk: BulkAppend,
+    sink: ResultSink,
+    coalescer: ForwardCoalescer,
+    place: Place,
+  ) {
+    this.#port = port;
     this.#bulk = bulk;
     this.#keys = bulk.keys ?? [newKey()];
     this.#sink = sink;
@@ -88,6 +97,11 @@ export class ForwardedAppend implements Forwardable {
       }
     };
     const { context, origin } = this.#bulk;
+    // An older master would reject these fields, and end the bulk stream that other appends share.
+    if (this.#usesTags && attempt.master.epoch === this.#port.epochWithoutTags) {
+      onResult(this.#oldMember(0, indices.length));
+      return hasFailed ? 'failed' : 'done';
+    }
     try {
       await this.#coalescer.send({
         url: attempt.master.url,
@@ -126,11 +140,17 @@ export class ForwardedAppend implements Forwardable {
 
   /** This node has validated the request, so a master that finds it invalid does not know its fields. */
   #explained(result: LocalResult): LocalResult {
-    const { messages, conditions, origin } = this.#bulk;
-    if (problemNameOf(result.body) !== 'bad-request' || !(messages.tags || conditions))
-      return result;
+    const isUnknown = this.#usesTags && problemNameOf(result.body) === 'bad-request';
+    return isUnknown ? this.#oldMember(result.at, result.count) : result;
+  }
+
+  get #usesTags(): boolean {
+    return this.#bulk.messages.tags !== undefined || this.#bulk.conditions !== undefined;
+  }
+
+  #oldMember(at: number, count: number): LocalResult {
     const problem = problemOf({ kind: 'rejected', problem: 'old-member', feature: 'tags' });
-    return rejection(origin, result.at, result.count, problem);
+    return rejection(this.#bulk.origin, at, count, problem);
   }
 
   #notePending(indices: readonly number[], { at, count, body }: LocalResult): void {
