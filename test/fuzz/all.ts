@@ -9,9 +9,11 @@ import { parserProperties } from './parsers.ts';
 import { peerProperties } from './peers.ts';
 import type { Property } from './property.ts';
 import { requestProperties } from './requests.ts';
+import { tagProperties } from './tags.ts';
 
 export const PROPERTIES: readonly Property[] = [
   ...parserProperties,
+  ...tagProperties,
   ...environmentProperties,
   ...requestProperties,
   ...byteProperties,

@@ -43,6 +43,7 @@ const changes = halfValid({
   from: fc.constantFrom(1, 2, 1e15, 2 ** 53 - 1, 2 ** 53),
   logId: fc.constantFrom('M', '漢\n', '\ud800', 'x'.repeat(256)),
   messages: fc.oneof(json, fc.array(text, { maxLength: 3 })),
+  tags: fc.oneof(json, fc.dictionary(fc.nat(30).map(String), fc.oneof(text, fc.constant('a,b')))),
 });
 
 const plan: fc.Arbitrary<FramePlan> = fc.record({
@@ -51,7 +52,7 @@ const plan: fc.Arbitrary<FramePlan> = fc.record({
   epochStep: mostly(60, 0, 1, -1),
   isConflicting: mostly(20, false, true),
   changes: fc
-    .tuple(changes, fc.array(fc.nat(9), { maxLength: 2 }), fc.nat(9))
+    .tuple(changes, fc.array(fc.nat(10), { maxLength: 2 }), fc.nat(9))
     .map(([all, picks, dice]) => {
       const entries = Object.entries(all);
       const picked = picks.map((i) => entries[i]).filter((entry) => entry !== undefined);

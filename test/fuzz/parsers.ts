@@ -32,7 +32,7 @@ const MESSAGE_BYTES_MAX = 30;
  * Returns the result of `work`, or null if it throws a problem with one of these statuses. Any
  * other error fails the test.
  */
-function tryParse<Value>(work: () => Value, ...statuses: number[]): { value: Value } | null {
+export function tryParse<Value>(work: () => Value, ...statuses: number[]): { value: Value } | null {
   try {
     return { value: work() };
   } catch (error) {
@@ -196,7 +196,7 @@ function checkQuery(query: string): void {
   if (typeof parsed === 'number') assert.match(query, /^[0-9]{1,15}$/);
 }
 
-const SHARE = 0.6;
+const SHARE = 0.57;
 export const parserProperties: readonly Property[] = [
   pure(
     'JSON documents',
