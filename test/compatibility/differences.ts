@@ -234,14 +234,24 @@ export const DIFFERENCES: readonly Difference[] = [
         'nodes with DATA_DIR > have everything on the disk when SIGTERM has ended them, and let the directory go':
           "line 72: deepStrictEqual: expected [ 'log-000001-from-1.ndjson' ], got [ 'log-000001-from-1.ndjson', 'reserve' ]",
         'nodes with DATA_DIR > keep what they cut off in a side file, and say so':
-          /line 109: deepStrictEqual: expected \[ 'discarded-1\.ndjson' \], got \[ 'discarded-1\.ndjson', 'owner-[\da-f]{16}', 'reserve' \]/,
+          /line 109: deepStrictEqual: expected \[ 'discarded-1\.ndjson' \], got \[ 'discarded-1\.ndjson', 'index-000001-from-1\.bin', 'owner-[\da-f]{16}', 'reserve' \]/,
       }),
       ...failuresOf('70c6cdc', 'test/processes/retention.test.ts', {
         'RETAIN_MESSAGES > keeps so many on every node, and a node that comes late begins there':
           'line 157: ==: expected true, got false',
       }),
     ],
-    why: 'The data directory has two more files: the owner lock and the reserved space.',
+    why: 'The data directory has more files: the owner lock, the reserved space and indexes.',
+    changelog: null,
+  },
+  {
+    failures: (['80aa89c', '6d1e352'] as const).flatMap((release) =>
+      failuresOf(release, 'test/processes/disk.test.ts', {
+        'nodes with DATA_DIR > keep what they cut off in a side file, and say so':
+          "line 90: deepStrictEqual: expected [ 'discarded-1.ndjson' ], got [ 'discarded-1.ndjson', 'index-000001-from-1.bin' ]",
+      }),
+    ),
+    why: 'Each sealed segment has an index file beside it.',
     changelog: null,
   },
   {
