@@ -47,7 +47,8 @@ export async function loadFrame(
   const last = await prefetch(log, from, to, FRAME_MESSAGE_BYTES_MAX);
   if (log.truncations !== truncations || from < log.start)
     throw new HttpProblem('not-found', 'the entries were removed while they were being sent');
-  return frameEnd(log, keys, from, last);
+  // A prefetch may end inside a keyed append, which a frame must not split.
+  return frameEnd(log, keys, from, Math.min(to, keys.runEnd(last)));
 }
 
 async function writeFrames(
