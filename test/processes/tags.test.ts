@@ -1,5 +1,6 @@
 /** Appends with tags and conditions: alone, in bulk, forwarded, and across restarts and failovers. */
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import {
   append,
@@ -128,6 +129,14 @@ describe('unless', () => {
     await waitFor('a trim', async () => (await health(master)).start > 5);
     assert.deepEqual([await tryAfter(position), await tryAfter(3)], ['trimmed', 'trimmed']);
     assert.equal(await tryAfter(undefined), 'ok');
+  });
+
+  it('gives a batch a key, which makes it atomic across a crash', async (t) => {
+    const cluster = new DiskCluster(t);
+    await mustAppend(await cluster.master(), { messages: ['a', 'b'], unless: {} });
+    const records = linesOf(readFileSync(cluster.file('master'), 'utf8').replaceAll('\0', ''));
+    const [first, second] = records.filter((record) => 'message' in record);
+    assert.deepEqual([typeof first.key, first.more, second.key], ['string', true, first.key]);
   });
 
   it('in a bulk request is checked in order, and sees the appends before it', async (t) => {
