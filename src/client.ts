@@ -1,5 +1,5 @@
 /**
- * The TypeScript client: `append`, `read`, `readAll`, `get`, `tail` and `health`, plus the admin
+ * The TypeScript client: `append`, `read`, `readAll`, `get`, `tail`, `decide` and `health`, plus the admin
  * calls `trim`, `handOver`, `members`, `addMember` and `removeMember`. It discovers the master
  * among its nodes and sends every append with an idempotency key, so retries never duplicate a
  * message. Reads and tails fail over to another node.
@@ -7,6 +7,7 @@
 import { AppendQueue } from './lib/client/append/append-queue.ts';
 import type { Retry } from './lib/client/backoff.ts';
 import { CancelScope } from './lib/client/cancel-scope.ts';
+import { type DecideOptions, type Decider, decide } from './lib/client/decide.ts';
 import { OtherLogError } from './lib/client/errors.ts';
 import { type HandoverOptions, handOver, type Successor } from './lib/client/handover.ts';
 import type { Health } from './lib/client/health.ts';
@@ -54,7 +55,9 @@ import { followEntries } from './lib/client/tail.ts';
 import { Transport } from './lib/client/transport.ts';
 import { READ_WAIT_MS, TAIL_COMMENT_MS } from './lib/http/limits.ts';
 
+export type { DecideOptions, Decider, Decision } from './lib/client/decide.ts';
 export {
+  ConflictError,
   LogResetError,
   NoAnswerError,
   ProblemError,
@@ -89,6 +92,7 @@ export type {
   TailOptions,
   WaitOptions,
 } from './lib/client/options.ts';
+export type { TagFilter, Tags, Unless } from './lib/client/tags.ts';
 export type { Entry, HeldEntry, LogReset, Page, Receipt, Retry, TailEntry, WriteConcern };
 
 const NOTHING_WRITTEN: Written = { seq: 0, logId: null };
@@ -152,11 +156,30 @@ export class ReplicatedLogClient {
    * @throws ProblemError if the append is rejected permanently (4xx, or the log is full); nothing
    *   was appended. The exception is 421 `not-master`, thrown when the nodes have reported a master
    *   outside `nodes` for `2 * timeoutMs`: an earlier attempt may have appended the message.
-   * @throws TypeError or RangeError for an invalid message, key or `waitMs`
+   * @throws ConflictError, a ProblemError, if `unless` is not met
+   * @throws TypeError or RangeError for an invalid message, key, tag, condition or `waitMs`
    */
   append(messages: string | readonly string[], options: AppendOptions = {}): Promise<Receipt> {
     // Not `async`: an extra promise per append would cost a busy program a fifth of its throughput.
     return this.#appends.append(messages, options);
+  }
+
+  /**
+   * Reads the committed entries that match `tags`, calls `decider` with them, and appends its result
+   * unless another match has arrived meanwhile. After a conflict it backs off and starts over, so
+   * `decider` may run many times. Retries without limit while no node can serve it, as `append` does.
+   * @returns the receipt, or null if `decider` returned null
+   * @throws ConflictError after `maxAttempts` conflicts
+   * @throws any error from `decider`, and the other errors of `append` and `read`
+   */
+  async decide(options: DecideOptions, decider: Decider): Promise<Receipt | null> {
+    const parts = {
+      transport: this.#transport,
+      nodes: this.#nodes,
+      written: this.#written,
+      append: this.append.bind(this),
+    };
+    return this.#withScope(options.signal, (scope) => decide(parts, scope, options, decider));
   }
 
   /**

@@ -9,6 +9,8 @@ import {
   type Receipt,
   type ReplicatedLogClient,
   type Retry,
+  type Tags,
+  type Unless,
   type WriteConcern,
 } from '../../client.ts';
 import { isAllUnreachable, THRESHOLDS } from './cluster.ts';
@@ -42,6 +44,10 @@ export interface AppenderOptions {
    * either.
    */
   readonly expectedLength: number | undefined;
+  /** The tags of every message. */
+  readonly tags: Tags | undefined;
+  /** The condition of the first batch. Each later batch requires no match after the batch before it. */
+  readonly unless: Unless | undefined;
 }
 
 export class Appender {
@@ -140,7 +146,9 @@ export class Appender {
    * key, so the batch is stored once.
    */
   async #appendAndPoll(messages: readonly string[], signal: AbortSignal): Promise<Receipt> {
-    const { w, key: first, expectedLength: before } = this.#options;
+    const { w, key: first, expectedLength: before, tags, unless: condition } = this.#options;
+    const unless =
+      condition && this.last !== null ? { ...condition, after: this.lastSeq } : condition;
     const expectedLength = before === undefined ? undefined : before + this.stored;
     const key = this.#batches === 1 ? first : `${first}/${this.#batches}`;
     const content = messages.length === 1 ? (messages[0] as string) : messages;
@@ -152,6 +160,8 @@ export class Appender {
         w,
         key,
         expectedLength,
+        tags,
+        unless,
         waitMs,
         signal: attemptSignal,
         onSent,

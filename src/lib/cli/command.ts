@@ -10,6 +10,8 @@ export interface Option {
   readonly value: string | null;
   /** The single-letter alias. */
   readonly short?: string;
+  /** Whether it may be given several times; `texts` returns the values. */
+  readonly isRepeatable?: boolean;
   readonly help: string;
 }
 
@@ -36,9 +38,10 @@ const COMMON_OPTIONS: Options = {
 /** Parses the arguments after the command name. Throws a UsageError if they are invalid. */
 export function parseCall(command: Command, args: readonly string[]): Call {
   const all = Object.entries({ ...command.options, ...COMMON_OPTIONS });
-  const options = all.map(([name, { value, short }]) => {
+  const options = all.map(([name, { value, short, isRepeatable = false }]) => {
     const type = value === null ? ('boolean' as const) : ('string' as const);
-    return [name, short === undefined ? { type } : { type, short }] as const;
+    const option = { type, multiple: isRepeatable };
+    return [name, short === undefined ? option : { ...option, short }] as const;
   });
   try {
     const { values, positionals, tokens } = parseArgs({
@@ -95,6 +98,11 @@ export class Call {
 
   text(name: string): string | undefined {
     return this.#values[name] as string | undefined;
+  }
+
+  /** The values of a repeatable option. */
+  texts(name: string): readonly string[] | undefined {
+    return this.#values[name] as string[] | undefined;
   }
 
   oneOf<Value extends string>(name: string, values: readonly Value[]): Value | undefined {

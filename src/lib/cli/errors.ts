@@ -1,5 +1,5 @@
 /** Error reporting of the CLI: messages on stderr, and exit codes for scripts. */
-import { NoAnswerError, ProblemError } from '../../client.ts';
+import { ConflictError, NoAnswerError, ProblemError } from '../../client.ts';
 import { escapeControls, printableJson } from '../runtime/printable.ts';
 
 /** Exit codes. Those from 64 to 75 follow sysexits.h, as the nodes' codes do. */
@@ -15,6 +15,8 @@ export const EXIT = {
   unavailable: 69,
   /** A bug in the CLI. */
   internalError: 70,
+  /** The condition of `--unless` or `--after` is not met. */
+  conflict: 73,
   /** The output cannot be written. */
   output: 74,
   /** The messages are stored, but the write concern is not met yet. */
@@ -67,6 +69,7 @@ function detailsOf(error: unknown): object {
 function exitCodeOf(error: unknown): number {
   if (error instanceof CommandError) return error.exitCode;
   if (error instanceof NoAnswerError) return EXIT.unavailable;
+  if (error instanceof ConflictError) return EXIT.conflict;
   if (!(error instanceof ProblemError)) return EXIT.internalError;
   return error.status >= 500 && error.problem !== 'log-full' ? EXIT.unavailable : EXIT.rejected;
 }

@@ -52,24 +52,31 @@ export async function printResult(call: Call, value: object, text: string): Prom
   await output.end();
 }
 
-/** The `--long` option of commands that print entries. */
-export const LONG: Options = {
+/** The options that select the columns of printed entries. */
+export const COLUMNS: Options = {
   long: {
     value: null,
     short: 'l',
     help: 'print seq and time before each message, separated by tabs',
   },
+  'show-tags': {
+    value: null,
+    help: 'print the tags before each message, joined by commas and followed by a tab',
+  },
 };
 
 /**
- * Formats an entry as JSON, or as its message, preceded by seq and time with `--long`. On a
- * terminal, control characters are escaped so that a message cannot affect anything beyond its own
- * line.
+ * Formats an entry as JSON, or as its message, preceded by seq and time with `--long` and by
+ * its tags with `--show-tags`. On a terminal, control characters are escaped so that a message
+ * cannot affect anything beyond its own line.
  */
 export function entryLine(call: Call, entry: Entry): string {
   if (call.isJson) return printableJson(entry);
   const message = process.stdout.isTTY ? escapeControls(entry.message) : entry.message;
-  return call.has('long') ? `${entry.seq}\t${localTime(entry.time)}\t${message}` : message;
+  const text = call.has('show-tags')
+    ? `${escapeControls(entry.tags?.join() ?? '')}\t${message}`
+    : message;
+  return call.has('long') ? `${entry.seq}\t${localTime(entry.time)}\t${text}` : text;
 }
 
 /** Formats a time in the local zone, in a form that `--since` accepts; `-` if there is no time. */

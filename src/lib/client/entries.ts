@@ -6,6 +6,8 @@ import { NoAnswerError } from './errors.ts';
 import { type Entry, type LogReset, readEntry, readReset } from './responses.ts';
 import type { OpenResponse } from './transport.ts';
 
+const NEWLINE = 0x0a;
+
 /**
  * Yields the entries of an NDJSON response.
  * @param idleTimeoutMs how long the node may send nothing; time spent in the consumer does not
@@ -19,9 +21,10 @@ export function entriesIn(opened: OpenResponse, idleTimeoutMs: number): AsyncGen
 /**
  * An event of a tail: an entry, a reset (earlier entries are no longer in the log), or a bare id.
  * The first id is yielded as soon as it arrives, even without data, because it is the resume point
- * of a tail that starts with `last` or `since`.
+ * of a tail that starts with `last` or `since`. A lone id, which is a whole event without data, shows
+ * how far a filtered tail has scanned.
  */
-export type LogEvent = { readonly id: string } & (
+export type LogEvent = { readonly id: string; readonly isLone?: boolean } & (
   | { readonly entry: Entry; readonly reset?: undefined }
   | { readonly reset: LogReset; readonly entry?: undefined }
   | { readonly entry?: undefined; readonly reset?: undefined }
@@ -31,12 +34,14 @@ export type LogEvent = { readonly id: string } & (
 export function eventsIn(opened: OpenResponse, idleTimeoutMs: number): AsyncGenerator<LogEvent> {
   let [id, type] = ['', 'message'];
   let isFirst = true;
-  return itemsIn(opened, idleTimeoutMs, (line) => {
+  let isLone = false;
+  const read = (line: string): LogEvent | null => {
     const colon = line.indexOf(':');
     const field = colon < 0 ? line : line.slice(0, colon);
     const value = colon < 0 ? '' : line.slice(colon + 1).replace(/^ /, '');
     if (field === 'id') id = value;
     else if (field === 'event') type = value;
+    if (field === 'id' || field === 'data') isLone = field === 'id';
     if (field === 'id' && isFirst) {
       isFirst = false;
       return { id };
@@ -47,14 +52,19 @@ export function eventsIn(opened: OpenResponse, idleTimeoutMs: number): AsyncGene
       type === 'reset' ? { id, reset: readReset(data) } : { id, entry: readEntry(data) };
     type = 'message';
     return event;
-  });
+  };
+  return itemsIn(opened, idleTimeoutMs, read, () => (isLone ? { id, isLone } : null));
 }
 
-/** Yields the result of `read` for each line of the response, skipping nulls. */
+/**
+ * Yields the result of `read` for each line of the response that is not blank, skipping nulls.
+ * @param readPause called after a chunk that ends with a blank line, and so with a complete event
+ */
 async function* itemsIn<Item>(
   { response, scope }: OpenResponse,
   idleTimeoutMs: number,
   read: (line: string) => Item | null,
+  readPause?: () => Item | null,
 ): AsyncGenerator<Item> {
   const decoder = new TextDecoder('utf-8', { fatal: true });
   const lines = new LineSplitter(FRAME_LINE_BYTES_MAX);
@@ -70,6 +80,8 @@ async function* itemsIn<Item>(
           (item) => item !== null,
         ),
       );
+      const item = value.at(-1) === NEWLINE && value.at(-2) === NEWLINE ? readPause?.() : null;
+      if (item) yield item;
     }
   } finally {
     scope.clearDeadline();

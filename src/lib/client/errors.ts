@@ -50,6 +50,24 @@ export class TrimmedError extends ProblemError {
   }
 }
 
+/** The `unless` of an append is not met (412), so nothing was appended. */
+export class ConflictError extends ProblemError {
+  override readonly name = 'ConflictError';
+  /**
+   * `match`: a message matches. `trimmed`: messages after `after` are no longer retained, so they
+   * cannot be checked. `cut` and `other-log`: the master's log does not have the position `after`.
+   */
+  readonly reason: 'match' | 'trimmed' | 'cut' | 'other-log';
+  /** The seq of the newest match; null for the other reasons. */
+  readonly seq: number | null;
+
+  constructor(detail: string, fields: Readonly<Record<string, unknown>>) {
+    super(412, 'conflict', detail, fields);
+    this.reason = fields.reason as ConflictError['reason'];
+    this.seq = typeof fields.seq === 'number' ? fields.seq : null;
+  }
+}
+
 /** No node returned a valid response. `cause` is the last failure. */
 export class NoAnswerError extends Error {
   override readonly name = 'NoAnswerError';
@@ -128,6 +146,14 @@ export function isRetryable(error: unknown): error is ProblemError | NoAnswerErr
   return error instanceof ProblemError && error.status >= 500 && error.problem !== 'log-full';
 }
 
+/**
+ * Whether this is a 400 `bad-request`, with which a node also rejects a feature that it lacks:
+ * filters in older versions, or linearizable reads at a secondary of a fixed master.
+ */
+export function isBadRequest(error: unknown): error is ProblemError {
+  return error instanceof ProblemError && error.problem === 'bad-request';
+}
+
 /** The `Retry-After` of a failure, in ms; 0 if it has none. */
 export function retryAfterMs(error: unknown): number {
   return error instanceof ProblemError ? error.retryAfterMs : 0;
@@ -158,6 +184,7 @@ export function problemOf(
     if (typeof type === 'string' && type.startsWith('/problems/')) {
       const name = type.slice('/problems/'.length);
       if (name === 'trimmed') return new TrimmedError(String(detail ?? title), fields);
+      if (name === 'conflict') return new ConflictError(String(detail ?? title), fields);
       return new ProblemError(status, name, String(detail ?? title), fields, retryAfterMs);
     }
   } catch {

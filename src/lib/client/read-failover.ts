@@ -6,6 +6,7 @@ import type { CancelScope } from './cancel-scope.ts';
 import { entriesIn } from './entries.ts';
 import {
   allNodesUnreachable,
+  isBadRequest,
   isRetryable,
   mostSpecificError,
   NoAnswerError,
@@ -18,13 +19,14 @@ import type { NodePool } from './node-pool.ts';
 import type { Range, ReadConcern } from './options.ts';
 import { type Position, positionIn } from './position.ts';
 import { type Entry, readEntry } from './responses.ts';
+import { addFilter } from './tags.ts';
 import type { NodeRequest, OpenResponse, Transport } from './transport.ts';
 import { reportLength, reportUnresponsive } from './unresponsive.ts';
 
 export interface Page {
   readonly messages: string[];
   /**
-   * The seq of the node's first retained message. Without `from`, `last` or `since`, it is the seq
+   * The seq of the node's first retained message. Without `from`, `last`, `since` or `tags`, it is the seq
    * of `messages[0]`.
    */
   readonly start: number;
@@ -40,6 +42,11 @@ export interface Page {
    */
   // biome-ignore lint/suspicious/noExplicitAny: no narrower type suits both
   readonly logId?: any;
+  /**
+   * Where the page ends: it has all matches from its beginning up to here. Pass it as `after` to
+   * `tail`, or in the `unless` of an append. Missing if the node is of an older version.
+   */
+  readonly position?: string;
 }
 
 /**
@@ -126,10 +133,13 @@ class WaitBudget {
 class RangeRequest {
   readonly #range: Range;
   readonly #mayWait: boolean;
+  /** The parameters of the filter. */
+  readonly #query = new URLSearchParams();
   readonly wait: WaitBudget;
 
   constructor(nodes: NodePool, range: Range) {
     this.#range = range;
+    addFilter(this.#query, range.tags);
     const { minSeq, waitMs, readConcern, last = 0 } = range;
     const isSplit = last > 0 || readConcern === 'linearizable';
     this.#mayWait = minSeq > 0 || isSplit;
@@ -138,7 +148,8 @@ class RangeRequest {
 
   build(accept: string, waitMs: number): NodeRequest {
     const { from, last, since, limit, minSeq, readConcern, logId } = this.#range;
-    const query = new URLSearchParams(from === null ? {} : { from: String(from) });
+    const query = new URLSearchParams(this.#query);
+    if (from !== null) query.set('from', String(from));
     if (last !== undefined) query.set('last', String(last));
     if (since !== undefined) query.set('since', since.toISOString());
     if (limit !== undefined) query.set('limit', String(limit));
@@ -149,20 +160,27 @@ class RangeRequest {
   }
 }
 
+interface ReadTerms {
+  readonly wait: WaitBudget;
+  readonly concern: ReadConcern;
+  readonly isFiltered?: boolean;
+}
+
 /**
  * Sends a hedged read at this read concern. A linearizable read is retried while time remains,
  * because an election may be in progress. It skips nodes that can never confirm it, such as the
- * secondaries of a fixed master.
+ * secondaries of a fixed master. A filtered read skips nodes that predate tags.
  */
 async function readWithConcern<Result>(
   transport: Transport,
   nodes: NodePool,
   scope: CancelScope,
-  { wait, concern }: { readonly wait: WaitBudget; readonly concern: ReadConcern },
+  { wait, concern, isFiltered }: ReadTerms,
   send: (attempt: Attempt) => Promise<Result>,
 ): Promise<Winner<Result>> {
-  if (concern !== 'linearizable') return hedgeRead(nodes, scope, send);
-  const triesNextNode = (error: unknown) => isRetryable(error) || isUnableToConfirm(error);
+  const triesNextNode = (error: unknown) => isRetryable(error) || isBadRequest(error);
+  if (concern !== 'linearizable')
+    return hedgeRead(nodes, scope, send, isFiltered ? triesNextNode : isRetryable);
   const retries = transport.retries(nodes.urls, scope, null);
   for (;;) {
     try {
@@ -172,14 +190,6 @@ async function readWithConcern<Result>(
       await retries.pause(scope, error, 0);
     }
   }
-}
-
-/**
- * Whether the node does not support linearizable reads: it is a secondary of a fixed master, or
- * predates them.
- */
-function isUnableToConfirm(error: unknown): boolean {
-  return error instanceof ProblemError && error.problem === 'bad-request';
 }
 
 /**
@@ -230,7 +240,9 @@ export async function readPage(
     if (!Array.isArray(body)) throw new TypeError('the response is not a JSON array');
     const position = positionIn(headers);
     const length = visibleLength(position, range.readConcern);
-    return { messages: body as string[], ...position, length };
+    const page = { messages: body as string[], ...position, length };
+    const end = headers.get('log-position');
+    return end === null ? page : { ...page, position: end };
   };
   const send = (attempt: Attempt) => {
     const ms = wait.msFor(attempt);
@@ -241,7 +253,7 @@ export async function readPage(
     transport,
     nodes,
     scope,
-    { wait, concern: range.readConcern },
+    { wait, concern: range.readConcern, isFiltered: range.tags !== undefined },
     send,
   );
   winner.scope.close();
@@ -253,7 +265,18 @@ export async function readPage(
  * Streams the entries from `range.from` to the end that the log had at the first request. An
  * interrupted response is resumed at another node that has the same log up to that end.
  */
-export async function* readEntries(
+export function readEntries(
+  transport: Transport,
+  nodes: NodePool,
+  scope: CancelScope,
+  range: Range,
+): AsyncGenerator<Entry, unknown> {
+  // A limit of 0 needs no request, with or without a filter.
+  const read = range.tags === undefined || range.limit === 0 ? readConsecutive : readMatches;
+  return read(transport, nodes, scope, range);
+}
+
+async function* readConsecutive(
   transport: Transport,
   nodes: NodePool,
   scope: CancelScope,
@@ -269,26 +292,13 @@ export async function* readEntries(
       end === null || next === null
         ? {}
         : { from: next, last: undefined, since: undefined, limit: end - next + 1 };
-    const rangeRequest = new RangeRequest(nodes, { ...range, ...rest, minSeq, readConcern, logId });
-    const { wait } = rangeRequest;
-    const concern = readConcern;
-    const winner = await readWithConcern(
-      transport,
-      nodes,
-      scope,
-      { wait, concern },
-      async (attempt) => {
-        const ms = wait.msFor(attempt);
-        const request = rangeRequest.build('application/x-ndjson', ms);
-        const opened = await transport.open(attempt.scope, attempt.url, request, ms + 1000);
-        return { opened, ...extentIn(opened, concern) };
-      },
-    );
+    const current = { ...range, ...rest, minSeq, readConcern, logId };
+    const winner = await openEntries(transport, nodes, scope, current);
     const { url } = winner;
     const { opened, visibleEnd, position } = winner.value;
     // The first response has confirmed the log up to `end`, so a resumed read needs only
     // `majority`.
-    if (concern === 'linearizable') readConcern = 'majority';
+    if (readConcern === 'linearizable') readConcern = 'majority';
     logId ??= position.logId;
     // With `last` or `since`, the start is known only from the first entry.
     if (last === undefined && since === undefined) next ??= position.start;
@@ -316,6 +326,74 @@ export async function* readEntries(
       winner.scope.close();
     }
   }
+}
+
+/**
+ * As `readEntries`, for a range with a filter. Seqs have gaps, so `Log-Position` gives the end.
+ * @returns that position
+ */
+export async function* readMatches(
+  transport: Transport,
+  nodes: NodePool,
+  scope: CancelScope,
+  range: Range,
+): AsyncGenerator<Entry, string> {
+  let remaining = range.limit ?? Number.MAX_SAFE_INTEGER;
+  /** What is left to read, and where it ends. Null until an entry has been yielded. */
+  let rest: { readonly range: Range; readonly position: string } | null = null;
+  let attemptsWithoutProgress = 0;
+  for (;;) {
+    const winner = await openEntries(transport, nodes, scope, rest?.range ?? range);
+    const { url, value } = winner;
+    const position: string =
+      rest?.position ?? value.opened.response.headers.get('log-position') ?? '';
+    const end = Number.parseInt(position, 10);
+    let next: number = rest?.range.from ?? range.from ?? 1;
+    const first = next;
+    attemptsWithoutProgress += 1;
+    try {
+      if (Number.isNaN(end)) throw new NoAnswerError(`the response from ${url} lacks Log-Position`);
+      for await (const entry of entriesIn(value.opened, transport.timeoutMs)) {
+        if (entry.seq < next)
+          throw new NoAnswerError(`${url} returned seq ${entry.seq}; expected at least ${next}`);
+        // The log has grown since the first response.
+        if (entry.seq > end) break;
+        next = entry.seq + 1;
+        remaining -= 1;
+        attemptsWithoutProgress = 0;
+        yield entry;
+      }
+      return position;
+    } catch (error) {
+      scope.throwIfOver();
+      if (!isRetryable(error) || attemptsWithoutProgress > nodes.urls.length) throw error;
+      nodes.rotateReadNode(url);
+    } finally {
+      value.opened.scope.close();
+      winner.scope.close();
+    }
+    if (next === first) continue;
+    if (next > end) return position;
+    const { tags, waitMs, readConcern } = range;
+    const pinned = { minSeq: Math.max(range.minSeq, end), logId: value.position.logId };
+    // The first response has confirmed the log up to `end`.
+    const concern = readConcern === 'linearizable' ? 'majority' : readConcern;
+    const left = { tags, from: next, limit: remaining, waitMs, readConcern: concern, ...pinned };
+    rest = { range: left, position };
+  }
+}
+
+/** Opens the NDJSON of a range at any node. The caller must close the response and the winner. */
+function openEntries(transport: Transport, nodes: NodePool, scope: CancelScope, range: Range) {
+  const rangeRequest = new RangeRequest(nodes, range);
+  const { wait } = rangeRequest;
+  const terms = { wait, concern: range.readConcern, isFiltered: range.tags !== undefined };
+  return readWithConcern(transport, nodes, scope, terms, async (attempt) => {
+    const ms = wait.msFor(attempt);
+    const request = rangeRequest.build('application/x-ndjson', ms);
+    const opened = await transport.open(attempt.scope, attempt.url, request, ms + 1000);
+    return { opened, ...extentIn(opened, range.readConcern) };
+  });
 }
 
 /**

@@ -38,6 +38,8 @@ export interface Entry {
    * entries from older versions.
    */
   readonly time?: string;
+  /** Missing if the entry has no tags. */
+  readonly tags?: readonly string[];
 }
 
 export interface TailEntry extends Entry {
@@ -105,8 +107,9 @@ export function readReceipt(body: any, status: number, key: string): Receipt {
 export function readEntry(body: any): Entry {
   requireSeq(body?.seq);
   if (typeof body.message !== 'string') throw new TypeError('the response is not an entry');
-  const { seq, message, time } = body;
-  return typeof time === 'string' ? { seq, message, time } : { seq, message };
+  const { seq, message, time, tags } = body;
+  const entry = typeof time === 'string' ? { seq, message, time } : { seq, message };
+  return Array.isArray(tags) ? { ...entry, tags } : entry;
 }
 
 /**

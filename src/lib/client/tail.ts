@@ -8,19 +8,20 @@ import type { ReadConcern } from '../core/concerns/read-concern.ts';
 import { TAIL_COMMENT_MS } from '../http/limits.ts';
 import { CancelScope } from './cancel-scope.ts';
 import { eventsIn, type LogEvent } from './entries.ts';
-import { isRetryable, LogResetError, NoAnswerError } from './errors.ts';
+import { isBadRequest, isRetryable, LogResetError, NoAnswerError } from './errors.ts';
 import { HEDGE_MS, hedge, type Winner } from './hedge.ts';
 import type { NodePool } from './node-pool.ts';
 import type { TailOptions } from './options.ts';
 import { fetchPosition, positionOrNull } from './position.ts';
 import type { Entry, TailEntry } from './responses.ts';
 import { waitForNodeAhead } from './stale-node-check.ts';
+import { addFilter } from './tags.ts';
 import type { NodeRequest, OpenResponse, Transport } from './transport.ts';
 import { watchTail } from './unresponsive.ts';
 
 /**
  * Yields the entries from the start position in `options`. Ends only by throwing.
- * @throws TypeError if `after` is not an entry id; ProblemError for a rejection that is not
+ * @throws TypeError if `after` or `tags` is invalid; ProblemError for a rejection that is not
  *   retryable; LogResetError on a reset without `onReset`; the reason of an abort; any error from
  *   `onReset`
  */
@@ -41,16 +42,21 @@ export async function* followEntries(
   if (from !== undefined) query.set('from', String(from));
   if (last !== undefined) query.set('last', String(last));
   if (since !== undefined) query.set('since', since.toISOString());
+  addFilter(query, options.tags);
   const path = `/messages?${query}`;
   const cursor = new TailCursor(options);
   const retries = transport.retries(nodes.urls, scope, 'tail');
   let failures = 0;
+  /** The nodes that have rejected the filter since the last connection, as older versions do. */
+  const rejecting = new Set<string>();
+  const onBadRequest = (url: string) => rejecting.add(url);
   for (;;) {
     let [url] = nodes.readOrder() as [string];
     try {
       const resume = cursor.id === null ? {} : { 'last-event-id': cursor.id };
       const headers = { accept: 'text/event-stream', ...resume };
-      const winner = await connect(transport, nodes, scope, { path, headers });
+      const winner = await connect(transport, nodes, scope, { path, headers }, onBadRequest);
+      rejecting.clear();
       const opened = winner.value;
       url = winner.url;
       // A server that is not a node will never send entries, so the stall warning stays armed for
@@ -80,7 +86,8 @@ export async function* followEntries(
       throw new NoAnswerError(`${url} closed the event stream`);
     } catch (error) {
       scope.throwIfOver();
-      if (!isRetryable(error)) throw error;
+      const mayHaveNewerNode = options.tags !== undefined && rejecting.size < nodes.urls.length;
+      if (!isRetryable(error) && !(isBadRequest(error) && mayHaveNewerNode)) throw error;
       nodes.rotateReadNode(url);
       failures += 1;
       if (failures % nodes.urls.length === 0) await retries.pause(scope, error);
@@ -94,10 +101,15 @@ function connect(
   nodes: NodePool,
   scope: CancelScope,
   request: NodeRequest,
+  onBadRequest: (url: string) => void,
 ): Promise<Winner<OpenResponse>> {
   return hedge(scope, {
     urls: nodes.readOrder(),
-    send: (attempt) => transport.open(attempt.scope, attempt.url, request),
+    send: (attempt) =>
+      transport.open(attempt.scope, attempt.url, request).catch((error) => {
+        if (isBadRequest(error)) onBadRequest(attempt.url);
+        throw error;
+      }),
     isRetryable,
     failsFast: true,
     onResponse: (url, overtaken) => {
@@ -113,7 +125,7 @@ function isBefore({ time }: Entry, since: Date | undefined): boolean {
 
 /** The position of a tail. */
 class TailCursor {
-  /** The seq of the last entry that is still valid. */
+  /** The seq of the last entry that is still valid. With a filter, it may have been only scanned. */
   last: number;
   /**
    * The id to resume after. Null until one is known; the node then chooses the start from the
@@ -121,38 +133,47 @@ class TailCursor {
    */
   id: string | null;
   readonly #isRelativeStart: boolean;
+  readonly #isFiltered: boolean;
+  /** The last seq that the consumer may depend on: that of its last entry, or of its start. */
+  #consumed: number;
 
   /** @throws TypeError if `after` is not an entry id */
-  constructor({ after, from, last, since }: TailOptions) {
+  constructor({ after, from, last, since, tags }: TailOptions) {
     if (after !== undefined && !/^\d{1,16}(-[\w.-]+)?$/.test(after)) {
       throw new TypeError(`after must be the id of a tail entry; got '${after}'`);
     }
     this.id = after ?? (from === undefined ? null : String(from - 1));
     this.last = Number.parseInt(this.id ?? '0', 10);
     this.#isRelativeStart = last !== undefined || since !== undefined;
+    this.#isFiltered = tags !== undefined;
+    this.#consumed = this.last;
   }
 
   /**
-   * Applies an event. Returns false for a duplicate entry or a bare id.
-   * @throws NoAnswerError if the event would leave a gap
+   * Applies an event. Returns false for a duplicate entry, a bare id, or the truncation of entries
+   * that a filter has skipped.
+   * @throws NoAnswerError if the event would leave a gap in a tail without a filter
    */
-  advance({ id, entry, reset }: LogEvent, url: string): boolean {
+  advance({ id, isLone, entry, reset }: LogEvent, url: string): boolean {
     if (entry === undefined && reset === undefined) {
       // The log grows while the tail is disconnected, so a tail with `last` or `since` must pin its
       // start.
       if (this.#isRelativeStart) this.id ??= id;
+      if (isLone && this.#isFiltered && Number.parseInt(id, 10) >= this.last) this.id = id;
       this.last = Math.max(this.last, Number.parseInt(this.id ?? '0', 10));
       return false;
     }
     const last = reset === undefined ? entry.seq : reset.from - 1;
     const isNext = reset === undefined ? last <= this.last + 1 : last <= this.last;
-    if (!isNext && this.id !== null && reset?.reason !== 'trimmed') {
+    if (!isNext && !this.#isFiltered && this.id !== null && reset?.reason !== 'trimmed') {
       throw new NoAnswerError(`${url} skipped seq ${this.last + 1}`);
     }
     if (reset === undefined && last <= this.last) return false;
     this.last = last;
     // An event may have no id, as behind a proxy. A bare seq is a valid id.
     this.id = id === '' ? String(last) : id;
+    if (this.#isFiltered && reset?.reason === 'cut' && last >= this.#consumed) return false;
+    this.#consumed = last;
     return true;
   }
 }

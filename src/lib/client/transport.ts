@@ -3,6 +3,7 @@
  * response counts as no response.
  */
 
+import { backoffMs } from '../core/replication/backoff.ts';
 import { sendWithToken } from '../http/bearer-token.ts';
 import { chunksOf } from '../http/chunks.ts';
 import { withoutQuotes } from '../http/quoted-string.ts';
@@ -66,6 +67,12 @@ export class Transport {
   /** The headers of every request. */
   get headers(): Readonly<Record<string, string>> {
     return this.#headers;
+  }
+
+  /** The backoff after this many attempts, with jitter, in ms. */
+  backoffMs(attempts: number): number {
+    const { backoffBaseMs, backoffMaxMs } = this.#options;
+    return backoffMs(attempts, backoffBaseMs, backoffMaxMs, Math.random());
   }
 
   get hasOnRetry(): boolean {

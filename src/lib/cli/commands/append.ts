@@ -13,6 +13,7 @@ import { CommandError, EXIT, note, reportError, UsageError } from '../errors.ts'
 import { isFile, partsOfInput } from '../input.ts';
 import { Output, StatusLine } from '../output.ts';
 import { programName } from '../program-name.ts';
+import { tagsIn, unlessIn } from '../tags.ts';
 
 /** The maximum length of `--key`, which leaves room for the batch number suffix. */
 const KEY_LENGTH_MAX = 240;
@@ -40,6 +41,20 @@ export const append: Command = {
       value: 'N',
       help: 'append only if the log has exactly N messages and no other writer appends in between; otherwise exit code 1',
     },
+    tags: {
+      value: 'TAGS',
+      isRepeatable: true,
+      help: 'the tags of every message, separated by commas',
+    },
+    unless: {
+      value: 'TAGS',
+      isRepeatable: true,
+      help: 'append only if no message has all of these tags; otherwise exit code 73. Repeat the option for alternatives',
+    },
+    after: {
+      value: 'POSITION',
+      help: 'check --unless only after this seq, or this id from tail --json. Without --unless, any later message is a conflict',
+    },
     ...NODES,
   },
   notes: `Without arguments, or with only -, each line of stdin is a message, including empty lines. Up to 1000 messages are appended atomically.
@@ -54,12 +69,13 @@ ${TOKEN_NOTE}`,
     const waitMs = call.seconds('wait') ?? Number.POSITIVE_INFINITY;
     const w = writeConcernIn(call);
     const expectedLength = call.nonNegativeInt('expected-length');
+    const terms = { tags: tagsIn(call), unless: unlessIn(call) };
     const client = clientOf(call, {
       signal: interrupt.signal,
       backoffMaxMs: BACKOFF_MS_MAX,
       onRetry: (retry) => appender.checkRetry(retry),
     });
-    const appender = new Appender(client, status, { w, waitMs, key, expectedLength });
+    const appender = new Appender(client, status, { w, waitMs, key, expectedLength, ...terms });
     const input = inputOf(call, interrupt.signal);
     process.once('SIGINT', () => {
       // Ends the line on which the terminal has echoed ^C.

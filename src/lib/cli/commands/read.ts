@@ -4,7 +4,8 @@ import { exitOnBrokenPipe } from '../broken-pipe.ts';
 import { clientOf, NODES, TOKEN_NOTE } from '../cluster.ts';
 import type { Command } from '../command.ts';
 import { EXIT } from '../errors.ts';
-import { entryLine, LONG, Output } from '../output.ts';
+import { COLUMNS, entryLine, Output } from '../output.ts';
+import { FILTER, filterIn } from '../tags.ts';
 
 export const read: Command = {
   name: 'read',
@@ -22,21 +23,30 @@ export const read: Command = {
       value: 'C',
       help: "local (default): the node's own log; majority: committed messages only; linearizable: committed, including all that were acknowledged before the read",
     },
-    ...LONG,
+    ...FILTER,
+    ...COLUMNS,
     ...NODES,
   },
-  notes: `Prints each message verbatim, followed by a newline. With --json: {"seq":1,"message":"Hello","time":"..."}.\n${TOKEN_NOTE}`,
+  notes: `Prints each message verbatim, followed by a newline. With --json: {"seq":1,"message":"Hello","time":"..."}, and "tags" if the message has any.\n${TOKEN_NOTE}`,
 
   async run(call) {
     exitOnBrokenPipe();
     call.requireAtMostOne('from', 'last', 'since');
     const from = call.positiveInt('from');
     const last = call.nonNegativeInt('last');
+    const tags = filterIn(call, 'tags');
     const since = call.time('since');
     const limit = call.positiveInt('limit');
     const readConcern = call.oneOf('read-concern', ['local', 'majority', 'linearizable']);
     const output = new Output();
-    for await (const entry of clientOf(call).readAll({ from, last, since, limit, readConcern })) {
+    for await (const entry of clientOf(call).readAll({
+      tags,
+      from,
+      last,
+      since,
+      limit,
+      readConcern,
+    })) {
       await output.line(entryLine(call, entry));
     }
     await output.end();

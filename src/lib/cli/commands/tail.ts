@@ -5,7 +5,8 @@ import { exitOnBrokenPipe } from '../broken-pipe.ts';
 import { clientOf, NODES, TOKEN_NOTE } from '../cluster.ts';
 import type { Command } from '../command.ts';
 import { EXIT, note } from '../errors.ts';
-import { entryLine, LONG, Output } from '../output.ts';
+import { COLUMNS, entryLine, Output } from '../output.ts';
+import { FILTER, filterIn } from '../tags.ts';
 
 /** How many existing messages are printed first, as in `tail -f`. */
 const DEFAULT_LAST = 10;
@@ -30,11 +31,12 @@ export const tail: Command = {
       help: "local (default): the node's own log; majority: committed messages only",
     },
     follow: { value: null, short: 'f', help: 'ignored: tail always follows' },
-    ...LONG,
+    ...FILTER,
+    ...COLUMNS,
     ...NODES,
   },
   notes: `Runs until Ctrl-C. Prints each message verbatim, followed by a newline.
-With --json: {"seq":1,"message":"Hello","time":"...","id":"..."}.
+With --json: {"seq":1,"message":"Hello","time":"...","id":"..."}, and "tags" if the message has any.
 If printed messages are truncated from the log, it warns and resumes at the first seq that may differ.
 With --json, the warning is a line {"reset":{"from":3,"reason":"cut","logId":"..."}}.
 ${TOKEN_NOTE}`,
@@ -43,6 +45,7 @@ ${TOKEN_NOTE}`,
     exitOnBrokenPipe();
     const readConcern = call.oneOf('read-concern', ['local', 'majority']);
     call.requireAtMostOne('from', 'last', 'since');
+    const tags = filterIn(call, 'tags');
     const since = call.time('since');
     const from = call.positiveInt('from');
     const hasStart = from !== undefined || since !== undefined;
@@ -57,7 +60,7 @@ ${TOKEN_NOTE}`,
       else if (reason === 'trimmed') note(`messages before seq ${from} have been trimmed`);
       else note(`messages from seq ${from} on were replaced: ${RESET_REASONS[reason]}`);
     };
-    for await (const entry of client.tail({ from, last, since, readConcern, onReset })) {
+    for await (const entry of client.tail({ tags, from, last, since, readConcern, onReset })) {
       await output.line(entryLine(call, entry));
     }
     return EXIT.done;

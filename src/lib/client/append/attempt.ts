@@ -2,7 +2,7 @@
  * One request of the append queue, and what its results mean for each append. A first attempt places its appends in the
  * log. Those that are still short of their write concern when it ends are polled: sent again under their keys, to wait on.
  */
-import { type AppendResult, bodyAt, headerOf } from '../../wire/append-result.ts';
+import { type AppendResult, bodyAt, headerOf, problemNameOf } from '../../wire/append-result.ts';
 import type { BulkRequest } from '../../wire/bulk-request.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { type ProblemError, problemOf } from '../errors.ts';
@@ -116,6 +116,8 @@ export class Attempt implements Carrier {
       if (this.#deferred.length > 0) await Promise.all(this.#deferred);
       if (!this.#scope.isOver) this.#end(this.#polls());
     } catch (error) {
+      if (error instanceof FallbackError && this.#isolateTagged(error.rejection))
+        sender.health.forgetRejection();
       this.#fail(error instanceof FallbackError ? error : toClientError(master.url, error));
     } finally {
       request.close();
@@ -203,13 +205,15 @@ export class Attempt implements Carrier {
   #onResult(result: AppendResult): void {
     if (this.#scope.isOver) return;
     const { appends, master } = this.plan;
+    const isResent = result.status >= 300 && this.#isolateTagged(result);
     if (result.status < 300)
       this.#eachStored(appends, result, !this.mayBlock, (append, receipt) =>
         this.#onReceipt(append, receipt),
       );
-    else if (isRetryableAt(master, errorOf(result, 0))) {
+    else if (isRetryableAt(master, errorOf(result, 0)) || isResent) {
+      const error = isResent ? new FallbackError(null) : errorOf(result, 0);
       // The results that arrived in the same chunk are handled first.
-      this.#deferred.push(Promise.resolve().then(() => this.#fail(errorOf(result, 0))));
+      this.#deferred.push(Promise.resolve().then(() => this.#fail(error)));
       this.#hasFailed = true;
     } else if (this.#probe === null) this.#onRejection(result);
     else {
@@ -222,6 +226,23 @@ export class Attempt implements Carrier {
     const lastRun = this.#runs.at(-1) as Run;
     const isInLastRun = result.at >= appends.length - lastRun.appends.length;
     if (isInLastRun && !this.#hasFailed) this.#owner.onPlaced(this);
+  }
+
+  /**
+   * An older node rejects a whole request or line with `bad-request` if it has `tags` or `unless`, and a member that forwards
+   * to it reports `old-member`. Marks such appends to be sent alone, so that only they are rejected. Returns whether the
+   * request has to be resent.
+   */
+  #isolateTagged(rejection: AppendResult | null): boolean {
+    if (rejection === null || this.encoding === 'single') return false;
+    const { appends } = this.plan;
+    const { at, count, body } = rejection;
+    const problem = problemNameOf(body);
+    const isTooBroad = problem === 'old-member' && !appends.slice(at, at + count).every(usesTags);
+    if (problem !== 'bad-request' && !isTooBroad) return false;
+    const tagged = appends.filter(usesTags);
+    for (const append of tagged) append.isSingleOnly = true;
+    return tagged.length > 0;
   }
 
   /** @param isForOrder whether the request's wait was cut short to keep the order, so that another copy follows */
@@ -323,6 +344,10 @@ export class Attempt implements Carrier {
 /** RFC 7240 has only whole seconds, so only nodes are asked for fractions; a mock may not read them. */
 function waitStepMsOf({ health }: BulkSender): number {
   return health.isNode ? 100 : 1000;
+}
+
+function usesTags({ tags, unless }: PendingAppend): boolean {
+  return tags !== undefined || unless !== undefined;
 }
 
 function groupOf(append: PendingAppend | undefined, waitMs: number): string {

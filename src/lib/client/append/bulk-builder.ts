@@ -55,12 +55,16 @@ export function runsOf(
 export function requestOf({ appends, waitMs }: Run, afterKey: string | null): BulkRequest {
   const { isBatch, w, expectedLength, isSingleOnly } = appends[0] as PendingAppend;
   const prefer = preferOf(waitMs);
+  const hasTags = appends.some(({ tags }) => tags !== undefined);
+  const hasUnless = appends.some(({ unless }) => unless !== undefined);
   return {
     json: appends.map(({ json }) => json).join(),
     keys: appends.map(({ key }) => key),
     isBatch,
     w,
     expectedLength,
+    tags: hasTags ? appends.flatMap(({ tags }) => tags ?? [[]]) : undefined,
+    unless: hasUnless ? appends.map(({ unless }) => unless ?? null) : undefined,
     isSingleOnly,
     headers: afterKey === null ? { prefer } : { prefer, [AFTER_KEY]: quote(afterKey) },
   };

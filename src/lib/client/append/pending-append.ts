@@ -8,6 +8,7 @@ import { BATCH_MESSAGES_MAX } from '../../http/limits.ts';
 import { listenTo } from '../cancel-scope.ts';
 import { type AppendOptions, requireKey, requireMessages, requireWaitMs } from '../options.ts';
 import type { Receipt, WriteConcern } from '../responses.ts';
+import { copyTags, copyUnless, type TagLists, type Unless } from '../tags.ts';
 import { utf8Length } from './bulk-sender.ts';
 
 /** Loaded at run time, because a static import would break the client in browsers. */
@@ -40,8 +41,14 @@ export class PendingAppend {
   readonly isBatch: boolean;
   readonly w: WriteConcern | undefined;
   readonly expectedLength: number | undefined;
-  /** A conditional append, or an invalid one, for which a node would reject a whole bulk request. */
-  readonly isSingleOnly: boolean;
+  /** One list for all its messages, or one for each; undefined for none. */
+  readonly tags: TagLists | undefined;
+  readonly unless: Unless | undefined;
+  /**
+   * Whether a node would reject a whole bulk request for it: it has `expectedLength`, is invalid, or has tags that an older
+   * node has rejected.
+   */
+  isSingleOnly: boolean;
   readonly bytes: number;
   readonly calledAt = performance.now();
   /** When it resolves as `pending`; Infinity for never. */
@@ -63,13 +70,17 @@ export class PendingAppend {
     owner: AppendOwner,
     index: number,
     messages: string | readonly string[],
-    { w, waitMs = Number.POSITIVE_INFINITY, key, expectedLength, signal, onSent }: AppendOptions,
+    options: AppendOptions,
     resolve: (receipt: Receipt) => void,
     reject: (reason: unknown) => void,
   ) {
+    const { waitMs = Number.POSITIVE_INFINITY, key, signal, onSent } = options;
+    let { w, expectedLength } = options;
     requireWaitMs(waitMs);
     requireMessages(messages);
     if (key !== undefined) requireKey(key);
+    this.tags = copyTags(options.tags, typeof messages === 'string' ? 1 : messages.length);
+    this.unless = copyUnless(options.unless);
     if (signal?.aborted) throw signal.reason;
     this.index = index;
     this.isBatch = typeof messages !== 'string';
@@ -81,7 +92,12 @@ export class PendingAppend {
       ({ w, expectedLength } = JSON.parse(JSON.stringify({ w, expectedLength })));
     this.w = w;
     this.expectedLength = expectedLength;
-    this.bytes = utf8Length(this.json) + this.key.length + OVERHEAD_BYTES;
+    this.bytes =
+      utf8Length(this.json) +
+      this.key.length +
+      OVERHEAD_BYTES +
+      jsonBytes(this.tags) +
+      jsonBytes(this.unless);
     this.deadline = this.calledAt + Math.ceil(waitMs / 1000) * 1000;
     this.#owner = owner;
     this.#signal = signal;
@@ -146,6 +162,10 @@ export class PendingAppend {
     this.#owner.onSettled(this);
     return true;
   }
+}
+
+function jsonBytes(value: object | undefined): number {
+  return value === undefined ? 0 : utf8Length(JSON.stringify(value));
 }
 
 function isValid(messages: string | readonly string[], w: unknown): boolean {

@@ -51,6 +51,11 @@ export class RouteHealth {
     this.#avoidBulkUntil = performance.now() + AVOID_MS;
   }
 
+  /** The last rejection was caused by some appends of the request, not by the route. */
+  forgetRejection(): void {
+    this.#avoidBulkUntil = 0;
+  }
+
   /** There was no usable response. Returns whether a single append should be tried at once. */
   bulkFailed(): boolean {
     this.#bulk = this.#bulk === 'working' ? 'unproven' : 'suspect';

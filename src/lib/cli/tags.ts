@@ -1,0 +1,42 @@
+/** The options for tags, filters and conditions. An invalid value is a UsageError that names the rule. */
+import type { TagFilter, Tags, Unless } from '../../client.ts';
+import { copyFilter, copyTags, isPosition } from '../client/tags.ts';
+import type { Call, Options } from './command.ts';
+import { UsageError } from './errors.ts';
+
+/** The `--tags` option of commands that print entries. */
+export const FILTER: Options = {
+  tags: {
+    value: 'TAGS',
+    isRepeatable: true,
+    help: 'only messages that have all of these tags, separated by commas; repeat the option for alternatives',
+  },
+};
+
+/** The filter of this option, with one alternative for each time that it is given. */
+export function filterIn(call: Call, name: string): TagFilter | undefined {
+  const alternatives = call.texts(name)?.map((text) => text.split(','));
+  return alternatives && validated(() => copyFilter(alternatives, `--${name}`));
+}
+
+/** The tags for every message of an append. */
+export function tagsIn(call: Call): Tags | undefined {
+  const tags = call.texts('tags')?.flatMap((text) => text.split(','));
+  return validated(() => copyTags(tags, 1, '--tags'))?.[0];
+}
+
+/** The condition of `--unless` and `--after`. */
+export function unlessIn(call: Call): Unless | undefined {
+  const [tags, after] = [filterIn(call, 'unless'), call.text('after')];
+  if (after !== undefined && !isPosition(after))
+    throw new UsageError(`--after must be a seq or the id of a tail entry; got '${after}'`);
+  return tags === undefined && after === undefined ? undefined : { tags, after };
+}
+
+function validated<Value>(copy: () => Value): Value {
+  try {
+    return copy();
+  } catch (error) {
+    throw new UsageError((error as Error).message);
+  }
+}

@@ -1,0 +1,123 @@
+/**
+ * Validates and copies the tags, filters and conditions of calls. The rules are those of the nodes,
+ * which would reject a whole bulk request for one invalid append.
+ */
+import { ALTERNATIVES_MAX, brokenTagRule, TAGS_MAX } from '../core/tags/tags.ts';
+
+/**
+ * Selects messages by their tags. `['a', 'b']` matches a message that has both tags, and
+ * `[['a', 'b'], ['c']]` also a message that has `c`.
+ */
+export type TagFilter = readonly string[] | readonly (readonly string[])[];
+
+/** The tags of an append: one list for all its messages, or one list for each. */
+export type Tags = readonly string[] | readonly (readonly string[])[];
+
+/** The condition of an append: no message after `after` may match `tags`. */
+export interface Unless {
+  /** By default every message matches. */
+  readonly tags?: TagFilter | undefined;
+  /**
+   * The `position` of a page, the `id` of a tail entry, or a seq; by default no retained message
+   * may match. A seq is safe only if it was read at `majority`, because it does not show whether a
+   * failover has replaced the entry.
+   */
+  readonly after?: string | number | undefined;
+}
+
+export type TagLists = readonly (readonly string[])[];
+
+/** An event id, with its seq and the first seq of its epoch; see `wire/event-id.ts`. */
+const POSITION =
+  /^(\d{1,16})(?:-[\w-]{8}\.\d{1,16}\.(?:[\w-]{5})?\.(\d{1,16})\.\d{1,16}\.(?:[\w-]{5})?)?$/;
+
+/** Copies a list without its repeated tags. */
+function copyList(list: unknown, name: string): string[] {
+  if (!Array.isArray(list)) throw new TypeError(`${name} must be an array, such as ['order:17']`);
+  for (const tag of list) {
+    if (typeof tag !== 'string')
+      throw new TypeError(`a tag in ${name} must be a string; got ${typeof tag}`);
+    const rule = brokenTagRule(tag);
+    if (rule === null) continue;
+    throw new TypeError(
+      `the tag ${JSON.stringify(tag.slice(0, 300))} in ${name} is invalid: ${rule}`,
+    );
+  }
+  const tags: string[] = list.length > 1 ? [...new Set(list)] : [...list];
+  if (tags.length <= TAGS_MAX) return tags;
+  throw new TypeError(`${name} has ${tags.length} tags; the limit is ${TAGS_MAX}`);
+}
+
+function isNested(value: unknown): value is unknown[] {
+  return Array.isArray(value) && value.some(Array.isArray);
+}
+
+function copyLists(value: unknown, name: string): string[][] {
+  // Unlike `map`, this also visits the holes of a sparse array.
+  return Array.from(isNested(value) ? value : [value], (list) => copyList(list, name));
+}
+
+/**
+ * The tags of `count` messages, as one list for all or one for each; undefined if none has tags.
+ * @throws TypeError if they are invalid
+ */
+export function copyTags(
+  tags: Tags | undefined,
+  count: number,
+  name = 'tags',
+): TagLists | undefined {
+  if (tags === undefined) return undefined;
+  if (isNested(tags) && tags.length !== count) {
+    const fix = 'pass one list of tags for all messages, or one list for each';
+    throw new TypeError(`${name} has ${tags.length} lists for ${count} messages; ${fix}`);
+  }
+  const lists = copyLists(tags, name);
+  return lists.some((list) => list.length > 0) ? lists : undefined;
+}
+
+/**
+ * The alternatives of a filter.
+ * @throws TypeError if it is invalid
+ */
+export function copyFilter(filter: TagFilter, name = 'tags'): TagLists {
+  const lists = copyLists(filter, name);
+  if (lists.length > ALTERNATIVES_MAX) {
+    const limit = `the limit is ${ALTERNATIVES_MAX}`;
+    throw new TypeError(`${name} has ${lists.length} alternatives; ${limit}`);
+  }
+  if (lists.every((list) => list.length > 0)) return lists;
+  throw new TypeError(`${name} has an empty list of tags; omit it to match every message`);
+}
+
+/**
+ * Adds a filter to the query of a read.
+ * @throws TypeError if it is invalid
+ */
+export function addFilter(query: URLSearchParams, filter: TagFilter | undefined): void {
+  if (filter !== undefined)
+    for (const tags of copyFilter(filter)) query.append('tags', tags.join());
+}
+
+/** @throws TypeError if the condition is invalid */
+export function copyUnless(unless: Unless | undefined): Unless | undefined {
+  if (unless === undefined) return undefined;
+  // A misspelled field would silently change the condition.
+  const isKnown = (field: string) => field === 'tags' || field === 'after';
+  const isObject = typeof unless === 'object' && unless !== null && !Array.isArray(unless);
+  if (!isObject || !Object.keys(unless).every(isKnown))
+    throw new TypeError("unless must be an object with only 'tags' and 'after'");
+  const { tags, after } = unless;
+  if (after !== undefined && !isPosition(after)) {
+    const forms = 'a seq from 0, the position of a page or the id of a tail entry';
+    throw new TypeError(`unless.after must be ${forms}; got '${String(after)}'`);
+  }
+  return { tags: tags === undefined ? undefined : copyFilter(tags, 'unless.tags'), after };
+}
+
+/** Whether a node accepts this value as the `after` of a condition. */
+export function isPosition(value: unknown): boolean {
+  if (typeof value !== 'string') return Number.isSafeInteger(value) && (value as number) >= 0;
+  const [, seq, first] = POSITION.exec(value) ?? [];
+  const isInEpoch = first === undefined || (Number(first) >= 1 && Number(first) <= Number(seq));
+  return Number(seq) < Number.MAX_SAFE_INTEGER && isInEpoch;
+}

@@ -1,0 +1,430 @@
+/** Tags, filters, `unless` and `decide` in the typed client, against real nodes and fake ones. */
+import assert from 'node:assert/strict';
+import type { ServerResponse } from 'node:http';
+import { describe, it, type TestContext } from 'node:test';
+import {
+  type AppendOptions,
+  ConflictError,
+  type Decision,
+  type Entry,
+  type LogReset,
+  ProblemError,
+  type Receipt,
+  type Retry,
+} from '../../src/client.ts';
+import { serve } from '../lib/replication/serve.ts';
+import { startProxy } from '../support/http-proxy.ts';
+import { startCluster, startMaster } from '../support/local.ts';
+import { range } from '../support/range.ts';
+import { waitFor } from '../support/wait.ts';
+import {
+  accept,
+  clientOf,
+  collected,
+  fakeNode,
+  type Handler,
+  inTurn,
+  json,
+  problem,
+  RECEIPT,
+  RecordedTail,
+  rejectWith,
+  seqsOf,
+  validateResponses,
+} from './support.ts';
+
+validateResponses();
+
+/** A master with five messages, and a client of it. */
+async function startWithOrders(t: TestContext) {
+  const master = await startMaster(t, []);
+  const client = clientOf([master]);
+  await client.append('new 17', { tags: ['order:17'] });
+  await client.append('plain');
+  await client.append(['paid 17', 'paid 18', 'refund'], {
+    tags: [['order:17', 'paid'], ['order:18', 'paid'], ['a+b&c=ü']],
+  });
+  return { master, client };
+}
+
+/** The seq of each append, or the name of its problem. */
+async function outcomesOf(appends: readonly Promise<Receipt>[]) {
+  const outcomes = await Promise.allSettled(appends);
+  return outcomes.map((one) => (one.status === 'fulfilled' ? one.value.seq : one.reason.problem));
+}
+
+const POSITION = { 'log-length': '9', 'log-epoch': '1', 'log-id': 'L', 'log-committed': '9' };
+const entryJson = (seq: number) => JSON.stringify({ seq, message: `m${seq}`, tags: ['a'] });
+
+/** Responds with a filtered page that ends at `position`. An interrupted one loses its connection. */
+function page(seqs: readonly number[], position: number, isInterrupted = false): Handler {
+  return (res) => {
+    res.writeHead(200, { ...POSITION, 'log-position': `${position}` }).flushHeaders();
+    const text = seqs.map((seq) => `${entryJson(seq)}\n`).join('');
+    if (isInterrupted) res.write(`${text}{`, () => res.socket?.end());
+    else res.end(text);
+  };
+}
+
+const event = (seq: number) => `id: ${seq}\ndata: ${entryJson(seq)}\n\n`;
+const cutEvent = (from: number) =>
+  `id: ${from - 1}\nevent: reset\ndata: ${JSON.stringify({ from, logId: 'L', reason: 'cut' })}\n\n`;
+const events = (text: string) => (res: ServerResponse) => res.writeHead(200, POSITION).write(text);
+
+describe('an append with tags', () => {
+  it('stores one list for all messages or one for each, and entries have them', async (t) => {
+    const { client } = await startWithOrders(t);
+    await client.append(['x', 'y'], { tags: ['both', 'both'] });
+    await client.append(['z', 'none'], { tags: [['z'], []] });
+    const entries = await collected(client.readAll());
+    assert.deepEqual(
+      entries.map(({ tags }) => tags?.join()),
+      ['order:17', undefined, 'order:17,paid', 'order:18,paid', 'a+b&c=ü'].concat([
+        'both',
+        'both',
+        'z',
+        undefined,
+      ]),
+    );
+    assert.deepEqual((await client.get(3)).tags, ['order:17', 'paid']);
+    assert.deepEqual((await client.get(3, { w: 1 })).tags, ['order:17', 'paid']);
+  });
+
+  it('shares one request with conditional and plain appends, each with its own result', async (t) => {
+    const master = await startMaster(t, []);
+    const proxy = await startProxy(t, master);
+    const client = clientOf([proxy]);
+    const claim = (name: string) => client.append(name, { tags: [name], unless: { tags: [name] } });
+    const outcomes = await outcomesOf([
+      claim('ann'),
+      client.append('plain'),
+      claim('ann'),
+      client.append('tagged', { tags: ['bob'] }),
+      claim('bob'),
+      claim('cy'),
+    ]);
+    assert.deepEqual(outcomes, [1, 2, 'conflict', 3, 'conflict', 4]);
+    const posts = proxy.requests.filter(({ method }) => method === 'POST');
+    assert.deepEqual(
+      posts.map(({ url }) => url),
+      ['/appends'],
+    );
+  });
+
+  it('keeps the call order when conflicts, batches and write concerns are mixed', async (t) => {
+    const { master } = await startCluster(t, { count: 1 });
+    const client = clientOf([master]);
+    const calls = range(0, 299).map((index) => {
+      const tags = [`name:${index - (index % 3 === 2 ? 1 : 0)}`];
+      const options = { tags, unless: { tags }, w: index % 7 === 0 ? 1 : 2 };
+      return client.append(index % 50 === 0 ? [`${index}`] : `${index}`, options);
+    });
+    const expected = range(0, 299).map((index) =>
+      index % 3 === 2 ? 'conflict' : index + 1 - Math.floor(index / 3),
+    );
+    assert.deepEqual(await outcomesOf(calls), expected);
+  });
+
+  it('counts tags and conditions towards the 512 KiB of a bulk request', async (t) => {
+    const master = await startMaster(t, []);
+    const sizes: number[] = [];
+    const original = globalThis.fetch;
+    t.mock.method(globalThis, 'fetch', async (url: string, init: RequestInit) => {
+      const body = init.method === 'POST' ? await new Response(init.body).text() : null;
+      if (body !== null) sizes.push(body.length);
+      return original(url, { ...init, body });
+    });
+    const client = clientOf([master]);
+    const tags = range(10, 25).map((index) => `${index}`.padEnd(255, 'x'));
+    const options = { tags, unless: { tags: [...tags.slice(1), 'y'] } };
+    await Promise.all(range(1, 100).map(() => client.append('m', options)));
+    assert.ok(sizes.length >= 2 && Math.max(...sizes) < 513 * 1024, `${sizes}`);
+  });
+
+  it('copies tags, conditions and filters at the call', async (t) => {
+    const { client } = await startWithOrders(t);
+    const [tags, filter] = [['first'], [['free']]];
+    const unless = { tags: filter, after: 0 };
+    const appending = client.append('a', { tags, unless });
+    [tags[0], unless.after] = ['second', 99];
+    filter[0]?.fill('paid');
+    assert.deepEqual((await client.get((await appending).seq)).tags, ['first']);
+    const [reading, tail] = [client.readAll({ tags: filter }), client.tail({ tags: filter })];
+    filter[0]?.fill('first');
+    assert.deepEqual(seqsOf(await collected(reading)), [3, 4]);
+    assert.equal((await tail.next()).value?.seq, 3);
+    await tail.return();
+  });
+
+  it('throws a TypeError that names the rule, without a request', async (t) => {
+    const { client, seen } = await fakeNode(t, accept);
+    const many = (count: number) => range(1, count).map(String);
+    const cases: [object, RegExp][] = [
+      [{ tags: 'paid' }, /tags must be an array/],
+      [{ tags: [7] }, /must be a string; got number/],
+      [{ tags: ['a,b'] }, /"a,b" in tags is invalid: a tag must not contain/],
+      [{ tags: many(17) }, /17 tags; the limit is 16/],
+      [{ tags: [['a'], ['b']] }, /2 lists for 1 messages/],
+      [{ unless: ['a'] }, /unless must be an object/],
+      [{ unless: null }, /unless must be an object/],
+      [{ unless: { tag: ['a'] } }, /only 'tags' and 'after'/],
+      [{ unless: { tags: [] } }, /unless.tags has an empty list/],
+      [{ unless: { tags: many(33).map((tag) => [tag]) } }, /33 alternatives/],
+      [{ unless: { after: -1 } }, /unless.after must be/],
+      [{ unless: { after: 'x' } }, /unless.after must be/],
+      [{ unless: { after: '3-abcdefgh.1..4.0.' } }, /unless.after must be/],
+    ];
+    for (const [options, message] of cases)
+      await assert.rejects(client.append('m', options as AppendOptions), {
+        name: 'TypeError',
+        message,
+      });
+    await assert.rejects(client.read({ tags: [] }), TypeError);
+    await assert.rejects(client.readAll({ tags: ['a,b'] }).next(), TypeError);
+    await assert.rejects(client.tail({ tags: [['a'], []] }).next(), TypeError);
+    assert.deepEqual(seen, []);
+  });
+
+  for (const [status, name] of [
+    [400, 'bad-request'],
+    [409, 'old-member'],
+  ] as const) {
+    it(`fails alone if a node rejects every request with tags with ${status} ${name}`, async (t) => {
+      const paths: string[] = [];
+      let length = 0;
+      const url = await serve(t, async (req, res) => {
+        let text = '';
+        for await (const chunk of req) text += chunk;
+        paths.push(`${req.url}`);
+        const { tags, unless, keys } = JSON.parse(text);
+        if (tags ?? unless) return json(res, status, problem(status, name));
+        const [body, count] = [{ ...RECEIPT, seq: length + 1 }, keys?.length ?? 1];
+        length += count;
+        if (req.url === '/messages') return json(res, 201, body);
+        res.writeHead(200, { 'content-type': 'application/x-ndjson' });
+        res.end(`${JSON.stringify({ at: 0, count, status: 201, body })}\n`);
+      });
+      const client = clientOf([{ url }]);
+      const calls = [{}, { tags: ['a'] }, { unless: {} }, {}, {}];
+      const outcomes = await outcomesOf(calls.map((options) => client.append('m', options)));
+      assert.deepEqual(outcomes, [1, name, name, 2, 3]);
+      assert.equal(paths.at(-1), '/appends', 'plain appends still share a request');
+    });
+  }
+});
+
+describe('a ConflictError', () => {
+  it('has the reason and the newest match, and uses no seq', async (t) => {
+    const { client } = await startWithOrders(t);
+    const unless = { tags: ['order:17'] };
+    const error = await client.append(['a', 'b'], { unless }).catch((reason) => reason);
+    assert.ok(error instanceof ConflictError && error instanceof ProblemError);
+    assert.deepEqual(
+      [error.name, error.status, error.problem, error.reason, error.seq],
+      ['ConflictError', 412, 'conflict', 'match', 3],
+    );
+    const beyond = client.append('a', { unless: { after: 9 } });
+    await assert.rejects(beyond, { reason: 'cut', seq: null });
+    assert.equal((await client.append('a', { unless: { ...unless, after: 3 } })).seq, 6);
+  });
+
+  it("is thrown once a match follows a page's position, but not for a retry", async (t) => {
+    const { client } = await startWithOrders(t);
+    const tags = ['order:17'];
+    const { position } = await client.read({ tags });
+    assert.match(`${position}`, /^5-/);
+    const options = { tags, unless: { tags, after: position }, key: 'k' };
+    assert.equal((await client.append('shipped', options)).seq, 6);
+    assert.equal((await client.append('shipped', options)).isDuplicate, true);
+    await assert.rejects(client.append('shipped', { ...options, key: 'l' }), { seq: 6 });
+  });
+});
+
+describe('a read with a filter', () => {
+  it('returns the matches, and counts them for limit and last', async (t) => {
+    const { client } = await startWithOrders(t);
+    const cases = [
+      [{ tags: ['order:17'] }, [1, 3]],
+      [{ tags: ['order:17', 'paid'] }, [3]],
+      [{ tags: [['order:17', 'paid'], ['a+b&c=ü']] }, [3, 5]],
+      [{ tags: ['paid'], limit: 1 }, [3]],
+      [{ tags: ['order:17'], last: 1 }, [3]],
+      [{ tags: ['order:17'], from: 2, readConcern: 'linearizable' }, [3]],
+      [{ tags: ['paid'], since: new Date(1) }, [3, 4]],
+      [{ tags: ['unused'] }, []],
+    ] as const;
+    for (const [options, seqs] of cases) {
+      const entries = await collected(client.readAll(options));
+      assert.deepEqual(seqsOf(entries), seqs);
+      const messages = entries.map(({ message }) => message);
+      assert.deepEqual((await client.read(options)).messages, messages);
+    }
+    assert.deepEqual(await collected(client.readAll({ tags: ['paid'], limit: 0 })), []);
+    assert.match(`${(await client.read({ tags: ['paid'], limit: 1 })).position}`, /^3-/);
+  });
+
+  it('resumes after its last entry, and ends at the position of the first response', async (t) => {
+    const handlers = [page([], 5, true), page([2], 7, true), page([], 9, true), page([6, 8], 9)];
+    const nodes = [await fakeNode(t, inTurn(...handlers.filter((_, index) => index % 2 === 0)))];
+    nodes.push(await fakeNode(t, inTurn(...handlers.filter((_, index) => index % 2 === 1))));
+    const reading = clientOf(nodes).readAll({ tags: ['a'], last: 5, limit: 4 });
+    assert.deepEqual(seqsOf(await collected(reading)), [2, 6]);
+    assert.deepEqual(
+      nodes[1]?.seen.map(({ url }) => url),
+      ['/messages?tags=a&last=5&limit=4', '/messages?tags=a&from=3&limit=3&minSeq=7'],
+    );
+  });
+
+  it('needs no further request if the response breaks after the last match', async (t) => {
+    const { client, seen } = await fakeNode(t, page([2, 7], 7, true));
+    assert.deepEqual(seqsOf(await collected(client.readAll({ tags: ['a'] }))), [2, 7]);
+    assert.equal(seen.length, 1);
+  });
+
+  it('throws a NoAnswerError for descending seqs, or without Log-Position', async (t) => {
+    const descending = await fakeNode(t, page([4, 2], 7));
+    await assert.rejects(collected(descending.client.readAll({ tags: ['a'] })), /at least 5/);
+    const lacking = await fakeNode(t, (res) => res.writeHead(200, POSITION).end());
+    await assert.rejects(collected(lacking.client.readAll({ tags: ['a'] })), /lacks Log-Position/);
+  });
+
+  it('skips a node that rejects filters, and throws its 400 if there is no other', async (t) => {
+    const { master } = await startWithOrders(t);
+    const old = await fakeNode(t, rejectWith(400, 'bad-request'));
+    const options = { tags: ['paid'] };
+    assert.equal((await clientOf([old, master]).read(options)).messages.length, 2);
+    assert.deepEqual(seqsOf(await collected(clientOf([old, master]).readAll(options))), [3, 4]);
+    const tail = await new RecordedTail(t, clientOf([old, master]), options).until(2);
+    assert.deepEqual(tail.seqs, [3, 4]);
+    await assert.rejects(old.client.read(options), { problem: 'bad-request' });
+    await assert.rejects(old.client.tail(options).next(), { problem: 'bad-request' });
+  });
+});
+
+describe('a tail with a filter', () => {
+  it('yields old and new matches, from the start, the last match or an id', async (t) => {
+    const { client } = await startWithOrders(t);
+    const tags = ['order:17'];
+    const all = await new RecordedTail(t, client, { tags }).until(2);
+    const last = await new RecordedTail(t, client, { tags, last: 1 }).until(1);
+    const resumed = new RecordedTail(t, client, { tags, after: all.entries[0]?.id });
+    await client.append(['other', 'shipped'], { tags: [[], tags] });
+    assert.deepEqual((await all.until(3)).seqs, [1, 3, 7]);
+    assert.deepEqual((await last.until(2)).seqs, [3, 7]);
+    assert.deepEqual((await resumed.until(2)).seqs, [3, 7]);
+    assert.deepEqual(all.entries[1]?.tags, ['order:17', 'paid']);
+  });
+
+  for (const [name, text, id] of [
+    ['the newest lone id', `${event(2)}:\n\nid: 5\n\n:\n\nid: 8\n\n`, '8'],
+    ['its last entry if the next one is incomplete', `${event(2)}id: 9\n`, '2'],
+  ] as const) {
+    it(`resumes after ${name}`, async (t) => {
+      const ends: Handler = (res) => res.writeHead(200, POSITION).end(text);
+      const { client, seen } = await fakeNode(t, inTurn(ends, events(event(9))));
+      const tail = await new RecordedTail(t, client, { tags: ['a'] }).until(2);
+      assert.deepEqual(tail.seqs, [2, 9]);
+      assert.equal(seen[1]?.headers['last-event-id'], id);
+    });
+  }
+
+  it('reports a truncation only if it reaches a yielded entry', async (t) => {
+    const text = `${event(2)}id: 8\n\n${cutEvent(5)}${event(6)}${cutEvent(6)}${event(7)}`;
+    const { client } = await fakeNode(t, events(text));
+    const resets: number[] = [];
+    const onReset = ({ from }: LogReset) => void resets.push(from);
+    const tail = await new RecordedTail(t, client, { tags: ['a'], onReset }).until(3);
+    assert.deepEqual([tail.seqs, resets], [[2, 6, 7], [6]]);
+  });
+});
+
+describe('decide', () => {
+  const tags = ['course:7'];
+  const enrol = (name: string) => (entries: Entry[]) =>
+    entries.length < 3 ? { message: name, tags: [...tags, name] } : null;
+
+  it('lets exactly three of ten clients take three places, reading at secondaries', async (t) => {
+    const { master, secondaries } = await startCluster(t);
+    const clients = range(1, 10).map(() => clientOf([...secondaries, master]));
+    const receipts = await Promise.all(
+      clients.map((client, index) => client.decide({ tags, w: 1 }, enrol(`s${index}`))),
+    );
+    const seqs = receipts.flatMap((receipt) => receipt?.seq ?? []);
+    assert.deepEqual(seqs.sort(), [1, 2, 3]);
+    assert.equal((await clientOf([master]).read()).length, 3);
+  });
+
+  it('starts over after a match, but not after another message', async (t) => {
+    const { client } = await startWithOrders(t);
+    const seen: number[][] = [];
+    const receipt = await client.decide({ tags, key: 'k' }, async (entries) => {
+      seen.push(seqsOf(entries));
+      await client.append('meanwhile', { tags: seen.length === 1 ? tags : ['other'] });
+      return { messages: ['a', 'b'], tags };
+    });
+    assert.deepEqual([seen, receipt?.seq, receipt?.count, receipt?.key], [[[], [6]], 8, 2, 'k']);
+  });
+
+  it('throws the ConflictError after maxAttempts', async (t) => {
+    const { client } = await startWithOrders(t);
+    const deciding = client.decide({ tags, maxAttempts: 2 }, async () => {
+      await client.append('meanwhile', { tags });
+      return { message: 'late' };
+    });
+    await assert.rejects(deciding, { name: 'ConflictError', seq: 7 });
+  });
+
+  it('rejects with the error of the decider or the signal, and appends nothing', async (t) => {
+    const { client } = await startWithOrders(t);
+    await assert.rejects(
+      client.decide({ tags }, () => assert.fail('no')),
+      /no/,
+    );
+    const end = new AbortController();
+    const hanging = () => new Promise<null>(() => end.abort(new Error('enough')));
+    await assert.rejects(client.decide({ tags, signal: end.signal }, hanging), /enough/);
+    for (const decision of [undefined, {}, { message: 'a', messages: ['b'] }])
+      await assert.rejects(
+        client.decide({ tags }, () => decision as Decision),
+        /a decision must be/,
+      );
+    await assert.rejects(client.decide({ tags: [] }, enrol('a')), TypeError);
+    await assert.rejects(client.decide({ tags }, null as never), /must be a function/);
+    await assert.rejects(client.decide({ tags, maxAttempts: 0 }, enrol('a')), RangeError);
+    await assert.rejects(client.decide({ tags, waitMs: -1 }, enrol('a')), RangeError);
+    const local = { tags, readConcern: 'local' as never };
+    await assert.rejects(client.decide(local, enrol('a')), /majority or linearizable/);
+    assert.equal((await client.read()).length, 5);
+  });
+
+  it('waits for the match of a conflict, unless no node reaches it', async (t) => {
+    const retries: Retry[] = [];
+    const handlers = inTurn(
+      page([], 1),
+      rejectWith(412, 'conflict', { reason: 'match', seq: 4 }),
+      rejectWith(503, 'not-caught-up'),
+      page([2], 3),
+      rejectWith(412, 'conflict', { reason: 'cut' }),
+      page([2], 2),
+      accept,
+    );
+    const onRetry = (retry: Retry) => void retries.push(retry);
+    const { client, seen } = await fakeNode(t, handlers, { onRetry });
+    await client.decide({ tags: ['a'] }, () => ({ message: 'm' }));
+    const steps = seen.map(({ url, body }) => (body ? JSON.parse(body).unless.after : url));
+    const read = '/messages?tags=a&readConcern=majority';
+    assert.deepEqual(steps, [read, '1', read.replace('&', '&minSeq=4&'), read, '3', read, '2']);
+    assert.equal(retries.length, 1);
+  });
+
+  it('retries a read until its signal aborts, but not after a 401', async (t) => {
+    const down = await fakeNode(t, rejectWith(503, 'shutting-down'));
+    const end = new AbortController();
+    const deciding = down.client.decide({ tags, signal: end.signal }, enrol('a'));
+    await waitFor('a retry', () => down.seen.length > 2);
+    end.abort(new Error('enough'));
+    await assert.rejects(deciding, /enough/);
+    const locked = await fakeNode(t, rejectWith(401, 'unauthorized'));
+    await assert.rejects(locked.client.decide({ tags }, enrol('a')), { status: 401 });
+  });
+});
