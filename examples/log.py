@@ -17,7 +17,7 @@ import sys
 import time
 import uuid
 import warnings
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
 from io import BytesIO
@@ -31,12 +31,26 @@ WAIT_S = 3
 TAIL_IDLE_S = 40
 # Statuses after which another node is tried: 405 from a secondary of a fixed master, 421 from a non-master member.
 WRONG_NODE = (405, 421)
+NDJSON = "application/x-ndjson"
 # Hints for permanent TLS failures, by OpenSSL reason code.
 TLS_HINTS = {
     "CERTIFICATE_VERIFY_FAILED": "set SSL_CERT_FILE to the certificate of the CA to trust",
     "WRONG_VERSION_NUMBER": "if the node does not use TLS, address it as http://",
     "RECORD_LAYER_FAILURE": "if the node does not use TLS, address it as http://",
 }
+
+
+class ConflictError(HTTPError):
+    """The `unless` of an append is not met (412), so nothing was appended."""
+
+    reason = ""  # "match", "trimmed", "cut" or "other-log".
+    seq: int | None = None  # The newest match.
+
+
+class Page(list):
+    """The result of a read. Pass its `position` as the `after` of `follow` or of an `unless`."""
+
+    position: str | None = None  # None if the node is of an older version.
 
 
 class Log:
@@ -53,18 +67,22 @@ class Log:
         self.headers = _authorization(token)
         self.proxy = _url(proxy) if proxy else None
 
-    def append(self, message: str, key: str | None = None, *, timeout: float | None = None, **terms: object) -> dict:
-        """Appends a message exactly once. `terms` are request fields, such as `w=2` or `expectedLength=7`.
+    def append(
+        self, message: str | list[str], key: str | None = None, *, timeout: float | None = None, **terms: object
+    ) -> dict:
+        """Appends a message, or a list as an atomic batch, exactly once.
+
+        `terms` are request fields, such as `w=2`, `tags=["order:17"]` or `unless={"tags": ["order:17"], "after": 42}`.
 
         Returns the receipt when `w` nodes have stored the message, or after `timeout` seconds with fewer in `acked`.
         Raises TimeoutError if no node has responded by then, and HTTPError for a permanent rejection, such as 412 when
-        the log's length differs from `expectedLength`.
+        the log's length differs from `expectedLength`. An unmet `unless` raises ConflictError, an HTTPError.
         """
         key = str(key or uuid.uuid4())
         if not re.fullmatch("[ -~]{1,255}", key):
             raise ValueError(f"a key must be 1 to 255 printable ASCII characters; got {key!r}")
         headers = {"Content-Type": "application/json", "Idempotency-Key": json.dumps(key)}
-        body = json.dumps({"message": message, **terms}).encode()
+        body = json.dumps({"messages" if isinstance(message, list) else "message": message, **terms}).encode()
         attempts = _Attempts(self, timeout, len(body))
         hint = f"the message may have been appended: retry with key={key!r} to avoid a duplicate"
         has_warned = False
@@ -87,26 +105,59 @@ class Log:
             error.args += (hint,)
             raise
 
-    def read(self, query: str = "", *, timeout: float | None = None) -> list[str]:
-        """Reads messages from one node: the whole log, or the range of a query such as `last=10`."""
-        return self._request(_Attempts(self, timeout, first_wait_s=_first_wait_s(query)), _path(query), {})[1]
+    def read(self, query: str = "", *, tags: Sequence | None = None, timeout: float | None = None) -> Page:
+        """Reads messages from one node: the whole log, or the range of a query such as `last=10`.
 
-    def follow(self, after: str = "", query: str = "") -> Iterator[dict]:
+        `tags` is a filter: `["a", "b"]` matches messages with both tags, and `[["a", "b"], ["c"]]` also those with `c`.
+        """
+        return self._request(_Attempts(self, timeout, first_wait_s=_first_wait_s(query)), _path(query, tags), {})[1]
+
+    def decide(
+        self, tags: Sequence, decider: Callable[[list[dict]], dict | None], *, timeout: float | None = None, **terms: Any
+    ) -> dict | None:
+        """Calls `decider` with the committed entries that match `tags`, and appends its result unless another match
+        has arrived meanwhile. Starts over after a conflict, so `decider` may run many times.
+
+        `decider` returns `{"message": ..., "tags": [...]}`, the same with `messages`, or None to append nothing.
+        Returns the receipt or None. Raises as `append` does, and ConflictError if conflicts last for `timeout` seconds.
+        """
+        end = time.monotonic() + (float("inf") if timeout is None else timeout)
+        path, pause_s = _path("readConcern=majority", () if tags is None else tags), 0.05
+        while True:
+            entries = self._request(_Attempts(self, end - time.monotonic(), first_wait_s=0), path, {"Accept": NDJSON})[1]
+            unless = {"tags": tags, "after": entries.position}
+            decision = decider(entries)
+            if decision is None:
+                return None
+            fields = {**terms, **decision, "unless": unless}
+            message = fields.pop("messages" if "messages" in fields else "message")
+            try:
+                return self.append(message, timeout=end - time.monotonic(), **fields)
+            except ConflictError:
+                if time.monotonic() + pause_s >= end:
+                    raise
+            time.sleep(random.uniform(0, pause_s))
+            pause_s = min(2 * pause_s, 2)
+
+    def follow(self, after: str = "", query: str = "", *, tags: Sequence | None = None) -> Iterator[dict]:
         """Yields all entries and follows new ones, across node failures. To resume, pass the last `id` as `after`.
 
-        An entry has `seq`, `message` and `id`. If the log is truncated, replaced or trimmed, yields a reset instead: a
-        dict with `reason`, and with the seq at which the tail resumes in `from`.
+        An entry has `seq`, `message`, `id`, and `tags` if it has any. If the log is truncated, replaced or trimmed,
+        yields a reset instead: a dict with `reason`, and with the seq at which the tail resumes in `from`. `tags` is a
+        filter, as for `read`.
         """
         after = str(after)
+        path = _path(query, tags)
+        is_filtered = bool(re.search("[?&]tags=", path))
         newest = (0, 0)
         attempts = _Attempts(self, first_wait_s=_first_wait_s(query))
         for node in attempts:
             process = os.getpid()
             headers = {"Accept": "text/event-stream", "Last-Event-ID": after}
             try:
-                with self._open(node, _path(query), headers, None, attempts.idle_timeout_s, TAIL_IDLE_S) as response:
+                with self._open(node, path, headers, None, attempts.idle_timeout_s, TAIL_IDLE_S) as response:
                     attempts.idle_timeout_s = TAIL_IDLE_S
-                    for event_id, entry in _events(response, after):
+                    for event_id, entry in _events(response, after, is_filtered):
                         attempts.succeeded()
                         if entry:
                             after = event_id
@@ -114,6 +165,9 @@ class Log:
                             attempts.touch()
                             if os.getpid() != process:
                                 break  # After a fork the connection belongs to the other process.
+                            continue
+                        if entry is not None:  # A resumed tail need not scan up to this id again.
+                            after = event_id
                             continue
                         after = after or event_id  # With `last=0`, a bare id is the resume point.
                         if self._position(node) < newest:  # A random node's position at the previous check.
@@ -142,13 +196,19 @@ class Log:
                     while part := response.read(65536):
                         parts.append(part)
                         attempts.touch()
-                content = _parsed(b"".join(parts), dict if body else list)
+                text = b"".join(parts)
+                content = _parsed(text, dict) if body else _page(text, response, headers.get("Accept") == NDJSON)
             except (OSError, HTTPException) as error:
+                if isinstance(error, ConflictError):
+                    self._prefer(node)  # The node of the last read may be stale.
                 attempts.failed(node, error)
                 continue
             attempts.succeeded()
-            self.nodes = [node, *(other for other in self.nodes if other != node)]
+            self._prefer(node)
             return response.status, content
+
+    def _prefer(self, node: str) -> None:
+        self.nodes = [node, *(other for other in self.nodes if other != node)]
 
     @contextmanager
     def _open(
@@ -286,26 +346,39 @@ if hasattr(os, "register_at_fork"):
     os.register_at_fork(after_in_child=_close_idle)  # The parent's connections stay open.
 
 
-def _events(response: HTTPResponse, after: str) -> Iterator[tuple[str, dict | None]]:
-    """Yields the server-sent events after `after` as (id, data). The data is None for a comment or a bare id."""
+def _events(response: HTTPResponse, after: str, is_filtered: bool) -> Iterator[tuple[str, dict | None]]:
+    """Yields the server-sent events after `after` as (id, data). The data is None for a comment or a bare id.
+
+    With a filter, seqs have gaps, and a bare id shows how far the node has scanned. Its data is then an empty dict.
+    """
     expected = int(after.partition("-")[0]) + 1 if after else None
     event_id, data = "", None
     for line in response:
         name, _, value = line.partition(b":")
         if name == b"id":
             event_id = value.strip().decode("latin-1")
+            if is_filtered and int(event_id.partition("-")[0]) + 1 >= (expected or 0):
+                data = {}
         elif name == b"data":
             data = _parsed(value, dict)
         elif line == b"\n":
             entry, data = data, None
             seq = entry and entry.get("seq")
-            if seq and expected and seq > expected:
+            if seq and expected and seq > expected and not is_filtered:
                 raise HTTPException(f"the node skipped seq {expected}")
             if seq and expected and seq < expected:
                 continue  # A duplicate: a proxy may have dropped `Last-Event-ID`.
             if entry:
                 expected = seq + 1 if seq else entry["from"]
             yield event_id or str(expected - 1 if expected else ""), entry
+
+
+def _page(text: bytes, response: HTTPResponse, is_ndjson: bool) -> Page:
+    page = Page([_parsed(line, dict) for line in text.splitlines()] if is_ndjson else _parsed(text, list))
+    page.position = response.headers.get("Log-Position")
+    if is_ndjson and page.position is None:
+        raise HTTPException("the response is not from a node")
+    return page
 
 
 def _parsed(text: bytes, kind: Any) -> Any:
@@ -324,6 +397,10 @@ def _http_error(url: str, response: HTTPResponse) -> HTTPError:
     try:
         problem = json.loads(body)
         reason = f"{problem['title']}: {problem['detail']}"
+        if problem.get("type") == "/problems/conflict":
+            conflict = ConflictError(url, response.status, reason, response.headers, BytesIO(body))
+            conflict.reason, conflict.seq = problem["reason"], problem.get("seq")
+            return conflict
     except (ValueError, KeyError, TypeError):
         reason = response.headers.get("Location", response.reason)
     return HTTPError(url, response.status, reason, response.headers, BytesIO(body))
@@ -354,8 +431,16 @@ def _first_wait_s(query: str) -> int:
     return 1 if re.search("minSeq|last|linearizable", query) else 0
 
 
-def _path(query: str) -> str:
-    return "/messages?" + quote(query, safe="%&=+:,;/?@!$'()*")
+def _path(query: str, tags: Sequence | None) -> str:
+    """The path of a read, with one `tags` parameter for each alternative of the filter."""
+    parts = [quote(query, safe="%&=+:,;/?@!$'()*")] if query else []
+    if tags is not None:
+        for names in tags if tags and isinstance(tags[0], (list, tuple)) else [tags]:
+            # A string would be taken for a list of characters, and a comma would split a tag.
+            if isinstance(names, str) or not names or not all(isinstance(tag, str) and "," not in tag for tag in names):
+                raise ValueError(f"a filter must be a list of tags without commas, or a list of such lists; got {tags!r}")
+            parts.append("tags=" + quote(",".join(names), safe=":,"))
+    return "/messages?" + "&".join(parts)
 
 
 def _url(node: str) -> str:

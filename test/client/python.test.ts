@@ -70,6 +70,53 @@ print(errors, len(log.read()))`,
     assert.ok(new Set(before.requests.map(({ socket }) => socket)).size < 50);
   });
 
+  it('appends with tags and unless, and filters reads and tails', async (t) => {
+    const master = await startRecovered(t, []);
+    const program = `
+from log import ConflictError
+log = Log(*nodes)
+log.append(["a", "b", "c"], tags=[["x", "1+1&"], [], ["x"]])
+page = log.read(tags=["x"])
+print(page, log.read("last=1", tags=[["y"], ["x", "1+1&"]]))
+unless = {"tags": ["x"], "after": page.position}
+log.append("d", tags=["x"], unless=unless)
+try: log.append("e", unless=unless)
+except ConflictError as error: print(error.code, error.reason, error.seq)
+tail = log.follow(tags=["x"])
+print([(entry["seq"], len(entry["tags"])) for _, entry in zip(range(3), tail)])
+for tags in "x", [], ["a,b"]:
+    try: log.read(tags=tags)
+    except ValueError: print("invalid")`;
+    assert.equal(
+      await python(t, [master], program).succeeded(),
+      `['a', 'c'] ['a']\n412 match 4\n[(1, 2), (3, 1), (4, 1)]\n${'invalid\n'.repeat(3)}`,
+    );
+  });
+
+  it('lets exactly three of eight threads take three places with decide', async (t) => {
+    const { master, secondaries } = await startCluster(t);
+    const program = `
+log = Log(*nodes)
+receipts = []
+def enrol(entries): return {"message": "m", "tags": ["course"]} if len(entries) < 3 else None
+threads = [threading.Thread(target=lambda: receipts.append(log.decide(["course"], enrol, w=1))) for _ in range(8)]
+for thread in threads: thread.start()
+for thread in threads: thread.join()
+print(sorted(receipt["seq"] for receipt in receipts if receipt), receipts.count(None))`;
+    assert.equal(await python(t, [...secondaries, master], program).succeeded(), '[1, 2, 3] 5\n');
+  });
+
+  it('resumes a filtered tail after the newest lone id', async (t) => {
+    const event = (seq: number) => `id: ${seq}\ndata: {"seq":${seq},"message":"m"}\n\n`;
+    const node = await fakeNode(t, (res, _, index) =>
+      res.end(index === 0 ? `${event(2)}id: 5\n\nid: 7\n\nid: 9\n` : event(9)),
+    );
+    const program =
+      'tail = Log(*nodes).follow(tags=["a"])\nprint(next(tail)["seq"], next(tail)["seq"])';
+    assert.equal(await python(t, [node], program).succeeded(), '2 9\n');
+    assert.equal(node.seen[1]?.headers['last-event-id'], '7');
+  });
+
   it('opens new connections after a fork, also for a tail', async (t) => {
     const master = await startRecovered(t, []);
     const run = python(
