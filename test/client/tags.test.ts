@@ -9,6 +9,7 @@ import {
   type Entry,
   type LogReset,
   ProblemError,
+  type ReadOptions,
   type Receipt,
   type Retry,
 } from '../../src/client.ts';
@@ -33,7 +34,12 @@ import {
   validateResponses,
 } from './support.ts';
 
+const plainFetch = globalThis.fetch;
 validateResponses();
+const validatedFetch = globalThis.fetch;
+// The validator rejects the blank lines of a bulk stream, which a busy client opens.
+globalThis.fetch = (url, init) =>
+  (`${url}`.endsWith('/appends') ? plainFetch : validatedFetch)(url, init);
 
 /** A master with five messages, and a client of it. */
 async function startWithOrders(t: TestContext) {
@@ -56,13 +62,16 @@ async function outcomesOf(appends: readonly Promise<Receipt>[]) {
 const POSITION = { 'log-length': '9', 'log-epoch': '1', 'log-id': 'L', 'log-committed': '9' };
 const entryJson = (seq: number) => JSON.stringify({ seq, message: `m${seq}`, tags: ['a'] });
 
-/** Responds with a filtered page that ends at `position`. An interrupted one loses its connection. */
-function page(seqs: readonly number[], position: number, isInterrupted = false): Handler {
+/** Responds with a filtered page that ends at `position`. */
+function page(
+  seqs: readonly number[],
+  position: number,
+  end = (res: ServerResponse) => void res.end(),
+): Handler {
   return (res) => {
-    res.writeHead(200, { ...POSITION, 'log-position': `${position}` }).flushHeaders();
-    const text = seqs.map((seq) => `${entryJson(seq)}\n`).join('');
-    if (isInterrupted) res.write(`${text}{`, () => res.socket?.end());
-    else res.end(text);
+    res.writeHead(200, { ...POSITION, 'log-position': `${position}` });
+    res.write(seqs.map((seq) => `${entryJson(seq)}\n`).join(''));
+    end(res);
   };
 }
 
@@ -191,15 +200,19 @@ describe('an append with tags', () => {
   ] as const) {
     it(`fails alone if a node rejects every request with tags with ${status} ${name}`, async (t) => {
       const paths: string[] = [];
-      let length = 0;
+      const stored: string[] = [];
       const url = await serve(t, async (req, res) => {
         let text = '';
         for await (const chunk of req) text += chunk;
         paths.push(`${req.url}`);
-        const { tags, unless, keys } = JSON.parse(text);
+        const {
+          tags,
+          unless,
+          keys = [JSON.parse(`${req.headers['idempotency-key']}`)],
+        } = JSON.parse(text);
         if (tags ?? unless) return json(res, status, problem(status, name));
-        const [body, count] = [{ ...RECEIPT, seq: length + 1 }, keys?.length ?? 1];
-        length += count;
+        if (!stored.includes(keys[0])) stored.push(...keys);
+        const [body, count] = [{ ...RECEIPT, seq: stored.indexOf(keys[0]) + 1 }, keys.length];
         if (req.url === '/messages') return json(res, 201, body);
         res.writeHead(200, { 'content-type': 'application/x-ndjson' });
         res.end(`${JSON.stringify({ at: 0, count, status: 201, body })}\n`);
@@ -263,22 +276,37 @@ describe('a read with a filter', () => {
     assert.match(`${(await client.read({ tags: ['paid'], limit: 1 })).position}`, /^3-/);
   });
 
+  /** Reads all matches, and closes the connection of an open page once its entry has arrived. */
+  async function readInterrupted(
+    t: TestContext,
+    options: ReadOptions,
+    handlersFor: (open: Handler) => Handler[],
+  ) {
+    let response: ServerResponse | undefined;
+    const open = page([2], options.from ?? 7, (res) => {
+      response = res;
+    });
+    const { client, seen } = await fakeNode(t, inTurn(...handlersFor(open)));
+    const seqs: number[] = [];
+    for await (const { seq } of client.readAll({ tags: ['a'], ...options })) {
+      seqs.push(seq);
+      response?.destroy();
+    }
+    return { seqs, queries: seen.map(({ url }) => url.replace('/messages?tags=a&', '')) };
+  }
+
   it('resumes after its last entry, and ends at the position of the first response', async (t) => {
-    const handlers = [page([], 5, true), page([2], 7, true), page([], 9, true), page([6, 8], 9)];
-    const nodes = [await fakeNode(t, inTurn(...handlers.filter((_, index) => index % 2 === 0)))];
-    nodes.push(await fakeNode(t, inTurn(...handlers.filter((_, index) => index % 2 === 1))));
-    const reading = clientOf(nodes).readAll({ tags: ['a'], last: 5, limit: 4 });
-    assert.deepEqual(seqsOf(await collected(reading)), [2, 6]);
-    assert.deepEqual(
-      nodes[1]?.seen.map(({ url }) => url),
-      ['/messages?tags=a&last=5&limit=4', '/messages?tags=a&from=3&limit=3&minSeq=7'],
-    );
+    const invalid = page([], 5, (res) => void res.end('invalid\n'));
+    const handlers = (open: Handler) => [invalid, open, invalid, page([6, 8], 9)];
+    const { seqs, queries } = await readInterrupted(t, { last: 5, limit: 4 }, handlers);
+    assert.deepEqual(seqs, [2, 6]);
+    const [first, resumed] = ['last=5&limit=4', 'from=3&limit=3&minSeq=7'];
+    assert.deepEqual(queries, [first, first, resumed, resumed]);
   });
 
   it('needs no further request if the response breaks after the last match', async (t) => {
-    const { client, seen } = await fakeNode(t, page([2, 7], 7, true));
-    assert.deepEqual(seqsOf(await collected(client.readAll({ tags: ['a'] }))), [2, 7]);
-    assert.equal(seen.length, 1);
+    const outcome = await readInterrupted(t, { from: 2 }, (open) => [open]);
+    assert.deepEqual(outcome, { seqs: [2], queries: ['from=2'] });
   });
 
   it('throws a NoAnswerError for descending seqs, or without Log-Position', async (t) => {
