@@ -287,7 +287,7 @@ paths:
 
         With `last` or `since`, the tail first sends the `id` of its start position, so that a client that reconnects
         before the first message misses nothing. That `id` precedes the first message's own `id` in the same event, or
-        is sent alone if there is no message yet.
+        is sent alone if there is no message yet, or with `tags`.
 
         With `tags`, only matching messages are returned, and `limit` and `last` count matches. With each keep-alive, a
         filtered tail sends a lone `id` for the position up to which it has searched.
@@ -2829,8 +2829,8 @@ components:
     StartEvent:
       description: |
         The position after which the tail starts. Sent only with `last` or `since`, and only if no message follows
-        immediately. With `tags`, also sent with each keep-alive, for the position up to which the tail has searched. It
-        has no data, so an `EventSource` only records its id.
+        immediately or the tail has `tags`. Such a tail also sends it with each keep-alive, for the position up to which
+        it has searched. It has no data, so an `EventSource` only records its id.
       type: object
       required: [id]
       not: { required: [data] }

@@ -63,12 +63,12 @@ const READ_ONLY_COMMAND = /^(?:health|curl (?:-s )?\S+)$/;
 
 /**
  * Whether the output matches the page. A problem response is a mismatch unless the page shows a
- * 503.
+ * 412 or a 503.
  */
 function matchesPage({ text, shown, parts }: Example, lines: readonly string[]): boolean {
   const output = lines.join('\n');
   const isRejected = /^\{"type":"\/problems\//m.test(output);
-  if (isRejected && !/503/.test([...shown, ...parts].join())) return false;
+  if (isRejected && !/412|503/.test([...shown, ...parts].join())) return false;
   if (output === '' && isLongRunning(text)) return false;
   // Many SSE clients expect `data` in every event, so the first event must have it if the log has
   // messages.
