@@ -11,10 +11,11 @@ import {
   shortened,
   sizeBefore,
 } from '../../src/lib/core/log/chunk.ts';
+import type { TagSpan } from '../../src/lib/core/log/cold-log.ts';
 import { type ColdBlock, type ColdLog, DamagedError } from '../../src/lib/core/log/cold-log.ts';
 import { WHOLE_LIST } from '../../src/lib/core/log/epochs.ts';
 import { bytesOfKey } from '../../src/lib/core/log/idempotency.ts';
-import type { Log, TagSpan } from '../../src/lib/core/log/log.ts';
+import type { Log } from '../../src/lib/core/log/log.ts';
 import type { LogKeys } from '../../src/lib/core/log/log-keys.ts';
 import { roundTrip } from './frames.ts';
 

@@ -7,13 +7,20 @@ import type { TagFilter } from '../tags/tags.ts';
 import type { Chunk } from './chunk.ts';
 import type { HashKey } from './half-sip-hash.ts';
 import type { KeyVisitor } from './idempotency.ts';
-import type { TagSpan } from './log.ts';
 
 /** Consecutive entries that are loaded together. A block never splits a keyed append. */
 export interface ColdBlock {
   readonly chunk: Chunk;
   /** Visits the block's keyed appends in ascending order, including trimmed ones. */
   forEachKey(visit: KeyVisitor): void;
+}
+
+/** Consecutive entries that a search handles in one step. */
+export interface TagSpan {
+  readonly from: number;
+  readonly to: number;
+  /** If true, the entries are one chunk or block. */
+  readonly mayMatch: boolean;
 }
 
 /** Every seq passed to these methods is within the retained part of `1..length`. */

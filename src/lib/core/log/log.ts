@@ -14,7 +14,7 @@
 import { type Ballot, ballotMatches } from '../ballot.ts';
 import { haveSameTags, sizeOfTags, type TagFilter } from '../tags/tags.ts';
 import { type Chunk, fill, newChunk, newestIn, shortened, sizeBefore } from './chunk.ts';
-import { type ColdLog, type DamagedError, unlessDamaged } from './cold-log.ts';
+import { type ColdLog, type DamagedError, type TagSpan, unlessDamaged } from './cold-log.ts';
 import { countStarts, type EpochStart, startAt, startsAfterTrim } from './epochs.ts';
 import type { HashKey } from './half-sip-hash.ts';
 import { messageText, type PackedMessages, sameBytes } from './messages.ts';
@@ -28,14 +28,6 @@ const END_BYTES = 4;
 /** The memory that these messages use in a log, in bytes. */
 export function bytesOf({ bytes, ends, tags = [] }: PackedMessages): number {
   return tags.reduce((sum, one) => sum + sizeOfTags(one), bytes.length + END_BYTES * ends.length);
-}
-
-/** Consecutive entries that a search handles in one step. */
-export interface TagSpan {
-  readonly from: number;
-  readonly to: number;
-  /** If true, the entries are one chunk or block. */
-  readonly mayMatch: boolean;
 }
 
 /** Messages that were copied into chunks but are not part of the log yet. */

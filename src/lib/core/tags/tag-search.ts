@@ -3,7 +3,8 @@
  * chunk in memory, a block on disk, or a run of blocks that the index rules out. A caller that must
  * not stall the process yields between steps.
  */
-import type { Log, TagSpan } from '../log/log.ts';
+import type { TagSpan } from '../log/cold-log.ts';
+import type { Log } from '../log/log.ts';
 import { placesMatching, type TagFilter } from './tags.ts';
 
 export class TagSearch {

@@ -4,9 +4,9 @@
  */
 import { randomInt } from 'node:crypto';
 import { newestIn } from '../../core/log/chunk.ts';
+import type { TagSpan } from '../../core/log/cold-log.ts';
 import { type ColdLog, type DamagedError, unlessDamaged } from '../../core/log/cold-log.ts';
 import type { HashKey } from '../../core/log/half-sip-hash.ts';
-import type { TagSpan } from '../../core/log/log.ts';
 import type { LogEvent } from '../../core/rejection.ts';
 import type { TagFilter } from '../../core/tags/tags.ts';
 import { type Directory, indexFile, segmentFile } from '../directory.ts';

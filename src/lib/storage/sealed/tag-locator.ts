@@ -1,6 +1,7 @@
 /** Finds the blocks of a sealed segment that may match a filter. */
+
+import type { TagSpan } from '../../core/log/cold-log.ts';
 import type { HashKey } from '../../core/log/half-sip-hash.ts';
-import type { TagSpan } from '../../core/log/log.ts';
 import { placesMatching, type TagFilter } from '../../core/tags/tags.ts';
 import type { BlockReader } from './block-reader.ts';
 import { firstWhere, type SealedSegment } from './sealed-segment.ts';
