@@ -113,7 +113,7 @@ class Log:
         return self._request(_Attempts(self, timeout, first_wait_s=_first_wait_s(query)), _path(query, tags), {})[1]
 
     def decide(
-        self, tags: Sequence, decider: Callable[[list[dict]], dict | None], *, timeout: float | None = None, **terms: Any
+        self, tags: Sequence, decider: Callable[[list], dict | None], *, timeout: float | None = None, **terms: Any
     ) -> dict | None:
         """Calls `decider` with the committed entries that match `tags`, and appends its result unless another match
         has arrived meanwhile. Starts over after a conflict, so `decider` may run many times.
@@ -124,7 +124,8 @@ class Log:
         end = time.monotonic() + (float("inf") if timeout is None else timeout)
         path, pause_s = _path("readConcern=majority", () if tags is None else tags), 0.05
         while True:
-            entries = self._request(_Attempts(self, end - time.monotonic(), first_wait_s=0), path, {"Accept": NDJSON})[1]
+            attempts = _Attempts(self, end - time.monotonic(), first_wait_s=0)
+            entries = self._request(attempts, path, {"Accept": NDJSON})[1]
             unless = {"tags": tags, "after": entries.position}
             decision = decider(entries)
             if decision is None:
@@ -438,7 +439,7 @@ def _path(query: str, tags: Sequence | None) -> str:
         for names in tags if tags and isinstance(tags[0], (list, tuple)) else [tags]:
             # A string would be taken for a list of characters, and a comma would split a tag.
             if isinstance(names, str) or not names or not all(isinstance(tag, str) and "," not in tag for tag in names):
-                raise ValueError(f"a filter must be a list of tags without commas, or a list of such lists; got {tags!r}")
+                raise ValueError(f"a filter must be a list of tags without commas, or several lists; got {tags!r}")
             parts.append("tags=" + quote(",".join(names), safe=":,"))
     return "/messages?" + "&".join(parts)
 
