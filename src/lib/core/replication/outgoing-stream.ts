@@ -200,7 +200,7 @@ export class OutgoingStream {
   }
 
   get #maySendTable(): boolean {
-    if (!this.#lacksTable) return false;
+    if (!this.#lacksTable || this.inFlight.length >= WINDOW_FRAMES_MAX) return false;
     const updates = this.inFlight.filter(({ tableVersion }) => tableVersion !== undefined);
     return updates.length < TABLE_FRAMES_MAX;
   }
