@@ -18,7 +18,7 @@ import {
   TABLE_OPEN_MAX,
 } from './settings.ts';
 import type { ConsumerState } from './state.ts';
-import { newState, type TableHead } from './table.ts';
+import { newState } from './table.ts';
 import { NO_VERSION, TableFeed } from './table-feed.ts';
 
 /** How many of the log's newest epochs the table records. */
@@ -66,18 +66,13 @@ export class Coordinator implements ConsumerHost {
     const from = Math.max(log.start, head.epochs[0]?.firstSeq ?? 1);
     const shared = sharedLength(log.epochs, log.length, head.epochs, from);
     // If the logs differ before the recorded epochs begin, it is unknown where.
-    const isUnknown = from > log.start && shared < from && !this.#hasEpochOf(head);
+    const isUnknown = from > log.start && shared < from;
     table.advance({ ...leadership, count: 0, epochs: log.epochs.slice(-EPOCHS_KEPT) });
     for (const state of table.consumers.values()) {
       rewind(state, isUnknown ? log.start - 1 : shared);
       this.#start(state, now);
     }
-  }
-
-  #hasEpochOf({ epochs: [first] }: TableHead): boolean {
-    return this.#replica.log.epochs.some(
-      ({ epoch, writer }) => epoch === first?.epoch && writer === first.writer,
-    );
+    table.saveBallot();
   }
 
   #start(state: ConsumerState, now: number): void {
@@ -209,7 +204,9 @@ export class Coordinator implements ConsumerHost {
   allowTrim(wanted: number): number {
     if (this.feed.version === NO_VERSION || wanted <= this.#replica.trimmedStart) return wanted;
     let [start, work] = [wanted, 0];
-    for (const consumer of this.#consumers.values()) {
+    const floors = Array.from(this.#consumers.values(), (one) => [one, one.floor] as const);
+    // The furthest behind go first. In a fixed order, the last ones might never get any of the work.
+    for (const [consumer] of floors.sort(([, a], [, b]) => a - b)) {
       if (work < PASS_WORK_MAX) work += this.#skip(consumer, wanted);
       start = Math.min(start, consumer.floor);
     }

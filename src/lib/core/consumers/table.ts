@@ -116,10 +116,22 @@ export class ConsumerTable {
   /** Adopts another node's table. Returns false if the disk is full. */
   replace(snapshot: TableSnapshot): boolean {
     const isRedefined = snapshot.definedAt !== this.head?.definedAt;
+    const isNewBallot = this.countUnder(snapshot) === undefined;
     if (isRedefined && this.#store?.save(snapshot) === false) return false;
     this.#load(snapshot);
-    if (!isRedefined) this.advance({});
+    if (isRedefined) return true;
+    this.advance({});
+    if (isNewBallot) this.saveBallot();
     return true;
+  }
+
+  /**
+   * Saves the table at once, because its ballot has changed. Under the old ballot, its definitions
+   * could lose against an unacknowledged table of a ballot in between. A full disk only delays the
+   * write: workers must be able to continue, since retention may be waiting for them.
+   */
+  saveBallot(): void {
+    this.#store?.save(this.snapshot());
   }
 
   /** On the master: sets the consumers. Returns false, and changes nothing, if the disk is full. */

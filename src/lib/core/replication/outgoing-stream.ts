@@ -366,11 +366,12 @@ export class OutgoingStream {
     const { log, keys, committed } = replica;
     const from = this.next;
     if (this.inFlight.length === 0) this.#lastActivityAt = now;
-    this.#sentAt = now;
     this.#next = to + 1;
     const isPartial = part.hasMore;
     // The table gets frames without messages, so that neither limits the size of the other.
     const hasTable = to < from && !isPartial && this.#lacksTable;
+    // Otherwise frequent pulls would keep the entries lingering forever.
+    if (!hasTable) this.#sentAt = now;
     const consumers = hasTable ? this.#context.table.updateFrom(this.#tableSent) : undefined;
     this.#tableSent = consumers?.count ?? this.#tableSent;
     const tableVersion = consumers?.count;
