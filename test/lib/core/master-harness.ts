@@ -2,7 +2,8 @@
  * Test harness for a master. The test drives its clock and plays its secondaries. Every effect
  * becomes a transcript line, such as `open s1#1`, `send s1 1..3`, `abort s1`, `close s1`,
  * `heartbeat s1`, `prepare s1 L/2` (a heartbeat with the prepare of a recovering master),
- * `fetch s1 4..` or, when a client's wait ends, the client's name and the outcome.
+ * `fetch s1 4..`, `table s1 3` (the whole consumer table), `table s1 3..4` (its changes) or, when a
+ * client's wait ends, the client's name and the outcome.
  *
  * The master starts in recovery. `allUp` and `noneUp` complete the recovery immediately.
  */
@@ -128,7 +129,10 @@ export abstract class BaseHarness extends Transcript {
         const range = length === 1 ? '' : `..${offset + length}`;
         this.parts.push(`${name} ${offset + 1}${range}${hasMore ? ' more' : ''}`);
       }
-      if (!hasMore) this.record(`send ${name} ${from}..${to}`);
+      const { consumers: table } = frame;
+      if (table !== undefined)
+        this.record(`table ${name} ${'base' in table ? `${table.base}..` : ''}${table.count}`);
+      else if (!hasMore) this.record(`send ${name} ${from}..${to}`);
     },
     closeStream: (index) => this.record(`close ${this.#nameOf(index)}`),
     abortStream: (index) => this.record(`abort ${this.#nameOf(index)}`),

@@ -82,6 +82,7 @@ export class RecoveryHarness extends Transcript {
     const membership = new Membership(election, { id: 'm', bootId: 'boot-m' }, replica, logEvent);
     const fetchLog = (secondary: number, fetch: number, from: number) =>
       this.record(`fetch #${fetch} of ${secondary} from ${from}`);
+    const fetchTable = (secondary: number) => this.record(`fetch consumers of ${secondary}`);
     const config = { ...MASTER, nodeId: 'm', newLogId: 'NEW', writer: 'W' };
     this.recovery = new Recovery(config, {
       replica,
@@ -90,7 +91,7 @@ export class RecoveryHarness extends Transcript {
         ? new ListedVoters(membership, false)
         : new FixedVoters(replica, needsQuorum),
       peers,
-      effects: { fetchLog, logEvent },
+      effects: { fetchLog, fetchTable, logEvent },
       tookOver() {},
       failed: (reason) => this.record(`retry later: ${reason}`),
     });

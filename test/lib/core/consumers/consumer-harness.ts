@@ -1,0 +1,227 @@
+/**
+ * Test harness for the consumers of a master, without the master. The test drives the clock, the
+ * log, the disk, and the version that a majority has.
+ */
+import assert from 'node:assert/strict';
+import {
+  type Consumer,
+  type DeliveryId,
+  prefixOf,
+  type Settlement,
+} from '../../../../src/lib/core/consumers/consumer.ts';
+import { Coordinator } from '../../../../src/lib/core/consumers/coordinator.ts';
+import {
+  type ConsumerSettings,
+  DEFAULT_SETTINGS,
+} from '../../../../src/lib/core/consumers/settings.ts';
+import { type ConsumerCounts, countMessages } from '../../../../src/lib/core/consumers/status.ts';
+import type { TableSnapshot, TableStore } from '../../../../src/lib/core/consumers/table.ts';
+import type { ColdLog } from '../../../../src/lib/core/log/cold-log.ts';
+import { type Journal, MEMORY } from '../../../../src/lib/core/log/journal.ts';
+import { packMessages } from '../../../../src/lib/core/log/messages.ts';
+import { Replica } from '../../../../src/lib/core/log/replica.ts';
+import type { SimColdLog } from '../../../simulator/sim-cold-log.ts';
+import { ballotOf } from '../fixtures.ts';
+
+/** A table file. Background writes happen only when the test calls `flush`. */
+export class ManualStore implements TableStore {
+  restored: TableSnapshot | null = null;
+  isFull = false;
+  #unsaved: (() => TableSnapshot) | null = null;
+
+  save(snapshot: TableSnapshot): boolean {
+    if (!this.isFull) this.restored = structuredClone(snapshot);
+    return !this.isFull;
+  }
+
+  saveSoon(snapshot: () => TableSnapshot): void {
+    this.#unsaved = snapshot;
+  }
+
+  flush(): this {
+    if (this.#unsaved !== null) this.save(this.#unsaved());
+    this.#unsaved = null;
+    return this;
+  }
+}
+
+/** A journal that is durable at once, with this table file and perhaps sealed segments. */
+export function journalWith(consumers: TableStore, cold?: SimColdLog): Journal {
+  if (cold === undefined) return { ...MEMORY, consumers };
+  const sealIfFull: SimColdLog['sealIfFull'] = (log, keys) => cold.sealIfFull(log, keys);
+  return { ...MEMORY, consumers, cold: cold as ColdLog, sealIfFull };
+}
+
+export function settingsOf(settings: Partial<ConsumerSettings> = {}): ConsumerSettings {
+  return { ...DEFAULT_SETTINGS, ...settings };
+}
+
+/** Table version `count` of the master with ballot `by`, with a consumer `c` at `next`. */
+export function tableOf(by: string, count: number, next = 1, definedAt = 'first'): TableSnapshot {
+  const definition = { name: 'c', id: 'ID', generation: 0, settings: DEFAULT_SETTINGS };
+  const progress = { next, skipped: 0, reported: 0, open: [], errors: [], finished: [] };
+  const consumers = [{ ...definition, ...progress }];
+  return { logId: 'L', ...ballotOf(by), count, definedAt, epochs: [], consumers };
+}
+
+export interface Delivery extends DeliveryId {
+  readonly attempt: number;
+}
+
+export class ConsumerHarness {
+  readonly store = new ManualStore();
+  readonly replica: Replica;
+  coordinator!: Coordinator;
+  now = 0;
+  /** The newest version that the secondaries have; Infinity while they keep up. */
+  majority = Number.POSITIVE_INFINITY;
+  /** The newest delivery of each seq. */
+  readonly #deliveries = new Map<number, Delivery>();
+  #ballot = ballotOf('0W');
+
+  constructor(cold?: SimColdLog) {
+    this.replica = new Replica(journalWith(this.store, cold));
+    this.replica.begin('L');
+    this.takeOver();
+  }
+
+  /** Starts a new master on the same log and table, by default in the next epoch. */
+  takeOver(epoch = this.#ballot.epoch + 1): this {
+    this.#ballot = { epoch, writer: 'W' };
+    this.replica.beginEpoch(this.#ballot);
+    this.coordinator = new Coordinator(this.replica, (own) => Math.min(own, this.majority));
+    this.coordinator.takeOver({ logId: 'L', ...this.#ballot }, this.now);
+    return this;
+  }
+
+  /** Appends one message for each tag string, without committing. Its timestamp is `now`. */
+  write(tags: readonly string[]): this {
+    const messages = {
+      ...packMessages(tags.map(() => 'm')),
+      tags,
+      times: [[0, this.now] as const],
+    };
+    assert.ok(this.replica.append(messages, this.#ballot, []));
+    return this;
+  }
+
+  /** Appends and commits one message for each tag string, or this many without tags. */
+  append(tags: readonly string[] | number): this {
+    this.write(typeof tags === 'number' ? new Array<string>(tags).fill('') : tags);
+    this.replica.commit(this.replica.log.length);
+    return this;
+  }
+
+  tryPut(settings: Partial<ConsumerSettings> = {}, name = 'c', id = 'ID') {
+    return this.coordinator.put(name, settingsOf(settings), id, this.now);
+  }
+
+  put(...request: Parameters<ConsumerHarness['tryPut']>): this {
+    assert.equal(typeof this.tryPut(...request), 'string');
+    return this;
+  }
+
+  /** The consumer `c`, which all methods use by default. */
+  get consumer(): Consumer {
+    return this.named('c');
+  }
+
+  named(name: string): Consumer {
+    return this.coordinator.get(name) as Consumer;
+  }
+
+  pull(max = Number.POSITIVE_INFINITY, consumer = this.consumer): Delivery[] {
+    const taken: Delivery[] = [];
+    const deliver = (seq: number, attempt: number, serial: number) => {
+      const delivery = { prefix: prefixOf(consumer.state), seq, serial, attempt };
+      this.#deliveries.set(seq, delivery);
+      return taken.push(delivery) < max;
+    };
+    let hasMore = true;
+    while (hasMore) hasMore = consumer.take(this.replica.committed, this.now, deliver);
+    return taken;
+  }
+
+  /** Asserts that a pull without a limit gets exactly these seqs. */
+  delivers(...seqs: number[]): this {
+    assert.deepEqual(seqsOf(this.pull()), seqs);
+    return this;
+  }
+
+  /** The newest delivery of this seq. */
+  id(seq: number): Delivery {
+    return this.#deliveries.get(seq) as Delivery;
+  }
+
+  /** Returns the seqs of the expired ids. */
+  settle(report: Partial<Settlement>, consumer = this.consumer): number[] {
+    const settlement = { ack: [], nack: [], extend: [], release: [], ...report };
+    return seqsOf(consumer.settle(settlement, this.now));
+  }
+
+  ack(...seqs: number[]): this {
+    assert.deepEqual(this.settle({ ack: seqs.map((seq) => this.id(seq)) }), []);
+    return this;
+  }
+
+  nack(seq: number, retryMs: number | null = null, error = 'failed'): this {
+    assert.deepEqual(this.settle({ nack: [{ id: this.id(seq), error, retryMs }] }), []);
+    return this;
+  }
+
+  tick(now: number): this {
+    this.now = now;
+    this.coordinator.tick(now);
+    return this;
+  }
+
+  /** Runs one retention pass, and returns the log's start. */
+  trim(wanted: number): number {
+    this.replica.trim(this.coordinator.allowTrim(wanted));
+    return this.replica.log.start;
+  }
+
+  counts(): ConsumerCounts {
+    const steps = countMessages(this.consumer.state, this.replica.log, this.replica.committed);
+    for (;;) {
+      const step = steps.next();
+      if (step.done) return step.value;
+    }
+  }
+
+  /** Asserts these counts. */
+  has(expected: Partial<ConsumerCounts>): this {
+    const counts = this.counts();
+    assert.deepEqual(counts, { ...counts, ...expected });
+    return this;
+  }
+
+  /** Whether `action` wakes a pull that waits. */
+  wakes(action: () => unknown): boolean {
+    const { listeners } = this.consumer;
+    let calls = 0;
+    listeners.add(() => {
+      calls += 1;
+    });
+    action();
+    listeners.clear();
+    assert.ok(calls <= 1);
+    return calls === 1;
+  }
+}
+
+export function seqsOf(ids: readonly DeliveryId[]): number[] {
+  return ids.map(({ seq }) => seq);
+}
+
+/** A harness with these committed messages and the consumer `c`. */
+export function consumerOf(
+  tags: readonly string[] | number,
+  settings: Partial<ConsumerSettings> = {},
+): ConsumerHarness {
+  return new ConsumerHarness().append(tags).put(settings);
+}
+
+export function repeat(count: number, tags: string): string[] {
+  return new Array<string>(count).fill(tags);
+}

@@ -1,0 +1,184 @@
+/**
+ * Compares a consumer with a naive model that keeps a record for every match. Failovers continue
+ * from a copy of the table that has received only the master's updates.
+ */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import type { ConsumerSettings } from '../../../../src/lib/core/consumers/settings.ts';
+import { ConsumerTable, type TableHead } from '../../../../src/lib/core/consumers/table.ts';
+import { NO_VERSION } from '../../../../src/lib/core/consumers/table-feed.ts';
+import { SimColdLog } from '../../../simulator/sim-cold-log.ts';
+import { Dice, seeds } from '../../support.ts';
+import { ConsumerHarness, type Delivery, settingsOf } from './consumer-harness.ts';
+
+const TAGS = ['', 'x', 'k:a', 'k:a,x', 'x,k:a', 'k:b,x', 'k:b,k:a,x', 'k:c', 'k:c,x'];
+
+/** An unfinished match. */
+interface Match {
+  readonly seq: number;
+  readonly key: string | undefined;
+  status: 'ready' | 'in-flight' | 'delayed' | 'dead';
+  attempts: number;
+  dueAt: number;
+  delivery?: Delivery;
+}
+
+class Comparison {
+  readonly #dice: Dice;
+  readonly #harness: ConsumerHarness;
+  readonly #settings: ConsumerSettings;
+  readonly #copy = new ConsumerTable(null, () => 'L');
+  readonly #deliveries: Delivery[] = [];
+  #matches: Match[] = [];
+  #skipped = 0;
+
+  constructor(seed: number) {
+    const dice = new Dice(seed);
+    this.#dice = dice;
+    this.#settings = settingsOf({
+      tags: dice.pick([null, [['x']]]),
+      orderBy: dice.pick([null, 'k:', 'k:']),
+      ackTimeoutMs: 2000,
+      maxAttempts: dice.integer(1, 3),
+      maxInFlight: dice.pick([3, 1000]),
+      holdRetention: dice.chance(0.3),
+    });
+    const cold = dice.chance(0.5) ? new SimColdLog(8, 3) : undefined;
+    this.#harness = new ConsumerHarness(cold).put(this.#settings);
+  }
+
+  append(): void {
+    const { tags, orderBy } = this.#settings;
+    const batch = this.#dice.list(this.#dice.integer(1, 4), () => this.#dice.pick(TAGS));
+    for (const [index, text] of batch.entries()) {
+      const list = text.split(',');
+      if (tags !== null && !list.includes('x')) continue;
+      const key = list.find((tag) => orderBy !== null && tag.startsWith(orderBy));
+      const seq = this.#harness.replica.log.length + 1 + index;
+      this.#matches.push({ seq, key, status: 'ready', attempts: 0, dueAt: 0 });
+    }
+    this.#harness.write(batch);
+    if (this.#dice.chance(0.7)) this.#harness.replica.commit(Number.POSITIVE_INFINITY);
+  }
+
+  pull(): void {
+    const max = this.#dice.pick([1, 3, 100]);
+    const committed = this.#committed;
+    const eligible = committed.filter(
+      (match) =>
+        match.status === 'ready' &&
+        (match.key === undefined || committed.find(({ key }) => key === match.key) === match),
+    );
+    const room = this.#settings.maxInFlight - this.#count('in-flight');
+    const deliveries = this.#harness.pull(max);
+    assert.equal(deliveries.length, Math.min(max, room, eligible.length));
+    for (const delivery of deliveries) {
+      const match = eligible.find(({ seq }) => seq === delivery.seq);
+      assert.ok(match, `seq ${delivery.seq} must not be delivered`);
+      assert.equal(delivery.attempt, match.attempts + 1);
+      const dueAt = this.#harness.now + this.#settings.ackTimeoutMs;
+      Object.assign(match, { status: 'in-flight', attempts: delivery.attempt, dueAt, delivery });
+      this.#deliveries.push(delivery);
+    }
+  }
+
+  /** Reports on a recent delivery, which may have ended. */
+  settle(): void {
+    if (this.#deliveries.length === 0) return;
+    const id = this.#dice.pick(this.#deliveries.slice(-6));
+    const match = this.#matches.find(({ seq }) => seq === id.seq);
+    const isCurrent = match?.status === 'in-flight' && match.delivery === id;
+    const kind = this.#dice.pick(['ack', 'ack', 'nack', 'extend', 'release']);
+    const report = { [kind]: [kind === 'nack' ? { id, error: 'failed', retryMs: null } : id] };
+    const isExpired = !isCurrent && (kind !== 'ack' || match !== undefined);
+    assert.deepEqual(this.#harness.settle(report), isExpired ? [id.seq] : []);
+    if (kind === 'ack') this.#matches = this.#matches.filter((other) => other !== match);
+    else if (!isCurrent) return;
+    else if (kind === 'nack') this.#fail(match, 'delayed');
+    else if (kind === 'extend') this.#restartTimer(match);
+    else Object.assign(match, { status: 'ready', attempts: match.attempts - 1 });
+  }
+
+  wait(): void {
+    const { now } = this.#harness.tick(this.#harness.now + this.#dice.pick([100, 500, 1000]));
+    for (const match of this.#matches.filter(({ dueAt }) => dueAt <= now)) {
+      if (match.status === 'in-flight') this.#fail(match, 'ready');
+      else if (match.status === 'delayed') match.status = 'ready';
+    }
+  }
+
+  retry(): void {
+    assert.equal(this.#harness.consumer.retry(null, this.#harness.now), this.#count('dead'));
+    for (const match of this.#matches) {
+      if (match.status === 'dead') Object.assign(match, { status: 'ready', attempts: 0 });
+    }
+  }
+
+  trim(): void {
+    const { log, committed } = this.#harness.replica;
+    const wanted = Math.min(log.start + this.#dice.integer(0, 8), committed + 1);
+    const held = this.#settings.holdRetention ? this.#matches[0]?.seq : undefined;
+    const start = Math.min(wanted, held ?? wanted);
+    assert.equal(this.#harness.trim(wanted), start);
+    this.#skipped += this.#matches.filter(({ seq }) => seq < start).length;
+    this.#matches = this.#matches.filter(({ seq }) => seq >= start);
+  }
+
+  replicate(): void {
+    const { coordinator, replica } = this.#harness;
+    const head = replica.consumers.head as TableHead;
+    const base = this.#copy.countUnder(head) ?? NO_VERSION;
+    if (base < coordinator.feed.version)
+      this.#copy.apply(structuredClone(coordinator.feed.updateFrom(base)), head);
+    assert.deepEqual(this.#copy.consumers, replica.consumers.consumers);
+  }
+
+  failOver(): void {
+    this.replicate();
+    this.#harness.replica.consumers.replace(this.#copy.snapshot());
+    this.#harness.takeOver();
+    for (const match of this.#matches) this.#restartTimer(match);
+  }
+
+  compareCounts(): void {
+    const [inFlight, dead] = [this.#count('in-flight'), this.#count('dead')];
+    const backlog = this.#committed.length - inFlight - dead;
+    this.#harness.has({ backlog, inFlight, dead, skipped: this.#skipped });
+  }
+
+  get #committed(): Match[] {
+    return this.#matches.filter(({ seq }) => seq <= this.#harness.replica.committed);
+  }
+
+  #count(wanted: Match['status']): number {
+    return this.#matches.filter(({ status }) => status === wanted).length;
+  }
+
+  #fail(match: Match, status: Match['status']): void {
+    match.status = match.attempts < this.#settings.maxAttempts ? status : 'dead';
+    this.#restartTimer(match);
+  }
+
+  #restartTimer(match: Match): void {
+    const delayMs = 1000 * 2 ** (match.attempts - 1);
+    const { ackTimeoutMs } = this.#settings;
+    match.dueAt = this.#harness.now + (match.status === 'delayed' ? delayMs : ackTimeoutMs);
+  }
+}
+
+it('a consumer behaves like a naive model through random failovers and trims', () => {
+  const often = ['append', 'pull', 'settle', 'settle', 'wait'] as const;
+  const rarely = ['retry', 'trim', 'replicate', 'failOver'] as const;
+  for (const seed of seeds(200)) {
+    const [comparison, dice] = [new Comparison(seed), new Dice(seed + 1000)];
+    for (let step = 0; step < 300; step += 1) {
+      const action = dice.chance(0.8) ? dice.pick(often) : dice.pick(rarely);
+      try {
+        comparison[action]();
+        comparison.compareCounts();
+      } catch (cause) {
+        throw new Error(`seed ${seed}, step ${step}: ${action}`, { cause });
+      }
+    }
+  }
+});
