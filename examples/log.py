@@ -14,11 +14,12 @@ import random
 import re
 import ssl
 import sys
+import threading
 import time
 import uuid
 import warnings
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
 from io import BytesIO
 from typing import Any
@@ -31,6 +32,9 @@ WAIT_S = 3
 TAIL_IDLE_S = 40
 # Statuses after which another node is tried: 405 from a secondary of a fixed master, 421 from a non-master member.
 WRONG_NODE = (405, 421)
+# How long a stopping worker tries to settle its last message, in seconds.
+SETTLE_S = 10
+JSON = {"Content-Type": "application/json"}
 NDJSON = "application/x-ndjson"
 # Hints for permanent TLS failures, by OpenSSL reason code.
 TLS_HINTS = {
@@ -45,6 +49,10 @@ class ConflictError(HTTPError):
 
     reason = ""  # "match", "trimmed", "cut" or "other-log".
     seq: int | None = None  # The newest match.
+
+
+class _Stopped(Exception):
+    """The `stop` event of a worker was set while a request was being retried."""
 
 
 class Page(list):
@@ -81,7 +89,7 @@ class Log:
         key = str(key or uuid.uuid4())
         if not re.fullmatch("[ -~]{1,255}", key):
             raise ValueError(f"a key must be 1 to 255 printable ASCII characters; got {key!r}")
-        headers = {"Content-Type": "application/json", "Idempotency-Key": json.dumps(key)}
+        headers = {**JSON, "Idempotency-Key": json.dumps(key)}
         body = json.dumps({"messages" if isinstance(message, list) else "message": message, **terms}).encode()
         attempts = _Attempts(self, timeout, len(body))
         hint = f"the message may have been appended: retry with key={key!r} to avoid a duplicate"
@@ -178,6 +186,106 @@ class Log:
             except (OSError, HTTPException) as error:
                 attempts.failed(node, error)
 
+    def consume(
+        self,
+        name: str,
+        handler: Callable[[dict], dict | None],
+        *,
+        stop: threading.Event | None = None,
+        **settings: object,
+    ) -> None:
+        """Runs a worker of the consumer `name`, which it creates with `settings` such as `tags=["paid"]` or
+        `orderBy="order:"`. Calls `handler` with one entry at a time; call `consume` in several threads for more.
+
+        Returning acknowledges the entry, after a returned `{"message": ..., "tags": [...]}` has been appended exactly
+        once. An exception is a nack, with a warning. KeyboardInterrupt and SystemExit release the entry and propagate.
+        Returns within a second of `stop` being set, once the running handler has finished and is acknowledged.
+        Raises HTTPError if the consumer is deleted (404) or has other settings (409).
+        """
+        stop = stop or threading.Event()
+        path = "/consumers/" + quote(name, safe="")
+        due: dict[str, list] = {}  # The settlement that the next pull carries.
+        was_stopped = False
+
+        def send(suffix: str, fields: dict, timeout: float | None = None, wait_s: int = 0) -> dict:
+            nonlocal was_stopped
+            attempts = _Attempts(self, timeout, stop=None if timeout else stop, asked_wait_s=wait_s)
+            body = json.dumps(fields).encode()
+            response = self._request(attempts, path + suffix, JSON, body, "POST" if suffix else "PUT")[1]
+            if suffix and response.get("skipped"):
+                _warn(f"consumer {name}: retention removed {response['skipped']} of its messages before they were processed")
+            if response.get("stopped") and not was_stopped:
+                _warn(f"consumer {name}: {response['stopped']}")
+            was_stopped = "stopped" in response
+            return response
+
+        def extend(entry_id: str, done: threading.Event) -> None:
+            while not done.wait(extend_s):
+                with suppress(OSError):  # The next pull raises a lasting error.
+                    send("/pull", {"extend": [entry_id], "max": 0}, extend_s)
+
+        try:
+            extend_s = send("", settings)["ackTimeoutMs"] / 3000
+            while not stop.is_set():
+                entries, due = send("/pull", due, wait_s=1)["messages"], {}
+                for entry in entries:
+                    due, done = {"release": [entry["id"]]}, threading.Event()
+                    if not stop.is_set():
+                        threading.Thread(target=extend, args=(entry["id"], done), daemon=True).start()
+                        try:
+                            due = self._handle(name, handler, entry)
+                        finally:
+                            done.set()
+        except _Stopped:
+            pass
+        except BaseException:
+            if due:
+                with suppress(OSError):
+                    send("/pull", {**due, "max": 0}, WAIT_S)
+            raise
+        if due:
+            send("/pull", {**due, "max": 0}, SETTLE_S)
+
+    def _handle(self, name: str, handler: Callable[[dict], dict | None], entry: dict) -> dict[str, list]:
+        """Runs the handler and appends its result. Returns the ack or the nack."""
+        is_appending = False
+        try:
+            result = handler(dict(entry))
+            if isinstance(result, dict) and result.keys() & {"message", "messages"}:
+                is_appending = True
+                self._append_result(dict(result), entry["idempotencyKey"])
+            return {"ack": [entry["id"]]}
+        except Exception as error:
+            if is_appending and getattr(error, "code", 0) in (401, 403, 405, 507):
+                raise  # Every other result would be rejected too.
+            text = f"{type(error).__name__}: {error}"[:1000].encode(errors="replace").decode()
+            _warn(f"consumer {name}: attempt {entry['attempt']} of message {entry['seq']} failed: {text}")
+            return {"nack": [{"id": entry["id"], "error": text}]}
+
+    def _append_result(self, fields: dict, key: str) -> None:
+        """Returns when this result, or that of an earlier attempt, is committed."""
+        message = fields.pop("messages" if "messages" in fields else "message")
+        committed_seq = None
+        while True:
+            try:
+                self.append(message, key, **{**fields, "w": "majority"})
+                return
+            except HTTPError as error:
+                if error.code != 422:
+                    raise
+                seq = json.load(error)["seq"]
+            # A 422 does not wait for the earlier result to be committed, so a failover could still lose it.
+            if seq == committed_seq:
+                return
+            try:
+                status = self._request(_Attempts(self), f"/messages/{seq}?readConcern=majority", {}, None, "GET")[0]
+            except HTTPError as error:
+                if error.code not in (404, 410):
+                    raise
+                status = error.code
+            committed_seq = seq if status in (200, 410) else None  # Only committed entries are trimmed.
+            time.sleep(0 if committed_seq else 0.05)
+
     def _position(self, node: str) -> tuple[int, int]:
         """The epoch and log length of a node; (0, 0) if it does not respond."""
         try:
@@ -187,20 +295,24 @@ class Log:
         except (OSError, HTTPException):
             return 0, 0
 
-    def _request(self, attempts: _Attempts, path: str, headers: dict, body: bytes | None = None) -> Any:
-        """Retries a request across the nodes. Returns the status and parsed body of the first valid response."""
+    def _request(self, attempts: _Attempts, path: str, headers: dict, body: bytes | None = None, method: str = "") -> Any:
+        """Retries a request across the nodes. Returns the status and parsed body of the first valid response.
+
+        Without `method`, it is a POST if it has a body, and otherwise the GET of a page.
+        """
         for node in attempts:
             wait = {"Prefer": f"wait={attempts.wait_s}"}
             try:
-                with self._open(node, path, {**headers, **wait}, body, attempts.idle_timeout_s) as response:
+                with self._open(node, path, {**headers, **wait}, body, attempts.idle_timeout_s, None, method) as response:
                     parts = []
                     while part := response.read(65536):
                         parts.append(part)
                         attempts.touch()
                 text = b"".join(parts)
-                content = _parsed(text, dict) if body else _page(text, response, headers.get("Accept") == NDJSON)
+                is_ndjson = headers.get("Accept") == NDJSON
+                content = _parsed(text, dict) if body or method else _page(text, response, is_ndjson)
             except (OSError, HTTPException) as error:
-                if isinstance(error, ConflictError):
+                if isinstance(error, ConflictError) or getattr(error, "code", 0) == 422:
                     self._prefer(node)  # The node of the last read may be stale.
                 attempts.failed(node, error)
                 continue
@@ -213,7 +325,14 @@ class Log:
 
     @contextmanager
     def _open(
-        self, node: str, path: str, headers: dict, body: bytes | None, timeout_s: float, idle_s: float | None = None
+        self,
+        node: str,
+        path: str,
+        headers: dict,
+        body: bytes | None,
+        timeout_s: float,
+        idle_s: float | None = None,
+        method: str = "",
     ) -> Iterator[HTTPResponse]:
         """Sends one request. The socket timeout is `timeout_s` until the headers arrive, then `idle_s`.
 
@@ -227,7 +346,7 @@ class Log:
                 connection.sock.settimeout(timeout_s)
             target = node + path if self.proxy and node.startswith("http:") else urlsplit(node).path + path
             try:
-                connection.request("POST" if body else "GET", target, body, {**self.headers, **headers})
+                connection.request(method or ("POST" if body else "GET"), target, body, {**self.headers, **headers})
                 sock = connection.sock
                 response = connection.getresponse()
                 break
@@ -252,8 +371,18 @@ class Log:
 class _Attempts:
     """The retry state of one call: yields the nodes in turn with backoff, and decides when to warn or give up."""
 
-    def __init__(self, log: Log, timeout: float | None = None, body_bytes: int = 0, first_wait_s: int = WAIT_S) -> None:
+    def __init__(
+        self,
+        log: Log,
+        timeout: float | None = None,
+        body_bytes: int = 0,
+        first_wait_s: int = WAIT_S,
+        asked_wait_s: int = WAIT_S,
+        stop: threading.Event | None = None,
+    ) -> None:
         self.log = log
+        self.asked_wait_s = asked_wait_s  # Limits the wait of a request without shortening its timeout.
+        self.stop = stop
         # A shorter wait in the first round over the nodes fails a read over sooner from a node that hangs.
         self.max_wait_s = first_wait_s if len(log.nodes) > 1 else WAIT_S
         self.body_bytes = body_bytes
@@ -268,7 +397,7 @@ class _Attempts:
     @property
     def wait_s(self) -> int:
         """How long a node may wait before it responds, in whole seconds."""
-        return round(min(self.max_wait_s, self.left_s))
+        return round(min(self.max_wait_s, self.asked_wait_s, self.left_s))
 
     def touch(self) -> None:
         """Restarts the idle timer. Raises TimeoutError if the deadline passed more than 1 s ago."""
@@ -292,6 +421,8 @@ class _Attempts:
             raise error
         if isinstance(error, ssl.SSLError) and error.reason in TLS_HINTS:
             error.strerror = f"{error.strerror}; {TLS_HINTS[error.reason]}"
+        if self.stop and self.stop.is_set():
+            raise _Stopped
         self.errors[node] = error
         reasons = "; ".join(f"{node}: {error}" for node, error in self.errors.items())
         if now >= self.end:
@@ -387,7 +518,7 @@ def _parsed(text: bytes, kind: Any) -> Any:
         content = json.loads(text)
     except ValueError:
         content = None
-    if not isinstance(content, kind) or (kind is dict and not content.keys() & {"seq", "from", "epoch"}):
+    if not isinstance(content, kind) or (kind is dict and not content.keys() & {"seq", "from", "epoch", "expired"}):
         raise HTTPException("the response is not from a node")
     return content
 

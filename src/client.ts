@@ -1,12 +1,23 @@
 /**
- * The TypeScript client: `append`, `read`, `readAll`, `get`, `tail`, `decide` and `health`, plus the admin
- * calls `trim`, `handOver`, `members`, `addMember` and `removeMember`. It discovers the master
+ * The TypeScript client: `append`, `read`, `readAll`, `get`, `tail`, `decide`, `consume` and `health`,
+ * plus the admin calls for consumers, `trim`, `handOver`, `members`, `addMember` and `removeMember`. It discovers the master
  * among its nodes and sends every append with an idempotency key, so retries never duplicate a
  * message. Reads and tails fail over to another node.
  */
 import { AppendQueue } from './lib/client/append/append-queue.ts';
 import type { Retry } from './lib/client/backoff.ts';
 import { CancelScope } from './lib/client/cancel-scope.ts';
+import { ConsumerRequests } from './lib/client/consume/requests.ts';
+import type {
+  ConsumeOptions,
+  ConsumerInfo,
+  ConsumerOptions,
+  DeadLetter,
+  DeadLetterOptions,
+  Handler,
+  RetryDeadOptions,
+} from './lib/client/consume/types.ts';
+import { consume } from './lib/client/consume/worker.ts';
 import { type DecideOptions, type Decider, decide } from './lib/client/decide.ts';
 import { OtherLogError } from './lib/client/errors.ts';
 import { type HandoverOptions, handOver, type Successor } from './lib/client/handover.ts';
@@ -55,6 +66,16 @@ import { followEntries } from './lib/client/tail.ts';
 import { Transport } from './lib/client/transport.ts';
 import { READ_WAIT_MS, TAIL_COMMENT_MS } from './lib/http/limits.ts';
 
+export type {
+  ConsumeOptions,
+  ConsumerInfo,
+  ConsumerOptions,
+  DeadLetter,
+  DeadLetterOptions,
+  Delivery,
+  Handler,
+  RetryDeadOptions,
+} from './lib/client/consume/types.ts';
 export type { DecideOptions, Decider, Decision } from './lib/client/decide.ts';
 export {
   ConflictError,
@@ -108,6 +129,7 @@ export class ReplicatedLogClient {
   readonly #transport: Transport;
   readonly #nodes: NodePool;
   readonly #appends: AppendQueue;
+  readonly #consumers: ConsumerRequests;
   readonly #signal: AbortSignal | undefined;
   #written = NOTHING_WRITTEN;
 
@@ -129,6 +151,7 @@ export class ReplicatedLogClient {
     this.#transport = new Transport({ token, timeoutMs, tailCheckMs, ...retryOptions });
     this.#nodes = new NodePool(nodes, this.#transport, signal);
     this.#signal = signal;
+    this.#consumers = new ConsumerRequests(this.#transport, this.#nodes);
     this.#appends = new AppendQueue(this.#transport, this.#nodes, signal, (seq, logId) =>
       this.#recordWrite(seq, logId),
     );
@@ -285,6 +308,84 @@ export class ReplicatedLogClient {
     } finally {
       scope.close();
     }
+  }
+
+  /**
+   * Runs a worker of the consumer `name`, which it creates if necessary. Calls `handler` for each
+   * message that the cluster delivers to this worker, at least once. Returning acknowledges the
+   * message, after a returned `{ message, tags }` has been appended exactly once. Throwing is a nack.
+   *
+   * Retries without limit while no master responds. Resolves when `signal` has stopped the worker
+   * and its running handlers have finished. The signal of the client rejects the call at once.
+   * @throws ProblemError `no-such-consumer` if the consumer is deleted, `consumer-differs` if it
+   *   has other `tags`, `from` or `orderBy`, or `log-full` if results cannot be appended
+   * @throws NoAnswerError if a stopping worker reaches no master for `2 * timeoutMs`
+   * @throws TypeError or RangeError for an invalid name, filter, `concurrency` or handler
+   */
+  consume(name: string, options: ConsumeOptions, handler: Handler): Promise<void> {
+    return this.#withScope(undefined, (scope) =>
+      consume(this.#consumers, this, scope, name, options, handler),
+    );
+  }
+
+  /**
+   * Creates a consumer without running a worker, or changes its limits. Waits for a master as
+   * `append` does.
+   * @throws ProblemError `consumer-differs` if it exists with other `tags`, `from` or `orderBy`
+   */
+  async createConsumer(name: string, options: ConsumerOptions = {}): Promise<ConsumerInfo> {
+    return this.#withScope(options.signal, (scope) =>
+      this.#consumers.create(scope, 'createConsumer', name, options),
+    );
+  }
+
+  /**
+   * Lists the consumers by name, according to the master, or to another node if the master fails.
+   * @throws NoAnswerError if no node responds
+   */
+  async consumers(options: CallOptions = {}): Promise<ConsumerInfo[]> {
+    return this.#withScope(options.signal, (scope) => this.#consumers.list(scope));
+  }
+
+  /**
+   * Describes one consumer, as `consumers` does.
+   * @throws ProblemError `no-such-consumer`
+   */
+  async consumer(name: string, options: CallOptions = {}): Promise<ConsumerInfo> {
+    return this.#withScope(options.signal, (scope) => this.#consumers.describe(scope, name));
+  }
+
+  /** The dead letters of a consumer, in log order. Throws as `consumer` does. */
+  async deadLetters(name: string, options: DeadLetterOptions = {}): Promise<DeadLetter[]> {
+    return this.#withScope(options.signal, (scope) => this.#consumers.dead(scope, name, options));
+  }
+
+  /**
+   * Delivers dead letters again, with new attempts, and resolves with their number. Waits for a
+   * master as `append` does.
+   * @throws ProblemError `no-such-consumer`
+   */
+  async retryDeadLetters(name: string, options: RetryDeadOptions = {}): Promise<number> {
+    return this.#withScope(options.signal, (scope) =>
+      this.#consumers.retry(scope, name, options.seqs),
+    );
+  }
+
+  /** Acknowledges these results of `deadLetters`, which unblocks their keys. Throws as `retryDeadLetters` does. */
+  async discardDeadLetters(
+    name: string,
+    letters: readonly Pick<DeadLetter, 'id'>[],
+    options: CallOptions = {},
+  ): Promise<void> {
+    const body = { ack: letters.map(({ id }) => id), max: 0 };
+    await this.#withScope(options.signal, (scope) =>
+      this.#consumers.pull(scope, 'discardDeadLetters', name, body),
+    );
+  }
+
+  /** Deletes a consumer, which makes its workers fail. Throws as `retryDeadLetters` does. */
+  async deleteConsumer(name: string, options: CallOptions = {}): Promise<void> {
+    return this.#withScope(options.signal, (scope) => this.#consumers.delete(scope, name));
   }
 
   /**

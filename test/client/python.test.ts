@@ -19,7 +19,7 @@ import {
 } from '../support/local.ts';
 import { freePort } from '../support/port.ts';
 import { waitFor } from '../support/wait.ts';
-import { fakeNode, json, problem, RECEIPT } from './support.ts';
+import { clientOf, fakeNode, json, problem, RECEIPT } from './support.ts';
 
 const EXAMPLES = fileURLToPath(new URL('../../examples', import.meta.url));
 const PYTHON = process.env.PYTHON ?? 'python3';
@@ -68,6 +68,48 @@ print(errors, len(log.read()))`,
     assert.equal(await run.succeeded(), '[] 200\n');
     // Without reuse there would be 200 connections. A busy machine may lose a few.
     assert.ok(new Set(before.requests.map(({ socket }) => socket)).size < 50);
+  });
+
+  it('consumes in several threads, nacks an exception, and appends each result once', async (t) => {
+    const { master, secondaries } = await startCluster(t, { count: 1 });
+    const program = `
+log, stop, seen = Log(*nodes), threading.Event(), []
+log.append(["a", "b", "c"], tags=["job", "key:1"], w=2)
+def handle(entry):
+    seen.append((entry["message"], entry["attempt"]))
+    if seen[-1] == ("a", 1): raise ValueError("not yet")
+    if entry["message"] == "b": log.append("earlier", entry["idempotencyKey"], w=1)
+    if entry["message"] == "c": stop.set()
+    return {"message": entry["message"].upper(), "tags": ["done"]}
+def work(): log.consume("jobs", handle, stop=stop, tags=["job"], orderBy="key:", ackTimeoutMs=600000)
+threads = [threading.Thread(target=work) for _ in range(2)]
+for thread in threads: thread.start()
+for thread in threads: thread.join()
+print(seen, log.read("from=4&minSeq=6"))
+try: log.consume("jobs", handle)
+except OSError as error: print(error.code)`;
+    const run = python(t, [...secondaries, master], program);
+    assert.equal(
+      await run.succeeded(),
+      "[('a', 1), ('a', 2), ('b', 1), ('c', 1)] ['A', 'earlier', 'C']\n409\n",
+    );
+    assert.match(run.errors, /consumer jobs: attempt 1 of message 1 failed: ValueError: not yet/);
+    const { backlog, inFlight } = await clientOf([master]).consumer('jobs');
+    assert.deepEqual([backlog, inFlight], [0, 0]);
+  });
+
+  it('extends the timeout while a handler runs, and releases the message on SystemExit', async (t) => {
+    const delivery = { id: 'c.1.1', seq: 1, message: 'a', attempt: 1, idempotencyKey: 'k' };
+    const node = await fakeNode(t, (res, { method, body }) => {
+      if (method === 'PUT') return json(res, 201, { from: null, ackTimeoutMs: 300 });
+      if (body.includes('extend')) run.child.stdin?.end();
+      json(res, 200, { messages: body === '{}' ? [delivery] : [], expired: [] });
+    });
+    const program = 'Log(*nodes).consume("jobs", lambda entry: sys.exit(len(sys.stdin.read())))';
+    const run = python(t, [node], program);
+    await run.succeeded();
+    const release = '{"release": ["c.1.1"], "max": 0}';
+    assert.ok(node.seen.some(({ body }) => body === release));
   });
 
   it('appends with tags and unless, and filters reads and tails', async (t) => {

@@ -50,8 +50,8 @@ export function parseCall(command: Command, args: readonly string[]): Call {
       allowPositionals: command.operands !== '',
       tokens: true,
     });
-    const isLiteral = tokens.some(({ kind }) => kind === 'option-terminator');
-    return new Call(values, positionals, isLiteral);
+    const terminator = tokens.find(({ kind }) => kind === 'option-terminator');
+    return new Call(values, positionals, terminator ? args.length - terminator.index - 1 : null);
   } catch (error) {
     const { message } = error as Error;
     throw new UsageError(`${message}${hintFor(message, Object.fromEntries(all))}`);
@@ -75,16 +75,19 @@ export class Call {
   readonly operands: readonly string[];
   /** Whether `--` was given, after which `-` is a literal and does not mean stdin. */
   readonly isLiteral: boolean;
+  /** How many of the operands follow `--`; null if it was not given. */
+  readonly literalCount: number | null;
   readonly #values: Readonly<Record<string, unknown>>;
 
   constructor(
     values: Readonly<Record<string, unknown>>,
     operands: readonly string[],
-    isLiteral = false,
+    literalCount: number | null = null,
   ) {
     this.#values = values;
     this.operands = operands;
-    this.isLiteral = isLiteral;
+    this.isLiteral = literalCount !== null;
+    this.literalCount = literalCount;
   }
 
   /** Whether results are printed as JSON. */

@@ -5,6 +5,8 @@ import { formatColumns } from '../runtime/help/columns.ts';
 import { suggestDemo } from './cluster.ts';
 import { type Call, type Command, helpOf, parseCall } from './command.ts';
 import { append } from './commands/append.ts';
+import { consume } from './commands/consume.ts';
+import { consumers } from './commands/consumers.ts';
 import { demo } from './commands/demo.ts';
 import { handover } from './commands/handover.ts';
 import { health } from './commands/health.ts';
@@ -23,6 +25,8 @@ export const COMMANDS: readonly Command[] = [
   append,
   read,
   tail,
+  consume,
+  consumers,
   health,
   handover,
   members,
@@ -42,7 +46,9 @@ export async function run(args: readonly string[]): Promise<void> {
 
 async function dispatch([first, ...rest]: readonly string[]): Promise<number> {
   const [name, args] = first === 'help' && rest[0] ? [rest[0], ['--help']] : [first, rest];
-  const isJson = args.includes('--json');
+  const isJson = args
+    .slice(0, args.includes('--') ? args.indexOf('--') : undefined)
+    .includes('--json');
   // Earlier Docker images were started with `src/secondary.ts`, which users' deployment files may
   // still pass.
   const command = COMMANDS.find(

@@ -110,8 +110,9 @@ export async function decide(
   }
 }
 
-function messagesOf(decision: Decision): string | readonly string[] {
+/** @param noun what the decision is called in the TypeError for an invalid one */
+export function messagesOf(decision: Decision, noun = 'a decision'): string | readonly string[] {
   const { message, messages } = (decision ?? {}) as { message?: string; messages?: string[] };
   if ((message === undefined) !== (messages === undefined)) return messages ?? (message as string);
-  throw new TypeError('a decision must be { message, tags }, { messages, tags } or null');
+  throw new TypeError(`${noun} must be { message, tags }, { messages, tags } or null`);
 }

@@ -106,11 +106,7 @@ export class StallWarning {
       pendingNodes === ''
         ? `keeps retrying until it succeeds or is aborted: ${this.#failure}`
         : `is waiting for its write concern w (default: the master's DEFAULT_W); pending: ${pendingNodes}`;
-    // Keeps the warning on one line, whatever a node or proxy has returned.
-    const text = `${this.#call}() ${reason}`.replace(/[\s\p{Cc}]+/gu, ' ');
-    // Browsers have no process.
-    if (typeof globalThis.process?.emitWarning !== 'function') console.warn(text);
-    else process.emitWarning(text, 'ReplicatedLogWarning');
+    emitWarning(`${this.#call}() ${reason}`);
   }
 
   /**
@@ -120,6 +116,14 @@ export class StallWarning {
   #nodeKey(node: string): string {
     return `${this.#nodes} ${node}`;
   }
+}
+
+/** Emits a `ReplicatedLogWarning` on one line, whatever a node or proxy has returned. */
+export function emitWarning(warning: string): void {
+  const text = warning.replace(/[\s\p{Cc}]+/gu, ' ');
+  // Browsers have no process.
+  if (typeof globalThis.process?.emitWarning !== 'function') console.warn(text);
+  else process.emitWarning(text, 'ReplicatedLogWarning');
 }
 
 function checkAll(): void {

@@ -1,0 +1,115 @@
+/** `replicated-log consumers`: lists the consumers and their dead letters, retries or discards those, and deletes a consumer. */
+import type { ConsumerInfo, ReplicatedLogClient, Retry } from '../../../client.ts';
+import { escapeControls, printableJson } from '../../runtime/printable.ts';
+import { parseConsumerName } from '../../wire/consumer-requests.ts';
+import { clientOf, NODES, THRESHOLDS, TOKEN_NOTE } from '../cluster.ts';
+import type { Call, Command } from '../command.ts';
+import { EXIT, note, UsageError } from '../errors.ts';
+import { Output, printResult } from '../output.ts';
+import { table } from '../table.ts';
+
+/** How much of a message or an error the table of dead letters shows, in characters. */
+const CELL_LENGTH_MAX = 60;
+const USAGE =
+  'expected consumers, or consumers followed by dead NAME, retry NAME [SEQ...], discard NAME SEQ... or delete NAME';
+
+export const consumers: Command = {
+  name: 'consumers',
+  summary: 'list the consumers, handle their dead letters, or delete a consumer',
+  operands: '[dead NAME | retry NAME [SEQ...] | discard NAME SEQ... | delete NAME]',
+  options: NODES,
+  notes: `A dead letter is a message that has used up its attempts. dead lists them, retry delivers them again (all, if no SEQ is given), and discard acknowledges them without a delivery.
+To process the log again, delete the consumer and restart its workers.
+${TOKEN_NOTE}`,
+
+  async run(call) {
+    const [action, name, ...rest] = call.operands;
+    const onRetry = ({ failingMs, pauseMs, error }: Retry) => {
+      if (failingMs + pauseMs > THRESHOLDS.unreachableMs) throw error;
+    };
+    const client = clientOf(call, { onRetry });
+    const seqs = rest.map(Number);
+    if (action === undefined) await list(call, client);
+    else if (name === undefined || !rest.every((seq) => /^[1-9]\d{0,14}$/.test(seq)))
+      throw new UsageError(USAGE);
+    else await act(call, client, action, requireName(name), seqs);
+    return EXIT.done;
+  },
+};
+
+/** Returns the name of a consumer, or throws a UsageError with the rule that it breaks. */
+export function requireName(name: string): string {
+  try {
+    return parseConsumerName(name);
+  } catch (error) {
+    throw new UsageError((error as Error).message);
+  }
+}
+
+async function act(
+  call: Call,
+  client: ReplicatedLogClient,
+  action: string,
+  name: string,
+  seqs: readonly number[],
+): Promise<void> {
+  const hasSeqs = seqs.length > 0;
+  if (action === 'dead' && !hasSeqs) await listDead(call, client, name);
+  else if (action === 'retry') {
+    const retried = await client.retryDeadLetters(name, { seqs: hasSeqs ? seqs : undefined });
+    await printResult(call, { name, retried }, `dead letters retried: ${retried}`);
+  } else if (action === 'discard' && hasSeqs) {
+    const letters = (await client.deadLetters(name)).filter(({ seq }) => seqs.includes(seq));
+    await client.discardDeadLetters(name, letters);
+    const discarded = letters.length;
+    await printResult(call, { name, discarded }, `dead letters discarded: ${discarded}`);
+  } else if (action === 'delete' && !hasSeqs) {
+    await client.deleteConsumer(name);
+    await printResult(call, { name, deleted: true }, `deleted the consumer ${name}`);
+  } else throw new UsageError(USAGE);
+}
+
+async function list(call: Call, client: ReplicatedLogClient): Promise<void> {
+  const all = await client.consumers();
+  const fields = [
+    'name',
+    'backlog',
+    'in-flight',
+    'dead',
+    'skipped',
+    'lag',
+    'tags',
+    'order-by',
+  ] as const;
+  await printList(call, all, table(all.map(rowOf), fields));
+  for (const { name, stopped } of call.isJson ? [] : all)
+    if (stopped !== undefined) note(`consumer ${name}: ${stopped}`);
+}
+
+function rowOf(info: ConsumerInfo) {
+  const { tags, inFlight, lagMs, orderBy } = info;
+  const filter = tags?.join(Array.isArray(tags[0]) ? ' or ' : ',');
+  const lag = `${(lagMs / 1000).toFixed(1)}s`;
+  return { ...info, tags: filter, 'in-flight': inFlight, lag, 'order-by': orderBy };
+}
+
+async function listDead(call: Call, client: ReplicatedLogClient, name: string): Promise<void> {
+  const letters = await client.deadLetters(name);
+  const rows = letters.map(({ seq, attempt, error, message = '-' }) => {
+    return { seq, attempts: attempt, error: cellOf(error), message: cellOf(message) };
+  });
+  await printList(call, letters, table(rows, ['seq', 'attempts', 'error', 'message']));
+}
+
+function cellOf(text: string): string {
+  const start = text.slice(0, CELL_LENGTH_MAX).toWellFormed().replace(/\s/g, ' ');
+  return text.length > CELL_LENGTH_MAX ? `${start}...` : start;
+}
+
+/** Prints one line of JSON for each item, or the table. */
+async function printList(call: Call, items: readonly object[], text: string): Promise<void> {
+  const output = new Output();
+  const lines = call.isJson ? items.map((item) => printableJson(item)) : [escapeControls(text)];
+  for (const line of lines) await output.line(line);
+  await output.end();
+}

@@ -1,0 +1,57 @@
+/** The acks, nacks, extensions and releases that a worker has not sent yet. */
+import { ERROR_LENGTH_MAX, IN_FLIGHT_MAX } from '../../core/consumers/settings.ts';
+import type { Nack, Settlement } from './requests.ts';
+
+/** So many errors of the greatest length fit in the body of a pull, beside full lists of ids. */
+const NACKS_MAX = 250;
+const RETRY_MS_MAX = 24 * 60 * 60 * 1000;
+
+export class Outbox {
+  readonly ack: string[] = [];
+  readonly release: string[] = [];
+  /** A set, because extensions recur while the cluster is down. */
+  readonly extend = new Set<string>();
+  readonly #nack: Nack[] = [];
+
+  get size(): number {
+    return this.ack.length + this.#nack.length + this.extend.size + this.release.length;
+  }
+
+  /** Adds a nack with the text of the error, and with its `retryMs` if it has one. */
+  nack(id: string, error: unknown): void {
+    const wanted = (error as { retryMs?: unknown } | null | undefined)?.retryMs;
+    const isValid = typeof wanted === 'number' && wanted >= 0;
+    const retryMs = isValid ? Math.min(Math.ceil(wanted), RETRY_MS_MAX) : undefined;
+    const text = textOf(error).slice(0, ERROR_LENGTH_MAX).toWellFormed();
+    this.#nack.push({ id, error: text, retryMs });
+  }
+
+  /** Removes as much as one pull may carry. */
+  take(): Settlement {
+    const extend = [...this.extend].slice(0, IN_FLIGHT_MAX);
+    this.extend.clear();
+    return {
+      ack: this.ack.splice(0, IN_FLIGHT_MAX),
+      nack: this.#nack.splice(0, NACKS_MAX),
+      extend,
+      release: this.release.splice(0, IN_FLIGHT_MAX),
+    };
+  }
+
+  /** Takes back what a cancelled pull carried. Repeating any of it is harmless. */
+  restore({ ack, nack, extend, release }: Settlement): void {
+    this.ack.push(...ack);
+    this.#nack.push(...nack);
+    this.release.push(...release);
+    for (const id of extend) this.extend.add(id);
+  }
+}
+
+/** The message of anything that a handler may throw. */
+export function textOf(error: unknown): string {
+  try {
+    return String((error as Error | null | undefined)?.message || error);
+  } catch {
+    return 'an error that cannot be converted to a string';
+  }
+}

@@ -1,0 +1,210 @@
+/** The requests under `/consumers`. Changes go to the master, and are retried without limit because all are idempotent. */
+import { CancelScope } from '../cancel-scope.ts';
+import { isRetryable, ProblemError } from '../errors.ts';
+import { abortOnNewMaster, NO_MASTER, pollMsOf, preferWait, RetryState } from '../master-retry.ts';
+import type { NodePool } from '../node-pool.ts';
+import { readFromAny } from '../read-failover.ts';
+import { copyFilter } from '../tags.ts';
+import { isUnsent, type NodeRequest, type Transport } from '../transport.ts';
+import type {
+  ConsumerInfo,
+  ConsumerOptions,
+  DeadLetter,
+  DeadLetterOptions,
+  Delivery,
+} from './types.ts';
+
+const JSON_BODY = { 'content-type': 'application/json' };
+
+/** What a worker reports about its deliveries. */
+export interface Settlement {
+  readonly ack: readonly string[];
+  readonly nack: readonly Nack[];
+  readonly extend: readonly string[];
+  readonly release: readonly string[];
+}
+
+export interface Nack {
+  readonly id: string;
+  readonly error: string;
+  readonly retryMs?: number | undefined;
+}
+
+export interface Pulled {
+  readonly messages: readonly Delivery[];
+  readonly expired: readonly string[];
+  readonly skipped?: number;
+  readonly stopped?: string;
+}
+
+interface SendOptions {
+  /** Whether the first attempt is a long poll. */
+  readonly waits?: boolean;
+  /** Called after each failed attempt. `mayHaveApplied` is false if no node can have executed it. */
+  readonly onFailure?: ((mayHaveApplied: boolean) => void) | undefined;
+}
+
+// biome-ignore lint/suspicious/noExplicitAny: unvalidated JSON
+type Json = any;
+
+export class ConsumerRequests {
+  readonly #transport: Transport;
+  readonly #nodes: NodePool;
+
+  constructor(transport: Transport, nodes: NodePool) {
+    this.#transport = transport;
+    this.#nodes = nodes;
+  }
+
+  get timeoutMs(): number {
+    return this.#transport.timeoutMs;
+  }
+
+  create(scope: CancelScope, call: string, name: string, options: ConsumerOptions) {
+    const { from, orderBy, ackTimeoutMs, maxAttempts, maxInFlight, holdRetention } = options;
+    const tags = options.tags === undefined ? undefined : copyFilter(options.tags);
+    const settings = { tags, from, orderBy, ackTimeoutMs, maxAttempts, maxInFlight, holdRetention };
+    for (const [setting, value] of Object.entries(settings)) {
+      // JSON would turn it into null, which selects the default.
+      if (typeof value === 'number' && !Number.isFinite(value))
+        throw new RangeError(`${setting} must be an integer; got ${value}`);
+    }
+    return this.#atMaster(scope, call, withBody('PUT', pathOf(name), settings), readInfo);
+  }
+
+  pull(
+    scope: CancelScope,
+    call: string,
+    name: string,
+    body: Partial<Settlement> & { readonly max: number },
+    options?: SendOptions,
+  ): Promise<Pulled> {
+    const request = withBody('POST', `${pathOf(name)}/pull`, body);
+    return this.#atMaster(scope, call, request, readPulled, options);
+  }
+
+  retry(scope: CancelScope, name: string, seqs: readonly number[] | undefined): Promise<number> {
+    const request = withBody('POST', `${pathOf(name)}/retry`, { seqs });
+    return this.#atMaster(scope, 'retryDeadLetters', request, (body) =>
+      required(Number.isInteger(body?.retried), body?.retried),
+    );
+  }
+
+  async delete(scope: CancelScope, name: string): Promise<void> {
+    let mayBeDeleted = false;
+    const onFailure = (mayHaveApplied: boolean) => {
+      mayBeDeleted ||= mayHaveApplied;
+    };
+    const request = { method: 'DELETE', path: pathOf(name) } as const;
+    const read = (body: Json) => required(body?.deleted === true, body);
+    try {
+      await this.#atMaster(scope, 'deleteConsumer', request, read, { onFailure });
+    } catch (error) {
+      const isMissing = error instanceof ProblemError && error.problem === 'no-such-consumer';
+      if (!(isMissing && mayBeDeleted)) throw error;
+    }
+  }
+
+  list(scope: CancelScope): Promise<ConsumerInfo[]> {
+    return this.#read(scope, '/consumers', (body) =>
+      required(Array.isArray(body?.consumers), body?.consumers).map(readInfo),
+    );
+  }
+
+  describe(scope: CancelScope, name: string): Promise<ConsumerInfo> {
+    return this.#read(scope, pathOf(name), readInfo);
+  }
+
+  /** As `describe`, but only from the master, and retried without limit. */
+  describeAtMaster(scope: CancelScope, name: string): Promise<ConsumerInfo> {
+    return this.#atMaster(scope, 'consume', { path: pathOf(name) }, readInfo);
+  }
+
+  dead(scope: CancelScope, name: string, { from, limit }: DeadLetterOptions) {
+    const query = new URLSearchParams();
+    if (from !== undefined) query.set('from', String(from));
+    if (limit !== undefined) query.set('limit', String(limit));
+    return this.#read<DeadLetter[]>(scope, `${pathOf(name)}/dead?${query}`, (body) =>
+      required(Array.isArray(body?.messages), body?.messages),
+    );
+  }
+
+  /** Reads from the master, whose state is the newest, or from any other node if that fails. */
+  async #read<Value>(scope: CancelScope, path: string, read: (body: Json) => Value) {
+    const send = (scope: CancelScope, url: string) =>
+      this.#transport.requestJson(scope, url, { path }, read);
+    let route = NO_MASTER;
+    try {
+      route = await this.#nodes.masterWithin(scope);
+      return await send(scope, route.url);
+    } catch (error) {
+      if (!isRetryable(error) || this.#nodes.urls.length === 1) throw error;
+      this.#nodes.forgetMaster(route.url);
+      return readFromAny(this.#nodes, scope, (attempt) => send(attempt.scope, attempt.url));
+    }
+  }
+
+  async #atMaster<Value>(
+    outer: CancelScope,
+    call: string,
+    request: NodeRequest,
+    read: (body: Json) => Value,
+    { waits = false, onFailure }: SendOptions = {},
+  ): Promise<Value> {
+    const [transport, nodes] = [this.#transport, this.#nodes];
+    const scope = new CancelScope([outer]);
+    // Created at the first failure, after which no attempt waits: a long poll is not a stall.
+    let retry: RetryState | null = null;
+    try {
+      for (;;) {
+        let route = NO_MASTER;
+        try {
+          route = await nodes.master(scope);
+          const waitMs = waits && retry === null ? pollMsOf(transport, false) : 0;
+          const headers = { ...request.headers, ...(waitMs > 0 && preferWait(waitMs)) };
+          const value = await abortOnNewMaster(nodes, scope, route, (attempt) =>
+            transport.requestJson(attempt, route.url, { ...request, headers }, read, waitMs),
+          );
+          retry?.succeeded({ status: 'acknowledged' }, 0);
+          return value;
+        } catch (error) {
+          scope.throwIfOver();
+          onFailure?.(route !== NO_MASTER && isRetryable(error) && !isUnsent(error));
+          retry ??= new RetryState(transport, nodes, scope, call);
+          await retry.failed(scope, route, error);
+        }
+      }
+    } finally {
+      scope.close();
+    }
+  }
+}
+
+/** The nodes validate names, but these would change the path. */
+function pathOf(name: string): string {
+  if (typeof name === 'string' && !/^\.{0,2}$/.test(name))
+    return `/consumers/${encodeURIComponent(name)}`;
+  throw new TypeError(`a consumer needs a name, such as 'mailer'; got '${String(name)}'`);
+}
+
+function withBody(method: 'PUT' | 'POST', path: string, body: object): NodeRequest {
+  return { method, path, headers: JSON_BODY, body: JSON.stringify(body) };
+}
+
+function required(isValid: boolean, value: Json): Json {
+  if (isValid) return value;
+  throw new TypeError('the response is not from the consumer API of a node');
+}
+
+function readInfo(body: Json): ConsumerInfo {
+  return required(body?.ackTimeoutMs > 0 && body.maxInFlight > 0, body);
+}
+
+function readPulled(body: Json): Pulled {
+  const hasLists = Array.isArray(body?.messages) && Array.isArray(body.expired);
+  return required(hasLists && body.messages.every(isDelivery), body);
+}
+
+function isDelivery(item: Json): boolean {
+  return typeof item?.id === 'string' && typeof item.message === 'string';
+}

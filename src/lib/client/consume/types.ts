@@ -1,0 +1,105 @@
+/** The options and results of the client's consumer calls. */
+import type { Decision } from '../decide.ts';
+import type { CallOptions } from '../options.ts';
+import type { Entry } from '../responses.ts';
+import type { TagFilter } from '../tags.ts';
+
+/**
+ * The settings of a consumer. `tags`, `from` and `orderBy` are fixed when it is created. Each call
+ * sets the other four, and resets omitted ones to their defaults.
+ */
+export interface ConsumerOptions extends CallOptions {
+  /** Only the messages that match this filter. */
+  readonly tags?: TagFilter | undefined;
+  /** The first seq, or `end` for messages after its creation; default the start of the log. */
+  readonly from?: number | 'end' | undefined;
+  /**
+   * A prefix of tags, such as `order:`. The first tag of a message with this prefix is its key, and
+   * the messages of one key are processed one at a time, in log order.
+   */
+  readonly orderBy?: string | undefined;
+  /** How long after a worker's last sign of life its messages are redelivered, in ms; default 30000. */
+  readonly ackTimeoutMs?: number | undefined;
+  /** After this many failed attempts a message is a dead letter; default 5. */
+  readonly maxAttempts?: number | undefined;
+  /** The limit of unsettled deliveries of all workers together; default 1000. */
+  readonly maxInFlight?: number | undefined;
+  /** Whether retention waits for this consumer; default false. */
+  readonly holdRetention?: boolean | undefined;
+}
+
+/** A callback that is missing is replaced by a `ReplicatedLogWarning`. One that throws stops the worker. */
+export interface ConsumeOptions extends ConsumerOptions {
+  /** Stops the worker: running handlers finish, prefetched messages are released, and the call resolves. */
+  readonly signal?: AbortSignal | undefined;
+  /** How many handlers may run at once; default 1. */
+  readonly concurrency?: number | undefined;
+  /** Called when a handler has thrown, or its result was rejected. */
+  readonly onError?: ((error: unknown, entry: Delivery) => void) | undefined;
+  /** Called with the number of matches that retention removed before they were processed. */
+  readonly onSkipped?: ((count: number) => void) | undefined;
+  /** Called when the consumer has stopped delivering because it has too many dead letters. */
+  readonly onStopped?: ((reason: string) => void) | undefined;
+  /** Called with the number of messages that were acknowledged after their timeout, and so may be processed twice. */
+  readonly onExpired?: ((count: number) => void) | undefined;
+}
+
+/** A message as a handler gets it. */
+export interface Delivery extends Entry {
+  /** Identifies this delivery. It is not a position in the log. */
+  readonly id: string;
+  /** 1 for the first delivery. */
+  readonly attempt: number;
+  /** The same in every attempt, and different in every consumer. */
+  readonly idempotencyKey: string;
+}
+
+// biome-ignore lint/suspicious/noConfusingVoidType: a handler need not return anything
+type HandlerResult = Decision | null | undefined | void;
+
+/** Processes one message. Returning acknowledges it, and throwing is a nack. A result is appended exactly once. */
+export type Handler = (entry: Delivery) => HandlerResult | PromiseLike<HandlerResult>;
+
+/** The settings and the progress of a consumer. */
+export interface ConsumerInfo {
+  readonly name: string;
+  readonly tags: TagFilter | null;
+  readonly from: number | 'end' | null;
+  readonly orderBy: string | null;
+  readonly ackTimeoutMs: number;
+  readonly maxAttempts: number;
+  readonly maxInFlight: number;
+  readonly holdRetention: boolean;
+  /** Unfinished messages that are neither in flight nor dead, counted up to 100,000. */
+  readonly backlog: number;
+  readonly inFlight: number;
+  readonly dead: number;
+  /** Matches that retention removed before they were processed. */
+  readonly skipped: number;
+  /** The age of the oldest unfinished message, in ms. */
+  readonly lagMs: number;
+  /** Why the consumer delivers nothing; missing while it runs. */
+  readonly stopped?: string;
+}
+
+/** A message that has used up its attempts. The fields of its entry are missing if the node cannot read it. */
+export interface DeadLetter extends Partial<Delivery> {
+  readonly id: string;
+  readonly seq: number;
+  /** The number of attempts. */
+  readonly attempt: number;
+  /** Why the last attempt failed. */
+  readonly error: string;
+}
+
+export interface DeadLetterOptions extends CallOptions {
+  /** The first seq; default the oldest dead letter. */
+  readonly from?: number | undefined;
+  /** The maximum number of dead letters; default no limit. */
+  readonly limit?: number | undefined;
+}
+
+export interface RetryDeadOptions extends CallOptions {
+  /** The seqs of the dead letters; default all. */
+  readonly seqs?: readonly number[] | undefined;
+}
