@@ -213,7 +213,7 @@ class Log:
             body = json.dumps(fields).encode()
             response = self._request(attempts, path + suffix, JSON, body, "POST" if suffix else "PUT")[1]
             if suffix and response.get("skipped"):
-                _warn(f"consumer {name}: retention removed {response['skipped']} of its messages before they were processed")
+                _warn(f"consumer {name}: retention removed {response['skipped']} unprocessed messages")
             if response.get("stopped") and not was_stopped:
                 _warn(f"consumer {name}: {response['stopped']}")
             was_stopped = "stopped" in response
@@ -295,15 +295,17 @@ class Log:
         except (OSError, HTTPException):
             return 0, 0
 
-    def _request(self, attempts: _Attempts, path: str, headers: dict, body: bytes | None = None, method: str = "") -> Any:
+    def _request(
+        self, attempts: _Attempts, path: str, headers: dict, body: bytes | None = None, method: str = ""
+    ) -> Any:
         """Retries a request across the nodes. Returns the status and parsed body of the first valid response.
 
         Without `method`, it is a POST if it has a body, and otherwise the GET of a page.
         """
         for node in attempts:
-            wait = {"Prefer": f"wait={attempts.wait_s}"}
+            all_headers = {**headers, "Prefer": f"wait={attempts.wait_s}"}
             try:
-                with self._open(node, path, {**headers, **wait}, body, attempts.idle_timeout_s, None, method) as response:
+                with self._open(node, path, all_headers, body, attempts.idle_timeout_s, method=method) as response:
                     parts = []
                     while part := response.read(65536):
                         parts.append(part)

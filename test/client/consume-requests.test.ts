@@ -117,7 +117,7 @@ describe('a worker', () => {
 
   it('fails with 507 and releases its messages if the log is full', async (t) => {
     const other = inTurn(accept, rejectWith(507, 'log-full'));
-    const node = await scriptedNode(t, { fetches: [deliver([1, 2, 3])], other });
+    const node = await scriptedNode(t, { fetches: [deliver([1]), deliver([2, 3])], other });
     const worker = startWorker(t, node.client, {}, () => ({ message: 'result' }));
     await assert.rejects(worker.ended, { problem: 'log-full' });
     assert.deepEqual(

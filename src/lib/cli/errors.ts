@@ -21,6 +21,9 @@ export const EXIT = {
   output: 74,
   /** The messages are stored, but the write concern is not met yet. */
   pending: 75,
+  /** The command of `consume` cannot be executed, or is not found, as in a shell. */
+  notExecutable: 126,
+  notFound: 127,
   /** Interrupted by Ctrl-C: 128 + SIGINT. */
   interrupted: 130,
   /** The reader of stdout has exited: 128 + SIGPIPE, as a shell reports it for other programs. */

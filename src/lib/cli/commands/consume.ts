@@ -11,7 +11,7 @@ import { FILTER, filterIn } from '../tags.ts';
 import { requireName } from './consumers.ts';
 
 /** How a shell or `env` exits if it cannot execute a program, or cannot find it. */
-const NOT_STARTED_CODES = [126, 127];
+const NOT_STARTED_CODES: readonly number[] = [EXIT.notExecutable, EXIT.notFound];
 const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 /** In a process group of its own, a program does not get the terminal's Ctrl-C. Windows would open a console for it. */
 const HAS_GROUPS = process.platform !== 'win32';
@@ -137,12 +137,10 @@ class Runner {
   /** Resolves if the program exits with 0. */
   async run(entry: Delivery): Promise<void> {
     const [code, signal] = await this.#spawn(entry).catch((error: NodeJS.ErrnoException) => {
-      const isMissing = error.code === 'ENOENT';
+      if (error.code === 'ENOENT')
+        throw this.#notStarted('it or its interpreter was not found', EXIT.notFound);
       const cause = error.code === 'EACCES' ? 'it is not executable' : error.message;
-      throw this.#notStarted(
-        isMissing ? 'it or its interpreter was not found' : cause,
-        isMissing ? 127 : 126,
-      );
+      throw this.#notStarted(cause, EXIT.notExecutable);
     });
     if (NOT_STARTED_CODES.includes(code)) throw this.#notStarted(`exit code ${code}`, code);
     if (code !== 0) throw new Error(signal ? `killed by ${signal}` : `exit code ${code}`);
