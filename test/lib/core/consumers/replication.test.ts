@@ -5,9 +5,11 @@ import type { Consumer } from '../../../../src/lib/core/consumers/consumer.ts';
 import type { TableSnapshot, TableUpdate } from '../../../../src/lib/core/consumers/table.ts';
 import { Replica } from '../../../../src/lib/core/log/replica.ts';
 import type { HeartbeatResponse } from '../../../../src/lib/core/protocol.ts';
+import { WINDOW_FRAMES_MAX } from '../../../../src/lib/core/replication/outgoing-stream.ts';
 import { type FrameResponse, Secondary } from '../../../../src/lib/core/secondary.ts';
 import { ballotOf, frameOf, replyOf, requestOf } from '../fixtures.ts';
 import { type HarnessOptions, MasterHarness, NEVER, ROUND_MS } from '../master-harness.ts';
+import { NodeHarness } from '../node-harness.ts';
 import { journalWith, ManualStore, settingsOf, tableOf } from './consumer-harness.ts';
 
 class TableHarness extends MasterHarness {
@@ -58,6 +60,28 @@ describe('a master with consumers', () => {
       .pull()
       .skip();
     harness.ack('s3', 9, { consumers: 1 }).did().ack('s1', 9, { consumers: 1 }).did('pull acked');
+  });
+
+  it('does not count a member that has lost its disk', () => {
+    const harness = new NodeHarness().elected().tick(3000);
+    harness.reply('a', 0).reply('c', 0, { isComplete: false });
+    const { master } = harness;
+    const ends: string[] = [];
+    master.putConsumer('c', settingsOf(), 'ID', 3000);
+    master.consumers.awaitReplicated(NEVER, (end) => ends.push(end));
+    for (const id of ['c', 'a']) {
+      assert.deepEqual(ends, []);
+      harness.ack(id, 0);
+      assert.ok(harness.drain().includes(`table ${id} 0`));
+      harness.ack(id, 0, { consumers: 0 });
+    }
+    assert.deepEqual(ends, ['acked']);
+  });
+
+  it('gives an update the next free slot of a full window', () => {
+    const harness = replicated();
+    for (let frame = 0; frame <= WINDOW_FRAMES_MAX; frame += 1) harness.append('x');
+    harness.skip().pull().did().ack('s1', 10).did('table s1 0..1');
   });
 
   it('has two updates in flight, and coalesces later changes', () => {
