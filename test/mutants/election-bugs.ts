@@ -144,8 +144,8 @@ export const ELECTION_BUGS: Bugs = {
       breaks: ['handover-to-the-whole'],
     },
     'an entry of an older epoch is committed by counting replicas': {
-      text: 'return acked >= start.firstSeq - 1 && counts ? acked : 0;',
-      replacement: 'return start.firstSeq > 0 && counts ? acked : 0;',
+      text: 'return acked >= start.firstSeq - 1 && this.counts ? acked : 0;',
+      replacement: 'return start.firstSeq > 0 && this.counts ? acked : 0;',
       breaks: ['committed-is-final', 'majority-survives', 'one-acknowledges', 'w-is-held'],
     },
   },

@@ -47,7 +47,7 @@ export const MASTER_BUGS: Bugs = {
       breaks: ['acked-length-is-told', 'bounded'],
     },
     'a secondary counts towards w before it has the whole log that the master took over': {
-      text: 'return acked >= start.firstSeq - 1 && counts ? acked : 0;',
+      text: 'return acked >= start.firstSeq - 1 && this.counts ? acked : 0;',
       replacement: 'return acked > 0 ? acked : start.firstSeq * 0;',
       breaks: ['committed-is-final', 'w-is-held'],
     },

@@ -6,8 +6,8 @@ import type { Bugs } from './mutant.ts';
 export const RETENTION_BUGS: Bugs = {
   'retention.ts': {
     'retention trims uncommitted entries': {
-      text: 'const start = Math.min(wanted, committed + 1, this.#firstNeededBy(secondaries, now));',
-      replacement: 'const start = wanted;',
+      text: 'Math.min(wanted, committed + 1, this.#firstNeededBy(secondaries, now))',
+      replacement: 'wanted',
       breaks: ['committed-is-final'],
     },
     'a trim request reports uncommitted entries as trimmed': {

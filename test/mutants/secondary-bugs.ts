@@ -14,9 +14,9 @@ export const SECONDARY_BUGS: Bugs = {
       breaks: ['ack-is-a-fact'],
     },
     'an ack includes buffered entries': {
-      text: 'const ack = { bootId: this.bootId, logId, epoch, length: this.length };',
+      text: 'const ack = { bootId: this.bootId, logId, epoch, length: this.length, ...table };',
       replacement: `const received = Math.max(this.length, ...this.#applier.bufferedSeqs());
-    const ack = { bootId: this.bootId, logId, epoch, length: received };`,
+    const ack = { bootId: this.bootId, logId, epoch, length: received, ...table };`,
       breaks: ['ack-is-a-fact'],
     },
     'an ack includes entries that are not durable yet': {
