@@ -219,7 +219,9 @@ export class NodeDriver implements NodePort, NodeEffects {
   }
 
   async metrics(): Promise<string> {
-    const consumers = this.core.activeMaster?.leadership ? await this.consumerViews.list() : [];
+    const master = this.core.activeMaster;
+    const isLeading = master !== null && master.leadership !== null && master.fencedBy === null;
+    const consumers = isLeading ? await this.consumerViews.list() : [];
     const [nodeId, delay, counts] = [this.#config.core.nodeId, this.#delay, this.#counts];
     const { core: node, scrubber } = this;
     return (

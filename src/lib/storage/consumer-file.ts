@@ -26,6 +26,7 @@ function firstLineFor(table: string): string {
 export class ConsumerFile implements TableStore {
   readonly restored: TableSnapshot | null;
   readonly #directory: Directory;
+  readonly #releaseReserve: () => boolean;
   /** Returns the table that is to be written; null if the file is up to date. */
   #unsaved: (() => TableSnapshot) | null = null;
   #timer: NodeJS.Timeout | undefined;
@@ -34,8 +35,12 @@ export class ConsumerFile implements TableStore {
   #saves = 0;
   #isClosed = false;
 
-  /** Throws a `StorageError` if the file is damaged. */
-  constructor(directory: Directory) {
+  /**
+   * Throws a `StorageError` if the file is damaged.
+   * @param releaseReserve frees the reserved space, and returns whether there was any
+   */
+  constructor(directory: Directory, releaseReserve: () => boolean) {
+    this.#releaseReserve = releaseReserve;
     this.#directory = directory;
     const text = directory.readText(NAME);
     const [first, table = ''] = text?.split('\n') ?? [];
@@ -47,11 +52,22 @@ export class ConsumerFile implements TableStore {
     throw new StorageError(EXIT_DAMAGED, `${directory.pathOf(NAME)}: ${problem}. ${advice}.`);
   }
 
+  /** May use the reserved space: a consumer that holds retention must be deletable on a full disk. */
   save(snapshot: TableSnapshot): boolean {
+    const text = encode(snapshot);
     try {
       this.#directory.assertInPlace(null, '');
-      this.#directory.writeText(NAME, encode(snapshot));
     } catch {
+      return false;
+    }
+    return this.#write(text) || (this.#releaseReserve() && this.#write(text));
+  }
+
+  #write(text: string): boolean {
+    try {
+      this.#directory.writeText(NAME, text);
+    } catch {
+      this.#directory.remove(`${NAME}.new`);
       return false;
     }
     this.#saves += 1;
@@ -79,7 +95,9 @@ export class ConsumerFile implements TableStore {
     try {
       await directory.syncFileAsync(BACKGROUND_NAME);
       directory.assertInPlace(null, '');
-      if (saves !== this.#saves || directory.rename(BACKGROUND_NAME, NAME)) return;
+      if (saves !== this.#saves) return directory.remove(BACKGROUND_NAME);
+      if (directory.rename(BACKGROUND_NAME, NAME))
+        return await new Promise((resolve) => directory.syncAsync(() => resolve()));
     } catch {
       // The disk is full, or the directory is gone, which the journal reports.
     }
@@ -92,5 +110,6 @@ export class ConsumerFile implements TableStore {
     clearTimeout(this.#timer);
     await this.#writing;
     if (this.#unsaved !== null) this.save(this.#unsaved());
+    this.#unsaved = null;
   }
 }

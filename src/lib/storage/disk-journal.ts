@@ -75,7 +75,7 @@ export class DiskJournal implements Journal {
     this.#directory = directory;
     this.#segments = segments;
     this.cold = sealed;
-    this.consumers = new ConsumerFile(directory);
+    this.consumers = new ConsumerFile(directory, () => this.#reserve.release());
     this.#indexes = indexes;
     this.#layout = restored.layout;
     sealed.onTrimmed = (start) => segments.release(start);

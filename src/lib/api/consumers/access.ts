@@ -34,7 +34,9 @@ export function withConsumer<Result>(
 ): Promise<Result> {
   const master = requireWritable(port);
   const consumer = master.consumers.get(name);
-  return consumer ? use(consumer, master) : rejectConfirmed(port, noSuchConsumer(name));
+  if (consumer !== undefined) return use(consumer, master);
+  // A client that retries a `DELETE` takes the 404 for success, so a majority must have the deletion.
+  return replicated(port, master).then(() => rejectConfirmed(port, noSuchConsumer(name)));
 }
 
 /** Resolves when a majority has all changes so far. Rejects with a 503 if that cannot be confirmed. */

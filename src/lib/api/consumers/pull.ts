@@ -10,7 +10,7 @@ import type { ConsumerState } from '../../core/consumers/state.ts';
 import { DamagedError } from '../../core/log/cold-log.ts';
 import type { Log } from '../../core/log/log.ts';
 import type { Master } from '../../core/master.ts';
-import type { WaitPreference } from '../../http/headers.ts';
+import { parsePrefer, type WaitPreference } from '../../http/headers.ts';
 import { PULL_BYTES_MAX, PULL_WAIT_MS_MAX } from '../../http/limits.ts';
 import { problemOf } from '../../http/problems.ts';
 import { type RequestContext, sendJson } from '../../http/request-context.ts';
@@ -40,6 +40,21 @@ export function deliveryEncoder(log: Log, state: ConsumerState) {
   };
 }
 
+/** The wait of a long poll. Its deadline stays the same if the request moves to another master. */
+export interface PullWait {
+  readonly preference: WaitPreference;
+  readonly deadline: number;
+}
+
+/** The wait that a pull asks for, up to `PULL_WAIT_MS_MAX`; null without a preference. */
+export function pullWaitOf({ req }: RequestContext, now: number): PullWait | null {
+  const asked = parsePrefer(req.headers.prefer);
+  if (asked === null) return null;
+  const longest = { waitMs: PULL_WAIT_MS_MAX, applied: `wait=${PULL_WAIT_MS_MAX / 1000}` };
+  const preference = asked.waitMs > PULL_WAIT_MS_MAX ? longest : asked;
+  return { preference, deadline: now + preference.waitMs };
+}
+
 export class Pull {
   readonly #port: NodePort;
   readonly #master: Master;
@@ -64,19 +79,19 @@ export class Pull {
     this.#request = request;
   }
 
-  async run(preference: WaitPreference | null): Promise<void> {
+  async run(wait: PullWait | null): Promise<void> {
     const [port, consumer, request] = [this.#port, this.#consumer, this.#request];
     const { res } = this.#context;
-    const deadline = port.now() + Math.min(preference?.waitMs ?? 0, PULL_WAIT_MS_MAX);
     const { ack, nack, extend, release } = request;
     // Even a report that changes nothing here needs a majority: a newer master may have made the delivery.
     if (ack.length + nack.length + extend.length + release.length > 0)
       this.#master.consumers.changed(consumer);
-    port.flushSoon();
-    const expired = consumer.settle(request, port.now());
     try {
-      if (request.max > 0) await this.#collect(expired.length > 0 ? 0 : deadline);
-      const skipped = res.destroyed ? 0 : consumer.reportSkipped();
+      const expired = consumer.settle(request, port.now());
+      // The settlement must not wait for the end of a long poll.
+      if (wait !== null) port.flushSoon();
+      if (request.max > 0) await this.#collect(expired.length > 0 ? 0 : (wait?.deadline ?? 0));
+      const skipped = res.destroyed || !this.#isActive ? 0 : consumer.reportSkipped();
       await replicated(port, this.#master);
       const rest = JSON.stringify({
         expired: expired.map(deliveryIdText),
@@ -84,7 +99,7 @@ export class Pull {
         stopped: consumer.isStopped ? STOPPED : undefined,
       });
       const headers = this.#context.logHeaders();
-      if (preference !== null) headers.push('Preference-Applied', preference.applied);
+      if (wait !== null) headers.push('Preference-Applied', wait.preference.applied);
       if (res.destroyed) this.#release();
       else sendJson(res, 200, `{"messages":[${this.#messages}],${rest.slice(1)}`, headers);
     } catch (error) {

@@ -4,13 +4,13 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { ConsumerState } from '../../core/consumers/state.ts';
-import { parsePrefer } from '../../http/headers.ts';
 import { CONSUMER_BODY_BYTES_MAX } from '../../http/limits.ts';
 import { HttpProblem, problemOf } from '../../http/problems.ts';
 import { decodePathSegment, parseQuery, positiveParameter } from '../../http/query.ts';
 import { type RequestContext, sendJson } from '../../http/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../../http/server.ts';
 import {
+  type PullRequest,
   parseConsumerName,
   parsePull,
   parseRetry,
@@ -34,7 +34,7 @@ import {
   requireWritable,
   withConsumer,
 } from './access.ts';
-import { Pull } from './pull.ts';
+import { Pull, type PullWait, pullWaitOf } from './pull.ts';
 import type { ConsumerViews } from './views.ts';
 
 /** Twelve characters in base64, the prefix length of a key with a counter (`key-parts.ts`). */
@@ -128,12 +128,13 @@ class ConsumerApi {
   }
 
   pull(context: RequestContext): void {
-    const preference = parsePrefer(context.req.headers.prefer);
-    this.#write(context, 'max=10', parsePull, async (name, request) =>
-      withConsumer(this.#port, name, (consumer, master) =>
-        new Pull(this.#port, master, consumer, context, request).run(preference),
-      ),
-    );
+    const port = this.#port;
+    const wait = pullWaitOf(context, port.now());
+    const serve = async (name: string, request: PullRequest) =>
+      withConsumer(port, name, (consumer, master) =>
+        new Pull(port, master, consumer, context, request).run(wait),
+      );
+    this.#write(context, 'max=10', parsePull, serve, wait);
   }
 
   retry(context: RequestContext): void {
@@ -177,6 +178,7 @@ class ConsumerApi {
     example: string,
     parse: (body: unknown) => Body,
     serve: (name: string, body: Body) => Promise<void>,
+    wait: PullWait | null = null,
   ): void {
     this.#requireWritesHere(context);
     const name = nameIn(context);
@@ -184,7 +186,7 @@ class ConsumerApi {
       const body = parse(parseJson(bytes));
       // The buffer is reused after this call.
       const copy = this.#isElected ? Buffer.from(bytes) : null;
-      return this.#atMaster(context, copy, () => serve(name, body));
+      return this.#atMaster(context, copy, () => serve(name, body), wait);
     };
     const { 'content-length': length = '0', 'transfer-encoding': encoding } = context.req.headers;
     // A web page can send a POST without a body to any site, but not one with this content type.
@@ -202,7 +204,12 @@ class ConsumerApi {
   }
 
   /** Serves the request here if this node is the master, and otherwise, or if it steps down, forwards it. */
-  async #atMaster(context: RequestContext, body: Uint8Array | null, serve: Serve): Promise<void> {
+  async #atMaster(
+    context: RequestContext,
+    body: Uint8Array | null,
+    serve: Serve,
+    wait: PullWait | null = null,
+  ): Promise<void> {
     const port = this.#port;
     if (!this.#isElected || isForwarded(context)) return serve();
     try {
@@ -211,16 +218,15 @@ class ConsumerApi {
       const isDeposed = error instanceof HttpProblem && NOT_MASTER_PROBLEMS.includes(error.problem);
       if (!isDeposed || port.core.activeMaster !== null) throw error;
     }
-    // Only a pull waits. With `wait=0` it is an ordinary request, which may wait for a master.
-    const preference = context.path.endsWith('/pull')
-      ? parsePrefer(context.req.headers.prefer)
-      : null;
-    const wait = preference?.waitMs ? preference : null;
-    const retry = new MasterRetry(port, context, wait, this.#electionWaitMs as number, false);
+    // A pull with no wait left is an ordinary request, which may wait for a master.
+    const waitMs = wait === null ? 0 : Math.ceil(wait.deadline - port.now());
+    const left = wait !== null && waitMs > 0 ? { ...wait.preference, waitMs } : null;
+    const retry = new MasterRetry(port, context, left, this.#electionWaitMs as number, false);
     context.res.once('close', () => retry.cancel());
-    await retry.run(
-      new ForwardedRequest(context, preference, serve, { body, feature: 'consumers' }),
-    );
+    // If this node is elected meanwhile, it may also step down again before the response.
+    const serveHere = () => this.#atMaster(context, body, serve, wait);
+    const options = { body, feature: 'consumers' } as const;
+    await retry.run(new ForwardedRequest(context, wait?.preference ?? null, serveHere, options));
   }
 }
 
