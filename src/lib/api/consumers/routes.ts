@@ -225,7 +225,11 @@ class ConsumerApi {
     context.res.once('close', () => retry.cancel());
     // If this node is elected meanwhile, it may also step down again before the response.
     const serveHere = () => this.#atMaster(context, body, serve, wait);
-    const options = { body, feature: 'consumers' } as const;
+    const serveIfFixed = () => {
+      if (!['GET', 'HEAD'].includes(context.req.method as string)) this.#requireWritesHere(context);
+      return serve();
+    };
+    const options = { body, feature: 'consumers', serveIfFixed } as const;
     await retry.run(new ForwardedRequest(context, wait?.preference ?? null, serveHere, options));
   }
 }

@@ -69,6 +69,7 @@ interface ForwardOptions {
   readonly body?: Uint8Array | null;
   /** The feature that a master lacks if it does not know the route. */
   readonly feature?: Feature;
+  readonly serveIfFixed?: Forwardable['serveIfFixed'];
 }
 
 export class ForwardedRequest implements Forwardable {
@@ -76,6 +77,7 @@ export class ForwardedRequest implements Forwardable {
   readonly #context: RequestContext;
   readonly #preference: WaitPreference | null;
   readonly serve: Forwardable['serve'];
+  readonly serveIfFixed: Forwardable['serveIfFixed'];
   readonly keyInDoubt = null;
 
   constructor(
@@ -88,6 +90,7 @@ export class ForwardedRequest implements Forwardable {
     this.#context = context;
     this.#preference = preference;
     this.serve = serve;
+    this.serveIfFixed = options.serveIfFixed;
   }
 
   isInDoubt(): boolean {

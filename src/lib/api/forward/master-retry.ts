@@ -9,7 +9,7 @@ import type { WaitPreference } from '../../http/headers.ts';
 import { READ_WAIT_MS } from '../../http/limits.ts';
 import { HttpProblem, problemOf } from '../../http/problems.ts';
 import type { RequestContext } from '../../http/request-context.ts';
-import { confirmLeadership } from '../leadership-check.ts';
+import { confirmLeadership, isElected } from '../leadership-check.ts';
 import type { NodePort } from '../ports.ts';
 import { AttemptTimeout } from './attempt-timeout.ts';
 
@@ -49,6 +49,8 @@ export interface Forwardable {
   forward(attempt: ForwardAttempt): Promise<AttemptOutcome>;
   /** Serves the request at this node, which a majority has just confirmed as the master. */
   serve(): void | Promise<void>;
+  /** Serves the request at a new read replica that has just learned that its master is fixed. */
+  readonly serveIfFixed?: (() => Promise<void>) | undefined;
   /**
    * Whether an earlier attempt may have taken effect, so that a rejection with this status would
    * wrongly imply that none did.
@@ -117,6 +119,7 @@ export class MasterRetry {
     this.#giveUpAt = port.now() + this.#timeoutMs;
     let backoffMs = BACKOFF_MS_MIN;
     while (!this.#scope.isOver && !port.stopping.aborted) {
+      if (request.serveIfFixed && !isElected(port)) return request.serveIfFixed();
       if (port.core.activeMaster !== null && (await this.#serveHere(request))) return;
       const master = port.core.masterAt(port.now());
       // An unconfirmed master does not forward to itself.
