@@ -16,7 +16,7 @@ const USAGE =
 export const consumers: Command = {
   name: 'consumers',
   summary: 'list the consumers, handle their dead letters, or delete a consumer',
-  operands: '[dead NAME | retry NAME [SEQ...] | discard NAME SEQ... | delete NAME]',
+  operands: '[dead|retry|discard|delete NAME [SEQ...]]',
   options: NODES,
   notes: `A dead letter is a message that has used up its attempts. dead lists them, retry delivers them again (all, if no SEQ is given), and discard acknowledges them without a delivery.
 To process the log again, delete the consumer and restart its workers.
