@@ -26,11 +26,14 @@ import { LivenessError } from './quiescence.ts';
 import { read, wholeLog } from './readers.ts';
 import { type Outcome, progress, report, table } from './report.ts';
 import { unexpectedDamage } from './segment-faults.ts';
+import { readFiltered, writeConditionally } from './tags.ts';
 import { caughtUp, follow, followWithClient } from './tails.ts';
+import { WorkerPool } from './workers.ts';
 import { Workload } from './workload.ts';
 import { trim, write } from './writers.ts';
 
 const WRITERS = 12;
+const CONDITIONAL_WRITERS = 4;
 /** The log events that show how the nodes handled the faults of sealed segments. */
 const STORAGE_EVENTS = ['index-built', 'segment-damaged', 'segment-repaired'];
 
@@ -66,19 +69,22 @@ async function run(
   const ticker = setInterval(() => progress(history, nemesis.counts), 5000);
   try {
     await nemesis.start();
+    const pools = await WorkerPool.createAll(clients, dice(3));
+    const workers = pools.map((pool, at) => pool.work((index) => dice(400 + 10 * at + index)));
     const readers = [
       ...cluster.nodes.flatMap((node, index) => [
         read(clients, node, dice(100 + index), false),
         read(clients, node, dice(120 + index), true),
         follow(clients, [node], dice(150 + index), false),
         follow(clients, cluster.nodes, dice(170 + index), true),
+        readFiltered(clients, node, dice(300 + index)),
       ]),
       followWithClient(clients, cluster.nodes),
       // In-memory runs do not trim, so that the checker sees the whole final log.
       ...(mode === 'disk' ? [trim(clients, dice(190))] : []),
     ];
-    const writers = Array.from({ length: WRITERS }, (_, index) =>
-      write(clients, `c${index + 1}`, dice(200 + index)),
+    const writers = Array.from({ length: WRITERS + CONDITIONAL_WRITERS }, (_, index) =>
+      (index < WRITERS ? write : writeConditionally)(clients, `c${index + 1}`, dice(200 + index)),
     );
     try {
       await nemesis.injectSegmentFaults();
@@ -86,12 +92,15 @@ async function run(
       clients.isClosing = true;
       await nemesis.quiescence.settle();
       await Promise.race([Promise.all(writers), sleep(5000)]);
+      await Promise.all(pools.map((pool) => pool.drain(dice(4))));
+      // The workers have appended more results.
+      await nemesis.quiescence.settle();
       for (const node of cluster.nodes) history.final.set(node, await wholeLog(cluster, node));
       await caughtUp(clients, finalLog(history));
     } finally {
       clients.isClosing = true;
       clients.isOver = true;
-      await Promise.all([...readers, ...writers]);
+      await Promise.all([...readers, ...writers, ...workers]);
     }
   } catch (error) {
     const { name, message, stack = message } = error as Error;

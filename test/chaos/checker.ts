@@ -1,13 +1,15 @@
 /**
  * The history checker: reports every violation of the log's guarantees. It is pure. Each rule is a
- * function that returns named findings, and `checker.test.ts` has a failing history for each.
+ * function that returns named findings, and a test beside it has a failing history for each.
  */
 
+import { consumerViolations } from './consumer-rules.ts';
 import { Durability } from './durability.ts';
 import { type Finding, type History, TRIMMED } from './history.ts';
 import * as logRules from './log-rules.ts';
 import * as orderRules from './order-rules.ts';
 import * as readRules from './read-rules.ts';
+import * as tagRules from './tag-rules.ts';
 
 /** All violations in a run. */
 export function check(history: History): Finding[] {
@@ -23,6 +25,7 @@ export function check(history: History): Finding[] {
     ...readRules.brokenTails(history),
     ...readRules.needlessResets(history, durability),
     ...readRules.unrequestedTrims(history),
+    ...tagRules.wrongFilteredReads(history),
   ];
   // An aborted run has no final logs to check against.
   if (history.final.size === 0) return findings;
@@ -48,6 +51,8 @@ export function check(history: History): Finding[] {
     ...readRules.divergedTails(history, log),
     ...logRules.unfinished(history),
     ...orderRules.reorders(history, seqOf),
+    ...tagRules.violatedConditions(history, log, seqOf),
+    ...consumerViolations(history, log, seqOf),
   ];
 }
 

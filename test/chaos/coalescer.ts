@@ -5,7 +5,7 @@
  */
 import type { IncomingMessage } from 'node:http';
 import type { Dice } from '../lib/support.ts';
-import type { Append, WriteConcern } from './history.ts';
+import type { Append, Condition, WriteConcern } from './history.ts';
 import { callWith, type JsonResponse, readJson } from './http.ts';
 import type { Workload } from './workload.ts';
 
@@ -19,7 +19,7 @@ export interface AttemptResult extends JsonResponse {
 }
 
 /** The fields of an append that go into a bulk request. */
-type AppendRequest = Pick<Append, 'key' | 'texts' | 'w'>;
+type AppendRequest = Pick<Append, 'key' | 'texts' | 'w' | 'tags' | 'unless'>;
 
 /** An append that is queued or waiting for its result. */
 interface PendingAppend {
@@ -55,7 +55,9 @@ export class Coalescer {
     const { node, incarnation, url, ...callOptions } = randomTarget(this.#run, dice);
     const messages = group.map(({ append }) => append.texts[0]);
     const keys = group.map(({ append }) => append.key);
-    const options = { method: 'POST', ...callOptions, body: { messages, keys, w } };
+    const tags = listOrNone(group.map(({ append }) => append.tags?.[0]));
+    const unless = listOrNone(group.map(({ append }) => unlessField(append.unless)));
+    const options = { method: 'POST', ...callOptions, body: { messages, keys, w, tags, unless } };
     const read = async (response: IncomingMessage) => {
       const origin = { node, incarnation, takenAt: this.#run.now() };
       if (response.statusCode === 200) return this.#read(response, group, origin);
@@ -106,6 +108,16 @@ export class Coalescer {
   #record(name: string, detail: string): void {
     this.#run.history.findings.push({ name, detail });
   }
+}
+
+/** A condition as it is sent. */
+export function unlessField(unless: Condition | undefined) {
+  return unless && { tags: unless.tags, after: unless.after };
+}
+
+/** Undefined if no append has the field. JSON has null for the others. */
+function listOrNone<Item>(items: readonly (Item | undefined)[]) {
+  return items.some((item) => item !== undefined) ? items : undefined;
 }
 
 /** Picks a random node, `Prefer: wait` header and timeout. */

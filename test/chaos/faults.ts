@@ -152,8 +152,10 @@ async function handOver({ cluster }: NodeControl, [node]: Nodes): Promise<Heal |
 
 async function wipe(control: NodeControl, [node]: Nodes): Promise<Heal | null> {
   if (!(await control.faultBudget.tryLoseState(node, false))) return null;
+  const endFault = control.diskFault(node, 'wiped');
   const start = await control.stop(node, 'SIGKILL');
   await control.cluster.wipe(node);
+  endFault();
   return start;
 }
 
@@ -315,15 +317,19 @@ async function inject(
 
 async function fillDisks(control: NodeControl, nodes: Nodes, { dice }: FaultParams): Promise<Heal> {
   const freeBytes = dice.pick([0, 0, 300, 3000]);
+  const faults = nodes.map((node) => control.diskFault(node, 'full'));
   for (const node of nodes) local(control).machines.fail(node, 'full', freeBytes);
   return async () => {
     for (const node of nodes) local(control).machines.repair(node, 'full');
+    for (const endFault of faults) endFault();
   };
 }
 
 async function failSync(control: NodeControl, [node]: Nodes): Promise<Heal | null> {
-  if (!(await local(control).failSync(node))) return null;
-  return () => control.start(node);
+  const endFault = control.diskFault(node, 'failed sync');
+  const hasExited = await local(control).failSync(node);
+  if (!hasExited) endFault();
+  return hasExited ? () => control.start(node).then(endFault) : null;
 }
 
 /**

@@ -27,20 +27,44 @@ export interface Receipt {
   readonly incarnation: number;
 }
 
+/** Alternatives, each a set of tags that must all be present. */
+export type Filter = readonly (readonly string[])[];
+
+export interface TaggedEntry {
+  readonly seq: number;
+  readonly text: string;
+  readonly tags: readonly string[];
+}
+
+/** The `unless` of an append. */
+export interface Condition {
+  readonly tags: Filter;
+  /** A seq or a `Log-Position`. */
+  readonly after?: number | string;
+  /** With a position: the newest match that the writer had read. It is not sent. */
+  readonly seen?: TaggedEntry | undefined;
+}
+
 /** One message or batch that a client appends, with the receipts of all attempts. */
 export interface Append {
   /** The idempotency key; null for an append that is never retried. */
   readonly key: string | null;
   /** The messages. Each is unique within the run. */
   readonly texts: readonly string[];
+  /** One list per message. */
+  readonly tags?: readonly (readonly string[])[] | undefined;
+  readonly unless?: Condition;
+  /** Whether other appends may use the same key, as the results of one message do. */
+  readonly isKeyShared?: boolean;
   readonly w: WriteConcern;
   readonly firstSentAt: number;
   readonly receipts: Receipt[];
   /**
    * `open`: unknown. `acknowledged`: 200 or 201. `rejected`: its only attempt got a 4xx, 503 or 507
-   * without `"appended": true`.
+   * without `"appended": true`. `conflict`: its last attempt got 412, or 422 for a shared key; an
+   * earlier attempt may still take effect.
    */
-  outcome: 'open' | 'acknowledged' | 'rejected';
+  outcome: 'open' | 'acknowledged' | 'rejected' | 'conflict';
 }
 
 /**
@@ -72,6 +96,47 @@ export interface Read {
   readonly from: number;
   /** A read from seq 1 has `TRIMMED` in place of trimmed entries. */
   readonly texts: readonly string[];
+}
+
+/** A filtered page, and an unfiltered page that ends at the same `Log-Position`. */
+export interface FilteredRead {
+  readonly node: string;
+  readonly filter: Filter;
+  /** Whether `count` was sent as `last` or as `limit`. */
+  readonly isLast: boolean;
+  readonly count: number;
+  /** The entries of the filtered page, from where `all` begins. */
+  readonly found: readonly TaggedEntry[];
+  readonly all: readonly TaggedEntry[];
+}
+
+/** A message that a pull returned, and what its worker did with it. */
+export interface Delivery {
+  readonly seq: number;
+  readonly text: string;
+  /** When the pull was sent, and when it returned. */
+  readonly sentAt: number;
+  readonly at: number;
+  /** The append of the result, which is also in `appends`. */
+  result?: Append;
+  /** When the ack was first sent, and when a pull with the ack returned 200. */
+  ackSentAt?: number;
+  ackedAt?: number;
+}
+
+export interface Consumer {
+  readonly name: string;
+  readonly settings: {
+    readonly tags: Filter;
+    readonly orderBy: string | null;
+    readonly holdRetention: boolean;
+  };
+  /** In the order of their arrival. */
+  readonly deliveries: Delivery[];
+  /** How many dead letters were retried. */
+  retried: number;
+  /** The count that the consumer reported at the end. */
+  skipped: number;
 }
 
 /** All events of one tail, across reconnects. */
@@ -141,12 +206,16 @@ export interface History {
   readonly appends: Append[];
   readonly knowns: ImmediateAttempt[];
   readonly reads: Read[];
+  readonly filteredReads: FilteredRead[];
   readonly tails: Tail[];
+  readonly consumers: Consumer[];
   readonly trims: Trim[];
   /** Kills and stops. The node loses its memory at some point between the signal and its exit. */
   readonly kills: Interval[];
   /** Periods during which a node was down, frozen or behind a broken link. */
   readonly outages: Interval[];
+  /** Faults of disks: `what` is `wiped`, `full`, or `failed sync`, which lasts until the restart. */
+  readonly diskFaults: Interval[];
   /** Recoveries of a fixed master. */
   readonly recoveries: Recovery[];
   /** Times of convergence: all nodes had the same log and were complete, and the master knew it. */
@@ -176,10 +245,13 @@ export function emptyHistory(
     appends: [],
     knowns: [],
     reads: [],
+    filteredReads: [],
     tails: [],
+    consumers: [],
     trims: [],
     kills: [],
     outages: [],
+    diskFaults: [],
     recoveries: [],
     agreements: [],
     voids: [],

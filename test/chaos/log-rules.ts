@@ -139,10 +139,12 @@ export function brokenBatches({ texts }: Append, seqOf: ReadonlyMap<string, numb
   return [{ name: 'broken batch', detail }];
 }
 
-/** Once the faults have ended, every retried append is acknowledged. */
+/** Once the faults have ended, every retried append is acknowledged, or has had a conflict. */
 export function unfinished({ appends }: History): Finding[] {
   return appends
-    .filter(({ key, outcome }) => key !== null && outcome !== 'acknowledged')
+    .filter(
+      ({ key, outcome }) => key !== null && outcome !== 'acknowledged' && outcome !== 'conflict',
+    )
     .map(({ texts, w }) => ({
       name: 'unfinished append',
       detail: `${brief(texts[0])}, w=${w}, was never acknowledged`,

@@ -98,6 +98,15 @@ export class NodeControl {
     };
   }
 
+  /** Records a fault of a node's disk, which lasts until the returned function is called. */
+  diskFault(node: string, what: 'wiped' | 'full' | 'failed sync'): () => void {
+    const fault = this.#interval(node, what);
+    this.run.history.diskFaults.push(fault);
+    return () => {
+      fault.to = this.run.now();
+    };
+  }
+
   #interval(node: string, what: string): Interval {
     return { node, what, from: this.run.now(), to: Number.POSITIVE_INFINITY };
   }

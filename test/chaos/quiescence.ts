@@ -16,7 +16,7 @@ export class LivenessError extends Error {
 }
 
 /** Waits for a condition. On timeout, throws a `LivenessError` that includes `lastState()`. */
-async function waitOrFail(
+export async function waitOrFail(
   name: string,
   condition: () => boolean | Promise<boolean>,
   lastState: () => unknown,

@@ -78,7 +78,11 @@ export function logOf({ headers }: Pick<JsonResponse, 'headers'>): Pick<Read, 'l
   };
 }
 
-/** A node's current log, with `TRIMMED` in place of trimmed entries. */
+/**
+ * A node's current log, with `TRIMMED` in place of trimmed entries. A trim that has waited for a
+ * consumer may abort the response, so it is retried.
+ */
 export async function wholeLog(cluster: Cluster, node: string): Promise<string[]> {
-  return wholeLogOf(await call(`${cluster.url(node)}/messages`, { timeoutMs: 20_000 }));
+  const read = () => call(`${cluster.url(node)}/messages`, { timeoutMs: 20_000 });
+  return wholeLogOf(await read().catch(read).catch(read));
 }

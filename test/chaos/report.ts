@@ -56,7 +56,10 @@ export function table(outcomes: readonly Outcome[]): string {
 }
 
 function figuresOf({ history, statusCounts, counts, ...outcome }: Outcome): [string, number][] {
-  const { reads, tails, trims, agreements } = history;
+  const { reads, tails, trims, agreements, appends, filteredReads, consumers } = history;
+  const conditional = appends.filter(({ unless }) => unless !== undefined);
+  const deliveries = consumers.flatMap((consumer) => consumer.deliveries);
+  const sum = (name: 'retried' | 'skipped') => consumers.reduce((all, one) => all + one[name], 0);
   const { acknowledged, strict, strictAcrossMasters, lostAsAllowed } = coverage(history);
   const events = tails.flatMap((tail) => tail.received);
   const counted = (what: string, numbers: ReadonlyMap<string, number>) =>
@@ -67,12 +70,23 @@ function figuresOf({ history, statusCounts, counts, ...outcome }: Outcome): [str
     ['  required to survive', strict],
     ['  required to survive a new master', strictAcrossMasters],
     ['  lost as the guarantees allow', lostAsAllowed],
+    ['conditional appends', conditional.length],
+    ['  of them conflicts', conditional.filter(({ outcome }) => outcome === 'conflict').length],
     ['messages in the log', finalLog(history).length],
     ['masters that acknowledged them', epochsIn(history).size],
     ['pages read', reads.length],
     ['  of them linearizable', reads.filter(({ concern }) => concern === 'linearizable').length],
+    ['filtered pages verified', filteredReads.length],
     ['events received by tails', events.length],
     ['  of them resets', events.filter(({ reset }) => reset !== undefined).length],
+    ['deliveries to workers', deliveries.length],
+    ['  of them acknowledged', deliveries.filter(({ ackedAt }) => ackedAt !== undefined).length],
+    [
+      '  with an earlier result',
+      deliveries.filter(({ result }) => result?.outcome === 'conflict').length,
+    ],
+    ['dead letters retried', sum('retried')],
+    ['messages skipped by consumers', sum('skipped')],
     ['completed trims', trims.filter(({ isDone }) => isDone).length],
     ['convergences', agreements.length],
     ['longest convergence, ms', outcome.convergenceMs],

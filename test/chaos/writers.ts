@@ -1,11 +1,11 @@
 /**
  * Writers append unique texts with an idempotency key and retry until acknowledged; a few appends
  * have no key and are tried once. Many attempts are coalesced into bulk requests (`coalescer.ts`).
- * A separate client trims the log.
+ * Half of the appends have tags. A separate client trims the log.
  */
 import type { Dice } from '../lib/support.ts';
 import { MAX_MESSAGE_BYTES } from './cluster-kinds.ts';
-import { type AttemptResult, randomTarget } from './coalescer.ts';
+import { type AttemptResult, randomTarget, unlessField } from './coalescer.ts';
 import {
   type Append,
   acknowledgedUpTo,
@@ -16,6 +16,9 @@ import {
 } from './history.ts';
 import { call, type JsonResponse, sleep } from './http.ts';
 import type { Workload } from './workload.ts';
+
+/** The number of distinct `order:` tags, which are the keys of the ordered consumer. */
+export const ORDERS = 16;
 
 /** Appends in a loop, one or several at a time, until the run is closing. */
 export async function write(run: Workload, client: string, dice: Dice): Promise<void> {
@@ -31,7 +34,8 @@ export async function write(run: Workload, client: string, dice: Dice): Promise<
   }
 }
 
-async function append(run: Workload, append: Append, dice: Dice): Promise<void> {
+/** Records an append, and sends it until it has an outcome or the run ends. */
+export async function append(run: Workload, append: Append, dice: Dice): Promise<void> {
   run.history.appends.push(append);
   for (const text of append.texts) run.texts.set(text, text);
   run.inFlight += 1;
@@ -72,7 +76,7 @@ async function appendOversized(run: Workload, w: WriteConcern, dice: Dice): Prom
   if (isDone(status) || status === 202) history.findings.push({ name: 'bad response', detail });
 }
 
-function randomW({ cluster }: Workload, dice: Dice): WriteConcern {
+export function randomW({ cluster }: Workload, dice: Dice): WriteConcern {
   if (dice.chance(0.6)) return dice.integer(1, cluster.members.length);
   return dice.pick(['majority', 'majority', 'all']);
 }
@@ -86,11 +90,20 @@ function randomAppend({ now }: Workload, name: string, w: WriteConcern, dice: Di
   return {
     key: dice.chance(0.95) ? name : null,
     texts,
+    tags: dice.chance(0.5) ? texts.map(() => randomTags(dice)) : undefined,
     w,
     firstSentAt: now(),
     receipts: [],
     outcome: 'open',
   };
+}
+
+function randomTags(dice: Dice): string[] {
+  return [
+    ...(dice.chance(0.8) ? [`order:${dice.integer(1, ORDERS)}`] : []),
+    ...(dice.chance(0.5) ? ['paid'] : []),
+    ...(dice.chance(0.2) ? ['job'] : []),
+  ];
 }
 
 /** Retries at random nodes until acknowledged. One ack in ten is ignored, to test deduplication. */
@@ -101,6 +114,10 @@ async function tryUntilAcknowledged(run: Workload, append: Append, dice: Dice): 
     const isTrimmed = status === 410 && run.history.isRetained;
     if ((isDone(status) && dice.chance(0.9)) || isTrimmed) {
       append.outcome = 'acknowledged';
+      return;
+    }
+    if ((status === 412 && append.unless) || (status === 422 && append.isKeyShared)) {
+      append.outcome = 'conflict';
       return;
     }
     if (isImpossible(status)) {
@@ -124,8 +141,8 @@ function isDone(status: number): boolean {
   return status === 200 || status === 201;
 }
 
-/** Statuses that a valid append must never get, under any fault. */
-function isImpossible(status: number): boolean {
+/** Statuses that a valid request must never get, under any fault. */
+export function isImpossible(status: number): boolean {
   return status >= 300 && ![503, 504, 507].includes(status);
 }
 
@@ -153,12 +170,14 @@ async function attempt(run: Workload, append: Append, dice: Dice): Promise<JsonR
 
 async function sendAlone(
   run: Workload,
-  { key, texts, w }: Append,
+  { key, texts, w, tags, unless }: Append,
   dice: Dice,
 ): Promise<AttemptResult> {
   const { url, timeoutMs, headers, ...origin } = randomTarget(run, dice);
   if (key !== null) headers['idempotency-key'] = `"${key}"`;
-  const body = texts.length === 1 ? { message: texts[0], w } : { messages: texts, w };
+  const messages =
+    texts.length === 1 ? { message: texts[0], tags: tags?.[0] } : { messages: texts, tags };
+  const body = { ...messages, w, unless: unlessField(unless) };
   const response = await call(`${url}/messages`, { method: 'POST', headers, body, timeoutMs });
   return { ...response, ...origin };
 }
