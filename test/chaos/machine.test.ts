@@ -54,6 +54,16 @@ describe('simulated OS failures', () => {
     assert.deepEqual([path, size], [join(directory, 'file'), 11]);
   });
 
+  it('keep the failing sync for the log when the consumers are saved first', async (t) => {
+    const { printed } = await runWithFaults(
+      t,
+      { sync: '' },
+      `const sync = (name) => codeOf(() => fs.fdatasyncSync(fs.openSync(path.replace(/file$/, name), 'w')));
+      console.log(sync('consumers.json.next'), sync('consumers.json.new'), sync('log'), sync('log'));`,
+    );
+    assert.deepEqual(printed, ['EIO EIO EIO done']);
+  });
+
   it('redirect one port and leave other ports alone', async (t) => {
     const ports: string[] = [];
     for (const name of ['member', 'other', 'proxy']) {
