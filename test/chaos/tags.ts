@@ -61,7 +61,7 @@ async function readAccounts(run: Workload, dice: Dice): Promise<Decision | null>
 export async function readFiltered(run: Workload, node: string, dice: Dice): Promise<void> {
   let known = { start: 1, to: 0 };
   while (!run.isOver) {
-    await sleep(dice.integer(50, 400));
+    await sleep(dice.integer(50, 700));
     const filter = randomFilter(dice);
     const concern = dice.pick(['local', 'majority'] as const);
     const count = dice.pick([1, 5, 50, 100_000]);
