@@ -5,6 +5,7 @@
  */
 import { DurableStream } from '@durable-streams/client';
 import { ReplicatedLogClient } from '../../src/client.ts';
+import { requireLibrary } from '../peers/peers.ts';
 import type { Latencies } from './latencies.ts';
 
 const MESSAGE = 'x'.repeat(100);
@@ -17,10 +18,6 @@ interface Library {
 }
 
 type Connect = (port: number, w?: number) => Promise<Library>;
-
-/** Imports an optional package, whose types are not available at compile time. */
-// biome-ignore lint/suspicious/noExplicitAny: it is not among the dependencies
-const load = (name: string): Promise<any> => import(name);
 
 export const LIBRARIES = {
   client: async (port, w = W) => {
@@ -45,7 +42,7 @@ export const LIBRARIES = {
     return { append: () => stream.append(body), close: () => {} };
   },
   ioredis: async (port) => {
-    const { Redis } = await load('ioredis');
+    const { Redis } = requireLibrary('ioredis');
     const redis = new Redis(port);
     const append = async () => {
       const pipeline = redis
@@ -57,7 +54,7 @@ export const LIBRARIES = {
     return { append, close: () => redis.disconnect() };
   },
   'nats.js': async (port) => {
-    const { connect } = await load('nats');
+    const { connect } = requireLibrary('nats');
     const nats = await connect({ port });
     const stream = nats.jetstream();
     const bytes = new TextEncoder().encode(MESSAGE);

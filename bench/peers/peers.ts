@@ -1,6 +1,7 @@
 /** Peers are the other systems that the log is compared with, if they are installed. */
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { settings } from '../settings.ts';
 
@@ -19,6 +20,18 @@ export function installedPeers(): Record<Peer, string | null> {
   };
   const { redis, etcd, nats } = COMMANDS;
   return { redis: versionOf(redis), etcd: versionOf(etcd), nats: versionOf(nats) };
+}
+
+/** Loads a peer's client library, which is not a dependency. Unlike `import`, it honours `NODE_PATH`. */
+export const requireLibrary = createRequire(import.meta.url);
+
+export function isInstalled(library: string): boolean {
+  try {
+    requireLibrary.resolve(library);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** The directory for files that peers cannot avoid writing; a tmpfs if available. */

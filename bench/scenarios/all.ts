@@ -3,6 +3,7 @@ import { anywhere } from './anywhere.ts';
 import { batches } from './batches.ts';
 import { catchUp } from './catch-up.ts';
 import { connections } from './connections.ts';
+import { consumers } from './consumers.ts';
 import { disk } from './disk.ts';
 import { failover } from './failover.ts';
 import { followers } from './followers.ts';
@@ -42,6 +43,7 @@ export const SCENARIOS: readonly Scenario[] = [
   disk,
   largeLog,
   tags,
+  consumers,
   recovery,
   comeBack,
   failover,

@@ -2,12 +2,12 @@
  * Throughput of an application that awaits each append: with our client, bare `fetch`, and the
  * Redis and NATS clients.
  */
-import { createRequire } from 'node:module';
 import type { LibraryName } from '../load/programs.ts';
 import { startCluster } from '../measure/cluster.ts';
 import { loadTable, versus } from '../measure/load-table.ts';
 import { alternate, appending, type Target } from '../measure/targets.ts';
 import { startNats } from '../peers/nats.ts';
+import { isInstalled } from '../peers/peers.ts';
 import { startRedis } from '../peers/redis.ts';
 import { settings } from '../settings.ts';
 import type { Context, Scenario } from './scenario.ts';
@@ -59,13 +59,4 @@ async function startPeers(
   if (peers.has('redis') && isInstalled('ioredis')) started.push(['ioredis', await startRedis(2)]);
   if (peers.has('nats') && isInstalled('nats')) started.push(['nats.js', await startNats()]);
   return started;
-}
-
-function isInstalled(name: string): boolean {
-  try {
-    createRequire(import.meta.url).resolve(name);
-    return true;
-  } catch {
-    return false;
-  }
 }

@@ -4,7 +4,8 @@ import { preciseCpuMsOf } from '../measure/usage.ts';
 import type { Cell, Table } from '../report/table.ts';
 import { settings } from '../settings.ts';
 
-const ROUNDS = settings.isQuick ? 2 : 7;
+/** The measured rounds, after one warm-up round. */
+export const ROUNDS = settings.isQuick ? 2 : 7;
 
 /** A row of the summary. */
 export type Aim = readonly [name: string, measured: Cell, aim: string];
@@ -17,8 +18,8 @@ export interface Part {
 
 export interface Contender {
   readonly name: string;
-  /** The server whose CPU time is measured. */
-  readonly pid: number;
+  /** The server whose CPU time is measured, or several whose times are added. */
+  readonly pid: number | readonly number[];
   /** Sends one step's requests and waits for their responses. */
   step(): Promise<unknown>;
   /** Runs unmeasured before each slice; the function that it returns runs after the slice. */
@@ -56,8 +57,8 @@ export class Comparison {
 
   /** The per-round ratios of a contender's cost to that of the baseline. */
   ratio(contender: Contender, baseline: Contender, field: keyof Cost = 'cpuUs'): Spread {
-    const base = this.#values(baseline, field);
-    return spreadOf(this.#values(contender, field).map((us, i) => us / (base[i] as number)));
+    const base = this.values(baseline, field);
+    return spreadOf(this.values(contender, field).map((us, i) => us / (base[i] as number)));
   }
 
   /** The baseline of the ratios is the first contender. */
@@ -66,24 +67,29 @@ export class Comparison {
     const rows = contenders.map((contender): Cell[] => [
       contender.name,
       ...(['cpuUs', 'elapsedUs'] as const).flatMap((field) => [
-        spreadOf(this.#values(contender, field)),
+        spreadOf(this.values(contender, field)),
         this.ratio(contender, contenders[0] as Contender, field),
       ]),
     ]);
     return { title, columns: ['', 'server CPU µs', 'ratio', 'elapsed µs', 'ratio'], rows };
   }
 
-  #values(contender: Contender, field: keyof Cost): number[] {
+  /** The contender's cost in each round. */
+  values(contender: Contender, field: keyof Cost): number[] {
     return (this.#costs.get(contender) ?? []).map((cost) => cost[field]);
   }
 }
 
+function serverCpuMsOf({ pid }: Contender): number {
+  return [pid].flat().reduce((sum, each) => sum + preciseCpuMsOf(each), 0);
+}
+
 async function runSlice(contender: Contender, steps: number, operations: number): Promise<Cost> {
   const finish = await contender.prepare?.();
-  const [beforeMs, start] = [preciseCpuMsOf(contender.pid), performance.now()];
+  const [beforeMs, start] = [serverCpuMsOf(contender), performance.now()];
   for (let step = 0; step < steps; step += 1) await contender.step();
   const elapsedMs = performance.now() - start;
-  const cpuMs = preciseCpuMsOf(contender.pid) - beforeMs;
+  const cpuMs = serverCpuMsOf(contender) - beforeMs;
   await finish?.();
   const count = steps * operations;
   return { cpuUs: (1000 * cpuMs) / count, elapsedUs: (1000 * elapsedMs) / count };

@@ -1,0 +1,121 @@
+/** Our side of the `consumers` scenario: a consumer with workers of the typed client. */
+import { type ConsumerOptions, ReplicatedLogClient } from '../../src/client.ts';
+import { MESSAGE } from '../large-log/disk-log.ts';
+import { startCluster } from '../measure/cluster.ts';
+import { CONCURRENCY, type OnMessage, type Queue, WORKERS, type Workers } from './queue.ts';
+
+export const KEYS = 10_000;
+export const KEY_PREFIX = 'order:';
+const STUCK_TAG = `${KEY_PREFIX}stuck`;
+const NAME = 'bench';
+const BATCH = 1000;
+/** The stuck message must stay in flight for the whole run, and one nack must make a dead letter. */
+const LIMITS = { ackTimeoutMs: 3_600_000, maxAttempts: 1 } as const;
+
+export function keyTagOf(index: number): string {
+  return `${KEY_PREFIX}${index % KEYS}`;
+}
+
+export function clientAt(port: number): ReplicatedLogClient {
+  return new ReplicatedLogClient({ nodes: [`http://127.0.0.1:${port}`], timeoutMs: 60_000 });
+}
+
+/** Starts the workers of a consumer, each with a client of its own. */
+export function startWorkersAt(
+  port: number,
+  name: string,
+  options: ConsumerOptions,
+  onMessage: OnMessage,
+): Workers {
+  const stopping = new AbortController();
+  const all = { ...options, concurrency: CONCURRENCY, signal: stopping.signal };
+  const running = Promise.all(
+    Array.from({ length: WORKERS }, () =>
+      clientAt(port).consume(name, all, async ({ seq }) => onMessage(seq)),
+    ),
+  );
+  const stop = async () => {
+    stopping.abort();
+    await running;
+  };
+  return { running, stop };
+}
+
+/** A master and two secondaries in memory. The messages take turns among `KEYS` keys. */
+export class LogQueue implements Queue {
+  readonly pids: readonly number[];
+  readonly #port: number;
+  readonly #options: ConsumerOptions;
+  /** The messages that no worker finishes. */
+  readonly #left = { inFlight: 0, dead: 0 };
+
+  static async start(orderBy?: string): Promise<LogQueue> {
+    const { master, pids } = await startCluster(2);
+    const options = { ...LIMITS, orderBy };
+    await clientAt(master.port).createConsumer(NAME, options);
+    return new LogQueue(master.port, Object.values(pids), options);
+  }
+
+  private constructor(port: number, pids: readonly number[], options: ConsumerOptions) {
+    this.#port = port;
+    this.pids = pids;
+    this.#options = options;
+  }
+
+  /** Leaves one message in flight, with `count` of its key behind it. `add` then extends that key too. */
+  async blockKey(count: number): Promise<void> {
+    await this.#append(1 + count, () => STUCK_TAG);
+    await this.#pull(1);
+    this.#left.inFlight = 1;
+  }
+
+  /** Creates dead letters, each with a key of its own. */
+  async addDeadLetters(count: number): Promise<void> {
+    await this.#append(count, (index) => `${KEY_PREFIX}dead-${index}`);
+    const nack = (await this.#pull(count)).map(({ id }) => ({ id, error: 'the handler failed' }));
+    await this.#post(`/consumers/${NAME}/pull`, { nack, max: 0 });
+    this.#left.dead = count;
+  }
+
+  add(count: number): Promise<void> {
+    if (this.#left.inFlight === 0) return this.#append(count, keyTagOf);
+    return this.#append(2 * count, (index) => (index % 2 === 0 ? STUCK_TAG : keyTagOf(index >> 1)));
+  }
+
+  startWorkers(onMessage: OnMessage): Workers {
+    const workers = startWorkersAt(this.#port, NAME, this.#options, onMessage);
+    const stop = async () => {
+      await workers.stop();
+      const { inFlight, dead } = await clientAt(this.#port).consumer(NAME);
+      if (inFlight === this.#left.inFlight && dead === this.#left.dead) return;
+      throw new Error(`the workers left ${inFlight} messages in flight and ${dead} dead letters`);
+    };
+    return { running: workers.running, stop };
+  }
+
+  /** Waits for both secondaries, so that no replication of messages is left for the measurement. */
+  async #append(count: number, tagOf: (index: number) => string): Promise<void> {
+    for (let done = 0; done < count; done += BATCH) {
+      const length = Math.min(BATCH, count - done);
+      const tags = Array.from({ length }, (_, i) => [tagOf(done + i)]);
+      await this.#post('/messages', { messages: tags.map(() => MESSAGE), tags, w: 3 });
+    }
+  }
+
+  async #pull(max: number): Promise<{ id: string }[]> {
+    const { messages } = JSON.parse(await this.#post(`/consumers/${NAME}/pull`, { max }));
+    if (messages.length === max) return messages;
+    throw new Error(`a pull returned ${messages.length} of ${max} messages`);
+  }
+
+  async #post(path: string, body: object): Promise<string> {
+    const response = await fetch(`http://127.0.0.1:${this.#port}${path}`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify(body),
+    });
+    const text = await response.text();
+    if (response.ok) return text;
+    throw new Error(`${path} returned ${response.status}: ${text}`);
+  }
+}
