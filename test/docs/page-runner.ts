@@ -54,7 +54,7 @@ const PREREQUISITES: readonly [RegExp, string][] = [
 const LONG_RUNNING: readonly RegExp[] = [
   /^for (?:await|\w+ in log\.follow)/m,
   /^curl .*-N | --watch/m,
-  /^replicated-log (?:demo|tail|master|secondary)/m,
+  /^replicated-log (?:demo|tail|consume |master|secondary)/m,
   /\bsrc\/(?:master|secondary)\.ts(?: &)?$/m,
 ];
 const isLongRunning = (text: string) => LONG_RUNNING.some((pattern) => pattern.test(text));
