@@ -289,6 +289,64 @@ tests:
               description: "No entry is lost, but the disk of s:8081 may be failing."
               runbook: docs/operations.md#segment-repaired
       - { alertname: ReplicatedLogSegmentRepaired, eval_time: 45m, exp_alerts: [] }
+  - name: ReplicatedLogConsumerLagging
+    interval: 10s
+    input_series:
+      # The master changes from a to b after three minutes.
+      - { series: 'replicated_log_consumer_lag_seconds{instance="a:8080",consumer="mailer"}', values: "600x17 stale" }
+      - { series: 'replicated_log_consumer_backlog_messages{instance="a:8080",consumer="mailer"}', values: "5x17 stale" }
+      - { series: 'replicated_log_consumer_in_flight_messages{instance="a:8080",consumer="mailer"}', values: "0x17 stale" }
+      - { series: 'replicated_log_consumer_lag_seconds{instance="b:8080",consumer="mailer"}', values: "_x18 600x29 2x30" }
+      - { series: 'replicated_log_consumer_backlog_messages{instance="b:8080",consumer="mailer"}', values: "_x18 0x60" }
+      - { series: 'replicated_log_consumer_in_flight_messages{instance="b:8080",consumer="mailer"}', values: "_x18 1x60" }
+      # Only a dead letter is unfinished.
+      - { series: 'replicated_log_consumer_lag_seconds{instance="b:8080",consumer="idle"}', values: "900x80" }
+      - { series: 'replicated_log_consumer_backlog_messages{instance="b:8080",consumer="idle"}', values: "0x80" }
+      - { series: 'replicated_log_consumer_in_flight_messages{instance="b:8080",consumer="idle"}', values: "0x80" }
+    alert_rule_test:
+      - { alertname: ReplicatedLogConsumerLagging, eval_time: 4m, exp_alerts: [] }
+      - alertname: ReplicatedLogConsumerLagging
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "consumer": "mailer"}
+            exp_annotations:
+              summary: "Consumer mailer is lagging"
+              description: "The oldest unfinished message of mailer is 10m 0s old."
+              runbook: docs/operations.md#consumer-lagging
+      - { alertname: ReplicatedLogConsumerLagging, eval_time: 10m, exp_alerts: [] }
+  - name: ReplicatedLogDeadLetters
+    interval: 10s
+    input_series:
+      - { series: 'replicated_log_consumer_dead_letters{instance="a:8080",consumer="mailer"}', values: "0x11 2x29 0x30" }
+      - { series: 'replicated_log_consumer_dead_letters{instance="a:8080",consumer="idle"}', values: "0x70" }
+    alert_rule_test:
+      - { alertname: ReplicatedLogDeadLetters, eval_time: 1m, exp_alerts: [] }
+      - alertname: ReplicatedLogDeadLetters
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "consumer": "mailer"}
+            exp_annotations:
+              summary: "Consumer mailer has dead letters"
+              description: "2 of its messages failed in every attempt, and are not delivered until they are retried."
+              runbook: docs/operations.md#dead-letters
+      - { alertname: ReplicatedLogDeadLetters, eval_time: 9m, exp_alerts: [] }
+  - name: ReplicatedLogConsumerSkipped
+    interval: 10s
+    input_series:
+      # The count rises during a failover from a to b.
+      - { series: 'replicated_log_consumer_skipped_messages_total{instance="a:8080",consumer="mailer"}', values: "3x17 stale" }
+      - { series: 'replicated_log_consumer_skipped_messages_total{instance="b:8080",consumer="mailer"}', values: "_x18 10x150" }
+    alert_rule_test:
+      - { alertname: ReplicatedLogConsumerSkipped, eval_time: 2m, exp_alerts: [] }
+      - alertname: ReplicatedLogConsumerSkipped
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "consumer": "mailer"}
+            exp_annotations:
+              summary: "Consumer mailer has missed messages"
+              description: "Retention removed 7 of its messages in 15 minutes before they were finished."
+              runbook: docs/operations.md#consumer-skipped
+      - { alertname: ReplicatedLogConsumerSkipped, eval_time: 20m, exp_alerts: [] }
   - name: ReplicatedLogEventLoopDelayed
     interval: 10s
     input_series:

@@ -134,6 +134,37 @@ groups:
           summary: "{{ $labels.instance }} has repaired a damaged segment"
           description: "No entry is lost, but the disk of {{ $labels.instance }} may be failing."
           runbook: docs/operations.md#segment-repaired
+      # Only the master exports the metrics of consumers. Dropping `instance` keeps an alert active across a failover.
+      - alert: ReplicatedLogConsumerLagging
+        # A dead letter counts as lag too. The second half leaves that case to the next alert if nothing else is waiting.
+        expr: |
+          max by (job, consumer) (replicated_log_consumer_lag_seconds) > 300
+          and max by (job, consumer) (replicated_log_consumer_backlog_messages + replicated_log_consumer_in_flight_messages) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Consumer {{ $labels.consumer }} is lagging"
+          description: "The oldest unfinished message of {{ $labels.consumer }} is {{ $value | humanizeDuration }} old."
+          runbook: docs/operations.md#consumer-lagging
+      - alert: ReplicatedLogDeadLetters
+        expr: max by (job, consumer) (replicated_log_consumer_dead_letters) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "Consumer {{ $labels.consumer }} has dead letters"
+          description: "{{ $value }} of its messages failed in every attempt, and are not delivered until they are retried."
+          runbook: docs/operations.md#dead-letters
+      - alert: ReplicatedLogConsumerSkipped
+        # The count is replicated, so a new master continues it and `increase` per instance would miss a step.
+        expr: |
+          max by (job, consumer) (replicated_log_consumer_skipped_messages_total)
+          - min by (job, consumer) (min_over_time(replicated_log_consumer_skipped_messages_total[15m])) > 0
+        for: 0s
+        labels: { severity: warning }
+        annotations:
+          summary: "Consumer {{ $labels.consumer }} has missed messages"
+          description: "Retention removed {{ $value }} of its messages in 15 minutes before they were finished."
+          runbook: docs/operations.md#consumer-skipped
       - alert: ReplicatedLogEventLoopDelayed
         expr: nodejs_eventloop_delay_seconds{quantile="0.99"} > 0.25
         for: 2m

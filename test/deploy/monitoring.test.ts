@@ -23,7 +23,7 @@ const rules: { groups: { rules: Alert[] }[] } = parse(textOf('deploy/prometheus-
 const alerts = rules.groups.flatMap((group) => group.rules.filter(({ alert }) => alert));
 const dashboard: { panels: Panel[] } = JSON.parse(textOf('deploy/grafana-dashboard.json'));
 
-const allNames: ReadonlySet<string> = new Set([...METRIC_NAMES.all, ...METRIC_NAMES.ofMembers]);
+const allNames: ReadonlySet<string> = new Set(Object.values(METRIC_NAMES).flat());
 
 /** The metric names in a PromQL expression, without histogram suffixes. */
 const metricsIn = (expr: string) =>
