@@ -21,6 +21,7 @@ import { openCharts } from './views/chart.js';
 import { showClusterStatus } from './views/cluster-status.js';
 import { copyableCommand, runInstructions } from './views/commands.js';
 import { startComposer } from './views/composer.js';
+import { startConsumers } from './views/consumers.js';
 import { byId, element } from './views/dom.js';
 import { reportChanges } from './views/history.js';
 import { openPanel, startPanel } from './views/panel.js';
@@ -109,6 +110,7 @@ onCluster(reportChanges);
 onCluster(showStopHint);
 onCluster(discoverMaster);
 startComposer();
+startConsumers();
 startSelfCheck();
 byId('legend-open').addEventListener('click', () => {
   const { content } = /** @type {HTMLTemplateElement} */ (byId('legend'));

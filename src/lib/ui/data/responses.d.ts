@@ -56,3 +56,25 @@ export type WriteConcern = import('../../client/responses.ts').WriteConcern;
  * support it.
  */
 export type Faults = import('../../core/faults.ts').Faults & { readonly reorder?: boolean };
+
+/** The fields of an item of `GET /consumers` that the web UI shows. */
+export interface ConsumerStatus {
+  name: string;
+  /** One alternative, or a list of alternatives. */
+  tags: string[] | string[][] | null;
+  orderBy: string | null;
+  backlog: number;
+  inFlight: number;
+  dead: number;
+  skipped: number;
+  lagMs: number;
+  stopped?: string;
+}
+
+/** An item of `GET /consumers/{name}/dead`. `message` is absent if the node cannot read it. */
+export interface DeadLetter {
+  seq: number;
+  attempt: number;
+  error: string;
+  message?: string;
+}

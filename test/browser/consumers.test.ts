@@ -1,0 +1,59 @@
+/** Consumers in the web UI: their figures, their dead letters, and when they are polled. */
+import assert from 'node:assert/strict';
+import { describe } from 'node:test';
+import { assertStatus, mustAppend, post, put } from '../support/client.ts';
+import { startCluster } from '../support/local.ts';
+import { waitFor } from '../support/wait.ts';
+import { assertAccessible } from './axe.ts';
+import { browserTest, MOCKED, open, skip } from './browser.ts';
+
+/** See `accessibility.test.ts`. On a busy machine the master may also lose its quorum briefly. */
+const OPTIONS = { bypassCSP: true, tolerated: /404|503|\/health' .* blocked by CORS|ERR_FAILED/ };
+const ERROR = '<b>550</b> no such mailbox';
+
+describe('consumers in the web UI', { skip }, () => {
+  browserTest('are listed once expanded, and a dead letter can be retried', async (t) => {
+    // Slow heartbeats keep the master writable while the browser takes the CPU.
+    const { master } = await startCluster(t, { master: { HEARTBEAT_TIMEOUT_MS: 60_000 } });
+    const url = `${master.url}/consumers/mailer`;
+    const pull = async (body: object) =>
+      (await assertStatus('200 ok', post(`${url}/pull`, body, { prefer: 'wait=30' }))).messages;
+    const tags = [1, 2, 3, 4, 5, 6].map((order) => ['paid', `order:${order}`]);
+    await mustAppend(master, { messages: tags.map(([, order]) => `receipt for ${order}`), tags });
+    const page = await open(t, master, { ...OPTIONS, mode: 'ok' });
+    await page.row('receipt for order:6').waitFor();
+    assert(!page.requests.includes('GET /consumers'));
+    await page.click('#consumers-toggle');
+    await page.until('#consumers', 'No consumers yet.');
+
+    const settings = { tags: ['paid'], orderBy: 'order:', maxAttempts: 1, ackTimeoutMs: 600_000 };
+    await assertStatus('201 ok', put(url, settings));
+    const [first, second] = await pull({ max: 3 });
+    await pull({ max: 0, nack: [first, second].map(({ id }) => ({ id, error: ERROR })) });
+    const item = '[data-consumer="mailer"]';
+    await page.until(item, /Backlog3In flight1Lag[\d.]+ \w+Dead2/);
+    await page.until(item, 'Tagged paid, ordered by "order:"');
+    await page.button('2 dead letters of mailer').click();
+    await page.until('.dead-letters li', `Message 2, 1 attemptRetryreceipt for order:2${ERROR}`);
+    await assertAccessible(page, 'dead letters');
+
+    await page.button('Retry message 2').click();
+    await page.until('#panel', 'Retried 1 message.');
+    await page.until(item, /Backlog4In flight1Lag.*Dead1/);
+    await page.button('Retry message 2').waitFor({ state: 'detached' });
+    await page.button('Retry message 1').waitFor();
+    assert.equal((await pull({ max: 1 }))[0].seq, 2);
+
+    const headers = { [MOCKED]: 'true' };
+    await page.route('**/consumers', (route) => route.fulfill({ status: 404, headers, json: {} }));
+    await page.until('#consumers', 'older version without consumers. These figures may be stale.');
+    const polls = () => page.requests.filter((line) => line === 'GET /consumers').length;
+    const before = polls();
+    // Expanding the list polls at once, unless the node is known to be old.
+    await page.click('#panel-close');
+    await page.dblclick('#consumers-toggle');
+    await mustAppend(master, { message: 'later' });
+    await waitFor('the new message', () => page.row('later').isVisible());
+    assert.equal(polls(), before);
+  });
+});
