@@ -5,40 +5,17 @@
 import type { ServerResponse } from 'node:http';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type Consumer, type DeliveryId, prefixOf } from '../../core/consumers/consumer.ts';
-import { DEAD_MAX } from '../../core/consumers/settings.ts';
-import type { ConsumerState } from '../../core/consumers/state.ts';
 import { DamagedError } from '../../core/log/cold-log.ts';
-import type { Log } from '../../core/log/log.ts';
 import type { Master } from '../../core/master.ts';
 import { parsePrefer, type WaitPreference } from '../../http/headers.ts';
 import { PULL_BYTES_MAX, PULL_WAIT_MS_MAX } from '../../http/limits.ts';
 import { problemOf } from '../../http/problems.ts';
 import { type RequestContext, sendJson } from '../../http/request-context.ts';
 import { deliveryIdText, type PullRequest } from '../../wire/consumer-requests.ts';
-import { tagsField } from '../../wire/tags.ts';
 import type { NodePort } from '../ports.ts';
-import { textOf } from '../serializers.ts';
 import { awaitVisible } from '../sse-tail.ts';
 import { noSuchConsumer, replicated } from './access.ts';
-
-export const STOPPED = `the consumer has ${DEAD_MAX} dead letters, and delivers nothing until some are retried or acknowledged`;
-
-/** Encodes the messages of one consumer. `fields` are more JSON members, each with a leading comma. */
-export function deliveryEncoder(log: Log, state: ConsumerState) {
-  const prefix = prefixOf(state);
-  let [time, timeField] = [0, ''];
-  return (seq: number, attempt: number, serial: number, fields = ''): string => {
-    if (log.timeAt(seq) !== time) {
-      time = log.timeAt(seq);
-      timeField = time === 0 ? '' : `,"time":"${new Date(time).toISOString()}"`;
-    }
-    const entry = `"seq":${seq}${timeField}${tagsField(log.tagsAt(seq))},"message":${textOf(log, seq)}`;
-    // A prefix and a counter in base 36, so that an index on disk stores the keys of results as a range.
-    const key = `${state.id}${seq.toString(36)}`;
-    const id = deliveryIdText({ prefix, seq, serial });
-    return `{"id":"${id}",${entry},"attempt":${attempt},"idempotencyKey":"${key}"${fields}}`;
-  };
-}
+import { deliveryEncoder, STOPPED } from './encoding.ts';
 
 /** The wait of a long poll. Its deadline stays the same if the request moves to another master. */
 export interface PullWait {

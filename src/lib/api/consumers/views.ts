@@ -9,7 +9,7 @@ import type { Role } from '../../core/role.ts';
 import { SEARCH_SLICE_MS } from '../../http/limits.ts';
 import { type RequestContext, readyForMore } from '../../http/request-context.ts';
 import { deliveryIdText } from '../../wire/consumer-requests.ts';
-import { deliveryEncoder, STOPPED } from './pull.ts';
+import { deliveryEncoder, STOPPED } from './encoding.ts';
 
 /** A count that takes longer is reused for `REUSE_FACTOR` times as long, which bounds its share of the CPU. */
 const [SLOW_COUNT_MS, REUSE_FACTOR] = [250, 10];
