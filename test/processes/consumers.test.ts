@@ -9,7 +9,12 @@ import { DiskCluster, kill } from '../support/disk-cluster.ts';
 import { type Member, newMembers } from '../support/members.ts';
 import { missingHistory, OldRelease } from '../support/old-release.ts';
 import { freePort } from '../support/port.ts';
-import { indexedSegments, SMALL_SEGMENTS } from '../support/segment-files.ts';
+import {
+  damageEntry,
+  indexedSegments,
+  type SealedSegment,
+  SMALL_SEGMENTS,
+} from '../support/segment-files.ts';
 import { urlAt } from '../support/transport.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import { startElected } from './elections-support.ts';
@@ -173,6 +178,30 @@ describe('consumers with a fixed master', () => {
       ack = idsOf(taken);
     }
     assert.deepEqual(await mailer.take({ ack }), []);
+  });
+
+  it('deliver up to a damaged range, then return 503 until it is trimmed', async (t) => {
+    const cluster = new DiskCluster(t, SMALL_SEGMENTS);
+    const first = await cluster.master();
+    const messages = numbered(100).map((text) => text.padEnd(1000));
+    for (let i = 0; i < 10; i += 1) await mustAppend(first, { messages });
+    const [, segment] = (await indexedSegments(cluster.directory('master'), 2)) as [
+      SealedSegment,
+      SealedSegment,
+    ];
+    await first.stop();
+    damageEntry(segment, segment.from + 1);
+
+    const master = await cluster.master();
+    const mailer = await new ConsumerAt(master).create();
+    const taken = await mailer.take({ max: 1000 });
+    const { from } = await assertStatus('503 log-damaged', mailer.pull({ ack: idsOf(taken) }));
+    assert.equal(taken.length, from - 1);
+    const start = segment.to + 1;
+    const trim = { method: 'DELETE', headers: LONG_POLL };
+    await assertStatus('200 ok', request(`${master.url}/messages?before=${start}`, trim));
+    const { body } = await mailer.pull();
+    assert.deepEqual([seqsOf(body.messages), body.skipped], [[start], start - from]);
   });
 });
 

@@ -5,10 +5,12 @@ import { CONSUMERS_MAX, DEAD_MAX } from '../../../src/lib/core/consumers/setting
 import {
   append,
   assertStatus,
+  frameOf,
   type HasUrl,
   health,
   messages,
   mustAppend,
+  replicate,
   request,
   setFaults,
   untilHealth,
@@ -23,6 +25,7 @@ import {
 } from '../../support/local.ts';
 import { freePort } from '../../support/port.ts';
 import { waitFor } from '../../support/wait.ts';
+import { TABLE } from '../consumer-table.ts';
 
 /** A busy machine must not make the master read-only. */
 const STABLE = { master: { HEARTBEAT_TIMEOUT_MS: 60_000 } };
@@ -349,6 +352,14 @@ describe('dead letters', () => {
     assert.deepEqual(seqsOf(await poll), [3]);
     assert.deepEqual((await mailer.retry()).body, { retried: 2 });
     assert.deepEqual(seqsOf(await mailer.take({ max: 9 })), [2, 4]);
+  });
+
+  it('are listed without their message by a secondary that lags', async (t) => {
+    const node = await startSecondary(t);
+    const origin = { writer: 'first', epochs: [[1, 1]], writers: ['first'] };
+    await replicate(node, [{ ...frameOf(1), ...origin, consumers: JSON.stringify(TABLE) }]);
+    const dead = { id: 'Zk3-Q1x8TtLm0.2.6', seq: 2, attempt: 5, error: 'no such\nmailbox' };
+    assert.deepEqual((await new ConsumerAt(node).get('/dead')).body, { messages: [dead] });
   });
 
   it('stop the consumer at 10,000, which its responses report', async (t) => {
