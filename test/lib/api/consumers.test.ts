@@ -389,6 +389,19 @@ describe('a trim', () => {
     assert.deepEqual([first.skipped, seqsOf(first.messages), second.skipped], [3, [5], undefined]);
   });
 
+  it('is reported by the next pull if the first one fails', async (t) => {
+    const { master, secondaries, mailer } = await start(t, {}, 3);
+    await assertStatus('200 ok', trim(master, 3, LONG_POLL));
+    for (const node of secondaries) await setFaults(node, { errorRate: 1 });
+    await assertStatus('503 not-replicated', mailer.pull());
+    for (const node of secondaries) await setFaults(node, { errorRate: 0 });
+    const { body } = await waitFor('a successful pull', async () => {
+      const response = await mailer.pull();
+      return response.status === 200 && response;
+    });
+    assert.equal(body.skipped, 2);
+  });
+
   it('waits for a consumer with holdRetention, until it acknowledges or is deleted', async (t) => {
     const { master, mailer } = await start(t, { holdRetention: true }, 6);
     const held = await assertStatus('202 ok', trim(master, 6, { prefer: 'wait=0.2' }));

@@ -41,6 +41,7 @@ export class Pull {
   readonly #ids: DeliveryId[] = [];
   /** Encoded when they are taken, because retention may remove them before the response. */
   #messages = '';
+  #skipped = 0;
 
   constructor(
     port: NodePort,
@@ -68,11 +69,11 @@ export class Pull {
       // The settlement must not wait for the end of a long poll.
       if (wait !== null) port.flushSoon();
       if (request.max > 0) await this.#collect(expired.length > 0 ? 0 : (wait?.deadline ?? 0));
-      const skipped = res.destroyed || !this.#isActive ? 0 : consumer.reportSkipped();
+      if (this.#isActive) this.#skipped = consumer.reportSkipped();
       await replicated(port, this.#master);
       const rest = JSON.stringify({
         expired: expired.map(deliveryIdText),
-        skipped: skipped || undefined,
+        skipped: this.#skipped || undefined,
         stopped: consumer.isStopped ? STOPPED : undefined,
       });
       const headers = this.#context.logHeaders();
@@ -91,9 +92,11 @@ export class Pull {
     return fencedBy === null && consumers.get(this.#consumer.state.name) === this.#consumer;
   }
 
-  /** Returns the messages that no worker will get, so that they do not wait for their timeout. */
+  /** Returns what no worker will get: messages need not wait for their timeout, and the next pull reports the skipped ones. */
   #release(): void {
     if (!this.#isActive) return;
+    this.#consumer.state.reported -= this.#skipped;
+    this.#master.consumers.changed(this.#consumer);
     this.#consumer.settle({ ack: [], nack: [], extend: [], release: this.#ids }, this.#port.now());
     this.#port.flushSoon();
   }
