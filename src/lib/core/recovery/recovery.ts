@@ -526,10 +526,10 @@ export class Recovery {
       this.#retryLater(DISK_FULL);
       return;
     }
-    // Adopt the largest log start of any response, because the old master may have sent its last
-    // trim to only one node.
+    // Adopt the largest log start of any node with this log, because the old master may have sent
+    // its last trim to only one node.
     const starts = [...this.#polled.values(), ...this.#responses.values()].map(
-      ({ start = 1 }) => start,
+      ({ logId, start = 1 }) => (logId === prepare.logId ? start : 1),
     );
     this.#replica.trim(Math.max(1, ...starts));
     this.#candidate.applier.refresh();

@@ -21,6 +21,28 @@ describe('Recovery: a poll', () => {
   });
 });
 
+describe('Recovery: the log start of a node', () => {
+  for (const [logId, start] of [
+    ['L', 2],
+    ['OTHER', 1],
+  ] as const) {
+    it(`is ${start === 1 ? 'ignored if it has another' : 'adopted if it has the same'} log`, () => {
+      const harness = new RecoveryHarness(2).withCompleteLog('L', [3, 'a'], [3, 'b']).begin();
+      const prepareReply = {
+        writer: '',
+        lastEpoch: 1,
+        lastWriter: '',
+        isLogMatched: false,
+        isComplete: false,
+      };
+      const node = { nodeId: 's1', bootId: 'boot-1', logId, epoch: 1, length: 1 };
+      harness.recovery.pollEnded(1, { ...node, start: 2, prepareReply }, false, 0);
+      harness.pollReply(0, 'L', 3, 2).prepareReply(0, 'L', 4, 2).timeOut(1);
+      assert.deepEqual([harness.adopted?.logId, harness.replica.trimmedStart], ['L', start]);
+    });
+  }
+});
+
 describe('Recovery: its own promise', () => {
   for (const hasLog of [true, false]) {
     it(`must be on disk before any prepare is sent, ${hasLog ? 'with' : 'without'} a log`, () => {
