@@ -22,6 +22,7 @@ export const SIMULATIONS = [
   'test/simulator/exhaustive.test.ts',
   'test/simulator/elections/small/',
   'test/simulator/seeds.test.ts',
+  'test/simulator/workloads.test.ts',
 ];
 
 /** Left out of `make test`: tests that start many processes, a browser, a shell or an old release. */

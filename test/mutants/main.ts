@@ -11,6 +11,7 @@ import { rmSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { WORLDS } from '../simulator/elections/small/worlds.ts';
+import { workloadSeeds } from '../simulator/workloads.ts';
 import { range } from '../support/range.ts';
 import { integerIn, stop } from '../support/settings.ts';
 import { failureOf, type Mutant, plant, type Simulator, validateMutant } from './mutant.ts';
@@ -48,7 +49,9 @@ class Worker {
     const since = performance.now();
     const seedCount = mutant === null ? BASELINE_SEEDS : SEEDS_MAX;
     const all = range(1, simulator === 'elections/small' ? WORLDS.length : seedCount);
-    const seeds = [...new Set([mutant?.seed ?? 1, ...all])];
+    const seeds = mutant?.needsWorkloads
+      ? workloadSeeds(seedCount)
+      : [...new Set([mutant?.seed ?? 1, ...all])];
     try {
       const outcome = await this.#runSeeds({ folder, seeds, simulator });
       const ms = Math.round(performance.now() - since);

@@ -36,6 +36,8 @@ export interface Mutant extends Bug {
   readonly name: string;
   readonly file: string;
   readonly simulator: Simulator;
+  /** Whether only the seeds with tags and consumers can kill it. */
+  readonly needsWorkloads?: boolean;
 }
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));

@@ -2,6 +2,7 @@
 import type { KindName } from '../simulator/kinds.ts';
 import { COLD_LOG_BUGS } from './cold-log-bugs.ts';
 import { COMPLETENESS_BUGS } from './completeness-bugs.ts';
+import { CONSUMER_BUGS } from './consumer-bugs.ts';
 import { ELECTION_BUGS } from './election-bugs.ts';
 import { MASTER_BUGS } from './master-bugs.ts';
 import { MEMBERSHIP_BUGS } from './membership-bugs.ts';
@@ -9,6 +10,7 @@ import type { Bugs, Mutant } from './mutant.ts';
 import { RECOVERY_BUGS } from './recovery-bugs.ts';
 import { RETENTION_BUGS } from './retention-bugs.ts';
 import { SECONDARY_BUGS } from './secondary-bugs.ts';
+import { TAG_BUGS } from './tag-bugs.ts';
 import { TAIL_BUGS } from './tail-bugs.ts';
 
 export const MUTANTS: readonly Mutant[] = [
@@ -22,6 +24,10 @@ export const MUTANTS: readonly Mutant[] = [
     COLD_LOG_BUGS,
   ),
   ...mutantsFor('elections', ELECTION_BUGS, MEMBERSHIP_BUGS, RETENTION_BUGS),
+  ...[...mutantsFor('', TAG_BUGS), ...mutantsFor('elections', CONSUMER_BUGS)].map((mutant) => ({
+    ...mutant,
+    needsWorkloads: true,
+  })),
 ];
 
 function mutantsFor(simulator: KindName, ...lists: readonly Bugs[]): Mutant[] {

@@ -5,14 +5,18 @@
  */
 import type { Accepted } from '../../src/lib/core/appends.ts';
 import type { WaitEnd, Waiter, WriteConcern } from '../../src/lib/core/concerns/write-concern.ts';
+import type { Log } from '../../src/lib/core/log/log.ts';
 import { packMessages } from '../../src/lib/core/log/messages.ts';
 import type { Master } from '../../src/lib/core/master.ts';
 import type { Rejection } from '../../src/lib/core/rejection.ts';
+import type { Condition } from '../../src/lib/core/tags/condition.ts';
+import { isResult } from './consumer-checks.ts';
 import { must, mustEqual } from './invariant-ids.ts';
 import type { Operation } from './linearizer.ts';
 import { textAt } from './log-checks.ts';
 import type { Machine } from './machine.ts';
 import { nodesRequiredBy } from './oracle.ts';
+import type { Unless } from './tag-workload.ts';
 import type { World } from './world.ts';
 
 export class AppendClient {
@@ -21,6 +25,7 @@ export class AppendClient {
   readonly keys: readonly string[];
   readonly w: WriteConcern;
   readonly operation: Operation;
+  readonly unless: Unless | null;
   isAcked = false;
   /** The seq of its first message; 0 until it is stored. */
   seq = 0;
@@ -34,9 +39,11 @@ export class AppendClient {
   /** The epoch in which an earlier attempt was stored. */
   #storedUnder: number | null = null;
   #attempt = 0;
+  /** The condition of the latest attempt, and the log in which its search has begun. */
+  #search: { readonly condition: Condition; readonly log: Log } | null = null;
 
   /**
-   * @param w the write concern; if omitted, the seed chooses it and the timeout
+   * @param w the write concern; if omitted, the seed chooses it, the timeout and a condition
    * @param operation the operation in progress, if this is a regrouped retry
    */
   constructor(
@@ -56,6 +63,7 @@ export class AppendClient {
     const hasTimeout = w === undefined && world.happens(0.2);
     this.#timeoutMs = hasTimeout ? world.random() * 3000 : Number.POSITIVE_INFINITY;
     this.operation = operation;
+    this.unless = w === undefined && !this.isBulk ? (world.tags?.newUnless() ?? null) : null;
     this.#try();
   }
 
@@ -81,12 +89,23 @@ export class AppendClient {
       this.#retry();
       return;
     }
+    this.#search = null;
+    this.#conditionAt(machine);
     clock.after(this.#world.latency(), () => {
       if (!machine.isUp && this.#attempt === attempt) this.#retry();
       else machine.now(() => this.#arrived(machine, attempt));
     });
     // A hung connection gives no error, so the client times out and tries another machine.
     if (this.keys.length > 0) clock.after(6000, () => this.#giveUpOn(attempt));
+  }
+
+  /** The condition for this machine's log; undefined for an unconditional append. */
+  #conditionAt({ node: { log } }: Machine): Condition | undefined {
+    const { tags } = this.#world;
+    if (this.unless === null || tags === null) return undefined;
+    if (this.#search?.log !== log)
+      this.#search = { condition: tags.newCondition(this.unless, log), log };
+    return this.#search.condition;
   }
 
   #giveUpOn(attempt: number): void {
@@ -143,11 +162,16 @@ export class AppendClient {
     const { length, epoch } = node;
     const status = master.status();
     const deadline = clock + this.#timeoutMs;
-    const messages = packMessages(this.texts);
+    const tags = this.#world.tags
+      ? this.texts.map((text) => this.#world.tagsOf(text).join())
+      : undefined;
+    const messages = { ...packMessages(this.texts), tags };
+    const condition = this.#conditionAt(machine);
+    const conditions = condition && [condition];
     // The wall clocks of the machines differ by seconds.
     const time = Math.ceil(clock) + 1000 * machine.id.charCodeAt(machine.id.length - 1);
     const keyFields = this.isBulk ? { key: null, keys: this.keys } : { key: this.keyAt(0) };
-    const request = { messages, ...keyFields, w: this.w, deadline };
+    const request = { messages, ...keyFields, conditions, w: this.w, deadline };
     let accepted: Accepted | null = null;
     const onEnd = (end: WaitEnd) => {
       if (accepted === null) return;
@@ -158,6 +182,8 @@ export class AppendClient {
     if (outcome.kind === 'rejected') {
       const message = `${machine.id}: ${outcome.problem}`;
       must('refused-is-not-appended', node.log.length === length, message);
+      if (outcome.problem === 'conflict')
+        this.#world.tags?.conflicted(machine, this.unless as Unless, outcome);
       this.#rejected(outcome, attempt);
       return;
     }
@@ -176,8 +202,9 @@ export class AppendClient {
     const { seq, count, w, isDuplicate } = accepted;
     this.#world.checker.emit('appended', machine, this, accepted);
     const nodes = node.master?.nodes ?? 1;
-    // An elected master acknowledges a duplicate only once a majority has the entry.
-    const least = isDuplicate && node.members !== null ? nodesRequiredBy('majority', nodes) : 1;
+    // An elected master acknowledges a duplicate or a conditional append only at a majority.
+    const dependsOnLog = isDuplicate || this.unless !== null;
+    const least = dependsOnLog && node.members !== null ? nodesRequiredBy('majority', nodes) : 1;
     const expected = [this.texts.length, Math.max(least, nodesRequiredBy(this.w, nodes))];
     const message = `${id}: the receipt has the wrong message count, or the wrong node count for w=${this.w}`;
     mustEqual('receipt-is-exact', [count, w], expected, message);
@@ -235,6 +262,10 @@ export class AppendClient {
     this.#masterHint = rejection.problem === 'not-master' ? rejection.master.id : null;
     // The cluster has shrunk below w.
     if (rejection.problem === 'w-exceeds-cluster') this.isOver = true;
+    if (rejection.problem === 'conflict') this.isOver = true;
+    // After a loss of committed entries, two messages may have had the same seq and result key.
+    const isKeyTaken = rejection.problem === 'idempotency-key-reused';
+    if (isKeyTaken && this.texts.some(isResult)) this.isOver = true;
     if (this.isOver) return;
     this.#retry();
   }

@@ -105,11 +105,13 @@ export class Checker {
     this.observers = [
       ...world.cluster.createObservers(this),
       new NodeChecks(world),
+      ...(world.consumers === null ? [] : [world.consumers.checks]),
       this.logs,
       this.masters,
       this.recoveries,
       this.durability,
       ...world.tails,
+      ...(world.tags === null ? [] : [world.tags]),
     ];
   }
 

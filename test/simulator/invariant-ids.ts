@@ -52,6 +52,16 @@ export const INVARIANTS = {
   'committed-is-final': 'a committed entry stays at its seq on all nodes',
   'trims-committed': 'only committed entries are trimmed, and the log start never moves back',
   'tail-is-true': 'a live tail matches the log of its node, or receives a reset',
+  'filter-is-exact': 'at every node, a filtered read equals the filtered full read',
+  'condition-holds':
+    'no accepted append violates its condition, and a conflict names the newest match',
+  'matches-are-delivered':
+    'a consumer delivers only committed matches, each until it is acknowledged, dead or counted as skipped',
+  'keys-in-order': 'a message is delivered only after all earlier messages of its key are finished',
+  'acks-are-final':
+    'an acknowledged message is not delivered again, unless nodes restarted and none that had the ack took part in a takeover',
+  'one-result-each':
+    "the log has a worker's result for each acknowledged message, and keeps no two",
   'one-acknowledges':
     'a deposed master acknowledges nothing at a majority that its successor lacks',
   'one-seat-at-a-time':

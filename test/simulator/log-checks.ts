@@ -132,6 +132,17 @@ export class LogChecks implements Observer {
     return at === id;
   }
 
+  /** The entries 1..`length` of this log, including those that were trimmed. */
+  historyOf(log: Log, length: number): { readonly id: string; readonly text: string }[] {
+    const history = [];
+    for (let id = idAt(log, length); history.length < length; ) {
+      const { text, before } = this.#placed.get(id) as Placed;
+      history.push({ id, text });
+      id = before;
+    }
+    return history.reverse();
+  }
+
   /** Checks that an ack is truthful. */
   frameResponded({ id, node }: Machine, frame: Frame, response: FrameResponse): void {
     if (response.kind === 'rejected') return;

@@ -17,7 +17,7 @@ import type { FrameResponse } from '../../src/lib/core/secondary.ts';
 import { MEMBERS_DIGEST, masterConfig } from './config.ts';
 import { FRAME_EPOCHS_MAX } from './frames.ts';
 import { Network } from './network.ts';
-import { SimDisk, SimJournal } from './sim-disk.ts';
+import { SimDisk, SimJournal, SimTableStore } from './sim-disk.ts';
 import type { World } from './world.ts';
 
 const FRAME_BYTES_MAX = 64;
@@ -159,6 +159,7 @@ export class Machine {
             (done) => this.#syncSoon(this.#world.fsyncMs(), done),
             () => this.node.synced(),
             cold,
+            new SimTableStore(this.disk, (run) => this.later(1000, run)),
           );
     return new Replica(journal, restored);
   }

@@ -3,6 +3,8 @@
  * Heartbeats, fetches and probes each get exactly one outcome. An outcome goes to the `Master` that
  * sent the request, even if the node has replaced or dropped it since.
  */
+
+import type { TableSnapshot } from '../../src/lib/core/consumers/table.ts';
 import type { Master } from '../../src/lib/core/master.ts';
 import type { NodeEffects } from '../../src/lib/core/node-ports.ts';
 import type {
@@ -15,6 +17,7 @@ import type {
 import type { LogEvent } from '../../src/lib/core/rejection.ts';
 import { WINDOW_FRAMES_MAX } from '../../src/lib/core/replication/outgoing-stream.ts';
 import type { FrameResponse } from '../../src/lib/core/secondary.ts';
+import { parseTableSnapshot } from '../../src/lib/wire/consumer-table.ts';
 import type { Call } from './checker.ts';
 import { TIMES } from './config.ts';
 import { NO_NAME, REFUSED } from './connection-errors.ts';
@@ -345,6 +348,27 @@ export class Network implements NodeEffects {
     world.clock.runAt(at, () => {
       if (to.isUp) to.now(() => sendNext(exportLog(to.node.secondary, from).map(roundTrip)));
     });
+  }
+
+  fetchTable(index: number, fetch: number): void {
+    const [world, machine, master] = [this.#world, this.#machine, this.#master];
+    const to = this.#peerAt(index);
+    let isOver = false;
+    const end = (outcome: TableSnapshot | string) => {
+      if (isOver) return;
+      isOver = true;
+      if (typeof outcome !== 'string') world.reached('table-fetched');
+      master.tableFetched(fetch, outcome, machine.clock);
+    };
+    const respond = () => {
+      const table = to.node.secondary.consumerTable;
+      const snapshot = table.head && parseTableSnapshot(JSON.stringify(table.snapshot()));
+      const back = world.arrival(to, machine);
+      if (back !== null) this.#runAt(back, () => end(snapshot ?? 'there is no table'));
+    };
+    this.#later(machine.spanMs(TIMES.recoveryTimeoutMs), () => end('the fetch timed out'));
+    const at = world.resolves(machine, to) ? world.arrival(machine, to) : null;
+    if (at !== null) world.clock.runAt(at, () => to.now(respond));
   }
 
   logEvent({ event, fields }: LogEvent): void {

@@ -33,6 +33,13 @@ export function isNewer(a: Ballot, b: Ballot): boolean {
   return a.writer > b.writer;
 }
 
+/** Alternatives, each a list of tags that must all be present; null for all messages. */
+export type Filter = readonly (readonly string[])[] | null;
+
+export function matchesFilter(filter: Filter, tags: readonly string[]): boolean {
+  return filter === null || filter.some((needed) => needed.every((tag) => tags.includes(tag)));
+}
+
 /** A summary of the responses to a candidate, including its own state. */
 export interface PollSummary {
   readonly nodes: number;

@@ -4,6 +4,7 @@
  */
 
 import { type Ballot, NO_BALLOT, newerBallot } from '../../src/lib/core/ballot.ts';
+import type { TableSnapshot, TableStore } from '../../src/lib/core/consumers/table.ts';
 import type { EpochStart } from '../../src/lib/core/log/epochs.ts';
 import type { EntryKeys } from '../../src/lib/core/log/idempotency.ts';
 import type { Journal } from '../../src/lib/core/log/journal.ts';
@@ -16,6 +17,7 @@ import {
 } from '../../src/lib/core/log/messages.ts';
 import type { Restored } from '../../src/lib/core/log/replica.ts';
 import type { MemberList, MemberStore } from '../../src/lib/core/member-list.ts';
+import { parseTableSnapshot } from '../../src/lib/wire/consumer-table.ts';
 import type { SimColdLog } from './sim-cold-log.ts';
 
 type Record =
@@ -49,6 +51,8 @@ export class SimDisk {
   syncedRecords = 0;
   /** The newest member list, stored next to the log. */
   list: MemberList | null = null;
+  /** The file with the consumer table. */
+  table: string | null = null;
   /** The number of disks that this machine has lost before this one. */
   #lost = 0;
 
@@ -78,6 +82,7 @@ export class SimDisk {
   wipe(): void {
     this.#lost += 1;
     this.list = null;
+    this.table = null;
     this.records = [];
     this.syncedRecords = 0;
     this.#unwrittenFrom = Number.POSITIVE_INFINITY;
@@ -171,6 +176,36 @@ export class SimDisk {
   }
 }
 
+/** The consumer table of one incarnation on a simulated disk. The file is replaced atomically. */
+export class SimTableStore implements TableStore {
+  readonly restored: TableSnapshot | null;
+  readonly #disk: SimDisk;
+  readonly #inASecond: (run: () => void) => void;
+  #isSaving = false;
+
+  /** @param inASecond calls back a second later, unless the incarnation has ended by then */
+  constructor(disk: SimDisk, inASecond: (run: () => void) => void) {
+    this.restored = disk.table === null ? null : parseTableSnapshot(disk.table);
+    this.#disk = disk;
+    this.#inASecond = inASecond;
+  }
+
+  save(snapshot: TableSnapshot): boolean {
+    if (this.#disk.isFull || this.#disk.isFullOfEntries) return false;
+    this.#disk.table = JSON.stringify(snapshot);
+    return true;
+  }
+
+  saveSoon(snapshot: () => TableSnapshot): void {
+    if (this.#isSaving) return;
+    this.#isSaving = true;
+    this.#inASecond(() => {
+      this.#isSaving = false;
+      if (!this.save(snapshot())) this.saveSoon(snapshot);
+    });
+  }
+}
+
 /** The state of the journal when a sync started. */
 interface Sync {
   readonly records: number;
@@ -185,6 +220,7 @@ export class SimJournal implements Journal {
   durableLength: number;
   durableStart: number;
   readonly cold?: SimColdLog;
+  readonly consumers?: TableStore;
   readonly #disk: SimDisk;
   readonly #syncSoon: (done: () => void) => void;
   readonly #onSynced: () => void;
@@ -206,7 +242,9 @@ export class SimJournal implements Journal {
     syncSoon: (done: () => void) => void,
     onSynced: () => void,
     cold?: SimColdLog,
+    consumers?: TableStore,
   ) {
+    if (consumers !== undefined) this.consumers = consumers;
     if (cold !== undefined) this.cold = cold;
     this.#disk = disk;
     if (isSynced) disk.rewriteUnsynced();

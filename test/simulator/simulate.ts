@@ -77,6 +77,7 @@ export function healAndSettle(world: World, operatorMs: readonly number[]): void
     must('works-again', isAcked, `${texts[0]} is not acknowledged ${LIVE_MS} ms after the faults`);
   }
   world.clock.runUntil(repairedAt + CONVERGENCE_MS);
+  world.consumers?.drain();
 }
 
 /** Asserts that the cluster has converged after the faults. */
@@ -151,5 +152,6 @@ function isolateAndRejoin(world: World): void {
   world.clock.runUntil(world.now + ISOLATED_MS - TRIMMED_AFTER_MS + CATCH_UP_MS);
   const isSame = world.master === master && master.node.epoch === epoch;
   must('sticky', isSame, `the return of the isolated ${isolated.id} caused a new epoch`);
+  world.consumers?.drain();
   checkConverged(world);
 }

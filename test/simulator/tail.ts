@@ -26,7 +26,7 @@ interface Connection {
 }
 
 /** Identity digests: names are not hashed. */
-const DIGESTS = { log: (name: string) => name, writer: (name: string) => name };
+export const DIGESTS = { log: (name: string) => name, writer: (name: string) => name };
 
 export class Tail implements Observer {
   readonly #world: World;
@@ -152,7 +152,7 @@ export class Tail implements Observer {
   }
 }
 
-function positionAt({ log, logId }: Node, seq: number): LogPosition {
+export function positionAt({ log, logId }: Node, seq: number): LogPosition {
   const start = startOf(log.epochs, seq);
   const firstSeq = start?.firstSeq ?? 1;
   const before = startOf(log.epochs, firstSeq - 1);

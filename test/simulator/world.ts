@@ -11,11 +11,14 @@ import { CacheMisses } from './cache-misses.ts';
 import { Checker } from './checker.ts';
 import { Clock } from './clock.ts';
 import type { Cluster, ClusterKind } from './cluster.ts';
+import { ConsumerWorkload } from './consumer-workers.ts';
 import { FAULT_FREE, type FaultProfile, type Rate, SCENARIOS_ONLY } from './fault-profile.ts';
 import { Linearizer } from './linearizer.ts';
 import { Machine } from './machine.ts';
 import { generateRetention } from './retention.ts';
+import { TagWorkload } from './tag-workload.ts';
 import { Tail } from './tail.ts';
+import { hasWorkloads } from './workloads.ts';
 
 const LATE_MS = 8000;
 
@@ -35,6 +38,9 @@ export class World {
   readonly lingers: boolean;
   readonly retention: RetentionLimits;
   readonly cacheMisses: CacheMisses;
+  /** Both are null in a simulation without these workloads. */
+  readonly tags: TagWorkload | null;
+  readonly consumers: ConsumerWorkload | null;
   /** Whether clients send bulk appends. */
   readonly hasBulkAppends: boolean;
   /** Whether all faults have ended. */
@@ -61,6 +67,8 @@ export class World {
     this.tails = (['local', 'local', 'majority', 'majority'] as const).map(
       (concern, index) => new Tail(this, seed + (1 + index) * 1_000_003, concern),
     );
+    this.tags = hasWorkloads(seed) ? new TagWorkload(this, seed) : null;
+    this.consumers = hasWorkloads(seed) ? new ConsumerWorkload(this, seed) : null;
     this.checker = new Checker(this);
     this.cluster.begin(seed);
   }
@@ -198,6 +206,10 @@ export class World {
   }
 
   // --- clients and healing -----------------------------------------------------------------------
+
+  tagsOf(text: string): readonly string[] {
+    return this.tags?.tagsOf(text) ?? [];
+  }
 
   addClient(w?: AppendClient['w']): AppendClient {
     const number = this.clients.length + 1;

@@ -364,6 +364,10 @@ export class Member implements NodeEffects {
     });
   }
 
+  fetchTable(): void {
+    throw new Error('small worlds have no consumers');
+  }
+
   prefetch(): void {
     throw new Error('all entries are in memory');
   }

@@ -1,0 +1,40 @@
+/** Simulations with tags, conditions and consumers. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { play } from './kinds.ts';
+import { workloadSeeds } from './workloads.ts';
+
+const SEEDS = workloadSeeds(30);
+const STATES = [
+  'acks-taken-over',
+  'condition-held',
+  'conflict-match',
+  'dead-letter',
+  'dead-letter-retried',
+  'delivery-expired',
+  'filtered-after-trim',
+  'filtered-after-truncation',
+  'filtered-cold',
+  'key-blocked',
+  'matches-skipped',
+  'result-repeated',
+  'table-fetched',
+  'worker-crashed',
+];
+
+const KINDS = ['', 'elections'] as const;
+
+describe('simulated clusters of both kinds, with tags and consumers', () => {
+  it('produce the same trace for the same seed', () => {
+    const seed = SEEDS[0] as number;
+    for (const name of KINDS) assert.deepEqual(play(name, seed).trace, play(name, seed).trace);
+  });
+
+  it(`keep every invariant for ${SEEDS.length} seeds each, and reach all required states`, () => {
+    const reached = new Set(
+      KINDS.flatMap((name) => SEEDS.flatMap((seed) => [...play(name, seed).states])),
+    );
+    const missed = STATES.filter((state) => !reached.has(state));
+    assert.deepEqual(missed, [], 'required states that no simulation reached');
+  });
+});
