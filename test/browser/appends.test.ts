@@ -97,11 +97,12 @@ describe('appends from the web UI', { skip, concurrency: 2 }, () => {
     const focused = () =>
       page.evaluate('document.activeElement.id || document.activeElement.innerText.slice(0, 2)');
     const seen: unknown[] = [];
-    for (let i = 0; i < 16; i += 1) {
+    for (let i = 0; i < 17; i += 1) {
       await page.keyboard.press('Tab');
       seen.push(await focused());
     }
-    const expected = ['search', 'place', 's2', 'text', 'w', 'append', 'self-check-start'];
+    const inLog = ['search', 'place', 's2', 'text', 'w', 'append'];
+    const expected = [...inLog, 'consumers-toggle', 'self-check-start'];
     const positions = expected.map((id) => seen.indexOf(id));
     assert.deepEqual(
       positions,
