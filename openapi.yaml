@@ -214,6 +214,7 @@ paths:
                   - $ref: '#/components/schemas/OverloadedProblem'
                   - $ref: '#/components/schemas/FencedProblem'
                   - $ref: '#/components/schemas/NoMasterProblem'
+                  - $ref: '#/components/schemas/NotReplicatedProblem'
                   - $ref: '#/components/schemas/LogDamagedProblem'
                   - $ref: '#/components/schemas/ShuttingDownProblem'
               examples:
@@ -1859,6 +1860,7 @@ paths:
               schema:
                 anyOf:
                   - $ref: '#/components/schemas/NoMasterProblem'
+                  - $ref: '#/components/schemas/NotReplicatedProblem'
                   - $ref: '#/components/schemas/RecoveringProblem'
                   - $ref: '#/components/schemas/FencedProblem'
                   - $ref: '#/components/schemas/ReadOnlyProblem'

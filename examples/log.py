@@ -265,26 +265,11 @@ class Log:
     def _append_result(self, fields: dict, key: str) -> None:
         """Returns when this result, or that of an earlier attempt, is committed."""
         message = fields.pop("messages" if "messages" in fields else "message")
-        committed_seq = None
-        while True:
-            try:
-                self.append(message, key, **{**fields, "w": "majority"})
-                return
-            except HTTPError as error:
-                if error.code != 422:
-                    raise
-                seq = json.load(error)["seq"]
-            # A 422 does not wait for the earlier result to be committed, so a failover could still lose it.
-            if seq == committed_seq:
-                return
-            try:
-                status = self._request(_Attempts(self), f"/messages/{seq}?readConcern=majority", {}, None, "GET")[0]
-            except HTTPError as error:
-                if error.code not in (404, 410):
-                    raise
-                status = error.code
-            committed_seq = seq if status in (200, 410) else None  # Only committed entries are trimmed.
-            time.sleep(0 if committed_seq else 0.05)
+        try:
+            self.append(message, key, **{**fields, "w": "majority"})
+        except HTTPError as error:
+            if error.code != 422:  # An earlier attempt has stored another result, which is committed.
+                raise
 
     def _position(self, node: str) -> tuple[int, int]:
         """The epoch and log length of a node; (0, 0) if it does not respond."""

@@ -92,26 +92,13 @@ describe('a worker', () => {
     );
   });
 
-  it('acknowledges after a 422 only when the earlier result is committed', async (t) => {
-    const reused = (seq: number) => rejectWith(422, 'idempotency-key-reused', { seq });
-    const committed = (res: ServerResponse) => json(res, 200, { seq: 6, message: 'a', acked: [] });
-    const responses = [
-      reused(5),
-      rejectWith(404, 'not-found'),
-      reused(6),
-      committed,
-      reused(7),
-      rejectWith(410, 'trimmed'),
-      reused(7),
-    ];
-    const node = await scriptedNode(t, { fetches: [deliver([1])], other: inTurn(...responses) });
+  it('acknowledges after a 422, because an earlier attempt has stored its result', async (t) => {
+    const other = rejectWith(422, 'idempotency-key-reused', { seq: 5 });
+    const node = await scriptedNode(t, { fetches: [deliver([1])], other });
     startWorker(t, node.client, {}, () => ({ message: 'result' }));
     await waitFor('the ack', () => node.sent('ack').length === 1);
     const requests = node.seen.filter(({ url }) => url.startsWith('/messages'));
-    assert.deepEqual(
-      requests.map(({ url }) => url.slice('/messages'.length)),
-      ['', '/5?w=majority', '', '/6?w=majority', '', '/7?w=majority', ''],
-    );
+    assert.equal(requests.length, 1);
     assert.equal(JSON.parse(requests[0]?.body ?? '').w, 'majority');
   });
 

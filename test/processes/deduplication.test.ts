@@ -1,7 +1,7 @@
 /** The deduplication exercise from the docs, on real nodes. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { messages, mustAppend, request, setFaults } from '../support/client.ts';
+import { append, messages, mustAppend, request, setFaults } from '../support/client.ts';
 import { type RunningNode, startCluster } from '../support/local.ts';
 import { waitFor } from '../support/wait.ts';
 
@@ -28,5 +28,21 @@ describe('a secondary with errorAfterApplyRate=1', () => {
     assert.deepEqual(await messages(faulty), ['m1', 'm2', 'm3', 'm4']);
     assert.ok((await duplicateCount(faulty)) >= 3);
     assert.equal(await duplicateCount(healthy), 0);
+  });
+});
+
+describe('a key that is reused at w=majority', () => {
+  it('gets 422 only once the original message is committed', async (t) => {
+    const { master, secondaries } = await startCluster(t, {
+      secondary: { FAULT_INJECTION: 'true' },
+    });
+    const send = (message: string, w: number | string) =>
+      append(master, { message, w }, { 'idempotency-key': 'k' });
+    for (const node of secondaries) await setFaults(node, { errorRate: 1 });
+    assert.equal((await send('first', 1)).status, 201);
+    assert.equal((await send('second', 1)).status, 422);
+    assert.equal((await send('second', 'majority')).body.type, '/problems/not-replicated');
+    for (const node of secondaries) await setFaults(node, { errorRate: 0 });
+    await waitFor('the 422', async () => (await send('second', 'majority')).status === 422);
   });
 });

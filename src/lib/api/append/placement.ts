@@ -38,11 +38,8 @@ const NEED_LEADERSHIP_CHECK: readonly Rejection['problem'][] = [
 /** Rejections that may concern only some of several appends. In a log that is nearly full, some may still fit. */
 const PER_APPEND: readonly Rejection['problem'][] = ['log-full', 'conflict', 'old-member'];
 
-type Match = Extract<Rejection, { reason: 'match' }>;
-
-function isMatch(outcome: Rejection): outcome is Match {
-  return outcome.problem === 'conflict' && outcome.reason === 'match';
-}
+/** A rejection that is due to the entry at `seq`. */
+type Collision = Extract<Rejection, { reason: 'match' } | { problem: 'idempotency-key-reused' }>;
 
 /** An expected length that no log has. */
 const IMPOSSIBLE_LENGTH = -1;
@@ -130,7 +127,7 @@ export class Placement {
         return true;
       }
       const isSingle = this.#remaining === 1;
-      if (isSingle && isMatch(outcome)) {
+      if (isSingle && this.#needsCommit(outcome)) {
         this.#rejectOnceCommitted(0, outcome);
         this.#flush();
         return true;
@@ -231,7 +228,7 @@ export class Placement {
       else if (outcome.kind === 'accepted') {
         this.#recordAccepted(run, outcome);
         if (!runs.at(-1)?.extend(run)) runs.push(run);
-      } else if (isMatch(outcome)) this.#rejectOnceCommitted(at, outcome);
+      } else if (this.#needsCommit(outcome)) this.#rejectOnceCommitted(at, outcome);
       else {
         const problem = problemOf(outcome);
         const isAboutNode = problem.status === 503 && outcome.problem !== 'overloaded';
@@ -266,22 +263,31 @@ export class Placement {
   }
 
   /**
-   * Rejects an append whose condition matches an entry. An elected master first waits until that
-   * entry is committed, so that no failover makes the conflict untrue.
+   * Whether a rejection must wait until the entry that causes it is committed, so that no failover
+   * makes it untrue: "this name is taken", or to a worker, "an earlier attempt has stored its result".
    */
-  #rejectOnceCommitted(at: number, conflict: Match): void {
+  #needsCommit(outcome: Rejection): outcome is Collision {
+    const { members, committed } = this.#port.core;
+    if (outcome.problem === 'idempotency-key-reused')
+      return this.#w === 'majority' && outcome.seq > committed;
+    return members !== null && outcome.problem === 'conflict' && outcome.reason === 'match';
+  }
+
+  #rejectOnceCommitted(at: number, collision: Collision): void {
     const port = this.#port;
-    if (port.core.members === null || conflict.seq <= port.core.committed) {
-      this.#reject(at, 1, problemOf(conflict));
+    const reject = (end: WaitEnd) => {
+      const reason = `this append conflicts with seq ${collision.seq}, which is not committed yet`;
+      const pending =
+        port.core.members === null
+          ? new HttpProblem('not-replicated', `${reason}; nothing was appended`)
+          : problemOf({ kind: 'rejected', problem: 'no-master', reason });
+      this.#reject(at, 1, end === 'acked' || end === 'trimmed' ? problemOf(collision) : pending);
+    };
+    if (collision.seq <= port.core.committed) {
+      reject('acked');
       return;
     }
-    const reject = (end: WaitEnd) => {
-      const reason = `the message that matches 'unless', at seq ${conflict.seq}, is not committed yet`;
-      const isCommitted = end === 'acked' || end === 'trimmed';
-      const noMaster = { kind: 'rejected', problem: 'no-master', reason } as const;
-      this.#reject(at, 1, problemOf(isCommitted ? conflict : noMaster));
-    };
-    const outcome = port.await(conflict.seq, 'majority', port.now() + READ_WAIT_MS, {
+    const outcome = port.await(collision.seq, 'majority', port.now() + READ_WAIT_MS, {
       onWaitEnd: (end) => {
         reject(end);
         this.#flush();
