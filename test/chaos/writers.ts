@@ -108,7 +108,6 @@ function randomTags(dice: Dice): string[] {
 
 /** Retries at random nodes until acknowledged. One ack in ten is ignored, to test deduplication. */
 async function tryUntilAcknowledged(run: Workload, append: Append, dice: Dice): Promise<void> {
-  let committedSeq: number | null = null;
   while (!run.isOver) {
     const response = await attempt(run, append, dice);
     const status = response?.status ?? 0;
@@ -118,28 +117,16 @@ async function tryUntilAcknowledged(run: Workload, append: Append, dice: Dice): 
       return;
     }
     const isKeyTaken = status === 422 && append.isKeyShared;
-    // A 422 does not wait for the commit of the entry that has the key. It is final once it names a
-    // seq that was committed before the attempt.
-    if ((status === 412 && append.unless) || (isKeyTaken && response?.body.seq === committedSeq)) {
+    if ((status === 412 && append.unless) || isKeyTaken) {
       append.outcome = 'conflict';
       return;
     }
-    if (isKeyTaken) {
-      const seq: number = response?.body.seq;
-      committedSeq = (await isCommitted(run, seq, dice)) ? seq : null;
-    } else if (isImpossible(status)) {
+    if (isImpossible(status)) {
       const detail = `HTTP ${status} for a valid append: ${JSON.stringify(response?.body)}`;
       run.history.findings.push({ name: 'bad response', detail });
     }
     await sleep(dice.integer(10, 200));
   }
-}
-
-async function isCommitted(run: Workload, seq: number, dice: Dice): Promise<boolean> {
-  const url = `${run.cluster.url(dice.pick(run.candidates))}/messages/${seq}?w=majority`;
-  const { status } = await call(url).catch(() => ({ status: 0 }));
-  // Only committed entries are trimmed.
-  return status === 200 || status === 410;
 }
 
 /** Without a key, a retry would append a duplicate. */
