@@ -255,6 +255,16 @@ export const DIFFERENCES: readonly Difference[] = [
     changelog: null,
   },
   {
+    failures: (['70c6cdc', '80aa89c', '6d1e352'] as const).flatMap((release) =>
+      failuresOf(release, 'test/processes/metrics.test.ts', {
+        'GET /metrics > tells of a member what it is, whom it follows, and how often it was elected':
+          /line \d+: deepStrictEqual: expected \[ (.*), ('replicated_log_discarded_.*'replicated_log_read_only'), (.*'replicated_log_role'), (.*) \], got \[ \1, 'replicated_log_block_reads_total', 'replicated_log_damaged_entries', \2, 'replicated_log_repaired_segments_total', \3, 'replicated_log_scrubbed_bytes_total', \4 \]/,
+      }),
+    ),
+    why: 'Nodes with a disk export four more metrics, and the test forbids any that it does not know.',
+    changelog: 'Four storage metrics',
+  },
+  {
     failures: failuresOf('70c6cdc', 'test/processes/elections-disks.test.ts', {
       'a member whose disk was wiped > is refilled and read, counts for no w until it is admitted, and counts then':
         /line 53: strictEqual: expected '[abc]', got undefined/,

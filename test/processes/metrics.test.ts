@@ -117,7 +117,7 @@ describe('GET /metrics', () => {
 
   it('reports the role of a member, whether it knows a master, and its elections', async (t) => {
     const [members, old, target, other] = await startElected(t);
-    const all = [...METRIC_NAMES.all, ...METRIC_NAMES.ofMembers].sort();
+    const all = [...METRIC_NAMES.all, ...METRIC_NAMES.ofMembers, ...METRIC_NAMES.ofDisks].sort();
     assert.deepEqual(await namesAt(...members.list), all);
     assert.equal(await seriesOf(old, 'replicated_log_role{role="master"}'), 1);
     assert.equal(await seriesOf(other, 'replicated_log_role{role="master"}'), 0);

@@ -75,23 +75,6 @@ const NODE_METRICS: Metrics<NodeView> = {
     'Entries truncated from the log since the process started.',
     ({ node }) => node.discarded,
   ],
-  replicated_log_damaged_entries: [
-    'Entries that are damaged on disk and cannot be read until they are repaired.',
-    ({ node: { log } }) =>
-      log.damage.reduce((sum, { from, to }) => sum + to + 1 - Math.max(from, log.start), 0),
-  ],
-  replicated_log_repaired_segments_total: [
-    'Sealed segments rewritten because they or their indexes were damaged.',
-    ({ scrubber }) => scrubber?.repairedSegments ?? 0,
-  ],
-  replicated_log_scrubbed_bytes_total: [
-    'Bytes of sealed segments verified by the background scrub.',
-    ({ scrubber }) => scrubber?.scrubbedBytes ?? 0,
-  ],
-  replicated_log_block_reads_total: [
-    'Blocks of sealed segments read from disk because they were not cached.',
-    ({ scrubber }) => scrubber?.blockReads ?? 0,
-  ],
   process_cpu_seconds_total: [
     'User and system CPU time.',
     () => {
@@ -108,6 +91,26 @@ const NODE_METRICS: Metrics<NodeView> = {
     `Event loop delay, sampled every ${RESOLUTION_MS} ms.`,
     ({ delay, now }) => delay.samples(now),
     'summary',
+  ],
+};
+
+const DISK_METRICS: Metrics<NodeView & { readonly scrubber: Scrubber }> = {
+  replicated_log_damaged_entries: [
+    'Entries that are damaged on disk and cannot be read until they are repaired.',
+    ({ node: { log } }) =>
+      log.damage.reduce((sum, { from, to }) => sum + to + 1 - Math.max(from, log.start), 0),
+  ],
+  replicated_log_repaired_segments_total: [
+    'Sealed segments rewritten because they or their indexes were damaged.',
+    ({ scrubber }) => scrubber.repairedSegments,
+  ],
+  replicated_log_scrubbed_bytes_total: [
+    'Bytes of sealed segments verified by the background scrub.',
+    ({ scrubber }) => scrubber.scrubbedBytes,
+  ],
+  replicated_log_block_reads_total: [
+    'Blocks of sealed segments read from disk because they were not cached.',
+    ({ scrubber }) => scrubber.blockReads,
   ],
 };
 
@@ -265,19 +268,22 @@ function perSecondary(value: (health: SecondaryHealth, view: MasterView) => numb
     });
 }
 
-/** All metric names: those of any master or secondary, and those that only members export. */
+/** All metric names: those of any master or secondary, and those that need elections, a disk or consumers. */
 export const METRIC_NAMES = {
   all: [NODE_METRICS, MASTER_METRICS, SECONDARY_METRICS].flatMap(Object.keys),
   ofMembers: Object.keys(MEMBER_METRICS),
+  ofDisks: Object.keys(DISK_METRICS),
   ofConsumers: CONSUMER_METRIC_NAMES,
 };
 
 /** The body of `GET /metrics`. */
 export function renderMetrics(view: NodeView): string {
+  const { scrubber } = view;
   const { activeMaster: master, members } = view.node;
   const secondaries = master?.secondaries(view.now) ?? [];
   return [
     render(NODE_METRICS, view),
+    scrubber === null ? '' : render(DISK_METRICS, { ...view, scrubber }),
     master === null ? '' : render(MASTER_METRICS, { ...view, master, secondaries }),
     master === null || members !== null ? render(SECONDARY_METRICS, view) : '',
     members === null ? '' : render(MEMBER_METRICS, view),
