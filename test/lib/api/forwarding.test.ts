@@ -547,11 +547,13 @@ describe('a master that may have been deposed', () => {
     it(`rejects with ${rejection.problem} if it is confirmed, and forwards if it is deposed`, async (t) => {
       const { append, port, core, seen } = await memberOf(t, respondWith(201, RECEIPT));
       core.activeMaster = {};
+      core.committed = 1;
       port.append = () => rejection;
       const { body } = await append({ message: 'a' });
       assert.equal(body.type, `/problems/${rejection.problem}`);
       assert.equal(seen.length, 0);
       const member = await deposed(t, respondWith(201, RECEIPT));
+      member.core.committed = 1;
       member.port.append = () => rejection;
       assert.equal((await member.append({ message: 'a' })).status, 201);
       assert.equal(member.seen.length, 1);
