@@ -40,6 +40,9 @@ export interface PreparedMessages {
   readonly chunks: readonly Chunk[];
 }
 
+/** Bounds one step of a search for tags. */
+const SKIPPED_CHUNKS_MAX = 64;
+
 const NO_STARTS: readonly EpochStart[] = [];
 
 /**
@@ -428,11 +431,28 @@ export class Log {
     return tags === null ? '' : tags.at(seq - firstSeq);
   }
 
-  /** The entries around the retained `seq` that a search for `filter` handles in one step. */
-  tagSpanAt(seq: number, filter: TagFilter): TagSpan {
+  /**
+   * The entries around the retained `seq` that a search for `filter` handles in one step. In memory,
+   * that is one chunk, or the chunks towards `end` that their indexes rule out.
+   */
+  tagSpanAt(seq: number, filter: TagFilter, end = seq): TagSpan {
     if (seq <= this.coldLength) return (this.cold as ColdLog).tagSpanAt(seq, filter);
-    const { firstSeq, count } = this.chunkOf(seq);
-    return { from: firstSeq, to: firstSeq + count - 1, mayMatch: true };
+    const hashes = filter.leadingHashes(this.hashKey);
+    const [first, last] = [this.#indexOf(seq), this.#indexOf(end)];
+    const direction = Math.sign(last - first);
+    const isRuledOut = (index: number) => {
+      const { tags, count } = this.#chunks[index] as Chunk;
+      return tags === null || tags.lacksAll(hashes, count);
+    };
+    const mayMatch = !isRuledOut(first);
+    let reached = first;
+    for (let left = Math.min(Math.abs(last - first), SKIPPED_CHUNKS_MAX); left > 0; left -= 1) {
+      if (mayMatch || !isRuledOut(reached + direction)) break;
+      reached += direction;
+    }
+    const { firstSeq: from } = this.#chunks[Math.min(first, reached)] as Chunk;
+    const { firstSeq, count } = this.#chunks[Math.max(first, reached)] as Chunk;
+    return { from, to: firstSeq + count - 1, mayMatch };
   }
 
   /** The size of the tags of those messages at `from..to` that are in memory. */

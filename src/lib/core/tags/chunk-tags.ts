@@ -164,6 +164,19 @@ export class ChunkTags {
     this.#heads[bucket] = link + 1;
   }
 
+  /** Whether the index covers `count` messages, and shows that none of them has any of these hashes. */
+  lacksAll(hashes: readonly number[], count: number): boolean {
+    if (this.#indexed < count) return false;
+    const [links, heads] = [this.#links, this.#heads];
+    for (const hash of hashes) {
+      for (let next = heads[hash % heads.length] as number; next > 0; ) {
+        if (links[LINK * (next - 1)] === hash) return false;
+        next = links[LINK * (next - 1) + 2] as number;
+      }
+    }
+    return true;
+  }
+
   /** The indexed messages at `first..last` that have a tag with this hash, ascending. */
   messagesWith(hash: number, first: number, last: number): number[] {
     const links = this.#links;

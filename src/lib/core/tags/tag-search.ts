@@ -1,6 +1,6 @@
 /**
  * Finds the entries that match a filter, forwards or backwards, in small steps. One step covers a
- * chunk in memory, a block on disk, or a run of blocks that the index rules out. A caller that must
+ * chunk in memory, a block on disk, or a run of either that the index rules out. A caller that must
  * not stall the process yields between steps.
  */
 import type { TagSpan } from '../log/cold-log.ts';
@@ -30,7 +30,9 @@ export class TagSearch {
 
   /** The entries of the next step. */
   get span(): TagSpan {
-    return this.#log.tagSpanAt(this.#isBackward ? this.to : this.from, this.#filter);
+    const { from, to } = this;
+    if (this.#isBackward) return this.#log.tagSpanAt(to, this.#filter, from);
+    return this.#log.tagSpanAt(from, this.#filter, to);
   }
 
   /**

@@ -68,6 +68,11 @@ export class TagFilter {
     return this.alternatives.some((alternative) => alternative.every(hasTag));
   }
 
+  /** The hash of each alternative's first tag. Every match has one of them. */
+  leadingHashes(key: HashKey): readonly number[] {
+    return this.hashes(key).map(([hash]) => hash as number);
+  }
+
   /** The alternatives with each tag replaced by its hash, as the indexes use it. */
   hashes(key: HashKey): readonly (readonly number[])[] {
     if (this.#hashed?.key !== key) {
