@@ -5,13 +5,8 @@
  */
 import type { ServerResponse } from 'node:http';
 import type { Log } from '../core/log/log.ts';
-import {
-  ENTRIES_CHUNK_BYTES,
-  ENTRIES_CHUNK_MAX,
-  PREFETCH_BYTES,
-  READ_CHUNK_BYTES,
-} from '../http/limits.ts';
-import { prefetch } from '../http/prefetch.ts';
+import { ENTRIES_CHUNK_BYTES, ENTRIES_CHUNK_MAX, READ_CHUNK_BYTES } from '../http/limits.ts';
+import { pacedPrefetch } from '../http/prefetch.ts';
 import { endWith, readyForMore } from '../http/request-context.ts';
 import type { EventId } from '../wire/event-id.ts';
 import { tagsField } from '../wire/tags.ts';
@@ -39,9 +34,10 @@ export async function writeList(res: ServerResponse, log: Log, range: Range): Pr
     return;
   }
   const { truncations: cuts } = log;
+  const load = pacedPrefetch(log, to);
   res.write(LIST_START);
   for (let seq = from; seq <= to && !res.destroyed; ) {
-    const loaded = seq > log.coldLength ? to : await prefetch(log, seq, to, PREFETCH_BYTES);
+    const loaded = seq > log.coldLength ? to : await load(seq);
     // The log was truncated, or trimmed past this position. Abort, so that the partial list does
     // not look complete.
     if (log.truncations !== cuts || seq < log.start) {
@@ -80,10 +76,11 @@ export async function writeEntries(
   const { truncations: cuts } = log;
   let seq = from;
   let loaded = 0;
+  const load = pacedPrefetch(log, to);
   while (seq <= to && !res.destroyed && log.truncations === cuts && seq >= log.start) {
     const isCold = seq <= log.coldLength;
     if (isCold && seq > loaded) {
-      loaded = await prefetch(log, seq, to, PREFETCH_BYTES);
+      loaded = await load(seq);
       continue;
     }
     const chunkLimit = Math.min(isCold ? loaded : to, seq + ENTRIES_CHUNK_MAX - 1);

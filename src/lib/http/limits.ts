@@ -123,6 +123,8 @@ export const ENTRIES_CHUNK_BYTES = 64 * 1024;
 export const ENTRIES_CHUNK_MAX = 2048;
 /** How much a response reads from disk at once. Decoding it blocks the process for about 0.5 ms. */
 export const PREFETCH_BYTES = 256 * 1024;
+/** The pause between two such reads while appends arrive, in ms. */
+export const PREFETCH_PAUSE_MS = 2;
 /** How long a search for tags runs before it yields to other requests, in ms. */
 export const SEARCH_SLICE_MS = 1;
 /** The maximum number of matches in one step of such a search. */

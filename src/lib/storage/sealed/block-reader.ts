@@ -2,7 +2,6 @@
  * Reads the blocks and index parts of sealed segments through a cache. Every read is verified by
  * its checksum, so corrupt bytes are never returned; the block is marked as damaged instead.
  */
-import { promisify } from 'node:util';
 import { crc32 } from 'node:zlib';
 import { DamagedError } from '../../core/log/cold-log.ts';
 import { type Directory, indexFile, segmentFile } from '../directory.ts';
@@ -15,6 +14,7 @@ import { COLUMN, type PartName } from './segment-index.ts';
 
 const BLOCK_CACHE_BYTES = 8 * 1024 * 1024;
 const PART_CACHE_BYTES = 16 * 1024 * 1024;
+const PRELOAD_BUFFER_BYTES = 1024 * 1024;
 /** These errors describe the process, not the file. */
 const TRANSIENT_ERRORS = ['EMFILE', 'ENFILE', 'ENOMEM', 'EAGAIN', 'EINTR'];
 
@@ -32,6 +32,8 @@ export class BlockReader {
   readonly #parts = new LruCache<PartExtent, Uint8Array>(PART_CACHE_BYTES);
   /** The block of the previous call. A bulk reader requests it again for each entry. */
   #newest: { readonly id: number; readonly block: DecodedBlock } | null = null;
+  /** Reused, because V8 collects all garbage whenever many buffers were allocated. */
+  #preloadBuffer: Buffer | undefined;
   /** The number of blocks loaded from disk. */
   reads = 0;
 
@@ -85,9 +87,10 @@ export class BlockReader {
     return decoded;
   }
 
-  /** Caches the blocks `first..last` without blocking. `load` deals with any that fail. */
+  /** Caches the blocks `first..last` without blocking; one call at a time. `load` deals with any that fail. */
   async preload(segment: SealedSegment, first: number, last: number): Promise<void> {
-    const raws = await this.#readIntact(segment, first, last);
+    this.#preloadBuffer ??= Buffer.allocUnsafeSlow(PRELOAD_BUFFER_BYTES);
+    const raws = await this.#readIntact(segment, first, last, this.#preloadBuffer);
     for (const [index, raw] of raws.entries()) {
       // A truncation may have removed the block meanwhile.
       if (raw !== null && first + index < segment.blocks) this.#decode(segment, first + index, raw);
@@ -122,10 +125,10 @@ export class BlockReader {
   }
 
   /** The bytes of each of the blocks `first..last`; null for one that is unreadable or corrupt. */
-  async #readIntact(segment: SealedSegment, first: number, last: number) {
+  async #readIntact(segment: SealedSegment, first: number, last: number, into?: Buffer) {
     const base = segment.at(first, COLUMN.offset);
     const length = segment.at(last, COLUMN.end) - base;
-    const bytes = await this.#readAsync(segmentFile(segment.name), base, length);
+    const bytes = await this.#readAsync(segmentFile(segment.name), base, length, into);
     return Array.from({ length: last - first + 1 }, (_, index) => {
       const block = first + index;
       const [offset, end] = [segment.at(block, COLUMN.offset), segment.at(block, COLUMN.end)];
@@ -135,11 +138,16 @@ export class BlockReader {
   }
 
   /** Returns as many of the bytes as one read yields; none after an error. */
-  async #readAsync(name: string, offset: number, length: number): Promise<Buffer> {
+  async #readAsync(name: string, offset: number, length: number, into?: Buffer): Promise<Buffer> {
     const { disk } = this.#directory;
-    const bytes = Buffer.allocUnsafeSlow(length);
-    const fd = await promisify(disk.open)(this.#directory.pathOf(name), 'r').catch(() => null);
-    if (fd === null) return bytes.subarray(0, 0);
+    const bytes = into && length <= into.length ? into : Buffer.allocUnsafeSlow(length);
+    let fd: number;
+    try {
+      // A trip through the thread pool would cost more than this call.
+      fd = disk.openSync(this.#directory.pathOf(name), 'r');
+    } catch {
+      return bytes.subarray(0, 0);
+    }
     const count = await new Promise<number>((resolve) => {
       disk.read(fd, bytes, 0, length, offset, (error, read) => resolve(error ? 0 : read));
     });

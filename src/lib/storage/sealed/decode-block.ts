@@ -38,6 +38,8 @@ export class DecodedBlock implements ColdBlock {
     const times = new ChunkTimes();
     if (keyScratch.length < raw.length) keyScratch = new Uint8Array(raw.length);
     const keys = keyScratch;
+    const rawWords = new DataView(raw.buffer, raw.byteOffset, raw.length);
+    const keyWords = new DataView(keys.buffer);
     let tags: ChunkTags | null = null;
     let [index, textEnd, keyEnd, newest] = [0, 0, 0, timeBefore];
     /** The timestamp from the next entry on; null if it is unchanged. */
@@ -51,7 +53,17 @@ export class DecodedBlock implements ColdBlock {
       if (index === 0 && integerAt(raw, line + '{"seq":'.length) < firstSeq) continue;
       let at = digitsEnd(raw, digitsEnd(raw, line + '{"seq":'.length) + ',"epoch":'.length);
       if (raw[at + 2] === K) {
-        for (at += ',"key":"'.length; raw[at] !== QUOTE; at += 1) {
+        at += ',"key":"'.length;
+        for (
+          let word = rawWords.getInt32(at, true);
+          isPlainWord(word);
+          word = rawWords.getInt32(at, true)
+        ) {
+          keyWords.setInt32(keyEnd, word, true);
+          keyEnd += 4;
+          at += 4;
+        }
+        for (; raw[at] !== QUOTE; at += 1) {
           if (raw[at] === BACKSLASH) at += 1;
           keys[keyEnd++] = raw[at] as number;
         }
@@ -122,6 +134,15 @@ export class DecodedBlock implements ColdBlock {
 /** Two offsets and, at worst, a timestamp. */
 const ENTRY_BYTES = 20;
 const SCRATCH_BYTES_MAX = 1024 * 1024;
+
+/** Whether none of four ASCII bytes is a quote or a backslash. */
+function isPlainWord(word: number): boolean {
+  const quotes = word ^ 0x22222222;
+  const slashes = word ^ 0x5c5c5c5c;
+  return (
+    ((((quotes - 0x01010101) & ~quotes) | ((slashes - 0x01010101) & ~slashes)) & 0x80808080) === 0
+  );
+}
 
 function digitsEnd(bytes: Uint8Array, start: number): number {
   let end = start;
