@@ -1,4 +1,5 @@
 /** Searches, conditions and sizes of a log with tags, compared with a plain list of tag strings. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { bytesOf, Log } from '../../../../src/lib/core/log/log.ts';
@@ -9,6 +10,7 @@ import {
 } from '../../../../src/lib/core/log/messages.ts';
 import { CHUNK_TAGS_MAX } from '../../../../src/lib/core/tags/chunk-tags.ts';
 import { Condition } from '../../../../src/lib/core/tags/condition.ts';
+import { TagSearch } from '../../../../src/lib/core/tags/tag-search.ts';
 import { range } from '../../../support/range.ts';
 import { Dice, seeds } from '../../support.ts';
 import { filterOf, naiveMatches, searchAll, tagged, WRITER } from './support.ts';
@@ -113,6 +115,12 @@ describe('a log with tags', () => {
       }
     });
   }
+
+  it('finds nothing in a block without tags, which a damaged index cannot rule out', () => {
+    const search = new TagSearch(logOf(['', '']), filterOf('a'), 1, 2);
+    assert.deepEqual(search.step(10, { from: 1, to: 2, mayMatch: true }), []);
+    assert.ok(search.isDone);
+  });
 
   it('takes many tags in one append after all its entries were truncated or trimmed', () => {
     for (const start of [1, 3]) {
