@@ -1,6 +1,6 @@
 /**
  * The consumers on a master: it takes over their table, creates and deletes them, runs their timers,
- * and tells requests when a majority has a version. See `table.ts` for what is replicated, and
+ * and completes requests once a majority has their version. See `table.ts` for what is replicated, and
  * `consumer.ts` for one consumer.
  */
 import { unlessDamaged } from '../log/cold-log.ts';
