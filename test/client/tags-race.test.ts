@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ConflictError, type ReplicatedLogClient } from '../../src/client.ts';
+import { runsOf } from '../../src/lib/client/append/bulk-builder.ts';
+import type { PendingAppend } from '../../src/lib/client/append/pending-append.ts';
 import { startMembers } from '../support/members.ts';
 import { missingHistory, OldRelease } from '../support/old-release.ts';
 import { range } from '../support/range.ts';
@@ -84,5 +86,17 @@ describe('a master that predates tags', { skip: missingHistory }, () => {
     }
     const page = await client.read();
     assert.deepEqual([page.messages, page.position], [plain, undefined]);
+  });
+});
+
+describe('the lines of a bulk request', () => {
+  it('keep plain appends apart from those with tags or conditions', () => {
+    const options: object[] = [{}, {}, { tags: [['a']] }, { unless: { tags: ['a'] } }, {}];
+    const appends = options.map((each) => ({ w: 1, deadline: 0, ...each }) as PendingAppend);
+    const runs = runsOf(appends, { pollMs: 0, stepMs: 100 }, 250);
+    assert.deepEqual(
+      runs.map((run) => run.appends.length),
+      [2, 2, 1],
+    );
   });
 });

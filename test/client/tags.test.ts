@@ -205,12 +205,15 @@ describe('an append with tags', () => {
         let text = '';
         for await (const chunk of req) text += chunk;
         paths.push(`${req.url}`);
-        const {
-          tags,
-          unless,
-          keys = [JSON.parse(`${req.headers['idempotency-key']}`)],
-        } = JSON.parse(text);
-        if (tags ?? unless) return json(res, status, problem(status, name));
+        const lines = text
+          .trim()
+          .split('\n')
+          .map((line) => JSON.parse(line));
+        if (lines.some(({ tags, unless }) => tags ?? unless))
+          return json(res, status, problem(status, name));
+        const keys = lines.flatMap(
+          (line) => line.keys ?? [JSON.parse(`${req.headers['idempotency-key']}`)],
+        );
         if (!stored.includes(keys[0])) stored.push(...keys);
         const [body, count] = [{ ...RECEIPT, seq: stored.indexOf(keys[0]) + 1 }, keys.length];
         if (req.url === '/messages') return json(res, 201, body);

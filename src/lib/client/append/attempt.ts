@@ -12,7 +12,7 @@ import type { NodePool } from '../node-pool.ts';
 import { type Receipt, readReceipt } from '../responses.ts';
 import type { StallWarning } from '../stall-warning.ts';
 import { type Transport, toClientError } from '../transport.ts';
-import { type Run, requestOf, runsOf, waitMsOf } from './bulk-builder.ts';
+import { type Run, requestOf, runsOf, usesTags, waitMsOf } from './bulk-builder.ts';
 import { type BulkSender, type Encoding, FallbackError, mayHaveArrived } from './bulk-sender.ts';
 import type { Carrier, PendingAppend } from './pending-append.ts';
 
@@ -344,10 +344,6 @@ export class Attempt implements Carrier {
 /** RFC 7240 has only whole seconds, so only nodes are asked for fractions; a mock may not read them. */
 function waitStepMsOf({ health }: BulkSender): number {
   return health.isNode ? 100 : 1000;
-}
-
-function usesTags({ tags, unless }: PendingAppend): boolean {
-  return tags !== undefined || unless !== undefined;
 }
 
 function groupOf(append: PendingAppend | undefined, waitMs: number): string {

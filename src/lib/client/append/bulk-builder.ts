@@ -28,7 +28,13 @@ export function waitMsOf(
 
 /** Whether two appends can be in the same run if they are consecutive and wait equally long. */
 export function canShareRun(previous: PendingAppend, next: PendingAppend): boolean {
+  // An older node rejects a whole line with tags, and later lines would overtake its plain appends.
+  if (usesTags(previous) !== usesTags(next)) return false;
   return previous.w === next.w && !previous.isBatch && !next.isBatch;
+}
+
+export function usesTags({ tags, unless }: PendingAppend): boolean {
+  return tags !== undefined || unless !== undefined;
 }
 
 export function runsOf(
