@@ -78,7 +78,7 @@ describe('a log with tags', () => {
     });
   }
 
-  it('tells apart tags with the same hash', () => {
+  it('distinguishes tags with the same hash', () => {
     const { hashKey } = new Log();
     const byHash = new Map<number, string>();
     let pair: string[] = [];
