@@ -427,6 +427,10 @@ paths:
           description: The seq of the first message to keep.
           schema: { $ref: '#/components/schemas/Position' }
           example: 5001
+        - name: Log-Id
+          in: header
+          description: The `Log-Id` of an earlier response. If the cluster now has a different log, the response is 412.
+          schema: { type: string }
         - $ref: '#/components/parameters/Prefer'
         - $ref: '#/components/parameters/IfMatch'
       responses:
@@ -3358,6 +3362,14 @@ components:
             required: { $ref: '#/components/schemas/Position' }
             available: { $ref: '#/components/schemas/Position' }
             nodes: { $ref: '#/components/schemas/Position' }
+        limits:
+          description: '`MAX_LOG_BYTES` and the `RETAIN_*` settings, as far as they are set'
+          type: object
+          properties:
+            maxLogBytes: { $ref: '#/components/schemas/Position' }
+            retainMessages: { $ref: '#/components/schemas/Position' }
+            retainBytes: { $ref: '#/components/schemas/Position' }
+            retainMs: { $ref: '#/components/schemas/Position' }
         waiting:
           description: The number of clients that are waiting for acknowledgements
           $ref: '#/components/schemas/Count'

@@ -41,6 +41,7 @@ import {
   rangeOf,
   requireWaitMs,
   type TailOptions,
+  type TrimOptions,
   type WaitOptions,
   type Written,
 } from './lib/client/options.ts';
@@ -111,6 +112,7 @@ export type {
   ReadConcern,
   ReadOptions,
   TailOptions,
+  TrimOptions,
   WaitOptions,
 } from './lib/client/options.ts';
 export type { TagFilter, Tags, Unless } from './lib/client/tags.ts';
@@ -391,9 +393,16 @@ export class ReplicatedLogClient {
   /**
    * Deletes the committed messages before seq `before`, and resolves with the new start of the log.
    * Waits for a master as `append` does.
+   * @throws ProblemError `precondition-failed` if the cluster's log is not `logId`
    */
-  async trim(before: number, options: CallOptions = {}): Promise<number> {
-    const request = { call: 'trim', method: 'DELETE', path: `/messages?before=${before}` } as const;
+  async trim(before: number, options: TrimOptions = {}): Promise<number> {
+    const { logId = null } = options;
+    const request = {
+      call: 'trim',
+      method: 'DELETE',
+      path: `/messages?before=${before}`,
+      headers: logId === null ? {} : { 'log-id': logId },
+    } as const;
     const read = ({ start }: { start: number }, { status }: Response) => {
       return { start, status: ackStatusOf(status) };
     };

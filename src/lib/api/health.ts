@@ -3,6 +3,7 @@
  * call them.
  */
 import type { Master } from '../core/master.ts';
+import { KEEP_ALL } from '../core/retention.ts';
 import { HttpProblem, problemOf } from '../http/problems.ts';
 import { parseQuery } from '../http/query.ts';
 import { type RequestContext, sendJson } from '../http/request-context.ts';
@@ -103,5 +104,14 @@ function masterPart(master: Master, now: number): object {
     secondaries: master.secondaries(now),
     ...(readers.length === 0 ? {} : { readers }),
     ...(fencedBy === null ? {} : { fenced: { byEpoch: fencedBy || null } }),
+    ...limitsPart(master),
   };
+}
+
+/** `MAX_LOG_BYTES` and the retention settings, as far as they are set. */
+function limitsPart({ config: { logBytesMax, retention = KEEP_ALL } }: Master): object {
+  const { messages: retainMessages, bytes: retainBytes, ms: retainMs } = retention;
+  const all = { maxLogBytes: logBytesMax, retainMessages, retainBytes, retainMs };
+  const set = Object.entries(all).filter(([, value]) => value > 0);
+  return set.length === 0 ? {} : { limits: Object.fromEntries(set) };
 }

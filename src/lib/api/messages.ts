@@ -154,13 +154,24 @@ export function trimRoute(port: NodePort): Route {
       );
     }
     const { deadline, applied } = readWait(port, context);
-    if (port.core.activeMaster !== null) requireConditions(context.req, logEtags(port.core));
+    if (port.core.activeMaster !== null) {
+      requireLogId(context, port.core);
+      requireConditions(context.req, logEtags(port.core));
+    }
     const targetStart = await awaitTrim(port, before, deadline);
     const { start } = port.core.log;
     const headers = [...context.logHeaders(), ...applied];
     sendJson(context.res, start < targetStart ? 202 : 200, JSON.stringify({ start }), headers);
   };
   return { ...route('DELETE', '/messages', 'client', JSON_ONLY, trim), isConditional: true };
+}
+
+/** Throws a 412 if the `Log-Id` of the request names another log, in which its seqs mean other messages. */
+function requireLogId({ req }: RequestContext, { logId }: LogView): void {
+  const expected = req.headers['log-id'];
+  if (expected === undefined || logId === null || expected === encodeURIComponent(logId)) return;
+  const detail = "'Log-Id' is not met: the cluster now has a different log; nothing was changed";
+  throw new HttpProblem('precondition-failed', detail);
 }
 
 /**

@@ -74,6 +74,13 @@ export interface MasterHealth extends MemberHealth {
   readonly damaged?: readonly DamagedRange[];
   /** Present if a newer master exists. This master has then stepped down permanently. */
   readonly fenced?: { readonly byEpoch: number | null };
+  /** `MAX_LOG_BYTES` and the `RETAIN_*` settings, as far as they are set. */
+  readonly limits?: {
+    readonly maxLogBytes?: number;
+    readonly retainMessages?: number;
+    readonly retainBytes?: number;
+    readonly retainMs?: number;
+  };
 }
 
 /** Fields of all roles except the master. */

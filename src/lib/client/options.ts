@@ -47,6 +47,11 @@ export interface CallOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
+export interface TrimOptions extends CallOptions {
+  /** Trim only this log: the `logId` of the page that `before` was taken from. Default any log. */
+  readonly logId?: string | null | undefined;
+}
+
 /** The consistency level of a read; see `ConcernOptions`. */
 export type ReadConcern = ShownConcern | 'linearizable';
 

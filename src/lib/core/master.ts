@@ -67,7 +67,7 @@ const FIXED_MEMBERS: Rejection = { kind: 'rejected', problem: 'fixed-members' };
 export class Master extends Role {
   /** To be used only while `writeRejection` is null. The caller must call `flush` after a change. */
   readonly consumers: Coordinator;
-  readonly #config: MasterConfig;
+  readonly config: MasterConfig;
   readonly #effects: MasterEffects;
   readonly #cluster: Cluster;
   readonly #tracker: WriteConcernTracker;
@@ -104,7 +104,7 @@ export class Master extends Role {
         ? new FixedVoters(replica, config.quorumAppend)
         : new ListedVoters(member.membership, member.acceptsLoss);
     this.#member = member;
-    this.#config = config;
+    this.config = config;
     this.#effects = effects;
     this.#tracker = new WriteConcernTracker(config.secondaries.length + 1);
     // During shutdown, treat every entry as awaited so that no frame lingers.
@@ -237,7 +237,7 @@ export class Master extends Role {
 
   /** Which members report that they cannot connect to this master, and why; null if none does. */
   get unreachableReason(): string | null {
-    return unreachableReason(this.#cluster, this.#config.nodeId);
+    return unreachableReason(this.#cluster, this.config.nodeId);
   }
 
   /** Cancels a membership change; see `MemberChanges.cancel`. */
@@ -489,7 +489,7 @@ export class Master extends Role {
       this.consumers.tick(now);
       this.#retention.enforce(now, this.#cluster.members);
       this.#tracker.endAll('trimmed', this.log.start - 1);
-      this.#cluster.expireReaders(now, this.#config.readerExpiryMs ?? READER_EXPIRY_MS);
+      this.#cluster.expireReaders(now, this.config.readerExpiryMs ?? READER_EXPIRY_MS);
       for (const peer of this.#cluster.peers) peer.tick(now, random);
       this.#logStall(now);
     }
@@ -641,7 +641,7 @@ export class Master extends Role {
   /** Whether appends require a quorum and there is none. */
   #isQuorumMissing(): boolean {
     const { required, available } = this.quorum();
-    return this.#config.quorumAppend && available < required;
+    return this.config.quorumAppend && available < required;
   }
 
   /**

@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 
 export const METHODS = 'GET, HEAD, POST, PUT, DELETE';
 const REQUEST_HEADERS =
-  'Authorization, Content-Type, Idempotency-Key, Log-After-Key, Prefer, If-Match, If-None-Match, Last-Event-ID, Traceparent, X-Request-Id, Accept';
+  'Authorization, Content-Type, Idempotency-Key, Log-After-Key, Log-Id, Prefer, If-Match, If-None-Match, Last-Event-ID, Traceparent, X-Request-Id, Accept';
 const EXPOSED_HEADERS =
   'Log-Id, Log-Committed, Log-Start, Log-Length, Log-Epoch, Log-Position, ETag, Location, Retry-After, X-Request-Id, Preference-Applied, Allow';
 /**

@@ -134,7 +134,7 @@ export class ForwardedRequest implements Forwardable {
   #fetch({ master, waitMs, scope }: ForwardAttempt): Promise<Response> {
     const { req, requestId, path, query } = this.#context;
     const headers: Record<string, string> = { [FORWARDED]: '1', 'x-request-id': requestId };
-    for (const name of ['authorization', 'traceparent', ...CONDITIONS]) {
+    for (const name of ['authorization', 'traceparent', 'log-id', ...CONDITIONS]) {
       const value = req.headers[name];
       if (typeof value === 'string') headers[name] = value;
     }
