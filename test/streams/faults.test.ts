@@ -1,5 +1,7 @@
 /** Streams gateways under master and gateway failures, and during compaction. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { get, type IncomingMessage } from 'node:http';
 import { describe, it } from 'node:test';
 import { DurableStream, IdempotentProducer, stream } from '@durable-streams/client';
 import { clientOf } from '../client/support.ts';
@@ -10,7 +12,7 @@ import { freePort } from '../support/port.ts';
 import { range } from '../support/range.ts';
 import { openRaw } from '../support/raw.ts';
 import { waitFor } from '../support/wait.ts';
-import { runStreams, startGateway } from './gateway.ts';
+import { runStreams, startGateway, untilLogged } from './gateway.ts';
 
 const TEXT = { 'content-type': 'text/plain' };
 const put = (url: string, body = '', headers = {}) =>
@@ -62,6 +64,17 @@ describe('the official client', () => {
     assert.deepEqual(read, numbers);
     assert.deepEqual(await (await fetch(`${(await start()).url}/chat`)).json(), numbers);
   });
+
+  it('appends 2,500 messages of 1 KB at once, and reads all of them with live: false', async (t) => {
+    const { master } = await startCluster(t, { count: 1 });
+    const url = `${(await startGateway(t, [master])).url}/chat`;
+    const chat = await DurableStream.create({ url, contentType: 'application/json' });
+    const [numbers, text] = [range(1, 2500), 'x'.repeat(1000)];
+    await Promise.all(numbers.map((number) => chat.append(JSON.stringify({ number, text }))));
+    await chat.append(JSON.stringify({ number: 0 }));
+    const read = await (await stream<{ number: number }>({ url, live: false })).json();
+    assert.equal(read.map(({ number }) => number).join(), [...numbers, 0].join());
+  });
 });
 
 describe('a gateway', () => {
@@ -111,7 +124,10 @@ describe('a gateway', () => {
       careful.run.output.includes('streams-foreign-message'),
     );
     assert.equal((await clientOf([master]).get(1)).message, 'Hello');
+    const status = async () => JSON.parse(await textAt(`${careful.url}/readyz`)).status;
+    assert.equal(await status(), 'degraded');
     await startGateway(t, [master], ['--garbage-bytes', '0', '--drop-foreign']);
+    await waitFor('the warning to end', async () => (await status()) === 'ok');
     await waitFor(
       'the log to be trimmed',
       async () => (await clientOf([master]).read({ last: 0 })).start > 1,
@@ -124,18 +140,18 @@ describe('a gateway', () => {
     assert.equal(await clientOf([master]).trim(2), 2);
     const port = await freePort();
     const run = runStreams(t, [master], ['--port', `${port}`]);
-    await waitFor('the gateway to listen', () => run.output.includes('listening'));
+    await untilLogged({ run }, 'streams-no-snapshot');
     await waitFor('the "no snapshot" error', async () =>
       /no snapshot/.test(await textAt(`http://127.0.0.1:${port}/a`)),
     );
     await waitFor('the failed request to be logged', () =>
       /streams-request-failed.*503/.test(run.output),
     );
-    await mustAppend(master, { message: 'streams/3 ["id",2,{}]\n' });
+    await mustAppend(master, { message: 'streams/9 ["id",2,{}]\n' });
     const { code, errors } = await run.ended;
     assert.deepEqual(
       [code, errors],
-      [1, 'replicated-log: the log uses the newer format streams/3: upgrade this gateway\n'],
+      [1, 'replicated-log: the log uses the newer format streams/9: upgrade this gateway\n'],
     );
   });
 
@@ -154,6 +170,29 @@ describe('a gateway', () => {
     });
     assert.equal((await put(`${url}/a`, 'new')).status, 201);
     assert.equal(await textAt(`${url}/a`), 'new');
+  });
+
+  it('logs only JSON while no node responds', async (t) => {
+    const run = runStreams(t, [{ url: `http://127.0.0.1:${await freePort()}` }]);
+    await untilLogged({ run }, 'streams-retrying');
+    assert.equal(run.errors, '');
+  });
+
+  it('survives 100 stalled SSE readers with a heap of 96 MiB', async (t) => {
+    const { master } = await startCluster(t, { count: 1 });
+    const heap = { NODE_OPTIONS: '--max-old-space-size=96' };
+    const { url } = await startGateway(t, [master], [], heap);
+    await put(`${url}/a`);
+    const body = `${'x'.repeat(63)}\n`.repeat(16 * 1024);
+    for (const _ of range(1, 12)) await fetch(`${url}/a`, { method: 'POST', headers: TEXT, body });
+    const stall = async () => {
+      const [response] = await once(get(`${url}/a?offset=-1&live=sse`), 'response');
+      t.after(() => response.destroy());
+      return response.on('error', () => {}) as IncomingMessage;
+    };
+    const [first] = await Promise.all(range(1, 100).map(stall));
+    assert.equal((await textAt(`${url}/a`)).length, 12 * body.length);
+    assert.equal(first?.statusCode, 200);
   });
 
   it('ends live reads cleanly on SIGTERM, so that clients can resume at another gateway', async (t) => {

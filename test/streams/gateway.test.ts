@@ -6,19 +6,11 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { startCluster } from '../support/local.ts';
 import { waitFor } from '../support/wait.ts';
-import { runStreams, startGateway } from './gateway.ts';
+import { runStreams, senderTo, startGateway } from './gateway.ts';
 
 async function startAndConnect(t: TestContext, args: readonly string[] = [], variables = {}) {
   const { master } = await startCluster(t, { count: 1 });
-  const { url } = await startGateway(t, [master], args, variables);
-  return async (method: string, path: string, body: string | null = null, extraHeaders = {}) => {
-    const headers = { 'content-type': 'text/plain', ...extraHeaders };
-    const response = await fetch(url + path, { method, headers, body });
-    const text = await response.text();
-    const problem =
-      response.status < 400 || text === '' ? '' : JSON.parse(text).type.replace('/problems/', ' ');
-    return { summary: response.status + problem, text, headers: response.headers };
-  };
+  return senderTo(await startGateway(t, [master], args, variables));
 }
 
 const producer = (epoch: number, seq: number) => {
@@ -46,6 +38,16 @@ const STEPS: readonly (readonly [string, string | null, object, string, string?]
     { 'stream-expires-at': '2999-01-01T00:00:00Z', 'stream-ttl': '1' },
     '400 bad-request',
   ],
+  ['PUT /c', null, { 'stream-expires-at': '2999-02-31T00:00:00Z' }, '400 bad-request'],
+  ['PUT /c', null, { 'stream-expires-at': '2999-02-01T24:00:00Z' }, '400 bad-request'],
+  ['PUT /c', 'x', { 'content-encoding': 'gzip' }, '415 unsupported-media-type'],
+  ['POST /a', 'x', { 'content-encoding': 'gzip' }, '415 unsupported-media-type'],
+  ['PUT /__ds/subscriptions/s', '{}', JSON_TYPE, '404 no-subscriptions'],
+  ['PUT /v1/%5F_ds/subscriptions/s', '{}', JSON_TYPE, '404 no-subscriptions'],
+  ['PUT /caf%C3%A9~', null, {}, '201'],
+  ['POST /caf%c3%a9%7E', 'x', {}, '204'],
+  ['PUT /d', null, { 'stream-forked-from': '/%63af%c3%a9~' }, '201'],
+  ['DELETE /%64', null, {}, '204'],
   ['PUT /c', null, { 'stream-ttl': '01' }, '400 bad-request'],
   ['PUT /c', null, { 'content-type': 'text' }, '400 bad-request'],
   ['POST /c', 'x', {}, '404 no-stream'],
@@ -88,7 +90,7 @@ const STEPS: readonly (readonly [string, string | null, object, string, string?]
   ],
   ['PUT /c', null, { ...FORK, ...JSON_TYPE }, '409 type-differs'],
   ['PUT /c', null, { ...FORK, ...NO_TYPE }, '201', 'content-type: text/plain'],
-  ['POST /a', null, CLOSE, '204', 'stream-closed: true'],
+  ['POST /a', null, { ...CLOSE, 'content-type': 'malformed' }, '204', 'stream-closed: true'],
   ['POST /a', 'x', {}, '409 closed', 'stream-closed: true'],
   ['GET /a?offset=now&live=long-poll', null, {}, '204', 'stream-closed: true'],
   ['DELETE /a', null, {}, '204'],
@@ -161,24 +163,86 @@ describe('replicated-log streams', () => {
     assert.equal((await send('GET', '/a')).text, text);
   });
 
-  it('paginates a long stream, but returns an append larger than a log message whole', async (t) => {
+  it('returns a long stream whole, paginates it for long polls, and has caches revalidate both', async (t) => {
     const send = await startAndConnect(t);
-    const texts = ['😀'.repeat(500_000), 'ä'.repeat(10)];
-    await send('PUT', '/a', texts[0]);
-    await send('POST', '/a', texts[1]);
-    const first = await send('GET', '/a');
-    const second = await send('GET', `/a?offset=${first.headers.get('stream-next-offset')}`);
-    assert.deepEqual([first.text, second.text], texts);
+    const [large, small] = ['😀'.repeat(500_000), 'ä'.repeat(10)];
+    await send('PUT', '/a', large);
+    await send('POST', '/a', small);
+    const [whole, page] = [
+      await send('GET', '/a'),
+      await send('GET', '/a?offset=-1&live=long-poll'),
+    ];
+    assert(whole.text === large + small && page.text === large, 'wrong data');
     assert.deepEqual(
-      [first, second].map(({ headers }) => [
+      [whole, page].map(({ headers }) => [
         headers.get('stream-up-to-date'),
         headers.get('cache-control'),
       ]),
       [
-        [null, 'public, max-age=60'],
         ['true', 'public, no-cache'],
+        [null, 'public, no-cache'],
       ],
     );
+  });
+
+  it('accepts 10 MiB of control characters, which JSON escapes to six times that, and returns 413 above', async (t) => {
+    const send = await startAndConnect(t);
+    const text = '\u0001'.repeat(10 * 1024 * 1024);
+    assert.equal((await send('PUT', '/a', text)).summary, '201');
+    assert.equal((await send('POST', '/a', `${text}x`)).summary, '413 content-too-large');
+    assert((await send('GET', '/a')).text === text, 'wrong data');
+  });
+
+  it('returns 410 for an offset of an earlier fork at the path, and accepts inherited offsets', async (t) => {
+    const send = await startAndConnect(t);
+    const endOf = async (...request: Parameters<typeof send>) =>
+      `${(await send(...request)).headers.get('stream-next-offset')}`;
+    const [first, second] = [await endOf('PUT', '/a', 'one'), await endOf('POST', '/a', 'two')];
+    assert.equal(await endOf('PUT', '/f', null, FORK), second);
+    const own = await endOf('POST', '/f', 'old');
+    assert(own > second, 'offsets must be sortable');
+    await send('DELETE', '/f');
+    await send('PUT', '/f', 'new', { ...FORK, 'stream-fork-offset': first });
+    for (const text of ['new', 'new']) await send('POST', '/f', text);
+    for (const offset of [own, second])
+      assert.equal((await send('GET', `/f?offset=${offset}`)).summary, '410 old-offset');
+    const stale = { 'stream-forked-from': '/f', 'stream-fork-offset': own };
+    assert.equal((await send('PUT', '/g', null, stale)).summary, '400 bad-offset');
+    await send('PUT', '/g', null, { 'stream-forked-from': '/f' });
+    for (const path of ['/a', '/f']) await send('DELETE', path);
+    assert.equal((await send('GET', `/g?offset=${first}`)).text, 'newnewnew');
+  });
+
+  it('returns 412 if If-Match or If-None-Match is not met, and lets one of several writers win', async (t) => {
+    const send = await startAndConnect(t);
+    const UNMET = '412 precondition-failed';
+    assert.equal((await send('PUT', '/a', 'x', { 'if-match': '*' })).summary, UNMET);
+    assert.equal((await send('PUT', '/a', 'x', { 'if-none-match': '*' })).summary, '201');
+    assert.equal((await send('PUT', '/a', 'x', { 'if-none-match': '*' })).summary, UNMET);
+    const seen = { 'if-match': `"other", ${(await send('GET', '/a')).headers.get('etag')}` };
+    assert.equal((await send('GET', '/a', null, seen)).summary, '200');
+    const racing = await Promise.all([1, 2, 3].map(() => send('POST', '/a', 'y', seen)));
+    assert.deepEqual(racing.map(({ summary }) => summary).sort(), ['204', UNMET, UNMET]);
+    for (const method of ['GET', 'DELETE'])
+      assert.equal((await send(method, '/a', null, seen)).summary, UNMET);
+    assert.equal((await send('GET', '/a')).text, 'xy');
+    assert.equal((await send('DELETE', '/a', null, { 'if-match': '*' })).summary, '204');
+  });
+
+  it('keeps a stream with a TTL alive under an SSE reader and under a long poll', async (t) => {
+    const send = await startAndConnect(t, ['--long-poll', '600']);
+    const readers = [];
+    for (const live of ['sse', 'long-poll']) {
+      await send('PUT', `/${live}`, null, { 'stream-ttl': '4' });
+      readers.push(send('GET', `/${live}?offset=-1&live=${live}`));
+    }
+    await send('PUT', '/unread', null, { 'stream-ttl': '5' });
+    await waitFor('the unread stream to expire', async () => {
+      return (await send('HEAD', '/unread')).summary === '404';
+    });
+    for (const path of ['/sse', '/long-poll'])
+      assert.equal((await send('POST', path, 'alive', CLOSE)).summary, '204');
+    for (const { text } of await Promise.all(readers)) assert.match(text, /alive/);
   });
 
   it('preserves JSON text verbatim, and returns 410 for an offset of an earlier stream at the path', async (t) => {
@@ -229,7 +293,13 @@ describe('replicated-log streams', () => {
       ['401 read-only-token', '201', '200', '401 unauthorized'],
     );
     const { headers } = await send('GET', '/a', null, { authorization: 'Bearer reads' });
-    assert.match(headers.get('cache-control') ?? '', /^private/);
+    assert.equal(headers.get('cache-control'), 'private, no-cache');
+    await send('POST', '/a', 'one', { authorization: 'Bearer writes' });
+    const { headers: end } = await send('HEAD', '/a', null, { authorization: 'Bearer reads' });
+    await send('POST', '/a', 'two', { authorization: 'Bearer writes' });
+    const next = `/a?live=long-poll&offset=${end.get('stream-next-offset')}`;
+    const poll = await send('GET', next, null, { authorization: 'Bearer reads' });
+    assert.equal(poll.headers.get('cache-control'), 'private, no-cache');
   });
 
   it('allows the origins in --cors, and returns 403 for others', async (t) => {

@@ -23,6 +23,35 @@ export function runStreams(
   return run;
 }
 
+export interface GatewayResponse {
+  /** The status, followed by the problem type if there is one. */
+  readonly summary: string;
+  readonly text: string;
+  readonly headers: Headers;
+}
+
+/** Returns a function that sends requests to a gateway, with `text/plain` as the default type. */
+export function senderTo({ url }: Pick<GatewayRun, 'url'>) {
+  return async (
+    method: string,
+    path: string,
+    body: string | Buffer | null = null,
+    extraHeaders = {},
+  ): Promise<GatewayResponse> => {
+    const headers = { 'content-type': 'text/plain', ...extraHeaders };
+    const response = await fetch(url + path, { method, headers, body });
+    const text = await response.text();
+    const problem =
+      response.status < 400 || text === '' ? '' : JSON.parse(text).type.replace('/problems/', ' ');
+    return { summary: response.status + problem, text, headers: response.headers };
+  };
+}
+
+/** Resolves when the gateway has logged this event. */
+export async function untilLogged({ run }: Pick<GatewayRun, 'run'>, event: string): Promise<void> {
+  await waitFor(`the event ${event}`, () => run.output.includes(`"event":"${event}"`));
+}
+
 /** Starts a gateway, and resolves when it has loaded the streams. */
 export async function startGateway(...all: Parameters<typeof runStreams>): Promise<GatewayRun> {
   const run = runStreams(...all);

@@ -44,10 +44,17 @@ function configuredNodes(call: Call): readonly string[] | null {
   return nodes.length > 0 ? nodes : null;
 }
 
-/** Creates a client for the configured nodes. It warns on stderr when retries keep failing. */
-export function clientOf(call: Call, options: Partial<ClientOptions> = {}): ReplicatedLogClient {
+/**
+ * Creates a client for the configured nodes.
+ * @param report called when retries keep failing; by default it prints to stderr
+ */
+export function clientOf(
+  call: Call,
+  options: Partial<ClientOptions> = {},
+  report = note,
+): ReplicatedLogClient {
   const nodes = options.nodes ?? configuredNodes(call) ?? DEFAULT_NODES;
-  const warn = warnOnce();
+  const warn = warnOnce(report);
   const onRetry = (retry: Retry) => {
     options.onRetry?.(retry);
     warn(retry);
@@ -69,8 +76,8 @@ export function fetchAllHealth(call: Call): Promise<NodeResponse[]> {
   );
 }
 
-/** Returns an `onRetry` that prints the nodes and the error once per series of failures. */
-function warnOnce(): (retry: Retry) => void {
+/** Returns an `onRetry` that reports the nodes and the error once per series of failures. */
+function warnOnce(report: (text: string) => void): (retry: Retry) => void {
   let hasWarned = false;
   return (retry) => {
     const { nodes, error, failures, failingMs, pauseMs } = retry;
@@ -79,7 +86,7 @@ function warnOnce(): (retry: Retry) => void {
     if (hasWarned || failingMs + pauseMs < warnAfterMs) return;
     const { message } = error;
     const mentionsNode = nodes.some((url) => message.includes(url));
-    note(`still trying${mentionsNode ? '' : ` ${nodes.join(', ')}`}: ${message}`);
+    report(`still trying${mentionsNode ? '' : ` ${nodes.join(', ')}`}: ${message}`);
     hasWarned = true;
   };
 }

@@ -10,12 +10,18 @@ import { isUtf8 } from 'node:buffer';
 export type Limits = readonly [stream: number, all: number];
 export type Producer = readonly [id: string, epoch: number, seq: number];
 /**
- * A position in a stream: the stream's `origin` (the creation time of the stream, or of its fork
- * source) and a byte offset.
+ * A position in a stream: the `origin` of the stream to which the byte before it was appended, and
+ * a byte offset.
  */
 export type Offset = readonly [origin: number, bytes: number];
 
-export interface Create {
+/** `If-Match` and `If-None-Match`, each as a list of stream versions, or `*`. */
+export interface Preconditions {
+  readonly ifMatch?: readonly string[] | undefined;
+  readonly ifNoneMatch?: readonly string[] | undefined;
+}
+
+export interface Create extends Preconditions {
   readonly op: 'create';
   readonly path: string;
   readonly type?: string | undefined;
@@ -28,11 +34,13 @@ export interface Create {
    * `sub` is the number of bytes or JSON values to also copy from the append that follows `offset`.
    */
   readonly fork?: Readonly<{ path: string; offset?: Offset | undefined; sub: number }> | undefined;
+  /** Gives a fork its own origin. Forks that were written in format 2 share that of their source. */
+  readonly hasOwnOrigin?: true | undefined;
   readonly close?: true | undefined;
   readonly limits: Limits;
 }
 
-export interface Append {
+export interface Append extends Preconditions {
   readonly op: 'append';
   readonly path: string;
   readonly type?: string | undefined;
@@ -43,18 +51,32 @@ export interface Append {
   readonly limits: Limits;
 }
 
+export interface Delete extends Preconditions {
+  readonly op: 'delete';
+  readonly path: string;
+}
+
 export type Command =
   | Create
   | Append
+  | Delete
   /** `use` records a read, which renews the stream; `look` only checks whether it has expired. */
-  | { readonly op: 'delete' | 'use' | 'look'; readonly path: string }
+  | { readonly op: 'use' | 'look'; readonly path: string }
   /**
    * `sweep` frees expired streams. `begin` marks a snapshot's position; its parts follow,
    * interleaved with other commands.
    */
   | { readonly op: 'sweep' | 'begin' }
-  /** Belongs to the snapshot that began at seq `of`. For `end`, `index` is the number of parts. */
-  | { readonly op: 'part' | 'end'; readonly of: number; readonly index: number };
+  | SnapshotStep;
+
+/** Belongs to the snapshot that began at seq `of`. For `end`, `index` is the number of parts. */
+interface SnapshotStep {
+  readonly op: 'part' | 'end';
+  readonly of: number;
+  readonly index: number;
+  /** Whether the snapshot contains a fork with its own origin. */
+  readonly hasOwnOrigin?: true | undefined;
+}
 
 export type Write = { readonly command: Command; readonly data: Buffer };
 
@@ -75,9 +97,12 @@ export type LoggedCommand = Write &
   Omit<Group, 'writes'> &
   Readonly<Record<'index' | 'seq' | 'time' | 'bytes', number>>;
 
-const PREFIX = 'streams/2';
-/** Format 1, which has a single command instead of a list, is still supported for reading. */
-const KNOWN_PREFIX = /^streams\/[12][ <|>]/;
+/**
+ * Format 1 has a single command instead of a list, and is only read. Format 3 is format 2 with the
+ * fields of `needsFormat3`.
+ */
+const KNOWN_PREFIX = /^streams\/[123][ <|>]/;
+const PREFIX_LENGTH = 'streams/2'.length;
 /**
  * The character after the prefix: a whole group, or the first, a middle or the last piece of a
  * split group.
@@ -87,7 +112,11 @@ const [WHOLE, FIRST, MIDDLE, LAST] = [' ', '<', '|', '>'];
  * The characters per piece. At up to three bytes each, a piece fits the default
  * `MAX_MESSAGE_BYTES`.
  */
-const PIECE_LENGTH = 128 * 1024;
+export const PIECE_LENGTH = 128 * 1024;
+/** The most log bytes that a byte of data takes: 4/3 in base64, plus the overhead of the pieces. */
+export const EXPANSION = 1.34;
+/** Text up to this size is never stored as base64, so that it stays readable in the log. */
+const READABLE_BYTES = 4096;
 
 export const NO_DATA: Buffer = Buffer.alloc(0);
 
@@ -95,19 +124,44 @@ export const NO_DATA: Buffer = Buffer.alloc(0);
 export function encode({ id, known, writes }: Group): string | string[] {
   const list = writes.map(({ command, data }) => [command, data.length]);
   const bytes = Buffer.concat(writes.map(({ data }) => data));
-  const encoding = isUtf8(bytes) ? undefined : 'base64';
+  const plain = textOf(bytes);
+  const encoding = plain === null ? 'base64' : undefined;
   const head = JSON.stringify(encoding ? [id, known, list, encoding] : [id, known, list]);
-  const text = `${head}\n${bytes.toString(encoding)}`;
-  if (text.length <= PIECE_LENGTH + 1) return PREFIX + WHOLE + text;
+  const text = `${head}\n${plain ?? bytes.toString('base64')}`;
+  const prefix = writes.some(needsFormat3) ? 'streams/3' : 'streams/2';
+  if (text.length <= PIECE_LENGTH + 1) return prefix + WHOLE + text;
   const pieces: string[] = [];
   for (let start = 0, end = 0; start < text.length; start = end) {
     end = start + PIECE_LENGTH;
     // Do not split a surrogate pair.
     if ((text.codePointAt(end - 1) ?? 0) > 0xffff) end += 1;
     const marker = start === 0 ? FIRST : end < text.length ? MIDDLE : LAST;
-    pieces.push(PREFIX + marker + text.slice(start, end));
+    pieces.push(prefix + marker + text.slice(start, end));
   }
   return pieces;
+}
+
+/**
+ * Whether a gateway that only knows format 2 would apply the command differently. Other commands
+ * stay in format 2, so that such gateways keep running during an upgrade.
+ */
+function needsFormat3({ command }: Write): boolean {
+  const { hasOwnOrigin, ifMatch, ifNoneMatch } = command as Partial<Create>;
+  return (hasOwnOrigin ?? ifMatch ?? ifNoneMatch) !== undefined;
+}
+
+/** The bytes as text; null if they are not UTF-8, or if base64 is smaller than the escaped text. */
+function textOf(bytes: Buffer): string | null {
+  if (!isUtf8(bytes)) return null;
+  const text = bytes.toString();
+  return bytes.length <= READABLE_BYTES || storedBytes(text) <= (bytes.length * 4) / 3
+    ? text
+    : null;
+}
+
+/** The size of a message on a node, which stores it as JSON. */
+export function storedBytes(message: string): number {
+  return Buffer.byteLength(JSON.stringify(message));
 }
 
 /** The log contains commands from a newer version, which this version would misinterpret. */
@@ -131,7 +185,7 @@ export class Decoder {
    * gateway wrote it.
    */
   read(message: string, seq: number): Group | 'foreign' | null {
-    const [marker, piece] = [message[PREFIX.length], message.slice(PREFIX.length + 1)];
+    const [marker, piece] = [message[PREFIX_LENGTH], message.slice(PREFIX_LENGTH + 1)];
     if (!KNOWN_PREFIX.test(message)) {
       const [later] = /^streams\/\d+(?=[ <|>]\[")/.exec(message) ?? [];
       if (later === undefined) return 'foreign';

@@ -1,89 +1,203 @@
 /**
  * Reclaims memory. Every gateway sweeps expired streams. When most of the log is garbage, one
  * gateway writes a snapshot of the live streams, and the log is trimmed up to the snapshot's start.
- * Appends and reads continue meanwhile.
+ * A snapshot is also written when something else has trimmed the log, because a starting gateway
+ * needs one.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { PIECE_LENGTH } from './commands.ts';
 import type { LogConsumer } from './log-consumer.ts';
+import { LogSpace, type SpaceOptions } from './log-space.ts';
 import type { Replay } from './replay.ts';
 import { takeSnapshot } from './snapshot.ts';
-import type { StateMachine } from './state-machine.ts';
-import { isExpired } from './stream.ts';
+import { STREAM_BYTES, type StateMachine } from './state-machine.ts';
 
 type LogFunction = (event: string, fields: Readonly<Record<string, unknown>>) => void;
 export type StreamsLog = Record<'debug' | 'info' | 'warn' | 'error', LogFunction>;
 
-export interface CompactionOptions {
-  /**
-   * A snapshot is written when the log exceeds twice the size of the streams by this many bytes.
-   */
-  readonly garbageBytes: number;
+export interface CompactionOptions extends SpaceOptions {
   /** Whether messages that no gateway wrote may be trimmed. */
   readonly dropsForeign: boolean;
   readonly log: StreamsLog;
 }
 
-/**
- * The mean interval between checks. It is jittered, so that gateways do not all write the same
- * command.
- */
-const CHECK_INTERVAL_MS = 500;
-const FOREIGN_WARNING =
-  'the log contains a message that no gateway wrote, so it is not trimmed; give the streams their own cluster, or use --drop-foreign';
+/** The mean interval between checks. It is jittered, so that gateways rarely write the same command. */
+const CHECK_INTERVAL_MS = 100;
+/** The minimum time between two sweeps, and the delay after a failure. */
+const [SWEEP_INTERVAL_MS, FAILURE_DELAY_MS] = [500, 2000];
+/** A trimmed snapshot is replaced no sooner than this multiple of the time that writing it took. */
+const REWRITE_PAUSE_FACTOR = 10;
 
-/** Sweeps, snapshots and trims until the consumer is closed. */
-export async function runCompaction(
-  consumer: LogConsumer,
-  machine: StateMachine,
-  options: CompactionOptions,
-) {
-  const { garbageBytes, dropsForeign, log } = options;
-  const [replay, { metadata }] = [consumer.replay as Replay, machine];
-  const foreign = () => (dropsForeign ? Number.POSITIVE_INFINITY : replay.firstForeign);
-  let [start, hasWarned] = [0, false];
-  while (!consumer.isClosed) {
-    try {
-      // Every gateway requests the trim, because the one that wrote the snapshot may have died.
-      if (metadata.floor > start && metadata.floor < foreign())
-        start = await consumer.client.trim(metadata.floor);
-      const now = Date.now();
-      if (hasExpired(machine, now)) await consumer.write({ op: 'sweep' });
-      const isDue =
-        metadata.logBytes > 2 * machine.size + garbageBytes && machine.canStartSnapshot(now);
-      if (isDue && foreign() > replay.seq) await compact(consumer, machine, log);
-      else if (isDue && !hasWarned) {
-        log.warn('streams-foreign-message', { seq: foreign(), reason: FOREIGN_WARNING });
-        hasWarned = true;
+/** The states that need an operator, by log event. */
+const WARNINGS = {
+  'streams-foreign-message':
+    'the log contains a message that no gateway wrote, so it is not trimmed; give the streams their own cluster, or use --drop-foreign',
+  'streams-retention-set':
+    'the nodes have RETAIN_* set, which deletes what a starting gateway needs; remove it',
+  'streams-snapshot-trimmed':
+    'the log was trimmed past its last snapshot, so only the running gateways have the streams; remove RETAIN_* from the nodes, and keep a gateway up until it has written a snapshot',
+  'streams-log-full':
+    'a snapshot does not fit into MAX_LOG_BYTES, so the log is not trimmed; raise it, or delete streams',
+} as const;
+
+export class Compactor {
+  readonly space: LogSpace;
+  readonly #consumer: LogConsumer;
+  readonly #machine: StateMachine;
+  readonly #options: CompactionOptions;
+  readonly #warnings = new Set<keyof typeof WARNINGS>();
+  /** The snapshot that this gateway is writing, or wrote last. */
+  #writing: Promise<unknown> = Promise.resolve();
+  #isStopped = false;
+  #reportedLimit: number;
+  /** The earliest times of the next sweep, and of the next replacement of a trimmed snapshot. */
+  #sweepAt = 0;
+  #rewriteAt = 0;
+
+  constructor(consumer: LogConsumer, machine: StateMachine, options: CompactionOptions) {
+    this.#consumer = consumer;
+    this.#machine = machine;
+    this.#options = options;
+    this.space = new LogSpace(consumer, machine, options);
+    this.#reportedLimit = options.limits[1];
+  }
+
+  /** What currently needs an operator. */
+  get warnings(): string[] {
+    return [...this.#warnings].map((event) => WARNINGS[event]);
+  }
+
+  /** Sweeps, snapshots and trims until it is stopped or the consumer is closed. */
+  async run(): Promise<void> {
+    while (!this.#consumer.isClosed && !this.#isStopped) {
+      try {
+        await this.#step();
+      } catch (error) {
+        this.#logFailure(error);
+        await sleep(FAILURE_DELAY_MS);
       }
-    } catch (error) {
-      log.warn('streams-upkeep-failed', { reason: (error as Error).message });
-      await sleep(10 * CHECK_INTERVAL_MS);
+      await sleep(CHECK_INTERVAL_MS * (0.5 + Math.random()));
     }
-    await sleep(CHECK_INTERVAL_MS * (0.5 + Math.random()));
   }
-}
 
-function hasExpired({ streams }: StateMachine, now: number): boolean {
-  for (const stream of streams.values()) if (isExpired(stream, now)) return true;
-  return false;
-}
-
-async function compact(
-  consumer: LogConsumer,
-  machine: StateMachine,
-  log: StreamsLog,
-): Promise<void> {
-  let [of, index] = [0, 0];
-  let parts: Iterable<Buffer> = [];
-  await consumer.write({ op: 'begin' }, undefined, (seq) => {
-    [of, parts] = [seq, takeSnapshot(machine)];
-  });
-  for (const part of parts) {
-    if ((await consumer.write({ op: 'part', of, index }, part)).result !== 'done') return;
-    index += 1;
+  /** Finishes the snapshot in progress, and writes another if the streams would otherwise be lost. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    try {
+      await this.#writing;
+      if (!this.#isRetentionSet && !this.#seemsTrimmedPastSnapshot) return;
+      await this.#consumer.current();
+      if (this.#seemsTrimmedPastSnapshot && this.#retainsSnapshot) await this.#writeSnapshot();
+    } catch (error) {
+      this.#logFailure(error);
+    }
   }
-  // Another gateway started a snapshot first.
-  if (index === 0) return;
-  await consumer.write({ op: 'end', of, index });
-  log.info('streams-compacted', { seq: of, parts: index, streams: machine.streams.size });
+
+  async #step(): Promise<void> {
+    const [consumer, machine, { space }] = [this.#consumer, this.#machine, this];
+    const { floor } = machine.metadata;
+    // Every gateway requests the trim, because the one that wrote the snapshot may have died.
+    if (floor > consumer.start && floor < this.#firstForeign) await consumer.trim(floor);
+    this.#inspect();
+    space.admitWaiters();
+    if (performance.now() >= this.#sweepAt && machine.hasExpired(Date.now())) {
+      await consumer.write({ op: 'sweep' });
+      this.#sweepAt = performance.now() + SWEEP_INTERVAL_MS;
+    }
+    const isTrimmed = await this.#isTrimmedPastSnapshot();
+    this.#setWarning('streams-snapshot-trimmed', isTrimmed, { start: consumer.start });
+    if (this.#isStopped || !machine.canStartSnapshot(Date.now())) return;
+    const isDue = isTrimmed
+      ? this.#retainsSnapshot && performance.now() >= this.#rewriteAt
+      : space.isCompactable && space.isCompactionDue;
+    if (!isDue) return;
+    const writing = this.#writeSnapshot();
+    this.#writing = writing.catch(() => {});
+    await writing;
+  }
+
+  /** Updates the warnings, and whether the log can be compacted. */
+  #inspect(): void {
+    const [{ space }, { start, replay, limits }] = [this, this.#consumer];
+    replay?.onTrimmed(start);
+    const seq = this.#firstForeign;
+    const isIdle = this.#machine.canStartSnapshot(Date.now()) && this.#machine.untrimmedBytes === 0;
+    const isFull = isIdle && !space.fitsSnapshot;
+    space.isCompactable = !isFull && !Number.isFinite(seq);
+    this.#setWarning('streams-foreign-message', Number.isFinite(seq), { seq });
+    this.#setWarning('streams-log-full', isFull, limits);
+    this.#setWarning('streams-retention-set', this.#isRetentionSet, limits);
+    const [, maxBytes] = space.limits;
+    if (maxBytes !== this.#reportedLimit) {
+      const reason = 'the streams may use at most a third of MAX_LOG_BYTES';
+      this.#options.log.info('streams-limit-changed', { maxBytes, reason });
+    }
+    this.#reportedLimit = maxBytes;
+  }
+
+  /** Logs a warning when it begins to apply. */
+  #setWarning(event: keyof typeof WARNINGS, applies: boolean, fields: object): void {
+    if (!applies) this.#warnings.delete(event);
+    if (!applies || this.#warnings.has(event)) return;
+    this.#warnings.add(event);
+    this.#options.log.warn(event, { ...fields, reason: WARNINGS[event] });
+  }
+
+  #logFailure(error: unknown): void {
+    this.#options.log.warn('streams-upkeep-failed', { reason: (error as Error).message });
+  }
+
+  /** The seq of the first message that must not be trimmed; Infinity if there is none. */
+  get #firstForeign(): number {
+    if (this.#options.dropsForeign) return Number.POSITIVE_INFINITY;
+    return (this.#consumer.replay as Replay).firstForeign;
+  }
+
+  get #isRetentionSet(): boolean {
+    const { retainMessages, retainBytes, retainMs } = this.#consumer.limits;
+    return (retainMessages ?? retainBytes ?? retainMs) !== undefined;
+  }
+
+  get #seemsTrimmedPastSnapshot(): boolean {
+    return this.#consumer.start > Math.max(1, this.#machine.metadata.floor);
+  }
+
+  async #isTrimmedPastSnapshot(): Promise<boolean> {
+    if (!this.#seemsTrimmedPastSnapshot) return false;
+    // Another gateway may have trimmed to a snapshot that this one has not applied yet.
+    if (!this.#warnings.has('streams-snapshot-trimmed')) await this.#consumer.current();
+    return this.#seemsTrimmedPastSnapshot;
+  }
+
+  /**
+   * False if retention would trim a snapshot before its end. Writing it would be useless, and could
+   * trim the log past this gateway, which may have the last copy of the streams.
+   */
+  get #retainsSnapshot(): boolean {
+    const dataBytes = this.#machine.size - STREAM_BYTES * this.#machine.streams.size;
+    const { retainBytes = dataBytes, retainMessages = dataBytes } = this.#consumer.limits;
+    return dataBytes <= Math.min(retainBytes, retainMessages * PIECE_LENGTH);
+  }
+
+  async #writeSnapshot(): Promise<void> {
+    const [consumer, machine, beganAt] = [this.#consumer, this.#machine, performance.now()];
+    let [of, index] = [0, 0];
+    let parts: Iterable<Buffer> = [];
+    let hasOwnOrigin: true | undefined;
+    await consumer.write({ op: 'begin' }, undefined, (seq) => {
+      [of, parts] = [seq, takeSnapshot(machine)];
+      hasOwnOrigin = [...machine.streams.values()].some(({ inherited }) => inherited) || undefined;
+    });
+    for (const part of parts) {
+      if ((await consumer.write({ op: 'part', of, index }, part)).result !== 'done') return;
+      index += 1;
+    }
+    // Another gateway started a snapshot first.
+    if (index === 0) return;
+    await consumer.write({ op: 'end', of, index, hasOwnOrigin });
+    const now = performance.now();
+    this.#rewriteAt = now + REWRITE_PAUSE_FACTOR * (now - beganAt);
+    const fields = { seq: of, parts: index, streams: machine.streams.size };
+    this.#options.log.info('streams-compacted', fields);
+  }
 }

@@ -8,6 +8,9 @@ import { NO_DATA } from './commands.ts';
 /** The overhead charged per append, in addition to its data. */
 export const APPEND_BYTES = 8;
 
+const [BACKSLASH, QUOTE, COMMA] = Buffer.from('\\",');
+const [OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT] = Buffer.from('[]{}');
+
 export class Content {
   #bytes: Buffer;
   readonly ends: number[];
@@ -63,17 +66,23 @@ export class Content {
   within(from: number, count: number, isJson: boolean): number | null {
     const end = this.endFrom(from, 0);
     if (!isJson || count === 0) return from + count <= end ? from + count : null;
+    const bytes = this.#bytes;
     let [depth, isInString, left] = [0, false, count];
     for (let at = from; at < end; at += 1) {
-      const char = String.fromCharCode(this.#bytes[at] as number);
-      if (char === '\\') at += 1;
-      else if (char === '"') isInString = !isInString;
+      const byte = bytes[at];
+      if (byte === BACKSLASH) at += 1;
+      else if (byte === QUOTE) isInString = !isInString;
       else if (isInString) continue;
-      else if (char === '[' || char === '{') depth += 1;
-      else if (char === ']' || char === '}') depth -= 1;
-      else if (char === ',' && depth === 0 && --left === 0) return at + 1;
+      else if (byte === OPEN_ARRAY || byte === OPEN_OBJECT) depth += 1;
+      else if (byte === CLOSE_ARRAY || byte === CLOSE_OBJECT) depth -= 1;
+      else if (byte === COMMA && depth === 0 && --left === 0) return at + 1;
     }
     return null;
+  }
+
+  /** The `size` of `prefix(length)`, without the copy. */
+  prefixSize(length: number): number {
+    return length === 0 ? 0 : length + APPEND_BYTES * (this.#countUpTo(length - 1) + 1);
   }
 
   /** Copies the first `length` bytes. The last append of the copy ends at `length`. */

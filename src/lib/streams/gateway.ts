@@ -10,15 +10,30 @@ import { isCrossOrigin, METHODS, sendPreflight } from '../http/cors.ts';
 import { hasBearerToken } from '../http/headers.ts';
 import { type RequestContext, send, sendJson } from '../http/request-context.ts';
 import { createServer, type NodeServer } from '../http/server.ts';
-import { type Append, type Create, type Limits, UnsupportedFormatError } from './commands.ts';
-import { type CompactionOptions, runCompaction } from './compaction.ts';
-import { type Connect, LogConsumer } from './log-consumer.ts';
+import {
+  type Append,
+  type Create,
+  type Delete,
+  NO_DATA,
+  UnsupportedFormatError,
+} from './commands.ts';
+import { type CompactionOptions, Compactor } from './compaction.ts';
+import { type Connect, LogConsumer, NO_SNAPSHOT } from './log-consumer.ts';
+import type { LogSpace } from './log-space.ts';
 import { type Outcome, RequestError, rejectionError } from './outcome.ts';
+import { isReserved } from './paths.ts';
+import { preconditionsIn } from './preconditions.ts';
 import { Reads, SAFE_HEADERS } from './reads.ts';
-import { appendOf, createOf, dataOf, endHeaders, type Headers } from './requests.ts';
+import {
+  appendOf,
+  createOf,
+  dataOf,
+  endHeaders,
+  type Headers,
+  requireUncompressed,
+} from './requests.ts';
 
 export interface StreamsOptions extends CompactionOptions {
-  readonly limits: Limits;
   /** The idle timeout of streams that have no TTL or expiry time; 0 for none. */
   readonly lifetimeMs: number;
   readonly longPollMs: number;
@@ -30,16 +45,18 @@ export interface StreamsOptions extends CompactionOptions {
 }
 
 /**
- * The maximum size of an append. Even JSON-escaped, at up to six bytes per byte, it fits into one
- * request to the log.
+ * The maximum size of an append: 10,000 messages of 1 KB, which the protocol's clients join into one
+ * request. Even in base64 it fits into one request to the log.
  */
-const BODY_BYTES_MAX = 2 * 1024 * 1024;
+const BODY_BYTES_MAX = 10 * 1024 * 1024;
+/** A body above this size that no stream can hold is rejected before it is read. */
+const BODY_BYTES_ALWAYS_READ = 2 * 1024 * 1024;
 /** The delay before the log is replayed again after a failure. */
 const RESTART_DELAY_MS = 500;
 /** At most one failed request is logged per interval. */
 const WARN_INTERVAL_MS = 10_000;
 const REQUEST_HEADERS =
-  'Authorization, Content-Type, If-None-Match, Stream-Seq, Stream-TTL, Stream-Expires-At, Stream-Closed, Stream-Forked-From, ' +
+  'Authorization, Content-Type, If-Match, If-None-Match, Stream-Seq, Stream-TTL, Stream-Expires-At, Stream-Closed, Stream-Forked-From, ' +
   'Stream-Fork-Offset, Stream-Fork-Sub-Offset, Producer-Id, Producer-Epoch, Producer-Seq';
 
 export class Gateway {
@@ -48,6 +65,8 @@ export class Gateway {
   readonly #connect: Connect;
   #consumer!: LogConsumer;
   #reads!: Reads;
+  /** Null until the streams are loaded. */
+  #compactor: Compactor | null = null;
   #quietUntil = 0;
 
   constructor(connect: Connect, options: StreamsOptions) {
@@ -62,6 +81,7 @@ export class Gateway {
 
   #resetConsumer(): void {
     this.#consumer = new LogConsumer(this.#connect);
+    this.#compactor = null;
     this.#reads = new Reads(this.#consumer, this.#options.longPollMs, this.#options.token !== null);
   }
 
@@ -73,9 +93,11 @@ export class Gateway {
     const { log } = this.#options;
     for (;;) {
       const consumer = this.#consumer;
-      const consuming = consumer.run(({ seq }, machine) => {
-        log.info('streams-loaded', { streams: machine.streams.size, seq });
-        runCompaction(consumer, machine, this.#options);
+      const consuming = consumer.run((machine) => {
+        if (machine === null) return log.error('streams-no-snapshot', { reason: NO_SNAPSHOT });
+        log.info('streams-loaded', { streams: machine.streams.size, seq: consumer.replay?.seq });
+        this.#compactor = new Compactor(consumer, machine, this.#options);
+        this.#compactor.run();
       });
       const error: Error = await consuming.catch((thrown) => thrown);
       const isUnauthorized = error instanceof ProblemError && error.status === 401;
@@ -90,13 +112,14 @@ export class Gateway {
 
   /**
    * Stops listening and wakes waiting readers, so that they resume at another gateway. Resolves
-   * when all requests have finished.
+   * when all requests and any snapshot have finished.
    */
-  stop(): Promise<void> {
+  async stop(): Promise<void> {
     this.#reads.isStopping = true;
     this.#consumer.wakeAll();
     this.http.server.close();
-    return this.http.connections.idle();
+    await this.http.connections.idle();
+    await this.#compactor?.stop();
   }
 
   async #handle(context: RequestContext): Promise<void> {
@@ -114,12 +137,15 @@ export class Gateway {
       );
     this.#requireToken(context, isRead);
     if (isRead) return req.method === 'GET' ? this.#reads.get(context) : this.#reads.head(context);
-    const [{ lifetimeMs, limits }, headers] = [this.#options, req.headers as Headers];
-    if (req.method === 'POST') return this.#write(context, appendOf(path, headers, limits));
-    if (req.method === 'PUT')
-      return this.#write(context, createOf(path, headers, lifetimeMs, limits));
+    if (req.method === 'POST' || req.method === 'PUT') return this.#write(context);
     if (req.method !== 'DELETE') throw notAllowed(METHODS);
-    requireDone(await this.#consumer.write({ op: 'delete', path }), []);
+    const space = this.#compactor?.space ?? (await this.#spaceOnceLoaded());
+    const command: Delete = {
+      op: 'delete',
+      path: space.machine.resolve(path),
+      ...preconditionsIn(req.headers as Headers),
+    };
+    requireDone(await space.write(command, NO_DATA), []);
     res.writeHead(204, SAFE_HEADERS).end();
   }
 
@@ -153,19 +179,50 @@ export class Gateway {
   async #probe({ path, res }: RequestContext, isRead: boolean): Promise<void> {
     if (!isRead) throw notAllowed('GET, HEAD');
     const machine = path === '/readyz' ? await this.#consumer.current() : null;
-    const health = { status: 'ok', streams: machine?.streams.size, bytes: machine?.size };
+    const warnings = (machine && this.#compactor?.warnings) ?? [];
+    const status =
+      warnings.length === 0
+        ? { status: 'ok' }
+        : { status: 'degraded', reason: warnings.join('; ') };
+    const health = { ...status, streams: machine?.streams.size, bytes: machine?.size };
     sendJson(res, 200, JSON.stringify(health));
   }
 
-  #write(context: RequestContext, command: Create | Append): void {
-    readBody(context, BODY_BYTES_MAX, (body) => {
-      this.#writeBody(context, command, body).catch((error: unknown) => this.#fail(context, error));
+  /** Waits until the streams are loaded. Rejects with 503 if that takes too long. */
+  async #spaceOnceLoaded(): Promise<LogSpace> {
+    while (this.#compactor === null) await this.#consumer.current();
+    return this.#compactor.space;
+  }
+
+  #write(context: RequestContext): void {
+    const [streamBytesMax] = this.#options.limits;
+    const bytesMax = Math.min(BODY_BYTES_MAX, Math.max(BODY_BYTES_ALWAYS_READ, streamBytesMax));
+    readBody(context, bytesMax, (body) => {
+      this.#writeBody(context, Buffer.from(body)).catch((error) => this.#fail(context, error));
     });
   }
 
-  async #writeBody({ req, res }: RequestContext, command: Create | Append, body: Uint8Array) {
+  #commandOf({ req, path }: RequestContext, body: Buffer, space: LogSpace): Create | Append {
+    const [{ machine, limits }, headers] = [space, req.headers as Headers];
+    const stored = machine.resolve(path);
+    if (body.length > 0) requireUncompressed(headers);
+    if (req.method === 'POST') return appendOf(stored, headers, body.length > 0, limits);
+    if (isReserved(stored) && !machine.streams.has(stored)) {
+      const detail =
+        'paths with the segment __ds are reserved for subscriptions, which are not supported';
+      throw new RequestError(404, 'no-subscriptions', detail);
+    }
+    const create = createOf(stored, headers, this.#options.lifetimeMs, limits);
+    const { fork } = create;
+    return fork ? { ...create, fork: { ...fork, path: machine.resolve(fork.path) } } : create;
+  }
+
+  async #writeBody(context: RequestContext, body: Buffer): Promise<void> {
+    const { req, res, path } = context;
+    const space = this.#compactor?.space ?? (await this.#spaceOnceLoaded());
+    const command = this.#commandOf(context, body, space);
     const data = dataOf(command, body);
-    const outcome = await this.#consumer.write(command, data);
+    const outcome = await space.write(command, data);
     const { result, stream, producer: [epoch, seq = -1] = [] } = outcome;
     const headers = stream === undefined ? [] : endHeaders(stream);
     const producer = command.op === 'append' ? command.producer : undefined;
@@ -179,7 +236,7 @@ export class Gateway {
     const isNew = result === 'done';
     if (command.op === 'create') {
       const scheme = req.headers['x-forwarded-proto'] === 'https' ? 'https' : 'http';
-      if (isNew) headers.push('Location', `${scheme}://${req.headers.host}${command.path}`);
+      if (isNew) headers.push('Location', `${scheme}://${req.headers.host}${path}`);
       send(res, isNew ? 201 : 200, '', [...headers, 'Content-Type', stream?.type as string]);
     } else if (producer && isNew && data.length > 0) send(res, 200, '', headers);
     else res.writeHead(204, headers).end();

@@ -3,7 +3,8 @@
  * to it. A command gets its response only when it comes back through the tail, so a failover cannot
  * undo an acknowledged command.
  */
-import type { ReplicatedLogClient } from '../../client.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { MasterHealth, ReplicatedLogClient } from '../../client.ts';
 import { onImmediate } from '../http/immediate-queue.ts';
 import { type Command, encode, NO_DATA } from './commands.ts';
 import { CLUSTER_TIMEOUT_MS, Outbox } from './outbox.ts';
@@ -13,6 +14,12 @@ import type { StateMachine } from './state-machine.ts';
 
 /** A linearizable read of the log's length, without messages. */
 const READ_INDEX = { last: 0, readConcern: 'linearizable', waitMs: CLUSTER_TIMEOUT_MS } as const;
+/** How often each node's health is polled, in ms. */
+const POLL_INTERVAL_MS = 1000;
+
+export const NO_SNAPSHOT =
+  'the log is trimmed and has no snapshot: remove RETAIN_* from the nodes, and keep the running gateways up until one ' +
+  'has written a snapshot; if none is left, see "A log without a snapshot" in docs/streams.md';
 
 /**
  * Creates a cluster client that is closed by `signal`. `nodes` defaults to the configured nodes, in
@@ -24,6 +31,10 @@ export class LogConsumer {
   readonly client: ReplicatedLogClient;
   /** Null until the first read has identified the log. */
   replay: Replay | null = null;
+  /** The highest start of the log that a node has reported. */
+  start = 1;
+  /** The limits that the master last reported. */
+  limits: NonNullable<MasterHealth['limits']> = {};
   readonly #connect: Connect;
   readonly #end = new AbortController();
   #logId: string | null = null;
@@ -56,24 +67,29 @@ export class LogConsumer {
   /**
    * Tails the log. Rejects if the log is trimmed past this gateway's position, or is replaced by
    * another log.
+   * @param onLoaded called when the replay has reached the end of the log: with null if it found no
+   *   snapshot, and once with the streams
    */
-  async run(onLoaded: (replay: Replay, machine: StateMachine) => void): Promise<never> {
-    const { start, length, logId } = await this.client.read(READ_INDEX);
+  async run(onLoaded: (machine: StateMachine | null) => void): Promise<never> {
+    const { start, length, logId, epoch } = await this.client.read(READ_INDEX);
     const replay = new Replay(start, this.#outbox.onApplied.bind(this.#outbox));
-    [this.replay, this.#logId] = [replay, logId];
+    [this.replay, this.#logId, this.start, this.#epoch] = [replay, logId, start, epoch];
+    // The first write must already respect the master's limits.
+    await this.#masterFirst();
+    for (const url of this.client.nodes) this.#poll(url);
     const checkProgress = () => {
       if (!this.#isLoaded && replay.seq >= length && replay.machine !== null) {
         this.#isLoaded = true;
         replay.machine.onChange = (path) => this.#wake(path, true);
-        onLoaded(replay, replay.machine);
-      }
-      if (this.#pendingCatchUp !== null && this.#pendingCatchUp.seq <= replay.seq)
+        onLoaded(replay.machine);
+      } else if (replay.seq === length && replay.machine === null) onLoaded(null);
+      if (this.#pendingCatchUp !== null && this.#hasApplied(this.#pendingCatchUp.seq))
         this.#pendingCatchUp.go();
     };
     checkProgress();
     for (let after = `${start - 1}`; ; this.#reconnect = new AbortController()) {
       const { signal } = this.#reconnect;
-      const reader = this.#connect(this.#end.signal, await masterFirst(this.client));
+      const reader = this.#connect(this.#end.signal, await this.#masterFirst());
       try {
         for await (const entry of reader.tail({ after, readConcern: 'majority', signal })) {
           after = entry.id;
@@ -84,6 +100,44 @@ export class LogConsumer {
         if (!signal.aborted || error !== signal.reason) throw error;
       }
     }
+  }
+
+  /** The URLs of the nodes, with the master first if it responds. */
+  #masterFirst(): Promise<readonly string[]> {
+    const { nodes } = this.client;
+    const probes = nodes.map(async (url) => {
+      if (!(await this.#probe(url))) throw new Error('not the master');
+      return [url, ...nodes.filter((other) => other !== url)];
+    });
+    return Promise.any(probes).catch(() => nodes);
+  }
+
+  /** Each node has its own loop, so that an unresponsive node does not delay the others. */
+  async #poll(url: string): Promise<void> {
+    while (!this.isClosed) {
+      await sleep(POLL_INTERVAL_MS);
+      // Reads and writes report nodes that are down.
+      await this.#probe(url).catch(() => {});
+    }
+  }
+
+  /** Records a node's health. Resolves with true if the node is the current master. */
+  async #probe(url: string): Promise<boolean> {
+    const health = await this.client.health(url);
+    if (encodeURIComponent(health.logId ?? '') !== this.#logId) return false;
+    this.start = Math.max(this.start, health.start);
+    if (health.role !== 'master' || health.epoch < this.#epoch) return false;
+    this.limits = health.limits ?? {};
+    this.#observeEpoch(health.epoch);
+    return true;
+  }
+
+  /** Trims the log that this gateway has replayed, and never a log that has replaced it. */
+  async trim(before: number): Promise<void> {
+    // Nodes of earlier releases ignore `logId`.
+    await this.current();
+    const start = await this.client.trim(before, { logId: this.#logId });
+    this.start = Math.max(this.start, start);
   }
 
   /** Stops the consumer, and ends all pending reads and writes. */
@@ -112,10 +166,10 @@ export class LogConsumer {
   }
 
   async #catchUp(): Promise<StateMachine> {
-    const { length: seq, logId, epoch } = await this.client.read(READ_INDEX);
+    const { start, length: seq, logId, epoch } = await this.client.read(READ_INDEX);
     this.#observeEpoch(epoch);
-    const isCaughtUp = () => (this.replay?.seq ?? -1) >= seq;
-    if (!isCaughtUp() && (this.#logId ?? logId) === logId) {
+    if (logId === this.#logId) this.start = Math.max(this.start, start);
+    if (!this.#hasApplied(seq) && (this.#logId ?? logId) === logId) {
       let timer: NodeJS.Timeout | undefined;
       await new Promise<void>((go) => {
         [this.#pendingCatchUp, timer] = [{ seq, go }, setTimeout(go, CLUSTER_TIMEOUT_MS)];
@@ -125,15 +179,21 @@ export class LogConsumer {
     }
     if ((this.#logId ?? logId) !== logId)
       this.end(new Error('the cluster now has a different log'));
-    if (!isCaughtUp() || this.isClosed)
+    if (!this.#hasApplied(seq) || this.isClosed)
       throw new Error('this gateway is still catching up with the log');
     if (this.replay?.machine) return this.replay.machine;
-    throw new Error('the log is trimmed and has no snapshot: is RETAIN_* set on the nodes?');
+    throw new Error(NO_SNAPSHOT);
+  }
+
+  /** Whether the replay has reached `seq`, and has either loaded the streams or found no snapshot. */
+  #hasApplied(seq: number): boolean {
+    const { replay } = this;
+    return replay !== null && replay.seq >= seq && (this.#isLoaded || replay.machine === null);
   }
 
   /** Moves the tail to the new master after a failover, because the master sees commits first. */
   #observeEpoch(epoch: number): void {
-    if (this.#epoch > 0 && epoch > this.#epoch) this.#reconnect.abort();
+    if (epoch > this.#epoch) this.#reconnect.abort();
     this.#epoch = Math.max(this.#epoch, epoch);
   }
 
@@ -173,12 +233,4 @@ export class LogConsumer {
     for (const onEnd of this.#watchers.get(path) ?? []) onImmediate(() => onEnd(isChanged));
     this.#watchers.delete(path);
   }
-}
-
-async function masterFirst(client: ReplicatedLogClient): Promise<readonly string[]> {
-  const probes = client.nodes.map(async (url) => {
-    if ((await client.health(url)).role !== 'master') throw new Error('not the master');
-    return [url, ...client.nodes.filter((other) => other !== url)];
-  });
-  return Promise.any(probes).catch(() => client.nodes);
 }

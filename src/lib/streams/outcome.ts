@@ -17,11 +17,12 @@ const REJECTIONS = {
   'producer-gap': [409, 'an earlier append from this producer is missing'],
   'bad-producer-seq': [400, 'a new producer epoch must start with Producer-Seq 0'],
   'bad-offset': [400, 'the stream has no such offset'],
-  'old-offset': [410, 'the offset belongs to an earlier stream at this path'],
+  'old-offset': [410, 'the offset belongs to another stream, such as an earlier one at this path'],
+  'precondition-failed': [412, 'If-Match or If-None-Match is not met; nothing was changed'],
   'stream-full': [413, 'the stream would exceed --max-stream-bytes; nothing was written'],
   'streams-full': [
     507,
-    'the total size of the streams would exceed --max-bytes; delete some streams',
+    'the total size of the streams would exceed --max-bytes, or a third of MAX_LOG_BYTES; delete some streams',
   ],
 } as const;
 
@@ -30,7 +31,7 @@ export type RejectionName = keyof typeof REJECTIONS;
 export interface Outcome {
   /** `repeated` means that the command had already taken effect. */
   readonly result: 'done' | 'repeated' | RejectionName;
-  /** The stream's state right after the command. */
+  /** The stream's state right after the command. `origin` is that of its end offset. */
   readonly stream?: Pick<Stream, 'origin' | 'type' | 'state'> & { readonly length: number };
   /** The producer's epoch and last seq. */
   readonly producer?: readonly [epoch: number, seq: number] | undefined;

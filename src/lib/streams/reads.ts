@@ -1,16 +1,19 @@
 /** `GET` and `HEAD` of a stream: catch-up reads, long polls and server-sent events. */
 import { matchesEtag } from '../http/headers.ts';
-import { type RequestContext, readyForMore, send } from '../http/request-context.ts';
+import type { RequestContext } from '../http/request-context.ts';
 import type { LogConsumer } from './log-consumer.ts';
 import { badRequest, rejectionError } from './outcome.ts';
-import { endHeaders, offsetText, parseOffset } from './requests.ts';
-import { isExpired, isJson, mediaTypeOf, needsRenewal, type Stream } from './stream.ts';
+import { etagOf, meetsPreconditions, preconditionsIn } from './preconditions.ts';
+import { endHeaders, type Headers, offsetText, parseOffset } from './requests.ts';
+import { bodyOf, controlEvent, dataEvent, isText, writeSlices } from './response-body.ts';
+import type { StateMachine } from './state-machine.ts';
+import { isExpired, needsRenewal, type Stream } from './stream.ts';
 
-/** The maximum size of a response or event. A larger append is still sent whole. */
-const READ_BYTES = 1024 * 1024;
-/**
- * How long an SSE response lasts (the reconnect renews the stream), and its keep-alive interval.
- */
+/** The maximum size of a long poll's response or of an event. A larger append is still sent whole. */
+const LIVE_BYTES = 1024 * 1024;
+/** The bounds of the interval at which a response in progress checks its stream, in ms. */
+const [ATTEND_MS_MIN, ATTEND_MS_MAX] = [100, 5000];
+/** How long an SSE response lasts, and its keep-alive interval. */
 const [SSE_DURATION_MS, KEEP_ALIVE_MS] = [60_000, 15_000];
 /**
  * All readers get the same cursor during this interval, so that a cache can collapse their long
@@ -32,22 +35,30 @@ export class Reads {
   isStopping = false;
   readonly #consumer: LogConsumer;
   readonly #longPollMs: number;
-  readonly #cache: string;
+  readonly #isPrivate: boolean;
+  /** The streams with a renewal in flight. */
+  readonly #renewing = new Set<Stream>();
 
-  /** @param isPrivate whether shared caches must not store responses */
+  /** @param isPrivate whether responses require a token */
   constructor(consumer: LogConsumer, longPollMs: number, isPrivate: boolean) {
     this.#consumer = consumer;
     this.#longPollMs = longPollMs;
-    this.#cache = isPrivate ? 'private' : 'public';
+    this.#isPrivate = isPrivate;
   }
 
-  async head({ path, res }: RequestContext): Promise<void> {
-    const stream = await this.#open(path, 'look');
+  /** Only valid after `#find`. */
+  get #machine(): StateMachine {
+    return this.#consumer.replay?.machine as StateMachine;
+  }
+
+  async head(context: RequestContext): Promise<void> {
+    const stream = requireLive(await this.#find(context.path, 'look'));
+    requireMatch(context, stream);
     const { type, ttl, expiresAt, content } = stream;
     const headers = [...SAFE_HEADERS, 'Content-Type', type, 'Cache-Control', 'no-store'];
     if (ttl !== null) headers.push('Stream-TTL', String(ttl));
     if (expiresAt !== null) headers.push('Stream-Expires-At', new Date(expiresAt).toISOString());
-    res.writeHead(200, [...headers, ...endHeaders({ ...stream, length: content.length })]).end();
+    context.res.writeHead(200, [...headers, ...this.#endHeaders(stream, content.length)]).end();
   }
 
   async get(context: RequestContext): Promise<void> {
@@ -59,46 +70,69 @@ export class Reads {
     if (live !== null && given === undefined)
       throw badRequest("'live' requires an 'offset'; use -1 for the start of the stream");
     const offset = given === 'now' ? null : parseOffset(given ?? '-1');
-    let stream = await this.#open(context.path, 'use');
-    const [origin, from] = offset ?? [stream.origin, stream.content.length];
-    if (origin < stream.origin && origin + from > 0) throw rejectionError('old-offset');
-    if (origin > stream.origin || !stream.content.isBoundary(from))
-      throw rejectionError('bad-offset');
+    const stream = requireLive(await this.#find(context.path, 'use'));
+    const rejection = offset && this.#machine.checkOffset(stream, offset);
+    if (rejection !== null) throw rejectionError(rejection);
+    requireMatch(context, stream);
+    const from = offset?.[1] ?? stream.content.length;
     const cursor = cursorAfter(query.get('cursor'));
-    if (live === 'sse') return this.#sendEvents(context, stream, from, cursor);
+    if (live === 'sse')
+      return this.#attend(context, stream, this.#sendEvents(context, stream, from, cursor));
     if (live !== null && from === stream.content.length && stream.state === 'open') {
-      const isChanged = await this.#waitForChange(context, this.#longPollMs);
+      const waiting = this.#waitForChange(context, stream, this.#longPollMs);
+      const isChanged = await (stream.ttl === null
+        ? waiting
+        : this.#attend(context, stream, waiting));
       if (context.res.destroyed) return;
-      const { id } = stream;
       // An empty result is valid only if this gateway can still reach the cluster.
-      if (!isChanged || (stream as Stream).state === 'gone')
-        stream = await this.#open(context.path, 'look');
-      if (stream.id !== id) throw rejectionError('old-offset');
+      const isCurrent = isChanged && (stream as Stream).state !== 'gone';
+      if (!isCurrent && requireLive(await this.#find(stream.path, 'look')) !== stream)
+        throw rejectionError('old-offset');
     }
     const kind = offset === null ? 'now' : live !== null && from > 0 ? 'next' : 'all';
-    this.#respond(context, stream, from, live === null ? null : cursor, kind);
+    return this.#respond(context, stream, from, live === null ? null : cursor, kind);
+  }
+
+  /**
+   * Until `work` ends, keeps the stream from expiring under its reader (protocol, 5.1). If the stream
+   * is deleted, disconnects a stalled reader, which would keep its data in memory.
+   */
+  #attend<Result>({ res }: RequestContext, stream: Stream, work: Promise<Result>): Promise<Result> {
+    const intervalMs = Math.max(ATTEND_MS_MIN, stream.idleMs / 4 || ATTEND_MS_MAX);
+    const check = () => {
+      if (stream.state !== 'gone') this.#renew(stream);
+      else if (res.writableNeedDrain) res.destroy();
+    };
+    const timer = setInterval(check, Math.min(intervalMs, ATTEND_MS_MAX));
+    return work.finally(() => clearInterval(timer));
+  }
+
+  async #renew(stream: Stream): Promise<void> {
+    if (this.#renewing.has(stream) || !needsRenewal(stream, Date.now())) return;
+    this.#renewing.add(stream);
+    // The next check retries.
+    await this.#consumer.write({ op: 'use', path: stream.path }).catch(() => {});
+    this.#renewing.delete(stream);
   }
 
   /**
    * Returns the stream's current state. Expiry is decided by a command in the log, so that all
    * gateways agree.
    */
-  async #open(path: string, op: 'use' | 'look'): Promise<Stream> {
-    const { streams } = await this.#consumer.current();
+  async #find(requestPath: string, op: 'use' | 'look'): Promise<Stream | undefined> {
+    const machine = await this.#consumer.current();
+    const [{ streams }, path] = [machine, machine.resolve(requestPath)];
     const [seen, now] = [streams.get(path), Date.now()];
     const isDue = seen && (isExpired(seen, now) || (op === 'use' && needsRenewal(seen, now)));
     if (isDue && seen.state !== 'gone') await this.#consumer.write({ op, path });
-    const stream = streams.get(path);
-    if (stream === undefined || stream.state === 'gone')
-      throw rejectionError(stream ? 'gone' : 'no-stream');
-    return stream;
+    return streams.get(path);
   }
 
   /**
    * Resolves with true when the stream changes; with false after `ms`, on disconnect, or on
    * shutdown.
    */
-  #waitForChange({ path, res }: RequestContext, ms: number): Promise<boolean> {
+  #waitForChange({ res }: RequestContext, { path }: Stream, ms: number): Promise<boolean> {
     return new Promise((resolve) => {
       const end = (isChanged = false) => {
         clearTimeout(timer);
@@ -116,80 +150,91 @@ export class Reads {
    * @param kind what was requested: the current end, the next data of a long poll, or everything
    *   from an offset
    */
-  #respond(
-    { req, res }: RequestContext,
+  async #respond(
+    context: RequestContext,
     stream: Stream,
     from: number,
     cursor: string | null,
     kind: 'now' | 'next' | 'all',
-  ): void {
-    const { id, origin, type, content } = stream;
-    const to = content.endFrom(from, READ_BYTES);
+  ): Promise<void> {
+    const [{ req, res }, { type, content }] = [context, stream];
+    // The protocol's clients end a read that is not live after its first response.
+    const to = cursor === null ? content.length : content.endFrom(from, LIVE_BYTES);
     const reachesEnd = to === content.length;
-    const state = reachesEnd ? stream.state : 'open';
-    const headers = [...SAFE_HEADERS, ...endHeaders({ origin, type, state, length: to })];
+    const headers = [...SAFE_HEADERS, ...this.#endHeaders(stream, to)];
     if (reachesEnd) headers.push('Stream-Up-To-Date', 'true');
-    if (cursor !== null && state === 'open') headers.push('Stream-Cursor', cursor);
+    if (cursor !== null && !(reachesEnd && stream.state === 'closed'))
+      headers.push('Stream-Cursor', cursor);
     if (cursor !== null && from === to) {
       res.writeHead(204, [...headers, 'Cache-Control', 'no-store']).end();
       return;
     }
-    // The stream can still grow, so a cache must revalidate a response that reaches its end.
-    const age = reachesEnd && kind === 'all' ? 'no-cache' : 'max-age=60';
-    headers.push('Cache-Control', kind === 'now' ? 'no-store' : `${this.#cache}, ${age}`);
-    const etag = `"${origin}.${id}:${from}:${to}${reachesEnd ? `:${state}` : ''}"`;
+    headers.push('Cache-Control', this.#cacheControl(kind, reachesEnd));
+    const etag = etagOf(stream, from, to);
     if (kind !== 'now') headers.push('ETag', etag);
-    if (kind !== 'now' && matchesEtag(req.headers['if-none-match'], etag))
+    if (kind !== 'now' && matchesEtag(req.headers['if-none-match'], etag)) {
       res.writeHead(304, headers).end();
-    else send(res, 200, piecesOf(stream, from, to), [...headers, 'Content-Type', type]);
+      return;
+    }
+    const body = bodyOf(stream, from, to);
+    res.writeHead(200, [...headers, 'Content-Type', type, 'Content-Length', `${body.length}`]);
+    if (body.whole !== null) res.end(body.whole);
+    else await this.#attend(context, stream, writeSlices(res, body.slices)).then(() => res.end());
+  }
+
+  /**
+   * A stream can be deleted and a token revoked, so caches must revalidate. The exception lets a
+   * shared cache collapse the long polls of readers that are up to date.
+   */
+  #cacheControl(kind: 'now' | 'next' | 'all', reachesEnd: boolean): string {
+    if (kind === 'now') return 'no-store';
+    if (this.#isPrivate) return 'private, no-cache';
+    return kind === 'next' && reachesEnd ? 'public, max-age=60' : 'public, no-cache';
+  }
+
+  /** The headers of a response that ends at byte position `length`. */
+  #endHeaders(stream: Stream, length: number): string[] {
+    const state = length === stream.content.length ? stream.state : 'open';
+    const origin = this.#machine.originAt(stream, length);
+    return endHeaders({ origin, type: stream.type, state, length });
   }
 
   async #sendEvents(context: RequestContext, stream: Stream, start: number, cursor: string) {
     const { res } = context;
-    const isText = isJson(stream.type) || mediaTypeOf(stream.type).startsWith('text/');
     const headers = ['Content-Type', 'text/event-stream', 'X-Accel-Buffering', 'no'];
-    if (!isText) headers.push('Stream-SSE-Data-Encoding', 'base64');
+    if (!isText(stream)) headers.push('Stream-SSE-Data-Encoding', 'base64');
     res.writeHead(200, [...SAFE_HEADERS, ...headers, 'Cache-Control', 'no-cache, no-transform']);
     const until = performance.now() + SSE_DURATION_MS;
     const shouldContinue = () => !res.destroyed && !this.isStopping && !this.#consumer.isClosed;
     for (let from = start, isFirst = true; stream.state !== 'gone'; ) {
-      const { origin, content } = stream;
-      const to = content.endFrom(from, READ_BYTES);
-      const upToDate = to === content.length || undefined;
+      const to = stream.content.endFrom(from, LIVE_BYTES);
+      const upToDate = to === stream.content.length || undefined;
       const streamClosed = (upToDate && stream.state === 'closed') || undefined;
       const end = streamClosed ? { streamClosed } : { streamCursor: cursor };
-      const control = { streamNextOffset: offsetText(origin, to), ...end, upToDate };
-      const data = Buffer.concat(piecesOf(stream, from, to)).toString(isText ? 'utf8' : 'base64');
-      const events =
-        (to > from ? eventOf('data', data) : '') + eventOf('control', JSON.stringify(control));
-      res.write(isFirst || to > from || streamClosed ? events : ':\n\n');
+      const streamNextOffset = offsetText(this.#machine.originAt(stream, to), to);
+      const control = controlEvent({ streamNextOffset, ...end, upToDate });
+      if (to > from) await writeSlices(res, dataEvent(stream, from, to, control));
+      else await writeSlices(res, [isFirst || streamClosed ? control : ':\n\n']);
       [from, isFirst] = [to, false];
-      await readyForMore(res);
       if (streamClosed || !shouldContinue() || performance.now() > until) break;
-      if (from === content.length && stream.state === 'open')
-        await this.#waitForChange(context, KEEP_ALIVE_MS);
+      if (from === stream.content.length && stream.state === 'open')
+        await this.#waitForChange(context, stream, KEEP_ALIVE_MS);
       if (!shouldContinue()) break;
     }
     res.end();
   }
 }
 
-const [OPEN_LIST, CLOSE_LIST] = [Buffer.from('['), Buffer.from(']')];
-
-function piecesOf({ type, content }: Stream, from: number, to: number): Buffer[] {
-  if (!isJson(type)) return [content.view(from, to)];
-  return [OPEN_LIST, content.view(from, Math.max(from, to - 1)), CLOSE_LIST];
+/** Throws a 404 or 410 for a stream that is missing or deleted. Call it in the turn that uses the stream. */
+function requireLive(stream: Stream | undefined): Stream {
+  if (stream !== undefined && stream.state !== 'gone') return stream;
+  throw rejectionError(stream !== undefined && stream.forks > 0 ? 'gone' : 'no-stream');
 }
 
-/**
- * Formats an SSE event. Each line gets its own `data:` field, so that content cannot inject an
- * event. A leading space is doubled, because clients strip one.
- */
-function eventOf(name: string, data: string): string {
-  const lines = data
-    .split(/\r\n|\r|\n/)
-    .map((line) => `data:${line[0] === ' ' ? ' ' : ''}${line}\n`);
-  return `event: ${name}\n${lines.join('')}\n`;
+/** Throws a 412 unless `If-Match` is absent or met. In a read, `If-None-Match` selects 304 instead. */
+function requireMatch({ req }: RequestContext, stream: Stream): void {
+  const { ifMatch } = preconditionsIn(req.headers as Headers);
+  if (!meetsPreconditions({ ifMatch }, stream)) throw rejectionError('precondition-failed');
 }
 
 /**

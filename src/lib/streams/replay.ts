@@ -3,7 +3,7 @@
  * snapshot, so commands are buffered until a snapshot is complete. The state machine is then
  * restored from the snapshot, and applies everything after its `begin`.
  */
-import { Decoder, type LoggedCommand } from './commands.ts';
+import { Decoder, type LoggedCommand, storedBytes } from './commands.ts';
 import type { Outcome } from './outcome.ts';
 import { restoreSnapshot } from './snapshot.ts';
 import { StateMachine } from './state-machine.ts';
@@ -21,10 +21,11 @@ export class Replay {
   seq: number;
   /** The seq of the first entry that no gateway wrote; Infinity if there is none. */
   firstForeign = Number.POSITIVE_INFINITY;
+  #lastForeign = 0;
   readonly #decoder = new Decoder();
   readonly #onOutcome: OnOutcome;
   #buffered: LoggedCommand[] = [];
-  /** The size of the entries read so far for the current group. */
+  /** The size of the entries since the last group. */
   #bytes = 0;
 
   /** @param start the seq of the first entry */
@@ -37,23 +38,36 @@ export class Replay {
   /** Consumes the next entry; `time` is in Unix ms. May throw an `UnsupportedFormatError`. */
   consume(message: string, time: number): void {
     this.seq += 1;
-    this.#bytes += message.length + ENTRY_BYTES;
+    this.#bytes += storedBytes(message) + ENTRY_BYTES;
     const group = this.#decoder.read(message, this.seq);
     if (group === null) return;
+    if (group === 'foreign') {
+      this.#noteForeign(this.seq);
+      return;
+    }
     const [seq, bytes] = [this.#decoder.seq, this.#bytes];
     this.#bytes = 0;
-    if (group === 'foreign') this.firstForeign = Math.min(this.firstForeign, this.seq);
-    else {
-      const { id, known, writes } = group;
-      for (const [index, { command, data }] of writes.entries())
-        this.#apply({ id, index, command, data, known, seq, time, bytes: index ? 0 : bytes });
-    }
+    const { id, known, writes } = group;
+    for (const [index, { command, data }] of writes.entries())
+      this.#apply({ id, index, command, data, known, seq, time, bytes: index ? 0 : bytes });
+  }
+
+  /** Records that the log now begins at seq `start`. */
+  onTrimmed(start: number): void {
+    if (start > this.#lastForeign) this.firstForeign = Number.POSITIVE_INFINITY;
+    if (this.machine !== null && start >= this.machine.metadata.floor)
+      this.machine.untrimmedBytes = 0;
+  }
+
+  #noteForeign(seq: number): void {
+    this.firstForeign = Math.min(this.firstForeign, seq);
+    this.#lastForeign = Math.max(this.#lastForeign, seq);
   }
 
   #apply(logged: LoggedCommand): void {
     const { command, seq } = logged;
     if (this.machine === null) {
-      this.#buffered.push(logged);
+      if (this.#buffered.length > 0 || command.op === 'begin') this.#buffered.push(logged);
       if (command.op === 'end') this.#load(command.of, command.index);
       return;
     }
@@ -63,7 +77,7 @@ export class Replay {
     } catch (error) {
       // A malformed command appended by hand must not stop every gateway permanently.
       if (!(error instanceof TypeError)) throw error;
-      this.firstForeign = Math.min(this.firstForeign, seq);
+      this.#noteForeign(seq);
       return;
     }
     this.#onOutcome(logged, outcome);

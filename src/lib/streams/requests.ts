@@ -3,8 +3,10 @@
  * stream.
  */
 import { isUtf8 } from 'node:buffer';
+import { isDate } from '../http/parse-time.ts';
 import type { Append, Create, Limits, Offset, Producer } from './commands.ts';
-import { badRequest, type Outcome } from './outcome.ts';
+import { badRequest, type Outcome, RequestError } from './outcome.ts';
+import { preconditionsIn } from './preconditions.ts';
 import { isJson } from './stream.ts';
 
 /** Node joins repeated headers into one string. */
@@ -12,7 +14,7 @@ export type Headers = Readonly<Record<string, string | undefined>>;
 
 const DIGITS = 16;
 const MEDIA_TYPE = /^[\w!#$&^.+-]+\/[\w!#$&^.+-]+\s*(;|$)/;
-const RFC_3339 = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/i;
+const RFC_3339 = /^\d{4}-\d\d-\d\d[T ]([01]\d|2[0-3]):\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/i;
 
 export function offsetText(origin: number, bytes: number): string {
   return `${String(origin).padStart(DIGITS, '0')}_${String(bytes).padStart(DIGITS, '0')}`;
@@ -31,16 +33,23 @@ export function endHeaders({ origin, length, state }: NonNullable<Outcome['strea
   return state === 'closed' ? [...headers, 'Stream-Closed', 'true'] : headers;
 }
 
-export function createOf(path: string, headers: Headers, lifetimeMs: number, limits: Limits) {
+export function createOf(
+  path: string,
+  headers: Headers,
+  lifetimeMs: number,
+  limits: Limits,
+): Create {
   const ttl = countIn(headers, 'Stream-TTL');
   const until = headers['stream-expires-at'];
   const expiresAt = until === undefined ? undefined : Date.parse(until);
-  if (until !== undefined && (!RFC_3339.test(until) || Number.isNaN(expiresAt)))
-    throw badRequest('Stream-Expires-At must be a time such as 2026-12-24T18:00:00Z');
+  if (until !== undefined && (!RFC_3339.test(until) || !isDate(until) || Number.isNaN(expiresAt)))
+    throw badRequest('Stream-Expires-At must be a valid time such as 2026-12-24T18:00:00Z');
   if (until !== undefined && ttl !== undefined)
     throw badRequest('Stream-TTL and Stream-Expires-At are mutually exclusive');
   const [type, close, fork] = [typeIn(headers), closeIn(headers), forkIn(headers)];
-  return { op: 'create', path, type, ttl, expiresAt, lifetimeMs, fork, close, limits } as const;
+  const hasOwnOrigin = fork !== undefined || undefined;
+  const settings = { type, ttl, expiresAt, lifetimeMs, fork, hasOwnOrigin, close };
+  return { op: 'create', path, ...settings, limits, ...preconditionsIn(headers) };
 }
 
 function forkIn(headers: Headers): Create['fork'] {
@@ -55,9 +64,19 @@ function forkIn(headers: Headers): Create['fork'] {
   return { path, sub: 0 };
 }
 
-export function appendOf(path: string, headers: Headers, limits: Limits): Append {
-  const [type, close, producer] = [typeIn(headers), closeIn(headers), producerIn(headers)];
-  return { op: 'append', path, type, seq: headers['stream-seq'], producer, close, limits };
+/** @param hasBody without a body, `Content-Type` is ignored (protocol, 5.2) */
+export function appendOf(path: string, headers: Headers, hasBody: boolean, limits: Limits): Append {
+  const [close, producer, seq] = [closeIn(headers), producerIn(headers), headers['stream-seq']];
+  const type = hasBody ? typeIn(headers) : undefined;
+  const { ifMatch, ifNoneMatch } = preconditionsIn(headers);
+  return { op: 'append', path, type, seq, producer, close, limits, ifMatch, ifNoneMatch };
+}
+
+/** Throws a 415 for a compressed body, which readers could not tell from plain data. */
+export function requireUncompressed({ 'content-encoding': coding }: Headers): void {
+  if (!coding || coding.toLowerCase() === 'identity') return;
+  const detail = `send the body uncompressed; got Content-Encoding: ${coding}`;
+  throw new RequestError(415, 'unsupported-media-type', detail, ['Accept-Encoding', 'identity']);
 }
 
 function producerIn(headers: Headers): Producer | undefined {
@@ -87,12 +106,11 @@ function closeIn(headers: Headers): true | undefined {
 }
 
 /**
- * Copies the body into its stored form. A JSON array is flattened into its values, which keep their
+ * Converts the body into its stored form. A JSON array is flattened into its values, which keep their
  * original text.
  */
-export function dataOf(command: Create | Append, body: Uint8Array): Buffer {
+export function dataOf(command: Create | Append, bytes: Buffer): Buffer {
   const { op, type, close } = command;
-  const bytes = Buffer.from(body);
   if (bytes.length === 0) {
     if (op === 'create' || close) return bytes;
     throw badRequest('an append requires a body or Stream-Closed: true');

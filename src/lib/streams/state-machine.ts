@@ -3,13 +3,24 @@
  * same state on every gateway. It does no I/O and reads no clock; time comes from the timestamps
  * that the master assigns to entries.
  */
-import type { Append, Create, Limits, LoggedCommand, Producer } from './commands.ts';
+import type {
+  Append,
+  Create,
+  Delete,
+  Limits,
+  LoggedCommand,
+  Offset,
+  Producer,
+} from './commands.ts';
 import { APPEND_BYTES, Content } from './content.ts';
+import { ExpiryQueue } from './expiry-queue.ts';
 import type { Outcome, RejectionName } from './outcome.ts';
+import { PathAliases } from './paths.ts';
+import { meetsPreconditions } from './preconditions.ts';
 import { isExpired, isJson, mediaTypeOf, type Stream } from './stream.ts';
 
 /** The overhead charged per stream and per producer, in addition to their strings. */
-const [STREAM_BYTES, PRODUCER_BYTES] = [1024, 128];
+export const [STREAM_BYTES, PRODUCER_BYTES] = [1024, 128];
 /**
  * A new snapshot may start after this long without a part, because the gateway writing the current
  * one may have died.
@@ -17,6 +28,7 @@ const [STREAM_BYTES, PRODUCER_BYTES] = [1024, 128];
 const SNAPSHOT_TIMEOUT_MS = 30_000;
 
 const DONE: Outcome = { result: 'done' };
+const UNMET: Outcome = { result: 'precondition-failed' };
 
 /** The state machine's state apart from its streams. Serialized in snapshots. */
 export interface Metadata {
@@ -42,13 +54,56 @@ export class StateMachine {
   readonly metadata: Metadata;
   /** The total size of all streams, in bytes. */
   size = 0;
+  /** `size` when the snapshot in progress began; 0 if there is none. */
+  snapshotSize = 0;
+  /** The size of the log before `floor`. The gateway resets it when that part has been trimmed. */
+  untrimmedBytes = 0;
+  /** What forks have copied since the last snapshot began. A starting gateway copies it again. */
+  copiedBytes = 0;
   /** Called when a stream is appended to, closed or removed. */
   onChange: (path: string) => void = () => {};
+  readonly #expiries: ExpiryQueue;
+  readonly #aliases = new PathAliases();
 
   constructor(metadata?: Metadata, streams: readonly Stream[] = []) {
     this.metadata = metadata ?? { now: 0, origin: 0, floor: 0, logBytes: 0, snapshot: null };
     this.streams = new Map(streams.map((stream) => [stream.path, stream]));
-    for (const { size } of streams) this.size += size;
+    this.#expiries = new ExpiryQueue(this.streams);
+    for (const { path, size } of streams) {
+      this.#aliases.add(path);
+      this.size += size;
+    }
+  }
+
+  /** The path under which the stream at this request path is stored, or would be created. */
+  resolve(path: string): string {
+    return this.#aliases.resolve(path, this.streams);
+  }
+
+  /** Whether a `sweep` at time `now` would remove a stream. */
+  hasExpired(now: number): boolean {
+    return this.#expiries.firstExpired(now) !== null;
+  }
+
+  /** The first half of the offset of byte position `at` in this stream. */
+  originAt(stream: Stream, at: number): number {
+    return this.#ownerOf(stream, at).origin;
+  }
+
+  /** Why a stream cannot be read from this offset; null if it can. */
+  checkOffset(stream: Stream, [origin, at]: Offset): 'bad-offset' | 'old-offset' | null {
+    if (origin + at === 0) return null;
+    if (origin > stream.origin) return 'bad-offset';
+    if (origin !== this.originAt(stream, at)) return 'old-offset';
+    return stream.content.isBoundary(at) ? null : 'bad-offset';
+  }
+
+  /** The stream or ancestor whose offsets cover position `at`. Deleted ancestors remain as tombstones. */
+  #ownerOf(stream: Stream, at: number): Stream {
+    let owner = stream;
+    while (owner.inherited !== undefined && at <= owner.inherited[1])
+      owner = this.streams.get(owner.inherited[0]) as Stream;
+    return owner;
   }
 
   /** Whether a `begin` command at time `now` would be accepted. */
@@ -71,11 +126,11 @@ export class StateMachine {
       case 'create':
         return this.#create(command, data, seq);
       case 'sweep':
-        for (const path of this.streams.keys()) this.#find(path);
-        return DONE;
+        return this.#sweep();
       case 'begin':
         if (!this.canStartSnapshot(metadata.now)) return { result: 'repeated' };
         metadata.snapshot = { of: seq, at: metadata.now, logBytes: metadata.logBytes };
+        [this.snapshotSize, this.copiedBytes] = [this.size, 0];
         return DONE;
       case 'part':
       case 'end':
@@ -85,8 +140,22 @@ export class StateMachine {
     if (stream === undefined) return { result: 'no-stream' };
     if (stream.state === 'gone') return { result: 'gone' };
     if (command.op === 'append') return this.#append(stream, command, data);
+    if (command.op === 'delete') return this.#delete(stream, command);
     if (command.op === 'use') stream.usedAt = metadata.now;
-    if (command.op === 'delete') this.#remove(stream);
+    return DONE;
+  }
+
+  #sweep(): Outcome {
+    for (;;) {
+      const stream = this.#expiries.firstExpired(this.metadata.now);
+      if (stream === null) return DONE;
+      this.#remove(stream);
+    }
+  }
+
+  #delete(stream: Stream, command: Delete): Outcome {
+    if (!meetsPreconditions(command, stream)) return UNMET;
+    this.#remove(stream);
     return DONE;
   }
 
@@ -95,7 +164,10 @@ export class StateMachine {
     const { snapshot } = metadata;
     if (snapshot?.of !== of) return { result: 'repeated' };
     metadata.snapshot = isEnd ? null : { ...snapshot, at: metadata.now };
-    if (isEnd) [metadata.floor, metadata.logBytes] = [of, metadata.logBytes - snapshot.logBytes];
+    if (!isEnd) return DONE;
+    [metadata.floor, metadata.logBytes] = [of, metadata.logBytes - snapshot.logBytes];
+    this.untrimmedBytes += snapshot.logBytes;
+    this.snapshotSize = 0;
     return DONE;
   }
 
@@ -118,6 +190,7 @@ export class StateMachine {
     let stream: Stream | undefined = first;
     while (stream?.state === 'gone' && stream.forks === 0) {
       this.streams.delete(stream.path);
+      this.#aliases.delete(stream.path);
       this.size -= stream.size;
       stream = stream.source === null ? undefined : this.streams.get(stream.source);
       if (stream !== undefined) stream.forks -= 1;
@@ -141,33 +214,40 @@ export class StateMachine {
     const isOfType = ({ type }: Stream) =>
       requestedType === null || isSameType(requestedType, type);
     const existing = this.#find(path);
+    if (existing?.state !== 'gone' && !meetsPreconditions(command, existing)) return UNMET;
     if (existing !== undefined) {
       const isSame = existing.terms === terms && existing.state === (close ? 'closed' : 'open');
       return isSame && isOfType(existing)
-        ? outcomeOf('repeated', existing)
+        ? this.#outcomeOf('repeated', existing)
         : { result: 'stream-exists' };
     }
     const source = fork && this.#find(fork.path);
     if (fork && source === undefined) return { result: 'no-stream' };
     if (source?.state === 'gone') return { result: 'source-gone' };
     if (source && !isOfType(source)) return { result: 'type-differs' };
-    const content = source ? forkContent(source, fork) : new Content();
-    if (content === null) return { result: 'bad-offset' };
-    content.append(data);
+    const length = source ? this.#forkLength(source, fork) : 0;
+    if (length === null) return { result: 'bad-offset' };
     const type = source?.type ?? (requestedType as string);
-    const size = STREAM_BYTES + path.length + type.length + terms.length + content.size;
+    const contentSize = (source?.content.prefixSize(length) ?? 0) + sizeOf(data);
+    const size = STREAM_BYTES + path.length + type.length + terms.length + contentSize;
     const rejection = this.#checkSize(0, size, command.limits);
     if (rejection !== null) return { result: rejection };
+    const content = source?.content.prefix(length) ?? new Content();
+    content.append(data);
+    this.copiedBytes += length;
     const { metadata } = this;
     const hasOwnExpiry = command.ttl !== undefined || command.expiresAt !== undefined;
     const { ttl = null, expiresAt = null } = hasOwnExpiry || !source ? command : source;
     const lifetimeMs = expiresAt === null ? command.lifetimeMs : 0;
     if (source) source.forks += 1;
-    else metadata.origin = Math.max(metadata.origin + 1, metadata.now);
+    const sharedOrigin = command.hasOwnOrigin ? undefined : source?.origin;
+    if (sharedOrigin === undefined) metadata.origin = Math.max(metadata.origin + 1, metadata.now);
+    const owner = source && command.hasOwnOrigin && this.#ownerOf(source, length);
     const stream: Stream = {
       path,
       id,
-      origin: source?.origin ?? metadata.origin,
+      origin: sharedOrigin ?? metadata.origin,
+      ...(owner && { inherited: [owner.path, length] }),
       type,
       terms,
       ttl,
@@ -183,8 +263,18 @@ export class StateMachine {
       size,
     };
     this.streams.set(path, stream);
+    this.#aliases.add(path);
+    this.#expiries.add(stream);
     this.size += size;
-    return outcomeOf('done', stream);
+    return this.#outcomeOf('done', stream);
+  }
+
+  /** The number of bytes that a fork inherits; null if the source has no such offset. */
+  #forkLength(source: Stream, fork: Create['fork']): number | null {
+    const { content, type } = source;
+    const { offset, sub = 0 } = fork ?? {};
+    if (offset !== undefined && this.checkOffset(source, offset) !== null) return null;
+    return content.within(offset?.[1] ?? content.length, sub, isJson(type));
   }
 
   #append(stream: Stream, command: Append, data: Buffer): Outcome {
@@ -193,14 +283,14 @@ export class StateMachine {
     const early =
       (producer && checkDuplicate(producer, last)) ?? checkAppend(stream, command, data, last);
     if (early === 'repeated') stream.usedAt = this.metadata.now;
-    if (early !== null) return outcomeOf(early, stream, last);
+    if (early !== null) return this.#outcomeOf(early, stream, last);
     const producerBytes = producer && last === undefined ? PRODUCER_BYTES + producer[0].length : 0;
     const seqBytes = seq === undefined ? 0 : seq.length - (stream.seq?.length ?? 0);
-    const addedBytes = producerBytes + seqBytes + (data.length && data.length + APPEND_BYTES);
+    const addedBytes = producerBytes + seqBytes + sizeOf(data);
     // A full stream can still be closed.
     const rejection =
       data.length > 0 ? this.#checkSize(stream.size, addedBytes, command.limits) : null;
-    if (rejection !== null) return outcomeOf(rejection, stream);
+    if (rejection !== null) return this.#outcomeOf(rejection, stream);
     stream.content.append(data);
     this.#grow(stream, addedBytes);
     stream.usedAt = this.metadata.now;
@@ -208,15 +298,21 @@ export class StateMachine {
     if (close) stream.state = 'closed';
     if (producer) stream.producers.set(producer[0], [producer[1], producer[2]]);
     this.onChange(stream.path);
-    return outcomeOf('done', stream, producer && stream.producers.get(producer[0]));
+    return this.#outcomeOf('done', stream, producer && stream.producers.get(producer[0]));
+  }
+
+  #outcomeOf(result: Outcome['result'], stream: Stream, producer?: ProducerState): Outcome {
+    const { type, state, content } = stream;
+    const origin = this.originAt(stream, content.length);
+    return { result, stream: { origin, type, state, length: content.length }, producer };
   }
 }
 
 type ProducerState = Outcome['producer'];
 
-function outcomeOf(result: Outcome['result'], stream: Stream, producer?: ProducerState): Outcome {
-  const { origin, type, state, content } = stream;
-  return { result, stream: { origin, type, state, length: content.length }, producer };
+/** The size charged for an append of this data. */
+function sizeOf(data: Buffer): number {
+  return data.length && data.length + APPEND_BYTES;
 }
 
 function isSameType(type: string, other: string): boolean {
@@ -238,6 +334,7 @@ function checkDuplicate(
 
 function checkAppend(stream: Stream, command: Append, data: Buffer, last: ProducerState) {
   const { producer, seq, type = '' } = command;
+  if (!meetsPreconditions(command, stream)) return 'precondition-failed';
   if (stream.state === 'closed') return data.length > 0 || producer ? 'closed' : 'repeated';
   if (data.length > 0 && !isSameType(type, stream.type)) return 'type-differs';
   if (producer) {
@@ -246,12 +343,4 @@ function checkAppend(stream: Stream, command: Append, data: Buffer, last: Produc
     if (producer[2] !== next) return isNewEpoch ? 'bad-producer-seq' : 'producer-gap';
   }
   return seq !== undefined && stream.seq !== null && seq <= stream.seq ? 'seq-not-greater' : null;
-}
-
-/** The initial content of a fork; null if the source has no such offset. */
-function forkContent({ content, origin, type }: Stream, fork: Create['fork']): Content | null {
-  const { offset: [of, from] = [origin, content.length], sub = 0 } = fork ?? {};
-  if (!(of === origin || of + from === 0) || !content.isBoundary(from)) return null;
-  const end = content.within(from, sub, isJson(type));
-  return end === null ? null : content.prefix(end);
 }

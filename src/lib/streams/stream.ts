@@ -6,10 +6,15 @@ export interface Stream {
   /** The seq of the command that created the stream. */
   readonly id: number;
   /**
-   * The first half of its offsets. A fork inherits its source's origin; a later stream at the same
-   * path gets a greater one.
+   * The first half of its offsets: its creation time, made unique. A later stream at the same path
+   * gets a greater one.
    */
   readonly origin: number;
+  /**
+   * For a fork: the offsets up to `length` are those of the ancestor at `path`. Absent in a fork
+   * from format 2, which has the origin of its source throughout.
+   */
+  readonly inherited?: readonly [path: string, length: number];
   readonly type: string;
   /** The settings that it was created with, used to recognize a repeated create. */
   readonly terms: string;
@@ -37,9 +42,14 @@ export interface Stream {
  */
 const SLACK = 0.1;
 
-export function isExpired({ expiresAt, idleMs, usedAt, state }: Stream, now: number): boolean {
-  if (state === 'gone') return false;
-  return expiresAt === null ? idleMs > 0 && now >= usedAt + idleMs * (1 + SLACK) : now >= expiresAt;
+/** When the stream expires unless it is used, in Unix ms; Infinity for never. */
+export function expiryOf({ expiresAt, idleMs, usedAt, state }: Stream): number {
+  if (state === 'gone') return Number.POSITIVE_INFINITY;
+  return expiresAt ?? (idleMs > 0 ? usedAt + idleMs * (1 + SLACK) : Number.POSITIVE_INFINITY);
+}
+
+export function isExpired(stream: Stream, now: number): boolean {
+  return now >= expiryOf(stream);
 }
 
 /** Whether a read must renew the stream. */

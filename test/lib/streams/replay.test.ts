@@ -137,6 +137,7 @@ class World {
           ...until,
           lifetimeMs: dice.pick([0, 90_000]),
           fork,
+          hasOwnOrigin: fork && maybe(true as const, 0.5),
           close,
           limits: LIMITS,
         },

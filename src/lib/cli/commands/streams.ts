@@ -62,7 +62,9 @@ STREAMS_READ_TOKEN grants read-only access.`,
       !call.isJson && (envVar('LOG_FORMAT') ?? (process.stdout.isTTY && 'pretty')) === 'pretty';
     const logger = new Logger('streams', 'info', isPretty ? 'pretty' : 'json');
     const connect: Connect = (signal, nodes) =>
-      clientOf(call, nodes ? { signal, nodes } : { signal });
+      clientOf(call, nodes ? { signal, nodes } : { signal }, (reason) =>
+        logger.warn('streams-retrying', { reason }),
+      );
     // Imported lazily, so that other commands do not load the gateway.
     const { Gateway } = await import('../../streams/gateway.ts');
     const { UnsupportedFormatError } = await import('../../streams/commands.ts');
