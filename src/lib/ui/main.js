@@ -15,6 +15,7 @@ import { endpointUrl, findEndpoint } from './data/endpoint.js';
 import { monitorHealth, switchEndpoint } from './data/health-monitor.js';
 import { takeSample } from './data/samples.js';
 import { needsToken } from './data/setup.js';
+import { startStreamsDetection } from './data/streams-log.js';
 import { throttled } from './data/throttle.js';
 import { startOutbox } from './views/appends.js';
 import { openCharts } from './views/chart.js';
@@ -105,6 +106,7 @@ onCluster(showClusterStatus);
 // The cluster status counts the waiting appends of this tab.
 appendListeners.push(showClusterStatus);
 startOutbox();
+startStreamsDetection();
 startTable();
 onCluster(reportChanges);
 onCluster(showStopHint);

@@ -33,6 +33,8 @@ const EVENT_ID = /^id: \d+-[\w-]{8}\.(\d+)\.[^.]*\.(\d+)\./;
 
 /** @type {Map<number, CachedMessage>} */
 export const messageCache = new Map();
+/** Called with the text of each message that is cached. @type {((text: string) => void)[]} */
+export const loadListeners = [];
 let cachedLogId = '';
 /**
  * Changes whenever cached messages may have been truncated. Messages of an older version are loaded
@@ -69,8 +71,11 @@ export async function loadMessages(from, to) {
   while (isCached(last)) last -= 1;
   // Without a timeout, the stream would wait forever for messages that were truncated meanwhile.
   const options = { accept: 'text/event-stream', signal: AbortSignal.timeout(LOAD_TIMEOUT_MS) };
-  const keep = (/** @type {CachedMessage} */ message) =>
+  const keep = (/** @type {CachedMessage} */ message) => {
     messageCache.set(message.seq, excerptOf(message, 0));
+    if (message.version !== cacheVersion) return;
+    for (const listener of loadListeners) listener(message.text);
+  };
   await eachMessage(`from=${first}&limit=${last - first + 1}`, keep, options);
   if (messageCache.size > CACHE_SIZE_MAX) {
     for (const seq of messageCache.keys()) if (seq < from || seq > to) messageCache.delete(seq);

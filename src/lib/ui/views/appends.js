@@ -8,6 +8,7 @@ import { appendListeners, dismissAppend, retryAppend, trackedAppends } from '../
 import { mayAppend, nodesFor } from '../data/cluster.js';
 import { byId, element, setChildren, smallButton } from './dom.js';
 import { counted, duration, shortened } from './format.js';
+import { isAppendBlocked } from './streams-warning.js';
 
 /** An append that gets a response within this time, in ms, is shown only in its row. */
 const QUICK_MS = 2000;
@@ -60,7 +61,8 @@ const outboxItems = new WeakMap();
 /** @param {TrackedAppend} tracked */
 function outboxItem(tracked) {
   const { state, messages, problem } = tracked;
-  const key = JSON.stringify([state, problem, mayAppend()]);
+  const mayRetry = mayAppend() && !isAppendBlocked('composer');
+  const key = JSON.stringify([state, problem, mayRetry]);
   const cached = outboxItems.get(tracked);
   if (cached?.key === key) return cached.item;
   const times = messages.length === 1 ? '' : ` × ${messages.length}`;
@@ -75,7 +77,7 @@ function outboxItem(tracked) {
   if (state !== 'sent') {
     const retry = smallButton('Retry safely', () => retryAppend(tracked));
     retry.title = 'The append has an idempotency key, so the log stores it only once.';
-    retry.disabled = !mayAppend();
+    retry.disabled = !mayRetry;
     const dismiss = smallButton('Dismiss', () => dismissAppend(tracked));
     item.append(' ', retry, ' ', dismiss);
   }

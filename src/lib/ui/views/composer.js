@@ -13,12 +13,14 @@ import {
 } from '../data/cluster.js';
 import { endpointUrl } from '../data/endpoint.js';
 import { defaultW } from '../data/setup.js';
+import { untilLogSampled } from '../data/streams-log.js';
 import { parseTags } from '../data/tag-filter.js';
 import { clusterStatus } from './cluster-status.js';
 import { copyButton } from './commands.js';
 import { curlOf } from './curl.js';
 import { byId, inputById, onSubmit, setData, setText } from './dom.js';
 import { counted, number, shortened } from './format.js';
+import { isAppendBlocked, startStreamsWarning } from './streams-warning.js';
 import { followEnd } from './table.js';
 
 /** Nodes accept bodies up to 16 MiB by default. A browser could not even build much larger ones. */
@@ -68,15 +70,25 @@ export function startComposer() {
     byId('more').hidden = !isOpen;
     byId('more-open').setAttribute('aria-expanded', String(isOpen));
   });
+  startStreamsWarning('composer', 'Allow appends anyway, and show their curl command', () => {
+    showAppendControls();
+    refreshAppends();
+  });
   onCluster(() => {
     updateWriteConcernOptions();
     showForm();
-    // A secondary of a fixed master does not forward appends.
-    inputById('append').disabled = isConnected && !mayAppend();
+    showAppendControls();
     if (rejectedInMode !== '' && rejectedInMode !== clusterStatus().mode && isWritable())
       showFormNote('good', '');
     refreshAppends();
   });
+}
+
+function showAppendControls() {
+  const isBlocked = isAppendBlocked('composer');
+  // A secondary of a fixed master does not forward appends.
+  inputById('append').disabled = isBlocked || (isConnected && !mayAppend());
+  byId('curl-copy').hidden = isBlocked;
 }
 
 function formValues() {
@@ -126,6 +138,8 @@ async function submitForm() {
   showFormNote('good', '');
   showForm();
   try {
+    await untilLogSampled();
+    if (isAppendBlocked('composer')) throw new Error('See the warning above.');
     const content = { messages: copiesOf(text, count), tags, w, expectedLength };
     const tracked = await append(content, wait === '' ? null : Number(wait));
     if (tracked.seq === 0) return;

@@ -2,11 +2,13 @@
 
 import { health, isMaster } from '../data/cluster.js';
 import { hasFaultInjection } from '../data/setup.js';
+import { untilLogSampled } from '../data/streams-log.js';
 import { sleep } from '../data/throttle.js';
 import { runInstructions } from './commands.js';
-import { announce, byId, element, setData, setText } from './dom.js';
+import { announce, byId, element, inputById, setData, setText } from './dom.js';
 import { closePanel } from './panel.js';
 import { SelfCheck } from './self-check-steps.js';
+import { isAppendBlocked, startStreamsWarning } from './streams-warning.js';
 import { followEnd } from './table.js';
 
 /** The minimum duration of a step, so that the user can follow it in the table. */
@@ -19,6 +21,11 @@ let running = null;
 export function startSelfCheck() {
   if (!hasFaultInjection)
     byId('self-check-how').append(' You stop and start the node yourself when prompted.');
+  startStreamsWarning('self-check', 'Allow the self-check anyway', () => {
+    const isBlocked = isAppendBlocked('self-check');
+    inputById('self-check-start').disabled = isBlocked;
+    if (isBlocked) running?.abort.abort();
+  });
   byId('self-check-start').addEventListener('click', runSelfCheck);
   byId('self-check-stop').addEventListener('click', () => running?.abort.abort());
   addEventListener('keydown', ({ key }) => {
@@ -29,6 +36,9 @@ export function startSelfCheck() {
 }
 
 async function runSelfCheck() {
+  await untilLogSampled();
+  if (running !== null) return;
+  if (isAppendBlocked('self-check')) return showVerdict(false, 'Not run: see the warning above.');
   if (health === null || !isMaster() || health.secondaries.length === 0) {
     return showVerdict(false, 'Not run: it needs a reachable master and a secondary.');
   }
