@@ -15,6 +15,8 @@ const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const STATE = '.cluster';
 /** The Authorization header for the commands that `ready.mjs` prints, if API_TOKEN is set. */
 const AUTHORIZATION = `${STATE}/authorization`;
+/** The same for the streams gateway, which may have its own token. */
+const STREAMS_AUTHORIZATION = `${STATE}/streams-authorization`;
 /** A node normally listens almost at once; this timeout allows for a busy machine. */
 const LISTEN_TIMEOUT_MS = 30_000;
 /** Covers a master's shutdown: up to 3 s to transfer leadership, and 5 s to drain requests. */
@@ -223,15 +225,22 @@ async function requireFreePorts(names) {
   if (problem !== null) fail(problem);
 }
 
+function saveAuthorization(file, token) {
+  if (token) fs.writeFileSync(file, `authorization: Bearer ${token}\n`, { mode: 0o600 });
+}
+
 /** Runs `ready.mjs`, which waits until the cluster accepts appends and prints its addresses. */
 async function untilReady() {
   const { API_TOKEN: token } = savedState(NAMES[0]).env;
-  if (token) fs.writeFileSync(AUTHORIZATION, `authorization: Bearer ${token}\n`, { mode: 0o600 });
+  const gateway = savedState('streams')?.env;
+  const streamsToken = gateway?.STREAMS_TOKEN || gateway?.API_TOKEN || '';
+  saveAuthorization(AUTHORIZATION, token);
+  saveAuthorization(STREAMS_AUTHORIZATION, streamsToken);
   const nodes = [...VOTERS, ...STREAMS].map((name) => `${name}=${portOf(name)}=${urlOf(name)}`);
   const readers = READERS.map((name) => `${name}=${portOf(name)}`);
   const args = [fileURLToPath(new URL('ready.mjs', import.meta.url)), ...nodes, ...readers];
   const ready = spawn(process.execPath, args, {
-    env: savedState(NAMES[0]).env,
+    env: { ...savedState(NAMES[0]).env, STREAMS_TOKEN: streamsToken },
     stdio: ['ignore', 'inherit', 'inherit'],
   });
   while (ready.exitCode === null) {
@@ -296,7 +305,7 @@ async function down() {
     if (pidOf(name) !== null) await stop(name);
     fs.rmSync(fileOf(name), { force: true });
   }
-  fs.rmSync(AUTHORIZATION, { force: true });
+  for (const file of [AUTHORIZATION, STREAMS_AUTHORIZATION]) fs.rmSync(file, { force: true });
 }
 
 function ps() {

@@ -4,12 +4,17 @@
  *   ready.mjs NAME=PORT=URL ... [NAME=PORT ...]
  * PORT is the port on the host, and URL is the address as seen from this script. An argument
  * without a URL is a read replica, whose state comes from the master. The name `streams` denotes
- * the streams gateway.
+ * the streams gateway, whose token is STREAMS_TOKEN or else API_TOKEN.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const READY_TIMEOUT_MS = 30_000;
 const PROGRESS_INTERVAL_MS = 5000;
+
+/** The start of a JSON list whose first message was written by a streams gateway. */
+const GATEWAY_MESSAGE = /^\[\s*"streams\/\d+[ <|>]/;
+const { TLS_DIR, API_TOKEN } = process.env;
+const STREAMS_TOKEN = process.env.STREAMS_TOKEN || API_TOKEN;
 
 const targets = process.argv.slice(2).map((text) => {
   const [name, port, url] = text.split('=');
@@ -48,9 +53,8 @@ let reportedAt = startedAt;
 for (;;) {
   const { master, reason } = await checkReady();
   if (master !== undefined) {
-    printSummary(master);
-    if (streams)
-      console.log(`The streams gateway is at http://127.0.0.1:${streams.port}: docs/streams.md`);
+    if (streams && master.length === 0) await markLog();
+    printSummary(master, streams !== undefined || (await hasGatewayMessages(master)));
     break;
   }
   const now = performance.now();
@@ -65,7 +69,48 @@ for (;;) {
   await sleep(100);
 }
 
-function printSummary({ nodeId, epoch, length, members }) {
+/** Resolves with the response body, or with '' after a network error: the summary is still useful. */
+function bodyOf(method, url, token) {
+  const headers = token ? { authorization: `Bearer ${token}` } : {};
+  return fetch(url, { method, headers, signal: AbortSignal.timeout(READY_TIMEOUT_MS) })
+    .then((response) => response.text())
+    .catch(() => '');
+}
+
+/** Creates and deletes a stream: the web UI warns only on a log that a gateway has written. */
+async function markLog() {
+  const url = `${streams.url}/make-up-${Date.now()}`;
+  for (const method of ['PUT', 'DELETE']) await bodyOf(method, url, STREAMS_TOKEN);
+}
+
+/** Whether a gateway wrote the first or the last message, as after an earlier `STREAMS=1`. */
+async function hasGatewayMessages({ nodeId, length }) {
+  if (length === 0) return false;
+  const { url } = nodes.find(({ name }) => name === nodeId);
+  const ends = ['limit=1', 'last=1'].map((query) =>
+    bodyOf('GET', `${url}/messages?${query}`, API_TOKEN),
+  );
+  return (await Promise.all(ends)).some((body) => GATEWAY_MESSAGE.test(body));
+}
+
+function printStreamsUsage() {
+  const warning = 'Do not write to the log directly: one foreign message stops its compaction.';
+  if (!streams) {
+    console.log(`This log stores streams; to serve them, add STREAMS=1. ${warning}`);
+    return;
+  }
+  const token = STREAMS_TOKEN ? ' -H @.cluster/streams-authorization' : '';
+  const curl = `curl -s 127.0.0.1:${streams.port}/hello${token}`;
+  const json = "-H 'content-type: application/json'";
+  console.log(`The streams gateway is at http://127.0.0.1:${streams.port}: docs/streams.md
+  create a stream:   ${curl} ${json} -X PUT
+  write to it:       ${curl} ${json} -d '"Hello"'
+  read it:           ${curl}
+${warning}`);
+}
+
+/** @param isStreamsLog whether gateways write this log, so that no append may be suggested */
+function printSummary({ nodeId, epoch, length, members }, isStreamsLog) {
   const urlOf = ({ port, url }) => `${new URL(url).protocol}//127.0.0.1:${port}`;
   const master = nodes.find(({ name }) => name === nodeId);
   const others = nodes.filter((node) => node !== master);
@@ -73,21 +118,22 @@ function printSummary({ nodeId, epoch, length, members }) {
     console.log(
       `Resuming the existing log with ${length} ${length === 1 ? 'message' : 'messages'}.`,
     );
-  const { TLS_DIR, API_TOKEN } = process.env;
   const curl = TLS_DIR ? `curl --cacert '${TLS_DIR}/ca.crt'` : 'curl';
   // Read the header from a file, to keep the token off the screen.
   const token = API_TOKEN ? ' -H @.cluster/authorization' : '';
   const post = `${curl} -s ${urlOf(master)}/messages${token} -H 'content-type: application/json' -d`;
   if (members === undefined) {
     const where = [...others, ...readers].map(({ name, port }) => `${name} at :${port}`).join(', ');
-    console.log(`Ready: the master and its web UI are at ${urlOf(master)}, ${where}. Append a message:
-  ${post} '{"message":"Hello","w":2}'`);
+    const append = isStreamsLog ? '' : ` Append a message:\n  ${post} '{"message":"Hello","w":2}'`;
+    console.log(`Ready: the master and its web UI are at ${urlOf(master)}, ${where}.${append}`);
+    if (isStreamsLog) printStreamsUsage();
     return;
   }
   const where = allNodes.map(({ name, port }) => `${name} at :${port}`).join(', ');
-  console.log(`Ready: ${where}. The master is ${nodeId}, epoch ${epoch}; web UI: ${urlOf(master)}
-  append:            ${post} '{"message":"Hello"}'
+  const append = isStreamsLog ? '' : `\n  append:            ${post} '{"message":"Hello"}'`;
+  console.log(`Ready: ${where}. The master is ${nodeId}, epoch ${epoch}; web UI: ${urlOf(master)}${append}
   stop the master:   make stop NODE=${nodeId}       (triggers a failover; to restart it: make start NODE=${nodeId})
   show the master:   ${curl} -s ${urlOf(others[0])}/health
   watch failovers:   ${curl} -sN ${urlOf(others[0])}/health -H 'accept: text/event-stream'`);
+  if (isStreamsLog) printStreamsUsage();
 }
