@@ -38,6 +38,7 @@ export class DocsCheckout extends Checkout {
       else fs.writeFileSync(file, `import '${programOf(entry as 'cli').command.at(-1)}';\n`);
     }
     fs.copyFileSync(join(ROOT, 'examples/log.py'), join(this.path, 'log.py'));
+    fs.symlinkSync(join(ROOT, 'examples'), join(this.path, 'examples'));
     // Example programs import the package by name, as they can in a clone.
     fs.mkdirSync(join(this.path, 'dist'));
     const client = commandOf(join(ROOT, 'src/client.ts')).at(-1);
@@ -55,6 +56,7 @@ export class DocsCheckout extends Checkout {
       text
         .replaceAll('npx --yes ./replicated-log-*.tgz', 'replicated-log')
         .replaceAll(/\b80(8[012]|90)\b/g, (_, end) => `${this.#port + Number(end) - 80}`)
+        .replaceAll(/(?<=127\.0\.0\.1:|serve-chat\.mjs )8000\b/g, `${this.#port + 9}`)
         .replaceAll(/\breplicated-log demo$/gm, `$& --port ${this.#port}`);
     const { text, shown, parts } = example;
     return { ...example, text: here(text), shown: shown.map(here), parts: parts.map(here) };

@@ -54,6 +54,7 @@ const PREREQUISITES: readonly [RegExp, string][] = [
 const LONG_RUNNING: readonly RegExp[] = [
   /^for (?:await|\w+ in log\.follow)/m,
   /^curl .*-N | --watch/m,
+  /^node examples\/serve-chat/m,
   /^replicated-log (?:demo|tail|consume |master|secondary)/m,
   /\bsrc\/(?:master|secondary)\.ts(?: &)?$/m,
 ];
