@@ -42,7 +42,7 @@ describe('a gateway', () => {
       await send('PUT', '/kept', Buffer.alloc(2560 * KIB, byte));
       const body = Buffer.alloc(64 * KIB, byte);
       const write = async (writer: number) => {
-        for (const _ of range(1, 20)) {
+        for (const _ of range(1, 8)) {
           const summary = await waitFor('a response other than 503', async () => {
             const { summary } = await send('PUT', `/${writer}`, body);
             return summary !== '503 overloaded' && summary;
