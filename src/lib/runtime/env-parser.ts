@@ -62,10 +62,11 @@ export class EnvParser {
   value(name: SettingName, fallback: unknown = SETTINGS[name].fallback): unknown {
     const text = this.text(name);
     if (text === null) return fallback;
-    const { parse, rule } = SETTINGS[name];
+    const { parse, rule, unitHint } = SETTINGS[name];
     const value = parse(text);
     if (value !== undefined) return value;
-    this.addProblem(name, rule, text);
+    const hasUnit = unitHint !== undefined && /^[\d.]+ ?[a-z]/i.test(text);
+    this.addProblem(name, hasUnit ? `${rule}, ${unitHint}` : rule, text);
     return fallback;
   }
 

@@ -18,6 +18,8 @@ export interface Setting<Value> extends Texts {
   /** Parses a value. Returns undefined if it violates `rule`. */
   readonly parse: (text: string) => NonNullable<Value> | undefined;
   readonly rule: string;
+  /** Explains the units. It is added to `rule` if the invalid value has a unit. */
+  readonly unitHint?: string;
   /** The inclusive range of a numeric setting. */
   readonly range?: readonly [from: number, to: number];
 }
@@ -46,6 +48,35 @@ export function integer<Fallback extends number | null>(
   };
   const rule = `must be an integer from ${from} to ${to}`;
   return { nodes, fallback, parse, rule, range, ...texts };
+}
+
+/** The factors of the units of a quantity, by their names in lower case. */
+type Units = Readonly<Record<string, number>>;
+
+const TIME_UNITS = { ms: 1, s: 1000, m: 60_000, min: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };
+const SIZE_UNITS = {
+  ...{ b: 1, kb: 1e3, mb: 1e6, gb: 1e9, tb: 1e12 },
+  ...{ kib: 2 ** 10, mib: 2 ** 20, gib: 2 ** 30, tib: 2 ** 40 },
+};
+
+/** A number of ms, or a time with a unit. */
+export const duration = quantity(TIME_UNITS, 'in ms or with a unit such as 500ms, 30s, 5m, 2h or 7d');
+/** A number of bytes, or a size with a unit. */
+export const size = quantity(SIZE_UNITS, 'in bytes or with a unit such as 500KB, 4GB or 64MiB');
+
+/** Returns a constructor like `integer`, whose settings also accept a number with one of these units. */
+function quantity(units: Units, hint: string) {
+  return (nodes: Nodes, fallback: number, range: readonly [number, number], texts: Texts) => {
+    const plain: Setting<number> = integer(nodes, fallback, range, texts);
+    const parse = (given: string) => {
+      const [, number, unit = ''] = /^(\d+(?:\.\d+)?) ?([a-z]+)$/i.exec(given) ?? [];
+      if (!Object.hasOwn(units, unit.toLowerCase())) return plain.parse(given);
+      const value = Number(number) * (units[unit.toLowerCase()] as number);
+      // A small value must not become 0, which turns many limits off.
+      return value > 0 && value < 1 ? undefined : plain.parse(String(Math.round(value)));
+    };
+    return { ...plain, parse, unitHint: hint };
+  };
 }
 
 /** A probability. */

@@ -6,7 +6,7 @@
 import { KEEP_ALIVE_DEFAULT, MESSAGE_BYTES_CEILING, TIMER_MS_MAX } from '../http/limits.ts';
 import { FAULT_DELAY_MS_MAX } from '../wire/faults.ts';
 import { LOG_LEVELS } from './logger.ts';
-import { flag, integer, oneOf, rate, type Setting, text } from './setting.ts';
+import { duration, flag, integer, oneOf, rate, type Setting, size, text } from './setting.ts';
 
 /** The minimum length of `CLUSTER_TOKEN`. */
 export const CLUSTER_TOKEN_LENGTH_MIN = 16;
@@ -38,13 +38,13 @@ const NODE = {
     help: 'with `JOIN`: the URL at which the master reaches this node',
     fallbackIs: "the node's source address, with `PORT`",
   }),
-  READER_GONE_MS: integer('master', 24 * 60 * 60 * 1000, MS, {
+  READER_GONE_MS: duration('master', 24 * 60 * 60 * 1000, MS, {
     help: 'how long a read replica may be unreachable before it is removed',
   }),
   MASTER_URL: text('secondary', null, {
     help: "the master's URL as browsers reach it; this secondary's web UI then shows the master too",
   }),
-  KEEP_ALIVE_TIMEOUT_MS: integer('both', KEEP_ALIVE_DEFAULT, MS, {
+  KEEP_ALIVE_TIMEOUT_MS: duration('both', KEEP_ALIVE_DEFAULT, MS, {
     help: "how long an idle connection stays open; set it higher than your load balancer's idle timeout",
   }),
   LOG_LEVEL: oneOf('both', LOG_LEVELS, 'info', {
@@ -64,7 +64,7 @@ const ELECTIONS = {
     help: "the initial members, each as `name=http://host:port`; `NODE_ID` selects this node's entry",
     fallbackIs: 'none (no election)',
   }),
-  ELECTION_TIMEOUT_MS: integer('all', 3000, [30, 2 ** 30], {
+  ELECTION_TIMEOUT_MS: duration('all', 3000, [30, 2 ** 30], {
     help: 'a member starts an election after 1 to 1.5 times this long without a master; a master steps down after this long without a response from a majority',
   }),
 };
@@ -77,10 +77,10 @@ const APPENDS = {
   QUORUM_APPEND: flag('master', true, {
     help: 'reject appends unless a majority of the nodes is available',
   }),
-  MAX_MESSAGE_BYTES: integer('master', 1024 * 1024, [1, MESSAGE_BYTES_CEILING], {
+  MAX_MESSAGE_BYTES: size('master', 1024 * 1024, [1, MESSAGE_BYTES_CEILING], {
     help: 'the maximum size of a message, in UTF-8 bytes',
   }),
-  MAX_LOG_BYTES: integer('master', 0, ANY, {
+  MAX_LOG_BYTES: size('master', 0, ANY, {
     help: 'the maximum size of the log, beyond which appends get 507; a message counts as its JSON text plus 5 bytes, a key as its length plus 28 bytes (44 in total for a lower-case version 4 UUID)',
     fallbackIs: '0 (no limit); without `DATA_DIR`, derived from the memory limit of a container',
   }),
@@ -94,11 +94,11 @@ const RETENTION = {
     help: 'retain at least this many of the newest messages',
     fallbackIs: UNLIMITED,
   }),
-  RETAIN_BYTES: integer('master', 0, ANY, {
+  RETAIN_BYTES: size('master', 0, ANY, {
     help: 'retain at least this many bytes of the newest messages, each counted as its JSON text plus 5 bytes',
     fallbackIs: UNLIMITED,
   }),
-  RETAIN_MS: integer('master', 0, ANY, {
+  RETAIN_MS: duration('master', 0, ANY, {
     help: 'retain messages for at least this long',
     fallbackIs: UNLIMITED,
   }),
@@ -115,10 +115,10 @@ const DISK = {
 };
 
 const BETWEEN_NODES = {
-  HEARTBEAT_INTERVAL_MS: integer('master', 1000, MS, {
+  HEARTBEAT_INTERVAL_MS: duration('master', 1000, MS, {
     help: 'the interval between heartbeats to a secondary',
   }),
-  HEARTBEAT_TIMEOUT_MS: integer('master', 1000, MS, {
+  HEARTBEAT_TIMEOUT_MS: duration('master', 1000, MS, {
     help: 'how long to wait for a heartbeat response before counting a miss',
   }),
   SUSPECTED_AFTER_MISSES: integer('master', 1, MISSES, {
@@ -127,14 +127,14 @@ const BETWEEN_NODES = {
   UNHEALTHY_AFTER_MISSES: integer('master', 3, MISSES, {
     help: 'consecutive missed heartbeats before a secondary is Unhealthy',
   }),
-  REPLICATION_TIMEOUT_MS: integer('master', 10_000, MS, {
+  REPLICATION_TIMEOUT_MS: duration('master', 10_000, MS, {
     help: 'how long a frame may make no progress before the replication stream is reopened',
   }),
-  BACKOFF_BASE_MS: integer('master', 50, MS, {
+  BACKOFF_BASE_MS: duration('master', 50, MS, {
     help: 'the maximum delay before the first retry (full jitter); doubles with each failure',
   }),
-  BACKOFF_MAX_MS: integer('master', 5000, MS, { help: 'the maximum delay before any retry' }),
-  RECOVERY_TIMEOUT_MS: integer('master', 1000, MS, {
+  BACKOFF_MAX_MS: duration('master', 5000, MS, { help: 'the maximum delay before any retry' }),
+  RECOVERY_TIMEOUT_MS: duration('master', 1000, MS, {
     help: 'how long a starting master waits for each secondary before retrying',
   }),
 };
@@ -162,7 +162,7 @@ const FAULTS = {
   FAULT_INJECTION: flag('both', false, {
     help: 'enables `/faults` and the next five variables on a secondary, and `/secondaries/{id}/faults` on a master',
   }),
-  FAULT_DELAY_MS: integer('secondary', 0, [0, FAULT_DELAY_MS_MAX], {
+  FAULT_DELAY_MS: duration('secondary', 0, [0, FAULT_DELAY_MS_MAX], {
     help: 'the delay before a frame is applied',
   }),
   FAULT_ERROR_RATE: rate('secondary', {

@@ -39,6 +39,25 @@ describe('SETTINGS', () => {
     it(`declares which nodes read ${name}`, () => assert.deepEqual(kindsRejecting(name), expected));
   }
 
+  it('accepts units in every time and size', () => {
+    for (const name of Object.keys(SETTINGS) as SettingName[]) {
+      const read = (text: string) => new EnvParser({ [name]: text }).value(name);
+      if (name.endsWith('_MS'))
+        assert.deepEqual(['90ms', '1.1s', '2 min', '1H'].map(read), [90, 1100, 120_000, 3_600_000]);
+      if (name.endsWith('_BYTES'))
+        assert.deepEqual(['9B', '4MB', '1.5 kib'].map(read), [9, 4_000_000, 1536]);
+    }
+    assert.equal(new EnvParser({ RETAIN_MS: '365d' }).value('RETAIN_MS'), 31_536_000_000);
+  });
+
+  it('rejects an unknown unit or a value out of range, and lists the units', () => {
+    for (const text of ['4G', '1s', '0.1B', '9999999TB', '1constructor']) {
+      const parser = new EnvParser({ MAX_LOG_BYTES: text });
+      parser.value('MAX_LOG_BYTES');
+      assert.match(parser.problems.join(), /must be an integer .* such as 500KB/, text);
+    }
+  });
+
   it('accepts both ends of each numeric range, and rejects the values just outside', () => {
     for (const [name, { range }] of Object.entries(SETTINGS)) {
       if (range === undefined) continue;
