@@ -297,6 +297,7 @@ paths:
         - $ref: '#/components/parameters/From'
         - $ref: '#/components/parameters/Last'
         - $ref: '#/components/parameters/Since'
+        - $ref: '#/components/parameters/Until'
         - $ref: '#/components/parameters/Limit'
         - $ref: '#/components/parameters/MinSeq'
         - $ref: '#/components/parameters/ReadConcern'
@@ -2060,6 +2061,14 @@ components:
         zone is rejected.
       schema: { type: string }
       example: '2026-12-24T18:00:00Z'
+    Until:
+      name: until
+      in: query
+      description: |
+        Ends before the first message appended at or after this time, in the formats of `since`. `last` then counts back
+        from there. A tail rejects it.
+      schema: { type: string }
+      example: '2026-12-24T19:00:00Z'
     Limit:
       name: limit
       in: query

@@ -53,7 +53,7 @@ async function list(
   context: RequestContext,
 ): Promise<void> {
   const { req, res, mediaType } = context;
-  const known = ['from', 'last', 'since', 'limit', 'minSeq', 'readConcern', 'lastEventId', 'tags'];
+  const known = ['from', 'last', 'since', 'until', 'limit', 'minSeq', 'readConcern', 'lastEventId', 'tags'];
   const parameters = parseQuery(context.query, known);
   const filter = parameters.has('tags') ? parseFilterQuery(context.query) : null;
   const requested = parseReadConcern(parameters);
@@ -66,6 +66,9 @@ async function list(
   if ([from || null, lastN, since].filter((value) => value !== null).length > 1) {
     throw new HttpProblem('bad-range', "'from', 'last' and 'since' are mutually exclusive");
   }
+  const until = timeParameter(parameters, 'until');
+  if (until !== null && mediaType === EVENTS)
+    throw new HttpProblem('bad-range', "'until' applies to lists and NDJSON, but not to a tail");
   const resumed = mediaType === EVENTS ? resumeAfter(req, parameters.get('lastEventId')) : null;
   const limit = positiveParameter(parameters, 'limit', Number.MAX_SAFE_INTEGER);
   const minSeq = positiveParameter(parameters, 'minSeq', 0);
@@ -94,7 +97,7 @@ async function list(
     : null;
   if (res.destroyed) return;
   const { applied } = wait ?? resolved;
-  const request = { from, lastN: lastEntries, since, limit, concern, applied };
+  const request = { from, lastN: lastEntries, since, until, limit, concern, applied };
   if (mediaType !== EVENTS) {
     if (filter === null) await sendPage(core, context, request);
     else await sendFilteredPage(core, context, { ...request, lastN }, filter);
@@ -119,16 +122,18 @@ interface PageRequest {
   readonly from: number;
   readonly lastN: number | null;
   readonly since: number | null;
+  readonly until: number | null;
   readonly limit: number;
   readonly concern: ReadConcern;
   /** The preferences that were applied. */
   readonly applied: HeaderList;
 }
 
-/** The first seq of a read and the last visible one. They hold for a response that begins now. */
-function rangeNow(view: LogView, { from, lastN, since, concern }: PageRequest) {
+/** The first seq of a read, and the last visible one before `until`. They hold for a response that begins now. */
+function rangeNow(view: LogView, { from, lastN, since, until, concern }: PageRequest) {
   const { log } = view;
-  const end = visibleLengthFor(view, concern);
+  const visible = visibleLengthFor(view, concern);
+  const end = until === null ? visible : Math.min(visible, log.firstSince(until) - 1);
   if (lastN !== null) return { first: Math.max(log.start, end - lastN + 1), end };
   return { first: since === null ? from || log.start : log.firstSince(since), end };
 }

@@ -125,6 +125,8 @@ export interface ReadOptions extends CallOptions, ConcernOptions {
   readonly last?: number | undefined;
   /** Instead of `from`: the messages at or after this time. */
   readonly since?: Date | undefined;
+  /** Only the messages before this time. `last` then counts back from there. */
+  readonly until?: Date | undefined;
   /** The maximum number of messages; default no limit. */
   readonly limit?: number | undefined;
   /** Read only from a node that has reached this seq. */
@@ -153,6 +155,7 @@ export interface Range {
   readonly from: number | null;
   readonly last?: number | undefined;
   readonly since?: Date | undefined;
+  readonly until?: Date | undefined;
   readonly limit?: number | undefined;
   /** The seq that the node must have reached; 0 for any node. */
   readonly minSeq: number;
@@ -210,9 +213,9 @@ export function rangeOf(options: ReadOptions, written: Written): Range {
     afterMyWrites = false,
     waitMs = READ_WAIT_MS,
   } = options;
-  const { tags, readConcern = 'local' } = options;
+  const { tags, until, readConcern = 'local' } = options;
   requireWaitMs(waitMs);
-  const range = { tags, from, last, since, limit, waitMs, readConcern };
+  const range = { tags, from, last, since, until, limit, waitMs, readConcern };
   if (!afterMyWrites) return { ...range, minSeq, logId: null };
   return { ...range, minSeq: Math.max(minSeq, written.seq), logId: written.logId };
 }

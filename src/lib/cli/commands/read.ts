@@ -18,6 +18,7 @@ export const read: Command = {
       value: 'TIME',
       help: "start at this time: 1h (ago), 10:00, yesterday, '2026-12-24 18:00'",
     },
+    until: { value: 'TIME', help: 'stop before this time' },
     limit: { value: 'N', help: 'print at most N messages' },
     'read-concern': {
       value: 'C',
@@ -36,6 +37,7 @@ export const read: Command = {
     const last = call.nonNegativeInt('last');
     const tags = filterIn(call, 'tags');
     const since = call.time('since');
+    const until = call.time('until');
     const limit = call.positiveInt('limit');
     const readConcern = call.oneOf('read-concern', ['local', 'majority', 'linearizable']);
     const output = new Output();
@@ -44,6 +46,7 @@ export const read: Command = {
       from,
       last,
       since,
+      until,
       limit,
       readConcern,
     })) {
