@@ -18,6 +18,7 @@ import {
 } from '../http/query.ts';
 import { type HeaderList, type RequestContext, sendJson } from '../http/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server.ts';
+import { originFields } from '../http/trace.ts';
 import { positionAt } from '../wire/event-id.ts';
 import { parseFilterQuery } from '../wire/tags.ts';
 import { findPage } from './filtered-page.ts';
@@ -163,7 +164,7 @@ export function trimRoute(port: NodePort): Route {
       requireLogId(context, port.core);
       requireConditions(context.req, logEtags(port.core));
     }
-    const targetStart = await awaitTrim(port, before, deadline);
+    const targetStart = await awaitTrim(port, context, before, deadline);
     const { start } = port.core.log;
     const headers = [...context.logHeaders(), ...applied];
     sendJson(context.res, start < targetStart ? 202 : 200, JSON.stringify({ start }), headers);
@@ -183,12 +184,17 @@ function requireLogId({ req }: RequestContext, { logId }: LogView): void {
  * Resolves with the eventual start of the log, once the messages before `seq` are trimmed or at the
  * deadline.
  */
-function awaitTrim(port: NodePort, seq: number, deadline: number): Promise<number> {
+function awaitTrim(port: NodePort, context: RequestContext, seq: number, deadline: number): Promise<number> {
   return new Promise((resolve, reject) => {
     const outcome = requireMaster(port).requestTrim(seq, deadline, port.now(), () =>
       resolve(outcome as number),
     );
     if (typeof outcome !== 'number') reject(problemOf(outcome));
+    else if (outcome > port.core.log.start) {
+      const client = context.req.socket.remoteAddress;
+      const fields = { from: port.core.log.start, before: outcome, client, ...originFields(context) };
+      port.logEvent({ level: 'info', event: 'trim-requested', fields });
+    }
     port.tick();
   });
 }

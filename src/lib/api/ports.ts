@@ -9,7 +9,7 @@ import type { Member } from '../core/member-list.ts';
 import type { Node } from '../core/node.ts';
 import type { MasterInfo } from '../core/node-ports.ts';
 import type { HeartbeatResponse } from '../core/protocol.ts';
-import type { Rejection } from '../core/rejection.ts';
+import type { LogEvent, Rejection } from '../core/rejection.ts';
 import type { Role } from '../core/role.ts';
 import type { TagWatch } from '../core/tags/tag-watch.ts';
 import type { WaitPreference } from '../http/headers.ts';
@@ -61,6 +61,7 @@ export interface NodePort extends ReplicationPort {
   after(): void;
   /** Like `after`, but first runs all work that is due in the core. */
   tick(): void;
+  logEvent(event: LogEvent): void;
   /** The body of `GET /metrics`. */
   metrics(): Promise<string>;
   readonly consumerViews: ConsumerViews;

@@ -15,6 +15,7 @@ import { master, secondary } from './commands/node.ts';
 import { read } from './commands/read.ts';
 import { streams } from './commands/streams.ts';
 import { tail } from './commands/tail.ts';
+import { trim } from './commands/trim.ts';
 import { didYouMean } from './did-you-mean.ts';
 import { EXIT, note, reportError, UsageError } from './errors.ts';
 import { Output } from './output.ts';
@@ -27,6 +28,7 @@ export const COMMANDS: readonly Command[] = [
   tail,
   consume,
   consumers,
+  trim,
   health,
   handover,
   members,

@@ -1,0 +1,36 @@
+/** `replicated-log trim`: deletes the oldest messages on all nodes. */
+import type { ReplicatedLogClient } from '../../../client.ts';
+import { clientOf, NODES, TOKEN_NOTE } from '../cluster.ts';
+import type { Command } from '../command.ts';
+import { EXIT, UsageError } from '../errors.ts';
+import { printResult } from '../output.ts';
+
+export const trim: Command = {
+  name: 'trim',
+  summary: 'delete the oldest messages on all nodes',
+  operands: '',
+  options: {
+    before: { value: 'SEQ', help: 'delete the messages with a lower seq' },
+    until: { value: 'TIME', help: "delete the messages before this time: 30d (ago), '2026-12-24 18:00'" },
+    ...NODES,
+  },
+  notes: `A trim cannot be undone. It deletes only committed messages, and seqs do not change. With --json: {"start":5001}.\n${TOKEN_NOTE}`,
+
+  async run(call) {
+    call.requireAtMostOne('before', 'until');
+    const [before, until] = [call.positiveInt('before'), call.time('until')];
+    const client = clientOf(call);
+    let start: number;
+    if (before !== undefined) start = await client.trim(before);
+    else if (until !== undefined) start = await trimUntil(client, until);
+    else throw new UsageError('trim needs --before SEQ or --until TIME');
+    await printResult(call, { start }, `the log begins at seq ${start}`);
+    return EXIT.done;
+  },
+};
+
+/** Resolves with the new start of the log. */
+async function trimUntil(client: ReplicatedLogClient, until: Date): Promise<number> {
+  const { entries, logId } = await client.read({ until, last: 1, readConcern: 'majority' });
+  return client.trim((entries[0]?.seq ?? 0) + 1, { logId });
+}
