@@ -28,6 +28,8 @@ x-environment: &environment
   CLUSTER_TOKEN: ${CLUSTER_TOKEN:-}
   CLUSTER_TOKEN_FILE: /cluster/token
   API_TOKEN: ${API_TOKEN:-}
+  APPEND_TOKEN: ${APPEND_TOKEN:-}
+  READ_TOKEN: ${READ_TOKEN:-}
   # At `debug` level, a message can be traced from node to node.
   LOG_LEVEL: ${LOG_LEVEL:-debug}
   LOG_FORMAT: ${LOG_FORMAT:-pretty}

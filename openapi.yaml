@@ -147,6 +147,7 @@ paths:
                 n: 3
                 requestId: 6b1f0c2d-1
         '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/TokenLacksRight' }
         '405': { $ref: '#/components/responses/MethodNotAllowed' }
         '409':
           description: The log's first tags are rejected while a node of an older version responds; nothing was appended
@@ -459,6 +460,7 @@ paths:
               example: { start: 4000 }
         '400': { $ref: '#/components/responses/BadRange' }
         '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/TokenLacksRight' }
         '405': { $ref: '#/components/responses/MethodNotAllowed' }
         '421': { $ref: '#/components/responses/NotMaster' }
         '503':
@@ -685,6 +687,7 @@ paths:
               schema: { $ref: '#/components/schemas/Consumer' }
         '400': { $ref: '#/components/responses/BadConsumerRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/TokenLacksRight' }
         '405': { $ref: '#/components/responses/NotAtSecondary' }
         '409': { $ref: '#/components/responses/ConsumerConflict' }
         '413': { $ref: '#/components/responses/ContentTooLarge' }
@@ -714,6 +717,7 @@ paths:
               example: { name: mailer, deleted: true }
         '400': { $ref: '#/components/responses/BadConsumerRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/TokenLacksRight' }
         '404': { $ref: '#/components/responses/NoSuchConsumer' }
         '405': { $ref: '#/components/responses/NotAtSecondary' }
         '409': { $ref: '#/components/responses/ConsumerConflict' }
@@ -766,6 +770,7 @@ paths:
                 expired: []
         '400': { $ref: '#/components/responses/BadConsumerRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/TokenLacksRight' }
         '404': { $ref: '#/components/responses/NoSuchConsumer' }
         '405': { $ref: '#/components/responses/NotAtSecondary' }
         '409': { $ref: '#/components/responses/ConsumerConflict' }
@@ -845,6 +850,7 @@ paths:
               example: { retried: 1 }
         '400': { $ref: '#/components/responses/BadConsumerRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/TokenLacksRight' }
         '404': { $ref: '#/components/responses/NoSuchConsumer' }
         '405': { $ref: '#/components/responses/NotAtSecondary' }
         '409': { $ref: '#/components/responses/ConsumerConflict' }
@@ -1049,6 +1055,7 @@ paths:
         '200': { $ref: '#/components/responses/Faults' }
         '400': { $ref: '#/components/responses/BadBody' }
         '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/TokenLacksRight' }
         '404': { $ref: '#/components/responses/NotFound' }
         '413': { $ref: '#/components/responses/ContentTooLarge' }
         '415': { $ref: '#/components/responses/UnsupportedMediaType' }
@@ -1080,6 +1087,7 @@ paths:
         '200': { $ref: '#/components/responses/Faults' }
         '400': { $ref: '#/components/responses/BadBody' }
         '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/TokenLacksRight' }
         '404': { $ref: '#/components/responses/NotFound' }
         '413': { $ref: '#/components/responses/ContentTooLarge' }
         '415': { $ref: '#/components/responses/UnsupportedMediaType' }
@@ -1827,6 +1835,7 @@ paths:
                   - $ref: '#/components/schemas/BadTagProblem'
                   - $ref: '#/components/schemas/WExceedsClusterProblem'
         '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/TokenLacksRight' }
         '404': { $ref: '#/components/responses/NotFound' }
         '409':
           description: The log's first tags are rejected while a node of an older version responds; nothing was appended
@@ -2003,7 +2012,9 @@ components:
     apiToken:
       type: http
       scheme: bearer
-      description: The `API_TOKEN` of the node, if it is set.
+      description: |
+        The `API_TOKEN` of the node, if it is set. `READ_TOKEN` suffices for every GET. `APPEND_TOKEN` also suffices for
+        appends, and for creating and pulling from consumers.
     clusterToken:
       type: http
       scheme: bearer
@@ -2383,6 +2394,13 @@ components:
       content:
         application/problem+json:
           schema: { $ref: '#/components/schemas/UnauthorizedProblem' }
+    TokenLacksRight:
+      description: The token is valid, but does not allow this request
+      headers:
+        X-Request-Id: { $ref: '#/components/headers/RequestId' }
+      content:
+        application/problem+json:
+          schema: { $ref: '#/components/schemas/ForbiddenProblem' }
     NotFound:
       description: This node does not serve the resource; a node with a different role or configuration may
       headers:
@@ -3840,6 +3858,13 @@ components:
         type: { const: /problems/unauthorized }
         title: { type: string, examples: [A valid bearer token is required] }
         status: { const: 401 }
+    ForbiddenProblem:
+      type: object
+      allOf: [{ $ref: '#/components/schemas/Problem' }]
+      properties:
+        type: { const: /problems/forbidden }
+        title: { type: string, examples: [The token does not allow this] }
+        status: { const: 403 }
     ForeignPageProblem:
       description: |
         A browser sent the request for a web page that may belong to another site. Returned only if the route requires

@@ -58,6 +58,8 @@ services:
     environment:
       CLUSTER_TOKEN: ${CLUSTER_TOKEN}
       API_TOKEN: ${API_TOKEN:-}
+      APPEND_TOKEN: ${APPEND_TOKEN:-}
+      READ_TOKEN: ${READ_TOKEN:-}
       LOG_LEVEL: ${LOG_LEVEL:-info}
       LOG_FORMAT: ${LOG_FORMAT:-json}
       DATA_DIR: ${DATA_DIR:+/data}

@@ -34,7 +34,7 @@ it('returns the messages before `until`, also with since, last and tags, and 400
     const page = (await client.read(options)).entries.map(({ message }) => message).join('');
     assert.deepEqual([page, streamed], [expected, expected], JSON.stringify(options));
   }
-  const read = runCommand(t, 'read', '--nodes', master.url, '--until', until.toISOString());
+  const read = runCommand(t, [master], ['read', '--until', until.toISOString()]);
   assert.equal(await read.succeeded(), 'a\nb\nc\n');
   const headers = { accept: 'text/event-stream' };
   assert.equal((await request(`${master.url}/messages?until=1h`, { headers })).status, 400);

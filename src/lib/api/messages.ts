@@ -54,7 +54,17 @@ async function list(
   context: RequestContext,
 ): Promise<void> {
   const { req, res, mediaType } = context;
-  const known = ['from', 'last', 'since', 'until', 'limit', 'minSeq', 'readConcern', 'lastEventId', 'tags'];
+  const known = [
+    'from',
+    'last',
+    'since',
+    'until',
+    'limit',
+    'minSeq',
+    'readConcern',
+    'lastEventId',
+    'tags',
+  ];
   const parameters = parseQuery(context.query, known);
   const filter = parameters.has('tags') ? parseFilterQuery(context.query) : null;
   const requested = parseReadConcern(parameters);
@@ -184,7 +194,12 @@ function requireLogId({ req }: RequestContext, { logId }: LogView): void {
  * Resolves with the eventual start of the log, once the messages before `seq` are trimmed or at the
  * deadline.
  */
-function awaitTrim(port: NodePort, context: RequestContext, seq: number, deadline: number): Promise<number> {
+function awaitTrim(
+  port: NodePort,
+  context: RequestContext,
+  seq: number,
+  deadline: number,
+): Promise<number> {
   return new Promise((resolve, reject) => {
     const outcome = requireMaster(port).requestTrim(seq, deadline, port.now(), () =>
       resolve(outcome as number),
@@ -192,7 +207,12 @@ function awaitTrim(port: NodePort, context: RequestContext, seq: number, deadlin
     if (typeof outcome !== 'number') reject(problemOf(outcome));
     else if (outcome > port.core.log.start) {
       const client = context.req.socket.remoteAddress;
-      const fields = { from: port.core.log.start, before: outcome, client, ...originFields(context) };
+      const fields = {
+        from: port.core.log.start,
+        before: outcome,
+        client,
+        ...originFields(context),
+      };
       port.logEvent({ level: 'info', event: 'trim-requested', fields });
     }
     port.tick();

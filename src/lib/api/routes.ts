@@ -101,8 +101,8 @@ export function nodeRoutes(
 function masterRoutes(port: NodePort, master: MasterOptions): Route[] {
   const pipeline = new AppendPipeline(port, master);
   return [
-    singleRoute(pipeline),
-    bulkRoute(pipeline),
+    { ...singleRoute(pipeline), grantedTo: 'append' },
+    { ...bulkRoute(pipeline), grantedTo: 'append' },
     withForwarding(port, master.electionWaitMs ?? null, trimRoute(port)),
   ];
 }

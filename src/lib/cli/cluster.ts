@@ -24,7 +24,8 @@ export const NODES: Options = {
 };
 
 /** The note about the client token in `--help`. */
-export const TOKEN_NOTE = 'API_TOKEN is sent to the nodes, if it is set.';
+export const TOKEN_NOTE =
+  'API_TOKEN is sent to the nodes if it is set, or else APPEND_TOKEN or READ_TOKEN.';
 
 /**
  * When a call reports what it is waiting for, and when a cluster with no responding node is assumed
@@ -59,8 +60,9 @@ export function clientOf(
     options.onRetry?.(retry);
     warn(retry);
   };
+  const token = envVar('API_TOKEN') ?? envVar('APPEND_TOKEN') ?? envVar('READ_TOKEN');
   try {
-    return new ReplicatedLogClient({ token: envVar('API_TOKEN'), ...options, nodes, onRetry });
+    return new ReplicatedLogClient({ token, ...options, nodes, onRetry });
   } catch (error) {
     throw new UsageError((error as Error).message);
   }

@@ -9,7 +9,15 @@ import type { TagFilter } from './tags.ts';
 export function snapshotReadOptions(options: ReadOptions): ReadOptions {
   const { from, last, since, limit, minSeq, afterMyWrites, waitMs, readConcern, signal } = options;
   const range = { tags: copyNested(options.tags), from, last, since: copyDate(since), limit };
-  return { ...range, until: copyDate(options.until), minSeq, afterMyWrites, waitMs, readConcern, signal };
+  return {
+    ...range,
+    until: copyDate(options.until),
+    minSeq,
+    afterMyWrites,
+    waitMs,
+    readConcern,
+    signal,
+  };
 }
 
 /** A copy that later changes to `options` or its Date and filter do not affect. */

@@ -18,6 +18,7 @@ export const PROBLEMS = {
   'bad-tag': [400, 'A tag or a filter is not valid'],
   'w-exceeds-cluster': [400, 'The write concern asks for more nodes than there are'],
   unauthorized: [401, 'A valid bearer token is required'],
+  forbidden: [403, 'The token does not allow this'],
   'foreign-page': [403, 'A web page of another site may not do this'],
   'not-found': [404, 'There is nothing here'],
   'no-such-consumer': [404, 'There is no such consumer'],

@@ -31,6 +31,11 @@ export interface Route {
   readonly path: string;
   /** Which token it requires: none, `API_TOKEN`, or `CLUSTER_TOKEN`. */
   readonly access: 'open' | 'client' | 'cluster';
+  /**
+   * The lesser token that also suffices for a `client` route. By default that is `READ_TOKEN` for a
+   * GET, and none for other methods. `APPEND_TOKEN` suffices wherever `READ_TOKEN` does.
+   */
+  readonly grantedTo?: 'append';
   /** The media types that it can produce, the preferred one first. */
   readonly produces: readonly string[];
   readonly handle: (context: RequestContext) => void | Promise<void>;
@@ -61,6 +66,9 @@ export const JSON_ONLY = ['application/json'] as const;
 export interface ServerOptions {
   readonly routes: readonly Route[];
   readonly apiToken: string | null;
+  /** Client tokens with fewer rights. They apply only together with `apiToken`. */
+  readonly appendToken?: string | null;
+  readonly readToken?: string | null;
   readonly clusterToken: string | null;
   readonly logger: RequestLog;
   /**
@@ -302,8 +310,23 @@ function requireToken(
     return;
   }
   if (hasBearerToken(req, token)) return;
+  if (route.access === 'client' && isGrantedToLesserToken(req, route, options)) return;
   const name = route.access === 'client' ? 'API_TOKEN' : 'CLUSTER_TOKEN';
   throw new HttpProblem('unauthorized', `send 'Authorization: Bearer <${name}>'`);
+}
+
+/** False if the request has neither of the lesser tokens. Throws a 403 if its token lacks the right. */
+function isGrantedToLesserToken(
+  req: http.IncomingMessage,
+  { method, grantedTo }: Route,
+  { appendToken = null, readToken = null }: ServerOptions,
+): boolean {
+  const mayAppend = appendToken !== null && hasBearerToken(req, appendToken);
+  if (!mayAppend && (readToken === null || !hasBearerToken(req, readToken))) return false;
+  if (method === 'GET' || (mayAppend && grantedTo === 'append')) return true;
+  const needed = grantedTo === 'append' ? 'APPEND_TOKEN or API_TOKEN' : 'API_TOKEN';
+  const detail = `this request needs ${needed}; got ${mayAppend ? 'APPEND_TOKEN' : 'READ_TOKEN'}`;
+  throw new HttpProblem('forbidden', detail);
 }
 
 /**

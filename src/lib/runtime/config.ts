@@ -138,7 +138,7 @@ export function readNode(
     ...readDataDirectory(parser),
     fsync: parser.value('FSYNC'),
     clusterToken: parser.token('CLUSTER_TOKEN', CLUSTER_TOKEN_LENGTH_MIN),
-    apiToken: parser.token('API_TOKEN', 1),
+    ...readClientTokens(parser),
     keepAliveTimeoutMs: parser.value('KEEP_ALIVE_TIMEOUT_MS'),
     tls: readCertificateFiles(parser),
     logLevel: parser.value('LOG_LEVEL'),
@@ -183,4 +183,22 @@ function readOrdered(parser: EnvParser, lower: SettingName, upper: SettingName):
   if (low > high)
     parser.addProblem(upper, `must be at least ${lower}, which is ${low}`, String(high));
   return [low, high];
+}
+
+/** `API_TOKEN`, and the two tokens with fewer rights. */
+function readClientTokens(parser: EnvParser) {
+  const apiToken = parser.token('API_TOKEN', 1);
+  const appendToken = parser.token('APPEND_TOKEN', 1);
+  const readToken = parser.token('READ_TOKEN', 1);
+  const check = (name: string, token: string | null, stronger: readonly (string | null)[]) => {
+    if (token === null) return;
+    if (apiToken === null)
+      parser.problems.push(`${name} needs API_TOKEN; without it, every request is allowed`);
+    else if (stronger.includes(token))
+      parser.problems.push(`${name} must differ from the tokens that have more rights`);
+  };
+  const clusterToken = parser.text('CLUSTER_TOKEN');
+  check('APPEND_TOKEN', appendToken, [apiToken, clusterToken]);
+  check('READ_TOKEN', readToken, [apiToken, clusterToken, appendToken]);
+  return { apiToken, appendToken, readToken };
 }

@@ -53,14 +53,25 @@ export function integer<Fallback extends number | null>(
 /** The factors of the units of a quantity, by their names in lower case. */
 type Units = Readonly<Record<string, number>>;
 
-const TIME_UNITS = { ms: 1, s: 1000, m: 60_000, min: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };
+const TIME_UNITS = {
+  ms: 1,
+  s: 1000,
+  m: 60_000,
+  min: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+  w: 604_800_000,
+};
 const SIZE_UNITS = {
   ...{ b: 1, kb: 1e3, mb: 1e6, gb: 1e9, tb: 1e12 },
   ...{ kib: 2 ** 10, mib: 2 ** 20, gib: 2 ** 30, tib: 2 ** 40 },
 };
 
 /** A number of ms, or a time with a unit. */
-export const duration = quantity(TIME_UNITS, 'in ms or with a unit such as 500ms, 30s, 5m, 2h or 7d');
+export const duration = quantity(
+  TIME_UNITS,
+  'in ms or with a unit such as 500ms, 30s, 5m, 2h or 7d',
+);
 /** A number of bytes, or a size with a unit. */
 export const size = quantity(SIZE_UNITS, 'in bytes or with a unit such as 500KB, 4GB or 64MiB');
 

@@ -146,6 +146,12 @@ const TOKENS = {
   API_TOKEN: text('both', null, {
     help: 'the bearer token that clients must send (except to `/`, `/openapi.json`, `/health`, `/livez`, `/readyz`)',
   }),
+  APPEND_TOKEN: text('both', null, {
+    help: 'with `API_TOKEN`: a client token that may read, append, and create and pull from consumers',
+  }),
+  READ_TOKEN: text('both', null, {
+    help: 'with `API_TOKEN`: a client token that may only read, also in the web UI',
+  }),
 };
 
 const TLS = {

@@ -60,9 +60,9 @@ export function consumerRoutes(
     one('GET', '', (context) => api.list(context)),
     one('GET', '/{}', (context) => api.describe(context)),
     one('GET', '/{}/dead', (context) => api.dead(context)),
-    one('PUT', '/{}', (context) => api.put(context)),
+    { ...one('PUT', '/{}', (context) => api.put(context)), grantedTo: 'append' },
     one('DELETE', '/{}', (context) => api.delete(context)),
-    one('POST', '/{}/pull', (context) => api.pull(context)),
+    { ...one('POST', '/{}/pull', (context) => api.pull(context)), grantedTo: 'append' },
     one('POST', '/{}/retry', (context) => api.retry(context)),
   ];
 }

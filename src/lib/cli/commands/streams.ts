@@ -61,8 +61,10 @@ STREAMS_READ_TOKEN grants read-only access.`,
     const isPretty =
       !call.isJson && (envVar('LOG_FORMAT') ?? (process.stdout.isTTY && 'pretty')) === 'pretty';
     const logger = new Logger('streams', 'info', isPretty ? 'pretty' : 'json');
+    // A gateway trims the log, which no other token may do.
+    const token = envVar('API_TOKEN');
     const connect: Connect = (signal, nodes) =>
-      clientOf(call, nodes ? { signal, nodes } : { signal }, (reason) =>
+      clientOf(call, { signal, token, ...(nodes && { nodes }) }, (reason) =>
         logger.warn('streams-retrying', { reason }),
       );
     // Imported lazily, so that other commands do not load the gateway.

@@ -11,7 +11,10 @@ export const trim: Command = {
   operands: '',
   options: {
     before: { value: 'SEQ', help: 'delete the messages with a lower seq' },
-    until: { value: 'TIME', help: "delete the messages before this time: 30d (ago), '2026-12-24 18:00'" },
+    until: {
+      value: 'TIME',
+      help: "delete the messages before this time: 30d (ago), '2026-12-24 18:00'",
+    },
     ...NODES,
   },
   notes: `A trim cannot be undone. It deletes only committed messages, and seqs do not change. With --json: {"start":5001}.\n${TOKEN_NOTE}`,
