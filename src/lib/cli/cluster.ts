@@ -5,10 +5,11 @@ import {
   ReplicatedLogClient,
   type Retry,
 } from '../../client.ts';
+import { addressSpaceProblem } from '../runtime/address-space.ts';
 import { EnvParser } from '../runtime/env-parser.ts';
 import type { NodeResponse } from './cluster-view.ts';
 import type { Call, Options } from './command.ts';
-import { note, UsageError } from './errors.ts';
+import { CommandError, EXIT, note, UsageError } from './errors.ts';
 import { programName } from './program-name.ts';
 
 const DEFAULT_NODES = ['8080', '8081', '8082'];
@@ -54,6 +55,8 @@ export function clientOf(
   options: Partial<ClientOptions> = {},
   report = note,
 ): ReplicatedLogClient {
+  const fetchProblem = addressSpaceProblem();
+  if (fetchProblem !== null) throw new CommandError(fetchProblem, EXIT.environment);
   const nodes = options.nodes ?? configuredNodes(call) ?? DEFAULT_NODES;
   const warn = warnOnce(report);
   const onRetry = (retry: Retry) => {

@@ -21,6 +21,8 @@ export const EXIT = {
   output: 74,
   /** The messages are stored, but the write concern is not met yet. */
   pending: 75,
+  /** The runtime cannot send requests. */
+  environment: 78,
   /** The command of `consume` cannot be executed, or is not found, as in a shell. */
   notExecutable: 126,
   notFound: 127,

@@ -12,6 +12,7 @@ import { bypassProxy } from '../http/no-proxy.ts';
 import { dnsNameOf } from '../replication/peer-fetch.ts';
 import { fetchReadIndex } from '../replication/read-index-client.ts';
 import { codeOf } from '../storage/disk.ts';
+import { addressSpaceProblem } from './address-space.ts';
 import { NO_FAULTS, readMasterConfig, readSecondaryConfig, withMemoryLimit } from './config.ts';
 import { NodeDriver } from './driver.ts';
 import { ConfigError } from './env-parser.ts';
@@ -48,6 +49,9 @@ export async function startFrom(
   bypassProxy('*');
   try {
     const { config, begin } = describe(kind, env, process.stdout.isTTY, readMemoryLimit());
+    const callsNodes = config.election !== null || (config.core?.secondaries.length ?? 0) > 0;
+    const fetchProblem = callsNodes ? addressSpaceProblem() : null;
+    if (fetchProblem !== null) throw new ConfigError([fetchProblem]);
     if (config.memoryLimitBytes !== null) collectGarbageNear(config.memoryLimitBytes);
     const named = config.core?.secondaries.filter(({ url }) => dnsNameOf(url) !== null) ?? [];
     sizeThreadpool(named.length, env);
