@@ -262,6 +262,28 @@ async function up() {
   if (missing.includes('master')) launch('master');
   await untilListening();
   await untilReady();
+  const ignored = ignoredSettings();
+  if (ignored.length === 0) return;
+  console.log(
+    `\nNot applied: ${ignored.join(', ')}. Nodes keep the settings of their first start.`,
+  );
+  console.log('To apply them, run `make down`, and repeat this command. A log in memory is lost.');
+}
+
+/** The variables that are set now, but to another value than the nodes have. */
+function ignoredSettings() {
+  // Compose lists every variable that a cluster accepts.
+  const composeFile = `docker-compose${isFailover ? '.failover' : ''}.yml`;
+  const known = new Set(fs.readFileSync(composeFile, 'utf8').match(/(?<=\$\{)\w+/g));
+  // These add nodes, which the other nodes need not know.
+  for (const variable of ['READERS', 'STREAMS']) known.delete(variable);
+  const differsOn = (name, variable) => {
+    if (variable.startsWith('STREAMS_') && name !== 'streams') return false;
+    return (savedState(name).env[variable] ?? '') !== (settingsOf(name)[variable] ?? '');
+  };
+  return [...known].filter(
+    (variable) => settings[variable] && NAMES.some((name) => differsOn(name, variable)),
+  );
 }
 
 /** Renames the previous cluster's log files to *.log.old. */

@@ -61,6 +61,12 @@ describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
       assert.equal((await cluster.request('s1', '/heartbeat', token)).status, 200);
     });
 
+    await suite.test('names the settings that a second `up` does not apply', async () => {
+      assert.doesNotMatch(await cluster.cluster(['up']), /Not applied/);
+      const changed = await cluster.cluster(['up'], { MAX_LOG_BYTES: '4GB' });
+      assert.match(changed, /^Not applied: MAX_LOG_BYTES\. .*\n.*make down/m);
+    });
+
     await suite.test('restarts a node with its original settings and data', async () => {
       const before = (await cluster.request('master', '/health')).body;
       // Neither unset nor new variables may reach the restarted nodes.
