@@ -25,13 +25,13 @@ it('returns the messages before `until`, also with since, last and tags, and 400
     [{ since: second, until }, 'bc'],
     [{ since: until, until: second }, ''],
     [{ last: 2, until }, 'bc'],
-    [{ last: 2, tags: 'some', until }, 'ac'],
-    [{ from: 4, tags: 'some', until: second }, ''],
+    [{ last: 2, tags: ['some'], until }, 'ac'],
+    [{ from: 4, tags: ['some'], until: second }, ''],
   ];
   for (const [options, expected] of cases) {
     let streamed = '';
     for await (const { message } of client.readAll(options)) streamed += message;
-    const page = (await client.read(options)).entries.map(({ message }) => message).join('');
+    const page = (await client.read(options)).messages.join('');
     assert.deepEqual([page, streamed], [expected, expected], JSON.stringify(options));
   }
   const read = runCommand(t, [master], ['read', '--until', until.toISOString()]);

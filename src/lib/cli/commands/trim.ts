@@ -34,6 +34,8 @@ export const trim: Command = {
 
 /** Resolves with the new start of the log. */
 async function trimUntil(client: ReplicatedLogClient, until: Date): Promise<number> {
-  const { entries, logId } = await client.read({ until, last: 1, readConcern: 'majority' });
-  return client.trim((entries[0]?.seq ?? 0) + 1, { logId });
+  const { logId } = await client.read({ last: 0 });
+  let before = 1;
+  for await (const { seq } of client.readAll({ until, last: 1 })) before = seq + 1;
+  return client.trim(before, { logId });
 }
