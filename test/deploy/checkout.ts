@@ -21,7 +21,13 @@ export class Checkout {
   constructor(ports: ReadonlyMap<string, number> = new Map()) {
     const variables = [...ports].map(([node, port]) => [`${node.toUpperCase()}_PORT`, `${port}`]);
     this.#ports = Object.fromEntries(variables);
-    for (const name of ['node_modules', 'package.json', 'Makefile']) {
+    for (const name of [
+      'node_modules',
+      'package.json',
+      'Makefile',
+      'docker-compose.yml',
+      'docker-compose.failover.yml',
+    ]) {
       fs.symlinkSync(join(process.cwd(), name), join(this.path, name));
     }
     // Precompiled nodes start several times faster.
