@@ -303,6 +303,9 @@ async function* readConsecutive(
     logId ??= position.logId;
     // With `last` or `since`, the start is known only from the first entry.
     if (last === undefined && since === undefined) next ??= position.start;
+    // Only the node knows which seq `until` refers to.
+    if (range.until !== undefined)
+      end ??= Number.parseInt(opened.response.headers.get('log-position') ?? `${visibleEnd}`, 10);
     end ??= next === null ? visibleEnd : Math.min(visibleEnd, next + remaining - 1);
     minSeq = Math.max(minSeq, end);
     attemptsWithoutProgress += 1;
