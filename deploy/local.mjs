@@ -21,6 +21,8 @@ const STREAMS_AUTHORIZATION = `${STATE}/streams-authorization`;
 const LISTEN_TIMEOUT_MS = 30_000;
 /** Covers a master's shutdown: up to 3 s to transfer leadership, and 5 s to drain requests. */
 const STOP_TIMEOUT_MS = 12_000;
+/** A variable that a Compose file interpolates, or passes through by naming it without a value. */
+const COMPOSE_VARIABLE = /(?<=\$\{)\w+|\b[A-Z_]+(?=:\s*$)/gm;
 /** The same defaults as in Docker: debug logs that trace each message, and huge pages. */
 const DEFAULTS = {
   LOG_LEVEL: 'debug',
@@ -274,7 +276,7 @@ async function up() {
 function ignoredSettings() {
   // Compose lists every variable that a cluster accepts.
   const composeFile = `docker-compose${isFailover ? '.failover' : ''}.yml`;
-  const known = new Set(fs.readFileSync(composeFile, 'utf8').match(/(?<=\$\{)\w+/g));
+  const known = new Set(fs.readFileSync(composeFile, 'utf8').match(COMPOSE_VARIABLE));
   // These add nodes, which the other nodes need not know.
   for (const variable of ['READERS', 'STREAMS']) known.delete(variable);
   const differsOn = (name, variable) => {
