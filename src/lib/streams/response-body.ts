@@ -18,7 +18,7 @@ type Slice = Buffer | string;
 export async function writeSlices(res: ServerResponse, slices: Iterable<Slice>): Promise<void> {
   for (const slice of slices) {
     if (res.destroyed) return;
-    res.write(slice, 'latin1');
+    res.write(typeof slice === 'string' ? Buffer.from(slice, 'latin1') : slice);
     await readyForMore(res);
   }
 }
