@@ -136,7 +136,11 @@ describe('a gateway', () => {
 
   it('returns 503 for a log trimmed without a snapshot, and exits with 1 on a newer format', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
-    await put(`${(await startGateway(t, [master])).url}/a`);
+    const first = await startGateway(t, [master]);
+    await put(`${first.url}/a`);
+    // A running gateway would replace the missing snapshot.
+    first.run.child.kill('SIGTERM');
+    await first.run.succeeded();
     assert.equal(await clientOf([master]).trim(2), 2);
     const port = await freePort();
     const run = runStreams(t, [master], ['--port', `${port}`]);
