@@ -72,7 +72,7 @@ export function appendOf(path: string, headers: Headers, hasBody: boolean, limit
   return { op: 'append', path, type, seq, producer, close, limits, ifMatch, ifNoneMatch };
 }
 
-/** Throws a 415 for a compressed body, which readers could not tell from plain data. */
+/** Throws a 415 for a compressed body, because reads would return it without its encoding. */
 export function requireUncompressed({ 'content-encoding': coding }: Headers): void {
   if (!coding || coding.toLowerCase() === 'identity') return;
   const detail = `send the body uncompressed; got Content-Encoding: ${coding}`;
