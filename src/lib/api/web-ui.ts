@@ -9,7 +9,7 @@ import { posix } from 'node:path';
 import type { Route } from '../http/server.ts';
 import { digest, readSourceFile, staticRoute } from '../http/static-response.ts';
 
-const STYLES = ['base', 'log', 'forms', 'side'].map((name) => `styles/${name}.css`);
+const STYLES = ['base', 'log', 'forms', 'side', 'consumers'].map((name) => `styles/${name}.css`);
 
 /**
  * Node settings that the scripts need before their first request, keyed by `data-` attribute name
