@@ -1,11 +1,11 @@
 /** The message table: following the tail, navigation and search. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { mustAppend } from '../support/client.ts';
+import { health, mustAppend } from '../support/client.ts';
 import { startCluster } from '../support/local.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
-import { browserTest, open, skip } from './browser.ts';
+import { browserTest, MOCKED, open, skip } from './browser.ts';
 
 /** More messages than a search reads in one request. */
 const LENGTH = 12_000;
@@ -69,6 +69,36 @@ describe('the message table', { skip, concurrency: 2 }, () => {
     // An append ends the search, so that its row is visible.
     await page.compose('mine', 'all', 'acked');
     await page.row('later').waitFor();
+  });
+
+  browserTest('shows every digit of a long seq on a phone, and goes to it', async (t) => {
+    const { master } = await startCluster(t, { count: 2 });
+    const real = await health(master);
+    const page = await open(t, master, { tolerated: /ERR_|CORS/ });
+    // No test can append this many messages, so the health stream reports them.
+    let length = 0;
+    await page.route('**/messages?*', () => {});
+    await page.route('**/health', (route) => {
+      if (route.request().headers().accept !== 'text/event-stream') return route.continue();
+      const body = `data: ${JSON.stringify({ ...real, length })}\n\n`;
+      return route.fulfill({ headers: { [MOCKED]: 'true' }, body });
+    });
+    const clippedSeqs = `[...document.querySelectorAll('td.seq')].filter((cell) => {
+      const range = document.createRange();
+      range.selectNodeContents(cell);
+      const [text, box] = [range.getBoundingClientRect(), cell.getBoundingClientRect()];
+      return text.left < box.left || text.right > Math.min(box.right, innerWidth);
+    }).map((cell) => cell.textContent)`;
+    for (length of [123_456, 9_876_543_210]) {
+      await page.reload();
+      await page.row(length.toLocaleString('en-GB')).waitFor();
+      for (const width of [1280, 700, 390, 320]) {
+        await page.setViewportSize({ width, height: 720 });
+        assert.deepEqual(await page.evaluate(clippedSeqs), [], `at ${width} px`);
+      }
+    }
+    await page.enter('#place', '9,876,543,205');
+    await page.until('#rows tr.aim', '9,876,543,205');
   });
 
   browserTest(

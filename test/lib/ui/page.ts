@@ -16,6 +16,8 @@ register(`data:text/javascript,${encodeURIComponent(NUMBERED)}`);
 interface Modules {
   'data/appends.js': typeof import('../../../src/lib/ui/data/appends.js');
   'data/cluster.js': typeof import('../../../src/lib/ui/data/cluster.js');
+  'data/json-tokens.js': typeof import('../../../src/lib/ui/data/json-tokens.js');
+  'data/search.js': typeof import('../../../src/lib/ui/data/search.js');
   'data/message-cache.js': typeof import('../../../src/lib/ui/data/message-cache.js');
   'data/tag-filter.js': typeof import('../../../src/lib/ui/data/tag-filter.js');
   'views/curl.js': typeof import('../../../src/lib/ui/views/curl.js');

@@ -1,23 +1,31 @@
 /** Loads and caches the messages in view, and searches the log. */
 
-import { callApi, linesOf } from './api.js';
+/** @import { JsonToken } from './json-tokens.js' */
+import { callApi, isAuthorized, linesOf } from './api.js';
 import { health, isConnected, logStart } from './cluster.js';
+import { isJsonContainer, jsonTokens, sliceTokens } from './json-tokens.js';
 
 /** The number of characters cached per message. The full text is fetched on demand. */
-const EXCERPT_LENGTH = 1000;
+const EXCERPT_LENGTH = 400;
 const CACHE_SIZE_MAX = 5000;
 /** The timeout for loading the messages in view, in ms. */
 const LOAD_TIMEOUT_MS = 10_000;
 /** The number of messages that a search reads per request. */
 const SEARCH_STEP = 5000;
+/** How often a search reports its progress within one request, in ms. */
+const SEARCH_PROGRESS_MS = 200;
 /** A search stops after this many matches. */
 export const MATCHES_MAX = 1000;
 
 /**
- * A loaded message: its text or an excerpt, its full length, its tags, its append time, and the
- * `cacheVersion` at which it was read.
+ * The text of a message or a part of it, and its full length. `tokens` are those of `text`, and are
+ * present if the whole message is JSON.
+ * @typedef {{text: string, length: number, tokens?: JsonToken[]}} Excerpt
+ */
+/**
+ * A loaded message with its tags, its append time, and the `cacheVersion` at which it was read.
  * @typedef
- *   {{seq: number, text: string, length: number, tags: string[], at: Date | null, version: string, epoch: EpochInfo | null}}
+ *   {Excerpt & {seq: number, tags: string[], at: Date | null, version: string, epoch: EpochInfo | null}}
  *   CachedMessage
  */
 /**
@@ -49,6 +57,14 @@ export function invalidateCache() {
   cacheVersion = JSON.stringify([logId, epoch, discarded, role]);
   if (cachedLogId !== String(logId)) messageCache.clear();
   cachedLogId = String(logId);
+}
+
+/** Why the log cannot be read now; empty if it can. */
+export function readObstacle() {
+  if (!isAuthorized()) return 'Enter the token to see the messages.';
+  if (health === null) return 'Connecting to the node…';
+  if (!isConnected) return 'No contact with the cluster.';
+  return health.logId === null ? 'The log is not available yet.' : '';
 }
 
 /** Whether the endpoint reports that it cannot read this message. @param {number} seq */
@@ -84,13 +100,17 @@ export async function loadMessages(from, to) {
 }
 
 /**
- * The part of a message that is cached. @param {CachedMessage} message @param {number} first its offset
+ * The part of a message that is cached.
+ * @template {Excerpt} Message @param {Message} message @param {number} first its offset
+ * @returns {Message}
  */
 export function excerptOf(message, first) {
-  return {
-    ...message,
-    text: (first > 0 ? '…' : '') + message.text.slice(first, first + EXCERPT_LENGTH),
-  };
+  const end = first + EXCERPT_LENGTH;
+  const text = (first > 0 ? '…' : '') + message.text.slice(first, end);
+  if (!isJsonContainer(message.text)) return { ...message, text };
+  const tokens = sliceTokens(jsonTokens(message.text), first, end);
+  if (first > 0) tokens.unshift({ kind: 'punctuation', text: '…' });
+  return { ...message, text, tokens };
 }
 
 /**
@@ -122,28 +142,45 @@ export async function eachMessage(query, onMessage, options = {}) {
 }
 
 /**
- * Searches the whole log backwards, ignoring case. After each range it reports the matches in that
- * range and the fraction of the log searched (0 to 1).
+ * Matches a search term literally, ignoring case. Offsets in a lower-case copy could differ from
+ * those in the text.
+ * @param {string} term
+ */
+export function termPattern(term) {
+  return new RegExp(term.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&'), 'iu');
+}
+
+/**
+ * Searches the whole log backwards, ignoring case. It reports the fraction of the log searched (0 to
+ * 1), and after each range also the matches in that range.
  * @param {string} term @param {AbortSignal} signal
  * @param {(found: CachedMessage[], share: number) => void} onProgress
  */
 export async function searchLog(term, signal, onProgress) {
-  const lowerTerm = term.toLowerCase();
-  const [start, end] = [logStart(), health?.length ?? 0];
+  const pattern = termPattern(term);
+  const end = health?.length ?? 0;
+  const total = end - logStart() + 1;
   let count = 0;
-  for (let to = end; to >= start && count < MATCHES_MAX; to -= SEARCH_STEP) {
-    const from = Math.max(start, to - SEARCH_STEP + 1);
+  // Retention may move the start of the log during the search.
+  for (let to = end; to >= logStart() && count < MATCHES_MAX; to -= SEARCH_STEP) {
+    const from = Math.max(logStart(), to - SEARCH_STEP + 1);
     /** @type {CachedMessage[]} */
     const found = [];
+    let reportedAt = performance.now();
     const collectMatch = (/** @type {CachedMessage} */ message) => {
-      const at = message.text.toLowerCase().indexOf(lowerTerm);
+      const at = message.text.search(pattern);
       // Keep as much text before the match as fits in a row.
-      if (at >= 0)
-        found.push(excerptOf(message, at + term.length > EXCERPT_LENGTH / 10 ? at - 20 : 0));
+      const first = at + term.length > EXCERPT_LENGTH / 4 ? Math.max(0, at - 20) : 0;
+      if (at >= 0) found.push(excerptOf(message, first));
+      // A range of large messages takes a long time.
+      if (performance.now() - reportedAt < SEARCH_PROGRESS_MS) return;
+      reportedAt = performance.now();
+      onProgress([], (end - to + message.seq - from) / total);
     };
     await eachMessage(`from=${from}&limit=${to - from + 1}`, collectMatch, { signal });
-    count += found.length;
-    onProgress(found, (end - from + 1) / (end - start + 1));
+    const newest = found.slice(count - MATCHES_MAX);
+    count += newest.length;
+    onProgress(newest, (end - from + 1) / total);
   }
 }
 

@@ -108,7 +108,7 @@ export class FilteredLog {
       this.#scannedTo = isComplete ? Math.max(scannedTo, from - 1) : scannedTo;
       this.problem = '';
     } catch (error) {
-      this.#isInvalid = error instanceof ResponseError && error.status === 400;
+      this.#isInvalid = error instanceof ResponseError && [400, 403].includes(error.status);
       this.problem = /** @type {Error} */ (error).message;
     }
   }

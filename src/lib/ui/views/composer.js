@@ -2,6 +2,7 @@
 
 /** @import { ResponseError } from '../data/api.js' */
 /** @import { WriteConcern } from '../data/responses.d.ts' */
+import { tokenListeners } from '../data/api.js';
 import { append, refreshAppends } from '../data/appends.js';
 import {
   health,
@@ -19,6 +20,7 @@ import { clusterStatus } from './cluster-status.js';
 import { copyButton } from './commands.js';
 import { curlOf } from './curl.js';
 import { byId, inputById, onSubmit, setData, setText } from './dom.js';
+import { offerOtherToken } from './forbidden.js';
 import { counted, number, shortened } from './format.js';
 import { isAppendBlocked, startStreamsWarning } from './streams-warning.js';
 import { followEnd } from './table.js';
@@ -62,6 +64,10 @@ export function startComposer() {
   });
   // The note refers to the previous message, so clear it when the user types.
   text.addEventListener('input', () => showFormNote('good', ''));
+  // It may also refer to the previous token.
+  tokenListeners.push((problem) => {
+    if (problem === null) showFormNote('good', '');
+  });
   byId('composer').addEventListener('input', showForm);
   byId('w').addEventListener('change', () => setData(byId('w'), 'chosen', inputById('w').value));
   byId('curl-copy').append(' ', copyButton(curlOfForm, 'the command'));
@@ -148,6 +154,7 @@ async function submitForm() {
   } catch (error) {
     const { message, status } = /** @type {ResponseError} */ (error);
     showFormNote('bad', `Nothing was appended. ${message}`);
+    offerOtherToken(byId('composer-note'), error);
     if (status === 503) rejectedInMode = clusterStatus().mode;
     if (input.value === '') input.value = text;
     // The user can now see the conflicting messages, so expect the new length.

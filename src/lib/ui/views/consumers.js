@@ -6,15 +6,21 @@
 /** @import { ConsumerStatus, DeadLetter } from '../data/responses.d.ts' */
 import { isWritable } from '../data/cluster.js';
 import { fetchConsumers, fetchDeadLetters, retryDeadLetters } from '../data/consumers.js';
+import { excerptOf } from '../data/message-cache.js';
 import { byId, element, setChildren, setData, setText, smallButton } from './dom.js';
+import { offerOtherToken } from './forbidden.js';
 import { counted, duration, number, shortened } from './format.js';
+import { showExcerpt } from './message-text.js';
 import { openPanel } from './panel.js';
+import { showMessage } from './row.js';
 
 const CONSUMERS_POLL_MS = 1000;
 /** Nodes count a backlog up to this number. */
 const BACKLOG_COUNT_MAX = 100_000;
 /** Dead letters come with their messages, which may be large. */
 const DEAD_LETTERS_SHOWN = 20;
+/** The number of characters shown of each. */
+const DEAD_LETTER_LENGTH = 120;
 
 /** The last list that was fetched. @type {ConsumerStatus[]} */
 let consumerList = [];
@@ -24,6 +30,7 @@ let isFetchingConsumers = false;
 
 /** One consumer in the list. It is updated in place, so that its button keeps the focus. */
 class ConsumerItem {
+  #state = element('span', 'consumer-state');
   #selection = element('p', 'note');
   #warning = element('p', { class: 'note', 'data-kind': 'bad' });
   #backlog = element('dd', '');
@@ -41,12 +48,16 @@ class ConsumerItem {
       Dead: element('dd', '', this.#dead),
     }).map(([label, value]) => element('div', '', element('dt', 'muted', label), value));
     const parts = [this.#selection, element('dl', '', ...figures), this.#warning];
-    this.node = element('li', { 'data-consumer': name }, element('h3', '', name), ...parts);
+    const heading = element('div', 'consumer-head', element('h3', '', name), this.#state);
+    this.node = element('li', { 'data-consumer': name }, heading, ...parts);
   }
 
   /** @param {ConsumerStatus} consumer */
   update(consumer) {
     const { name, backlog, inFlight, lagMs, dead, skipped, stopped } = consumer;
+    const [state, tone] = consumerState(consumer);
+    setText(this.#state, state);
+    setData(this.#state, 'tone', tone);
     setText(this.#selection, selectionText(consumer));
     setText(this.#backlog, `${number(backlog)}${backlog >= BACKLOG_COUNT_MAX ? '+' : ''}`);
     setText(this.#inFlight, number(inFlight));
@@ -62,6 +73,13 @@ class ConsumerItem {
   }
 }
 
+/** The label and the colour of a consumer's badge. @param {ConsumerStatus} consumer */
+function consumerState({ stopped, inFlight, backlog }) {
+  if (stopped !== undefined) return ['stopped', 'bad'];
+  if (inFlight > 0) return ['processing', 'busy'];
+  return backlog > 0 ? ['behind', 'warn'] : ['no backlog', 'good'];
+}
+
 /** Describes the filter and the order of a consumer. @param {ConsumerStatus} consumer */
 function selectionText({ tags, orderBy }) {
   const alternatives = /** @type {string[][]} */ (Array.isArray(tags?.[0]) ? tags : [tags ?? []]);
@@ -75,6 +93,7 @@ class DeadLetterPanel {
   #name;
   #summary = element('p', '');
   #outcome = element('p', { class: 'note', role: 'status' });
+  #listNote = element('p', 'note', 'Loading…');
   #list = element('ul', 'dead-letters');
   #retryAll = smallButton('Retry all', () => this.#retry(null));
   /** The number of dead letters when they were last fetched; -1 to fetch them again. */
@@ -82,6 +101,8 @@ class DeadLetterPanel {
   /** The list of consumers that led to the last fetch. @type {ConsumerStatus[] | null} */
   #fetchedFor = null;
   #isFetching = false;
+  /** @type {HTMLButtonElement[]} */
+  #retryButtons = [];
 
   /** @param {string} name */
   constructor(name) {
@@ -90,7 +111,7 @@ class DeadLetterPanel {
 
   open() {
     const actions = element('p', 'operations', this.#retryAll);
-    const content = [this.#summary, this.#list, actions, this.#outcome];
+    const content = [this.#summary, actions, this.#outcome, this.#listNote, this.#list];
     openPanel(`Dead letters of ${this.#name}`, content, () => this.#refresh());
   }
 
@@ -100,8 +121,7 @@ class DeadLetterPanel {
     const hint = dead === 0 || isWritable() ? '' : ' Retrying needs a writable master.';
     setText(this.#summary, `${counted(dead, 'dead letter')}${part}.${hint}`);
     this.#retryAll.hidden = dead < 2;
-    for (const button of [this.#retryAll, ...this.#list.querySelectorAll('button')])
-      button.disabled = !isWritable();
+    for (const button of [this.#retryAll, ...this.#retryButtons]) button.disabled = !isWritable();
     // At most one fetch per successful poll, so none while the endpoint is down.
     if (dead !== this.#fetchedCount && consumerList !== this.#fetchedFor && !this.#isFetching)
       this.#fetch(dead);
@@ -112,26 +132,38 @@ class DeadLetterPanel {
     [this.#fetchedCount, this.#fetchedFor, this.#isFetching] = [dead, consumerList, true];
     try {
       const letters = dead === 0 ? [] : await fetchDeadLetters(this.#name, DEAD_LETTERS_SHOWN);
+      this.#retryButtons = [];
       this.#list.replaceChildren(...letters.map((letter) => this.#item(letter)));
+      setText(this.#listNote, '');
     } catch (error) {
       this.#fetchedCount = -1;
-      this.#report(`Cannot list them: ${/** @type {Error} */ (error).message}`, 'bad');
+      setData(this.#listNote, 'kind', 'bad');
+      setText(this.#listNote, `Cannot list them: ${/** @type {Error} */ (error).message}`);
     }
     this.#isFetching = false;
   }
 
   /** @param {DeadLetter} letter */
-  #item({ seq, attempt, error, message = '(not readable on this node)' }) {
+  #item({ seq, attempt, error, message }) {
     const retry = smallButton('Retry', () => this.#retry(seq), `Retry message ${seq}`);
     retry.disabled = !isWritable();
-    const title = element('b', '', `Message ${number(seq)}`);
+    this.#retryButtons.push(retry);
+    const title = element('button', { class: 'link', type: 'button' }, `Message ${number(seq)}`);
+    title.addEventListener('click', () => showMessage(seq));
+    const excerpt = element('p', 'excerpt', '(not readable on this node)');
+    if (message !== undefined)
+      showExcerpt(
+        excerpt,
+        excerptOf({ text: message, length: message.length }, 0),
+        DEAD_LETTER_LENGTH,
+      );
     const reason = element('bdi', '', error || 'no error was reported');
     return element(
       'li',
       '',
       element('p', '', title, `, ${counted(attempt, 'attempt')}`),
       retry,
-      element('p', '', element('bdi', '', shortened(message, 120))),
+      excerpt,
       element('p', { class: 'note', 'data-kind': 'bad' }, reason),
     );
   }
@@ -144,6 +176,7 @@ class DeadLetterPanel {
       this.#report(`Retried ${counted(await retryDeadLetters(this.#name, seq), 'message')}.`, '');
     } catch (error) {
       this.#report(`The retry failed: ${/** @type {Error} */ (error).message}`, 'bad');
+      offerOtherToken(this.#outcome, error);
     }
     // The message may be dead again by the next poll, which leaves the number unchanged.
     this.#fetchedCount = -1;

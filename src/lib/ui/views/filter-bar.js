@@ -1,14 +1,11 @@
-/**
- * The bar that filters the table by tags, and the tag buttons that fill it in. The filter is kept in
- * the fragment of the URL, so that links, reloads and the back button work.
- */
+/** The field that filters the table by tags, its status bar, and the tag buttons that fill it in. */
 
-import { isAuthorized } from '../data/api.js';
-import { isConnected } from '../data/cluster.js';
+import { readObstacle } from '../data/message-cache.js';
 import { FilteredLog, filterOfQuery, filterQuery, parseFilter } from '../data/tag-filter.js';
 import { sleep } from '../data/throttle.js';
 import { announce, byId, element, inputById, onSubmit, setData, setText } from './dom.js';
 import { counted, number } from './format.js';
+import { onFragment, searchTermOf, setFragment } from './url-fragment.js';
 
 /** The pause after a load of matches, and after a failed one, in ms. */
 const LOAD_PAUSE_MS = 100;
@@ -18,18 +15,14 @@ const FAILURE_PAUSE_MS = 1000;
 export let filtered = null;
 /** The filter whose matches are being loaded. @type {FilteredLog | null} */
 let loading = null;
-/** @type {{onFilter: () => void, onMatches: (keepInView?: number) => void}} */
-let table = { onFilter() {}, onMatches() {} };
+/** @type {(keepInView?: number) => void} */
+let onFilterMatches = () => {};
 /** The seq that was the oldest match when the user requested older ones. @type {number | undefined} */
 let oldestShown;
 
 /** Filters the table, and adds a history entry. @param {string[][]} alternatives empty for no filter */
 export function setFilter(alternatives) {
-  const query = filterQuery(alternatives);
-  if (query !== filterQuery(filtered?.alternatives ?? []))
-    history.pushState(null, '', query === '' ? location.pathname : `#${query}`);
-  else if (filtered === null) return;
-  applyFilter(alternatives);
+  if (alternatives.length > 0 || filtered !== null) setFragment(filterQuery(alternatives));
 }
 
 /** @param {string[][]} alternatives */
@@ -39,7 +32,6 @@ function applyFilter(alternatives) {
   oldestShown = undefined;
   inputById('filter-tags').value = alternatives.map((tags) => tags.join()).join(' ');
   showFilterStatus();
-  table.onFilter();
 }
 
 /**
@@ -48,7 +40,8 @@ function applyFilter(alternatives) {
  */
 export async function refreshMatches(isFollowing) {
   const current = filtered;
-  if (current === null || current === loading || !isConnected || !isAuthorized()) return;
+  showFilterStatus();
+  if (current === null || current === loading || readObstacle() !== '') return;
   const isReload = current.needsReload;
   if (!isReload && !(isFollowing && current.isBehind)) return;
   loading = current;
@@ -56,28 +49,39 @@ export async function refreshMatches(isFollowing) {
   if (current !== filtered) return;
   showFilterStatus();
   if (isReload && current.problem === '') announce(byId('filter-status').textContent ?? '');
-  table.onMatches(isReload ? oldestShown : undefined);
+  onFilterMatches(isReload ? oldestShown : undefined);
   if (isReload) oldestShown = undefined;
   await sleep(current.problem === '' ? LOAD_PAUSE_MS : FAILURE_PAUSE_MS);
   if (loading === current) loading = null;
-  table.onMatches();
+  onFilterMatches();
 }
 
 function showFilterStatus() {
   setText(byId('filter-status'), filtered === null ? '' : filterStatusText(filtered));
-  setData(byId('filter-status'), 'kind', filtered?.problem ? 'bad' : 'good');
-  byId('filter-older').hidden = filtered?.hasOlder !== true;
-  byId('filter-clear').hidden = filtered === null;
+  byId('filter-result').hidden = filtered === null;
+  if (filtered === null) return;
+  const { problem, needsReload, hasOlder } = filtered;
+  setData(byId('filter-result'), 'kind', problem === '' ? '' : 'bad');
+  // The node filters in one request, so the progress is indeterminate.
+  byId('filter-progress').hidden = !needsReload || problem !== '' || readObstacle() !== '';
+  byId('filter-older').hidden = !hasOlder;
+}
+
+/** The text of a table without matches. @param {FilteredLog} log */
+export function emptyFilterText({ problem, needsReload }) {
+  if (problem !== '') return 'The filter failed, so the log may have matches.';
+  return needsReload ? 'Filtering…' : 'No messages with these tags yet.';
 }
 
 /** @param {FilteredLog} log */
 function filterStatusText({ alternatives, matches, hasOlder, problem, needsReload }) {
-  if (problem !== '') return problem;
-  if (needsReload) return 'Loading matches';
+  if (problem !== '') return `The filter failed: ${problem}`;
+  const filter = alternatives.map((tags) => tags.join(' and ')).join(', or ');
+  if (needsReload) return readObstacle() || `Looking for messages with ${filter}`;
   const count = hasOlder
     ? `The newest ${number(matches.length)} messages`
     : counted(matches.length, 'message');
-  return `${count} with ${alternatives.map((tags) => tags.join(' and ')).join(', or ')}`;
+  return `${count} with ${filter}`;
 }
 
 /** A button that filters by a tag. With Shift, it narrows the current filter. @param {string} tag */
@@ -93,12 +97,9 @@ export function tagButton(tag) {
   return button;
 }
 
-/**
- * @param {typeof table} listeners `onFilter` is called when the filter changes, and `onMatches` when
- *   its matches may have changed
- */
-export function startFilterBar(listeners) {
-  table = listeners;
+/** @param {typeof onFilterMatches} onMatches called when the matches may have changed */
+export function startFilterBar(onMatches) {
+  onFilterMatches = onMatches;
   const input = inputById('filter-tags');
   onSubmit('filter', () => setFilter(parseFilter(input.value)));
   input.addEventListener('input', () => {
@@ -111,14 +112,13 @@ export function startFilterBar(listeners) {
   byId('filter-older').addEventListener('click', () => {
     oldestShown = filtered?.matches[0]?.seq;
     filtered?.wantOlder();
-    table.onMatches();
+    onFilterMatches();
   });
   // The link would replace the filter in the URL.
   byId('skip').addEventListener('click', (event) => {
     event.preventDefault();
     byId('text').focus();
   });
-  const applyUrl = () => applyFilter(filterOfQuery(location.hash.slice(1)));
-  addEventListener('popstate', applyUrl);
-  applyUrl();
+  // A search and a filter exclude each other, also in a URL that has both.
+  onFragment((fragment) => applyFilter(searchTermOf(fragment) ? [] : filterOfQuery(fragment)));
 }

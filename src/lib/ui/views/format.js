@@ -30,12 +30,14 @@ export function counted(count, noun) {
   return `${number(count)} ${noun}${count === 1 ? '' : 's'}`;
 }
 
-/** Formats a duration: `0.4 ms`, `12 ms`, `1.5 s`, `3 min` @param {number} ms */
+/** Formats a duration: `0.4 ms`, `12 ms`, `1.5 s`, `3 min`, `5 h`, `2 d` @param {number} ms */
 export function duration(ms) {
   if (ms < 10) return `${ms.toFixed(1)} ms`;
   if (ms < 1000) return `${Math.round(ms)} ms`;
   if (ms < 120_000) return `${(ms / 1000).toFixed(1)} s`;
-  return `${Math.round(ms / 60_000)} min`;
+  if (ms < 7_200_000) return `${Math.round(ms / 60_000)} min`;
+  if (ms < 172_800_000) return `${Math.round(ms / 3_600_000)} h`;
+  return `${Math.round(ms / 86_400_000)} d`;
 }
 
 /** Formats an upper bound on an age. @param {number} ms */
@@ -58,7 +60,9 @@ export function listed(names) {
 
 /** @param {string} text @param {number} lengthMax */
 export function shortened(text, lengthMax) {
-  return text.length <= lengthMax ? text : `${text.slice(0, lengthMax)}…`;
+  if (text.length <= lengthMax) return text;
+  // Do not split a surrogate pair.
+  return `${text.slice(0, lengthMax).replace(/[\ud800-\udbff]$/, '')}…`;
 }
 
 /** Error texts reported by nodes, and their explanations for display. @type {[RegExp, string][]} */

@@ -11,10 +11,16 @@ import { copyButton } from './commands.js';
 import { element, setAttributes, setData, setText } from './dom.js';
 import { tagButton } from './filter-bar.js';
 import { counted, formatTime, number } from './format.js';
+import { showExcerpt, showFullText } from './message-text.js';
 import { openPanel } from './panel.js';
 
 /** More characters than fit in any row. */
 const PREVIEW_LENGTH = 300;
+/** A row shows this many tags, and counts the others. */
+const ROW_TAGS_MAX = 3;
+
+/** The seq of the message that was last opened in the panel. */
+let openedSeq = 0;
 
 export class Row {
   root;
@@ -34,7 +40,7 @@ export class Row {
   /** @param {number} seq */
   constructor(seq) {
     this.seq = seq;
-    const parts = element('div', '', this.#epoch, this.button, this.#tags, this.#note);
+    const parts = element('div', '', this.#epoch, this.button, this.#note, this.#tags);
     const message = element('td', 'message', parts);
     this.root = element('tr', '', element('td', 'seq', number(seq)), this.#time, message);
   }
@@ -48,14 +54,17 @@ export class Row {
     if (text !== this.#text || term !== this.#term || placeholder !== this.#placeholder) {
       [this.#text, this.#term, this.#placeholder] = [text, term, placeholder];
       setText(this.#time, text === undefined ? '' : formatTime(text.at));
-      const parts =
-        text === undefined ? [element('span', 'muted', placeholder)] : preview(text, term);
-      this.button.replaceChildren(...parts);
-      const tags = (text?.tags ?? []).map(tagButton);
+      if (text === undefined) this.button.replaceChildren(element('span', 'muted', placeholder));
+      else showExcerpt(this.button, text, PREVIEW_LENGTH, term);
+      const tags = (text?.tags ?? []).slice(0, ROW_TAGS_MAX).map(tagButton);
       // Keyboard users reach the tags in the panel, so that the table stays one tab stop.
       for (const tag of tags) tag.tabIndex = -1;
       this.#tags.replaceChildren(...tags);
+      const others = text?.tags.slice(ROW_TAGS_MAX) ?? [];
+      if (others.length > 0)
+        this.#tags.append(element('span', { title: others.join(', ') }, `+${others.length}`));
     }
+    this.root.classList.toggle('opened', this.seq === openedSeq);
     const { epoch = 0, firstSeq = 0 } = text?.epoch ?? {};
     const master = mastersByEpoch.get(epoch);
     const by = master === undefined ? '' : `: ${master}`;
@@ -83,64 +92,39 @@ function stateOn({ id, progress, isUnreachable }, seq) {
 }
 
 /**
- * The start of a message on one line, with the search term highlighted.
- * @param {CachedMessage} text @param {string} term
- */
-function preview({ text, length }, term) {
-  if (text.trim() === '') {
-    const placeholder =
-      length === 0 ? 'empty' : `whitespace only: ${JSON.stringify(text.slice(0, 20))}`;
-    return [element('span', 'muted', placeholder)];
-  }
-  const line = text.slice(0, PREVIEW_LENGTH).replace(/\s*\n\s*/g, ' ↵ ');
-  const at = term === '' ? -1 : line.toLowerCase().indexOf(term.toLowerCase());
-  const end = at + term.length;
-  if (at < 0) return [line];
-  return [
-    element('span', 'before', line.slice(0, at)),
-    element('mark', '', line.slice(at, end)),
-    element('span', 'after', line.slice(end)),
-  ];
-}
-
-/** Indents JSON; returns any other text unchanged. @param {string} text */
-function prettyPrint(text) {
-  if (!/^\s*[[{]/.test(text)) return text;
-  try {
-    return JSON.stringify(JSON.parse(text), null, 2);
-  } catch {
-    return text;
-  }
-}
-
-/**
  * Opens the panel with the full message and its state on each node.
  * @param {number} seq @param {...Element} actions additional buttons
  */
 export async function showMessage(seq, ...actions) {
-  const fullText = element('bdi', '', '…');
+  openedSeq = seq;
+  const fullText = element('pre', { class: 'full-text', tabindex: 0, dir: 'auto' });
+  fullText.append(element('span', 'muted', 'Loading…'));
   const tagList = element('p', 'chips');
-  const about = element('p', 'muted');
+  const about = element('p', 'note');
   const tools = element('p', 'operations', ...actions);
   const nodeStates = element('ul', 'node-states');
   const refresh = () => {
-    const labels = nodeViews().map((node) => stateOn(node, seq)[1]);
-    if (nodeStates.textContent !== labels.join('')) {
-      nodeStates.replaceChildren(...labels.map((text) => element('li', '', text)));
-    }
+    const states = nodeViews().map((node) => stateOn(node, seq));
+    if (nodeStates.textContent === states.map(([, label]) => label).join('')) return;
+    nodeStates.replaceChildren(
+      ...states.map(([state, label]) =>
+        element('li', '', element('i', { 'data-shown': state }), label),
+      ),
+    );
   };
-  const box = element('pre', { tabindex: 0 }, fullText);
-  openPanel(`Message ${number(seq)}`, [box, tagList, tools, about, nodeStates], refresh);
+  openPanel(`Message ${number(seq)}`, [about, fullText, tools, tagList, nodeStates], refresh);
   try {
     const { message, time, tags = [] } = await (await callApi(`/messages/${seq}`)).json();
-    setText(fullText, message === '' ? '(empty)' : prettyPrint(message));
     tagList.append(...tags.map(tagButton));
     const epoch = messageCache.get(seq)?.epoch?.epoch;
-    const at = time === undefined ? '' : `, ${new Date(time).toLocaleString('en-GB')}`;
-    const under = epoch === undefined ? '' : `, epoch ${epoch}`;
+    const at = time === undefined ? '' : ` · ${new Date(time).toLocaleString('en-GB')}`;
+    const under = epoch === undefined ? '' : ` · epoch\u00a0${epoch}`;
     setText(about, `${counted(message.length, 'character')}${at}${under}`);
-    tools.append(copyButton(() => message, `message ${seq}`));
+    const copy = copyButton(() => message, `message ${seq}`);
+    tools.append(copy, ...showFullText(fullText, message));
   } catch (error) {
-    setText(fullText, /** @type {Error} */ (error).message);
+    // In the box, the error would look like the text of the message.
+    const text = `Cannot load the message: ${/** @type {Error} */ (error).message}`;
+    fullText.replaceWith(element('p', { class: 'note', 'data-kind': 'bad' }, text));
   }
 }

@@ -6,31 +6,35 @@
  */
 
 import { isAuthorized, tokenListeners } from '../data/api.js';
-/** @import { CachedMessage } from '../data/message-cache.js' */
 import { appendListeners } from '../data/appends.js';
 import { health, isConnected, logStart, nodeViews, onCluster } from '../data/cluster.js';
 import {
   invalidateCache,
   loadMessages,
-  MATCHES_MAX,
   messageCache,
-  searchLog,
+  readObstacle,
   seqSince,
 } from '../data/message-cache.js';
 import { showHeaders } from './column-headers.js';
+import { byId, element, inputById, onSubmit, setChildren, setText, smallButton } from './dom.js';
 import {
-  announce,
-  byId,
-  element,
-  inputById,
-  onSubmit,
-  setChildren,
-  setText,
-  smallButton,
-} from './dom.js';
-import { filtered, refreshMatches, setFilter, startFilterBar } from './filter-bar.js';
-import { counted, number } from './format.js';
+  emptyFilterText,
+  filtered,
+  refreshMatches,
+  setFilter,
+  startFilterBar,
+} from './filter-bar.js';
+import { number } from './format.js';
 import { Row, showMessage } from './row.js';
+import {
+  activeSearch,
+  emptySearchText,
+  refreshSearch,
+  setSearch,
+  showResult,
+  startSearchBar,
+} from './search-bar.js';
+import { onFragment } from './url-fragment.js';
 
 /** Must match the row height in `styles/log.css`. */
 const ROW_PX = 34;
@@ -48,16 +52,12 @@ const [spaceAbove, spaceBelow] = [0, 1].map(() =>
 /** Whether the table follows the tail of the log. */
 let isFollowing = true;
 let lastTopPx = 0;
-/** The search results in log order; null if no search is active. @type {CachedMessage[] | null} */
-let matches = null;
-let searchTerm = '';
-let searchAbort = new AbortController();
 let isReading = false;
 let nextFrame = 0;
 
 /** The rows of a search or a filter; null if the table shows the whole log. */
 function listedRows() {
-  return matches ?? filtered?.matches ?? null;
+  return activeSearch?.matches ?? filtered?.matches ?? null;
 }
 
 function rowCount() {
@@ -96,6 +96,9 @@ function requestTable() {
 }
 
 function showTable() {
+  refreshSearch();
+  const isEmpty = health === null || rowCount() === 0;
+  setText(byId('no-rows'), isEmpty ? emptyTableText() : '');
   if (health === null) return;
   const nodes = nodeViews();
   showHeaders(nodes);
@@ -112,7 +115,7 @@ function showTable() {
   for (let i = first; i < end; i += 1) {
     const seq = seqAt(i);
     const row = rows.get(seq) ?? new Row(seq);
-    row.show(nodes, listedRows()?.[i] ?? messageCache.get(seq), searchTerm);
+    row.show(nodes, listedRows()?.[i] ?? messageCache.get(seq), activeSearch?.term ?? '');
     row.button.tabIndex = i === end - 1 ? 0 : -1;
     row.root.ariaRowIndex = String(i + 2);
     next.set(seq, row);
@@ -125,22 +128,21 @@ function showTable() {
   if (isFollowing) box.scrollTop = heightPx;
   byId('table').ariaRowCount = String(rowCount() + 1);
   const length = health.length;
-  setText(byId('no-rows'), rowCount() > 0 ? '' : emptyTableText());
+  // The column is as wide as the longest seq.
+  byId('log').style.setProperty('--seq-length', String(number(length + 1).length));
   setText(byId('next'), number(length + 1));
-  byId('latest').hidden = isFollowing || matches !== null;
+  byId('latest').hidden = isFollowing || activeSearch !== null;
   setText(byId('latest'), `↓ Jump to latest, ${number(length)}`);
   readRows(first, end).catch(() => {});
   refreshMatches(isFollowing);
 }
 
 function emptyTableText() {
-  if (!isAuthorized()) return 'Enter the token to see the messages.';
-  if (matches !== null) return searchTerm === '' ? '' : 'No matching messages.';
-  if (filtered !== null)
-    return filtered.needsReload || filtered.problem !== ''
-      ? ''
-      : 'No messages with these tags yet.';
-  if (health?.logId === null) return 'The log is not available yet.';
+  if (activeSearch !== null && activeSearch.state !== 'pending')
+    return emptySearchText(activeSearch);
+  if (readObstacle() !== '') return readObstacle();
+  if (filtered !== null) return emptyFilterText(filtered);
+  if (logStart() > 1) return `All messages up to seq ${number(logStart() - 1)} have been trimmed.`;
   return 'No messages yet. Type one below: it gets a row here, with a square for each node that stores it.';
 }
 
@@ -161,6 +163,7 @@ async function readRows(first, end) {
 
 /** Scrolls a message, or the nearest one, to the middle of the table. @param {number} seq */
 function goToSeq(seq) {
+  if (rowCount() === 0) return undefined;
   const index = Math.min(Math.max(0, indexOf(seq)), rowCount() - 1);
   isFollowing = false;
   const { scale, viewPx, heightPx } = visibleRange();
@@ -175,8 +178,10 @@ function goToSeq(seq) {
 /** @param {string} text a seq or a time */
 async function goToSeqOrTime(text) {
   showAll();
-  if (/^[\d,]{1,9}$/.test(text)) {
-    goToSeq(Number(text.replaceAll(',', '')));
+  const typedSeq = /^[\d,]+$/.test(text) ? Number(text.replaceAll(',', '')) : Number.NaN;
+  // Ten or more digits are a Unix time, unless the log has that seq.
+  if (typedSeq < 1e9 || typedSeq <= (health?.length ?? 0)) {
+    goToSeq(typedSeq);
     return showResult('');
   }
   // A time without a zone is in the browser's time zone, which may differ from the node's.
@@ -190,68 +195,14 @@ async function goToSeqOrTime(text) {
     goToSeq(seq);
     showResult(`Seq ${number(seq)} is the first message since ${text}.`);
   } catch (error) {
-    showResult(/** @type {Error} */ (error).message);
+    showResult(/** @type {Error} */ (error).message, 'bad');
   }
-}
-
-/**
- * @param {string} text @param {string} [button] the label of the button that ends the search, if
- *   any
- */
-function showResult(text, button = '') {
-  byId('result').hidden = text === '';
-  // Do not announce every progress update of a search.
-  if (text !== '' && button !== 'Stop') announce(text);
-  setText(byId('found'), text);
-  setText(byId('found-stop'), button);
-  byId('found-stop').hidden = button === '';
-}
-
-async function findText() {
-  const text = inputById('search').value;
-  endSearch();
-  if (text === '') return;
-  setFilter([]);
-  const search = new AbortController();
-  /** @type {CachedMessage[]} */
-  const found = [];
-  [searchTerm, searchAbort, matches, isFollowing] = [text, search, found, true];
-  const bar = /** @type {HTMLProgressElement} */ (byId('progress'));
-  [bar.value, bar.hidden] = [0, false];
-  const total = number(health?.length ?? 0);
-  const matchCount = () => `${counted(found.length, 'message')} found`;
-  showResult(`Searching ${total} messages`, 'Stop');
-  try {
-    await searchLog(text, search.signal, (batch, share) => {
-      found.unshift(...batch);
-      bar.value = share;
-      showResult(`${matchCount()}, ${Math.floor(share * 100)} % of ${total} searched`, 'Stop');
-      requestTable();
-    });
-    const limitNote = found.length >= MATCHES_MAX ? ' (limit reached; showing the newest)' : '';
-    showResult(`${matchCount()}${limitNote}.`, 'Show all messages');
-  } catch (error) {
-    if (matches !== found) return;
-    const reason = search.signal.aborted ? 'Stopped' : /** @type {Error} */ (error).message;
-    showResult(`${reason}: ${matchCount()} so far.`, 'Show all messages');
-  } finally {
-    if (matches === found) bar.hidden = true;
-  }
-}
-
-/** Ends the search and shows all messages again. */
-function endSearch() {
-  searchAbort.abort();
-  [matches, searchTerm] = [null, ''];
-  byId('progress').hidden = true;
-  showResult('');
-  requestTable();
 }
 
 /** Ends the search or the filter. */
 function showAll() {
   setFilter([]);
-  endSearch();
+  setSearch('');
 }
 
 /**
@@ -260,7 +211,7 @@ function showAll() {
  */
 export function followEnd(tags = []) {
   if (filtered?.accepts(tags) === false) setFilter([]);
-  if (matches !== null) endSearch();
+  setSearch('');
   isFollowing = true;
   requestTable();
 }
@@ -292,6 +243,7 @@ function openRow({ target }) {
   };
   const more = listedRows() === null ? [] : [smallButton('Show in context', show)];
   showMessage(seq, ...more);
+  requestTable();
 }
 
 export function startTable() {
@@ -311,29 +263,17 @@ export function startTable() {
     requestTable();
     byId('text').focus();
   });
-  onSubmit('find', findText);
-  // Fired by the clear button of the search field, in browsers that have one.
-  inputById('search').addEventListener('search', () => {
-    if (inputById('search').value === '') endSearch();
-  });
-  byId('found-stop').addEventListener('click', () => {
-    if (!byId('progress').hidden) return searchAbort.abort();
-    inputById('search').value = '';
-    endSearch();
-  });
   onSubmit('go', () => goToSeqOrTime(inputById('place').value.trim()));
-  startFilterBar({
-    onFilter() {
-      if (filtered !== null) inputById('search').value = '';
-      isFollowing = true;
-      // The rows are replaced, so a lower scroll position does not mean that the user scrolled up.
-      lastTopPx = 0;
-      endSearch();
-    },
-    onMatches(keepInView) {
-      if (keepInView === undefined) requestTable();
-      else goToSeq(keepInView);
-    },
+  startSearchBar(requestTable);
+  startFilterBar((keepInView) => {
+    if (keepInView === undefined) requestTable();
+    else goToSeq(keepInView);
+  });
+  onFragment(() => {
+    isFollowing = true;
+    // The rows are replaced, so a lower scroll position does not mean that the user scrolled up.
+    lastTopPx = 0;
+    requestTable();
   });
   onCluster(invalidateCache);
   onCluster(requestTable);

@@ -1,0 +1,31 @@
+/**
+ * The fragment of the URL holds the search (`#search=loaf`) or the tag filter (`#tags=paid`), so that
+ * links, reloads and the back button work. Browsers do not send a fragment to the server.
+ */
+
+/** @type {((fragment: string) => void)[]} */
+const fragmentListeners = [];
+
+function applyFragment() {
+  for (const listener of fragmentListeners) listener(location.hash.slice(1));
+}
+
+/** Applies a fragment, and adds a history entry if it differs. @param {string} fragment without `#` */
+export function setFragment(fragment) {
+  const url = new URL(location.href);
+  url.hash = fragment;
+  if (url.hash !== location.hash) history.pushState(null, '', url);
+  applyFragment();
+}
+
+/** Calls the listener now, and whenever a fragment is applied. @param {(fragment: string) => void} listener */
+export function onFragment(listener) {
+  if (fragmentListeners.length === 0) addEventListener('popstate', applyFragment);
+  fragmentListeners.push(listener);
+  listener(location.hash.slice(1));
+}
+
+/** The search term in a fragment; empty if there is none. @param {string} fragment */
+export function searchTermOf(fragment) {
+  return new URLSearchParams(fragment).get('search') ?? '';
+}
