@@ -313,9 +313,9 @@ logs() {
   set --
   read_yes_or_no FOLLOW
   if [ -n "$FOLLOW" ]; then set -- -f; fi
-  if ! is_local; then set -- compose logs --tail=200 --no-color --no-log-prefix "$@"
+  if ! is_local; then set -- compose logs --tail=10000 --no-color --no-log-prefix "$@"
   else
-    set -- tail -q -n 200 "$@"
+    set -- tail -q -n 10000 "$@"
     for node in $(nodes) $(auxiliary_nodes); do set -- "$@" "$state/$node.log"; done
   fi
   if [ -n "$FOLLOW" ]; then "$@"; else "$@" | sed "s/^.\[2K//" | LC_ALL=C sort -s -k1,1; fi

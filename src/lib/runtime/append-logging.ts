@@ -41,9 +41,10 @@ export class AppendLogger {
   ended({ seq, count, w }: Accepted, end: WaitEnd, master: Master, afterMs: number): void {
     const level = this.#level;
     const { acked, pending } = master.holders(seq + count - 1);
-    const fields = { seq, w, acked, pending, waitedMs: Math.round(afterMs) };
+    const seqs = count === 1 ? { seq } : { seq, count };
+    const fields = { ...seqs, w, acked, pending, waitedMs: Math.round(afterMs) };
     if (end === 'acked') this.#logger.log(level, 'write-concern-reached', fields);
     else this.#logger.log(level, 'write-concern-not-reached', { ...fields, reason: end });
-    this.#logger.log(level, 'answered', { seq, ...this.#origin });
+    this.#logger.log(level, 'answered', { ...seqs, ...this.#origin });
   }
 }

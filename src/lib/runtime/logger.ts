@@ -15,6 +15,9 @@ export type LogFormat = 'pretty' | 'json';
 /** The maximum size of buffered, unread lines. Further lines are dropped. */
 export const LOG_UNREAD_BYTES_MAX = 4 * 1024 * 1024;
 
+/** The longest range whose seqs a pretty line lists. */
+export const LISTED_SEQS_MAX = 100;
+
 type Fields = Readonly<Record<string, unknown>>;
 
 export class Logger {
@@ -88,7 +91,7 @@ export class Logger {
     const text = (serializable: Fields): string =>
       this.#format === 'json'
         ? printableJson({ time, level, node: this.#nodeId, event, ...serializable })
-        : `${time.slice(11, 23)} ${level.padEnd(5)} ${this.#nodeId}  ${event}${pretty(serializable)}`;
+        : `${time.slice(11, 23)} ${level.padEnd(5)} ${this.#nodeId}  ${event}${pretty(serializable)}${seqList(serializable)}`;
     let line: string;
     try {
       line = text(fields);
@@ -132,4 +135,15 @@ function pretty(fields: Fields): string {
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `  ${name}=${isPlain(value) ? value : printableJson(value)}`)
     .join('');
+}
+
+/**
+ * Lists each seq of an event about several entries, so that `grep -w seq=7` also finds the frames
+ * and batches that contain 7. The range is `from` to `to`, or `count` entries from `seq`.
+ */
+function seqList({ seq, from = seq, count = 1, to }: Fields): string {
+  if (typeof from !== 'number' || typeof count !== 'number') return '';
+  const length = typeof to === 'number' ? to - from + 1 : count;
+  if (length < 2 || length > LISTED_SEQS_MAX) return '';
+  return `  (${Array.from({ length }, (_, index) => `seq=${from + index}`).join(' ')})`;
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, mock } from 'node:test';
 import {
+  LISTED_SEQS_MAX,
   LOG_UNREAD_BYTES_MAX,
   type LogFormat,
   Logger,
@@ -35,6 +36,17 @@ describe('Logger', () => {
     assert.deepEqual(lines, [
       '12:30:15.007 warn  s1  acked  name=a b  length=3  missing=["s1"]  none=null\n',
     ]);
+  });
+
+  it('lists each seq of a range in the pretty format, so that grep finds it', () => {
+    const endOf = (fields: Record<string, unknown>) =>
+      logged('info', 'pretty', (logger) => logger.info('event', fields))[0]?.split('event  ')[1];
+    assert.equal(endOf({ from: 6, to: 8 }), 'from=6  to=8  (seq=6 seq=7 seq=8)\n');
+    assert.equal(endOf({ seq: 6, count: 2 }), 'seq=6  count=2  (seq=6 seq=7)\n');
+    assert.equal(endOf({ seq: 6, from: 6, to: 6 }), 'seq=6  from=6  to=6\n');
+    assert.match(String(endOf({ from: 1, to: LISTED_SEQS_MAX })), / seq=100\)\n$/);
+    assert.equal(endOf({ from: 1, to: LISTED_SEQS_MAX + 1 }), 'from=1  to=101\n');
+    assert.equal(endOf({ from: 'Healthy', to: 'Suspected' }), 'from=Healthy  to=Suspected\n');
   });
 
   it('falls back to inspect() for values that JSON cannot serialize', () => {
