@@ -1200,6 +1200,20 @@ paths:
           description: The features of the sender's version, separated by commas. The response then has `features`.
           schema: { type: string }
           example: tags
+        - name: Heartbeat-Interval-Ms
+          in: header
+          description: The sender's heartbeat interval. It counts as live for three intervals, but at least for 3 s.
+          schema: { type: integer, minimum: 1 }
+        - name: Master-Id
+          in: header
+          description: The percent-encoded id of a fixed master
+          schema: { type: string }
+        - name: Master-Secondaries
+          in: header
+          description: |
+            A digest of a fixed master's `SECONDARIES`. A node whose live master has another digest ignores the request,
+            and names that master in `master`.
+          schema: { type: string }
       responses:
         '200':
           description: The current state of the secondary
@@ -3434,7 +3448,9 @@ components:
           type: string
           enum: [Healthy, Suspected, Unhealthy]
         length:
-          description: 'The length up to which the node has acknowledged the log (Raft: matchIndex)'
+          description: >-
+            The length up to which the node has acknowledged the log (Raft: matchIndex). While the master is recovering or
+            fenced, the length that the node last reported. Unknown, and 0, while `lastSeenMsAgo` is null
           $ref: '#/components/schemas/Count'
         complete:
           description: Whether the node has lost nothing that it could have acknowledged, as of its last heartbeat
@@ -3457,6 +3473,27 @@ components:
           $ref: '#/components/schemas/Count'
         nextAttemptInMs: { $ref: '#/components/schemas/CountOrNull' }
         lastError: { type: [string, 'null'] }
+        failedDeliveries:
+          description: The number of failed attempts since this master took over; absent while 0
+          $ref: '#/components/schemas/Count'
+        lastFailure:
+          description: The last failed attempt, also after its retry has succeeded; absent before the first
+          type: object
+          required: [reason, backoffMs]
+          properties:
+            reason: { type: string }
+            from:
+              description: The first seq that was left for the retry; absent, like `to`, if there was none
+              $ref: '#/components/schemas/Position'
+            to: { $ref: '#/components/schemas/Position' }
+            backoffMs:
+              description: The delay until the retry
+              $ref: '#/components/schemas/Count'
+        duplicates:
+          description: >-
+            The number of entries that the node has dropped as duplicates since it started, as of its last heartbeat;
+            absent while 0
+          $ref: '#/components/schemas/Count'
     SecondaryHealth:
       type: object
       allOf: [{ $ref: '#/components/schemas/FollowerHealth' }]
@@ -3520,6 +3557,12 @@ components:
         discarded:
           description: The number of entries truncated since the process started
           $ref: '#/components/schemas/Count'
+        stale:
+          description: Present while the node has lost its master or is rejected by it, so that reads may be out of date
+          type: object
+          required: [reason]
+          properties:
+            reason: { type: string, minLength: 1 }
         damaged: { $ref: '#/components/schemas/DamagedRanges' }
     DamagedRanges:
       description: The entries that this node cannot read from its disk until they are repaired; absent if there are none
@@ -3555,6 +3598,9 @@ components:
           $ref: '#/components/schemas/Position'
         length: { $ref: '#/components/schemas/Count' }
         held: { $ref: '#/components/schemas/Count' }
+        duplicates:
+          description: The entries that this incarnation has dropped as duplicates, if any
+          $ref: '#/components/schemas/Count'
         receivedBytes:
           description: >-
             The bytes received of incomplete frames, if any, which let the master detect progress on a slow link
@@ -3600,7 +3646,7 @@ components:
           $ref: '#/components/schemas/TableVersion'
         master:
           description: >-
-            The master that the member is in contact with; present if the member ignored the prepare for that reason
+            The master that the node is in contact with; present if the node ignored the request for that reason
           type: object
           required: [id, epoch]
           properties:

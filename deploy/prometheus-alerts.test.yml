@@ -132,6 +132,23 @@ tests:
               description: "Other members have a master, but b is not receiving its heartbeats."
               runbook: docs/operations.md#master-unknown
       - { alertname: ReplicatedLogNoMaster, eval_time: 2m, exp_alerts: [] }
+  - name: ReplicatedLogStaleReads
+    interval: 10s
+    input_series:
+      - { series: 'replicated_log_stale{instance="s1"}', values: "0x3 1x27" }
+      - { series: 'replicated_log_stale{instance="s2"}', values: "0x30" }
+      - { series: 'replicated_log_stale{instance="b"}', values: "1x30" }
+      - { series: 'replicated_log_master_known{instance="b"}', values: "0x30" }
+    alert_rule_test:
+      - { alertname: ReplicatedLogStaleReads, eval_time: 1m20s, exp_alerts: [] }
+      - alertname: ReplicatedLogStaleReads
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "instance": "s1"}
+            exp_annotations:
+              summary: "s1 serves stale reads"
+              description: "s1 has lost its master, or the master rejects it."
+              runbook: docs/operations.md#stale-reads
   - name: ReplicatedLogMasterFlapping
     interval: 60s
     input_series:

@@ -51,6 +51,15 @@ groups:
           summary: "The cluster has no master"
           description: "No master is elected: too few members with a complete log can reach each other. Appends fail with 503."
           runbook: docs/operations.md#no-master
+      # Members that know of no master have the alerts above and below.
+      - alert: ReplicatedLogStaleReads
+        expr: replicated_log_stale == 1 unless on (job, instance) replicated_log_master_known == 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} serves stale reads"
+          description: "{{ $labels.instance }} has lost its master, or the master rejects it."
+          runbook: docs/operations.md#stale-reads
       - alert: ReplicatedLogMasterUnknown
         expr: replicated_log_master_known == 0 unless on () (max(replicated_log_master_known) == 0)
         for: 1m

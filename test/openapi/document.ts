@@ -61,7 +61,6 @@ const DEPENDENT_FIELDS: Readonly<Record<string, Readonly<Record<string, readonly
   SecondaryHealth: { role: ['master'] },
   FollowerHealth: { master: ['members'], members: ['role', 'master'], reason: ['role'] },
   Heartbeat: {
-    master: ['members', 'held'],
     list: ['members', 'disk'],
     disk: ['members', 'list'],
     held: ['writer', 'lastEpoch', 'lastWriter', 'agreed', 'complete'],

@@ -60,6 +60,9 @@ function requireReady(port: NodePort, asMaster: boolean): void {
   if (asMaster) throw new HttpProblem('not-ready', 'this node is not the master');
   if (stopping.aborted) throw new HttpProblem('shutting-down', 'this node is stopping');
   if (core.notReadyReason !== null) throw new HttpProblem('not-ready', core.notReadyReason);
+  // Without any master the nodes stay ready, so that reads continue during an outage.
+  const stale = port.staleness();
+  if (stale?.isRejected) throw new HttpProblem('not-ready', stale.reason);
 }
 
 /** The body of `GET /health`. */
@@ -85,7 +88,9 @@ function healthOf(port: NodePort, nodeId: string): object {
   const status = core.role === 'candidate' ? 'recovering' : 'ok';
   const reason = noMasterReason === null ? {} : { reason: noMasterReason };
   const identity = { status, nodeId, bootId, ...role, ...elected };
-  return { ...identity, ...log, ...reason, held, discarded };
+  const staleness = port.staleness();
+  const stale = staleness && { stale: { reason: staleness.reason } };
+  return { ...identity, ...log, ...reason, ...stale, held, discarded };
 }
 
 /** The `reason` when only this master can acknowledge entries, although other members respond. */

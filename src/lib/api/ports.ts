@@ -26,6 +26,13 @@ export interface WaitListener {
   onWaitEnd(end: WaitEnd): void;
 }
 
+/** Why a node's data may be out of date. */
+export interface Staleness {
+  readonly reason: string;
+  /** Whether a master is running, but rejects this node. */
+  readonly isRejected: boolean;
+}
+
 /**
  * The node as the routes see it. A route may call the core directly, but must call `after` or
  * `tick` after changing its state.
@@ -62,6 +69,8 @@ export interface NodePort extends ReplicationPort {
   /** Like `after`, but first runs all work that is due in the core. */
   tick(): void;
   logEvent(event: LogEvent): void;
+  /** Null on a master, and on a node that is in contact with one. */
+  staleness(): Staleness | null;
   /** The body of `GET /metrics`. */
   metrics(): Promise<string>;
   readonly consumerViews: ConsumerViews;

@@ -25,6 +25,8 @@ export interface NodeRow {
   readonly url: string;
   /** Present while the node reports damage. */
   readonly damaged?: readonly DamagedRange[];
+  /** Present while the node reports that its reads may be out of date. */
+  readonly stale?: { readonly reason: string };
 }
 
 export interface ClusterView {
@@ -77,7 +79,9 @@ function rowOf({ url, health }: NodeResponse, tracked?: Secondary, master?: Mast
     const isReplica = health === master || tracked !== undefined;
     const lag = isReplica && master ? Math.max(0, master.length - length) : null;
     const status = tracked?.status ?? health.status;
-    return { node, role, status, epoch, length, lag, url, ...(damaged && { damaged }) };
+    const stale = health.role !== 'master' && health.stale;
+    const warnings = { ...(damaged && { damaged }), ...(stale && { stale }) };
+    return { node, role, status, epoch, length, lag, url, ...warnings };
   }
   const { id = null, status = 'no answer' } = tracked ?? {};
   const role = tracked ? (master?.readers?.includes(tracked) ? 'reader' : 'secondary') : null;

@@ -100,6 +100,8 @@ interface FollowerHealth extends MemberHealth {
   readonly complete: boolean;
   /** The number of entries that are received but not visible yet. */
   readonly held: number;
+  /** Present while the node has lost its master or is rejected by it, so that reads may be out of date. */
+  readonly stale?: { readonly reason: string };
   /** The number of entries truncated from its log since the process started. */
   readonly discarded: number;
   /** Present while parts of the log are damaged on this node and not repaired yet. */

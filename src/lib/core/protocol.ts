@@ -130,6 +130,17 @@ export interface HeartbeatRequest {
   readonly port?: number;
   /** The sender's features; see `features.ts`. */
   readonly features?: readonly string[];
+  /** The sender's heartbeat interval in ms, from which the receiver derives when it has lost its master. */
+  readonly intervalMs?: number;
+  /** The sender's identity, if it is a fixed master. */
+  readonly fixedMaster?: FixedMaster;
+}
+
+/** A fixed master, as it identifies itself to its secondaries. */
+export interface FixedMaster {
+  readonly id: string;
+  /** A digest of its `SECONDARIES`. */
+  readonly secondaries: string;
 }
 
 /** An incarnation of a member, in a cluster with elections. */
@@ -164,6 +175,8 @@ export interface HeartbeatResponse {
   readonly prepareReply: PrepareReply | null;
   /** Messages received but not yet visible. The master only displays this number. */
   readonly held?: number;
+  /** The entries that this incarnation has dropped as duplicates, if any. Only displayed too. */
+  readonly duplicates?: number;
   /**
    * The total bytes of partial frames that this incarnation has received. Shows the master that a
    * large frame is making progress.

@@ -131,7 +131,9 @@ export class Secondary extends Role {
     const table = head && {
       consumers: { epoch: head.epoch, writer: head.writer, count: head.count },
     };
-    const response = { ...report, prepareReply, held: this.bufferedCount, ...table };
+    const { duplicates } = this.#applier;
+    const counts = { held: this.bufferedCount, ...(duplicates > 0 && { duplicates }) };
+    const response = { ...report, prepareReply, ...counts, ...table };
     return receivedBytes === 0 ? response : { ...response, receivedBytes };
   }
 
@@ -229,8 +231,8 @@ export class Secondary extends Role {
     const rejection = this.#applier.applyFrame(frame);
     if (rejection !== null) {
       const { kind: _, ...fields } = rejection;
-      const { from } = frame;
-      this.#logEvent({ level: 'warn', event: 'frame-refused', fields: { from, ...fields } });
+      const event = frameEvent(frame, 'frame-refused', { from: frame.from, ...fields });
+      this.#logEvent({ ...event, level: 'warn' });
       return rejection;
     }
     const dropped = this.#applier.duplicates - duplicates;

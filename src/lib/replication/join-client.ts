@@ -4,7 +4,7 @@
  */
 import type { MemberList } from '../core/member-list.ts';
 import { type Fields, fieldsOf } from '../wire/fields.ts';
-import { reasonOf, requestPeer } from './peer-rpc.ts';
+import { PeerRejection, reasonOf, requestPeer } from './peer-rpc.ts';
 
 /** Identifies an incarnation of a read replica, and where it can be reached. */
 export interface JoinRequest {
@@ -21,10 +21,10 @@ export interface JoinRequest {
   readonly list?: MemberList;
 }
 
-/** The master and whether it has accepted the replica, or the reason for the failure. */
+/** The master and whether it has accepted the replica, or the reason for the failure. `isRejected` means a 4xx status. */
 export type JoinOutcome =
   | { readonly master: string; readonly url: string; readonly isJoined: boolean }
-  | { readonly reason: string };
+  | { readonly reason: string; readonly isRejected?: boolean };
 
 /** Sends the join request to the node at `url`. Never rejects. */
 export async function requestJoin(
@@ -43,6 +43,7 @@ export async function requestJoin(
       return { reason: 'invalid response' };
     return { master: id, url: masterUrl, isJoined: joined === true };
   } catch (error) {
-    return { reason: reasonOf(error) };
+    const isRejected = error instanceof PeerRejection && error.status < 500;
+    return { reason: reasonOf(error), isRejected };
   }
 }

@@ -6,7 +6,7 @@
 import { performance } from 'node:perf_hooks';
 import { handOver } from '../api/admin.ts';
 import { ConsumerViews } from '../api/consumers/views.ts';
-import type { NodePort, WaitListener } from '../api/ports.ts';
+import type { NodePort, Staleness, WaitListener } from '../api/ports.ts';
 import type { Accepted, AppendRequest } from '../core/appends.ts';
 import { ReadBarrier, type ReadEnd } from '../core/concerns/read-barrier.ts';
 import { type ReadConcern, visibleLengthFor } from '../core/concerns/read-concern.ts';
@@ -46,6 +46,7 @@ import { fetchTable } from '../replication/table-route.ts';
 import { encodeFrame } from '../wire/frame.ts';
 import { AppendLogger } from './append-logging.ts';
 import { ClusterGuard } from './cluster-guard.ts';
+import { FollowedMaster, fixedMasterOf } from './followed-master.ts';
 import type { Logger } from './logger.ts';
 import { renderConsumerMetrics } from './metrics/consumer-metrics.ts';
 import { LoopDelay } from './metrics/loop-delay.ts';
@@ -74,6 +75,9 @@ export class NodeDriver implements NodePort, NodeEffects {
   readonly #logger: Logger;
   readonly #config: DriverConfig;
   readonly #clusterGuard: ClusterGuard;
+  readonly #followed: FollowedMaster;
+  /** What every heartbeat of this node reports about it as a master. */
+  readonly #masterFacts: Pick<HeartbeatRequest, 'intervalMs' | 'fixedMaster'>;
   readonly #delay = new LoopDelay();
   readonly #counts: MasterCounts;
   readonly #traces = new Traces();
@@ -108,6 +112,8 @@ export class NodeDriver implements NodePort, NodeEffects {
   scrubber: Scrubber | null = null;
   /** The number of incoming replication streams that have ended. */
   streamsEnded = 0;
+  /** Why the master rejected this node's last announcement; null if it did not. */
+  joinRejection: string | null = null;
 
   constructor(config: DriverConfig, logger: Logger, replica: Replica) {
     const { isVerbose } = logger;
@@ -118,6 +124,12 @@ export class NodeDriver implements NodePort, NodeEffects {
     this.#counts = new MasterCounts(master?.secondaries ?? []);
     this.responseTimeoutMs = master?.heartbeat.timeoutMs ?? 0;
     this.#clusterGuard = new ClusterGuard(core.nodeId, (url) => this.identify(url), logger);
+    this.#followed = new FollowedMaster(logger);
+    this.#masterFacts = {
+      ...(master && { intervalMs: master.heartbeat.intervalMs }),
+      ...(master &&
+        !core.election && { fixedMaster: fixedMasterOf(core.nodeId, master.secondaries) }),
+    };
     this.core = new Node(core, this, replica);
     this.consumerViews = new ConsumerViews(this.core);
     const watchOf = (concern: ReadConcern) =>
@@ -218,14 +230,25 @@ export class NodeDriver implements NodePort, NodeEffects {
     return () => this.#watchers.delete(onChange);
   }
 
+  staleness(): Staleness | null {
+    const { liveMs } = this.#followed;
+    if (this.core.role === 'master' || this.core.masterSilenceMs(this.now()) < liveMs) return null;
+    const isRejected = this.joinRejection !== null;
+    const reason = isRejected
+      ? `the master rejects this node: ${this.joinRejection}`
+      : `no contact with a master for more than ${liveMs} ms`;
+    return { reason, isRejected };
+  }
+
   async metrics(): Promise<string> {
     const master = this.core.activeMaster;
     const isLeading = master !== null && master.leadership !== null && master.fencedBy === null;
     const consumers = isLeading ? await this.consumerViews.list() : [];
     const [nodeId, delay, counts] = [this.#config.core.nodeId, this.#delay, this.#counts];
     const { core: node, scrubber } = this;
+    const isStale = this.staleness() !== null;
     return (
-      renderMetrics({ nodeId, node, delay, counts, scrubber, now: this.now() }) +
+      renderMetrics({ nodeId, node, delay, counts, scrubber, isStale, now: this.now() }) +
       renderConsumerMetrics(consumers)
     );
   }
@@ -233,16 +256,17 @@ export class NodeDriver implements NodePort, NodeEffects {
   // --- other nodes -------------------------------------------------------------------------------
 
   heartbeat(request: HeartbeatRequest | null, from: string | null): HeartbeatResponse | Rejection {
+    const { secondary } = this.core;
+    const now = this.now();
+    const master = request && this.#followed.liveMasterAgainst(request, secondary, now);
+    if (master !== null) return { ...secondary.heartbeat(null), master };
     if (request?.prepare && !request.isCandidate) {
       this.lastMasterUrl = from;
       if (lacksFeature(request.features ?? [], 'tags'))
         this.epochWithoutTags = request.prepare.epoch;
     }
-    const response = this.core.heartbeat(
-      request && { features: [], ...request },
-      this.now(),
-      Math.random,
-    );
+    const response = this.core.heartbeat(request && { features: [], ...request }, now, Math.random);
+    if (request !== null) this.#followed.record(request, secondary, now);
     this.after();
     return request?.features && !('kind' in response)
       ? { ...response, features: FEATURES }
@@ -366,7 +390,12 @@ export class NodeDriver implements NodePort, NodeEffects {
   sendHeartbeat(secondary: number, request: HeartbeatRequest, timeoutMs: number): void {
     const { url } = this.#peer(secondary);
     const master = this.#master;
-    const announced = { ...request, features: FEATURES, ...(this.port > 0 && { port: this.port }) };
+    const announced = {
+      ...request,
+      ...this.#masterFacts,
+      features: FEATURES,
+      ...(this.port > 0 && { port: this.port }),
+    };
     sendHeartbeat(url, this.#config.clusterToken, announced, timeoutMs).then((response) => {
       const now = this.now();
       if ('reason' in response)

@@ -52,7 +52,7 @@ export async function keepJoined(
     const needsJoin = config.urls.length > 0 || core.role === 'reader' || mayBeRemoved;
     const shouldAnnounce =
       isMasterless || (needsJoin && !core.hasContactWithin(config.silenceMs, driver.now()));
-    if (shouldAnnounce) await announceToAll();
+    driver.joinRejection = shouldAnnounce ? await announceToAll() : null;
     pauseMs = shouldAnnounce ? Math.min(2 * pauseMs, PAUSE_MS_MAX) : PAUSE_MS_MIN;
     const ended = driver.streamsEnded;
     await driver.until(() => driver.streamsEnded > ended, shouldAnnounce ? pauseMs : PAUSE_MS_MAX);
@@ -61,7 +61,7 @@ export async function keepJoined(
 
 /**
  * Returns a function that announces this node to one peer after another, until the master accepts
- * the join.
+ * the join. It resolves with the reason if the join was rejected, and otherwise with null.
  */
 function announcer(
   core: Node,
@@ -87,7 +87,8 @@ function announcer(
     lastLogged.set(at, text);
     return outcome;
   };
-  return async (): Promise<void> => {
+  return async (): Promise<string | null> => {
+    let rejection: string | null = null;
     const known = core.members?.map(({ url }) => url) ?? [];
     for (const url of new Set([...urls, ...known])) {
       if (url === reader.url) continue;
@@ -95,7 +96,9 @@ function announcer(
       let outcome = await announceTo(url, isJoinTarget);
       if ('master' in outcome && !outcome.isJoined)
         outcome = await announceTo(outcome.url, isJoinTarget);
-      if ('master' in outcome && outcome.isJoined) return;
+      if ('master' in outcome && outcome.isJoined) return null;
+      if ('reason' in outcome && outcome.isRejected) rejection = outcome.reason;
     }
+    return rejection;
   };
 }

@@ -34,6 +34,7 @@ import { memberHeaders, parseMemberHeaders } from './member-headers.ts';
 export function heartbeatHeaders(request: HeartbeatRequest): Record<string, string> {
   const { prepare, bootId, completeFrom, committed, start = 1, port, features } = request;
   const node = {
+    ...masterHeaders(request),
     ...(port === undefined ? {} : { 'node-port': String(port) }),
     ...(features === undefined ? {} : { 'node-features': features.join() }),
   };
@@ -62,7 +63,7 @@ export function parseHeartbeatRequest(headers: IncomingHttpHeaders): HeartbeatRe
   if (logId === undefined && epochText === undefined && writer === undefined) {
     if (headers['log-poll'] !== 'true') return null;
     const poll = { prepare: null, bootId: null, completeFrom: null, committed: 0 };
-    return { ...poll, ...featuresIn(headers), ...parseMemberHeaders(headers) };
+    return { ...poll, ...senderIn(headers) };
   }
   const names = [decodeName(logId), decodeName(writer)];
   const epoch = typeof epochText === 'string' ? parsePosition(epochText) : null;
@@ -74,7 +75,34 @@ export function parseHeartbeatRequest(headers: IncomingHttpHeaders): HeartbeatRe
     );
   }
   const prepare = { logId: names[0], epoch, writer: names[1] };
-  return { prepare, ...detailsOf(headers), ...featuresIn(headers), ...parseMemberHeaders(headers) };
+  return { prepare, ...detailsOf(headers), ...senderIn(headers) };
+}
+
+/** What the sender of a poll or prepare reports about itself. */
+function senderIn(headers: IncomingHttpHeaders): Partial<HeartbeatRequest> {
+  return { ...featuresIn(headers), ...masterIn(headers), ...parseMemberHeaders(headers) };
+}
+
+type MasterPart = Pick<HeartbeatRequest, 'intervalMs' | 'fixedMaster'>;
+
+function masterHeaders({ intervalMs, fixedMaster }: MasterPart): Record<string, string> {
+  return {
+    ...(intervalMs !== undefined && { 'heartbeat-interval-ms': String(intervalMs) }),
+    ...(fixedMaster && {
+      'master-id': encodeURIComponent(fixedMaster.id),
+      'master-secondaries': fixedMaster.secondaries,
+    }),
+  };
+}
+
+function masterIn(headers: IncomingHttpHeaders): MasterPart {
+  const intervalMs = parsePosition(String(headers['heartbeat-interval-ms']));
+  const id = decodeName(headers['master-id']);
+  const secondaries = decodeName(headers['master-secondaries']);
+  return {
+    ...(intervalMs !== null && { intervalMs }),
+    ...(id !== null && secondaries !== null && { fixedMaster: { id, secondaries } }),
+  };
 }
 
 function featuresIn({
@@ -118,6 +146,7 @@ function badDetails(): HttpProblem {
  */
 const OPTIONAL = {
   held: isCount,
+  duplicates: isCount,
   receivedBytes: isCount,
   start: isSeq,
   members: isPeerName,

@@ -117,7 +117,7 @@ describe('Master: recovering', () => {
     const harness = new MasterHarness().beat('s1', 2);
     harness.expectPeer('s1', { status: 'Unhealthy', lastSeenMsAgo: null });
     harness.tick(0).at(10).beat('s1', 2, replyTo('poll', 2)).at(15);
-    harness.expectPeer('s1', { status: 'Healthy', lastSeenMsAgo: 5, length: 0 });
+    harness.expectPeer('s1', { status: 'Healthy', lastSeenMsAgo: 5, length: 2, lag: 0 });
     assert.equal(harness.events().at(-1), 'secondary-status');
     assert.equal(harness.logEvents.at(-1)?.fields.cluster, 'recovering');
   });

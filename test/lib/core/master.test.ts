@@ -513,9 +513,23 @@ describe('Master: health', () => {
     const s2: SecondaryHealth = {
       ...{ id: 's2', url: 'http://s2:1', ...common, length: 0, sent: 0, lag: 3 },
       ...{ lastSeenMsAgo: 50, failures: 1, nextAttemptInMs: 15, lastError: 'reset' },
+      ...{ failedDeliveries: 1, lastFailure: { reason: 'reset', from: 1, to: 3, backoffMs: 25 } },
     };
     assert.deepEqual(harness.master.secondaries(50), [s1, s2]);
     harness.at(1000).expectPeer('s2', { nextAttemptInMs: 0 });
+  });
+
+  it('reports how many duplicates a secondary had dropped at its last heartbeat', () => {
+    const harness = withHeartbeats().append('a');
+    harness.tick(1000).beat('s1', 1, { duplicates: 2 }).expectPeer('s1', { duplicates: 2 });
+  });
+
+  it('reports a secondary that follows another live master, and counts its heartbeat as missed', () => {
+    const harness = withHeartbeats().append('a');
+    harness.tick(1000).beat('s1', 1, { master: { id: 'other', epoch: 1 } });
+    const lastError =
+      's1 follows a live master: other; check that SECONDARIES lists no node of another cluster';
+    harness.expectPeer('s1', { status: 'Suspected', length: 0, lastError });
   });
 
   it('reports how many messages a secondary had buffered at its last heartbeat', () => {

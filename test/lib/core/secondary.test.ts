@@ -217,7 +217,8 @@ describe('Secondary: a rejected frame changes nothing', () => {
       node.did(`${problem} ${JSON.stringify(facts)}`).expectVisible('ab', 1);
       const { logId, epoch } = node.secondary;
       assert.deepEqual([logId, epoch, node.keys()], ['L', 2, [[2, 'k']]]);
-      const fields = { from, ...rejection };
+      const seqs = texts.length === 1 ? { seq: from } : { to: from + texts.length - 1 };
+      const fields = { from, ...seqs, ...rejection };
       assert.deepEqual(node.logEvents.at(-1), { level: 'warn', event: 'frame-refused', fields });
       node.receive(3, 'c', { by: '2' }).did('ack 4').expectVisible('abcd');
     });

@@ -54,11 +54,22 @@ function eraseSequence(previous: string): string {
 
 function formatView({ status, summary, nodes }: ClusterView): string {
   const rows = table(nodes, ['node', 'role', 'status', 'epoch', 'length', 'lag', 'url']);
-  return [rows, ...nodes.flatMap(damageLines), `${status}: ${summary}`].join('\n');
+  return [
+    rows,
+    ...nodes.flatMap(damageLines),
+    ...nodes.flatMap(staleLines),
+    `${status}: ${summary}`,
+  ].join('\n');
 }
 
 function damageLines({ node, damaged = [] }: NodeRow): string[] {
   return damaged.map(
     ({ from, to }) => `damaged: ${node} cannot read seq ${from} to ${to} until it is repaired`,
   );
+}
+
+function staleLines({ node, stale }: NodeRow): string[] {
+  return stale === undefined
+    ? []
+    : [`stale: reads from ${node} may be out of date: ${stale.reason}`];
 }

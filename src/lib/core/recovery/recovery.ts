@@ -21,6 +21,7 @@ import type { LogEvent } from '../rejection.ts';
 import { backoffMs } from '../replication/backoff.ts';
 import type { Peer } from '../replication/peer.ts';
 import { type PeerConfig, REQUEST_TIMED_OUT } from '../replication/peer-ports.ts';
+import { followsLiveMaster } from '../replication/response-validation.ts';
 import { claimOf, type StorageClaim, type Voters } from '../voters.ts';
 import {
   ballotOf,
@@ -169,7 +170,7 @@ export class Recovery {
     const master = typeof outcome === 'string' ? undefined : outcome.master;
     // A takeover without an election would abandon the log of the master that this member follows.
     if (master !== undefined && !this.#voters.isElection) {
-      this.#planRetry(`${this.#peerId(secondary)} follows a live master: ${master.id}`);
+      this.#planRetry(followsLiveMaster(this.#peerId(secondary), master, this.#voters.isFixed));
       return;
     }
     if (!this.#outstanding.delete(secondary)) return;

@@ -27,7 +27,12 @@ import { HeartbeatScheduler, NEVER_CONFIRMED } from './heartbeat.ts';
 import { lacksTable, OutgoingStream } from './outgoing-stream.ts';
 import type { PeerContext } from './peer-ports.ts';
 import { Progress, type ProgressAtSend, type ProgressChange } from './progress.ts';
-import { isLogMatched, validateAck, validateHeartbeat } from './response-validation.ts';
+import {
+  followsLiveMaster,
+  isLogMatched,
+  validateAck,
+  validateHeartbeat,
+} from './response-validation.ts';
 import { RetryState } from './retry-state.ts';
 import type { SecondaryHealth } from './secondary-health.ts';
 
@@ -61,7 +66,12 @@ export class Peer {
   #handshakeBackoffMs: number | null = null;
   /** When the secondary last sent a well-formed ack or response; null if it never has. */
   #lastSeenAt: number | null = null;
+  /** When `msSinceLastSeen` was first called; null before that. */
+  #firstCheckedAt: number | null = null;
   #bufferedCount: number | null = null;
+  #duplicates = 0;
+  /** The length to report while nothing is replicated, and so nothing is acknowledged. */
+  #reportedLength = 0;
   /** The first seq of a frame that failed with a server error and has not been retried yet; null if there is none. */
   #failedFrom: number | null = null;
 
@@ -118,8 +128,8 @@ export class Peer {
    * responded, in ms.
    */
   msSinceLastSeen(now: number): number {
-    this.#lastSeenAt ??= now;
-    return now - this.#lastSeenAt;
+    this.#firstCheckedAt ??= now;
+    return now - (this.#lastSeenAt ?? this.#firstCheckedAt);
   }
 
   /**
@@ -169,6 +179,7 @@ export class Peer {
     this.#detector.responded();
     this.#lastSeenAt = now;
     this.#retry.lastError = null;
+    this.#reportedLength = outcome.length;
     this.#recordResponse(outcome, false, atSend);
   }
 
@@ -197,6 +208,7 @@ export class Peer {
    * was removed.
    */
   end(): void {
+    this.#reportedLength = this.#length;
     this.forgetIdentity();
     this.#leadership = null;
   }
@@ -314,7 +326,8 @@ export class Peer {
   }
 
   #failed(reason: string, now: number, delayMs: number): void {
-    this.#retry.failed(reason, now, delayMs, this.#missingFields);
+    const from = this.#retryFrom ?? this.progress.acked + 1;
+    this.#retry.failed(reason, now, delayMs, { from, to: this.#replica.log.length });
     // A heartbeat shows whether the node is down or only the ack was lost, and replaces a lost ack.
     // Send one only after the first failure, so that a struggling node does not get ever more
     // requests.
@@ -325,7 +338,10 @@ export class Peer {
   /** Handles a well-formed heartbeat response. */
   heartbeatReceived(response: HeartbeatResponse, now: number): void {
     const leadership = this.#leadership as Prepare;
-    const problem = validateHeartbeat(response, leadership, this.#replica.log.length);
+    const problem =
+      response.master !== undefined && this.#context.voters.isFixed
+        ? followsLiveMaster(this.id, response.master, true)
+        : validateHeartbeat(response, leadership, this.#replica.log.length);
     if (problem !== null) {
       // An earlier incarnation may have had entries of this log, but this one does not.
       if (response.logId !== leadership.logId) this.forgetIdentity();
@@ -429,6 +445,7 @@ export class Peer {
     if (this.progress.bootId === bootId) {
       const isFollowing =
         this.#leadership !== null && isSameBallot(ballotOf(response), this.#leadership);
+      this.#duplicates = response.duplicates ?? 0;
       this.progress.updateMetadata(response, claimOf(this.id, response), isFollowing);
     }
     return change;
@@ -471,22 +488,29 @@ export class Peer {
   }
 
   health(now: number): SecondaryHealth {
-    const { acked } = this.progress;
+    const length = this.#length;
+    const { totalFailures, lastFailure } = this.#retry;
     const attemptInMs = Math.max(0, Math.round(this.#attemptAt() - now));
     return {
       id: this.id,
       url: this.url,
       status: this.status,
-      length: acked,
+      length,
       complete: this.isComplete,
-      sent: this.#stream === null ? acked : Math.max(acked, this.#stream.next - 1),
+      sent: this.#stream === null ? length : Math.max(length, this.#stream.next - 1),
       held: this.#bufferedCount,
-      lag: this.#replica.log.length - acked,
+      lag: Math.max(0, this.#replica.log.length - length),
       lastSeenMsAgo: this.#lastSeenAt === null ? null : Math.round(now - this.#lastSeenAt),
       failures: this.#retry.failures,
       nextAttemptInMs: Number.isFinite(attemptInMs) ? attemptInMs : null,
       lastError: this.#lastError,
+      ...(lastFailure && { failedDeliveries: totalFailures, lastFailure }),
+      ...(this.#duplicates > 0 && { duplicates: this.#duplicates }),
     };
+  }
+
+  get #length(): number {
+    return this.#leadership === null ? this.#reportedLength : this.progress.acked;
   }
 
   get #lastError(): string | null {

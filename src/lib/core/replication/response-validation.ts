@@ -4,7 +4,7 @@
  */
 
 import { compareBallots } from '../ballot.ts';
-import type { Ack, HeartbeatResponse, Prepare } from '../protocol.ts';
+import type { Ack, HeartbeatResponse, LiveMaster, Prepare } from '../protocol.ts';
 import { ballotOf } from '../recovery/best-log.ts';
 
 /** @param ownLength the length of the master's log */
@@ -52,4 +52,10 @@ function validateLength(length: number, ownLength: number): string | null {
 export function isLogMatched(response: HeartbeatResponse, leadership: Prepare): boolean {
   const { epoch, length, prepareReply } = response;
   return prepareReply?.isLogMatched ?? (length === 0 || epoch === leadership.epoch);
+}
+
+/** Why the node `id` cannot be used: it has ignored the request in favour of `master`. */
+export function followsLiveMaster(id: string, master: LiveMaster, isFixed: boolean): string {
+  const advice = isFixed ? '; check that SECONDARIES lists no node of another cluster' : '';
+  return `${id} follows a live master: ${master.id}${advice}`;
 }

@@ -2,8 +2,9 @@
  * The retry state of replication to one secondary: consecutive failures, the last error, and when
  * to retry.
  */
-import type { LogEvent } from '../rejection.ts';
+import { type LogEvent, seqFields } from '../rejection.ts';
 import { backoffMs } from './backoff.ts';
+import type { DeliveryFailure } from './secondary-health.ts';
 
 /**
  * A warning is logged after this many consecutive streams time out without an ack while heartbeats
@@ -21,6 +22,10 @@ export class RetryState {
   readonly #logEvent: (event: LogEvent) => void;
   /** The number of consecutive failed attempts. */
   failures = 0;
+  /** The number of all failed attempts. */
+  totalFailures = 0;
+  /** The last failed attempt, kept after a retry has succeeded; null before the first. */
+  lastFailure: DeliveryFailure | null = null;
   /** When the next attempt may start, in ms; 0 for immediately. */
   retryAt = 0;
   /** Why the last attempt or heartbeat failed, human-readable; null after recovery. */
@@ -41,18 +46,21 @@ export class RetryState {
 
   /**
    * Records a failed attempt, and schedules the next one after `delayMs`.
-   * @param missing log fields for the entries that the secondary does not have
+   * @param undelivered the seqs that the retry will send; none if `to` is below `from`
    */
-  failed(reason: string, now: number, delayMs: number, missing: LogEvent['fields'] = {}): void {
+  failed(reason: string, now: number, delayMs: number, undelivered = { from: 1, to: 0 }): void {
+    const { from, to } = undelivered;
     this.failures += 1;
+    this.totalFailures += 1;
     this.lastError = reason;
     this.retryAt = now + delayMs;
     const { failures } = this;
     const retryInMs = Math.round(delayMs);
+    this.lastFailure = { reason, ...(from <= to && { from, to }), backoffMs: retryInMs };
     this.#logEvent({
       level: failures === 1 ? 'warn' : 'debug',
       event: 'replication-failed',
-      fields: { ...missing, reason, failures, retryInMs },
+      fields: { ...seqFields(from, to), reason, failures, retryInMs },
     });
   }
 

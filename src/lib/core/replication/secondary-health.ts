@@ -4,10 +4,24 @@
  */
 import type { Status } from './failure-detector.ts';
 
+/** A failed replication attempt. */
+export interface DeliveryFailure {
+  readonly reason: string;
+  /** The seqs that were left for the retry; absent if there were none. */
+  readonly from?: number;
+  readonly to?: number;
+  /** The delay until the retry, in ms. */
+  readonly backoffMs: number;
+}
+
 export interface SecondaryHealth {
   readonly id: string;
   readonly url: string;
   readonly status: Status;
+  /**
+   * The acknowledged length. While the master is recovering or fenced: the length that the node last
+   * reported. Unknown, and 0, while `lastSeenMsAgo` is null.
+   */
   readonly length: number;
   /**
    * Whether it has lost nothing that it may have acknowledged, as of its last heartbeat; false
@@ -22,8 +36,19 @@ export interface SecondaryHealth {
    */
   readonly held: number | null;
   readonly lag: number;
+  /** Null if the node has never responded to this master. */
   readonly lastSeenMsAgo: number | null;
+  /** The number of consecutive failed attempts. */
   readonly failures: number;
   readonly nextAttemptInMs: number | null;
   readonly lastError: string | null;
+  /** The number of failed attempts since this master took over; absent while 0. */
+  readonly failedDeliveries?: number;
+  /** The last failed attempt, also after its retry has succeeded; absent before the first. */
+  readonly lastFailure?: DeliveryFailure;
+  /**
+   * The number of entries that the node has dropped as duplicates since it started, as of its last
+   * heartbeat; absent while 0.
+   */
+  readonly duplicates?: number;
 }

@@ -26,6 +26,7 @@ export interface NodeView {
   readonly delay: LoopDelay;
   readonly counts: MasterCounts;
   readonly scrubber: Scrubber | null;
+  readonly isStale: boolean;
   readonly now: number;
 }
 
@@ -185,6 +186,10 @@ const MASTER_METRICS: Metrics<MasterView> = {
 };
 
 const SECONDARY_METRICS: Metrics<NodeView> = {
+  replicated_log_stale: [
+    '1 if this node has lost its master or is rejected by it, so that its reads may be out of date.',
+    ({ isStale }) => Number(isStale),
+  ],
   replicated_log_held_messages: [
     'Messages received but not yet visible.',
     ({ node }) => node.bufferedCount,
