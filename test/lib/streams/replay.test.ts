@@ -215,7 +215,7 @@ describe('gateways that start anywhere in a trimmed log', () => {
     assert(loads > 500, `only ${loads} gateways started from a snapshot`);
   });
 
-  for (const format of [1, 2])
+  for (const format of [1, 2, 3])
     it(`read the fixture of format streams/${format}`, () => {
       const text = readFileSync(new URL(`format-${format}.ndjson`, import.meta.url), 'utf8');
       const entries = text.split(/\n(?=.)/).map((line) => JSON.parse(line));
