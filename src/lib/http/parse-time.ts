@@ -1,7 +1,7 @@
 /** Parses times as users type them, for both the CLI and query parameters. */
 
 const DAY_MS = 24 * 3600 * 1000;
-const UNITS_MS = { s: 1000, m: 60_000, h: 3_600_000, d: DAY_MS, w: 7 * DAY_MS } as const;
+export const UNITS_MS = { s: 1000, m: 60_000, h: 3_600_000, d: DAY_MS, w: 7 * DAY_MS } as const;
 
 /**
  * One part of a relative time, such as `10m`, `1h30m` or `2 days ago`. The first letter identifies

@@ -1,4 +1,5 @@
 /** The definition of a setting, with a constructor for each value type. */
+import { UNITS_MS } from '../http/parse-time.ts';
 
 /** A setting's documentation, in Markdown. */
 interface Texts {
@@ -53,15 +54,7 @@ export function integer<Fallback extends number | null>(
 /** The factors of the units of a quantity, by their names in lower case. */
 type Units = Readonly<Record<string, number>>;
 
-const TIME_UNITS = {
-  ms: 1,
-  s: 1000,
-  m: 60_000,
-  min: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-  w: 604_800_000,
-};
+const TIME_UNITS = { ...UNITS_MS, ms: 1, min: UNITS_MS.m };
 const SIZE_UNITS = {
   ...{ b: 1, kb: 1e3, mb: 1e6, gb: 1e9, tb: 1e12 },
   ...{ kib: 2 ** 10, mib: 2 ** 20, gib: 2 ** 30, tib: 2 ** 40 },
