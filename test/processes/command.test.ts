@@ -46,6 +46,13 @@ describe('the command', () => {
     assert.deepEqual(JSON.parse(json.output).nodes[0].damaged, damaged);
   });
 
+  it('warns of a stale node below the health table', async (t) => {
+    const health = { nodeId: 's1', status: 'ok', epoch: 1, length: 7, stale: { reason: 'why' } };
+    const node = { url: await serve(t, (_, res) => res.end(JSON.stringify(health))) };
+    const { output } = await runCommand(t, [node], ['health']).ended;
+    assert.match(output, /\nstale: reads from s1 may be out of date: why\n/);
+  });
+
   it('works on a healthy cluster', async (suite) => {
     const { master, secondaries } = await startCluster(suite);
     const run = (args: readonly string[], input?: string | Buffer) =>
