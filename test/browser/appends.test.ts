@@ -29,7 +29,7 @@ describe('appends from the web UI', { skip, concurrency: 2 }, () => {
       hasText: 'w=3 waits for s2',
     });
     await waiting.nth(7).waitFor();
-    await page.untilStates('waits 8', 'visible', 'visible', 'absent');
+    await page.untilStates('waits 8', 'visible', 'visible', 'unknown');
     const panel = await page.openNode('s2');
     await panel.getByText(/Never seen.*(Next attempt in|Retrying now).*ECONNREFUSED/).waitFor();
     // Appends tracked by the web UI count as waiting clients, like those that wait on the master.
@@ -97,7 +97,7 @@ describe('appends from the web UI', { skip, concurrency: 2 }, () => {
     const focused = () =>
       page.evaluate('document.activeElement.id || document.activeElement.innerText.slice(0, 2)');
     const seen: unknown[] = [];
-    for (let i = 0; i < 17; i += 1) {
+    for (let i = 0; i < 20; i += 1) {
       await page.keyboard.press('Tab');
       seen.push(await focused());
     }

@@ -22,7 +22,10 @@ describe('the cluster status in the web UI', { skip, concurrency: 2 }, () => {
     await page.getByRole('img', { name: 's1: visible' }).nth(2).waitFor();
     await page.compose('timed', 'all', 'acked');
     await page.click('#charts-open');
-    await page.until('#panel', /by all clients.*last .* median .*s1 0s2 0/);
+    await page.until('#panel', /by all clients.*last .* median .*s1: 0s2: 0/);
+    const rate = page.locator('.chart', { hasText: 'Append rate messages/s' });
+    assert.match((await rate.locator('.tick-y').allTextContents()).join(), /^0,\d+,\d+$/);
+    assert.match((await rate.locator('.tick-x').allTextContents()).join(), /^(\d\d:\d\d:\d0,?)+$/);
   });
 
   browserTest(
@@ -30,11 +33,11 @@ describe('the cluster status in the web UI', { skip, concurrency: 2 }, () => {
     async (t) => {
       const { master } = await startCluster(t, WITH_FAULTS);
       const page = await open(t, master);
-      await page.openNode('s2');
+      await page.button('Inject faults into s2').click();
       const slider = page.locator('#delayMs-s2');
       await slider.waitFor();
       const set = (delayMs: number) => put(`${master.url}/secondaries/s2/faults`, { delayMs });
-      const shown = page.locator('.slider').first();
+      const shown = page.locator('.fault-value').first();
       await set(3000);
       await shown.filter({ hasText: '3 s' }).waitFor();
       assert.equal(await slider.inputValue(), '3000');
@@ -42,7 +45,7 @@ describe('the cluster status in the web UI', { skip, concurrency: 2 }, () => {
       const { x, y, width, height } = (await slider.boundingBox()) ?? assert.fail();
       await page.mouse.move(x + width / 2, y + height / 2);
       await page.mouse.down();
-      await shown.filter({ hasText: /5 s5 s$/ }).waitFor();
+      await shown.filter({ hasText: '5 s' }).waitFor();
       const nextPoll = () =>
         page.waitForResponse(
           (got) => got.request().method() === 'GET' && got.url().endsWith('s2/faults'),
@@ -54,6 +57,7 @@ describe('the cluster status in the web UI', { skip, concurrency: 2 }, () => {
       await nextPoll();
       await nextPoll();
       assert.equal(await slider.inputValue(), '5000');
+      assert.equal(await page.button('Delay, s2: 5 s').getAttribute('aria-pressed'), 'true');
       await page.mouse.up();
       await shown.filter({ hasText: '7 s' }).waitFor();
     },

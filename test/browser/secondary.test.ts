@@ -21,14 +21,14 @@ describe('the web UI of a secondary', { skip, concurrency: 2 }, () => {
       hasTouch: true,
       bypassCSP: true,
     });
-    await page.untilStatus('Node s1 is a secondary');
+    await page.untilStatus(/Node s1 is a secondary.*quorum unknown/s);
     await mustAppend(master, { message: '<b>live</b>' });
     await page.untilStates('<b>live</b>', 'visible');
     assert.equal(await page.isDisabled('#append'), true);
     await assertAccessible(page);
     await s1.stop('SIGKILL');
     await page.untilMode('no-contact');
-    await page.untilHeader('s1', /Unhealthy.*was in sync/);
+    await page.untilHeader('s1', /Unhealthy.*had 3/);
     await page.untilStates('<b>live</b>', 'stale');
   });
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { messages, request } from '../support/client.ts';
-import { startCluster, startSecondary } from '../support/local.ts';
+import { startCluster } from '../support/local.ts';
 import { waitFor } from '../support/wait.ts';
 import { browserTest, open, skip } from './browser.ts';
 
@@ -52,19 +52,14 @@ describe('the self-check in the web UI', { skip, concurrency: 3 }, () => {
     await waitFor('the delay of s2 to be removed', async () => !(await isDelayed()));
   });
 
-  browserTest('prompts the user to stop and start a node without fault injection', async (t) => {
+  browserTest('is hidden, like all advice to stop a node, without fault injection', async (t) => {
     const { master, s2 } = await startCluster(t, { master: LONG_TIMEOUTS });
     const page = await open(t, master, { mode: 'ok' });
-    await (await page.openNode('s2'))
-      .getByText('Start the nodes with FAULT_INJECTION=true')
-      .waitFor();
-    await page.click('#self-check-start');
-    await page.getByText('Now stop s2: press Ctrl-C in its terminal').waitFor();
+    const panel = await page.openNode('s2');
+    await panel.getByText('Start the nodes with FAULT_INJECTION=true').waitFor();
+    assert.doesNotMatch(await page.innerText('body'), /Try it|self-check|stop (this )?node/);
     await s2.stop();
-    await page.getByText('Now start s2: run its command in its terminal').waitFor();
-    const restarted = await startSecondary(t, { NODE_ID: 's2', PORT: s2.port });
-    await page.getByText('Passed: all 9 steps.').waitFor({ timeout: SELF_CHECK_MS });
-    assert.deepEqual(await messages(restarted), TEXTS);
+    await panel.getByText('To start this node').waitFor();
     assert.ok(!page.requests.some((line) => line.includes('/faults')));
   });
 });

@@ -9,7 +9,7 @@ import type { LogPage } from './page.ts';
 
 const WARNING = 'Streams gateways write this log.';
 /** A browser slows a small machine down, and Suspected nodes would reject appends. */
-const SLOW = { master: { HEARTBEAT_TIMEOUT_MS: 30_000 } };
+const SLOW = { master: { HEARTBEAT_TIMEOUT_MS: 30_000, FAULT_INJECTION: true } };
 const numbered = (count: number) => Array.from({ length: count }, (_, i) => `foreign ${i}`);
 
 async function append({ url }: { url: string }, texts: readonly string[]) {

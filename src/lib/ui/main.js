@@ -10,11 +10,12 @@ import {
   isUnreachable,
   nodeViews,
   onCluster,
+  peersOf,
 } from './data/cluster.js';
 import { endpointUrl, findEndpoint } from './data/endpoint.js';
 import { monitorHealth, switchEndpoint } from './data/health-monitor.js';
 import { takeSample } from './data/samples.js';
-import { needsToken } from './data/setup.js';
+import { hasFaultInjection, needsToken } from './data/setup.js';
 import { startStreamsDetection } from './data/streams-log.js';
 import { throttled } from './data/throttle.js';
 import { startOutbox } from './views/appends.js';
@@ -23,9 +24,11 @@ import { showClusterStatus } from './views/cluster-status.js';
 import { copyableCommand, runInstructions } from './views/commands.js';
 import { startComposer } from './views/composer.js';
 import { startConsumers } from './views/consumers.js';
-import { byId, element } from './views/dom.js';
+import { byId, element, smallButton } from './views/dom.js';
 import { reportChanges } from './views/history.js';
+import { openNode } from './views/node-panel.js';
 import { openPanel, startPanel } from './views/panel.js';
+import { startRetries } from './views/retries.js';
 import { startSelfCheck } from './views/self-check.js';
 import { startTable } from './views/table.js';
 import { startToken } from './views/token.js';
@@ -80,6 +83,17 @@ function showStopHint() {
   }
 }
 
+/** Shows a button for each node whose faults can be set. */
+function showFaultButtons() {
+  const ids = health === null ? [] : peersOf(health).map(({ id }) => id);
+  const row = byId('fault-nodes');
+  if (row.dataset.of === ids.join()) return;
+  row.dataset.of = ids.join();
+  row.hidden = ids.length === 0;
+  const buttons = ids.map((id) => smallButton(id, () => openNode(id), `Inject faults into ${id}`));
+  row.replaceChildren('Inject faults into', ...buttons);
+}
+
 /** Opens a panel with the curl equivalents of the web UI. */
 function openCurl() {
   const token = needsToken ? ' -H "authorization: Bearer $API_TOKEN"' : '';
@@ -109,11 +123,17 @@ startOutbox();
 startStreamsDetection();
 startTable();
 onCluster(reportChanges);
-onCluster(showStopHint);
+startRetries();
 onCluster(discoverMaster);
 startComposer();
 startConsumers();
-startSelfCheck();
+// Only a cluster with fault injection is meant for experiments.
+if (hasFaultInjection) {
+  byId('try').hidden = false;
+  onCluster(showStopHint);
+  onCluster(showFaultButtons);
+  startSelfCheck();
+}
 byId('legend-open').addEventListener('click', () => {
   const { content } = /** @type {HTMLTemplateElement} */ (byId('legend'));
   openPanel('Legend', [content.cloneNode(true)]);

@@ -1,6 +1,10 @@
-/** HTTP requests of the web UI. All go to the current endpoint (`endpoint.js`). */
+/**
+ * HTTP requests of the web UI. All go to the current endpoint (`endpoint.js`). This is the only
+ * module that sends the token, and only to an identified node (`identity.js`).
+ */
 
-import { endpointUrl } from './endpoint.js';
+import { endpointUrl, probeNode } from './endpoint.js';
+import { forgetResponder, identifiedUrl, isIdentified, replacementListeners } from './identity.js';
 import { needsToken } from './setup.js';
 
 /** An error response from a node. The message is the problem's title and detail. */
@@ -25,6 +29,32 @@ let apiToken = null;
  */
 export const tokenListeners = [];
 const WRONG_TOKEN = 'Invalid token.';
+/** The timeout of the `/health` request that precedes a request with the token, in ms. */
+const IDENTIFY_TIMEOUT_MS = 10_000;
+/** The URL of the open health stream; empty if there is none. */
+let streamUrl = '';
+/** Counts the replacements of the cluster. A token is valid only until the next one. */
+let replacements = 0;
+
+replacementListeners.push((nodeId) => {
+  replacements += 1;
+  if (apiToken === null) return;
+  const cause = 'it restarted without its data, or it belongs to another cluster';
+  setToken(null, `The token was not sent to node ${nodeId}: ${cause}. Enter a token to use it.`);
+});
+
+/** @param {string} url */
+export function setStreamUrl(url) {
+  streamUrl = url;
+}
+
+/** Throws unless the responder at this URL may receive the token. @param {string} url */
+async function identify(url) {
+  const body = await probeNode(url, IDENTIFY_TIMEOUT_MS);
+  if (body !== null && isIdentified(body, url)) return;
+  const cause = body === null ? 'no node responds' : "the node does not have this cluster's log";
+  throw new ResponseError(503, `The request was not sent: ${cause} at ${url}`);
+}
 
 /** Whether the web UI can call protected routes: it has a token, or none is required. */
 export function isAuthorized() {
@@ -58,6 +88,12 @@ export async function callApi(path, options = {}) {
   if (needsToken && token === null) {
     throw new ResponseError(401, 'The node requires a token; enter it above');
   }
+  const [url, replacementsBefore] = [endpointUrl, replacements];
+  // An open stream shows that the identified process still has the port. A tab that polls could
+  // miss a restart, so it checks before each request, unless it is closing and cannot wait.
+  const isWatched = url === identifiedUrl && (url === streamUrl || rest.keepalive === true);
+  if (token !== null && !isWatched) await identify(url);
+  if (replacements !== replacementsBefore) throw new ResponseError(401, 'Enter the token again');
   /** @type {Record<string, string>} */
   const headers = { accept };
   if (token !== null) headers.authorization = `Bearer ${token}`;
@@ -67,7 +103,9 @@ export async function callApi(path, options = {}) {
   const text = body === undefined ? null : JSON.stringify(body);
   /** @type {RequestInit} */
   const request = { method, headers, body: text, cache: 'no-store', ...rest };
-  const response = await fetch(endpointUrl + path, request).catch((cause) => {
+  const response = await fetch(url + path, request).catch((cause) => {
+    // The stream may report the same loss later. Its next event identifies the node again.
+    if (!rest.signal?.aborted) forgetResponder();
     throw new Error('no response', { cause });
   });
   if (response.ok) return response;
@@ -97,7 +135,10 @@ export async function useToken(token) {
   if (!/^[\x21-\x7e]+$/.test(token)) {
     return setToken(null, 'A token may contain only printable ASCII characters, without spaces.');
   }
+  const replacementsBefore = replacements;
   const { status } = await callApi('/messages?limit=1', { token }).catch((error) => error);
-  if (status === 401) setToken(null, WRONG_TOKEN);
+  if (replacements !== replacementsBefore)
+    setToken(null, 'The node has changed. Enter the token again.');
+  else if (status === 401) setToken(null, WRONG_TOKEN);
   else setToken(token, null);
 }

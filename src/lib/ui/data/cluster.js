@@ -1,12 +1,12 @@
 /** The last known health of the cluster, and the per-node message states derived from it. */
 
 /** @import { Health, HealthBody, SecondaryHealth, WriteConcern } from './responses.d.ts' */
-import { browserUrlOf, isMember } from './setup.js';
+import { browserUrlOf, isMember, servingUrl } from './setup.js';
 
 /**
  * The state of a message on one node. `uncommitted`: visible but not yet committed. `stale`: visible
- * when the node, now unreachable, was last seen.
- * @typedef {'visible' | 'uncommitted' | 'buffered' | 'sent' | 'absent' | 'stale'} MessageState
+ * when the node, now unreachable, was last seen. `unknown`: no node reports on it.
+ * @typedef {'visible' | 'uncommitted' | 'buffered' | 'sent' | 'absent' | 'stale' | 'unknown'} MessageState
  */
 
 /**
@@ -18,6 +18,7 @@ import { browserUrlOf, isMember } from './setup.js';
  *   buffered
  * @property {number} buffered
  * @property {number} sent
+ * @property {boolean} [isLowerBound] whether the node may have more messages than were reported
  */
 
 /** @type {Health | null} */
@@ -38,6 +39,14 @@ const clusterListeners = [];
 const bufferedEnds = new Map();
 /** The secondaries with the `reorder` fault enabled. @type {Set<string>} */
 export const reorderingNodes = new Set();
+/**
+ * The quorum and the cluster size as last reported; null if they never were. The secondary of a
+ * fixed master reports neither.
+ * @type {Health['quorum'] | null}
+ */
+export let knownQuorum = null;
+/** The last log id that was reported. @type {string | null} */
+let lastLogId = null;
 
 /**
  * The last known state of a node, shown while the endpoint reports nothing about it.
@@ -100,7 +109,14 @@ export function applyHealth(body, from = '') {
   // A different master has different secondaries, and the recorded buffer positions no longer
   // apply.
   if (next.role !== health?.role || next.nodeId !== health.nodeId) bufferedEnds.clear();
-  if (next.logId !== health?.logId) knownNodes.clear();
+  // A node that restarted without its data has no log id, which does not make it another cluster.
+  if (next.logId !== null && next.logId !== (lastLogId ?? next.logId)) {
+    knownNodes.clear();
+    knownQuorum = null;
+  }
+  lastLogId = next.logId ?? lastLogId;
+  if (body.quorum !== undefined || next.members.length > 0) knownQuorum = next.quorum;
+  else if (knownQuorum !== null) next.quorum = { ...knownQuorum, available: 0 };
   for (const secondary of peersOf(next)) {
     const before = known.find(({ id }) => id === secondary.id);
     if (before !== undefined && before.held === secondary.held) continue;
@@ -134,6 +150,10 @@ function updateKnownNodes(current, from) {
     });
   }
   const url = knownNodes.get(nodeId)?.url || from;
+  // A master may list a secondary under another name than its NODE_ID.
+  if (!knownNodes.has(nodeId) && from !== servingUrl)
+    for (const [id, node] of knownNodes)
+      if (node.url === from && from !== '') knownNodes.delete(id);
   knownNodes.set(nodeId, {
     url,
     progress: localProgress(current),
@@ -144,8 +164,8 @@ function updateKnownNodes(current, from) {
     const isDown = peer.status === 'Unhealthy';
     const address = /^https?:/.test(peer.url) ? browserUrlOf(peer.url) : '';
     const before = knownNodes.get(peer.id);
-    // A new master has no data on a node that was already down, so keep the last snapshot.
-    const isKnown = !isDown || peer.lastSeenMsAgo !== null || !before;
+    // A master has no data on a node that has never responded to it, so keep the last snapshot.
+    const isKnown = peer.lastSeenMsAgo !== null || !before;
     const last = isKnown ? { progress: progressOf(peer), lastSeenAt: lastSeenTime(peer) } : before;
     knownNodes.set(peer.id, { ...last, url: address, isDown });
   }
@@ -166,11 +186,6 @@ function trackMaster({ role, nodeId, master, length, epoch }) {
   mastersByEpoch.set(master?.epoch ?? epoch, id);
   lastMaster = { id, length: Math.max(length, lastMaster.id === id ? lastMaster.length : 0) };
   masterlessSince = null;
-}
-
-/** The URLs at which this browser reaches all known nodes. */
-export function knownUrls() {
-  return [...knownNodes.values()].map(({ url }) => url);
 }
 
 /**
@@ -212,12 +227,15 @@ export function nodeViews() {
     const reportedStatus = isEndpoint ? 'Healthy' : (peer?.status ?? fallbackStatus);
     const status = isConnected ? reportedStatus : fallbackStatus;
     const isUnreachable = status === 'Unhealthy' || status === 'unknown';
+    // A node that was seen to go down has received nothing since.
+    const isUnreported = !isEndpoint && (peer === null || peer.lastSeenMsAgo === null);
+    const isLowerBound = at === null || status === 'unknown' || (isUnreported && !isDown);
     return {
       id,
       url,
       role: isEndpoint ? role : roleNow,
       status,
-      progress,
+      progress: { ...progress, isLowerBound },
       isUnreachable,
       lastSeenAt: at,
       peer,
@@ -257,6 +275,14 @@ export function isMaster() {
 export function isWritable() {
   const isReady = health?.status === 'ok' || health?.status === 'degraded';
   return isConnected && isMaster() && isReady && health?.fenced === undefined;
+}
+
+/**
+ * Whether `health.length` is the length of the cluster's log, so that lags can be derived from it.
+ * Only a master that has recovered knows that length.
+ */
+export function isLengthKnown() {
+  return isMaster() && health?.status !== 'recovering' && health?.fenced === undefined;
 }
 
 /** Whether the endpoint handles appends, as the master or by forwarding them. */
@@ -313,6 +339,7 @@ function lastSeenTime({ status, lastSeenMsAgo }) {
  * @param {Progress} progress @param {number} seq @param {boolean} isUnreachable @returns {MessageState}
  */
 export function stateAt(progress, seq, isUnreachable) {
+  if (progress.isLowerBound && seq > progress.visible) return 'unknown';
   if (isUnreachable) return seq <= progress.visible ? 'stale' : 'absent';
   if (seq <= progress.visible)
     return hasElections() && seq > (health?.committed ?? seq) ? 'uncommitted' : 'visible';
@@ -329,6 +356,7 @@ export const STATE_LABELS = {
   sent: 'in flight',
   absent: 'missing',
   stale: 'visible when last seen',
+  unknown: 'unknown',
 };
 
 /** Resolves a write concern to a number of nodes. @param {WriteConcern} w */

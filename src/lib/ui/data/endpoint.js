@@ -3,7 +3,9 @@
  * the document, moves to the master, and falls back to any live node if the master is unreachable.
  */
 
-import { knownUrls, withDefaults } from './cluster.js';
+/** @import { HealthBody } from './responses.d.ts' */
+import { withDefaults } from './cluster.js';
+import { isHealthReport, listedUrls, mayBelongToCluster } from './identity.js';
 import { masterUrl, servingUrl } from './setup.js';
 
 /** The timeout of a `/health` probe, in ms. */
@@ -17,30 +19,37 @@ export function setEndpoint(url) {
   endpointUrl = url;
 }
 
-/** @param {string} url */
-async function probeNode(url) {
+/**
+ * Requests `/health` without the token. Resolves with null unless a node responds.
+ * @param {string} url @returns {Promise<HealthBody | null>}
+ */
+export async function probeNode(url, timeoutMs = PROBE_TIMEOUT_MS) {
   try {
-    const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS);
-    const response = await fetch(`${url}/health`, { cache: 'no-store', signal });
-    return { ...withDefaults(await response.json()), url };
+    const signal = AbortSignal.timeout(timeoutMs);
+    const response = await fetch(`${url}/health`, { cache: 'no-store', redirect: 'error', signal });
+    const body = await response.json();
+    return isHealthReport(body) ? body : null;
   } catch {
     return null;
   }
 }
 
 /**
- * Returns the master if it responds, otherwise any live node, or null if no node responds.
+ * Returns this cluster's master if it responds, otherwise any of its live nodes, otherwise a node
+ * with another log at the serving URL, or null.
  * @returns {Promise<{url: string, isMaster: boolean} | null>}
  */
 export async function findEndpoint() {
-  const urls = new Set(
-    [endpointUrl, servingUrl, masterUrl, ...knownUrls()].filter((url) => url !== ''),
-  );
-  const results = await Promise.all([...urls].map(probeNode));
-  const alive = results.filter((result) => result !== null);
+  const urls = [...new Set([endpointUrl, servingUrl, masterUrl, ...listedUrls()])].filter(Boolean);
+  const bodies = await Promise.all(urls.map((url) => probeNode(url)));
+  const alive = urls.flatMap((url, i) => {
+    const body = bodies[i];
+    return body !== null && mayBelongToCluster(body, url) ? [{ ...withDefaults(body), url }] : [];
+  });
   const masters = alive.filter(({ role, fenced }) => role === 'master' && fenced === undefined);
   // A partitioned master may not know yet that it has been replaced.
   masters.sort((a, b) => b.epoch - a.epoch);
   const best = masters[0] ?? alive[0];
-  return best === undefined ? null : { url: best.url, isMaster: masters.length > 0 };
+  if (best !== undefined) return { url: best.url, isMaster: masters.length > 0 };
+  return bodies[urls.indexOf(servingUrl)] === null ? null : { url: servingUrl, isMaster: false };
 }

@@ -5,9 +5,10 @@
  * broadcasts an update.
  */
 
-import { linesOf } from './api.js';
+import { linesOf, setStreamUrl } from './api.js';
 import { applyHealth, markAlive, markDisconnected } from './cluster.js';
 import { endpointUrl, findEndpoint, setEndpoint } from './endpoint.js';
+import { acceptReport, forgetResponder } from './identity.js';
 import { servingUrl } from './setup.js';
 
 /**
@@ -36,6 +37,7 @@ export async function monitorHealth() {
     const { signal } = healthRequest;
     const succeeded = await readHealth(signal).catch(() => false);
     if (!succeeded && !signal.aborted) {
+      forgetResponder();
       markDisconnected();
       switchEndpoint((await findEndpoint())?.url ?? endpointUrl);
     }
@@ -55,6 +57,7 @@ export function switchEndpoint(url) {
 }
 
 function restartHealthRequest() {
+  setStreamUrl('');
   healthRequest.abort();
   wakePoller();
 }
@@ -84,7 +87,8 @@ function coordinateTabs() {
 
 /**
  * Polls once, or reads the stream. Resolves with true after a poll, and with false on an error
- * status or at the end of the stream. Rejects on a network error or timeout.
+ * status, at the end of the stream, or if the responder is not a node of this cluster. Rejects on a
+ * network error or timeout.
  * @param {AbortSignal} cancelled
  */
 async function readHealth(cancelled) {
@@ -96,10 +100,17 @@ async function readHealth(cancelled) {
   try {
     const headers = { accept: isStream ? 'text/event-stream' : 'application/json' };
     const { signal } = request;
-    const response = await fetch(`${url}/health`, { cache: 'no-store', headers, signal });
+    const response = await fetch(`${url}/health`, {
+      cache: 'no-store',
+      redirect: 'error',
+      headers,
+      signal,
+    });
     if (!response.ok) return false;
     if (!isStream) {
-      applyHealth(await response.json(), url);
+      const body = await response.json();
+      if (!acceptReport(body, url)) return false;
+      applyHealth(body, url);
       return true;
     }
     for await (const lines of linesOf(response)) {
@@ -109,12 +120,16 @@ async function readHealth(cancelled) {
       const last = lines.findLast((line) => line.startsWith('data:'));
       if (last === undefined) markAlive();
       else {
-        applyHealth(JSON.parse(last.slice('data:'.length)), url);
+        const body = JSON.parse(last.slice('data:'.length));
+        if (!acceptReport(body, url)) return false;
+        setStreamUrl(url);
+        applyHealth(body, url);
         otherTabs?.postMessage('news');
       }
     }
     return false;
   } finally {
+    setStreamUrl('');
     clearTimeout(timer);
     abort();
   }

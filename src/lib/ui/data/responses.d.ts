@@ -15,6 +15,8 @@ export type CommonHealth = Omit<
   'role' | 'master' | 'members' | 'quorum' | 'waiting' | 'secondaries' | 'readers'
 > & {
   held?: number;
+  /** Present while a node other than the master may serve out-of-date data. */
+  stale?: { reason: string };
 };
 
 /** The fields that only a master, a read replica, or a node of a cluster with elections reports. */

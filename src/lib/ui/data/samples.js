@@ -3,15 +3,15 @@
  * this tab.
  */
 
-import { health, isConnected, isUnreachable, peersOf } from './cluster.js';
+import { health, isConnected, isLengthKnown, isUnreachable, peersOf } from './cluster.js';
 
-const WINDOW_MS = 180_000;
+export const WINDOW_MS = 180_000;
 const LATENCIES_MAX = 2000;
 
 /**
- * One second of chart data. `lags` covers only the reachable nodes.
+ * One second of chart data. Unknown values are undefined, or missing from `lags`.
  * @typedef
- *   {{atMs: number, length: number, appendsPerSecond: number | undefined, lags: Record<string, number>}}
+ *   {{atMs: number, length: number | undefined, appendsPerSecond: number | undefined, lags: Record<string, number>}}
  *   Sample
  */
 
@@ -31,15 +31,18 @@ export function recordLatency(tookMs) {
 
 /** Takes a sample, unless the tab is hidden: browsers throttle the timers of hidden tabs. */
 export function takeSample() {
-  if (health === null || !isConnected || document.hidden) return;
-  const [atMs, { length }, last] = [performance.now(), health, samples.at(-1)];
-  const hasRate = last !== undefined && length >= last.length;
-  const appendsPerSecond = hasRate
-    ? (1000 * (length - last.length)) / (atMs - last.atMs)
-    : undefined;
-  // The lag of an unreachable node is unknown.
-  const reachable = peersOf(health).filter((peer) => !isUnreachable(peer));
-  const lags = Object.fromEntries(reachable.map(({ id, lag }) => [id, lag]));
+  if (health === null || document.hidden) return;
+  const [atMs, last] = [performance.now(), samples.at(-1)];
+  const isKnown = isConnected && isLengthKnown();
+  const length = isKnown ? health.length : undefined;
+  const appendsPerSecond =
+    length !== undefined && last?.length !== undefined && length >= last.length
+      ? (1000 * (length - last.length)) / (atMs - last.atMs)
+      : undefined;
+  const reported = peersOf(health).filter(
+    (peer) => isKnown && !isUnreachable(peer) && peer.lastSeenMsAgo !== null,
+  );
+  const lags = Object.fromEntries(reported.map(({ id, lag }) => [id, lag]));
   samples.push({ atMs, length, appendsPerSecond, lags });
   while (atMs - samples[0].atMs > WINDOW_MS) samples.shift();
 }

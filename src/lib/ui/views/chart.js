@@ -3,14 +3,17 @@
  * text label.
  */
 
-import { health, peersOf } from '../data/cluster.js';
-import { appendLatencies, samples } from '../data/samples.js';
-import { element, setAttributes, setText } from './dom.js';
-import { duration, number } from './format.js';
+import { nodeViews } from '../data/cluster.js';
+import { appendLatencies, samples, WINDOW_MS } from '../data/samples.js';
+import { element, setAttributes } from './dom.js';
+import { clock, duration, number } from './format.js';
 import { openPanel } from './panel.js';
 
 const SVG = 'http://www.w3.org/2000/svg';
-const [WIDTH, HEIGHT] = [300, 90];
+const [WIDTH, HEIGHT] = [300, 116];
+/** The edges of the plot area. The tick labels are outside it. */
+const PLOT = { left: 38, right: 294, top: 8, bottom: 96 };
+const compact = new Intl.NumberFormat('en-US', { notation: 'compact' });
 /** Samples further apart than this, in ms, are not connected: the tab was hidden in between. */
 const GAP_MS = 5000;
 
@@ -21,47 +24,90 @@ const GAP_MS = 5000;
  */
 
 /** @param {string} name @param {Record<string, string | number>} attributes */
-function svg(name, attributes) {
-  return setAttributes(document.createElementNS(SVG, name), attributes);
+function svg(name, attributes, text = '') {
+  const created = setAttributes(document.createElementNS(SVG, name), attributes);
+  created.textContent = text;
+  return created;
 }
 
-/** @param {Line} line @param {number} highest @returns {string} */
-function pathOf({ points, isDots }, highest) {
+/** The ranges of both axes. @typedef {{nowMs: number, spanMs: number, top: number}} Scale */
+
+/** @param {Line[]} lines @returns {Scale} */
+function scaleOf(lines) {
   const nowMs = performance.now();
   // The time axis starts at one minute, so that the first samples are not squeezed into dots.
-  const spanMs = Math.max(60_000, nowMs - (samples[0]?.atMs ?? nowMs));
+  const spanMs = Math.min(WINDOW_MS, Math.max(60_000, nowMs - (samples[0]?.atMs ?? nowMs)));
+  const shown = lines.flatMap(({ points }) => points.filter(({ atMs }) => nowMs - atMs <= spanMs));
+  const half = Math.max(2, ...shown.map(({ value = 0 }) => value)) / 2;
+  const magnitude = 10 ** Math.floor(Math.log10(half));
+  const step = [1, 2, 3, 5].find((factor) => factor * magnitude >= half) ?? 10;
+  return { nowMs, spanMs, top: 2 * step * magnitude };
+}
+
+/** @param {Scale} scale @param {number} atMs */
+function xOf({ nowMs, spanMs }, atMs) {
+  return PLOT.right - ((PLOT.right - PLOT.left) * (nowMs - atMs)) / spanMs;
+}
+
+/** @param {Scale} scale @param {number} value */
+function yOf({ top }, value) {
+  return PLOT.bottom - ((PLOT.bottom - PLOT.top) * value) / top;
+}
+
+/** The grid lines and the labelled ticks: three values, and round clock times. @param {Scale} scale */
+function axesOf(scale) {
+  const { nowMs, spanMs, top } = scale;
+  const parts = [0, top / 2, top].flatMap((value) => {
+    const y = yOf(scale, value);
+    return [
+      svg('path', { class: value === 0 ? 'axis' : 'grid', d: `M${PLOT.left} ${y}H${PLOT.right}` }),
+      svg('text', { class: 'tick-y', x: PLOT.left - 6, y: y + 4 }, compact.format(value)),
+    ];
+  });
+  parts.push(svg('path', { class: 'axis', d: `M${PLOT.left} ${PLOT.top}V${PLOT.bottom}` }));
+  const [clockMs, stepMs] = [Date.now(), spanMs > 90_000 ? 60_000 : 20_000];
+  for (let ageMs = clockMs % stepMs; ageMs <= spanMs; ageMs += stepMs) {
+    const x = xOf(scale, nowMs - ageMs);
+    parts.push(svg('path', { class: 'axis', d: `M${x} ${PLOT.bottom}v4` }));
+    // A label at the right edge would be clipped.
+    if (x > WIDTH - 26) continue;
+    parts.push(svg('text', { class: 'tick-x', x, y: HEIGHT - 4 }, clock.format(clockMs - ageMs)));
+  }
+  return parts;
+}
+
+/** An unknown value leaves a gap. @param {Line} line @param {Scale} scale @returns {string} */
+function pathOf({ points, isDots }, scale) {
   let lastMs = Number.NEGATIVE_INFINITY;
   const parts = points.map(({ atMs, value }) => {
-    if (value === undefined) return '';
-    const x = WIDTH * (1 - (nowMs - atMs) / spanMs);
-    const y = HEIGHT - 3 - (HEIGHT - 6) * (value / highest);
+    const x = xOf(scale, atMs);
     const isJoined = !isDots && atMs - lastMs < GAP_MS;
-    lastMs = atMs;
-    return `${isJoined ? 'L' : 'M'}${x.toFixed(1)} ${y.toFixed(1)}${isJoined ? '' : 'h0'}`;
+    const isShown = value !== undefined && x >= PLOT.left;
+    lastMs = isShown ? atMs : Number.NEGATIVE_INFINITY;
+    if (!isShown) return '';
+    const position = `${x.toFixed(1)} ${yOf(scale, value).toFixed(1)}`;
+    return isJoined ? `L${position}` : `M${position}h0`;
   });
   return parts.join('');
 }
 
 /**
  * Creates a chart and the function that redraws it.
- * @param {string} title @param {(value: number) => string} scale @param {() => Line[]} getLines
+ * @param {string} title @param {string} unit of the vertical axis @param {() => Line[]} getLines
  */
-function chart(title, scale, getLines) {
+function chart(title, unit, getLines) {
   const plot = svg('svg', { role: 'img', viewBox: `0 0 ${WIDTH} ${HEIGHT}` });
-  const top = element('span', 'muted');
   const legend = element('ul', 'figures');
   const refresh = () => {
     const lines = getLines();
-    const values = lines.flatMap(({ points }) => points.map(({ value }) => value ?? 0));
-    const highest = Math.max(1, ...values);
+    const scale = scaleOf(lines);
     const paths = lines.map((line, i) => {
       // Gives sixteen distinct combinations of colour and dash pattern.
       const style = line.isDots ? 'dots' : `hue-${i % 4} dash-${(i + Math.floor(i / 4)) % 4}`;
-      return svg('path', { class: `line ${style}`, d: pathOf(line, highest) });
+      return svg('path', { class: `line ${style}`, d: pathOf(line, scale) });
     });
-    plot.replaceChildren(...paths);
+    plot.replaceChildren(...axesOf(scale), ...paths);
     plot.setAttribute('aria-label', `${title}: ${lines.map(({ label }) => label).join(', ')}`);
-    setText(top, `max ${scale(highest)}`);
     const items = lines.map(({ label }, i) => {
       const key = svg('svg', { viewBox: '0 0 22 6', 'aria-hidden': 'true' });
       key.append(svg('path', { class: paths[i]?.getAttribute('class') ?? '', d: 'M0 3H22' }));
@@ -70,7 +116,13 @@ function chart(title, scale, getLines) {
     legend.replaceChildren(...items);
   };
   return {
-    root: element('div', 'chart', element('h3', '', title), top, plot, legend),
+    root: element(
+      'div',
+      'chart',
+      element('h3', '', title, ' ', element('span', 'muted', unit)),
+      plot,
+      legend,
+    ),
     refresh,
   };
 }
@@ -78,7 +130,9 @@ function chart(title, scale, getLines) {
 /** @returns {Line[]} */
 function rateLines() {
   const points = samples.map(({ atMs, appendsPerSecond: value }) => ({ atMs, value }));
-  return [{ points, label: `${number(Math.round(points.at(-1)?.value ?? 0))} by all clients` }];
+  const latest = points.at(-1)?.value;
+  const label = latest === undefined ? 'unknown' : `${number(Math.round(latest))} by all clients`;
+  return [{ points, label }];
 }
 
 /** @returns {Line[]} */
@@ -92,19 +146,21 @@ function latencyLines() {
 
 /** @returns {Line[]} */
 function lagLines() {
-  return (health === null ? [] : peersOf(health)).map(({ id }) => {
+  const replicas = nodeViews().filter(({ role }) => role !== 'master');
+  if (replicas.length === 0) return [{ points: [], label: 'no secondaries' }];
+  return replicas.map(({ id }) => {
     const points = samples.map(({ atMs, lags }) => ({ atMs, value: lags[id] }));
     const latest = points.at(-1)?.value;
-    return { points, label: `${id} ${latest === undefined ? 'unreachable' : number(latest)}` };
+    return { points, label: `${id}: ${latest === undefined ? 'unknown' : number(latest)}` };
   });
 }
 
 /** Opens the charts panel. */
 export function openCharts() {
   const charts = [
-    chart('Messages per second', (rate) => number(Math.ceil(rate)), rateLines),
-    chart('Append latency (this tab)', duration, latencyLines),
-    chart('Replication lag (messages)', number, lagLines),
+    chart('Append rate', 'messages/s', rateLines),
+    chart('Append latency of this tab', 'ms', latencyLines),
+    chart('Replication lag', 'messages', lagLines),
   ];
   const roots = charts.map(({ root }) => root);
   openPanel('Charts', roots, () => {

@@ -10,6 +10,7 @@ import {
   isConnected,
   isMaster,
   isWritable,
+  knownQuorum,
   nodeViews,
   peersOf,
 } from '../data/cluster.js';
@@ -25,6 +26,7 @@ const MODE_ICONS = {
   fenced: '⊘',
   'no-contact': '?',
   secondary: '↓',
+  stale: '!',
   'no-master': '↻',
 };
 /** How long a failover is shown beside the status, in ms. */
@@ -70,22 +72,31 @@ function disconnectedStatus() {
 }
 
 /** The status while the endpoint is not the master. @param {Health} now @returns {ClusterStatus} */
-function nonMasterStatus({ role, master, reason, nodeId, logId }) {
+function nonMasterStatus({ role, master, reason, nodeId, logId, stale }) {
   const isReader = role === 'reader';
   const down = describeNodes(nodeViews(), 'Unhealthy', 'is unreachable', 'are unreachable');
   const summary = `Node ${nodeId} is a ${isReader ? 'read replica' : 'secondary'}`;
+  const caveat =
+    stale === undefined ? '' : ` Its data may be out of date: ${explainError(stale.reason)}.`;
+  /** @type {ClusterStatus} */
+  const staleStatus = {
+    mode: 'stale',
+    summary: `Node ${nodeId} is stale`,
+    detail: `${summary}.${caveat}`,
+  };
   if (!hasElections()) {
     if (logId === null) {
       const hint = isReader
         ? 'It keeps trying to join until a master responds'
         : 'List it in the SECONDARIES of a master';
-      const detail = `No master has replicated to it yet. ${hint}.`;
+      const detail = `No master has replicated to it yet. ${hint}.${isReader ? caveat : ''}`;
       return { mode: 'no-master', summary: `Node ${nodeId} is waiting for a master`, detail };
     }
     if (down !== '') {
-      const detail = `Switched to node ${nodeId}, which has a replica of the log.`;
+      const detail = `Switched to node ${nodeId}, which has a replica of the log.${caveat}`;
       return { mode: 'read-only', summary: `${down} · writes unavailable`, detail };
     }
+    if (stale !== undefined) return staleStatus;
     const where =
       masterUrl === '' ? ' (set MASTER_URL to show its address here)' : ` at ${masterUrl}`;
     const detail = `It replicates the master's log. Send appends to the master${where}.`;
@@ -94,9 +105,11 @@ function nonMasterStatus({ role, master, reason, nodeId, logId }) {
   if (master === null) {
     const hint = down === '' ? '' : `${down}. `;
     const last = reason === undefined || isReader ? '' : ` ${nodeId}: ${explainError(reason)}.`;
-    const detail = `${hint}An election is in progress. Appends wait for the new master.${last}`;
+    const behind = stale === undefined ? '' : ` The data of node ${nodeId} may be out of date.`;
+    const detail = `${hint}An election is in progress. Appends wait for the new master.${last}${behind}`;
     return { mode: 'no-master', summary: 'No master', detail };
   }
+  if (stale !== undefined) return staleStatus;
   const detail = `Node ${master.id} is the master. Node ${nodeId} forwards appends to it.`;
   return { mode: 'secondary', summary, detail };
 }
@@ -138,9 +151,15 @@ export function clusterStatus() {
     }
     case 'read-only': {
       const detail = `The quorum is ${number(quorum.required)} of ${counted(quorum.nodes, 'node')}, and ${are} up. Reads still work.`;
-      return { mode: 'read-only', summary: `${down} · writes unavailable`, detail };
+      return { mode: 'read-only', summary: `${down || 'No quorum'} · writes unavailable`, detail };
     }
   }
+}
+
+/** @param {Health} now */
+function lengthText({ logId, role, status, length }) {
+  const isUnknown = logId === null || (role === 'master' && status === 'recovering');
+  return isUnknown ? 'length unknown' : counted(length, 'message');
 }
 
 export function showClusterStatus() {
@@ -156,12 +175,14 @@ export function showClusterStatus() {
   setData(document.body, 'contact', isConnected ? 'live' : 'none');
   document.title = `${summary} – replicated log`;
   if (health === null) return;
-  const { quorum, length, epoch, waiting, committed } = health;
-  const facts = [counted(length, 'message')];
+  const { length, epoch, waiting, committed } = health;
+  const facts = [lengthText(health)];
   if (hasElections() && committed < length) facts.push(`${number(committed)} committed`);
-  if (isMaster()) facts.push(`quorum ${quorum.required} of ${quorum.nodes}`);
+  facts.push(
+    `quorum ${knownQuorum ? `${knownQuorum.required} of ${knownQuorum.nodes}` : 'unknown'}`,
+  );
   if (epoch > 0) facts.push(`epoch ${number(epoch)}`);
-  const waits = isMaster() ? waiting + waitingAppendCount() : 0;
+  const waits = isMaster() && isConnected ? waiting + waitingAppendCount() : 0;
   if (waits > 0) facts.push(`${counted(waits, 'client')} waiting`);
   facts.push(isConnected ? `live from ${health.nodeId}` : 'disconnected');
   setText(byId('facts'), facts.join(' · '));

@@ -1,7 +1,7 @@
 /** The header of each node's column: its status and lag. A click opens the node's panel. */
 
 /** @import { NodeView } from '../data/cluster.js' */
-import { health, isWritable } from '../data/cluster.js';
+import { health, isLengthKnown, isWritable } from '../data/cluster.js';
 import { byId, element, setChildren, setData, setText } from './dom.js';
 import { number } from './format.js';
 import { openNode } from './node-panel.js';
@@ -25,22 +25,38 @@ function updateHeader(header, node) {
   const { role, progress, isUnreachable } = node;
   const length = health?.length ?? 0;
   const isBlocked = role === 'master' && !isUnreachable && !isWritable();
-  const status = isBlocked ? 'Suspected' : node.status;
+  const status = isBlocked || isStale(node) ? 'Suspected' : node.status;
   setData(header, 'role', isUnreachable && role === 'master' ? 'gone' : role);
   setData(header, 'status', status);
   setText(badge, badgeOf(node));
   // The icon for narrow columns.
   setData(badge, 'sign', role === 'master' && status === 'Healthy' ? '★' : STATUS_ICONS[status]);
-  const inSyncLabel = `${isUnreachable ? 'was ' : ''}${length === 0 ? 'empty' : 'in sync'}`;
-  setText(
-    lag,
-    progress.visible >= length ? inSyncLabel : `lag ${number(length - progress.visible)}`,
-  );
+  setText(lag, lagText(node));
+  const hasShare = isLengthKnown() && node.lastSeenAt !== null;
+  bar.style.visibility = hasShare ? '' : 'hidden';
   bar.style.setProperty('--share', String(length === 0 ? 1 : progress.visible / length));
 }
 
 /** @param {NodeView} node */
-function badgeOf({ role, status }) {
+function isStale({ id, isUnreachable }) {
+  return id === health?.nodeId && health.stale !== undefined && !isUnreachable;
+}
+
+/** The node's lag, or else its length, as far as they are known. @param {NodeView} node */
+function lagText({ id, progress: { visible, isLowerBound }, isUnreachable, lastSeenAt }) {
+  if (health === null || lastSeenAt === null) return 'lag ?';
+  if (id === health.nodeId && health.logId === null) return 'no log yet';
+  const isPast = isUnreachable || isLowerBound;
+  if (!isLengthKnown()) return `${isPast ? 'had' : 'has'} ${number(visible)}`;
+  const { length } = health;
+  if (visible < length) return isLowerBound ? 'lag ?' : `lag ${number(length - visible)}`;
+  return `${isPast ? 'was ' : ''}${length === 0 ? 'empty' : 'in sync'}`;
+}
+
+/** @param {NodeView} node */
+function badgeOf(node) {
+  const { role, status } = node;
+  if (isStale(node)) return 'stale';
   if (status === 'unknown') return 'unknown';
   if (role === 'master' && status === 'Healthy') return isWritable() ? 'writable' : 'not writable';
   return role === 'secondary' || status !== 'Healthy' ? status : role;

@@ -4,12 +4,13 @@
 import { callApi, ResponseError } from '../data/api.js';
 import { reorderingNodes } from '../data/cluster.js';
 import { throttled } from '../data/throttle.js';
-import { element, setText, smallButton } from './dom.js';
+import { element, setData, setText, smallButton } from './dom.js';
+import { offerOtherToken } from './forbidden.js';
 
 const RATE = {
   max: 1,
   step: 0.05,
-  presets: [0.5],
+  presets: [0, 0.25, 0.5, 1],
   format: (/** @type {number} */ rate) => (rate === 0 ? 'never' : `${Math.round(rate * 100)} %`),
 };
 
@@ -24,7 +25,7 @@ const FAULT_SLIDERS = [
     label: 'Delay',
     max: 10_000,
     step: 100,
-    presets: [1000, 5000],
+    presets: [0, 1000, 5000, 10_000],
     format: (ms) => (ms === 0 ? 'none' : `${ms / 1000} s`),
   },
   { name: 'errorRate', label: 'Error before applying', ...RATE },
@@ -60,7 +61,7 @@ export async function putFaults(id, faults, isUnloading = false) {
 export class FaultPanel {
   root = element('fieldset', 'fault');
   #id;
-  #note = element('p', 'note');
+  #note = element('p', { class: 'note', role: 'status' });
   /**
    * The displayed faults. Older nodes reject `reorder`, so it is sent only when it changes.
    * @type {Faults}
@@ -87,7 +88,7 @@ export class FaultPanel {
     const reset = smallButton('Clear faults', none, `Clear faults on ${id}`);
     const head = element('div', 'fault-head', element('h3', '', 'Inject faults'), reset);
     const sliders = FAULT_SLIDERS.map((slider) => this.#slider(slider));
-    this.root.append(head, ...sliders, this.#reorderCheckbox(), this.#note);
+    this.root.append(head, ...sliders, this.#reorderSwitch(), this.#note);
     for (const show of this.#controls) show();
   }
 
@@ -104,7 +105,7 @@ export class FaultPanel {
       const faults = await getFaults(this.#id);
       if (changes !== this.#changes || this.root.querySelector('input:active') !== null) return;
       // Clear the note that explained why the panel was disabled.
-      if (this.root.disabled) setText(this.#note, '');
+      if (this.root.disabled) this.#showNote('');
       this.root.disabled = false;
       this.#show(faults);
     } catch (error) {
@@ -125,43 +126,43 @@ export class FaultPanel {
   /** @param {string} reason */
   #disable(reason) {
     this.root.disabled = true;
-    setText(this.#note, reason);
+    this.#showNote(reason);
+  }
+
+  /** @param {string} text @param {'good' | 'bad'} [kind] */
+  #showNote(text, kind = 'good') {
+    setData(this.#note, 'kind', kind);
+    setText(this.#note, text);
   }
 
   /** @param {typeof FAULT_SLIDERS[number]} slider */
   #slider({ name, label, max, step, presets, format }) {
     const [id, full] = [`${name}-${this.#id}`, `${label}, ${this.#id}`];
     const input = element('input', { type: 'range', min: 0, max, step, id, 'aria-label': full });
-    const output = element('span', { 'aria-hidden': 'true' });
+    const output = element('span', { class: 'fault-value', 'aria-hidden': 'true' });
     input.addEventListener('input', () => this.#change({ [name]: Number(input.value) }));
+    const buttons = presets.map((value) => {
+      const text = value === 0 ? 'Off' : format(value);
+      return smallButton(text, () => this.#change({ [name]: value }), `${full}: ${text}`);
+    });
     this.#controls.push(() => {
       const value = this.#faults[name];
       input.value = String(value);
       input.setAttribute('aria-valuetext', format(value));
       setText(output, format(value));
+      setData(output, 'active', String(value > 0));
+      for (const [i, button] of buttons.entries())
+        button.ariaPressed = String(presets[i] === value);
     });
-    const buttons = presets.map((value) =>
-      smallButton(
-        format(value),
-        () => this.#change({ [name]: value }),
-        `${full}: ${format(value)}`,
-      ),
-    );
-    return element(
-      'div',
-      'slider',
-      element('label', { for: id }, label),
-      ...buttons,
-      output,
-      input,
-    );
+    const segments = element('div', 'segments', ...buttons);
+    return element('div', 'slider', element('label', { for: id }, label), output, input, segments);
   }
 
   /**
-   * The checkbox that makes every second message arrive first. The delay sets how long the gap
+   * The switch that makes every second message arrive first. The delay sets how long the gap
    * lasts.
    */
-  #reorderCheckbox() {
+  #reorderSwitch() {
     const label = 'Deliver messages out of order';
     const input = element('input', { type: 'checkbox', 'aria-label': `${label}, ${this.#id}` });
     input.addEventListener('change', () => {
@@ -172,14 +173,14 @@ export class FaultPanel {
     this.#controls.push(() => {
       input.checked = this.#faults.reorder === true;
     });
-    return element('div', 'slider', element('label', '', input, ` ${label}`));
+    return element('label', 'switch', label, input);
   }
 
   /** @param {Partial<Faults>} faults */
   #change(faults, advice = '') {
     this.#changes += 1;
     this.#readAt = Number.POSITIVE_INFINITY;
-    setText(this.#note, advice);
+    this.#showNote(advice);
     this.#show({ ...this.#faults, ...faults });
     Object.assign(this.#unsent, faults);
     this.#send();
@@ -192,9 +193,10 @@ export class FaultPanel {
   async #flush() {
     const [unsent, changes] = [this.#unsent, this.#changes];
     this.#unsent = {};
-    await putFaults(this.#id, unsent).catch(({ message }) =>
-      setText(this.#note, `Not applied: ${message}`),
-    );
+    await putFaults(this.#id, unsent).catch((error) => {
+      this.#showNote(`Not applied: ${error.message}`, 'bad');
+      offerOtherToken(this.#note, error);
+    });
     if (changes === this.#changes) this.#readAt = 0;
   }
 }

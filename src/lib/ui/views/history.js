@@ -9,6 +9,7 @@ import {
   hasElections,
   health,
   isConnected,
+  isLengthKnown,
   isMaster,
   isWritable,
 } from '../data/cluster.js';
@@ -126,6 +127,7 @@ function statusChangeText({ id, status, lag }) {
   if (status === 'Unhealthy') {
     return `Node ${id} is down. It will catch up when it is back.`;
   }
+  if (!isLengthKnown()) return `Node ${id} is up.`;
   return `Node ${id} is up and ${lag === 0 ? 'in sync' : 'catching up'}.`;
 }
 
@@ -143,8 +145,13 @@ function reportWritability(before, { isWritable, mode, nodeId }, { quorum }) {
   if (isWritable && !before.isWritable) addEvent('Writes are available again.');
   if (mode === before.mode) return;
   const up = `${quorum.available} ${quorum.available === 1 ? 'is' : 'are'}`;
+  // Only the master knows how many nodes are up.
+  const cause = isMaster()
+    ? `the quorum is ${quorum.required} of ${quorum.nodes} nodes, and ${up} up`
+    : 'the master is unreachable';
   const reason = {
-    'read-only': `Writes are unavailable: the quorum is ${quorum.required} of ${quorum.nodes} nodes, and ${up} up. Reads still work.`,
+    'read-only': `Writes are unavailable: ${cause}. Reads still work.`,
+    stale: `Node ${nodeId} is stale: its data may be out of date.`,
     recovering: `Node ${nodeId} has started and is recovering the log from the other nodes. Writes are unavailable until it finishes.`,
     fenced: `Node ${nodeId} was replaced by a newer master. Send appends there.`,
   }[String(mode)];

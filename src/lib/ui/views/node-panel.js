@@ -7,6 +7,7 @@ import {
   health,
   healthAgeMs,
   isConnected,
+  isLengthKnown,
   isMaster,
   isWritable,
   nodeViews,
@@ -16,6 +17,7 @@ import { hasFaultInjection, heartbeatOnTimeMs, needsClusterToken } from '../data
 import { copyableCommand, runInstructions } from './commands.js';
 import { element, setData, setText, smallButton } from './dom.js';
 import { FaultPanel } from './faults.js';
+import { offerOtherToken } from './forbidden.js';
 import { ago, counted, explainError, number, shortened, within } from './format.js';
 import { openPanel } from './panel.js';
 
@@ -54,14 +56,21 @@ function nodeStateText({ role, status, progress, isUnreachable, lastSeenAt, peer
   const length = health?.length ?? 0;
   const sentences = [];
   const { visible, overtaken, buffered, sent } = progress;
-  if (isUnreachable) {
-    const when =
-      lastSeenAt === null ? 'Never seen' : `Last seen ${ago(performance.now() - lastSeenAt)}`;
+  if (isUnreachable || progress.isLowerBound) {
     sentences.push(status === 'Unhealthy' ? 'The node is down.' : 'Its current status is unknown.');
-    sentences.push(`${when}${lastSeenAt === null ? '' : `, with ${counted(visible, 'message')}`}.`);
+    sentences.push(
+      lastSeenAt === null
+        ? 'Never seen, so its length and lag are unknown.'
+        : `Last seen ${ago(performance.now() - lastSeenAt)}, with ${counted(visible, 'message')}.`,
+    );
   } else {
     sentences.push(roleText(role, status));
-    sentences.push(`${number(visible)} of ${number(length)} messages visible.`);
+    if (isLengthKnown())
+      sentences.push(`${number(visible)} of ${number(length)} messages visible.`);
+    else if (id === health?.nodeId && health.logId === null) sentences.push('It has no log yet.');
+    else sentences.push(`It has ${counted(visible, 'message')}; its lag is unknown.`);
+    if (id === health?.nodeId && health.stale !== undefined)
+      sentences.push(`Its data may be out of date: ${explainError(health.stale.reason)}.`);
     if (buffered > overtaken) {
       const until = overtaken > visible ? ` until seq ${number(overtaken)} arrives` : '';
       sentences.push(`${number(buffered - overtaken)} buffered${until}.`);
@@ -126,6 +135,7 @@ function operations(id) {
     } catch (error) {
       setData(note, 'kind', 'bad');
       setText(note, `Not done: ${/** @type {Error} */ (error).message}`);
+      offerOtherToken(note, error);
     }
     isBusy = false;
   };
@@ -192,6 +202,8 @@ export function openNode(id) {
       );
     }
     run.dataset.verb = verb;
+    // Only a cluster with fault injection is meant for experiments.
+    run.hidden = verb === 'stop' && !hasFaultInjection;
     if (!faults.hidden) panel?.refresh(node.status);
   });
 }

@@ -9,7 +9,6 @@
 import { callApi } from '../data/api.js';
 import { append } from '../data/appends.js';
 import { health, isConnected } from '../data/cluster.js';
-import { hasFaultInjection } from '../data/setup.js';
 import { sleep } from '../data/throttle.js';
 import { getFaults, putFaults } from './faults.js';
 import { counted, duration, listed, number } from './format.js';
@@ -17,16 +16,10 @@ import { counted, duration, listed, number } from './format.js';
 /** The injected delay that simulates an outage of the secondary. The check removes it again. */
 const OUTAGE_DELAY_MS = 600_000;
 const CONDITION_TIMEOUT_MS = 20_000;
-/**
- * The timeout for a node to go down or come up. Without fault injection the user stops and starts
- * it, so there is none.
- */
-const STOP_START_TIMEOUT_MS = hasFaultInjection ? CONDITION_TIMEOUT_MS : Number.POSITIVE_INFINITY;
 
 /**
- * `run` resolves with a description of the result, or throws on failure. `manualAction` is what the
- * user must do to the node if faults cannot be injected.
- * @typedef {{title: string, run: () => Promise<string>, manualAction?: 'stop' | 'start'}} Step
+ * `run` resolves with a description of the result, or throws on failure.
+ * @typedef {{title: string, run: () => Promise<string>}} Step
  */
 
 /** @param {unknown} condition @param {string} message */
@@ -55,16 +48,14 @@ export class SelfCheck {
   /** @returns {Step[]} */
   steps() {
     const [victim, all] = [this.victim, this.#nodes];
-    const downTitle = hasFaultInjection ? `${victim} goes down (simulated)` : `Stop ${victim}`;
-    const upTitle = hasFaultInjection ? `${victim} comes back` : `Restart ${victim}`;
     return [
       { title: 'All nodes are up', run: () => this.#allHealthy() },
-      { title: downTitle, run: () => this.#takeDown(), manualAction: 'stop' },
+      { title: `${victim} goes down (simulated)`, run: () => this.#takeDown() },
       { title: 'Msg1, w=1: acknowledged', run: () => this.#append(1) },
       { title: `Msg2, w=${all - 1}: acknowledged`, run: () => this.#append(all - 1) },
       { title: `Msg3, w=${all}: blocks`, run: () => this.#append(all) },
       { title: 'Msg4, w=1: acknowledged; Msg3 still blocks', run: () => this.#append(1) },
-      { title: upTitle, run: () => this.#bringBack(), manualAction: 'start' },
+      { title: `${victim} comes back`, run: () => this.#bringBack() },
       { title: 'Msg3 is acknowledged', run: () => this.#untilAcked(this.#appends[2]) },
       { title: `${victim} has all four, in order`, run: () => this.#inOrder() },
     ];
@@ -85,17 +76,9 @@ export class SelfCheck {
   }
 
   async #takeDown() {
-    if (hasFaultInjection) {
-      this.#originalFaults = await getFaults(this.victim);
-      await putFaults(this.victim, { ...this.#originalFaults, delayMs: OUTAGE_DELAY_MS });
-      return 'It receives messages but acknowledges none.';
-    }
-    await this.#until(
-      `${this.victim} to go down`,
-      (_, victim) => victim?.status !== 'Healthy',
-      STOP_START_TIMEOUT_MS,
-    );
-    return `${this.victim} is unreachable.`;
+    this.#originalFaults = await getFaults(this.victim);
+    await putFaults(this.victim, { ...this.#originalFaults, delayMs: OUTAGE_DELAY_MS });
+    return 'It receives messages but acknowledges none.';
   }
 
   /**
@@ -135,11 +118,7 @@ export class SelfCheck {
 
   async #bringBack() {
     await this.restore();
-    await this.#until(
-      `${this.victim} to be back`,
-      (_, victim) => victim?.status === 'Healthy',
-      STOP_START_TIMEOUT_MS,
-    );
+    await this.#until(`${this.victim} to be back`, (_, victim) => victim?.status === 'Healthy');
     return `${this.victim} is Healthy and catching up.`;
   }
 
@@ -177,8 +156,8 @@ export class SelfCheck {
    * Waits until `condition` is true of the cluster health and the victim's entry in it.
    * @param {string} what @param {(now: Health, victim?: Health['secondaries'][0]) => boolean} condition
    */
-  async #until(what, condition, limitMs = CONDITION_TIMEOUT_MS) {
-    const end = performance.now() + limitMs;
+  async #until(what, condition) {
+    const end = performance.now() + CONDITION_TIMEOUT_MS;
     for (;;) {
       const now = /** @type {Health} */ (health);
       const victim = now.secondaries.find(({ id }) => id === this.victim);
@@ -186,7 +165,10 @@ export class SelfCheck {
       this.abort.signal.throwIfAborted();
       expect(now.nodeId === this.#master, 'the master changed during the check');
       this.#expectSameMembers(now);
-      expect(performance.now() < end, `timed out after ${duration(limitMs)} waiting for ${what}`);
+      expect(
+        performance.now() < end,
+        `timed out after ${duration(CONDITION_TIMEOUT_MS)} waiting for ${what}`,
+      );
       await sleep(50);
     }
   }

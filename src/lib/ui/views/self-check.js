@@ -1,11 +1,11 @@
 /** Runs the self-check, slowly enough to watch, and shows for each step whether it passed. */
 
+import { ResponseError } from '../data/api.js';
 import { health, isMaster } from '../data/cluster.js';
-import { hasFaultInjection } from '../data/setup.js';
 import { untilLogSampled } from '../data/streams-log.js';
 import { sleep } from '../data/throttle.js';
-import { runInstructions } from './commands.js';
 import { announce, byId, element, inputById, setData, setText } from './dom.js';
+import { offerOtherToken } from './forbidden.js';
 import { closePanel } from './panel.js';
 import { SelfCheck } from './self-check-steps.js';
 import { isAppendBlocked, startStreamsWarning } from './streams-warning.js';
@@ -19,8 +19,6 @@ const STEP_ICONS = { due: '○', running: '▸', passed: '✓', failed: '✕' };
 let running = null;
 
 export function startSelfCheck() {
-  if (!hasFaultInjection)
-    byId('self-check-how').append(' You stop and start the node yourself when prompted.');
   startStreamsWarning('self-check', 'Allow the self-check anyway', () => {
     const isBlocked = isAppendBlocked('self-check');
     inputById('self-check-start').disabled = isBlocked;
@@ -42,10 +40,6 @@ async function runSelfCheck() {
   if (health === null || !isMaster() || health.secondaries.length === 0) {
     return showVerdict(false, 'Not run: it needs a reachable master and a secondary.');
   }
-  if (!hasFaultInjection && health.secondaries.length === 1) {
-    const reason = 'without fault injection it needs two secondaries, so that one stays up';
-    return showVerdict(false, `Not run: ${reason}.`);
-  }
   const check = new SelfCheck(health);
   setRunning(check);
   closePanel();
@@ -60,13 +54,11 @@ async function runSteps(check) {
   const { victim, abort } = check;
   const steps = check.steps();
   byId('steps').replaceChildren(...steps.map(({ title }) => stepItem(title, 'due')));
-  for (const [index, { title, run, manualAction }] of steps.entries()) {
+  for (const [index, { title, run }] of steps.entries()) {
     /** @param {keyof typeof STEP_ICONS} state @param {...(Node | string)} details */
     const show = (state, ...details) =>
       byId('steps').children[index].replaceWith(stepItem(title, state, details));
-    if (hasFaultInjection || manualAction === undefined) show('running');
-    else
-      show('running', `Now ${manualAction} ${victim}: `, ...runInstructions(manualAction, victim));
+    show('running');
     announce(`Self-check: ${title}`);
     try {
       const [result] = await Promise.all([run(), sleep(STEP_MS)]);
@@ -75,6 +67,10 @@ async function runSteps(check) {
     } catch (error) {
       const reason = abort.signal.aborted ? 'stopped' : /** @type {Error} */ (error).message;
       show('failed', reason);
+      if (error instanceof ResponseError && error.status === 403) {
+        showVerdict(false, 'Not run: the self-check sets faults, which needs the API_TOKEN.');
+        return offerOtherToken(byId('verdict'), error);
+      }
       return showVerdict(false, abort.signal.aborted ? 'Cancelled.' : `Failed: ${reason}`);
     }
   }

@@ -1,0 +1,66 @@
+/** The web UI shows a value that it does not know as unknown, never as zero or empty. */
+import assert from 'node:assert/strict';
+import { describe } from 'node:test';
+import { mustAppend } from '../support/client.ts';
+import { FAST, startCluster, startDegraded, startMaster } from '../support/cluster.ts';
+import { browserTest, open, skip } from './browser.ts';
+
+const NODE_DOWN = { tolerated: /ERR_|Failed to load|CORS/ };
+/** A browser slows a small machine down, and slow nodes must not become Suspected. */
+const LONG_TIMEOUTS = { HEARTBEAT_TIMEOUT_MS: 5000 };
+
+describe('unknown values in the web UI', { skip, concurrency: 2 }, () => {
+  browserTest('shows the lengths that a recovering master has polled, and no lag', async (t) => {
+    const { master, s1, s2 } = await startCluster(t);
+    await mustAppend(master, { messages: ['a', 'b', 'c'], w: 3 });
+    for (const node of [s2, master]) await node.stop('SIGKILL');
+    const restarted = await startMaster(t, [s1.port, s2.port], { ...FAST, ...LONG_TIMEOUTS });
+    const page = await open(t, restarted, { ...NODE_DOWN, mode: 'recovering' });
+    await page.untilHeader('s1', 'has 3');
+    await page.untilHeader('s2', 'lag ?');
+    await page.untilHeader('master', 'no log yet');
+    await page.until('#facts', 'length unknown');
+    await (await page.openNode('s1')).getByText('It has 3 messages; its lag is unknown.').waitFor();
+    await page.click('#charts-open');
+    await page.until('#panel', /unknown.*s1: unknowns2: unknown/);
+  });
+
+  browserTest('shows no lag and no missing messages for a node never seen', async (t) => {
+    const { master, startSecond } = await startDegraded(t, LONG_TIMEOUTS);
+    await mustAppend(master, { message: 'a', w: 2 });
+    const page = await open(t, master, NODE_DOWN);
+    await page.untilStates('a', 'visible', 'visible', 'unknown');
+    await page.untilHeader('s2', 'lag ?');
+    await (await page.openNode('s2')).getByText('its length and lag are unknown').waitFor();
+    await startSecond();
+    await page.untilHeader('s2', 'in sync');
+  });
+
+  browserTest('keeps the quorum after a fixed master is killed, and shows stale', async (t) => {
+    const { master, secondaries } = await startCluster(t, { master: LONG_TIMEOUTS });
+    await mustAppend(master, { message: 'a', w: 3 });
+    const page = await open(t, master, { ...NODE_DOWN, mode: 'ok' });
+    await page.click('#charts-open');
+    await page.until('#panel', /0 by all clients.*s1: 0s2: 0/);
+    await master.stop('SIGKILL');
+    await page.until('#facts', /quorum 2 of 3.*live from s1/);
+    await page.until('#history', 'Writes are unavailable: the master is unreachable.');
+    assert.doesNotMatch(await page.innerText('body'), /1 of 1/);
+    await page.untilStatus('Its data may be out of date');
+    await page.untilHeader('s1', /stale.*has 1/);
+    await page.untilHeader('s2', /unknown.*had 1/);
+    for (const node of secondaries) await node.stop('SIGKILL');
+    await page.untilMode('no-contact');
+    await page.until('#panel', /unknown.*s1: unknowns2: unknown/);
+    assert.doesNotMatch(await page.innerText('#panel'), /by all clients/);
+    assert.equal(await page.locator('#w option').count(), 3);
+  });
+
+  browserTest('shows a secondary that has lost its master as stale', async (t) => {
+    const { master, s1 } = await startCluster(t, { count: 1 });
+    await mustAppend(master, { message: 'a', w: 2 });
+    const page = await open(t, s1, NODE_DOWN);
+    await master.stop('SIGKILL');
+    await page.untilStatus(/Node s1 is stale.*quorum unknown.*may be out of date/s);
+  });
+});
