@@ -62,5 +62,8 @@ describe('unknown values in the web UI', { skip, concurrency: 2 }, () => {
     const page = await open(t, s1, NODE_DOWN);
     await master.stop('SIGKILL');
     await page.untilStatus(/Node s1 is stale.*quorum unknown.*may be out of date/s);
+    await s1.stop('SIGKILL');
+    await page.untilMode('no-contact');
+    assert.equal(await page.textContent('#w'), 'w unknown');
   });
 });

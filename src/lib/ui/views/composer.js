@@ -8,6 +8,7 @@ import {
   health,
   isConnected,
   isWritable,
+  knownQuorum,
   mayAppend,
   nodesFor,
   onCluster,
@@ -185,10 +186,11 @@ function curlOfForm(lengthMax = Number.POSITIVE_INFINITY) {
 /** Lists one option per node count. Two of them are sent as `majority` and `all`. */
 function updateWriteConcernOptions() {
   const select = inputById('w');
-  const nodes = health?.quorum.nodes ?? 1;
-  // A node that does not handle appends does not know the cluster size.
-  if (select.dataset.nodes === String(nodes) || (isConnected && !mayAppend())) return;
+  // The secondary of a fixed master does not report the cluster size.
+  const nodes = knownQuorum?.nodes ?? 0;
+  if (select.dataset.nodes === String(nodes)) return;
   select.dataset.nodes = String(nodes);
+  if (nodes === 0) return select.replaceChildren(new Option('w unknown', defaultW));
   const byDefault = nodesFor(parseWriteConcern(defaultW));
   // Keep the user's choice across membership changes where possible.
   const { chosen } = select.dataset;
