@@ -31,6 +31,7 @@ describe('unknown values in the web UI', { skip, concurrency: 2 }, () => {
     const page = await open(t, master, NODE_DOWN);
     await page.untilStates('a', 'visible', 'visible', 'unknown');
     await page.untilHeader('s2', 'lag ?');
+    await page.until('[data-retries="s2"]', /Last failure \(backoff/);
     await (await page.openNode('s2')).getByText('its length and lag are unknown').waitFor();
     await startSecond();
     await page.untilHeader('s2', 'in sync');

@@ -77,6 +77,20 @@ describe('the cluster state in the web UI', () => {
     assert.deepEqual(states({ length: 8, sent: 8, held: 0 }), all);
   });
 
+  it("keeps a complete node's length until a new master has its first ack", async () => {
+    const { page, hear: reportHealth } = await open('fixed');
+    const quorum = { required: 2, available: 2, nodes: 2 };
+    const shownLength = (secondary: object) => {
+      const secondaries = [{ ...SECONDARY, status: 'Healthy', lastSeenMsAgo: 0, ...secondary }];
+      reportHealth({ ...LOG, nodeId: 'master', quorum, waiting: 0, secondaries });
+      return page.nodeViews().find(({ id }) => id === 'a')?.progress.visible;
+    };
+    assert.equal(shownLength({ complete: true }), 5);
+    assert.equal(shownLength({ length: 0, complete: true }), 5);
+    // The node has restarted without its data.
+    assert.equal(shownLength({ length: 0, complete: false }), 0);
+  });
+
   it('discards the buffer positions recorded under a previous master', async () => {
     const { page, hear: reportHealth } = await open('elected');
     const quorum = { required: 2, available: 2, nodes: 3 };

@@ -165,7 +165,9 @@ function updateKnownNodes(current, from) {
     const address = /^https?:/.test(peer.url) ? browserUrlOf(peer.url) : '';
     const before = knownNodes.get(peer.id);
     // A master has no data on a node that has never responded to it, so keep the last snapshot.
-    const isKnown = peer.lastSeenMsAgo !== null || !before;
+    // A new master also reports length 0 until the first ack, even for a node that has lost nothing.
+    const isBeforeAck = peer.length === 0 && peer.complete && (before?.progress.visible ?? 0) > 0;
+    const isKnown = (peer.lastSeenMsAgo !== null && !isBeforeAck) || !before;
     const last = isKnown ? { progress: progressOf(peer), lastSeenAt: lastSeenTime(peer) } : before;
     knownNodes.set(peer.id, { ...last, url: address, isDown });
   }

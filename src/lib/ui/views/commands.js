@@ -21,7 +21,8 @@ export function copyButton(text, what) {
 
 /** Renders a command with a copy button. @param {string} command */
 export function copyableCommand(command) {
-  return [element('code', '', command), ' ', copyButton(() => command, 'the command')];
+  const copy = copyButton(() => command, 'the command');
+  return [element('span', 'command', element('code', '', command), copy)];
 }
 
 /** Returns false if the browser denies clipboard access. @param {string} text */

@@ -6,7 +6,7 @@
 /** @import { SecondaryHealth } from '../data/responses.d.ts' */
 import { health, healthAgeMs, isConnected, isMaster, onCluster, peersOf } from '../data/cluster.js';
 import { byId, element, setChildren, setData, setText } from './dom.js';
-import { duration, explainError, number, shortened } from './format.js';
+import { counted, duration, explainError, number, shortened } from './format.js';
 
 /** How often a running countdown is redrawn, in ms. */
 const COUNTDOWN_MS = 100;
@@ -30,11 +30,12 @@ function createRetryLine(id) {
 }
 
 /** @param {SecondaryHealth} peer */
-function lastFailureText({ lastFailure }) {
+function lastFailureText({ lastFailure, lastSeenMsAgo }) {
   if (lastFailure === undefined) return '';
   const { reason, from, to = from, backoffMs } = lastFailure;
   const range = to === undefined || to === from ? '' : `–${number(to)}`;
-  const seqs = from === undefined ? '' : `seq ${number(from)}${range}, `;
+  // The master does not know which seqs a node lacks until the node has responded.
+  const seqs = from === undefined || lastSeenMsAgo === null ? '' : `seq ${number(from)}${range}, `;
   return `Last failure (${seqs}backoff ${duration(backoffMs)}): ${explainError(shortened(reason, 140))}`;
 }
 
@@ -68,8 +69,8 @@ function updateRetryLine(line, peer) {
   setText(failed.children[0], `${number(failedDeliveries)} failed`);
   setText(failed.children[1], failedDeliveries === 1 ? ' delivery' : ' deliveries');
   // The node reports its duplicates in its heartbeats.
-  const count = lastSeenMsAgo === null ? '?' : number(duplicates);
-  setText(dropped.children[0], `${count} duplicate${duplicates === 1 ? '' : 's'}`);
+  dropped.hidden = lastSeenMsAgo === null;
+  setText(dropped.children[0], counted(duplicates, 'duplicate'));
   setText(dropped.children[1], ' dropped');
   const leftMs = backoffLeftMs(peer);
   setText(backoff, backoffText(peer));
