@@ -1,4 +1,4 @@
-/** Records the README animation of about twenty seconds: a lagging node, then a failover. */
+/** Records the README animation of about twenty seconds: retries, then a failover. */
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import type { TestContext } from 'node:test';
@@ -9,13 +9,16 @@ import { type Member, type Members, startMembers } from '../../support/members.t
 import { launch } from '../browser.ts';
 import { type LogPage, logPage } from '../page.ts';
 
+/** An ffmpeg filter that reduces the colours to a palette, because the package contains the pictures. */
+export const PALETTE =
+  'split[a][b];[a]palettegen=reserve_transparent=0[p];[b][p]paletteuse=dither=none';
+
 const VIEWPORT = { width: 1280, height: 720 };
 const CAPTION_STYLE = `
   #caption {
     position: fixed; inset: auto 0 0 0; margin: 0; padding: 14px; font-size: 19px; text-align: center;
     color: #fff; background: #1b2333;
   }`;
-const LATE_MS = 4000;
 const READ_MS = 2000;
 /** How long the last frame is shown before the animation loops. */
 const LAST_MS = 3000;
@@ -29,7 +32,10 @@ interface Shot {
 export async function film(t: TestContext): Promise<void> {
   const members = await startMembers(t, 3, { STARTED_BY: 'make' });
   const master = await members.waitUntilHealthy();
-  await mustAppend(master, { messages: ['3 apples', 'a loaf of bread', '2 × tea'], w: 'all' });
+  const messages = ['apples', 'bread', 'tea'].map((item, i) =>
+    JSON.stringify({ order: i + 1, item, paid: i !== 1 }),
+  );
+  await mustAppend(master, { messages, tags: [['paid'], ['open'], ['paid']], w: 'all' });
   const page = logPage(await (await launch()).newPage({ viewport: VIEWPORT }));
   await page.goto(master.url);
   await page.evaluate(`{
@@ -52,15 +58,13 @@ async function play(members: Members, master: Member, page: LogPage) {
   await page.compose('Hello', 'all', 'acked');
   await sleep(READ_MS);
 
-  await caption(
-    page,
-    `Node ${slow.id} is delayed by four seconds. An append with w=3 waits for it.`,
-  );
-  await setFaults(slow.process, { delayMs: LATE_MS });
+  await caption(page, `Deliveries to ${slow.id} fail and are retried. An append with w=3 waits.`);
+  await setFaults(slow.process, { errorRate: 1 });
   await page.compose('Needs all three nodes', 'all', 'waiting');
   await page.compose('Two are enough', 'majority');
+  await sleep(READ_MS);
+  await setFaults(slow.process, { errorRate: 0 });
   await page.untilAppend('Needs all three nodes', 'acked');
-  await setFaults(slow.process, { delayMs: 0 });
   await page.untilStates('Two are enough', ...everywhere);
 
   await caption(page, `The master, ${master.id}, is killed. Failover is automatic.`);
@@ -105,6 +109,6 @@ function writeAnimation(shots: readonly Shot[], folder: string): void {
     return `file ${i}.png\nduration ${((different[i + 1]?.atMs ?? atMs) - atMs) / 1000}\n`;
   });
   writeFileSync(`${folder}/list`, list.join(''));
-  const output = `-vsync vfr -pix_fmt rgba -pred mixed -plays 0 -final_delay ${LAST_MS / 1000} -f apng docs/page.png`;
+  const output = `-vsync vfr -v error -vf ${PALETTE} -plays 0 -final_delay ${LAST_MS / 1000} -f apng docs/page.png`;
   execFileSync('ffmpeg', ['-y', '-f', 'concat', '-i', `${folder}/list`, ...output.split(' ')]);
 }

@@ -1,16 +1,17 @@
 /**
  * `npm run pictures` takes the web UI screenshots for the docs, each on a new cluster.
- * `npm run pictures -- FOLDER` takes full-page screenshots for review.
+ * `npm run pictures -- FOLDER` takes full-page screenshots for review. Both need ffmpeg.
  */
+import { execFileSync } from 'node:child_process';
 import { after, it } from 'node:test';
 import type { BrowserContextOptions } from 'playwright-core';
-import { mustAppend, setFaults } from '../../support/client.ts';
+import { mustAppend, post, put, setFaults } from '../../support/client.ts';
 import { type NodeProcess, startCluster } from '../../support/cluster.ts';
 import { range } from '../../support/range.ts';
 import type { Cluster } from '../../support/starters.ts';
 import { launch, quit, skip } from '../browser.ts';
 import { type LogPage, logPage } from '../page.ts';
-import { film } from './film.ts';
+import { film, PALETTE } from './film.ts';
 
 interface Shot {
   readonly options?: BrowserContextOptions;
@@ -18,39 +19,59 @@ interface Shot {
   readonly play: (cluster: Cluster<NodeProcess>, page: LogPage) => Promise<void>;
 }
 
-const ORDERS = ['3 apples', 'a loaf of bread', '{"order":17,"paid":true}', '2 × tea', 'קפה אחד'];
+const ITEMS = ['apples', 'bread', 'tea', 'coffee'];
+
+/** The order at this seq, as JSON with tags. */
+function order(seq: number, item = ITEMS[seq % ITEMS.length]) {
+  const isPaid = seq % 3 !== 0;
+  const message = JSON.stringify({ order: seq, item, paid: isPaid });
+  return { message, tags: [isPaid ? 'paid' : 'open'] };
+}
+
+function batchOf(orders: readonly ReturnType<typeof order>[]) {
+  return { messages: orders.map(({ message }) => message), tags: orders.map(({ tags }) => tags) };
+}
 
 const SHOTS: Readonly<Record<string, Shot>> = {
   'page-dark': {
-    options: { colorScheme: 'dark' },
-    play: async ({ master }, page) => {
-      await mustAppend(master, { messages: ORDERS });
-      await page.click('#self-check-start');
-      await page.until('.step[data-state="running"]', 'Msg4, w=1');
-      await page.row('Msg4').waitFor();
+    options: { colorScheme: 'dark', viewport: { width: 1280, height: 770 } },
+    play: async ({ master, secondaries, s2 }, page) => {
+      for (const node of secondaries)
+        await setFaults(node, { errorRate: 0.25, errorAfterApplyRate: 0.5 });
+      for (const seq of range(1, 8)) await mustAppend(master, { ...order(seq), w: 'all' });
+      await setFaults(s2, { errorRate: 1 });
+      await page.openNode('s2');
+      await page.compose('Needs all three nodes', 'all', 'waiting');
+      await page.until('[data-retries="s2"]', /retry in [1-9]/);
     },
   },
   'page-phone': {
     options: { viewport: { width: 390, height: 844 }, deviceScaleFactor: 2, isMobile: true },
     play: async ({ master, s2 }, page) => {
-      await mustAppend(master, { messages: [...ORDERS, ...ORDERS], w: 'all' });
-      await setFaults(s2, { delayMs: 600_000 });
+      await mustAppend(master, { ...batchOf(range(1, 10).map((seq) => order(seq))), w: 'all' });
+      await setFaults(s2, { errorRate: 1 });
       await page.compose('for all', 'all', 'waiting');
       await page.compose('for two', 'majority', 'acked');
-      await page.untilStates('for two', 'visible', 'visible', 'buffered');
+      await page.until('[data-retries="s2"]', /retry in [1-9]/);
     },
   },
   'page-search': {
     play: async ({ master }, page) => {
       for (const from of range(0, 9)) {
-        const messages = range(1, 10_000).map((i) => {
-          const seq = from * 10_000 + i;
-          return seq % 12_345 === 0 ? `order ${seq}: a Loaf of bread` : `order ${seq}: apples`;
-        });
-        await mustAppend(master, { messages });
+        const seqs = range(from * 10_000 + 1, (from + 1) * 10_000);
+        const orders = seqs.map((seq) => order(seq, seq % 11_003 === 0 ? 'a loaf' : undefined));
+        await mustAppend(master, batchOf(orders));
       }
+      const consumers = `${master.url}/consumers`;
+      await put(`${consumers}/mailer`, { tags: ['paid'], maxAttempts: 1 });
+      await put(`${consumers}/reminders`, { tags: ['open'] });
+      const pull = (body: object) => post(`${consumers}/mailer/pull`, body, { prefer: 'wait=30' });
+      const [first] = (await pull({ max: 20 })).body.messages;
+      await pull({ max: 0, nack: [{ id: first.id, error: 'no such mailbox' }] });
+      await page.click('#consumers-toggle');
+      await page.button('1 dead letter of mailer').waitFor();
       await page.enter('#search', 'loaf');
-      await page.button('Show all messages').waitFor();
+      await page.until('#found', '9 messages found.');
     },
   },
 };
@@ -61,7 +82,9 @@ after(quit);
 for (const [name, { options, play }] of Object.entries(SHOTS)) {
   const path = `${folder ?? 'docs'}/${name}.png`;
   it(path, { skip }, async (t) => {
-    const cluster = await startCluster(t, { master: { FAULT_INJECTION: true } });
+    const cluster = await startCluster(t, {
+      master: { FAULT_INJECTION: true, STARTED_BY: 'make', HEARTBEAT_TIMEOUT_MS: 5000 },
+    });
     const viewport = { width: 1280, height: 720 };
     const page = logPage(
       await (await launch()).newPage({ viewport, reducedMotion: 'reduce', ...options }),
@@ -71,7 +94,9 @@ for (const [name, { options, play }] of Object.entries(SHOTS)) {
     await play(cluster, page);
     // The pointer and the caret would be visible.
     await page.evaluate('document.activeElement.blur()');
-    await page.screenshot({ path, fullPage: folder !== undefined });
+    await page.mouse.move(0, 0);
+    const input = await page.screenshot({ fullPage: folder !== undefined });
+    execFileSync('ffmpeg', ['-v', 'error', '-y', '-i', '-', '-vf', PALETTE, path], { input });
     await page.close();
   });
 }
