@@ -258,11 +258,23 @@ export const DIFFERENCES: readonly Difference[] = [
     failures: (['70c6cdc', '80aa89c', '6d1e352'] as const).flatMap((release) =>
       failuresOf(release, 'test/processes/metrics.test.ts', {
         'GET /metrics > tells of a member what it is, whom it follows, and how often it was elected':
-          /line \d+: deepStrictEqual: expected \[ (.*), ('replicated_log_discarded_.*'replicated_log_read_only'), (.*'replicated_log_role'), (.*) \], got \[ \1, 'replicated_log_block_reads_total', 'replicated_log_damaged_entries', \2, 'replicated_log_repaired_segments_total', \3, 'replicated_log_scrubbed_bytes_total', \4 \]/,
+          /line \d+: deepStrictEqual: expected \[ (.*), ('replicated_log_discarded_.*'replicated_log_read_only'), (.*'replicated_log_role'), (.*), ('replicated_log_start'.*) \], got \[ \1, 'replicated_log_block_reads_total', 'replicated_log_damaged_entries', \2, 'replicated_log_repaired_segments_total', \3, 'replicated_log_scrubbed_bytes_total', \4, 'replicated_log_stale', \5 \]/,
       }),
     ),
-    why: 'Nodes with a disk export four more metrics, and the test forbids any that it does not know.',
+    why: 'Members with a disk export five more metrics, and the test forbids any that it does not know.',
     changelog: 'Four storage metrics',
+  },
+  {
+    failures: (['70c6cdc', '80aa89c', '6d1e352'] as const).flatMap((release) =>
+      failuresOf(release, 'test/processes/metrics.test.ts', {
+        [release === '70c6cdc'
+          ? 'GET /metrics > has the names that alerts and dashboard may use, and no other'
+          : 'GET /metrics > has every metric']:
+          /line \d+: deepStrictEqual: expected \[ (.*), ('replicated_log_start'.*) \], got \[ \1, 'replicated_log_stale', \2 \]/,
+      }),
+    ),
+    why: 'Secondaries export one more metric, and the test forbids any that it does not know.',
+    changelog: '`replicated_log_stale`',
   },
   {
     failures: failuresOf('70c6cdc', 'test/processes/elections-disks.test.ts', {

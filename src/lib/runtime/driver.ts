@@ -234,6 +234,8 @@ export class NodeDriver implements NodePort, NodeEffects {
     const { liveMs } = this.#followed;
     if (this.core.role === 'master' || this.core.masterSilenceMs(this.now()) < liveMs) return null;
     const isRejected = this.joinRejection !== null;
+    // A node without a log has never had a master, and is not ready for that reason.
+    if (this.core.logId === null && !isRejected) return null;
     const reason = isRejected
       ? `the master rejects this node: ${this.joinRejection}`
       : `no contact with a master for more than ${liveMs} ms`;
