@@ -20,6 +20,8 @@ const LONG_TIMEOUTS = { ELECTION_TIMEOUT_MS: 30_000, HEARTBEAT_TIMEOUT_MS: 10_00
 export const frontEnds: Scenario = {
   name: 'front-ends',
   shows: `100-byte appends, w=2, to ${MEMBERS} members and ${READERS} read replicas with ${SHARE} of a core each`,
+  // Throttled nodes take as long to respond in a quick run as in a full one.
+  timeoutFactor: settings.isQuick ? 3 : 1,
   async run({ load }) {
     if (process.getuid?.() !== 0) return { tables: [] };
     const directory = temporaryDirectory(settings.diskDirectory);
