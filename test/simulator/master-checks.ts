@@ -42,6 +42,8 @@ interface PeerRecord {
   incarnations: number;
   /** The length of this master's log that this incarnation has acknowledged. */
   length: number;
+  /** The highest length in any response of the peer, for any log. */
+  highestLength: number;
   /** The time of its last response, in simulation time. */
   respondedAt: number;
   /** The number of consecutive missed heartbeats. */
@@ -143,6 +145,7 @@ export class MasterChecks implements Observer {
     const { leadership } = master;
     const isCounted = leadership !== null && isLogMatched(prepare, response);
     recordReport(reported, response.bootId, isCounted ? response.length : 0, call.incarnations);
+    reported.highestLength = Math.max(reported.highestLength, response.length);
     const isOurs = !hasLog(response) || response.logId === (leadership ?? prepare)?.logId;
     if (isOurs || leadership === null) reported.respondedAt = this.#world.now;
     reported.misses = isOurs && response.nodeId === peer.id ? 0 : Number.POSITIVE_INFINITY;
@@ -185,8 +188,10 @@ export class MasterChecks implements Observer {
     // The logs are not compared until the whole epoch list has arrived, so the length does not
     // count yet.
     const length = part?.hasMore ? 0 : ack.length;
-    if (isOpen)
-      recordReport(this.#peerRecordOf({ master, index }), ack.bootId, length, incarnations);
+    if (!isOpen) return;
+    const reported = this.#peerRecordOf({ master, index });
+    recordReport(reported, ack.bootId, length, incarnations);
+    reported.highestLength = Math.max(reported.highestLength, length);
   }
 
   afterAck({ machine, master, peer }: Call, frame: Frame, ack: Ack, isOpen: boolean): void {
@@ -325,22 +330,27 @@ export class MasterChecks implements Observer {
     must('waits-complete', !isLate, `${id}: a client is waiting past its deadline`);
   }
 
-  /** An acked length never exceeds what was reported, and never decreases within an incarnation. */
+  /**
+   * An acked length never exceeds what was reported, and never decreases within an incarnation. A
+   * recovering or fenced master counts no acks, and shows a length that the peer has reported.
+   */
   #checkAcked(machine: Machine, record: MasterRecord, known: readonly SecondaryHealth[]): void {
     const { id, node } = machine;
     const { hasSeenNewer, wasMisrouted, acked: before } = record;
-    record.acked = record.peers.map(({ peer: other, bootId, length: reportedLength }) => {
+    const isReplicating = node.master?.leadership !== null && node.master?.fencedBy === null;
+    record.acked = record.peers.map((reported) => {
+      const { peer: other, bootId } = reported;
       const { length = 0, nextAttemptInMs } = known.find((health) => health.id === other?.id) ?? {};
       must(
         'acked-length-is-told',
-        length <= reportedLength,
+        length <= (isReplicating ? reported.length : reported.highestLength),
         `${id}: an acked length exceeds the reported length`,
       );
       const isBounded = (nextAttemptInMs ?? 0) <= TIMES.backoffMaxMs;
       must('bounded', isBounded, `${id}: the backoff exceeds its limit`);
       const peer = other?.node;
       const isCurrent = !hasSeenNewer && peer?.bootId === bootId && peer.logId === node.logId;
-      return { bootId: isCurrent ? bootId : '', length };
+      return { bootId: isCurrent && isReplicating ? bootId : '', length };
     });
     for (const [index, { bootId, length }] of record.acked.entries()) {
       const last = before[index];
@@ -378,7 +388,15 @@ export class MasterChecks implements Observer {
 function emptyPeerRecord(): PeerRecord {
   const never = { respondedAt: Number.NEGATIVE_INFINITY, misses: Number.POSITIVE_INFINITY };
   const flags = { wasHealthy: false, wasRecovering: true };
-  return { peer: null, bootId: '', incarnations: 0, length: 0, ...never, ...flags };
+  return {
+    peer: null,
+    bootId: '',
+    incarnations: 0,
+    length: 0,
+    highestLength: 0,
+    ...never,
+    ...flags,
+  };
 }
 
 function healthOf(
