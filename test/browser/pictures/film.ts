@@ -20,6 +20,8 @@ const CAPTION_STYLE = `
     color: #fff; background: #1b2333;
   }`;
 const READ_MS = 2000;
+/** The pause between screenshots. Animations would otherwise double the size of the file. */
+const FRAME_MS = 300;
 /** How long the last frame is shown before the animation loops. */
 const LAST_MS = 3000;
 
@@ -87,12 +89,15 @@ async function caption(page: LogPage, text: string): Promise<void> {
   await sleep(READ_MS);
 }
 
-/** Takes screenshots continuously while the scenario runs. */
+/** Takes screenshots while the scenario runs. */
 async function record(page: LogPage, scenario: () => Promise<void>): Promise<Shot[]> {
   const shots: Shot[] = [];
   let isOver = false;
   const shoot = async () => {
-    while (!isOver) shots.push({ atMs: performance.now(), png: await page.screenshot() });
+    while (!isOver) {
+      shots.push({ atMs: performance.now(), png: await page.screenshot() });
+      await sleep(FRAME_MS);
+    }
   };
   const end = () => {
     isOver = true;
