@@ -20,6 +20,7 @@ describe('unknown values in the web UI', { skip, concurrency: 2 }, () => {
     await page.untilHeader('s2', 'lag ?');
     await page.untilHeader('master', 'no log yet');
     await page.until('#facts', 'length unknown');
+    await page.until('#next', '?');
     await (await page.openNode('s1')).getByText('It has 3 messages; its lag is unknown.').waitFor();
     await page.click('#charts-open');
     await page.until('#panel', /unknown.*s1: unknowns2: unknown/);

@@ -91,6 +91,23 @@ describe('the cluster state in the web UI', () => {
     assert.equal(shownLength({ length: 0, complete: false }), 0);
   });
 
+  it('charts no lag for a complete node before the first ack to a new master', async () => {
+    const load = openPage({ cluster: 'fixed' });
+    const { applyHealth } = await load('data/cluster.js');
+    const { takeSample, samples } = await load('data/samples.js');
+    const quorum = { required: 2, available: 2, nodes: 2 };
+    for (const length of [4, 0, 5]) {
+      const peer = { status: 'Healthy', lastSeenMsAgo: 0, complete: true, length, lag: 5 - length };
+      const secondaries = [{ ...SECONDARY, ...peer }];
+      applyHealth(healthOf({ ...LOG, nodeId: 'master', quorum, waiting: 0, secondaries }));
+      takeSample();
+    }
+    assert.deepEqual(
+      samples.map(({ lags }) => lags),
+      [{ a: 1 }, { a: 1 }, { a: 0 }],
+    );
+  });
+
   it('discards the buffer positions recorded under a previous master', async () => {
     const { page, hear: reportHealth } = await open('elected');
     const quorum = { required: 2, available: 2, nodes: 3 };

@@ -17,6 +17,7 @@ interface Modules {
   'data/appends.js': typeof import('../../../src/lib/ui/data/appends.js');
   'data/cluster.js': typeof import('../../../src/lib/ui/data/cluster.js');
   'data/json-tokens.js': typeof import('../../../src/lib/ui/data/json-tokens.js');
+  'data/samples.js': typeof import('../../../src/lib/ui/data/samples.js');
   'data/search.js': typeof import('../../../src/lib/ui/data/search.js');
   'data/message-cache.js': typeof import('../../../src/lib/ui/data/message-cache.js');
   'data/tag-filter.js': typeof import('../../../src/lib/ui/data/tag-filter.js');

@@ -3,7 +3,7 @@
  * this tab.
  */
 
-import { health, isConnected, isLengthKnown, isUnreachable, peersOf } from './cluster.js';
+import { health, isConnected, isLengthKnown, nodeViews } from './cluster.js';
 
 export const WINDOW_MS = 180_000;
 const LATENCIES_MAX = 2000;
@@ -39,10 +39,13 @@ export function takeSample() {
     length !== undefined && last?.length !== undefined && length >= last.length
       ? (1000 * (length - last.length)) / (atMs - last.atMs)
       : undefined;
-  const reported = peersOf(health).filter(
-    (peer) => isKnown && !isUnreachable(peer) && peer.lastSeenMsAgo !== null,
+  // The lag in `/health` is the whole log until a new master has the node's first ack.
+  const reported = nodeViews().filter(
+    ({ peer, isUnreachable }) => isKnown && !isUnreachable && peer && peer.lastSeenMsAgo !== null,
   );
-  const lags = Object.fromEntries(reported.map(({ id, lag }) => [id, lag]));
+  const lags = Object.fromEntries(
+    reported.map(({ id, progress }) => [id, Math.max(0, (length ?? 0) - progress.visible)]),
+  );
   samples.push({ atMs, length, appendsPerSecond, lags });
   while (atMs - samples[0].atMs > WINDOW_MS) samples.shift();
 }

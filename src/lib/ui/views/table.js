@@ -130,7 +130,7 @@ function showTable() {
   const length = health.length;
   // The column is as wide as the longest seq.
   byId('log').style.setProperty('--seq-length', String(number(length + 1).length));
-  setText(byId('next'), number(length + 1));
+  setText(byId('next'), health?.status === 'recovering' ? '?' : number(length + 1));
   byId('latest').hidden = isFollowing || activeSearch !== null;
   setText(byId('latest'), `↓ Jump to latest, ${number(length)}`);
   readRows(first, end).catch(() => {});
