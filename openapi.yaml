@@ -3474,16 +3474,16 @@ components:
         nextAttemptInMs: { $ref: '#/components/schemas/CountOrNull' }
         lastError: { type: [string, 'null'] }
         failedDeliveries:
-          description: The number of failed attempts since this master took over; absent while 0
+          description: The number of failed attempts that left entries undelivered, since this master took over; absent while 0
           $ref: '#/components/schemas/Count'
         lastFailure:
-          description: The last failed attempt, also after its retry has succeeded; absent before the first
+          description: The last failed delivery, also after its retry has succeeded; absent before the first
           type: object
-          required: [reason, backoffMs]
+          required: [reason, from, to, backoffMs]
           properties:
             reason: { type: string }
             from:
-              description: The first seq that was left for the retry; absent, like `to`, if there was none
+              description: The first seq that was left for the retry
               $ref: '#/components/schemas/Position'
             to: { $ref: '#/components/schemas/Position' }
             backoffMs:

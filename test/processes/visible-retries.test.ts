@@ -12,7 +12,7 @@ describe("a secondary in the master's /health", () => {
     await setFaults(s2, { errorAfterApplyRate: 1 });
     await mustAppend(master, { message: 'two', w: 3 });
     const failuresLogged = () =>
-      master.events('replication-failed').filter(({ secondary }) => secondary === 's2');
+      master.events('replication-failed').filter(({ secondary, seq }) => secondary === 's2' && seq);
     const [healthy, faulty] = await waitFor('the duplicate to be reported', async () => {
       const { secondaries } = await health(master);
       const { duplicates, failures, failedDeliveries } = secondaries[1];

@@ -519,6 +519,13 @@ describe('Master: health', () => {
     harness.at(1000).expectPeer('s2', { nextAttemptInMs: 0 });
   });
 
+  it('counts no failed delivery when an idle stream breaks', () => {
+    const harness = new MasterHarness().allUp().append('a').ack('s1', 1).fail('s1');
+    const [{ failures, failedDeliveries, lastFailure } = assert.fail()] =
+      harness.master.secondaries(0);
+    assert.deepEqual([failures, failedDeliveries, lastFailure], [1, undefined, undefined]);
+  });
+
   it('reports how many duplicates a secondary had dropped at its last heartbeat', () => {
     const harness = withHeartbeats().append('a');
     harness.tick(1000).beat('s1', 1, { duplicates: 2 }).expectPeer('s1', { duplicates: 2 });

@@ -489,7 +489,7 @@ export class Peer {
 
   health(now: number): SecondaryHealth {
     const length = this.#length;
-    const { totalFailures, lastFailure } = this.#retry;
+    const { failedDeliveries, lastFailure } = this.#retry;
     const attemptInMs = Math.max(0, Math.round(this.#attemptAt() - now));
     return {
       id: this.id,
@@ -504,7 +504,7 @@ export class Peer {
       failures: this.#retry.failures,
       nextAttemptInMs: Number.isFinite(attemptInMs) ? attemptInMs : null,
       lastError: this.#lastError,
-      ...(lastFailure && { failedDeliveries: totalFailures, lastFailure }),
+      ...(lastFailure && { failedDeliveries, lastFailure }),
       ...(this.#duplicates > 0 && { duplicates: this.#duplicates }),
     };
   }

@@ -6,6 +6,8 @@ import { type LogEvent, seqFields } from '../rejection.ts';
 import { backoffMs } from './backoff.ts';
 import type { DeliveryFailure } from './secondary-health.ts';
 
+type SeqRange = Pick<DeliveryFailure, 'from' | 'to'>;
+
 /**
  * A warning is logged after this many consecutive streams time out without an ack while heartbeats
  * succeed.
@@ -22,9 +24,9 @@ export class RetryState {
   readonly #logEvent: (event: LogEvent) => void;
   /** The number of consecutive failed attempts. */
   failures = 0;
-  /** The number of all failed attempts. */
-  totalFailures = 0;
-  /** The last failed attempt, kept after a retry has succeeded; null before the first. */
+  /** The number of all failed attempts that left entries undelivered. */
+  failedDeliveries = 0;
+  /** The last of them, kept after a retry has succeeded; null before the first. */
   lastFailure: DeliveryFailure | null = null;
   /** When the next attempt may start, in ms; 0 for immediately. */
   retryAt = 0;
@@ -48,15 +50,18 @@ export class RetryState {
    * Records a failed attempt, and schedules the next one after `delayMs`.
    * @param undelivered the seqs that the retry will send; none if `to` is below `from`
    */
-  failed(reason: string, now: number, delayMs: number, undelivered = { from: 1, to: 0 }): void {
+  failed(reason: string, now: number, delayMs: number, undelivered: SeqRange): void {
     const { from, to } = undelivered;
     this.failures += 1;
-    this.totalFailures += 1;
     this.lastError = reason;
     this.retryAt = now + delayMs;
     const { failures } = this;
     const retryInMs = Math.round(delayMs);
-    this.lastFailure = { reason, ...(from <= to && { from, to }), backoffMs: retryInMs };
+    // An idle stream that breaks is no failed delivery.
+    if (from <= to) {
+      this.failedDeliveries += 1;
+      this.lastFailure = { reason, from, to, backoffMs: retryInMs };
+    }
     this.#logEvent({
       level: failures === 1 ? 'warn' : 'debug',
       event: 'replication-failed',

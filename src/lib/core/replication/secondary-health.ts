@@ -4,12 +4,12 @@
  */
 import type { Status } from './failure-detector.ts';
 
-/** A failed replication attempt. */
+/** A failed replication attempt that left entries undelivered. */
 export interface DeliveryFailure {
   readonly reason: string;
-  /** The seqs that were left for the retry; absent if there were none. */
-  readonly from?: number;
-  readonly to?: number;
+  /** The seqs that were left for the retry. */
+  readonly from: number;
+  readonly to: number;
   /** The delay until the retry, in ms. */
   readonly backoffMs: number;
 }
@@ -42,9 +42,9 @@ export interface SecondaryHealth {
   readonly failures: number;
   readonly nextAttemptInMs: number | null;
   readonly lastError: string | null;
-  /** The number of failed attempts since this master took over; absent while 0. */
+  /** The number of failed deliveries since this master took over; absent while 0. */
   readonly failedDeliveries?: number;
-  /** The last failed attempt, also after its retry has succeeded; absent before the first. */
+  /** The last failed delivery, also after its retry has succeeded; absent before the first. */
   readonly lastFailure?: DeliveryFailure;
   /**
    * The number of entries that the node has dropped as duplicates since it started, as of its last

@@ -32,10 +32,10 @@ function createRetryLine(id) {
 /** @param {SecondaryHealth} peer */
 function lastFailureText({ lastFailure, lastSeenMsAgo }) {
   if (lastFailure === undefined) return '';
-  const { reason, from, to = from, backoffMs } = lastFailure;
-  const range = to === undefined || to === from ? '' : `–${number(to)}`;
+  const { reason, from, to, backoffMs } = lastFailure;
+  const range = to === from ? '' : `–${number(to)}`;
   // The master does not know which seqs a node lacks until the node has responded.
-  const seqs = from === undefined || lastSeenMsAgo === null ? '' : `seq ${number(from)}${range}, `;
+  const seqs = lastSeenMsAgo === null ? '' : `seq ${number(from)}${range}, `;
   return `Last failure (${seqs}backoff ${duration(backoffMs)}): ${explainError(shortened(reason, 140))}`;
 }
 
