@@ -3479,9 +3479,9 @@ components:
         lastFailure:
           description: The last failed delivery, also after its retry has succeeded; absent before the first
           type: object
-          required: [reason, from, to, backoffMs]
+          required: [error, from, to, backoffMs]
           properties:
-            reason: { type: string }
+            error: { type: string }
             from:
               description: The first seq that was left for the retry
               $ref: '#/components/schemas/Position'

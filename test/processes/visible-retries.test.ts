@@ -21,7 +21,7 @@ describe("a secondary in the master's /health", () => {
     });
     const { reason, retryInMs, seq } = failuresLogged().at(-1) ?? assert.fail();
     assert.equal(seq, 2);
-    assert.deepEqual(faulty.lastFailure, { reason, from: 2, to: 2, backoffMs: retryInMs });
+    assert.deepEqual(faulty.lastFailure, { error: reason, from: 2, to: 2, backoffMs: retryInMs });
     assert.equal(healthy.duplicates, undefined);
   });
 

@@ -513,7 +513,7 @@ describe('Master: health', () => {
     const s2: SecondaryHealth = {
       ...{ id: 's2', url: 'http://s2:1', ...common, length: 0, sent: 0, lag: 3 },
       ...{ lastSeenMsAgo: 50, failures: 1, nextAttemptInMs: 15, lastError: 'reset' },
-      ...{ failedDeliveries: 1, lastFailure: { reason: 'reset', from: 1, to: 3, backoffMs: 25 } },
+      ...{ failedDeliveries: 1, lastFailure: { error: 'reset', from: 1, to: 3, backoffMs: 25 } },
     };
     assert.deepEqual(harness.master.secondaries(50), [s1, s2]);
     harness.at(1000).expectPeer('s2', { nextAttemptInMs: 0 });

@@ -60,7 +60,7 @@ export class RetryState {
     // An idle stream that breaks is no failed delivery.
     if (from <= to) {
       this.failedDeliveries += 1;
-      this.lastFailure = { reason, from, to, backoffMs: retryInMs };
+      this.lastFailure = { error: reason, from, to, backoffMs: retryInMs };
     }
     this.#logEvent({
       level: failures === 1 ? 'warn' : 'debug',

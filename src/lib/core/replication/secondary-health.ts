@@ -6,7 +6,8 @@ import type { Status } from './failure-detector.ts';
 
 /** A failed replication attempt that left entries undelivered. */
 export interface DeliveryFailure {
-  readonly reason: string;
+  /** Not named `reason`, because scripts search `/health` for the node's own `reason`. */
+  readonly error: string;
   /** The seqs that were left for the retry. */
   readonly from: number;
   readonly to: number;

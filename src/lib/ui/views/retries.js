@@ -32,11 +32,11 @@ function createRetryLine(id) {
 /** @param {SecondaryHealth} peer */
 function lastFailureText({ lastFailure, lastSeenMsAgo }) {
   if (lastFailure === undefined) return '';
-  const { reason, from, to, backoffMs } = lastFailure;
+  const { error, from, to, backoffMs } = lastFailure;
   const range = to === from ? '' : `–${number(to)}`;
   // The master does not know which seqs a node lacks until the node has responded.
   const seqs = lastSeenMsAgo === null ? '' : `seq ${number(from)}${range}, `;
-  return `Last failure (${seqs}backoff ${duration(backoffMs)}): ${explainError(shortened(reason, 140))}`;
+  return `Last failure (${seqs}backoff ${duration(backoffMs)}): ${explainError(shortened(error, 140))}`;
 }
 
 /** The remaining backoff in ms; 0 if none runs. @param {SecondaryHealth} peer */
