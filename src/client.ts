@@ -4,6 +4,16 @@
  * among its nodes and sends every append with an idempotency key, so retries never duplicate a
  * message. Reads and tails fail over to another node.
  */
+
+import { type HandoverOptions, handOver, type Successor } from './lib/client/admin/handover.ts';
+import type { Health } from './lib/client/admin/health.ts';
+import {
+  type ChangedMembers,
+  type ChangeOptions,
+  changeMembers,
+  type MemberList,
+  readMembers,
+} from './lib/client/admin/members.ts';
 import { AppendQueue } from './lib/client/append/append-queue.ts';
 import type { Retry } from './lib/client/backoff.ts';
 import { CancelScope } from './lib/client/cancel-scope.ts';
@@ -20,17 +30,6 @@ import type {
 import { consume } from './lib/client/consume/worker.ts';
 import { type DecideOptions, type Decider, decide } from './lib/client/decide.ts';
 import { OtherLogError } from './lib/client/errors.ts';
-import { type HandoverOptions, handOver, type Successor } from './lib/client/handover.ts';
-import type { Health } from './lib/client/health.ts';
-import { retryUntilAcked } from './lib/client/master-retry.ts';
-import {
-  type ChangedMembers,
-  type ChangeOptions,
-  changeMembers,
-  type MemberList,
-  readMembers,
-} from './lib/client/members.ts';
-import { NodePool, urlOfNode } from './lib/client/node-pool.ts';
 import {
   type AppendOptions,
   type CallOptions,
@@ -38,8 +37,8 @@ import {
   type ConcernOptions,
   type EntryOptions,
   type ReadOptions,
-  rangeOf,
   requireWaitMs,
+  resolveRange,
   type TailOptions,
   type TrimOptions,
   type WaitOptions,
@@ -51,22 +50,42 @@ import {
   readFromAny,
   readOne,
   readPage,
-} from './lib/client/read-failover.ts';
+} from './lib/client/read/read-failover.ts';
+import { snapshotReadOptions, snapshotTailOptions } from './lib/client/read/snapshot.ts';
+import { followEntries } from './lib/client/read/tail.ts';
 import {
-  ackStatusOf,
   type Entry,
   type HeldEntry,
   type LogReset,
+  pickAckStatus,
   type Receipt,
   readHeldEntry,
   type TailEntry,
   type WriteConcern,
 } from './lib/client/responses.ts';
-import { snapshotReadOptions, snapshotTailOptions } from './lib/client/snapshot.ts';
-import { followEntries } from './lib/client/tail.ts';
+import { retryUntilAcked } from './lib/client/routing/master-retry.ts';
+import { NodePool, urlOfNode } from './lib/client/routing/node-pool.ts';
 import { Transport } from './lib/client/transport.ts';
 import { READ_WAIT_MS, TAIL_COMMENT_MS } from './lib/http/limits.ts';
 
+// Users also construct these types in their tests, so any new field must be optional.
+export type { HandoverOptions, Successor } from './lib/client/admin/handover.ts';
+export type {
+  CandidateHealth,
+  DamagedRange,
+  Health,
+  KnownMaster,
+  MasterHealth,
+  Member,
+  ReaderHealth,
+  SecondaryHealth,
+} from './lib/client/admin/health.ts';
+export type {
+  ChangedMembers,
+  ChangeOptions,
+  ListedMember,
+  MemberList,
+} from './lib/client/admin/members.ts';
 export type {
   ConsumeOptions,
   ConsumerInfo,
@@ -85,24 +104,6 @@ export {
   ProblemError,
   TrimmedError,
 } from './lib/client/errors.ts';
-// Users also construct these types in their tests, so any new field must be optional.
-export type { HandoverOptions, Successor } from './lib/client/handover.ts';
-export type {
-  CandidateHealth,
-  DamagedRange,
-  Health,
-  KnownMaster,
-  MasterHealth,
-  Member,
-  ReaderHealth,
-  SecondaryHealth,
-} from './lib/client/health.ts';
-export type {
-  ChangedMembers,
-  ChangeOptions,
-  ListedMember,
-  MemberList,
-} from './lib/client/members.ts';
 export type {
   AppendOptions,
   CallOptions,
@@ -236,7 +237,7 @@ export class ReplicatedLogClient {
   async read(options: ReadOptions = {}): Promise<Page> {
     const snapshot = snapshotReadOptions(options);
     return this.#withScope(snapshot.signal, (scope) =>
-      readPage(this.#transport, this.#nodes, scope, rangeOf(snapshot, this.#written)),
+      readPage(this.#transport, this.#nodes, scope, resolveRange(snapshot, this.#written)),
     );
   }
 
@@ -252,7 +253,7 @@ export class ReplicatedLogClient {
   async *#readAll(options: ReadOptions): AsyncGenerator<Entry, void> {
     const scope = this.#newScope(options.signal);
     try {
-      yield* readEntries(this.#transport, this.#nodes, scope, rangeOf(options, this.#written));
+      yield* readEntries(this.#transport, this.#nodes, scope, resolveRange(options, this.#written));
     } catch (error) {
       throw this.#noteError(error);
     } finally {
@@ -404,7 +405,7 @@ export class ReplicatedLogClient {
       headers: logId === null ? {} : { 'log-id': logId },
     } as const;
     const read = ({ start }: { start: number }, { status }: Response) => {
-      return { start, status: ackStatusOf(status) };
+      return { start, status: pickAckStatus(status) };
     };
     const { start } = await this.#withScope(options.signal, (scope) =>
       retryUntilAcked(this.#transport, this.#nodes, scope, request, read, Number.POSITIVE_INFINITY),

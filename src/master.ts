@@ -1,7 +1,7 @@
 /**
  * Entry point of a master. With `MEMBERS`, it runs a member of a cluster that elects its master.
  */
-import { requireNode } from './lib/runtime/node-version.ts';
+import { requireNode } from './lib/runtime/process/node-version.ts';
 
 requireNode();
 // Imported after the version check, because an older Node cannot parse it.

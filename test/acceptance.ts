@@ -10,10 +10,10 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { ReplicatedLogClient } from '../src/client.ts';
-import { compose } from './chaos/engine.ts';
+import { compose } from './chaos/clusters/engine.ts';
 import { dockerIfAvailable } from './failover/check.ts';
-import { type NodeProcess, startMaster, startSecondary } from './support/cluster.ts';
-import { freePort } from './support/port.ts';
+import { type NodeProcess, startMaster, startSecondary } from './support/nodes/cluster.ts';
+import { freePort } from './support/nodes/port.ts';
 import { choiceIn } from './support/settings.ts';
 import { waitFor } from './support/wait.ts';
 

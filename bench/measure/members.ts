@@ -1,7 +1,7 @@
 /** Starts a disk-backed cluster with elections, whose members can be restarted. */
 import { join } from 'node:path';
 import { type Health, ReplicatedLogClient } from '../../src/client.ts';
-import { freePort } from '../../test/support/port.ts';
+import { freePort } from '../../test/support/nodes/port.ts';
 import { type Environment, type ServerProcess, startScript, until } from './processes.ts';
 
 export interface Member {

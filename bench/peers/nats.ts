@@ -2,7 +2,7 @@
  * NATS JetStream: three servers and an in-memory stream with three replicas. The load goes to the
  * stream leader.
  */
-import { freePort } from '../../test/support/port.ts';
+import { freePort } from '../../test/support/nodes/port.ts';
 import { NatsProtocol } from '../load/nats.ts';
 import { sendOnce } from '../load/send-once.ts';
 import { temporaryDirectory } from '../measure/cleanup.ts';

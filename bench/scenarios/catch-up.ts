@@ -1,5 +1,5 @@
 /** Catch-up of an empty secondary on a large log: its duration, and its effect on appends. */
-import { freePort } from '../../test/support/port.ts';
+import { freePort } from '../../test/support/nodes/port.ts';
 import { type Arrival, arrival, arrivalRow, arrivalTable } from '../measure/arrival.ts';
 import { fill, health, startMaster, startSecondary, untilStatus } from '../measure/cluster.ts';
 import type { Slice } from '../measure/load.ts';

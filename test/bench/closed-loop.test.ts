@@ -9,7 +9,7 @@ import { Latencies } from '../../bench/load/latencies.ts';
 import { HttpProtocol } from '../../bench/load/protocol.ts';
 import { sendOnce } from '../../bench/load/send-once.ts';
 import { listen } from '../lib/http/listen.ts';
-import { Authority } from '../support/certificates.ts';
+import { Authority } from '../support/http/certificates.ts';
 import { waitFor } from '../support/wait.ts';
 
 const newProtocol = () => new HttpProtocol('GET / HTTP/1.1\r\nHost: x\r\n\r\n');

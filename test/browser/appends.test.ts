@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import type { Route } from 'playwright-core';
-import { append, mustAppend } from '../support/client.ts';
+import { append, mustAppend } from '../support/http/client.ts';
 import {
   FAST,
   startCluster,
@@ -9,8 +9,8 @@ import {
   startMaster,
   startRecovered,
   startSecondary,
-} from '../support/local.ts';
-import { freePort } from '../support/port.ts';
+} from '../support/nodes/local.ts';
+import { freePort } from '../support/nodes/port.ts';
 import { browserTest, open, skip } from './browser.ts';
 
 describe('appends from the web UI', { skip, concurrency: 2 }, () => {

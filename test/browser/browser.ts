@@ -12,8 +12,8 @@ import {
   type Page,
   type Request,
 } from 'playwright-core';
-import { atEnd } from '../support/at-end.ts';
-import { responseValidator } from '../support/response-validation.ts';
+import { atEnd } from '../runner/at-end.ts';
+import { responseValidator } from '../support/http/response-validation.ts';
 import { DEADLINE_MS } from '../support/wait.ts';
 import { logPage } from './page.ts';
 

@@ -5,8 +5,8 @@ import { fileURLToPath } from 'node:url';
 import type { Page } from 'playwright-core';
 import { startGateway } from '../streams/gateway.ts';
 import { CommandRun } from '../support/command.ts';
-import { startCluster } from '../support/local.ts';
-import { freePort } from '../support/port.ts';
+import { startCluster } from '../support/nodes/local.ts';
+import { freePort } from '../support/nodes/port.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import { launch, skip } from './browser.ts';
 

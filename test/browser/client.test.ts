@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import { startCluster } from '../support/cluster.ts';
+import { startCluster } from '../support/nodes/cluster.ts';
 import { waitFor } from '../support/wait.ts';
 import { browserTest, open, skip } from './browser.ts';
 import { startByPath } from './proxy.ts';

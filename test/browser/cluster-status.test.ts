@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { mustAppend, put, request } from '../support/client.ts';
-import * as processes from '../support/cluster.ts';
-import { FAST, type RunningNode, startCluster, startRecovered } from '../support/local.ts';
+import { mustAppend, put, request } from '../support/http/client.ts';
+import * as processes from '../support/nodes/cluster.ts';
+import { FAST, type RunningNode, startCluster, startRecovered } from '../support/nodes/local.ts';
 import { waitFor } from '../support/wait.ts';
 import { browserTest, MOCKED, open, skip } from './browser.ts';
 

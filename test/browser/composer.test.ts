@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { describe } from 'node:test';
 import type { Route } from 'playwright-core';
-import { messages, mustAppend } from '../support/client.ts';
-import { startCluster } from '../support/local.ts';
+import { messages, mustAppend } from '../support/http/client.ts';
+import { startCluster } from '../support/nodes/local.ts';
 import { waitFor } from '../support/wait.ts';
 import { browserTest, open, skip } from './browser.ts';
 

@@ -1,8 +1,8 @@
 /** Consumers in the web UI: their figures, their dead letters, and when they are polled. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { assertStatus, mustAppend, post, put } from '../support/client.ts';
-import { startCluster } from '../support/local.ts';
+import { assertStatus, mustAppend, post, put } from '../support/http/client.ts';
+import { startCluster } from '../support/nodes/local.ts';
 import { waitFor } from '../support/wait.ts';
 import { assertAccessible } from './axe.ts';
 import { browserTest, MOCKED, open, skip } from './browser.ts';

@@ -1,7 +1,7 @@
 /** Cross-origin requests from one member's web UI to another member. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { type Member, startMembers } from '../support/members.ts';
+import { type Member, startMembers } from '../support/nodes/members.ts';
 import { launch, skip } from './browser.ts';
 
 /**

@@ -1,8 +1,8 @@
 /** A native `EventSource` on the log, while its node is killed and restarts empty. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { health, mustAppend, put } from '../support/client.ts';
-import { startCluster, startSecondary } from '../support/local.ts';
+import { health, mustAppend, put } from '../support/http/client.ts';
+import { startCluster, startSecondary } from '../support/nodes/local.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
 import { browserTest, open, skip } from './browser.ts';

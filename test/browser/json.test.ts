@@ -1,8 +1,8 @@
 /** JSON messages in the web UI: shown as stored, in a monospace font with syntax colours. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { mustAppend } from '../support/client.ts';
-import { startCluster } from '../support/local.ts';
+import { mustAppend } from '../support/http/client.ts';
+import { startCluster } from '../support/nodes/local.ts';
 import { assertAccessible } from './axe.ts';
 import { browserTest, open, skip } from './browser.ts';
 

@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { describe, type TestContext } from 'node:test';
-import { health, mustAppend, request } from '../support/client.ts';
-import { type Member, startMembers } from '../support/members.ts';
+import { health, mustAppend, request } from '../support/http/client.ts';
+import { type Member, startMembers } from '../support/nodes/members.ts';
 import { waitFor } from '../support/wait.ts';
 import { browserTest, open, skip } from './browser.ts';
 import type { LogPage } from './page.ts';

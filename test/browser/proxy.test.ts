@@ -1,8 +1,8 @@
 /** The web UI behind a reverse proxy that adds a path prefix. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { mustAppend } from '../support/client.ts';
-import { startCluster } from '../support/cluster.ts';
+import { mustAppend } from '../support/http/client.ts';
+import { startCluster } from '../support/nodes/cluster.ts';
 import { browserTest, open, skip } from './browser.ts';
 import { startByPath } from './proxy.ts';
 

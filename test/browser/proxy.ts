@@ -1,6 +1,6 @@
 /** A reverse proxy that serves each node under a path prefix, as a web app's server would. */
 import type { TestContext } from 'node:test';
-import { startProxy } from '../support/http-proxy.ts';
+import { startProxy } from '../support/http/http-proxy.ts';
 import { MOCKED } from './browser.ts';
 
 /** Forwards `/NAME/...` to the node with that name, and serves `page` at `/`. */

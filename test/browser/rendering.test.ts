@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { mustAppend } from '../support/client.ts';
-import { startCluster } from '../support/local.ts';
+import { mustAppend } from '../support/http/client.ts';
+import { startCluster } from '../support/nodes/local.ts';
 import { waitFor } from '../support/wait.ts';
 import { browserTest, open, skip } from './browser.ts';
 

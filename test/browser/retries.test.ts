@@ -1,8 +1,8 @@
 /** Failed deliveries, the backoff and dropped duplicates in the web UI. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { health, mustAppend, setFaults } from '../support/client.ts';
-import { startCluster } from '../support/local.ts';
+import { health, mustAppend, setFaults } from '../support/http/client.ts';
+import { startCluster } from '../support/nodes/local.ts';
 import { waitFor } from '../support/wait.ts';
 import { assertAccessible } from './axe.ts';
 import { browserTest, open, skip } from './browser.ts';

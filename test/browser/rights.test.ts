@@ -1,8 +1,8 @@
 /** The append form and the dead letters with a token that lacks a right. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { assertStatus, mustAppend, post, put } from '../support/client.ts';
-import { startCluster } from '../support/local.ts';
+import { assertStatus, mustAppend, post, put } from '../support/http/client.ts';
+import { startCluster } from '../support/nodes/local.ts';
 import { browserTest, open, skip } from './browser.ts';
 
 const TOKENS = { API_TOKEN: 'may-all', APPEND_TOKEN: 'may-append', READ_TOKEN: 'may-read' };

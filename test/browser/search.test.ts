@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import type { Route } from 'playwright-core';
-import { mustAppend } from '../support/client.ts';
-import { startCluster } from '../support/local.ts';
+import { mustAppend } from '../support/http/client.ts';
+import { startCluster } from '../support/nodes/local.ts';
 import { waitFor } from '../support/wait.ts';
 import { browserTest, MOCKED, open, skip } from './browser.ts';
 import type { LogPage } from './page.ts';

@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { mustAppend } from '../support/client.ts';
-import { startCluster, startSecondary } from '../support/local.ts';
+import { mustAppend } from '../support/http/client.ts';
+import { startCluster, startSecondary } from '../support/nodes/local.ts';
 import { assertAccessible } from './axe.ts';
 import { browserTest, open, skip } from './browser.ts';
 

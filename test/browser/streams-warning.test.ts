@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { startGateway } from '../streams/gateway.ts';
-import { messages } from '../support/client.ts';
-import { startCluster } from '../support/local.ts';
+import { messages } from '../support/http/client.ts';
+import { startCluster } from '../support/nodes/local.ts';
 import { browserTest, open, skip } from './browser.ts';
 import type { LogPage } from './page.ts';
 

@@ -1,8 +1,8 @@
 /** The message table: following the tail, navigation and search. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { health, mustAppend } from '../support/client.ts';
-import { startCluster } from '../support/local.ts';
+import { health, mustAppend } from '../support/http/client.ts';
+import { startCluster } from '../support/nodes/local.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
 import { browserTest, MOCKED, open, skip } from './browser.ts';

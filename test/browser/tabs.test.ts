@@ -1,8 +1,8 @@
 /** Many tabs in one browser, which allows only six connections per node. */
 import { describe, type TestContext } from 'node:test';
 import type { Request } from 'playwright-core';
-import { mustAppend } from '../support/client.ts';
-import { startCluster, startDegraded, startSecondary } from '../support/local.ts';
+import { mustAppend } from '../support/http/client.ts';
+import { startCluster, startDegraded, startSecondary } from '../support/nodes/local.ts';
 import { waitFor } from '../support/wait.ts';
 import { browserTest, open, skip } from './browser.ts';
 import type { LogPage } from './page.ts';

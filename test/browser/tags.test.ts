@@ -1,8 +1,8 @@
 /** Tags in the web UI: on rows, as a filter, in the URL and in the append form. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { mustAppend, request } from '../support/client.ts';
-import { startCluster } from '../support/local.ts';
+import { mustAppend, request } from '../support/http/client.ts';
+import { startCluster } from '../support/nodes/local.ts';
 import { range } from '../support/range.ts';
 import { browserTest, open, skip } from './browser.ts';
 

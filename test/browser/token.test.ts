@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { describe, type TestContext } from 'node:test';
-import { health, mustAppend } from '../support/client.ts';
+import { health, mustAppend } from '../support/http/client.ts';
 import {
   FAST,
   startCluster,
   startMaster,
   startRecovered,
   startSecondary,
-} from '../support/cluster.ts';
+} from '../support/nodes/cluster.ts';
 import { waitFor } from '../support/wait.ts';
 import { browserTest, MOCKED, open, skip } from './browser.ts';
 import type { LogPage } from './page.ts';

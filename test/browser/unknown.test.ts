@@ -1,8 +1,8 @@
 /** The web UI shows a value that it does not know as unknown, never as zero or empty. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { mustAppend } from '../support/client.ts';
-import { FAST, startCluster, startDegraded, startMaster } from '../support/cluster.ts';
+import { mustAppend } from '../support/http/client.ts';
+import { FAST, startCluster, startDegraded, startMaster } from '../support/nodes/cluster.ts';
 import { browserTest, open, skip } from './browser.ts';
 
 const NODE_DOWN = { tolerated: /ERR_|Failed to load|CORS/ };

@@ -4,7 +4,7 @@
  * file. All times are in ms, from one clock.
  */
 
-import { type Mode, RETAIN_MESSAGES } from './cluster-kinds.ts';
+import { type Mode, RETAIN_MESSAGES } from './clusters/cluster-kinds.ts';
 import type { JsonResponse } from './http.ts';
 
 export type WriteConcern = number | 'majority' | 'all';

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { Agent, type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Health, ReplicatedLogClient } from '../../src/client.ts';
-import { TOKEN } from './cluster-kinds.ts';
+import { TOKEN } from './clusters/cluster-kinds.ts';
 
 export interface JsonResponse {
   readonly status: number;

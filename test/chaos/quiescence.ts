@@ -4,8 +4,8 @@
  * operator would repair them.
  */
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
+import type { NodeControl } from './faults/node-control.ts';
 import { call, type Health, healthOf } from './http.ts';
-import type { NodeControl } from './node-control.ts';
 
 /** Aborts the run because a deadline was missed. `name` becomes the name of the finding. */
 export class LivenessError extends Error {

@@ -2,8 +2,8 @@
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { coverage, epochsIn, finalLog } from './checker.ts';
 import type { Append, Finding, History } from './history.ts';
+import { coverage, epochsIn, finalLog } from './rules/checker.ts';
 
 /** The maximum number of findings printed per name. */
 const PRINTED_MAX = 5;

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { describe, it } from 'node:test';
-import { messages, setFaults } from '../support/client.ts';
-import { startCluster } from '../support/local.ts';
+import { messages, setFaults } from '../support/http/client.ts';
+import { startCluster } from '../support/nodes/local.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
 import {

@@ -16,9 +16,9 @@ import {
   type ReplicatedLogClient,
 } from '../../src/client.ts';
 import { Dice, seeds } from '../lib/support.ts';
-import { type HasUrl, messages, setFaults } from '../support/client.ts';
-import { startCluster } from '../support/local.ts';
-import { startMembers } from '../support/members.ts';
+import { type HasUrl, messages, setFaults } from '../support/http/client.ts';
+import { startCluster } from '../support/nodes/local.ts';
+import { startMembers } from '../support/nodes/members.ts';
 import { range } from '../support/range.ts';
 import { DEADLINE_MS } from '../support/wait.ts';
 import { type Fault, type ProxyRules, startLossyProxy } from './lossy-proxy.ts';

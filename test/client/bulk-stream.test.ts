@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import type { IncomingMessage } from 'node:http';
 import { describe, it } from 'node:test';
-import { FaultyProxy } from '../chaos/proxy.ts';
-import { messages } from '../support/client.ts';
-import { startProxy } from '../support/http-proxy.ts';
-import { startCluster } from '../support/local.ts';
-import { startMembers } from '../support/members.ts';
+import { FaultyProxy } from '../chaos/clusters/proxy.ts';
+import { messages } from '../support/http/client.ts';
+import { startProxy } from '../support/http/http-proxy.ts';
+import { startCluster } from '../support/nodes/local.ts';
+import { startMembers } from '../support/nodes/members.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
 import { clientOf } from './support.ts';

@@ -1,15 +1,15 @@
 /** The client against real nodes that crash, restart, lag and lose acks. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { FaultyProxy } from '../chaos/proxy.ts';
-import { setFaults } from '../support/client.ts';
+import { FaultyProxy } from '../chaos/clusters/proxy.ts';
+import { setFaults } from '../support/http/client.ts';
 import {
   FAST,
   startCluster,
   startMaster,
   startRecovered,
   startSecondary,
-} from '../support/local.ts';
+} from '../support/nodes/local.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
 import { clientOf, collected, RecordedTail, seqsOf, validateResponses } from './support.ts';

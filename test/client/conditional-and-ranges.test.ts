@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { ProblemError } from '../../src/client.ts';
-import { request } from '../support/client.ts';
-import { startMaster } from '../support/local.ts';
+import { request } from '../support/http/client.ts';
+import { startMaster } from '../support/nodes/local.ts';
 import { waitFor } from '../support/wait.ts';
 import { clientOf, collected, fakeNode, rejectWith, seqsOf, validateResponses } from './support.ts';
 

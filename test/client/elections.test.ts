@@ -5,9 +5,9 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { type LogReset, type Receipt, ReplicatedLogClient } from '../../src/client.ts';
-import { messages } from '../support/client.ts';
-import type { Environment } from '../support/cluster.ts';
-import { type Member, type Members, startMembers } from '../support/members.ts';
+import { messages } from '../support/http/client.ts';
+import type { Environment } from '../support/nodes/cluster.ts';
+import { type Member, type Members, startMembers } from '../support/nodes/members.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
 import { RecordedTail } from './support.ts';

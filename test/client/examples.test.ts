@@ -8,8 +8,8 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { messages } from '../support/client.ts';
 import { CommandRun } from '../support/command.ts';
+import { messages } from '../support/http/client.ts';
 import {
   type Cluster,
   FAST,
@@ -17,8 +17,8 @@ import {
   startCluster,
   startMaster,
   startRecovered,
-} from '../support/local.ts';
-import { freePort } from '../support/port.ts';
+} from '../support/nodes/local.ts';
+import { freePort } from '../support/nodes/port.ts';
 import { commandOf } from '../support/runtime.ts';
 import { waitFor } from '../support/wait.ts';
 

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import type { ReplicatedLogClient } from '../../src/client.ts';
-import { HEDGE_MS } from '../../src/lib/client/hedge.ts';
-import { FaultyProxy } from '../chaos/proxy.ts';
-import { startRecovered } from '../support/local.ts';
+import { HEDGE_MS } from '../../src/lib/client/read/hedge.ts';
+import { FaultyProxy } from '../chaos/clusters/proxy.ts';
+import { startRecovered } from '../support/nodes/local.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import {
   clientOf,

@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ReplicatedLogClient } from '../../src/client.ts';
-import { append, replicate } from '../support/client.ts';
-import { startRecovered, startSecondary } from '../support/local.ts';
+import { append, replicate } from '../support/http/client.ts';
+import { startRecovered, startSecondary } from '../support/nodes/local.ts';
 import { waitFor } from '../support/wait.ts';
 import { collected, fakeNode, json, RECEIPT, validateResponses } from './support.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { Retry } from '../../src/client.ts';
-import { freePort } from '../support/port.ts';
+import { freePort } from '../support/nodes/port.ts';
 import {
   clientOf,
   type FakeNode,

@@ -5,19 +5,19 @@ import { type IncomingMessage, request, type ServerResponse } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { Authority } from '../support/certificates.ts';
-import { append, messages } from '../support/client.ts';
-import { startMaster as startProcess } from '../support/cluster.ts';
 import { CommandRun } from '../support/command.ts';
-import { startProxy } from '../support/http-proxy.ts';
+import { Authority } from '../support/http/certificates.ts';
+import { append, messages } from '../support/http/client.ts';
+import { startProxy } from '../support/http/http-proxy.ts';
+import { startMaster as startProcess } from '../support/nodes/cluster.ts';
 import {
   type RunningNode,
   startCluster,
   startDegraded,
   startMaster,
   startRecovered,
-} from '../support/local.ts';
-import { freePort } from '../support/port.ts';
+} from '../support/nodes/local.ts';
+import { freePort } from '../support/nodes/port.ts';
 import { waitFor } from '../support/wait.ts';
 import { clientOf, fakeNode, json, problem, RECEIPT } from './support.ts';
 

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import { LogResetError, NoAnswerError } from '../../src/client.ts';
-import { startCluster } from '../support/local.ts';
+import { startCluster } from '../support/nodes/local.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
 import {

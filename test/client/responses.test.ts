@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { NoAnswerError, ProblemError, ReplicatedLogClient } from '../../src/client.ts';
-import { freePort } from '../support/port.ts';
+import { freePort } from '../support/nodes/port.ts';
 import { waitFor } from '../support/wait.ts';
 import {
   accept,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { ReplicatedLogClient } from '../../src/client.ts';
-import { startRecovered } from '../support/local.ts';
+import { startRecovered } from '../support/nodes/local.ts';
 import { clientOf, collected, fakeNode, inTurn, json, rejectWith, seqsOf } from './support.ts';
 
 const FUTURE = Date.UTC(2200, 0);

@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { TestContext } from 'node:test';
 import { ReplicatedLogClient, type TailEntry, type TailOptions } from '../../src/client.ts';
 import { listen } from '../lib/http/listen.ts';
-import { validatingFetch } from '../support/validating-fetch.ts';
+import { validatingFetch } from '../support/http/validating-fetch.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 
 const realFetch = globalThis.fetch;

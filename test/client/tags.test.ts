@@ -14,8 +14,8 @@ import {
   type Retry,
 } from '../../src/client.ts';
 import { serve } from '../lib/replication/serve.ts';
-import { startProxy } from '../support/http-proxy.ts';
-import { startCluster, startMaster } from '../support/local.ts';
+import { startProxy } from '../support/http/http-proxy.ts';
+import { startCluster, startMaster } from '../support/nodes/local.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
 import {

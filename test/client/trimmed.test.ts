@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { type LogReset, LogResetError, type TailEntry, TrimmedError } from '../../src/client.ts';
-import { request } from '../support/client.ts';
-import { startCluster } from '../support/local.ts';
+import { request } from '../support/http/client.ts';
+import { startCluster } from '../support/nodes/local.ts';
 import { clientOf, collected, validateResponses } from './support.ts';
 
 validateResponses();

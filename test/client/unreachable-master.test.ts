@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { Retry } from '../../src/client.ts';
-import { FaultyProxy } from '../chaos/proxy.ts';
-import { messages } from '../support/client.ts';
-import { startMembers } from '../support/members.ts';
-import { freePort } from '../support/port.ts';
+import { FaultyProxy } from '../chaos/clusters/proxy.ts';
+import { messages } from '../support/http/client.ts';
+import { startMembers } from '../support/nodes/members.ts';
+import { freePort } from '../support/nodes/port.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import { accept, clientOf, fakeNode, type Handler, json, rejectWith } from './support.ts';
 

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { ReadOptions } from '../../src/client.ts';
-import { request } from '../support/client.ts';
 import { runCommand } from '../support/command.ts';
-import { startCluster } from '../support/local.ts';
+import { request } from '../support/http/client.ts';
+import { startCluster } from '../support/nodes/local.ts';
 import { waitFor } from '../support/wait.ts';
 import { clientOf } from './support.ts';
 

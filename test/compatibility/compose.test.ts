@@ -4,9 +4,9 @@
  */
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
-import { SETTINGS } from '../../src/lib/runtime/settings.ts';
+import { SETTINGS } from '../../src/lib/runtime/config/settings.ts';
 import { textOf } from '../docs/pages.ts';
-import { missingHistory, RELEASES, releasedText } from '../support/old-release.ts';
+import { missingHistory, RELEASES, releasedText } from '../support/nodes/old-release.ts';
 import { configErrorsOf } from './config-errors.ts';
 import { assertCompatible, type Broken } from './guard.ts';
 

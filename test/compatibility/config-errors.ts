@@ -1,4 +1,4 @@
-import { ConfigError } from '../../src/lib/runtime/env-parser.ts';
+import { ConfigError } from '../../src/lib/runtime/config/env-parser.ts';
 import { describe } from '../../src/lib/runtime/start.ts';
 
 /**

@@ -9,8 +9,8 @@ import { basename, join, posix } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { ROOT, textOf } from '../docs/pages.ts';
 import { newDirectory } from '../support/directory.ts';
-import { NodeProcess } from '../support/node-process.ts';
-import { missingHistory, RELEASES, releasedText } from '../support/old-release.ts';
+import { NodeProcess } from '../support/nodes/node-process.ts';
+import { missingHistory, RELEASES, releasedText } from '../support/nodes/old-release.ts';
 import { assertCompatible } from './guard.ts';
 
 /** A typical Dockerfile of a Node application. */

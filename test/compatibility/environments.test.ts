@@ -14,13 +14,13 @@ import { describe, it, type TestContext } from 'node:test';
 import { build } from 'esbuild';
 import type { Receipt } from '../../src/client.ts';
 import { ROOT } from '../docs/pages.ts';
-import { type HasUrl, messages, request } from '../support/client.ts';
-import { startProxy } from '../support/http-proxy.ts';
-import { startRecovered } from '../support/local.ts';
-import { OldRelease, releasedFolder } from '../support/old-release.ts';
+import { type HasUrl, messages, request } from '../support/http/client.ts';
+import { startProxy } from '../support/http/http-proxy.ts';
+import { startRecovered } from '../support/nodes/local.ts';
+import { OldRelease, releasedFolder } from '../support/nodes/old-release.ts';
 import { DEADLINE_MS } from '../support/wait.ts';
 
-const { options } = await import(new URL('../support/whole.mjs', import.meta.url).href);
+const { options } = await import(new URL('../runner/bundle.mjs', import.meta.url).href);
 
 const { RELEASE } = process.env;
 const PROGRAM = join(ROOT, 'test/compatibility/environments/program.mjs');

@@ -5,9 +5,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ReplicatedLogClient } from '../../src/client.ts';
-import { append, messages } from '../support/client.ts';
-import { startCluster, startRecovered } from '../support/local.ts';
-import { type Member, startMembers } from '../support/members.ts';
+import { append, messages } from '../support/http/client.ts';
+import { startCluster, startRecovered } from '../support/nodes/local.ts';
+import { type Member, startMembers } from '../support/nodes/members.ts';
 import { waitFor } from '../support/wait.ts';
 
 /**

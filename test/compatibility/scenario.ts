@@ -4,12 +4,12 @@
  * leadership.
  */
 import type { TestContext } from 'node:test';
-import { append, health, request } from '../support/client.ts';
-import { isWhole } from '../support/cluster.ts';
-import { DiskCluster } from '../support/disk-cluster.ts';
-import { type Member, startMembers } from '../support/members.ts';
-import type { LogLine, NodeProcess } from '../support/node-process.ts';
-import type { OldRelease } from '../support/old-release.ts';
+import { append, health, request } from '../support/http/client.ts';
+import { isClusterHealthy } from '../support/nodes/cluster.ts';
+import { DiskCluster } from '../support/nodes/disk-cluster.ts';
+import { type Member, startMembers } from '../support/nodes/members.ts';
+import type { LogLine, NodeProcess } from '../support/nodes/node-process.ts';
+import type { OldRelease } from '../support/nodes/old-release.ts';
 import { waitFor } from '../support/wait.ts';
 
 /** The logs and metrics of the nodes. */
@@ -37,7 +37,7 @@ async function runFixedMaster(t: TestContext, release: OldRelease | null): Promi
     exempt(await cluster.secondary(id, release?.wrapperFor('secondary')));
   const [s1, lost] = [await secondary('s1'), await secondary('s2')];
   const master = exempt(await cluster.master({}, release?.wrapperFor('master')));
-  await waitFor('the cluster to be healthy', () => isWhole(master));
+  await waitFor('the cluster to be healthy', () => isClusterHealthy(master));
   for (const w of [3, 3, 9]) await append(master, { message: 'a', w }, { 'idempotency-key': 'k' });
   await lost.stop('SIGKILL');
   await waitFor('s2 to be Unhealthy', async () => {
@@ -46,7 +46,7 @@ async function runFixedMaster(t: TestContext, release: OldRelease | null): Promi
   const waiting = append(master, { message: 'b', w: 3 });
   const s2 = await secondary('s2');
   await waiting;
-  await waitFor('the cluster to be healthy again', () => isWhole(master));
+  await waitFor('the cluster to be healthy again', () => isClusterHealthy(master));
   return collect([master, s1, s2]);
 }
 

@@ -10,7 +10,7 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
-import { freePorts } from '../support/port.ts';
+import { freePorts } from '../support/nodes/port.ts';
 import { waitFor } from '../support/wait.ts';
 import { Checkout, TOKEN } from './checkout.ts';
 

@@ -6,7 +6,7 @@ import { describe, it } from 'node:test';
 import { ROOT } from '../docs/pages.ts';
 import { CommandRun } from '../support/command.ts';
 import { newDirectory } from '../support/directory.ts';
-import { freePorts } from '../support/port.ts';
+import { freePorts } from '../support/nodes/port.ts';
 import { waitFor } from '../support/wait.ts';
 import { noTerminal, runInTerminal } from './terminal.ts';
 

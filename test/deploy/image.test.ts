@@ -11,11 +11,11 @@ import { COMMANDS } from '../../src/lib/cli/main.ts';
 import { ROOT, textOf } from '../docs/pages.ts';
 import { listen } from '../lib/http/listen.ts';
 import { serveSecondary } from '../lib/replication/secondary-server.ts';
-import { assertStatus, request } from '../support/client.ts';
 import { CommandRun } from '../support/command.ts';
 import { newDirectory } from '../support/directory.ts';
-import { startMaster, startSecondary } from '../support/local.ts';
-import { freePorts } from '../support/port.ts';
+import { assertStatus, request } from '../support/http/client.ts';
+import { startMaster, startSecondary } from '../support/nodes/local.ts';
+import { freePorts } from '../support/nodes/port.ts';
 import { waitFor } from '../support/wait.ts';
 
 describe('the image', () => {

@@ -4,9 +4,9 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { readMasterConfig, readSecondaryConfig } from '../../src/lib/runtime/config.ts';
-import { readMemberConfig } from '../../src/lib/runtime/member-config.ts';
-import { Authority } from '../support/certificates.ts';
+import { readMasterConfig, readSecondaryConfig } from '../../src/lib/runtime/config/config.ts';
+import { readMemberConfig } from '../../src/lib/runtime/config/member-config.ts';
+import { Authority } from '../support/http/certificates.ts';
 import {
   containersOf,
   deploy,

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
 import { parse } from 'yaml';
-import { freePorts } from '../support/port.ts';
+import { freePorts } from '../support/nodes/port.ts';
 import { Checkout } from './checkout.ts';
 
 const ORIGIN = 'http://127.0.0.1:8000';

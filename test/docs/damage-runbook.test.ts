@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
-import { mustAppend, request } from '../support/client.ts';
-import { DiskCluster, kill } from '../support/disk-cluster.ts';
+import { mustAppend, request } from '../support/http/client.ts';
+import { DiskCluster, kill } from '../support/nodes/disk-cluster.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
 

@@ -8,7 +8,7 @@ import { readdirSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { GUARANTEES } from '../guarantees.ts';
 import { MUTANTS } from '../mutants/mutants.ts';
-import { INVARIANTS, type InvariantId } from '../simulator/invariant-ids.ts';
+import { INVARIANTS, type InvariantId } from '../simulator/checks/invariant-ids.ts';
 import { anchorsOf, textOf } from './pages.ts';
 
 const PAGE = 'docs/guarantees.md';
@@ -52,8 +52,8 @@ describe('the guarantees', () => {
   it('name test files that `npm test` runs', () => {
     assert(proofs.length > 50, `${proofs.length} guarantees`);
     const command: string = JSON.parse(textOf('package.json')).scripts.test;
-    assert.match(command, / test\/run\.mjs$/);
-    assert.match(textOf('test/run.mjs'), /readdirSync\('test', .*endsWith\('\.test\.ts'\)/s);
+    assert.match(command, / test\/runner\/run\.mjs$/);
+    assert.match(textOf('test/runner/run.mjs'), /readdirSync\('test', .*endsWith\('\.test\.ts'\)/s);
     for (const [, test] of proofs) assert.match(test, /^test\/[^:]+\.test\.ts: ./);
   });
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { freePorts } from '../support/port.ts';
+import { freePorts } from '../support/nodes/port.ts';
 import { DEADLINE_MS } from '../support/wait.ts';
 import { DocsCheckout } from './docs-checkout.ts';
 import { type Example, examplesOf } from './examples.ts';
@@ -17,7 +17,7 @@ const NOT_RUNNABLE: readonly [RegExp, string][] = [
   [/^npx tsx examples/, 'test/client/examples.test.ts runs them'],
   [
     /install .*\.tgz\b|^npx -p /,
-    'it needs a registry; test/processes/package.test.ts installs the package',
+    'it needs a registry; test/deploy/package.test.ts installs the package',
   ],
   [
     /^make (?:acceptance|bench|bun|chaos|failover-check|fuzz|membership-check|mutants|promises|simulate|streams-check|worlds)|--test /,
@@ -30,7 +30,7 @@ const NOT_RUNNABLE: readonly [RegExp, string][] = [
     /^sudo |^replicated-log append World\nreplicated-log read$/,
     'it needs three machines; test/docs/three-machines.test.ts covers it',
   ],
-  [/acceptLoss/, 'it needs two lost disks; test/processes/elections-disks.test.ts covers it'],
+  [/acceptLoss/, 'it needs two lost disks; test/processes/elections/disks.test.ts covers it'],
   [/\/members\/\w/, 'it needs a read replica; test/openapi/members.test.ts covers it'],
   [/make logs \| .*seq=[789]/, 'it shows the log of one particular run, with timestamps'],
   [/^(?:[-{]|id: |proxy_|s2 does |a master and )/, 'it is not a command'],

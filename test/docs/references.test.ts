@@ -4,11 +4,11 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { KEY_LENGTH_MAX } from '../../src/lib/core/log/idempotency.ts';
+import { KEY_LENGTH_MAX } from '../../src/lib/core/keys/idempotency.ts';
 import { mayTakeOver } from '../../src/lib/core/recovery/completeness.ts';
 import * as limits from '../../src/lib/http/limits.ts';
 import { PROBLEMS } from '../../src/lib/http/problems.ts';
-import { LOG_UNREAD_BYTES_MAX } from '../../src/lib/runtime/logger.ts';
+import { LOG_UNREAD_BYTES_MAX } from '../../src/lib/runtime/logging/logger.ts';
 import { DOCUMENT } from '../openapi/document.ts';
 import { examplesOf } from './examples.ts';
 import { isRunnable } from './page-runner.ts';

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { after, describe, it, type TestContext } from 'node:test';
 import { withEnvFile } from '../../deploy/env-file.mjs';
 import { CommandRun, runCommand } from '../support/command.ts';
-import { freePorts } from '../support/port.ts';
+import { freePorts } from '../support/nodes/port.ts';
 import { programOf } from '../support/runtime.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import { examplesOf } from './examples.ts';

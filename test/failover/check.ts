@@ -1,9 +1,9 @@
 /** Runs a scenario on a fresh cluster and exits, with 1 if a guarantee is violated. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { type ClusterKind, ELECTED } from '../chaos/cluster-kinds.ts';
-import { DockerCluster } from '../chaos/docker-cluster.ts';
-import { LocalCluster } from '../chaos/local-cluster.ts';
+import { type ClusterKind, ELECTED } from '../chaos/clusters/cluster-kinds.ts';
+import { DockerCluster } from '../chaos/clusters/docker-cluster.ts';
+import { LocalCluster } from '../chaos/clusters/local-cluster.ts';
 import { choiceIn } from '../support/settings.ts';
 import { Harness } from './harness.ts';
 

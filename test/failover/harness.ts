@@ -6,7 +6,7 @@
  */
 import assert from 'node:assert/strict';
 import { ReplicatedLogClient } from '../../src/client.ts';
-import type { Cluster } from '../chaos/cluster.ts';
+import type { Cluster } from '../chaos/clusters/cluster.ts';
 import { adminCall, call } from '../chaos/http.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import { Writer } from './writer.ts';

@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ReplicatedLogClient } from '../../src/client.ts';
-import type { Cluster } from '../chaos/cluster.ts';
+import type { Cluster } from '../chaos/clusters/cluster.ts';
 import { waitFor } from '../support/wait.ts';
 
 export interface Acknowledged {

@@ -4,9 +4,9 @@
  */
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { readMasterConfig, readSecondaryConfig } from '../../src/lib/runtime/config.ts';
-import { ConfigError } from '../../src/lib/runtime/env-parser.ts';
-import { SETTINGS } from '../../src/lib/runtime/settings.ts';
+import { readMasterConfig, readSecondaryConfig } from '../../src/lib/runtime/config/config.ts';
+import { ConfigError } from '../../src/lib/runtime/config/env-parser.ts';
+import { SETTINGS } from '../../src/lib/runtime/config/settings.ts';
 import { number, text, weighted } from './arbitraries.ts';
 import { type Property, pure } from './property.ts';
 

@@ -4,7 +4,7 @@
 
 import { once } from 'node:events';
 import http from 'node:http';
-import { headersOf, responseValidator } from '../support/response-validation.ts';
+import { headersOf, responseValidator } from '../support/http/response-validation.ts';
 
 export interface Sent {
   readonly method: string;

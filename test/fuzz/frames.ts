@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import http from 'node:http';
 import fc from 'fast-check';
-import { health, request } from '../support/client.ts';
-import { type NodeProcess, startSecondary } from '../support/cluster.ts';
+import { health, request } from '../support/http/client.ts';
+import { type NodeProcess, startSecondary } from '../support/nodes/cluster.ts';
 import { halfValid, json, mostly, mutated, text } from './arbitraries.ts';
 import { exchange } from './exchange.ts';
 import { type Property, processes } from './property.ts';

@@ -6,10 +6,10 @@
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import fc from 'fast-check';
-import { append, health } from '../support/client.ts';
-import { startMaster } from '../support/cluster.ts';
-import { FakeSecondary, HONEST, type SeenFrame } from '../support/fake-secondary.ts';
-import { residentMebibytes } from '../support/usage.ts';
+import { append, health } from '../support/http/client.ts';
+import { FakeSecondary, HONEST, type SeenFrame } from '../support/http/fake-secondary.ts';
+import { startMaster } from '../support/nodes/cluster.ts';
+import { residentMebibytes } from '../support/nodes/usage.ts';
 import { waitFor } from '../support/wait.ts';
 import { deepJson, halfValid, json, mutated, number, text } from './arbitraries.ts';
 import { type Property, processes } from './property.ts';

@@ -5,9 +5,9 @@
 import assert from 'node:assert/strict';
 import http, { type IncomingHttpHeaders } from 'node:http';
 import fc from 'fast-check';
-import { health, request, setFaults } from '../support/client.ts';
-import { FAST, type NodeProcess, startMaster, startSecondary } from '../support/cluster.ts';
-import { EventReader, type ServerEvent } from '../support/events.ts';
+import { health, request, setFaults } from '../support/http/client.ts';
+import { EventReader, type ServerEvent } from '../support/http/events.ts';
+import { FAST, type NodeProcess, startMaster, startSecondary } from '../support/nodes/cluster.ts';
 import { waitFor } from '../support/wait.ts';
 import { deepJson, halfValid, json, mostly, text, weighted } from './arbitraries.ts';
 import { exchange, type Received } from './exchange.ts';

@@ -2,7 +2,7 @@
 import type { Bugs } from './mutant.ts';
 
 export const COLD_LOG_BUGS: Bugs = {
-  'log/log-keys.ts': {
+  'keys/log-keys.ts': {
     'the keys of cold entries are forgotten': {
       text: 'return this.#findCold(key) ?? this.#recent.find(key);',
       replacement: 'return this.#recent.find(key);',

@@ -7,7 +7,7 @@ import { cpSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { type InvariantId, idOf } from '../simulator/invariant-ids.ts';
+import { type InvariantId, idOf } from '../simulator/checks/invariant-ids.ts';
 import type { KindName } from '../simulator/kinds.ts';
 
 /** How a mutant fails: it violates this invariant, or the core throws. */

@@ -56,7 +56,7 @@ export const RECOVERY_BUGS: Bugs = {
       breaks: ['works-again', 'waits-only-if-it-must'],
     },
     'the next epoch ignores the epochs that the secondaries report': {
-      text: 'if (other === null || other === logId) seen = newerBallot(seen, ballotOf(response));',
+      text: 'if (other === null || other === logId) seen = newerBallot(seen, newestReportedBallot(response));',
       replacement: 'if (other === null || other === logId) seen = newerBallot(seen, NO_BALLOT);',
       breaks: ['epoch-is-new'],
     },

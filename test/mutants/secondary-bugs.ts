@@ -171,7 +171,7 @@ export const SECONDARY_BUGS: Bugs = {
       breaks: ['ack-is-a-fact'],
     },
     'an epoch start marker is written before all earlier entries': {
-      text: 'const start = this.#masterEpochs && startAt(this.#masterEpochs, this.#replica.log.length + 1);',
+      text: 'const start = this.#masterEpochs && findEpochStart(this.#masterEpochs, this.#replica.log.length + 1);',
       replacement: 'const start = this.#masterEpochs?.at(-1);',
       breaks: ['epochs-in-order'],
     },
@@ -214,7 +214,7 @@ export const SECONDARY_BUGS: Bugs = {
       breaks: ['ack-is-a-fact', 'epochs-in-order'],
     },
   },
-  'log/idempotency.ts': {
+  'keys/idempotency.ts': {
     'the key table still points to truncated entries': {
       text: 'this.#tables.at(-1)?.truncate(left);',
       breaks: ['keys-travel'],

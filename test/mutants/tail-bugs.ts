@@ -9,8 +9,8 @@ export const TAIL_BUGS: Bugs = {
       breaks: ['tail-is-true'],
     },
     'a live tail resumes one entry too late after a truncation': {
-      text: 'divergedAt(log, kept + 1),',
-      replacement: 'divergedAt(log, kept + 2),',
+      text: 'divergenceReset(log, kept + 1),',
+      replacement: 'divergenceReset(log, kept + 2),',
       breaks: ['tail-is-true'],
     },
   },
@@ -26,7 +26,7 @@ export const TAIL_BUGS: Bugs = {
       breaks: ['tail-is-true'],
     },
     'a resumed tail overestimates the common prefix': {
-      text: 'Math.min(endOf(log, before), position.firstSeq - 1)',
+      text: 'Math.min(lastSeqInEpoch(log, before), position.firstSeq - 1)',
       replacement: 'position.firstSeq - 1',
       breaks: ['tail-is-true'],
     },

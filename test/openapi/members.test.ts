@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { startElected } from '../processes/elections-support.ts';
+import { startElected } from '../processes/elections/support.ts';
+import { newDirectory } from '../support/directory.ts';
 import {
   append,
   assertStatus,
@@ -11,10 +12,9 @@ import {
   post,
   request,
   setFaults,
-} from '../support/client.ts';
-import { startCluster, startSecondary } from '../support/cluster.ts';
-import { newDirectory } from '../support/directory.ts';
-import { type Member, startMembers } from '../support/members.ts';
+} from '../support/http/client.ts';
+import { startCluster, startSecondary } from '../support/nodes/cluster.ts';
+import { type Member, startMembers } from '../support/nodes/members.ts';
 import { waitFor } from '../support/wait.ts';
 
 /** A timeout long enough that no election starts spontaneously, even on a busy machine. */

@@ -7,10 +7,10 @@ import http from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import { exchange } from '../fuzz/exchange.ts';
 import { listen } from '../lib/http/listen.ts';
-import { request } from '../support/client.ts';
-import { EventReader } from '../support/events.ts';
-import { realPorts, schemaViolations } from '../support/response-validation.ts';
-import { validatingFetch } from '../support/validating-fetch.ts';
+import { request } from '../support/http/client.ts';
+import { EventReader } from '../support/http/events.ts';
+import { realPorts, schemaViolations } from '../support/http/response-validation.ts';
+import { validatingFetch } from '../support/http/validating-fetch.ts';
 import { checkResponse } from './responses.ts';
 
 interface TestResponse {

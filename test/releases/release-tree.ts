@@ -11,11 +11,11 @@ import type { TestContext } from 'node:test';
 import { promisify } from 'node:util';
 import { phraseChangesSince } from '../compatibility/release-wording.ts';
 import { ROOT, textOf } from '../docs/pages.ts';
-import { releasedFolder, releasedText } from '../support/old-release.ts';
+import { releasedFolder, releasedText } from '../support/nodes/old-release.ts';
 import { inherited } from '../support/runtime.ts';
 import { withLaterResponses } from './later-responses.ts';
 
-const { compileWhole } = await import(new URL('../support/whole.mjs', import.meta.url).href);
+const { bundlePrograms } = await import(new URL('../runner/bundle.mjs', import.meta.url).href);
 
 const RUNNER = join(ROOT, 'test/releases/run-files.mjs');
 /** The file in a tree that lists the reworded phrases, for `lenient-assert.ts`. */
@@ -69,14 +69,14 @@ export async function treeOf(t: TestContext, commit: string): Promise<string> {
   await makeLenient(out);
   useNodeProcesses(join(out, 'test/support/local.js'));
   const programs = ['master', 'secondary', 'cli'];
-  await compileWhole(join(ROOT, 'src'), programs, join(out, 'whole'));
-  await compileWhole(join(ROOT, 'src'), [...programs, 'client'], join(out, 'src'));
+  await bundlePrograms(join(ROOT, 'src'), programs, join(out, 'whole'));
+  await bundlePrograms(join(ROOT, 'src'), [...programs, 'client'], join(out, 'src'));
   return path;
 }
 
 /** Makes the compiled tests of a release use `lenient-assert.ts` and the texts in `REWORDINGS`. */
 async function makeLenient(out: string): Promise<void> {
-  await compileWhole(join(ROOT, 'test/releases'), ['lenient-assert'], out);
+  await bundlePrograms(join(ROOT, 'test/releases'), ['lenient-assert'], out);
   for (const name of fs.readdirSync(join(out, 'test'), { recursive: true }) as string[]) {
     if (!name.endsWith('.test.js')) continue;
     const path = join(out, 'test', name);

@@ -8,7 +8,7 @@ import { availableParallelism } from 'node:os';
 import { basename } from 'node:path';
 import { run } from 'node:test';
 import { inspect } from 'node:util';
-import { endTogether } from '../support/end-together.mjs';
+import { endTogether } from '../runner/end-together.mjs';
 
 await endTogether();
 

@@ -4,14 +4,14 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { AppendClient } from './append-client.ts';
-import { FAULT_FREE, type FaultProfile } from './fault-profile.ts';
-import { FIXED } from './fixed-cluster.ts';
-import { hasEntry } from './log-checks.ts';
-import type { Machine } from './machine.ts';
+import { hasEntry } from './checks/log-checks.ts';
+import { TakeoverChecks } from './checks/takeover-checks.ts';
+import { AppendClient } from './clients/append-client.ts';
+import { FAULT_FREE, type FaultProfile } from './faults/fault-profile.ts';
 import { checkConverged, healAndSettle } from './simulate.ts';
-import { TakeoverChecks } from './takeover-checks.ts';
-import { World } from './world.ts';
+import { FIXED } from './world/fixed-cluster.ts';
+import type { Machine } from './world/machine.ts';
+import { World } from './world/world.ts';
 
 const RESTART_MS = [15, 2500];
 /** How many messages after the start of a second master may be slow. */

@@ -1,9 +1,10 @@
 /** Both kinds of cluster, under the names that `make simulate` and `make mutants` use. */
-import type { ClusterKind } from './cluster.ts';
-import { ELECTED } from './elected-cluster.ts';
-import { FIXED } from './fixed-cluster.ts';
+
 import { simulate } from './simulate.ts';
-import type { World } from './world.ts';
+import type { ClusterKind } from './world/cluster.ts';
+import { ELECTED } from './world/elected-cluster.ts';
+import { FIXED } from './world/fixed-cluster.ts';
+import type { World } from './world/world.ts';
 
 export type KindName = ClusterKind['name'];
 

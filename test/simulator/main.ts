@@ -14,7 +14,7 @@ import { fileURLToPath } from 'node:url';
 import { integerIn, isOn } from '../support/settings.ts';
 import { KINDS, play as playSeed } from './kinds.ts';
 import { REGRESSION_SEEDS } from './regression-seeds.ts';
-import type { World } from './world.ts';
+import type { World } from './world/world.ts';
 
 interface Outcome {
   readonly seed: number;

@@ -2,7 +2,7 @@
  * Seeds that once found a bug, by kind of cluster, each with a description of the bug. They always
  * run.
  */
-import type { ClusterKind } from './cluster.ts';
+import type { ClusterKind } from './world/cluster.ts';
 
 export const REGRESSION_SEEDS: Readonly<Record<ClusterKind['name'], ReadonlyMap<number, string>>> =
   {

@@ -3,16 +3,16 @@
  * partition of one member, and a rolling restart.
  */
 import { seededRandom } from '../../src/lib/runtime/random.ts';
-import type { ClusterKind } from './cluster.ts';
-import { scheduleCorrelatedFaults } from './correlated-faults.ts';
-import { must, mustEqual } from './invariant-ids.ts';
-import { messagesOf } from './log-checks.ts';
-import type { Machine } from './machine.ts';
-import { injectFaults } from './nemesis.ts';
-import { readLinearizably } from './reads.ts';
-import { trimAll, trimSometimes } from './retention.ts';
-import { rollingRestart } from './rolling-restart.ts';
-import { World } from './world.ts';
+import { must, mustEqual } from './checks/invariant-ids.ts';
+import { messagesOf } from './checks/log-checks.ts';
+import { readLinearizably } from './clients/reads.ts';
+import { scheduleCorrelatedFaults } from './faults/correlated-faults.ts';
+import { injectFaults } from './faults/nemesis.ts';
+import { trimAll, trimSometimes } from './faults/retention.ts';
+import { rollingRestart } from './faults/rolling-restart.ts';
+import type { ClusterKind } from './world/cluster.ts';
+import type { Machine } from './world/machine.ts';
+import { World } from './world/world.ts';
 
 const FAULTS_MS = 20_000;
 /** When the operator intervenes, in ms after the faults end. */

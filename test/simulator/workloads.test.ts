@@ -1,8 +1,8 @@
 /** Simulations with tags, conditions and consumers. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { workloadSeeds } from './clients/workloads.ts';
 import { play } from './kinds.ts';
-import { workloadSeeds } from './workloads.ts';
 
 const SEEDS = workloadSeeds(30);
 const STATES = [

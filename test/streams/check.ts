@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { clientOf } from '../client/support.ts';
 import { CommandRun } from '../support/command.ts';
-import { startMembers } from '../support/members.ts';
+import { startMembers } from '../support/nodes/members.ts';
 import { startGateway } from './gateway.ts';
 
 /** The suite's version is pinned. Its six subscription tests are skipped. */

@@ -5,12 +5,12 @@ import { get, type IncomingMessage } from 'node:http';
 import { describe, it } from 'node:test';
 import { DurableStream, IdempotentProducer, stream } from '@durable-streams/client';
 import { clientOf } from '../client/support.ts';
-import { messages, mustAppend } from '../support/client.ts';
-import { startCluster, startMaster } from '../support/local.ts';
-import { startMembers } from '../support/members.ts';
-import { freePort } from '../support/port.ts';
+import { messages, mustAppend } from '../support/http/client.ts';
+import { openRaw } from '../support/http/raw.ts';
+import { startCluster, startMaster } from '../support/nodes/local.ts';
+import { startMembers } from '../support/nodes/members.ts';
+import { freePort } from '../support/nodes/port.ts';
 import { range } from '../support/range.ts';
-import { openRaw } from '../support/raw.ts';
 import { waitFor } from '../support/wait.ts';
 import { runStreams, startGateway, untilLogged } from './gateway.ts';
 

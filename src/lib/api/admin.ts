@@ -4,12 +4,12 @@
  */
 import type { HandoverEnd } from '../core/election/handover.ts';
 import type { MasterInfo } from '../core/node-ports.ts';
-import { isBrowser } from '../http/csrf.ts';
 import { SMALL_BODY_BYTES_MAX } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
-import { parseQuery } from '../http/query.ts';
-import { type RequestContext, sendJson } from '../http/request-context.ts';
-import { JSON_ONLY, type Route, route } from '../http/server.ts';
+import { isBrowser } from '../http/server/csrf.ts';
+import { parseQuery } from '../http/server/query.ts';
+import { type RequestContext, sendJson } from '../http/server/request-context.ts';
+import { JSON_ONLY, type Route, route } from '../http/server/server.ts';
 import { type BodyOf, badRequest, type Fields, parseJson, requireObject } from '../wire/fields.ts';
 import { readJsonBody } from './json-body.ts';
 import { type NodePort, requireMaster } from './ports.ts';

@@ -7,12 +7,12 @@
  *   loopback name.
  * - For a request to a loopback name, also at that name with a shifted port. Container names mean
  *   nothing to a browser, which uses published ports instead. They are assumed to have the same
- *   offset as this node's port (`browserUrlOf` in the web UI).
+ *   offset as this node's port (`toBrowserUrl` in the web UI).
  */
 import type { IncomingMessage } from 'node:http';
 import type { Member } from '../core/member-list.ts';
 import { isLoopback } from '../http/loopback.ts';
-import { originIn, portOf } from '../http/node-address.ts';
+import { parseOrigin, parsePort } from '../http/node-address.ts';
 import type { NodePort } from './ports.ts';
 
 /** How long the list of read replicas from the master is cached, in ms. */
@@ -38,7 +38,7 @@ export class CorsOrigins {
   /** Whether the request's `Origin` is the web UI of another node of this cluster. */
   isAllowed(request: Request): boolean {
     const { origin = '', host = '' } = request.headers;
-    const name = hostnameOf(host);
+    const name = parseHostname(host);
     // A web UI that was opened at localhost may call a node that is listed at 127.0.0.1.
     const uiOrigin = isLoopback(name) ? withLoopbackName(name, origin) : origin;
     return this.originsFor(request).includes(uiOrigin.toLowerCase());
@@ -51,14 +51,16 @@ export class CorsOrigins {
   originsFor({ headers, socket }: Request): string[] {
     const host = (headers.host ?? '').toLowerCase();
     const scheme = 'encrypted' in socket ? 'https' : 'http';
-    const nodes = originsIn(this.#urls());
-    const listed = [...nodes, ...originsIn([this.#masterUrl ?? ''])];
-    const name = hostnameOf(host);
-    if (!isLoopback(name)) return listed.filter((origin) => !isLoopback(hostnameOf(origin)));
-    const portOffset = portOf(`${scheme}://${host}`) - (socket.localPort ?? Number.NaN);
-    const published = nodes.map((origin) => `${scheme}://${name}:${portOf(origin) + portOffset}`);
+    const nodes = parseOrigins(this.#urls());
+    const listed = [...nodes, ...parseOrigins([this.#masterUrl ?? ''])];
+    const name = parseHostname(host);
+    if (!isLoopback(name)) return listed.filter((origin) => !isLoopback(parseHostname(origin)));
+    const portOffset = parsePort(`${scheme}://${host}`) - (socket.localPort ?? Number.NaN);
+    const published = nodes.map(
+      (origin) => `${scheme}://${name}:${parsePort(origin) + portOffset}`,
+    );
     const aliases = listed.map((origin) => withLoopbackName(name, origin));
-    return [...new Set([...listed, ...aliases, ...originsIn(published)])];
+    return [...new Set([...listed, ...aliases, ...parseOrigins(published)])];
   }
 
   /** The URLs of all nodes that this node knows. May include its own. */
@@ -91,17 +93,17 @@ export class CorsOrigins {
 }
 
 /** The origins of these URLs, skipping invalid ones. */
-function originsIn(urls: readonly string[]): string[] {
-  return urls.flatMap((url) => originIn(url) ?? []);
+function parseOrigins(urls: readonly string[]): string[] {
+  return urls.flatMap((url) => parseOrigin(url) ?? []);
 }
 
 /** Replaces the host of a loopback origin with `name`. Returns any other origin unchanged. */
 function withLoopbackName(name: string, origin: string): string {
-  const hostname = hostnameOf(origin);
+  const hostname = parseHostname(origin);
   return isLoopback(hostname) ? origin.replace(hostname, name) : origin;
 }
 
 /** The host name or IP address in an origin or a `Host` header. */
-function hostnameOf(text: string): string {
+function parseHostname(text: string): string {
   return text.replace(/^https?:\/\/|:\d+$/g, '');
 }

@@ -8,10 +8,15 @@ import type { Faults } from '../core/faults.ts';
 import type { Member } from '../core/member-list.ts';
 import { FAULTS_TIMEOUT_MS, SMALL_BODY_BYTES_MAX } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
-import { decodePathSegment, parseQuery } from '../http/query.ts';
-import { type RequestContext, sendJson } from '../http/request-context.ts';
-import { JSON_ONLY, type Route, route } from '../http/server.ts';
-import { callPeer, PeerRejection, readResponseBody, reasonOf } from '../replication/peer-rpc.ts';
+import { decodePathSegment, parseQuery } from '../http/server/query.ts';
+import { type RequestContext, sendJson } from '../http/server/request-context.ts';
+import { JSON_ONLY, type Route, route } from '../http/server/server.ts';
+import {
+  callPeer,
+  describeFailure,
+  PeerRejection,
+  readResponseBody,
+} from '../replication/peer-rpc.ts';
 import { parseFaults } from '../wire/faults.ts';
 import { parseJson } from '../wire/fields.ts';
 import { readJsonBody } from './json-body.ts';
@@ -54,7 +59,7 @@ function readFaults(
 export function secondaryFaultRoutes(port: NodePort, apiToken: string | null): Route[] {
   const path = '/secondaries/{}/faults';
   const forward = async (context: RequestContext, faults: Partial<Faults> | null) => {
-    const current = await callSecondary(addressOf(context, port), apiToken, faults);
+    const current = await callSecondary(findSecondary(context, port), apiToken, faults);
     sendJson(context.res, 200, JSON.stringify(current));
   };
   return [
@@ -63,14 +68,14 @@ export function secondaryFaultRoutes(port: NodePort, apiToken: string | null): R
       return forward(context, null);
     }),
     route('PUT', path, 'client', JSON_ONLY, (context) => {
-      addressOf(context, port);
+      findSecondary(context, port);
       readFaults(context, (faults) => forward(context, faults));
     }),
   ];
 }
 
-function addressOf({ parameter }: RequestContext, port: NodePort): Member {
-  const secondaries = secondariesOf(port);
+function findSecondary({ parameter }: RequestContext, port: NodePort): Member {
+  const secondaries = listSecondaries(port);
   const secondary = secondaries.find(({ id }) => id === decodePathSegment(parameter));
   if (secondary !== undefined) return secondary;
   const ids = secondaries.map(({ id }) => id);
@@ -83,7 +88,7 @@ function addressOf({ parameter }: RequestContext, port: NodePort): Member {
  * The nodes that faults can be injected into, as far as this node knows. Only the master knows the
  * read replicas.
  */
-function secondariesOf(port: NodePort): readonly Member[] {
+function listSecondaries(port: NodePort): readonly Member[] {
   const { activeMaster: master, members } = port.core;
   const now = port.now();
   return master === null ? (members ?? []) : [...master.secondaries(now), ...master.readers(now)];
@@ -107,7 +112,7 @@ async function callSecondary(
         `fault injection is disabled on ${id}: it needs FAULT_INJECTION=true`,
       );
     }
-    const reason = reasonOf(error);
+    const reason = describeFailure(error);
     throw new HttpProblem('no-answer', `no valid response from ${id}: ${reason}`);
   }
 }

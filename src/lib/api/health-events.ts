@@ -9,9 +9,9 @@
 import type { ServerResponse } from 'node:http';
 import { setImmediate as turn } from 'node:timers/promises';
 import { HEALTH_COMMENT_MS, HEALTH_PAUSE_FACTOR, HEALTH_POLL_MS } from '../http/limits.ts';
-import type { RequestContext } from '../http/request-context.ts';
+import type { RequestContext } from '../http/server/request-context.ts';
 import type { NodePort } from './ports.ts';
-import { startEventStream } from './sse-tail.ts';
+import { startEventStream } from './read/sse-tail.ts';
 
 /** How many subscribers get an event before the broadcast yields to the event loop. */
 const BROADCAST_BATCH_SIZE = 128;
@@ -60,7 +60,7 @@ export class HealthFeed {
   subscribe(context: RequestContext): void {
     if (!startEventStream(context)) return;
     const { res } = context;
-    res.write(eventOf(this.#health()));
+    res.write(encodeEvent(this.#health()));
     this.#subscribers.set(res, this.#event);
     res.once('close', () => this.#subscribers.delete(res));
     if (!this.#isRunning) void this.#run();
@@ -75,7 +75,7 @@ export class HealthFeed {
       while ((await this.#pause(pauseMs)) && this.#subscribers.size > 0) {
         const [body, now] = [this.#health(), this.#port.now()];
         const isChanged = hasChanged(lastSent.body, body, now - lastSent.at, this.#onTimeMs);
-        if (isChanged) [lastSent, this.#event] = [{ body, at: now }, eventOf(body)];
+        if (isChanged) [lastSent, this.#event] = [{ body, at: now }, encodeEvent(body)];
         const isForAll = isChanged || now >= commentAt;
         if (isForAll) commentAt = now + HEALTH_COMMENT_MS;
         await this.#broadcast(isForAll);
@@ -119,7 +119,7 @@ export class HealthFeed {
   }
 }
 
-function eventOf(body: Body): Buffer {
+function encodeEvent(body: Body): Buffer {
   return Buffer.from(`data: ${JSON.stringify(body)}\n\n`);
 }
 
@@ -137,8 +137,8 @@ export function hasChanged(
   // The times are rounded to ms, and a timer may fire slightly early.
   const ms = elapsedMs - 5;
   // All other fields are equal, so both bodies list the same nodes in the same order.
-  const last = timedFieldsIn(before);
-  return timedFieldsIn(after).some((now, index) => {
+  const last = pickTimedFields(before);
+  return pickTimedFields(after).some((now, index) => {
     const previous = last[index] as TimedFields;
     const isPostponed =
       (now.nextAttemptInMs ?? 0) > Math.max(0, (previous.nextAttemptInMs ?? 0) - ms);
@@ -149,7 +149,7 @@ export function hasChanged(
   });
 }
 
-function timedFieldsIn({ secondaries = [], readers = [] }: Body): readonly TimedFields[] {
+function pickTimedFields({ secondaries = [], readers = [] }: Body): readonly TimedFields[] {
   return [...secondaries, ...readers];
 }
 

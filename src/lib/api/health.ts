@@ -4,17 +4,17 @@
  */
 import type { Master } from '../core/master.ts';
 import { KEEP_ALL } from '../core/retention.ts';
-import { HttpProblem, problemOf } from '../http/problems.ts';
-import { parseQuery } from '../http/query.ts';
-import { type RequestContext, sendJson } from '../http/request-context.ts';
-import { JSON_ONLY, type Route, route } from '../http/server.ts';
+import { HttpProblem, toHttpProblem } from '../http/problems.ts';
+import { parseQuery } from '../http/server/query.ts';
+import { type RequestContext, sendJson } from '../http/server/request-context.ts';
+import { JSON_ONLY, type Route, route } from '../http/server/server.ts';
 import { HealthFeed } from './health-events.ts';
 import { confirmLeadership, isElected } from './leadership-check.ts';
 import type { NodePort } from './ports.ts';
 
 /** `GET /health`, `GET /livez` and `GET /readyz`. */
 export function healthRoutes(port: NodePort, nodeId: string, onTimeMs: number | null): Route[] {
-  const health = () => healthOf(port, nodeId);
+  const health = () => buildHealth(port, nodeId);
   const feed = new HealthFeed(port, health, onTimeMs ?? undefined);
   const ok = ({ res }: RequestContext) => sendJson(res, 200, '{"status":"ok"}');
   return [
@@ -54,7 +54,7 @@ function requireReady(port: NodePort, asMaster: boolean): void {
         'this master is transferring leadership to another member',
       );
     const rejection = core.writeRejection(port.now());
-    if (rejection !== null) throw problemOf(rejection);
+    if (rejection !== null) throw toHttpProblem(rejection);
     return;
   }
   if (asMaster) throw new HttpProblem('not-ready', 'this node is not the master');
@@ -66,7 +66,7 @@ function requireReady(port: NodePort, asMaster: boolean): void {
 }
 
 /** The body of `GET /health`. */
-function healthOf(port: NodePort, nodeId: string): object {
+function buildHealth(port: NodePort, nodeId: string): object {
   const { core } = port;
   const { epoch, logId, length, committed, isComplete: complete, discarded, members } = core;
   const { start, damage } = core.log;

@@ -2,11 +2,12 @@
  * Reads the JSON body of client and operator requests. Windows shells strip the quotes from typed
  * JSON; in that case the error includes a command that works there.
  */
-import { readBody } from '../http/body.ts';
+
 import { requireContentType } from '../http/headers.ts';
 import { SMALL_BODY_BYTES_MAX } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
-import type { RequestContext } from '../http/request-context.ts';
+import { readBody } from '../http/server/body.ts';
+import type { RequestContext } from '../http/server/request-context.ts';
 import { toUtf8 } from '../wire/fields.ts';
 import { isUnquoted } from '../wire/json-hints.ts';
 

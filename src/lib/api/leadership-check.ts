@@ -4,7 +4,7 @@
  * or else by the next master.
  */
 import { READ_WAIT_MS } from '../http/limits.ts';
-import { HttpProblem, problemOf } from '../http/problems.ts';
+import { HttpProblem, toHttpProblem } from '../http/problems.ts';
 import type { NodePort } from './ports.ts';
 
 /**
@@ -26,6 +26,6 @@ export function confirmLeadership(port: NodePort): Promise<boolean> {
       if (end === 'stopping') reject(new HttpProblem('shutting-down', 'this node is stopping'));
       else resolve(end === 'confirmed');
     });
-    if (rejection !== null) reject(problemOf(rejection));
+    if (rejection !== null) reject(toHttpProblem(rejection));
   });
 }

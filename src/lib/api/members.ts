@@ -11,21 +11,21 @@ import { SMALL_BODY_BYTES_MAX, TIMER_MS_MAX } from '../http/limits.ts';
 import { isLoopback } from '../http/loopback.ts';
 import {
   callerUrl,
+  formatRemoteHost,
   isNodeId,
   NODE_ID_RULE,
   ORIGIN_RULE,
-  originIn,
-  remoteHostOf,
+  parseOrigin,
 } from '../http/node-address.ts';
-import { HttpProblem, problemOf } from '../http/problems.ts';
-import { decodePathSegment, parseQuery } from '../http/query.ts';
-import { type RequestContext, sendJson } from '../http/request-context.ts';
-import { JSON_ONLY, type Route, route } from '../http/server.ts';
+import { HttpProblem, toHttpProblem } from '../http/problems.ts';
+import { decodePathSegment, parseQuery } from '../http/server/query.ts';
+import { type RequestContext, sendJson } from '../http/server/request-context.ts';
+import { JSON_ONLY, type Route, route } from '../http/server/server.ts';
 import { badRequest, isCount, isPeerName, parseJson, requireObject } from '../wire/fields.ts';
 import { readJsonBody } from './json-body.ts';
 import { confirmLeadership } from './leadership-check.ts';
-import { readWait } from './linearizable.ts';
 import { type NodePort, requireMaster } from './ports.ts';
+import { readWait } from './read/linearizable.ts';
 
 /**
  * @param hasClusterToken whether nodes need a token; without one, read replicas on other machines
@@ -39,7 +39,7 @@ export function membersRoutes(port: NodePort, hasClusterToken: boolean): Route[]
   return [
     route('GET', '/members', 'client', JSON_ONLY, async ({ res, query }) => {
       parseQuery(query, []);
-      sendJson(res, 200, JSON.stringify(await membersOf(port)));
+      sendJson(res, 200, JSON.stringify(await buildMembersBody(port)));
     }),
     { ...route('PUT', '/members/{}', 'cluster', JSON_ONLY, change(true)), isConditional: true },
     { ...route('DELETE', '/members/{}', 'cluster', JSON_ONLY, change(false)), isConditional: true },
@@ -53,7 +53,7 @@ export function membersRoutes(port: NodePort, hasClusterToken: boolean): Route[]
 }
 
 /** The body of `GET /members`: this node's view of the members, and the read replicas. */
-async function membersOf(port: NodePort): Promise<object> {
+async function buildMembersBody(port: NodePort): Promise<object> {
   const readers = (await port.readers()).map(({ id, url }) => ({ id, url }));
   const { memberList, members: listed, fixedMembers, epoch: nodeEpoch } = port.core;
   if (memberList === null || listed === null) {
@@ -79,7 +79,7 @@ async function changeMembers(
   const isFixed = core.memberList === null || (core.members === null && core.hasSeenMaster);
   if (isFixed) {
     requireConditions(context.req, []);
-    throw problemOf({ kind: 'rejected', problem: 'fixed-members' });
+    throw toHttpProblem({ kind: 'rejected', problem: 'fixed-members' });
   }
   if (core.activeMaster !== null) await confirmLeadership(port);
   const master = requireMaster(port);
@@ -106,8 +106,8 @@ async function changeMembers(
     if (rejection !== null) onEnd(rejection);
     port.tick();
   });
-  if (typeof outcome !== 'number') throw problemOf(outcome);
-  sendJson(context.res, outcome, JSON.stringify(await membersOf(port)), applied);
+  if (typeof outcome !== 'number') throw toHttpProblem(outcome);
+  sendJson(context.res, outcome, JSON.stringify(await buildMembersBody(port)), applied);
 }
 
 /**
@@ -123,16 +123,16 @@ async function join(
 ): Promise<void> {
   const { core } = port;
   const rejection = await port.checkCluster({ id, bootId }, list, true);
-  if (rejection !== null) throw problemOf(rejection);
+  if (rejection !== null) throw toHttpProblem(rejection);
   const master = core.masterAt(port.now()) ?? fixedMaster(port);
-  if (master === null) throw problemOf(core.notMasterRejection(port.now()));
+  if (master === null) throw toHttpProblem(core.notMasterRejection(port.now()));
   if (core.activeMaster === null) {
     sendJson(res, 200, JSON.stringify({ joined: false, master }));
     return;
   }
   const caller = callerUrl(req, listenPort, isSecure);
   let address: Member = { id, url: url ?? caller };
-  const from = remoteHostOf(req);
+  const from = formatRemoteHost(req);
   if (!hasClusterToken && !(isLoopback(from) && isLoopback(new URL(address.url).hostname))) {
     const detail =
       'joining from another machine needs a token, because the whole log is sent to any node that joins: set CLUSTER_TOKEN on all nodes';
@@ -148,7 +148,7 @@ async function join(
   if (reason !== null) throw new HttpProblem('not-reachable', reason, { ...address });
   const joinRejection = requireMaster(port).join(address, port.now(), isExplicitJoin);
   port.tick();
-  if (joinRejection !== null) throw problemOf(joinRejection);
+  if (joinRejection !== null) throw toHttpProblem(joinRejection);
   const joined = { joined: true, master: { id: master.id, epoch: master.epoch }, reader: address };
   sendJson(res, 200, JSON.stringify(joined));
 }
@@ -181,7 +181,7 @@ function parseJoinRequest(body: Uint8Array) {
   const { id, bootId, url = null, port = 0, secure = false } = fields;
   if (typeof id !== 'string' || !isNodeId(id)) throw badRequest(`'id' ${NODE_ID_RULE}`);
   if (!isPeerName(bootId)) throw badRequest("'bootId' must be 1 to 255 characters");
-  const origin = typeof url === 'string' ? originIn(url) : null;
+  const origin = typeof url === 'string' ? parseOrigin(url) : null;
   if (url !== null && origin === null) throw badRequest(`'url' ${ORIGIN_RULE}`);
   if (!isCount(port) || port > 65_535 || (url === null && port === 0)) {
     throw badRequest("'port' must be an integer from 1 to 65535, unless 'url' is given");

@@ -13,7 +13,7 @@ import type { LogEvent, Rejection } from '../core/rejection.ts';
 import type { Role } from '../core/role.ts';
 import type { TagWatch } from '../core/tags/tag-watch.ts';
 import type { WaitPreference } from '../http/headers.ts';
-import { problemOf } from '../http/problems.ts';
+import { toHttpProblem } from '../http/problems.ts';
 import type { Origin } from '../http/trace.ts';
 import type { ReplicationPort } from '../replication/stream-route.ts';
 import type { ConsumerViews } from './consumers/views.ts';
@@ -109,13 +109,13 @@ export interface NodePort extends ReplicationPort {
 /** The master of this node; throws 421 `not-master` or 503 `no-master` if the node has another role. */
 export function requireMaster(port: NodePort): Master {
   const { activeMaster } = port.core;
-  if (activeMaster === null) throw problemOf(port.core.notMasterRejection(port.now()));
+  if (activeMaster === null) throw toHttpProblem(port.core.notMasterRejection(port.now()));
   return activeMaster;
 }
 
 /**
  * The deadline of a client with this preference, in ms on the core's clock; Infinity for no limit.
  */
-export function deadlineOf(port: NodePort, preference: WaitPreference | null): number {
+export function computeDeadline(port: NodePort, preference: WaitPreference | null): number {
   return preference === null ? Number.POSITIVE_INFINITY : port.now() + preference.waitMs;
 }

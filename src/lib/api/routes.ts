@@ -4,9 +4,9 @@
  */
 import type { HeartbeatConfig } from '../core/replication/heartbeat.ts';
 import { PAUSE_MS } from '../core/replication/pause-detector.ts';
-import { parseQuery } from '../http/query.ts';
-import { type RequestContext, send } from '../http/request-context.ts';
-import { JSON_ONLY, type Route, route } from '../http/server.ts';
+import { parseQuery } from '../http/server/query.ts';
+import { type RequestContext, send } from '../http/server/request-context.ts';
+import { JSON_ONLY, type Route, route } from '../http/server/server.ts';
 import { repairRoute, replicationRoutes } from '../replication/routes.ts';
 import { EXPOSITION_TYPE } from '../wire/exposition.ts';
 import { adminRoutes } from './admin.ts';
@@ -16,15 +16,15 @@ import { singleRoute } from './append/single-route.ts';
 import { APPENDS_GO_TO_THE_MASTER, AppendPipeline } from './append/submit.ts';
 import { consumerRoutes } from './consumers/routes.ts';
 import { CorsOrigins } from './cors-origins.ts';
-import { readEntry } from './entry.ts';
 import { faultRoutes, secondaryFaultRoutes } from './faults.ts';
 import { withForwarding } from './forward/forwarded-request.ts';
 import { healthRoutes } from './health.ts';
-import { type MasterLength, readIndexRoute } from './linearizable.ts';
 import { membersRoutes } from './members.ts';
-import { listRoute, trimRoute } from './messages.ts';
 import { openapiRoute } from './openapi.ts';
 import type { NodePort } from './ports.ts';
+import { readEntry } from './read/entry.ts';
+import { type MasterLength, readIndexRoute } from './read/linearizable.ts';
+import { listRoute, trimRoute } from './read/messages.ts';
 import { webUiRoute } from './web-ui.ts';
 
 export interface RoutesOptions {
@@ -71,7 +71,7 @@ export function nodeRoutes(
   const entry = (context: RequestContext) =>
     readEntry(port, masterLength, master !== null, context);
   return [
-    pageOf(port, options, corsOrigins),
+    createWebUiRoute(port, options, corsOrigins),
     ...(master === null ? [] : masterRoutes(port, master)),
     ...(master !== null && faultInjection
       ? secondaryFaultRoutes(port, options.apiToken ?? null)
@@ -89,7 +89,7 @@ export function nodeRoutes(
     route('GET', '/metrics', 'client', ['text/plain'], (context) => sendMetrics(port, context)),
     openapiRoute(),
     ...membersRoutes(port, (master?.clusterToken ?? null) !== null),
-    ...healthRoutes(port, nodeId, master && onTimeMsOf(master.heartbeat)),
+    ...healthRoutes(port, nodeId, master && maxOnTimeMs(master.heartbeat)),
     ...(hasMaster ? replicationRoutes(port) : []),
     repairRoute(port),
     ...(hasMaster && faultInjection ? faultRoutes(port) : []),
@@ -111,7 +111,7 @@ function masterRoutes(port: NodePort, master: MasterOptions): Route[] {
  * `GET /`, the web UI. Whether a read replica may become the master depends on the cluster that it
  * has joined.
  */
-function pageOf(node: NodePort, options: RoutesOptions, corsOrigins: CorsOrigins): Route {
+function createWebUiRoute(node: NodePort, options: RoutesOptions, corsOrigins: CorsOrigins): Route {
   const { apiToken = null, masterUrl = null, join = null, port = 0, startedBy = 'other' } = options;
   const { master, masterLength, faultInjection } = options;
   const pageWith = (setup: Record<string, string | number>) => {
@@ -129,7 +129,7 @@ function pageOf(node: NodePort, options: RoutesOptions, corsOrigins: CorsOrigins
     faults: faultInjection ? 'on' : 'off',
     cluster: masterLength === null ? 'fixed' : 'elected',
     'cluster-token': master.clusterToken === null ? 'none' : 'needed',
-    'on-time-ms': onTimeMsOf(master.heartbeat),
+    'on-time-ms': maxOnTimeMs(master.heartbeat),
     'default-w': master.defaultW,
     port,
   });
@@ -141,7 +141,7 @@ function pageOf(node: NodePort, options: RoutesOptions, corsOrigins: CorsOrigins
 }
 
 /** The largest `lastSeenMsAgo` of a secondary that responds to its heartbeats in time. */
-function onTimeMsOf({ intervalMs, timeoutMs }: HeartbeatConfig): number {
+function maxOnTimeMs({ intervalMs, timeoutMs }: HeartbeatConfig): number {
   return intervalMs + timeoutMs + PAUSE_MS;
 }
 

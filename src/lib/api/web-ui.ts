@@ -6,8 +6,8 @@
 
 import type { IncomingMessage } from 'node:http';
 import { posix } from 'node:path';
-import type { Route } from '../http/server.ts';
-import { digest, readSourceFile, staticRoute } from '../http/static-response.ts';
+import type { Route } from '../http/server/server.ts';
+import { digest, readSourceFile, staticRoute } from '../http/server/static-response.ts';
 
 const STYLES = ['base', 'log', 'forms', 'side', 'consumers'].map((name) => `styles/${name}.css`);
 
@@ -47,7 +47,7 @@ function assemble(setup: Setup) {
     .replace('<html lang="en"', () => `<html lang="en" ${attributes.join(' ')}`)
     .replace('<style>', () => `<style>${style}`)
     .replace('<script type="module">', () => `<script type="module">${script}`);
-  return { html, policyFor: policyOf(style, script) };
+  return { html, policyFor: createCspBuilder(style, script) };
 }
 
 /**
@@ -90,7 +90,7 @@ const CSP_ORIGIN = /^https?:\/\/[a-z\d.-]+(?::\d+)?$/;
  * Returns a function that builds the CSP, allowing connections to the serving node and the given
  * origins.
  */
-function policyOf(style: string, script: string): (origins: readonly string[]) => string {
+function createCspBuilder(style: string, script: string): (origins: readonly string[]) => string {
   const directives = [
     "default-src 'none'",
     `script-src 'sha256-${digest(script, 'base64')}'`,

@@ -18,7 +18,9 @@ export const BATCH_LENGTH = 1024 * 1024;
 type Group = Iterable<string> | null;
 
 /** Splits the messages into batches, in order. */
-export async function* batchesOf(groups: AsyncIterable<Group> | Group[]): AsyncGenerator<string[]> {
+export async function* splitIntoBatches(
+  groups: AsyncIterable<Group> | Group[],
+): AsyncGenerator<string[]> {
   const batch: string[] = [];
   let length = 0;
   for await (const group of groups) {
@@ -41,19 +43,19 @@ export async function* batchesOf(groups: AsyncIterable<Group> | Group[]): AsyncG
  * @throws CommandError for a line that is invalid text or too long, before any line of its part is
  *   yielded
  */
-export async function* linesOf(
+export async function* readInputLines(
   parts: AsyncIterable<Part>,
   isDeterministic: boolean,
 ): AsyncGenerator<Group> {
   const [checked, lines] = [new InputLines(), new InputLines()];
   for await (const part of parts) {
-    for await (const chunkLines of linesIn(part, checked)) for (const _ of chunkLines);
-    yield* linesIn(part, lines);
+    for await (const chunkLines of readPartLines(part, checked)) for (const _ of chunkLines);
+    yield* readPartLines(part, lines);
     if (!isDeterministic) yield null;
   }
 }
 
-async function* linesIn(part: Part, reader: InputLines): AsyncGenerator<Iterable<string>> {
+async function* readPartLines(part: Part, reader: InputLines): AsyncGenerator<Iterable<string>> {
   for await (const chunk of part.chunks()) yield reader.push(chunk);
   if (part.isLast) yield reader.end();
 }

@@ -16,12 +16,12 @@ const READABLE = 0o400;
 
 /** Starts polling, if stdout is a pipe whose reader is visible in /proc. */
 export function exitOnBrokenPipe(): void {
-  const pipe = targetOf(`/proc/self/fd/${STDOUT}`);
+  const pipe = readLinkTarget(`/proc/self/fd/${STDOUT}`);
   if (pipe === null || !fstatSync(STDOUT).isFIFO()) return;
-  let reader = readerOf(pipe);
+  let reader = findPipeReader(pipe);
   const check = () => {
-    if (reader !== null && targetOf(reader) === pipe) return;
-    reader = readerOf(pipe);
+    if (reader !== null && readLinkTarget(reader) === pipe) return;
+    reader = findPipeReader(pipe);
     if (reader !== null) return;
     clearInterval(timer);
     // The pipe may have been passed to another user's process, as with sudo.
@@ -35,11 +35,11 @@ export function exitOnBrokenPipe(): void {
  * The descriptor through which another process reads the pipe, such as `/proc/42/fd/0`; null if
  * none is visible.
  */
-function readerOf(pipe: string): string | null {
+function findPipeReader(pipe: string): string | null {
   for (const pid of otherProcesses()) {
     const folder = `/proc/${pid}/fd`;
-    const found = entriesOf(folder)?.find((fd) => {
-      return targetOf(`${folder}/${fd}`) === pipe && isReadable(`${folder}/${fd}`);
+    const found = listFolder(folder)?.find((fd) => {
+      return readLinkTarget(`${folder}/${fd}`) === pipe && isReadable(`${folder}/${fd}`);
     });
     if (found !== undefined) return `${folder}/${found}`;
   }
@@ -48,9 +48,9 @@ function readerOf(pipe: string): string | null {
 
 /** Whether the pipeline has a process whose descriptors we may not inspect. */
 function isAnyHidden(): boolean {
-  const ownGroup = groupOf('self');
+  const ownGroup = readProcessGroup('self');
   return otherProcesses().some((pid) => {
-    return entriesOf(`/proc/${pid}/fd`) === null && groupOf(pid) === ownGroup;
+    return listFolder(`/proc/${pid}/fd`) === null && readProcessGroup(pid) === ownGroup;
   });
 }
 
@@ -60,22 +60,22 @@ function isAnyHidden(): boolean {
  */
 function otherProcesses(): number[] {
   const distance = (pid: number) => Math.abs(pid - process.pid);
-  const pids = (entriesOf('/proc') ?? []).map(Number).filter((pid) => pid > 0);
+  const pids = (listFolder('/proc') ?? []).map(Number).filter((pid) => pid > 0);
   return pids.filter((pid) => pid !== process.pid).sort((a, b) => distance(a) - distance(b));
 }
 
 /**
  * The process group, which all processes of a shell pipeline share; null if the process has exited.
  */
-function groupOf(pid: number | 'self'): string | null {
+function readProcessGroup(pid: number | 'self'): string | null {
   const stat = orNull(() => readFileSync(`/proc/${pid}/stat`, 'utf8'));
   // The command name may contain any character. It is followed by the state, the parent and the
   // group.
   return stat?.slice(stat.lastIndexOf(')')).split(' ')[3] ?? null;
 }
 
-const entriesOf = (folder: string) => orNull(() => readdirSync(folder));
-const targetOf = (link: string) => orNull(() => readlinkSync(link));
+const listFolder = (folder: string) => orNull(() => readdirSync(folder));
+const readLinkTarget = (link: string) => orNull(() => readlinkSync(link));
 const isReadable = (link: string) => Boolean((orNull(() => lstatSync(link).mode) ?? 0) & READABLE);
 
 /** Returns null if the process has exited or access is denied. */

@@ -43,27 +43,29 @@ export interface ClusterView {
 type Secondary = MasterHealth['secondaries'][number];
 
 /** Merges the responses of the client's nodes. */
-export function viewOf(responses: readonly NodeResponse[]): ClusterView {
-  const master = masterIn(responses);
+export function buildClusterView(responses: readonly NodeResponse[]): ClusterView {
+  const master = findMaster(responses);
   const unmatched = new Set([...(master?.secondaries ?? []), ...(master?.readers ?? [])]);
   const nodes = responses.map(({ url, health }) => {
     const tracked = [...unmatched].find((peer) => peer.id === health?.nodeId || peer.url === url);
     if (tracked !== undefined) unmatched.delete(tracked);
-    return rowOf({ url, health }, tracked, master);
+    return buildRow({ url, health }, tracked, master);
   });
-  const others = [...unmatched].map((peer) => rowOf({ url: peer.url, health: null }, peer, master));
+  const others = [...unmatched].map((peer) =>
+    buildRow({ url: peer.url, health: null }, peer, master),
+  );
   const secondary = responses
     .map(({ health }) => health)
     .find((health) => health?.role === 'secondary' && health.master);
   return {
     status: master?.status ?? (secondary ? 'known-master' : 'no-master'),
-    summary: summaryOf(master, secondary),
+    summary: summarizeNode(master, secondary),
     nodes: [...nodes, ...others],
   };
 }
 
 /** The master with the highest epoch among those that are not fenced. */
-function masterIn(responses: readonly NodeResponse[]): MasterHealth | undefined {
+function findMaster(responses: readonly NodeResponse[]): MasterHealth | undefined {
   const masters = responses
     .map(({ health }) => health)
     .filter((health) => health?.role === 'master' && health.fenced === undefined);
@@ -71,7 +73,11 @@ function masterIn(responses: readonly NodeResponse[]): MasterHealth | undefined 
 }
 
 /** Builds a row from the node's own response and the master's view of that node. */
-function rowOf({ url, health }: NodeResponse, tracked?: Secondary, master?: MasterHealth): NodeRow {
+function buildRow(
+  { url, health }: NodeResponse,
+  tracked?: Secondary,
+  master?: MasterHealth,
+): NodeRow {
   if (health !== null) {
     const { nodeId: node, role, epoch, length, damaged } = health;
     // Computed from the lengths in this table, because the master's own figure was sampled at
@@ -90,7 +96,7 @@ function rowOf({ url, health }: NodeResponse, tracked?: Secondary, master?: Mast
   return { node: id, role, status, epoch: null, length, lag, url };
 }
 
-function summaryOf(master: MasterHealth | undefined, secondary?: AnyHealth | null): string {
+function summarizeNode(master: MasterHealth | undefined, secondary?: AnyHealth | null): string {
   if (master === undefined) {
     if (!secondary?.master) return 'no appends: no master responds';
     return `appends are possible: ${secondary.nodeId} forwards them to ${secondary.master.id}`;

@@ -5,8 +5,8 @@ import {
   ReplicatedLogClient,
   type Retry,
 } from '../../client.ts';
-import { addressSpaceProblem } from '../runtime/address-space.ts';
-import { EnvParser } from '../runtime/env-parser.ts';
+import { EnvParser } from '../runtime/config/env-parser.ts';
+import { addressSpaceProblem } from '../runtime/process/address-space.ts';
 import type { NodeResponse } from './cluster-view.ts';
 import type { Call, Options } from './command.ts';
 import { CommandError, EXIT, note, UsageError } from './errors.ts';
@@ -50,7 +50,7 @@ function configuredNodes(call: Call): readonly string[] | null {
  * Creates a client for the configured nodes.
  * @param report called when retries keep failing; by default it prints to stderr
  */
-export function clientOf(
+export function createClient(
   call: Call,
   options: Partial<ClientOptions> = {},
   report = note,
@@ -73,7 +73,7 @@ export function clientOf(
 
 /** Requests the health of every node in parallel. */
 export function fetchAllHealth(call: Call): Promise<NodeResponse[]> {
-  const client = clientOf(call, { timeoutMs: HEALTH_TIMEOUT_MS });
+  const client = createClient(call, { timeoutMs: HEALTH_TIMEOUT_MS });
   return Promise.all(
     client.nodes.map(async (url) => {
       return { url, health: await client.health(url).catch(() => null) };

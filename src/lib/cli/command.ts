@@ -1,7 +1,7 @@
 /** Command definitions. One option table per command drives both argument parsing and `--help`. */
 import { parseArgs } from 'node:util';
 import { isDate, parseTime } from '../http/parse-time.ts';
-import { formatColumns, wrapText } from '../runtime/help/columns.ts';
+import { formatColumns, wrapText } from '../runtime/config/help/columns.ts';
 import { didYouMean } from './did-you-mean.ts';
 import { UsageError } from './errors.ts';
 
@@ -158,7 +158,7 @@ export class Call {
 }
 
 /** Formats the `--help` text of a command. */
-export function helpOf({ name, summary, operands, options, notes }: Command): string {
+export function formatHelp({ name, summary, operands, options, notes }: Command): string {
   const all = Object.entries({ ...options, ...COMMON_OPTIONS });
   const rows = all.map(([option, { value, short, help }]): [string, string] => {
     const names = short === undefined ? [`--${option}`] : [`--${option}`, `-${short}`];

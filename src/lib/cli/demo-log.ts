@@ -53,7 +53,7 @@ export class DemoLog {
   }
 
   #print(): void {
-    const lines = this.#lines.sort((a, b) => timeOf(a).localeCompare(timeOf(b)));
+    const lines = this.#lines.sort((a, b) => parseTimeOfDay(a).localeCompare(parseTimeOfDay(b)));
     this.#lines = [];
     this.#write(lines.map((line) => `${this.#inColumns(line)}\n`).join(''));
   }
@@ -70,6 +70,6 @@ export class DemoLog {
 }
 
 /** The time of day of a pretty or JSON line. */
-function timeOf({ text }: Line): string {
+function parseTimeOfDay({ text }: Line): string {
   return /\d\d:\d\d:\d\d\.\d{3}/.exec(text)?.[0] ?? '';
 }

@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ReplicatedLogClient } from '../../client.ts';
-import { handleSignals } from '../runtime/signals.ts';
+import { handleSignals } from '../runtime/process/signals.ts';
 import { DemoLog } from './demo-log.ts';
 import { CommandError, EXIT, note } from './errors.ts';
 

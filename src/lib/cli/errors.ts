@@ -1,6 +1,6 @@
 /** Error reporting of the CLI: messages on stderr, and exit codes for scripts. */
 import { ConflictError, NoAnswerError, ProblemError } from '../../client.ts';
-import { escapeControls, printableJson } from '../runtime/printable.ts';
+import { escapeControls, printableJson } from '../runtime/logging/printable.ts';
 
 /** Exit codes. Those from 64 to 75 follow sysexits.h, as the nodes' codes do. */
 export const EXIT = {
@@ -56,22 +56,25 @@ export function note(text: string): void {
 
 /** Prints the error to stderr and returns its exit code. `details` are added to the JSON form. */
 export function reportError(error: unknown, isJson: boolean, details: object = {}): number {
-  const exitCode = exitCodeOf(error);
+  const exitCode = chooseExitCode(error);
   const { message, stack } = error as Error;
   const text =
     exitCode === EXIT.internalError ? `internal error (this is a bug): ${stack}` : message;
   if (!isJson) note(text);
-  else process.stderr.write(`${printableJson({ error: text, ...detailsOf(error), ...details })}\n`);
+  else
+    process.stderr.write(
+      `${printableJson({ error: text, ...pickErrorDetails(error), ...details })}\n`,
+    );
   return exitCode;
 }
 
-function detailsOf(error: unknown): object {
+function pickErrorDetails(error: unknown): object {
   if (!(error instanceof ProblemError)) return {};
   const { problem, status, fields } = error;
   return { problem, status, ...fields };
 }
 
-function exitCodeOf(error: unknown): number {
+function chooseExitCode(error: unknown): number {
   if (error instanceof CommandError) return error.exitCode;
   if (error instanceof NoAnswerError) return EXIT.unavailable;
   if (error instanceof ConflictError) return EXIT.conflict;

@@ -32,11 +32,11 @@ export function isFile(): boolean {
 /** The parts of stdin. `signal` aborts the reading of a file. */
 export async function* partsOfInput(signal: AbortSignal): AsyncGenerator<Part> {
   if (isFile()) yield fileOnStdin(signal);
-  else yield* partsOf(process.stdin);
+  else yield* bufferParts(process.stdin);
 }
 
 /** Buffers a non-seekable stream into parts. */
-export async function* partsOf(stream: AsyncIterable<Uint8Array>): AsyncGenerator<Part> {
+export async function* bufferParts(stream: AsyncIterable<Uint8Array>): AsyncGenerator<Part> {
   const source = stream[Symbol.asyncIterator]();
   let next = source.next();
   for (let isLast = false; !isLast; ) {

@@ -17,14 +17,14 @@ const encoding = (name: string, width: number, low: number) => {
 };
 
 /** Detects the encoding from the first two bytes of the stream. */
-function encodingOf([first, second]: Buffer) {
+function detectEncoding([first, second]: Buffer) {
   if (first === 0xff && second === 0xfe) return encoding('utf-16le', 2, 0);
   if (first === 0xfe && second === 0xff) return encoding('utf-16be', 2, 1);
   return encoding('utf-8', 1, 0);
 }
 
 export class InputLines {
-  #encoding = encodingOf(Buffer.of());
+  #encoding = detectEncoding(Buffer.of());
   /** The chunks of the incomplete last line. */
   #parts: Uint8Array[] = [];
   #bytes = 0;
@@ -57,7 +57,7 @@ export class InputLines {
 
   *#split(lineEnd: number): Generator<string> {
     const bytes = Buffer.concat(this.#parts);
-    if (this.#lineNumber === 1) this.#encoding = encodingOf(bytes);
+    if (this.#lineNumber === 1) this.#encoding = detectEncoding(bytes);
     const { width, low } = this.#encoding;
     let start = 0;
     for (let at = bytes.indexOf(lineEnd); at >= 0; at = bytes.indexOf(lineEnd, at + 1)) {

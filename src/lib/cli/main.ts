@@ -1,9 +1,9 @@
 /** Dispatches `replicated-log COMMAND [OPTION...]` to its command. */
 import { readFileSync } from 'node:fs';
-import { bypassProxy } from '../http/no-proxy.ts';
-import { formatColumns } from '../runtime/help/columns.ts';
+import { bypassProxy } from '../http/outbound/no-proxy.ts';
+import { formatColumns } from '../runtime/config/help/columns.ts';
 import { suggestDemo } from './cluster.ts';
-import { type Call, type Command, helpOf, parseCall } from './command.ts';
+import { type Call, type Command, formatHelp, parseCall } from './command.ts';
 import { append } from './commands/append.ts';
 import { consume } from './commands/consume.ts';
 import { consumers } from './commands/consumers.ts';
@@ -63,7 +63,7 @@ async function dispatch([first, ...rest]: readonly string[]): Promise<number> {
     if (name === '--version') return await print(version());
     if (command === undefined) throw new UsageError(unknownCommandMessage(name));
     call = parseCall(command, args);
-    return call.has('help') ? await print(helpOf(command)) : await command.run(call);
+    return call.has('help') ? await print(formatHelp(command)) : await command.run(call);
   } catch (error) {
     const exitCode = reportError(error, isJson);
     if (command && error instanceof UsageError && !isJson)

@@ -1,7 +1,7 @@
 /** CLI output: results go to stdout, everything else to stderr. */
 import { once } from 'node:events';
 import type { Entry } from '../../client.ts';
-import { escapeControls, printableJson } from '../runtime/printable.ts';
+import { escapeControls, printableJson } from '../runtime/logging/printable.ts';
 import type { Call, Options } from './command.ts';
 import { CommandError, EXIT, reportError } from './errors.ts';
 

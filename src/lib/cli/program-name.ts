@@ -14,7 +14,7 @@ export function programName(
   options: readonly string[] = process.execArgv,
 ): string {
   if (!script.endsWith('.ts'))
-    return env.npm_command === 'exec' ? `npx ${packageOf(script)}` : NAME;
+    return env.npm_command === 'exec' ? `npx ${findPackageSpec(script)}` : NAME;
   // Without a loader option, the runtime supports TypeScript natively.
   const runtime = options.length > 0 ? 'npx tsx' : basename(process.execPath);
   return `${runtime} ${relative(process.cwd(), script)}`;
@@ -24,7 +24,7 @@ export function programName(
  * The argument that npx was given: the spec of a package that it fetched into its cache, or else
  * the installed name.
  */
-function packageOf(script: string): string {
+function findPackageSpec(script: string): string {
   try {
     // The package.json above node_modules/.bin/replicated-log.
     const manifest = readFileSync(join(script, '../../../package.json'), 'utf8');

@@ -14,20 +14,20 @@ export const FILTER: Options = {
 };
 
 /** The filter of this option, with one alternative for each time that it is given. */
-export function filterIn(call: Call, name: string): TagFilter | undefined {
+export function parseFilterFlag(call: Call, name: string): TagFilter | undefined {
   const alternatives = call.texts(name)?.map((text) => text.split(','));
   return alternatives && validated(() => copyFilter(alternatives, `--${name}`));
 }
 
 /** The tags for every message of an append. */
-export function tagsIn(call: Call): Tags | undefined {
+export function parseTagFlags(call: Call): Tags | undefined {
   const tags = call.texts('tags')?.flatMap((text) => text.split(','));
   return validated(() => copyTags(tags, 1, '--tags'))?.[0];
 }
 
 /** The condition of `--unless` and `--after`. */
-export function unlessIn(call: Call): Unless | undefined {
-  const [tags, after] = [filterIn(call, 'unless'), call.text('after')];
+export function parseUnlessFlags(call: Call): Unless | undefined {
+  const [tags, after] = [parseFilterFlag(call, 'unless'), call.text('after')];
   if (after !== undefined && !isPosition(after))
     throw new UsageError(`--after must be a seq or the id of a tail entry; got '${after}'`);
   return tags === undefined && after === undefined ? undefined : { tags, after };

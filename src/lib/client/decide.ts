@@ -5,17 +5,17 @@
  */
 import { CancelScope } from './cancel-scope.ts';
 import { ConflictError, isRetryable, ProblemError, TrimmedError } from './errors.ts';
-import type { NodePool } from './node-pool.ts';
 import {
   type AppendOptions,
-  rangeOf,
   requireKey,
   requireWaitMs,
+  resolveRange,
   type WaitOptions,
   type Written,
 } from './options.ts';
-import { readMatches } from './read-failover.ts';
+import { readMatches } from './read/read-failover.ts';
 import type { Entry, Receipt } from './responses.ts';
+import type { NodePool } from './routing/node-pool.ts';
 import { copyFilter, type TagFilter, type Tags } from './tags.ts';
 import type { Transport } from './transport.ts';
 
@@ -67,7 +67,7 @@ export async function decide(
     throw new TypeError(`readConcern must be majority or linearizable; got '${readConcern}'`);
   if (typeof decider !== 'function')
     throw new TypeError('the second argument of decide must be a function');
-  const range = rangeOf({ tags, readConcern, afterMyWrites: true }, written);
+  const range = resolveRange({ tags, readConcern, afterMyWrites: true }, written);
   let { minSeq } = range;
 
   const read = async (readScope: CancelScope) => {
@@ -96,7 +96,7 @@ export async function decide(
     const { entries, after } = await read(readScope).finally(() => readScope.close());
     const decision = await scope.within(Promise.resolve(decider(entries)));
     if (decision === null) return null;
-    const messages = messagesOf(decision);
+    const messages = parseMessages(decision);
     try {
       const unless = { tags, after };
       return await append(messages, { tags: decision.tags, unless, w, waitMs, key, signal });
@@ -111,7 +111,7 @@ export async function decide(
 }
 
 /** @param noun what the decision is called in the TypeError for an invalid one */
-export function messagesOf(decision: Decision, noun = 'a decision'): string | readonly string[] {
+export function parseMessages(decision: Decision, noun = 'a decision'): string | readonly string[] {
   const { message, messages } = (decision ?? {}) as { message?: string; messages?: string[] };
   if ((message === undefined) !== (messages === undefined)) return messages ?? (message as string);
   throw new TypeError(`${noun} must be { message, tags }, { messages, tags } or null`);

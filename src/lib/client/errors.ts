@@ -173,7 +173,7 @@ export function mostSpecificError(previous: unknown, current: unknown): unknown 
 }
 
 /** Builds the error for a non-2xx response with an arbitrary body. */
-export function problemOf(
+export function buildProblemError(
   status: number,
   headers: Pick<Headers, 'get'>,
   body: string,

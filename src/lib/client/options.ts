@@ -1,7 +1,7 @@
 /** The options of the client and its calls, with their validation and defaults. */
 
 import type { ReadConcern as ShownConcern } from '../core/concerns/read-concern.ts';
-import { isIdempotencyKey } from '../core/log/idempotency.ts';
+import { isIdempotencyKey } from '../core/keys/idempotency.ts';
 import { READ_WAIT_MS } from '../http/limits.ts';
 import type { Retry } from './backoff.ts';
 import type { LogReset, WriteConcern } from './responses.ts';
@@ -203,7 +203,7 @@ export function requireKey(key: string): void {
  * Resolves read options into a range.
  * @throws RangeError if `waitMs` is negative or not a number
  */
-export function rangeOf(options: ReadOptions, written: Written): Range {
+export function resolveRange(options: ReadOptions, written: Written): Range {
   const {
     from = null,
     last,

@@ -87,7 +87,7 @@ export function readReceipt(body: any, status: number, key: string): Receipt {
   if (!Array.isArray(body.acked)) throw new TypeError('the response is not a receipt');
   const { seq, count = 1, epoch, w, acked, pending, duplicate = false } = body;
   return {
-    status: ackStatusOf(status),
+    status: pickAckStatus(status),
     seq,
     count,
     epoch,
@@ -122,7 +122,7 @@ export function readHeldEntry(body: any, status: number): HeldEntry {
   if (!Array.isArray(body.acked))
     throw new TypeError("the response is not from a master: 'acked' is missing");
   const { epoch, acked, pending } = body;
-  return { ...entry, status: ackStatusOf(status), epoch, acked, pending };
+  return { ...entry, status: pickAckStatus(status), epoch, acked, pending };
 }
 
 /**
@@ -139,7 +139,7 @@ export function readReset(data: any): LogReset {
   return { from, logId, reason };
 }
 
-export function ackStatusOf(status: number): AckStatus {
+export function pickAckStatus(status: number): AckStatus {
   return status === 202 ? 'pending' : 'acknowledged';
 }
 

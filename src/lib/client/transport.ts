@@ -4,14 +4,14 @@
  */
 
 import { backoffMs } from '../core/replication/backoff.ts';
-import { sendWithToken } from '../http/bearer-token.ts';
-import { chunksOf } from '../http/chunks.ts';
+import { sendWithToken } from '../http/outbound/bearer-token.ts';
+import { readChunks } from '../http/outbound/chunks.ts';
 import { withoutQuotes } from '../http/quoted-string.ts';
 import { oneShotBody } from '../replication/one-shot-body.ts';
 import { describeTlsError } from '../replication/tls-errors.ts';
 import { Backoff, type RetryOptions } from './backoff.ts';
 import { CancelScope } from './cancel-scope.ts';
-import { NoAnswerError, OtherLogError, ProblemError, problemOf } from './errors.ts';
+import { buildProblemError, NoAnswerError, OtherLogError, ProblemError } from './errors.ts';
 import { StallWarning } from './stall-warning.ts';
 
 /** How much of an error body is read; a proxy may send a whole HTML page. */
@@ -106,7 +106,7 @@ export class Transport {
       const response = await scope.within(
         sendWithToken(url, { ...this.#headers, ...headers }, send),
       );
-      const rejection = response.ok ? null : await rejectionIn(response, scope);
+      const rejection = response.ok ? null : await readRejection(response, scope);
       if (rejection === null || LOG_SPECIFIC_PROBLEMS.includes(rejection.problem))
         requireLog(response, logId);
       if (rejection !== null) throw rejection;
@@ -135,7 +135,7 @@ export class Transport {
     try {
       request.onHeaders?.();
       scope.expireIn(this.timeoutMs);
-      const text = await textOf(response, scope, this.timeoutMs);
+      const text = await readText(response, scope, this.timeoutMs);
       scope.done();
       return read(JSON.parse(text), response);
     } catch (error) {
@@ -172,14 +172,14 @@ export class Transport {
 }
 
 /** Reads the response body. Fails if no chunk arrives for `idleTimeoutMs`. */
-async function textOf(
+async function readText(
   response: Response,
   scope: CancelScope,
   idleTimeoutMs: number,
 ): Promise<string> {
   const decoder = new TextDecoder();
   let text = '';
-  for await (const chunk of chunksOf(response, scope.signal)) {
+  for await (const chunk of readChunks(response, scope.signal)) {
     text += decoder.decode(chunk, { stream: true });
     scope.expireIn(idleTimeoutMs);
   }
@@ -204,7 +204,7 @@ export function authorization(rawToken: string | undefined): Readonly<Record<str
  * The log id of a response. Null if the node has no log yet, or omits the header, as older versions
  * do for a single entry.
  */
-export function logIdIn(headers: Headers): string | null {
+export function parseLogId(headers: Headers): string | null {
   return headers.get('log-id');
 }
 
@@ -213,13 +213,13 @@ export function logIdIn(headers: Headers): string | null {
  * @param expectedLogId null for any
  */
 function requireLog({ url, headers }: Response, expectedLogId: string | null): void {
-  const logId = logIdIn(headers);
+  const logId = parseLogId(headers);
   if (expectedLogId !== null && logId !== null && logId !== expectedLogId)
     throw new OtherLogError(url, logId, expectedLogId);
 }
 
-async function rejectionIn(response: Response, scope: CancelScope): Promise<ProblemError> {
-  return problemOf(response.status, response.headers, await errorText(response, scope));
+async function readRejection(response: Response, scope: CancelScope): Promise<ProblemError> {
+  return buildProblemError(response.status, response.headers, await errorText(response, scope));
 }
 
 /** The body of an error response, or the beginning of a long one. */
@@ -227,7 +227,7 @@ export async function errorText(response: Response, scope: CancelScope): Promise
   const decoder = new TextDecoder();
   let text = '';
   let bytes = 0;
-  for await (const chunk of chunksOf(response, scope.signal)) {
+  for await (const chunk of readChunks(response, scope.signal)) {
     text += decoder.decode(chunk, { stream: true });
     bytes += chunk.length;
     if (bytes > ERROR_BODY_BYTES_MAX) break;

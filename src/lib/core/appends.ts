@@ -10,8 +10,8 @@ import type {
   WriteConcern,
   WriteConcernTracker,
 } from './concerns/write-concern.ts';
-import { bytesOfKey } from './log/idempotency.ts';
-import { bytesOf } from './log/log.ts';
+import { bytesOfKey } from './keys/idempotency.ts';
+import { measureMessages } from './log/log.ts';
 import type { PackedMessages } from './log/messages.ts';
 import type { Replica } from './log/replica.ts';
 import type { Prepare } from './protocol.ts';
@@ -175,7 +175,7 @@ export class Appends {
     const entryKeys = key === null ? keys : [key];
     const added = entryKeys.reduce(
       (sum, entryKey) => sum + bytesOfKey(entryKey),
-      bytesOf(messages),
+      measureMessages(messages),
     );
     if (used + added <= logBytesMax) return null;
     return { kind: 'rejected', problem: 'log-full', limit: logBytesMax, used };

@@ -78,7 +78,7 @@ export class FaultInjector<Reply> {
   admit(arrived: Frame, rolls: FaultRolls, now: number, reply: Reply): Rejection | null {
     const { delayMs, reorder } = this.faults;
     const frame = reorder ? this.#stripFirstFrame(arrived) : arrived;
-    const bytes = costOf(frame);
+    const bytes = estimateBytes(frame);
     if (this.#delayedBytes + bytes > DELAYED_BYTES_MAX && this.delayed.length > 0) {
       return { kind: 'rejected', problem: 'overloaded', limit: DELAYED_BYTES_MAX };
     }
@@ -102,7 +102,7 @@ export class FaultInjector<Reply> {
   shift(): Delayed<Reply> {
     const next = this.delayed.shift() as Delayed<Reply>;
     if (next === this.#overtaken) this.#overtaken = null;
-    this.#delayedBytes -= costOf(next.frame);
+    this.#delayedBytes -= estimateBytes(next.frame);
     return next;
   }
 
@@ -153,7 +153,7 @@ export class FaultInjector<Reply> {
 }
 
 /** The approximate memory use of a delayed frame, in bytes. */
-function costOf({ messages, keys, epochs }: Frame): number {
+function estimateBytes({ messages, keys, epochs }: Frame): number {
   const parts = 1 + keys.length + (epochs?.length ?? 0);
   return messages.bytes.length + parts * FRAME_OVERHEAD_BYTES;
 }

@@ -6,10 +6,10 @@
 
 import type { Ballot } from './ballot.ts';
 import type { TableUpdate, TableVersion } from './consumers/table.ts';
+import type { EntryKeys } from './keys/idempotency.ts';
+import type { LogKeys } from './keys/log-keys.ts';
 import type { EpochStart, EpochsPart } from './log/epochs.ts';
-import type { EntryKeys } from './log/idempotency.ts';
 import type { Log } from './log/log.ts';
-import type { LogKeys } from './log/log-keys.ts';
 import type { PackedMessages } from './log/messages.ts';
 import type { MemberList } from './member-list.ts';
 

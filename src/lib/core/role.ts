@@ -1,8 +1,8 @@
 /** The base class of all roles: read access to a replica, which outlives the role. */
 
 import type { ConsumerTable } from './consumers/table.ts';
+import type { LogKeys } from './keys/log-keys.ts';
 import type { Log } from './log/log.ts';
-import type { LogKeys } from './log/log-keys.ts';
 import type { Replica } from './log/replica.ts';
 
 export abstract class Role {

@@ -21,7 +21,7 @@ export interface StorageClaim {
  * Extracts the claim from a response. A node of a version without member lists occupies its initial
  * slot while it is complete.
  */
-export function claimOf(id: string, { disk, prepareReply }: HeartbeatResponse): StorageClaim {
+export function extractClaim(id: string, { disk, prepareReply }: HeartbeatResponse): StorageClaim {
   const isComplete = prepareReply?.isComplete ?? null;
   return { disk: disk ?? (isComplete ? firstDisk(id) : null), isComplete };
 }

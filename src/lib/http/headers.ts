@@ -1,7 +1,7 @@
 /** Parses request headers as their RFCs define them. No header is assumed to be well-formed. */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
-import { isIdempotencyKey, KEY_LENGTH_MAX } from '../core/log/idempotency.ts';
+import { isIdempotencyKey, KEY_LENGTH_MAX } from '../core/keys/idempotency.ts';
 import { HttpProblem } from './problems.ts';
 import { unquote, withoutQuotes } from './quoted-string.ts';
 
@@ -34,14 +34,14 @@ export function preferredType<Type extends string>(
   let best: Type | null = null;
   let bestQuality = 0;
   for (const type of types) {
-    const quality = qualityOf(accept, type);
+    const quality = acceptQuality(accept, type);
     if (quality > bestQuality) [best, bestQuality] = [type, quality];
   }
   return best;
 }
 
 /** The quality, 0 to 1, that an `Accept` header gives `type`; a more specific range wins (RFC 9110, 12.5.1). */
-function qualityOf(accept: string | undefined, type: string): number {
+function acceptQuality(accept: string | undefined, type: string): number {
   if (accept === undefined || accept.trim() === '') return 1;
   let specificity = -1;
   let quality = 0;

@@ -15,18 +15,18 @@ export function isNodeId(text: string): boolean {
 /**
  * The origin of a node's URL; null if the URL is invalid, or has a path, a query or credentials.
  */
-export function originIn(text: string): string | null {
+export function parseOrigin(text: string): string | null {
   const isPlain = /^https?:\/\/[^/?#@\s]+\/?$/i.test(text) && URL.canParse(text);
   return isPlain ? new URL(text).origin : null;
 }
 
 /** The port of an origin, or the default port of its scheme. */
-export function portOf(origin: string): number {
+export function parsePort(origin: string): number {
   return Number(/:(\d+)$/.exec(origin)?.[1] ?? (origin.startsWith('https:') ? 443 : 80));
 }
 
 /** The source address of a request, formatted for use in a URL. */
-export function remoteHostOf({ socket }: IncomingMessage): string {
+export function formatRemoteHost({ socket }: IncomingMessage): string {
   const from = (socket.remoteAddress ?? '').replace(/^::ffff:/, '');
   return isIPv6(from) ? `[${from}]` : from;
 }
@@ -37,5 +37,5 @@ export function callerUrl(
   port: number,
   isSecure = 'encrypted' in req.socket,
 ) {
-  return `http${isSecure ? 's' : ''}://${remoteHostOf(req)}:${port}`;
+  return `http${isSecure ? 's' : ''}://${formatRemoteHost(req)}:${port}`;
 }

@@ -35,23 +35,23 @@ export interface ParsedTime {
 export function parseTime(text: string, zone: 'Z' | '', now = Date.now()): ParsedTime | null {
   if (text.length > LENGTH_MAX) return null;
   const input = text.trim();
-  const ageMs = ageIn(input);
+  const ageMs = parseAge(input);
   if (ageMs !== null) return { time: Math.max(0, now - ageMs), isUnambiguous: true };
   const count = Number(UNIX_TIME.exec(input)?.[1]);
   if (count > 0)
     return { time: count < 1e11 ? Math.round(count * 1000) : count, isUnambiguous: true };
   const [, day, clock, zoneText] = TIME.exec(input.toLowerCase()) ?? [];
   if (day === undefined && clock === undefined) return null;
-  const offset = zoneText === undefined ? zone : offsetOf(zoneText);
-  const at = (date: string) => momentOf(date, clock ?? '00:00', offset);
-  const today = dayAt(now, offset);
+  const offset = zoneText === undefined ? zone : normalizeZone(zoneText);
+  const at = (date: string) => toTimestamp(date, clock ?? '00:00', offset);
+  const today = formatDate(now, offset);
   let time = at(day === undefined || day === 'today' ? today : day);
   // A time without a date means its most recent occurrence.
   if (day === 'yesterday' || (day === undefined && time > now)) time = at(dayBefore(today));
   return Number.isNaN(time) ? null : { time, isUnambiguous: zoneText !== undefined };
 }
 
-function ageIn(text: string): number | null {
+function parseAge(text: string): number | null {
   const age = text.replace(/^-/, '').replace(/ ago$/, '');
   let ms = 0;
   const rest = age.replace(AGE_PART, (_, count: string, unit: string) => {
@@ -62,12 +62,12 @@ function ageIn(text: string): number | null {
 }
 
 /** Normalizes a zone to `Z` or the form `+01:00`. */
-function offsetOf(zoneText: string): string {
+function normalizeZone(zoneText: string): string {
   if (/^[zu]/.test(zoneText)) return 'Z';
   return zoneText.replace(' ', '+').replace(/:?(\d\d)$/, ':$1');
 }
 
-function momentOf(date: string, clock: string, offset: string): number {
+function toTimestamp(date: string, clock: string, offset: string): number {
   const day = date.length === 7 ? `${date}-01` : date;
   if (!isDate(day)) return Number.NaN;
   const padded = clock.replace(/^\d:/, '0$&');
@@ -88,7 +88,7 @@ export function isDate(text: string): boolean {
 }
 
 /** The date at `time`, at this UTC offset or, without one, in local time. */
-function dayAt(time: number, offset: string): string {
+function formatDate(time: number, offset: string): string {
   const behindMs =
     offset === ''
       ? new Date(time).getTimezoneOffset() * 60_000
@@ -97,5 +97,5 @@ function dayAt(time: number, offset: string): string {
 }
 
 function dayBefore(day: string): string {
-  return dayAt(Date.parse(`${day}T00:00Z`) - DAY_MS, 'Z');
+  return formatDate(Date.parse(`${day}T00:00Z`) - DAY_MS, 'Z');
 }

@@ -133,11 +133,11 @@ export function problemHeaders(status: number, requestId: string): Record<string
 }
 
 /** Converts a rejection of the core into a problem. */
-export function problemOf(rejection: Rejection): HttpProblem {
+export function toHttpProblem(rejection: Rejection): HttpProblem {
   const { kind: _, problem, ...fields } = rejection;
   // Clients see a full disk as a full log.
   const name = problem === 'disk-full' ? 'log-full' : problem;
-  return new HttpProblem(name, detailOf(rejection), fields);
+  return new HttpProblem(name, describeRejection(rejection), fields);
 }
 
 const CONFLICTS = {
@@ -146,7 +146,7 @@ const CONFLICTS = {
   'other-log': "'unless.after' is a position in another log",
 };
 
-function detailOf(rejection: Rejection): string {
+function describeRejection(rejection: Rejection): string {
   switch (rejection.problem) {
     case 'w-exceeds-cluster':
       return `w must be at most ${rejection.n}: the cluster has ${rejection.n} nodes, the master included`;

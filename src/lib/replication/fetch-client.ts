@@ -4,11 +4,11 @@
  */
 import type { Frame } from '../core/protocol.ts';
 import { ByteBudget } from '../http/byte-buffer.ts';
-import { chunksOf } from '../http/chunks.ts';
 import { FRAME_LINE_BYTES_MAX } from '../http/limits.ts';
+import { readChunks } from '../http/outbound/chunks.ts';
 import { readFrame } from '../wire/frame.ts';
 import { LineSplitter } from '../wire/lines.ts';
-import { callPeer, reasonOf } from './peer-rpc.ts';
+import { callPeer, describeFailure } from './peer-rpc.ts';
 
 /**
  * Calls `onFrame` with each frame until it returns false. Resolves with null if the whole log was
@@ -44,7 +44,7 @@ export async function fetchFrames(
     const response = await callPeer(url, token, signal);
     // A budget lets consecutive lines reuse one buffer.
     const lines = new LineSplitter(FRAME_LINE_BYTES_MAX, new ByteBudget(FRAME_LINE_BYTES_MAX));
-    for await (const chunk of chunksOf(response, signal)) {
+    for await (const chunk of readChunks(response, signal)) {
       for (const line of lines.push(chunk)) if (!onFrame(readFrame(line))) return null;
       // Time spent in `onFrame` is not idle time: bytes that arrived meanwhile are read next.
       idleTimer.refresh();
@@ -53,7 +53,7 @@ export async function fetchFrames(
     if (rest !== null) onFrame(readFrame(rest));
     return null;
   } catch (error) {
-    return reasonOf(error);
+    return describeFailure(error);
   } finally {
     clearTimeout(idleTimer);
     abort.abort();

@@ -8,11 +8,11 @@ import { FRAME_MESSAGE_BYTES_MAX, frameEnd } from '../core/replication/frame-end
 import { FRAME_EPOCHS_MAX } from '../core/replication/outgoing-stream.ts';
 import type { Role } from '../core/role.ts';
 import type { Secondary } from '../core/secondary.ts';
-import { prefetch } from '../http/prefetch.ts';
 import { HttpProblem } from '../http/problems.ts';
-import { parseQuery, positiveParameter } from '../http/query.ts';
-import { type RequestContext, readyForMore } from '../http/request-context.ts';
+import { parseQuery, positiveParameter } from '../http/server/query.ts';
+import { type RequestContext, readyForMore } from '../http/server/request-context.ts';
 import { encodeFrame } from '../wire/frame.ts';
+import { prefetch } from './prefetch.ts';
 
 /**
  * Streams the frames from `from` on, or from the start of the log. Sends at least one frame, which

@@ -2,7 +2,7 @@
 import type { HeartbeatRequest, HeartbeatResponse } from '../core/protocol.ts';
 import { heartbeatHeaders, parseHeartbeat } from '../wire/heartbeat.ts';
 import { discardConnection } from './peer-fetch.ts';
-import { reasonOf, requestPeer } from './peer-rpc.ts';
+import { describeFailure, requestPeer } from './peer-rpc.ts';
 import { isDown } from './unreachable.ts';
 
 /** Why a heartbeat failed. */
@@ -28,6 +28,6 @@ export async function sendHeartbeat(
     discardConnection(url);
     return { reason: 'invalid heartbeat response', isDown: false };
   } catch (error) {
-    return { reason: reasonOf(error), isDown: isDown(error) };
+    return { reason: describeFailure(error), isDown: isDown(error) };
   }
 }

@@ -3,8 +3,8 @@
  * the master's address.
  */
 import type { MemberList } from '../core/member-list.ts';
-import { type Fields, fieldsOf } from '../wire/fields.ts';
-import { PeerRejection, reasonOf, requestPeer } from './peer-rpc.ts';
+import { type Fields, tryParseObject } from '../wire/fields.ts';
+import { describeFailure, PeerRejection, requestPeer } from './peer-rpc.ts';
 
 /** Identifies an incarnation of a read replica, and where it can be reached. */
 export interface JoinRequest {
@@ -37,13 +37,13 @@ export async function requestJoin(
   const init = { method: 'POST', headers, body: JSON.stringify(reader) };
   try {
     const body = await requestPeer(`${url}/readers`, token, timeoutMs, init);
-    const { joined, master } = fieldsOf(body) ?? {};
+    const { joined, master } = tryParseObject(body) ?? {};
     const { id, url: masterUrl = '' } = (master ?? {}) as Fields;
     if (typeof id !== 'string' || typeof masterUrl !== 'string')
       return { reason: 'invalid response' };
     return { master: id, url: masterUrl, isJoined: joined === true };
   } catch (error) {
     const isRejected = error instanceof PeerRejection && error.status < 500;
-    return { reason: reasonOf(error), isRejected };
+    return { reason: describeFailure(error), isRejected };
   }
 }

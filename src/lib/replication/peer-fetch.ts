@@ -8,8 +8,8 @@
  */
 import dns, { type LookupAddress } from 'node:dns';
 import { isIP } from 'node:net';
-import { NOT_A_BROWSER } from '../http/csrf.ts';
-import { DnsCache, type NameError } from '../http/dns-cache.ts';
+import { DnsCache, type NameError } from '../http/outbound/dns-cache.ts';
+import { NOT_A_BROWSER } from '../http/server/csrf.ts';
 
 const IS_BUN = 'bun' in process.versions;
 
@@ -25,7 +25,7 @@ const misdirectedOrigins = new Set<string>();
  */
 export function discardConnection(url: string): void {
   misdirectedOrigins.add(new URL(url).origin);
-  const name = dnsNameOf(url);
+  const name = parseDnsName(url);
   if (name !== null) PEER_DNS_CACHE.reportFailure(name);
 }
 
@@ -39,12 +39,12 @@ export async function fetchPeer(url: string, options: RequestInit): Promise<Resp
     ...NOT_A_BROWSER,
     ...(mustClose ? { connection: 'close' } : {}),
   });
-  const name = dnsNameOf(url);
+  const name = parseDnsName(url);
   if (name === null) return fetch(url, init);
   if (!IS_BUN) patchDnsLookup();
   const addresses = await PEER_DNS_CACHE.resolve(name, init.signal ?? undefined);
   try {
-    const response = await (IS_BUN ? fetchAt(addresses, url, init) : fetch(url, init));
+    const response = await (IS_BUN ? fetchFromAddresses(addresses, url, init) : fetch(url, init));
     PEER_DNS_CACHE.reportSuccess(name);
     return response;
   } catch (error) {
@@ -54,13 +54,13 @@ export async function fetchPeer(url: string, options: RequestInit): Promise<Resp
 }
 
 /** Why the name in `url` cannot be resolved now; null if it can. */
-export function dnsErrorOf(url: string): NameError | null {
-  const name = dnsNameOf(url);
+export function findDnsError(url: string): NameError | null {
+  const name = parseDnsName(url);
   return name === null ? null : PEER_DNS_CACHE.errorOf(name);
 }
 
 /** The DNS name in `http://name:port` or `https://name:port`; null for an IP address. */
-export function dnsNameOf(url: string): string | null {
+export function parseDnsName(url: string): string | null {
   const { hostname } = new URL(url);
   return hostname.startsWith('[') || isIP(hostname) !== 0 ? null : hostname;
 }
@@ -73,7 +73,7 @@ function withHeaders(init: RequestInit, more: Readonly<Record<string, string>>):
  * Tries the addresses in order. A streamed body cannot be resent, so it goes to the first address
  * only.
  */
-async function fetchAt(
+async function fetchFromAddresses(
   addresses: readonly LookupAddress[],
   url: string,
   init: RequestInit,

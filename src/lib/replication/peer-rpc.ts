@@ -4,10 +4,10 @@
  */
 import { EPOCH_MAX } from '../core/ballot.ts';
 import { REQUEST_TIMED_OUT } from '../core/replication/peer-ports.ts';
-import { sendWithToken } from '../http/bearer-token.ts';
-import { chunksOf } from '../http/chunks.ts';
 import { PEER_RESPONSE_BYTES_MAX } from '../http/limits.ts';
-import { discardConnection, dnsErrorOf, fetchPeer } from './peer-fetch.ts';
+import { sendWithToken } from '../http/outbound/bearer-token.ts';
+import { readChunks } from '../http/outbound/chunks.ts';
+import { discardConnection, fetchPeer, findDnsError } from './peer-fetch.ts';
 import { describeTlsError } from './tls-errors.ts';
 
 type Call = Omit<RequestInit, 'headers'> & {
@@ -29,7 +29,7 @@ export function callPeer(
   return new Promise((resolve, reject) => {
     // Node 20's `fetch` can lose its signal, so the abort is handled here. If the name is
     // unresolved, that is the reason.
-    signal.addEventListener('abort', () => reject(dnsErrorOf(url) ?? signal.reason), {
+    signal.addEventListener('abort', () => reject(findDnsError(url) ?? signal.reason), {
       once: true,
     });
     call(url, token, signal, init).then(resolve, reject);
@@ -85,7 +85,7 @@ export async function readResponseBody(
 ): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
   let bytes = 0;
-  for await (const chunk of chunksOf(response, signal)) {
+  for await (const chunk of readChunks(response, signal)) {
     bytes += chunk.length;
     if (bytes > bytesMax) throw new Error('the response is too large');
     chunks.push(chunk);
@@ -129,7 +129,7 @@ export async function readProblem(
 }
 
 /** A short description of why a request to a peer failed. */
-export function reasonOf(error: unknown): string {
+export function describeFailure(error: unknown): string {
   const { name, message, cause } = error as Error & { cause?: { code?: string; message?: string } };
   if (name === 'TimeoutError') return REQUEST_TIMED_OUT;
   const why = cause?.code ?? cause?.message;

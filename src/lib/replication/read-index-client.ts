@@ -5,8 +5,8 @@
 import type { MasterInfo } from '../core/node-ports.ts';
 import { TIMER_MS_MAX } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
-import { fieldsOf, isCount } from '../wire/fields.ts';
-import { reasonOf, requestPeer } from './peer-rpc.ts';
+import { isCount, tryParseObject } from '../wire/fields.ts';
+import { describeFailure, requestPeer } from './peer-rpc.ts';
 
 /** The part of a node that locates the master. */
 interface MasterFinder {
@@ -30,11 +30,11 @@ export async function fetchReadIndex(
   const waitMs = Math.max(1, Math.min(TIMER_MS_MAX, Math.floor(timeoutMs)));
   try {
     const body = await requestPeer(`${master.url}/read-index?waitMs=${waitMs}`, token, waitMs);
-    const length = fieldsOf(body)?.length;
+    const length = tryParseObject(body)?.length;
     if (isCount(length)) return length;
   } catch (error) {
     throw notLinearizable(
-      `the master, ${master.id}, has not confirmed the read: ${reasonOf(error)}`,
+      `the master, ${master.id}, has not confirmed the read: ${describeFailure(error)}`,
     );
   }
   throw notLinearizable(`the master, ${master.id}, sent an invalid response`);

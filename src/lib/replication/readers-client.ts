@@ -3,7 +3,7 @@
  * route needs no token.
  */
 import type { Member } from '../core/member-list.ts';
-import { type Fields, fieldsOf, isPeerName } from '../wire/fields.ts';
+import { type Fields, isPeerName, tryParseObject } from '../wire/fields.ts';
 import { requestPeer } from './peer-rpc.ts';
 
 /** The request timeout, in ms. */
@@ -15,14 +15,14 @@ const HEALTH_BYTES_MAX = 1024 * 1024;
 export async function fetchReaders(masterUrl: string): Promise<readonly Member[]> {
   try {
     const body = await requestPeer(`${masterUrl}/health`, null, TIMEOUT_MS, {}, HEALTH_BYTES_MAX);
-    const { readers } = fieldsOf(body) ?? {};
-    return Array.isArray(readers) ? readers.flatMap(readerOf) : [];
+    const { readers } = tryParseObject(body) ?? {};
+    return Array.isArray(readers) ? readers.flatMap(parseReader) : [];
   } catch {
     return [];
   }
 }
 
-function readerOf(value: unknown): Member[] {
+function parseReader(value: unknown): Member[] {
   const { id, url } = (value ?? {}) as Fields;
   return isPeerName(id) && typeof url === 'string' ? [{ id, url }] : [];
 }

@@ -4,13 +4,13 @@
  * all earlier ones, so the entries are exactly those that the caller has lost.
  */
 import { type Ballot, ballotsCompatible } from '../core/ballot.ts';
-import { startAt, WHOLE_LIST } from '../core/log/epochs.ts';
+import { findEpochStart, WHOLE_LIST } from '../core/log/epochs.ts';
 import { copyMessages } from '../core/log/messages.ts';
 import type { Frame } from '../core/protocol.ts';
 import type { Role } from '../core/role.ts';
 import { HttpProblem } from '../http/problems.ts';
-import { parseQuery, positiveParameter } from '../http/query.ts';
-import { type RequestContext, readyForMore } from '../http/request-context.ts';
+import { parseQuery, positiveParameter } from '../http/server/query.ts';
+import { type RequestContext, readyForMore } from '../http/server/request-context.ts';
 import { encodeFrame } from '../wire/frame.ts';
 import { fetchFrames } from './fetch-client.ts';
 import { loadFrame } from './fetch-route.ts';
@@ -31,7 +31,8 @@ export async function exportRange(core: Role, { req, res, query }: RequestContex
   const { start, truncations } = log;
   if (logId === core.logId && from < start)
     throw new HttpProblem('trimmed', `this log begins at seq ${start}`, { start });
-  const written = logId === core.logId && to <= log.length ? startAt(log.epochs, to) : undefined;
+  const written =
+    logId === core.logId && to <= log.length ? findEpochStart(log.epochs, to) : undefined;
   if (written === undefined || !ballotsCompatible(written, { epoch, writer })) {
     const detail = `this node does not have seq ${to} of that log and epoch`;
     throw new HttpProblem('diverged', detail, { seq: to, length: log.length });

@@ -5,9 +5,9 @@
 import type { Rejection } from '../core/rejection.ts';
 import type { Role } from '../core/role.ts';
 import { callerUrl } from '../http/node-address.ts';
-import { problemOf } from '../http/problems.ts';
-import { sendJson } from '../http/request-context.ts';
-import { JSON_ONLY, type Route, route } from '../http/server.ts';
+import { toHttpProblem } from '../http/problems.ts';
+import { sendJson } from '../http/server/request-context.ts';
+import { JSON_ONLY, type Route, route } from '../http/server/server.ts';
 import { heartbeatJson, parseHeartbeatRequest } from '../wire/heartbeat.ts';
 import { exportLog } from './fetch-route.ts';
 import { exportRange } from './repair-route.ts';
@@ -30,7 +30,7 @@ export function replicationRoutes(port: ReplicationPort): Route[] {
       const respond = (rejection: Rejection | null) => {
         const from = request?.port && callerUrl(context.req, request.port);
         const heartbeat = rejection ?? port.heartbeat(request, from || null);
-        if ('kind' in heartbeat) throw problemOf(heartbeat);
+        if ('kind' in heartbeat) throw toHttpProblem(heartbeat);
         sendJson(context.res, 200, heartbeatJson(heartbeat));
       };
       return clusterCheck === null ? respond(null) : clusterCheck.then(respond);

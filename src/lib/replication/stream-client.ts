@@ -6,11 +6,11 @@
 
 import type { Ack } from '../core/protocol.ts';
 import type { StreamFailure } from '../core/replication/cluster.ts';
-import { chunksOf } from '../http/chunks.ts';
 import { PEER_RESPONSE_BYTES_MAX, STREAM_END_MS } from '../http/limits.ts';
+import { readChunks } from '../http/outbound/chunks.ts';
 import { parseAck } from '../wire/ack.ts';
 import { LineSplitter } from '../wire/lines.ts';
-import { callPeer, PeerRejection, reasonOf } from './peer-rpc.ts';
+import { callPeer, describeFailure, PeerRejection } from './peer-rpc.ts';
 import { FrameBody } from './stream-body.ts';
 
 interface StreamHandlers {
@@ -40,7 +40,7 @@ export class ReplicationStream {
       const { staleBy = null, isRestarted = false } = problem ?? {};
       const isServerError =
         error instanceof StreamEnded || (error instanceof PeerRejection && error.status >= 500);
-      onFailed({ reason: reasonOf(error), staleBy, isRestarted, isServerError });
+      onFailed({ reason: describeFailure(error), staleBy, isRestarted, isServerError });
     });
   }
 
@@ -75,7 +75,7 @@ export class ReplicationStream {
     });
     const lines = new LineSplitter(PEER_RESPONSE_BYTES_MAX);
     let bytesSinceAck = 0;
-    for await (const chunk of chunksOf(response, signal)) {
+    for await (const chunk of readChunks(response, signal)) {
       bytesSinceAck += chunk.length;
       for (const line of lines.push(chunk)) {
         const ack = this.#isClosed ? null : parseAck(line);

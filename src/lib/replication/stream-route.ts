@@ -15,8 +15,8 @@ import {
   FRAME_LINES_BYTES_MAX,
   FRAMES_PENDING_MAX,
 } from '../http/limits.ts';
-import { HttpProblem, problemOf } from '../http/problems.ts';
-import { type RequestContext, STREAMED } from '../http/request-context.ts';
+import { HttpProblem, toHttpProblem } from '../http/problems.ts';
+import { type RequestContext, STREAMED } from '../http/server/request-context.ts';
 import { encodeAck } from '../wire/ack.ts';
 import { readFrame } from '../wire/frame.ts';
 import { LineSplitter, LineTooLong } from '../wire/lines.ts';
@@ -122,7 +122,7 @@ class IncomingStream {
     this.#pending -= 1;
     if (this.#isRejected || res.destroyed) return;
     if (reply.kind === 'rejected') {
-      this.#reject(problemOf(reply));
+      this.#reject(toHttpProblem(reply));
       return;
     }
     const headers = { 'Content-Type': 'application/x-ndjson', 'Cache-Control': STREAMED };

@@ -3,10 +3,10 @@ import type { TableSnapshot } from '../core/consumers/table.ts';
 import type { Role } from '../core/role.ts';
 import { FRAME_LINE_BYTES_MAX } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
-import { parseQuery } from '../http/query.ts';
-import { type RequestContext, sendJson } from '../http/request-context.ts';
+import { parseQuery } from '../http/server/query.ts';
+import { type RequestContext, sendJson } from '../http/server/request-context.ts';
 import { parseTableSnapshot } from '../wire/consumer-table.ts';
-import { reasonOf, requestPeer } from './peer-rpc.ts';
+import { describeFailure, requestPeer } from './peer-rpc.ts';
 
 /** The largest table takes seconds on a slow link, unlike a heartbeat. */
 const TIMEOUT_MS_MIN = 5000;
@@ -34,6 +34,6 @@ export async function fetchTable(
     );
     return parseTableSnapshot(new TextDecoder().decode(body)) ?? 'the table is invalid';
   } catch (error) {
-    return reasonOf(error);
+    return describeFailure(error);
   }
 }

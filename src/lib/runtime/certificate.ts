@@ -6,10 +6,10 @@ import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { createSecureContext } from 'node:tls';
-import type { Certificate } from '../http/server.ts';
-import type { EnvParser } from './env-parser.ts';
-import type { Logger } from './logger.ts';
-import { readFilePath } from './paths.ts';
+import type { Certificate } from '../http/server/server.ts';
+import type { EnvParser } from './config/env-parser.ts';
+import { readFilePath } from './config/paths.ts';
+import type { Logger } from './logging/logger.ts';
 
 /** How often the files are polled for changes. */
 const POLL_INTERVAL_MS = 2000;
@@ -51,11 +51,11 @@ function readContent(file: string): Content {
   try {
     return readFileSync(file);
   } catch (error) {
-    return codeOf(error);
+    return errorCode(error);
   }
 }
 
-function codeOf(error: unknown): string {
+function errorCode(error: unknown): string {
   const { code, message } = error as NodeJS.ErrnoException;
   return code ?? message;
 }
@@ -76,7 +76,7 @@ function validatePair(
     leaf = new X509Certificate(cert);
     createSecureContext({ cert });
   } catch (error) {
-    const rule = `must contain PEM certificates that TLS accepts (${codeOf(error)})`;
+    const rule = `must contain PEM certificates that TLS accepts (${errorCode(error)})`;
     return ['TLS_CERT_FILE', rule, certFile];
   }
   try {
@@ -103,12 +103,12 @@ export function watchCertificate(
   use: (certificate: Certificate) => void,
 ): (isForced: boolean) => Promise<void> {
   // The file contents at the last poll, and at the last validation.
-  let lastPolled = textOf(certificate);
+  let lastPolled = joinPair(certificate);
   let lastValidated = lastPolled;
   const poll = async (isForced: boolean) => {
-    const read = (file: string) => readFile(file).catch(codeOf);
+    const read = (file: string) => readFile(file).catch(errorCode);
     const [cert, key] = await Promise.all([read(certFile), read(keyFile)]);
-    const current = textOf({ cert, key });
+    const current = joinPair({ cert, key });
     // The two files are not written atomically, so a change is applied only when two consecutive
     // polls agree.
     const isStable = current === lastPolled;
@@ -136,6 +136,6 @@ function logCertificate(logger: Logger, { cert }: Certificate): void {
   else logger.info('certificate', fields);
 }
 
-function textOf({ cert, key }: { readonly cert: Content; readonly key: Content }): string {
+function joinPair({ cert, key }: { readonly cert: Content; readonly key: Content }): string {
   return `${cert}${key}`;
 }

@@ -8,7 +8,7 @@
 import type { Member, MemberList } from '../core/member-list.ts';
 import type { HeartbeatResponse, Sender } from '../core/protocol.ts';
 import type { Rejection } from '../core/rejection.ts';
-import type { Logger } from './logger.ts';
+import type { Logger } from './logging/logger.ts';
 
 /** The number of incarnations to cache. A full cache is cleared, and callers are probed again. */
 const CACHE_SIZE_MAX = 100;

@@ -33,27 +33,27 @@ import { type LogEvent, type Rejection, seqFields } from '../core/rejection.ts';
 import { FRAME_MESSAGE_BYTES_MAX } from '../core/replication/frame-end.ts';
 import type { FrameResponse } from '../core/secondary.ts';
 import { TagWatch } from '../core/tags/tag-watch.ts';
-import { prefetch } from '../http/prefetch.ts';
-import { sumOfLengths } from '../http/request-context.ts';
+import { sumOfLengths } from '../http/server/request-context.ts';
 import type { Origin } from '../http/trace.ts';
 import { fetchLog } from '../replication/fetch-client.ts';
 import { sendHeartbeat } from '../replication/heartbeat-client.ts';
 import { discardConnection } from '../replication/peer-fetch.ts';
+import { prefetch } from '../replication/prefetch.ts';
 import { fetchReaders } from '../replication/readers-client.ts';
 import { ReplicationStream } from '../replication/stream-client.ts';
 import type { CallerIdentity } from '../replication/stream-route.ts';
 import { fetchTable } from '../replication/table-route.ts';
 import { encodeFrame } from '../wire/frame.ts';
-import { AppendLogger } from './append-logging.ts';
 import { ClusterGuard } from './cluster-guard.ts';
-import { FollowedMaster, fixedMasterOf } from './followed-master.ts';
-import type { Logger } from './logger.ts';
+import type { Scrubber } from './disk/scrubber.ts';
+import { FollowedMaster, identifyFixedMaster } from './followed-master.ts';
+import { AppendLogger } from './logging/append-logging.ts';
+import type { Logger } from './logging/logger.ts';
+import { Traces } from './logging/traces.ts';
 import { renderConsumerMetrics } from './metrics/consumer-metrics.ts';
 import { LoopDelay } from './metrics/loop-delay.ts';
 import { MasterCounts } from './metrics/master-counts.ts';
 import { renderMetrics } from './metrics/metrics.ts';
-import type { Scrubber } from './scrubber.ts';
-import { Traces } from './traces.ts';
 import { WakeTimer } from './wake-timer.ts';
 
 /** Larger frames are not cached, and are encoded again for each secondary. */
@@ -128,7 +128,7 @@ export class NodeDriver implements NodePort, NodeEffects {
     this.#masterFacts = {
       ...(master && { intervalMs: master.heartbeat.intervalMs }),
       ...(master &&
-        !core.election && { fixedMaster: fixedMasterOf(core.nodeId, master.secondaries) }),
+        !core.election && { fixedMaster: identifyFixedMaster(core.nodeId, master.secondaries) }),
     };
     this.core = new Node(core, this, replica);
     this.consumerViews = new ConsumerViews(this.core);

@@ -10,7 +10,7 @@ import { createHash } from 'node:crypto';
 import { type Ballot, isSameBallot } from '../core/ballot.ts';
 import type { Member } from '../core/member-list.ts';
 import type { FixedMaster, HeartbeatRequest, LiveMaster } from '../core/protocol.ts';
-import type { Logger } from './logger.ts';
+import type { Logger } from './logging/logger.ts';
 
 /** A master is live until this many of its heartbeats are missing, but at least for `LIVE_MS_MIN`. */
 const LIVE_HEARTBEATS = 3;
@@ -20,7 +20,7 @@ const DIGEST_LENGTH = 16;
 const IGNORED_MAX = 100;
 
 /** The identity that a fixed master sends. The order of the secondaries and their scheme do not matter. */
-export function fixedMasterOf(id: string, secondaries: readonly Member[]): FixedMaster {
+export function identifyFixedMaster(id: string, secondaries: readonly Member[]): FixedMaster {
   const entries = secondaries.map(({ id, url }) => `${id}=${new URL(url).host}`).sort();
   const digest = createHash('sha256').update(entries.join()).digest('hex');
   return { id, secondaries: digest.slice(0, DIGEST_LENGTH) };

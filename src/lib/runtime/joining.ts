@@ -7,7 +7,7 @@
 import type { Node } from '../core/node.ts';
 import { type JoinOutcome, type JoinRequest, requestJoin } from '../replication/join-client.ts';
 import type { NodeDriver } from './driver.ts';
-import type { Logger } from './logger.ts';
+import type { Logger } from './logging/logger.ts';
 
 /**
  * The delay between announcements. It starts short, because a new master is usually elected

@@ -8,25 +8,35 @@ import { nodeRoutes } from '../api/routes.ts';
 import type { Replica } from '../core/log/replica.ts';
 import type { Member } from '../core/member-list.ts';
 import { isLoopback } from '../http/loopback.ts';
-import { bypassProxy } from '../http/no-proxy.ts';
-import { dnsNameOf } from '../replication/peer-fetch.ts';
+import { bypassProxy } from '../http/outbound/no-proxy.ts';
+import { parseDnsName } from '../replication/peer-fetch.ts';
 import { fetchReadIndex } from '../replication/read-index-client.ts';
-import { codeOf } from '../storage/disk.ts';
-import { addressSpaceProblem } from './address-space.ts';
-import { NO_FAULTS, readMasterConfig, readSecondaryConfig, withMemoryLimit } from './config.ts';
+import { errorCode } from '../storage/disk.ts';
+import {
+  NO_FAULTS,
+  readMasterConfig,
+  readSecondaryConfig,
+  withMemoryLimit,
+} from './config/config.ts';
+import { ConfigError } from './config/env-parser.ts';
+import { nodeHelp } from './config/help/variables.ts';
+import { isMember, readMemberConfig } from './config/member-config.ts';
+import { repairSources } from './disk/repair-sources.ts';
 import { NodeDriver } from './driver.ts';
-import { ConfigError } from './env-parser.ts';
-import { nodeHelp } from './help/variables.ts';
 import { keepJoined } from './joining.ts';
-import { exitMisconfigured, exitOnStartupError, type NodeRole, startNode } from './lifecycle.ts';
-import type { Logger } from './logger.ts';
+import type { Logger } from './logging/logger.ts';
+import { printableJson } from './logging/printable.ts';
 import { keepProbingMaster } from './master-probe.ts';
-import { isMember, readMemberConfig } from './member-config.ts';
-import { collectGarbageNear, readMemoryLimit } from './memory-limit.ts';
-import { printableJson } from './printable.ts';
+import { addressSpaceProblem } from './process/address-space.ts';
+import {
+  exitMisconfigured,
+  exitOnStartupError,
+  type NodeRole,
+  startNode,
+} from './process/lifecycle.ts';
+import { collectGarbageNear, readMemoryLimit } from './process/memory-limit.ts';
+import { sizeThreadpool } from './process/threadpool.ts';
 import { seededRandom } from './random.ts';
-import { repairSources } from './repair-sources.ts';
-import { sizeThreadpool } from './threadpool.ts';
 
 type Environment = NodeJS.ProcessEnv;
 type Kind = 'master' | 'secondary';
@@ -53,7 +63,7 @@ export async function startFrom(
     const fetchProblem = callsNodes ? addressSpaceProblem() : null;
     if (fetchProblem !== null) throw new ConfigError([fetchProblem]);
     if (config.memoryLimitBytes !== null) collectGarbageNear(config.memoryLimitBytes);
-    const named = config.core?.secondaries.filter(({ url }) => dnsNameOf(url) !== null) ?? [];
+    const named = config.core?.secondaries.filter(({ url }) => parseDnsName(url) !== null) ?? [];
     sizeThreadpool(named.length, env);
     await startNode(config, begin);
   } catch (error) {
@@ -96,7 +106,7 @@ async function exitWithUsage([first]: readonly string[]): Promise<void> {
       process.stdout.on('error', resolve).write(`${nodeHelp()}\n`, resolve);
     });
     // EPIPE is normal when the output is piped to a command such as `head`.
-    if (error && codeOf(error) !== 'EPIPE') exitOnStartupError(error);
+    if (error && errorCode(error) !== 'EPIPE') exitOnStartupError(error);
     process.exit(0);
   }
   const rule = 'settings are environment variables, not arguments (--help lists them)';

@@ -11,12 +11,12 @@ const NATIVE_FROM_BYTES = 320;
 const POLYNOMIAL = 0xedb88320;
 
 /** Lookup tables for a byte that is followed by zero, one, two or three more bytes. */
-const BY_0 = tableOf(8);
-const BY_1 = tableOf(16);
-const BY_2 = tableOf(24);
-const BY_3 = tableOf(32);
+const BY_0 = buildTable(8);
+const BY_1 = buildTable(16);
+const BY_2 = buildTable(24);
+const BY_3 = buildTable(32);
 
-function tableOf(bits: number): Int32Array {
+function buildTable(bits: number): Int32Array {
   return new Int32Array(256).map((_, byte) => {
     let sum = byte;
     for (let bit = 0; bit < bits; bit += 1) sum = sum & 1 ? POLYNOMIAL ^ (sum >>> 1) : sum >>> 1;

@@ -4,9 +4,9 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
-import { codeOf, DISK, type Disk, EXIT_CANNOT_WRITE, StorageError } from './disk.ts';
+import { DISK, type Disk, EXIT_CANNOT_WRITE, errorCode, StorageError } from './disk.ts';
 import type { Lock } from './lock.ts';
-import { type Identity, isSameFile, LogFile, statAt } from './log-file.ts';
+import { type Identity, isSameFile, LogFile, statIdentity } from './log-file.ts';
 
 /** The single log file of format 1. */
 const LEGACY_NAME = 'log.ndjson';
@@ -75,7 +75,7 @@ export class Directory {
 
   /** Records the directory's inode and lock, once this process has locked it. */
   recordOwnership(lock: Lock | null = null): void {
-    this.#identity = statAt(this.disk, this.path);
+    this.#identity = statIdentity(this.disk, this.path);
     this.#lock = lock;
   }
 
@@ -92,7 +92,7 @@ export class Directory {
       file.assertAt(this.pathOf(name));
     } else if (
       this.#identity !== null &&
-      !isSameFile(statAt(this.disk, this.path), this.#identity)
+      !isSameFile(statIdentity(this.disk, this.path), this.#identity)
     ) {
       throw new Error(`${this.path}: was replaced by another directory`);
     }
@@ -202,8 +202,8 @@ export class Directory {
     try {
       return readFileSync(this.pathOf(name), 'utf8').trim();
     } catch (error) {
-      if (codeOf(error) === 'ENOENT') return null;
-      throw new StorageError(EXIT_CANNOT_WRITE, `${this.pathOf(name)}: ${codeOf(error)}`);
+      if (errorCode(error) === 'ENOENT') return null;
+      throw new StorageError(EXIT_CANNOT_WRITE, `${this.pathOf(name)}: ${errorCode(error)}`);
     }
   }
 
@@ -273,7 +273,7 @@ export function containsLog(path: string): boolean {
       (name) => name === MEMBERS_NAME || parseSegmentName(name) !== null,
     );
   } catch (error) {
-    return !['ENOENT', 'ENOTDIR', 'ENAMETOOLONG'].includes(codeOf(error));
+    return !['ENOENT', 'ENOTDIR', 'ENAMETOOLONG'].includes(errorCode(error));
   }
 }
 
@@ -293,7 +293,7 @@ function withUnusedName<Made>(stem: string, create: (name: string) => Made): Mad
     try {
       return create(`${stem}-${n}.ndjson`);
     } catch (error) {
-      if (codeOf(error) !== 'EEXIST') throw error;
+      if (errorCode(error) !== 'EEXIST') throw error;
     }
   }
 }

@@ -2,10 +2,11 @@
  * Saves truncated entries to a separate file in the log's format, for operators to inspect. The
  * file is written in chunks, because the entries may be most of a large log.
  */
+
+import type { LogKeys } from '../core/keys/log-keys.ts';
 import { unlessDamaged } from '../core/log/cold-log.ts';
-import { type EpochStart, startAt } from '../core/log/epochs.ts';
+import { type EpochStart, findEpochStart } from '../core/log/epochs.ts';
 import type { Log } from '../core/log/log.ts';
-import type { LogKeys } from '../core/log/log-keys.ts';
 import type { Directory } from './directory.ts';
 import type { LogFile } from './log-file.ts';
 import { FORMAT, HEADER_DEFAULTS } from './record.ts';
@@ -41,7 +42,7 @@ export function saveDiscarded(
       const keyOf = new Map(keys.within(first, last));
       let seq = first;
       for (; seq <= last && records.length < CHUNK_BYTES; seq += 1) {
-        const start = startAt(log.epochs, seq) as EpochStart;
+        const start = findEpochStart(log.epochs, seq) as EpochStart;
         if (start !== writer) records.add({ epoch: start.epoch, writer: start.writer, from: seq });
         writer = start;
         records.addTime(log.timeAt(seq));

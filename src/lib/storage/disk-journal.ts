@@ -4,11 +4,11 @@
  */
 
 import { type Ballot, compareBallots, newerBallot } from '../core/ballot.ts';
+import type { EntryKeys } from '../core/keys/idempotency.ts';
+import type { LogKeys } from '../core/keys/log-keys.ts';
 import { type EpochStart, startsAfterTrim } from '../core/log/epochs.ts';
-import type { EntryKeys } from '../core/log/idempotency.ts';
 import type { Journal } from '../core/log/journal.ts';
 import type { Log, LogBase } from '../core/log/log.ts';
-import type { LogKeys } from '../core/log/log-keys.ts';
 import { type PackedMessages, sliceMessages } from '../core/log/messages.ts';
 import type { MemberList, MemberStore } from '../core/member-list.ts';
 import { ConsumerFile } from './consumer-file.ts';
@@ -16,7 +16,6 @@ import type { Directory } from './directory.ts';
 import { saveDiscarded } from './discarded.ts';
 import { isFull } from './disk.ts';
 import { GroupCommit, type SyncListener } from './group-commit.ts';
-import type { OpenedLog } from './reading/open-log.ts';
 import { FORMAT, type HeaderRecord, type MetaRecord } from './record.ts';
 import { RecordBuffer } from './record-buffer.ts';
 import { ReservedSpace } from './reserved-space.ts';
@@ -25,6 +24,7 @@ import type { SealedLog } from './sealed/sealed-log.ts';
 import { buildIndex } from './sealed/segment-index.ts';
 import { SegmentLayout } from './sealed/segment-layout.ts';
 import type { Segments } from './segments.ts';
+import type { OpenedLog } from './startup/open-log.ts';
 
 export interface JournalOptions extends SyncListener {
   /** The size at which a new segment is started. */

@@ -53,11 +53,11 @@ export class StorageError extends Error {
 
 /** The error for a file or directory that cannot be opened or created. */
 export function cannotUse(path: string, error: unknown): StorageError {
-  return new StorageError(EXIT_CANNOT_WRITE, `${path}: cannot be used: ${codeOf(error)}`);
+  return new StorageError(EXIT_CANNOT_WRITE, `${path}: cannot be used: ${errorCode(error)}`);
 }
 
 /** The OS error code, such as `ENOSPC`. */
-export function codeOf(error: unknown): string {
+export function errorCode(error: unknown): string {
   return (error as NodeJS.ErrnoException | null)?.code ?? String(error);
 }
 
@@ -86,7 +86,7 @@ export function readAll(disk: Disk, fd: number, position: number, length: number
 
 /** Whether a system call failed because the disk or the quota is full. */
 export function isFull(error: unknown): boolean {
-  return ['ENOSPC', 'EDQUOT'].includes(codeOf(error));
+  return ['ENOSPC', 'EDQUOT'].includes(errorCode(error));
 }
 
 /** Whether the error comes from a system call, as opposed to a bug in this program. */

@@ -17,7 +17,7 @@ import { once } from 'node:events';
 import * as fs from 'node:fs';
 import * as net from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { codeOf, EXIT_CANNOT_WRITE, EXIT_IN_USE, StorageError } from './disk.ts';
+import { EXIT_CANNOT_WRITE, EXIT_IN_USE, errorCode, StorageError } from './disk.ts';
 
 /** Matches the name of a lock socket. */
 const LOCK_NAME = /^lock-[0-9a-f]{16}\.sock$/;
@@ -114,7 +114,7 @@ function assertOwner(directory: string, name: string): void {
     // NFS revalidates with the server on open, but may serve a stat from its cache.
     fs.closeSync(fs.openSync(`${directory}/${name}`, 'r'));
   } catch (error) {
-    if (!['ENOENT', 'ESTALE'].includes(codeOf(error)) || !fs.existsSync(directory)) return;
+    if (!['ENOENT', 'ESTALE'].includes(errorCode(error)) || !fs.existsSync(directory)) return;
     if (otherOwnerFiles(name, directory).length === 0) return;
     throw new StorageError(
       EXIT_IN_USE,
@@ -148,7 +148,7 @@ async function listen(directory: string, path: string): Promise<net.Server> {
   } catch (error) {
     throw new StorageError(
       EXIT_CANNOT_WRITE,
-      `${directory}: cannot create the Unix domain socket that locks it: ${codeOf(error)}`,
+      `${directory}: cannot create the Unix domain socket that locks it: ${errorCode(error)}`,
     );
   }
   server.on('error', () => {});
@@ -165,7 +165,7 @@ async function isListening(path: string): Promise<boolean> {
     await once(socket, 'connect');
     return true;
   } catch (error) {
-    return !['ECONNREFUSED', 'ENOENT'].includes(codeOf(error));
+    return !['ECONNREFUSED', 'ENOENT'].includes(errorCode(error));
   } finally {
     socket.destroy();
   }

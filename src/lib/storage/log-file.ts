@@ -3,7 +3,7 @@
  * that fails too, before the next write. So nothing is ever written after a partial record.
  */
 import type { Stats } from 'node:fs';
-import { codeOf, type Disk, isFull, writeAll } from './disk.ts';
+import { type Disk, errorCode, isFull, writeAll } from './disk.ts';
 
 /** Identifies a file while it is open. */
 export type Identity = Pick<Stats, 'dev' | 'ino'>;
@@ -36,7 +36,7 @@ export class LogFile {
    * removed, moved or replaced file, even if it was synced.
    */
   assertAt(path: string): void {
-    const found = statAt(this.#disk, path);
+    const found = statIdentity(this.#disk, path);
     if (isSameFile(found, this.#identity)) return;
     // Some file systems change the inode number of an open file; then both calls return the new one.
     this.#identity = this.#disk.fstatSync(this.#fd);
@@ -107,11 +107,11 @@ export class LogFile {
 }
 
 /** The identity of the file at `path`. Throws if the file does not exist or stat fails. */
-export function statAt(disk: Disk, path: string): Identity {
+export function statIdentity(disk: Disk, path: string): Identity {
   try {
     return disk.statSync(path);
   } catch (error) {
-    throw new Error(`${path}: was removed or moved away (${codeOf(error)})`);
+    throw new Error(`${path}: was removed or moved away (${errorCode(error)})`);
   }
 }
 

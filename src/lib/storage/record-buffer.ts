@@ -2,8 +2,8 @@
  * Encodes records into one contiguous buffer, so that each journal call makes a single write
  * however many entries it has. The buffer is reused, because this is the hot path of every append.
  */
-import type { EntryKeys } from '../core/log/idempotency.ts';
-import { type PackedMessages, timesOf } from '../core/log/messages.ts';
+import type { EntryKeys } from '../core/keys/idempotency.ts';
+import { expandTimes, type PackedMessages } from '../core/log/messages.ts';
 import { crc32 } from './crc32.ts';
 import {
   CRC_HEAD,
@@ -61,7 +61,7 @@ export class RecordBuffer {
    */
   addEntries(firstSeq: number, messages: PackedMessages, epoch: number, keys: EntryKeys): void {
     const { bytes, ends } = messages;
-    const times = timesOf(messages);
+    const times = expandTimes(messages);
     let nextKey = 0;
     let start = 0;
     let isInside = false;

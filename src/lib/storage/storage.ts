@@ -13,8 +13,8 @@ import { DiskJournal } from './disk-journal.ts';
 import type { SyncListener } from './group-commit.ts';
 import { lockDirectory } from './lock.ts';
 import { assertNoMembership, MemberFile } from './member-file.ts';
-import { type Dropped, type OpenOptions, openLog } from './reading/open-log.ts';
 import { Repairer } from './sealed/repair.ts';
+import { type Dropped, type OpenOptions, openLog } from './startup/open-log.ts';
 
 /** The size at which a new segment is started. */
 const SEGMENT_FILE_BYTES = 16 * 1024 * 1024;

@@ -124,7 +124,7 @@ export const NO_DATA: Buffer = Buffer.alloc(0);
 export function encode({ id, known, writes }: Group): string | string[] {
   const list = writes.map(({ command, data }) => [command, data.length]);
   const bytes = Buffer.concat(writes.map(({ data }) => data));
-  const plain = textOf(bytes);
+  const plain = tryDecodeText(bytes);
   const encoding = plain === null ? 'base64' : undefined;
   const head = JSON.stringify(encoding ? [id, known, list, encoding] : [id, known, list]);
   const text = `${head}\n${plain ?? bytes.toString('base64')}`;
@@ -151,7 +151,7 @@ function needsFormat3({ command }: Write): boolean {
 }
 
 /** The bytes as text; null if they are not UTF-8, or if base64 is smaller than the escaped text. */
-function textOf(bytes: Buffer): string | null {
+function tryDecodeText(bytes: Buffer): string | null {
   if (!isUtf8(bytes)) return null;
   const text = bytes.toString();
   return bytes.length <= READABLE_BYTES || storedBytes(text) <= (bytes.length * 4) / 3

@@ -2,7 +2,7 @@
  * Finds expired streams without visiting the others: a min-heap by expiry time. A stream's expiry
  * only moves later, so its entry is corrected when it reaches the top, and not on every use.
  */
-import { expiryOf, type Stream } from './stream.ts';
+import { expiryTime, type Stream } from './stream.ts';
 
 /** Refers to a stream by path, so that a deleted stream is not kept in memory. */
 interface Entry {
@@ -32,7 +32,7 @@ export class ExpiryQueue {
   firstExpired(now: number): Stream | null {
     for (let top = this.#heap[0]; top !== undefined && top.at <= now; top = this.#heap[0]) {
       const stream = this.#streams.get(top.path);
-      if (stream !== undefined && expiryOf(stream) <= now) return stream;
+      if (stream !== undefined && expiryTime(stream) <= now) return stream;
       this.#pop();
       if (stream !== undefined) this.#push(stream);
     }
@@ -45,7 +45,7 @@ export class ExpiryQueue {
   }
 
   #push(stream: Stream): void {
-    const [heap, at] = [this.#heap, expiryOf(stream)];
+    const [heap, at] = [this.#heap, expiryTime(stream)];
     if (at === Number.POSITIVE_INFINITY) return;
     let index = heap.length;
     while (index > 0) {

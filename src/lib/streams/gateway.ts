@@ -5,11 +5,11 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ProblemError } from '../../client.ts';
-import { readBody } from '../http/body.ts';
-import { isCrossOrigin, METHODS, sendPreflight } from '../http/cors.ts';
 import { hasBearerToken } from '../http/headers.ts';
-import { type RequestContext, send, sendJson } from '../http/request-context.ts';
-import { createServer, type NodeServer } from '../http/server.ts';
+import { readBody } from '../http/server/body.ts';
+import { isCrossOrigin, METHODS, sendPreflight } from '../http/server/cors.ts';
+import { type RequestContext, send, sendJson } from '../http/server/request-context.ts';
+import { createServer, type NodeServer } from '../http/server/server.ts';
 import {
   type Append,
   type Create,
@@ -22,15 +22,15 @@ import { type Connect, LogConsumer, NO_SNAPSHOT } from './log-consumer.ts';
 import type { LogSpace } from './log-space.ts';
 import { type Outcome, RequestError, rejectionError } from './outcome.ts';
 import { isReserved } from './paths.ts';
-import { preconditionsIn } from './preconditions.ts';
+import { parsePreconditions } from './preconditions.ts';
 import { Reads, SAFE_HEADERS } from './reads.ts';
 import {
-  appendOf,
-  createOf,
-  dataOf,
   endHeaders,
   type Headers,
+  parseAppend,
+  parseCreate,
   requireUncompressed,
+  toStoredData,
 } from './requests.ts';
 
 export interface StreamsOptions extends CompactionOptions {
@@ -143,7 +143,7 @@ export class Gateway {
     const command: Delete = {
       op: 'delete',
       path: space.machine.resolve(path),
-      ...preconditionsIn(req.headers as Headers),
+      ...parsePreconditions(req.headers as Headers),
     };
     requireDone(await space.write(command, NO_DATA), []);
     res.writeHead(204, SAFE_HEADERS).end();
@@ -206,13 +206,13 @@ export class Gateway {
     const [{ machine, limits }, headers] = [space, req.headers as Headers];
     const stored = machine.resolve(path);
     if (body.length > 0) requireUncompressed(headers);
-    if (req.method === 'POST') return appendOf(stored, headers, body.length > 0, limits);
+    if (req.method === 'POST') return parseAppend(stored, headers, body.length > 0, limits);
     if (isReserved(stored) && !machine.streams.has(stored)) {
       const detail =
         'paths with the segment __ds are reserved for subscriptions, which are not supported';
       throw new RequestError(404, 'no-subscriptions', detail);
     }
-    const create = createOf(stored, headers, this.#options.lifetimeMs, limits);
+    const create = parseCreate(stored, headers, this.#options.lifetimeMs, limits);
     const { fork } = create;
     return fork ? { ...create, fork: { ...fork, path: machine.resolve(fork.path) } } : create;
   }
@@ -221,7 +221,7 @@ export class Gateway {
     const { req, res, path } = context;
     const space = this.#compactor?.space ?? (await this.#spaceOnceLoaded());
     const command = this.#commandOf(context, body, space);
-    const data = dataOf(command, body);
+    const data = toStoredData(command, body);
     const outcome = await space.write(command, data);
     const { result, stream, producer: [epoch, seq = -1] = [] } = outcome;
     const headers = stream === undefined ? [] : endHeaders(stream);

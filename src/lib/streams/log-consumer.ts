@@ -5,7 +5,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MasterHealth, ReplicatedLogClient } from '../../client.ts';
-import { onImmediate } from '../http/immediate-queue.ts';
+import { onImmediate } from '../http/server/immediate-queue.ts';
 import { type Command, encode, NO_DATA } from './commands.ts';
 import { CLUSTER_TIMEOUT_MS, Outbox } from './outbox.ts';
 import { type Outcome, RequestError } from './outcome.ts';

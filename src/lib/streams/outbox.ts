@@ -4,9 +4,9 @@
  * command does.
  */
 import { ProblemError } from '../../client.ts';
-import { Coalescer } from '../http/coalescer.ts';
-import { newKey } from '../http/idempotency-key.ts';
-import { onImmediate } from '../http/immediate-queue.ts';
+import { Coalescer } from '../client/append/coalescer.ts';
+import { newKey } from '../client/append/idempotency-key.ts';
+import { onImmediate } from '../http/server/immediate-queue.ts';
 import type { LoggedCommand, Write } from './commands.ts';
 import { type Outcome, RequestError } from './outcome.ts';
 

@@ -8,26 +8,30 @@ import type { Stream } from './stream.ts';
 const ETAG_AT_END = /^"(\d+\.\d+):\d+(:\d+:\w+)"$/;
 
 /** The entity tag of a read of the bytes `from` to `to`. */
-export function etagOf({ origin, id, content, state }: Stream, from: number, to: number): string {
+export function buildEtag(
+  { origin, id, content, state }: Stream,
+  from: number,
+  to: number,
+): string {
   return `"${origin}.${id}:${from}:${to}${to === content.length ? `:${state}` : ''}"`;
 }
 
-function versionOf({ origin, id, content, state }: Stream): string {
+function formatVersion({ origin, id, content, state }: Stream): string {
   return `${origin}.${id}:${content.length}:${state}`;
 }
 
-export function preconditionsIn(
+export function parsePreconditions(
   headers: Readonly<Record<string, string | undefined>>,
 ): Preconditions {
   return {
-    ifMatch: versionsIn(headers['if-match']),
+    ifMatch: parseVersions(headers['if-match']),
     // Only this header uses weak comparison.
-    ifNoneMatch: versionsIn(headers['if-none-match']?.replaceAll('W/', '')),
+    ifNoneMatch: parseVersions(headers['if-none-match']?.replaceAll('W/', '')),
   };
 }
 
 /** Omits the tags that can match no version. */
-function versionsIn(header: string | undefined): string[] | undefined {
+function parseVersions(header: string | undefined): string[] | undefined {
   return header?.split(',').flatMap((item) => {
     const [, identity, end] = ETAG_AT_END.exec(item.trim()) ?? [];
     if (identity !== undefined) return [identity + end];
@@ -45,5 +49,7 @@ export function meetsPreconditions(
 }
 
 function matches(versions: readonly string[], stream: Stream | undefined): boolean {
-  return stream !== undefined && (versions.includes('*') || versions.includes(versionOf(stream)));
+  return (
+    stream !== undefined && (versions.includes('*') || versions.includes(formatVersion(stream)))
+  );
 }

@@ -1,11 +1,11 @@
 /** `GET` and `HEAD` of a stream: catch-up reads, long polls and server-sent events. */
 import { matchesEtag } from '../http/headers.ts';
-import type { RequestContext } from '../http/request-context.ts';
+import type { RequestContext } from '../http/server/request-context.ts';
 import type { LogConsumer } from './log-consumer.ts';
 import { badRequest, rejectionError } from './outcome.ts';
-import { etagOf, meetsPreconditions, preconditionsIn } from './preconditions.ts';
+import { buildEtag, meetsPreconditions, parsePreconditions } from './preconditions.ts';
 import { endHeaders, type Headers, offsetText, parseOffset } from './requests.ts';
-import { bodyOf, controlEvent, dataEvent, isText, writeSlices } from './response-body.ts';
+import { buildBody, controlEvent, dataEvent, isText, writeSlices } from './response-body.ts';
 import type { StateMachine } from './state-machine.ts';
 import { isExpired, needsRenewal, type Stream } from './stream.ts';
 
@@ -170,13 +170,13 @@ export class Reads {
       return;
     }
     headers.push('Cache-Control', this.#cacheControl(kind, reachesEnd));
-    const etag = etagOf(stream, from, to);
+    const etag = buildEtag(stream, from, to);
     if (kind !== 'now') headers.push('ETag', etag);
     if (kind !== 'now' && matchesEtag(req.headers['if-none-match'], etag)) {
       res.writeHead(304, headers).end();
       return;
     }
-    const body = bodyOf(stream, from, to);
+    const body = buildBody(stream, from, to);
     res.writeHead(200, [...headers, 'Content-Type', type, 'Content-Length', `${body.length}`]);
     if (body.whole !== null) res.end(body.whole);
     else await this.#attend(context, stream, writeSlices(res, body.slices)).then(() => res.end());
@@ -233,7 +233,7 @@ function requireLive(stream: Stream | undefined): Stream {
 
 /** Throws a 412 unless `If-Match` is absent or met. In a read, `If-None-Match` selects 304 instead. */
 function requireMatch({ req }: RequestContext, stream: Stream): void {
-  const { ifMatch } = preconditionsIn(req.headers as Headers);
+  const { ifMatch } = parsePreconditions(req.headers as Headers);
   if (!meetsPreconditions({ ifMatch }, stream)) throw rejectionError('precondition-failed');
 }
 

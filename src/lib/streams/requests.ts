@@ -6,7 +6,7 @@ import { isUtf8 } from 'node:buffer';
 import { isDate } from '../http/parse-time.ts';
 import type { Append, Create, Limits, Offset, Producer } from './commands.ts';
 import { badRequest, type Outcome, RequestError } from './outcome.ts';
-import { preconditionsIn } from './preconditions.ts';
+import { parsePreconditions } from './preconditions.ts';
 import { isJson } from './stream.ts';
 
 /** Node joins repeated headers into one string. */
@@ -33,28 +33,28 @@ export function endHeaders({ origin, length, state }: NonNullable<Outcome['strea
   return state === 'closed' ? [...headers, 'Stream-Closed', 'true'] : headers;
 }
 
-export function createOf(
+export function parseCreate(
   path: string,
   headers: Headers,
   lifetimeMs: number,
   limits: Limits,
 ): Create {
-  const ttl = countIn(headers, 'Stream-TTL');
+  const ttl = parseCountHeader(headers, 'Stream-TTL');
   const until = headers['stream-expires-at'];
   const expiresAt = until === undefined ? undefined : Date.parse(until);
   if (until !== undefined && (!RFC_3339.test(until) || !isDate(until) || Number.isNaN(expiresAt)))
     throw badRequest('Stream-Expires-At must be a valid time such as 2026-12-24T18:00:00Z');
   if (until !== undefined && ttl !== undefined)
     throw badRequest('Stream-TTL and Stream-Expires-At are mutually exclusive');
-  const [type, close, fork] = [typeIn(headers), closeIn(headers), forkIn(headers)];
+  const [type, close, fork] = [parseContentType(headers), parseClose(headers), parseFork(headers)];
   const hasOwnOrigin = fork !== undefined || undefined;
   const settings = { type, ttl, expiresAt, lifetimeMs, fork, hasOwnOrigin, close };
-  return { op: 'create', path, ...settings, limits, ...preconditionsIn(headers) };
+  return { op: 'create', path, ...settings, limits, ...parsePreconditions(headers) };
 }
 
-function forkIn(headers: Headers): Create['fork'] {
+function parseFork(headers: Headers): Create['fork'] {
   const { 'stream-forked-from': path, 'stream-fork-offset': offset } = headers;
-  const sub = countIn(headers, 'Stream-Fork-Sub-Offset');
+  const sub = parseCountHeader(headers, 'Stream-Fork-Sub-Offset');
   if (path === undefined) {
     if (offset === undefined && sub === undefined) return undefined;
     throw badRequest('a fork offset requires Stream-Forked-From, the path of the source stream');
@@ -65,10 +65,19 @@ function forkIn(headers: Headers): Create['fork'] {
 }
 
 /** @param hasBody without a body, `Content-Type` is ignored (protocol, 5.2) */
-export function appendOf(path: string, headers: Headers, hasBody: boolean, limits: Limits): Append {
-  const [close, producer, seq] = [closeIn(headers), producerIn(headers), headers['stream-seq']];
-  const type = hasBody ? typeIn(headers) : undefined;
-  const { ifMatch, ifNoneMatch } = preconditionsIn(headers);
+export function parseAppend(
+  path: string,
+  headers: Headers,
+  hasBody: boolean,
+  limits: Limits,
+): Append {
+  const [close, producer, seq] = [
+    parseClose(headers),
+    parseProducer(headers),
+    headers['stream-seq'],
+  ];
+  const type = hasBody ? parseContentType(headers) : undefined;
+  const { ifMatch, ifNoneMatch } = parsePreconditions(headers);
   return { op: 'append', path, type, seq, producer, close, limits, ifMatch, ifNoneMatch };
 }
 
@@ -79,9 +88,12 @@ export function requireUncompressed({ 'content-encoding': coding }: Headers): vo
   throw new RequestError(415, 'unsupported-media-type', detail, ['Accept-Encoding', 'identity']);
 }
 
-function producerIn(headers: Headers): Producer | undefined {
+function parseProducer(headers: Headers): Producer | undefined {
   const id = headers['producer-id'];
-  const [epoch, seq] = [countIn(headers, 'Producer-Epoch'), countIn(headers, 'Producer-Seq')];
+  const [epoch, seq] = [
+    parseCountHeader(headers, 'Producer-Epoch'),
+    parseCountHeader(headers, 'Producer-Seq'),
+  ];
   if (id && epoch !== undefined && seq !== undefined) return [id, epoch, seq];
   if (id === undefined && epoch === undefined && seq === undefined) return undefined;
   throw badRequest(
@@ -89,19 +101,19 @@ function producerIn(headers: Headers): Producer | undefined {
   );
 }
 
-function countIn(headers: Headers, name: string): number | undefined {
+function parseCountHeader(headers: Headers, name: string): number | undefined {
   const text = headers[name.toLowerCase()];
   if (text === undefined) return undefined;
   if (/^(0|[1-9]\d*)$/.test(text) && Number.isSafeInteger(Number(text))) return Number(text);
   throw badRequest(`${name} must be a non-negative integer, without a sign or leading zeros`);
 }
 
-function typeIn({ 'content-type': type }: Headers): string | undefined {
+function parseContentType({ 'content-type': type }: Headers): string | undefined {
   if (!type || MEDIA_TYPE.test(type)) return type || undefined;
   throw badRequest('Content-Type must be a media type, such as text/plain');
 }
 
-function closeIn(headers: Headers): true | undefined {
+function parseClose(headers: Headers): true | undefined {
   return headers['stream-closed']?.toLowerCase() === 'true' || undefined;
 }
 
@@ -109,7 +121,7 @@ function closeIn(headers: Headers): true | undefined {
  * Converts the body into its stored form. A JSON array is flattened into its values, which keep their
  * original text.
  */
-export function dataOf(command: Create | Append, bytes: Buffer): Buffer {
+export function toStoredData(command: Create | Append, bytes: Buffer): Buffer {
   const { op, type, close } = command;
   if (bytes.length === 0) {
     if (op === 'create' || close) return bytes;

@@ -4,8 +4,8 @@
  * Slices are copies, because a view would keep the stream's whole buffer in memory.
  */
 import type { ServerResponse } from 'node:http';
-import { readyForMore } from '../http/request-context.ts';
-import { isJson, mediaTypeOf, type Stream } from './stream.ts';
+import { readyForMore } from '../http/server/request-context.ts';
+import { isJson, normalizeMediaType, type Stream } from './stream.ts';
 
 /** A multiple of three, so that base64 needs no padding between slices. */
 const SLICE_BYTES = 48 * 1024;
@@ -24,7 +24,7 @@ export async function writeSlices(res: ServerResponse, slices: Iterable<Slice>):
 }
 
 /** The body for the bytes `from` to `to`: `whole` if it fits into one slice, and otherwise `slices`. */
-export function bodyOf({ type, content }: Stream, from: number, to: number) {
+export function buildBody({ type, content }: Stream, from: number, to: number) {
   const isList = isJson(type);
   // A list omits the comma after its last value.
   const end = isList ? Math.max(from, to - 1) : to;
@@ -44,7 +44,7 @@ export function bodyOf({ type, content }: Stream, from: number, to: number) {
 
 /** Whether events carry the stream's data as text, instead of in base64. */
 export function isText({ type }: Stream): boolean {
-  return isJson(type) || mediaTypeOf(type).startsWith('text/');
+  return isJson(type) || normalizeMediaType(type).startsWith('text/');
 }
 
 export function controlEvent(fields: object): string {

@@ -13,7 +13,7 @@ const PART_BYTES = 512 * 1024;
  * the meantime.
  */
 export function takeSnapshot(machine: StateMachine, partBytes = PART_BYTES): Iterable<Buffer> {
-  const metadata = lineOf(machine.metadata);
+  const metadata = encodeLine(machine.metadata);
   const streams = [...machine.streams.values()].map((stream) => {
     return { ...stream, producers: [...stream.producers], count: stream.content.ends.length };
   });
@@ -22,18 +22,18 @@ export function takeSnapshot(machine: StateMachine, partBytes = PART_BYTES): Ite
     for (const { content, count, ...stream } of streams) {
       const { ends } = content;
       const lengths = ends.slice(0, count).map((end, index) => end - (ends[index - 1] ?? 0));
-      yield lineOf({ ...stream, lengths });
+      yield encodeLine({ ...stream, lengths });
       yield content.view(0, ends[count - 1] ?? 0);
     }
   }
-  return partsOf(pieces(), partBytes);
+  return splitIntoParts(pieces(), partBytes);
 }
 
-function lineOf(value: object): Buffer {
+function encodeLine(value: object): Buffer {
   return Buffer.from(`${JSON.stringify(value)}\n`);
 }
 
-function* partsOf(pieces: Iterable<Buffer>, partBytes: number): Generator<Buffer> {
+function* splitIntoParts(pieces: Iterable<Buffer>, partBytes: number): Generator<Buffer> {
   let [part, used] = [Buffer.alloc(partBytes), 0];
   for (const piece of pieces) {
     for (let at = 0; at < piece.length; ) {

@@ -17,7 +17,7 @@ import { ExpiryQueue } from './expiry-queue.ts';
 import type { Outcome, RejectionName } from './outcome.ts';
 import { PathAliases } from './paths.ts';
 import { meetsPreconditions } from './preconditions.ts';
-import { isExpired, isJson, mediaTypeOf, type Stream } from './stream.ts';
+import { isExpired, isJson, normalizeMediaType, type Stream } from './stream.ts';
 
 /** The overhead charged per stream and per producer, in addition to their strings. */
 export const [STREAM_BYTES, PRODUCER_BYTES] = [1024, 128];
@@ -228,7 +228,7 @@ export class StateMachine {
     const length = source ? this.#forkLength(source, fork) : 0;
     if (length === null) return { result: 'bad-offset' };
     const type = source?.type ?? (requestedType as string);
-    const contentSize = (source?.content.prefixSize(length) ?? 0) + sizeOf(data);
+    const contentSize = (source?.content.prefixSize(length) ?? 0) + chargedBytes(data);
     const size = STREAM_BYTES + path.length + type.length + terms.length + contentSize;
     const rejection = this.#checkSize(0, size, command.limits);
     if (rejection !== null) return { result: rejection };
@@ -286,7 +286,7 @@ export class StateMachine {
     if (early !== null) return this.#outcomeOf(early, stream, last);
     const producerBytes = producer && last === undefined ? PRODUCER_BYTES + producer[0].length : 0;
     const seqBytes = seq === undefined ? 0 : seq.length - (stream.seq?.length ?? 0);
-    const addedBytes = producerBytes + seqBytes + sizeOf(data);
+    const addedBytes = producerBytes + seqBytes + chargedBytes(data);
     // A full stream can still be closed.
     const rejection =
       data.length > 0 ? this.#checkSize(stream.size, addedBytes, command.limits) : null;
@@ -311,12 +311,12 @@ export class StateMachine {
 type ProducerState = Outcome['producer'];
 
 /** The size charged for an append of this data. */
-function sizeOf(data: Buffer): number {
+function chargedBytes(data: Buffer): number {
   return data.length && data.length + APPEND_BYTES;
 }
 
 function isSameType(type: string, other: string): boolean {
-  return type === other || mediaTypeOf(type) === mediaTypeOf(other);
+  return type === other || normalizeMediaType(type) === normalizeMediaType(other);
 }
 
 /**

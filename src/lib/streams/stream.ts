@@ -43,13 +43,13 @@ export interface Stream {
 const SLACK = 0.1;
 
 /** When the stream expires unless it is used, in Unix ms; Infinity for never. */
-export function expiryOf({ expiresAt, idleMs, usedAt, state }: Stream): number {
+export function expiryTime({ expiresAt, idleMs, usedAt, state }: Stream): number {
   if (state === 'gone') return Number.POSITIVE_INFINITY;
   return expiresAt ?? (idleMs > 0 ? usedAt + idleMs * (1 + SLACK) : Number.POSITIVE_INFINITY);
 }
 
 export function isExpired(stream: Stream, now: number): boolean {
-  return now >= expiryOf(stream);
+  return now >= expiryTime(stream);
 }
 
 /** Whether a read must renew the stream. */
@@ -58,10 +58,10 @@ export function needsRenewal({ idleMs, usedAt }: Stream, now: number): boolean {
 }
 
 /** Normalizes a content type: `Text/Plain; charset=utf-8` becomes `text/plain`. */
-export function mediaTypeOf(type: string): string {
+export function normalizeMediaType(type: string): string {
   return (type.split(';', 1)[0] as string).trim().toLowerCase();
 }
 
 export function isJson(type: string): boolean {
-  return mediaTypeOf(type) === 'application/json';
+  return normalizeMediaType(type) === 'application/json';
 }

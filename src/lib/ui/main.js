@@ -8,9 +8,9 @@ import {
   isConnected,
   isMaster,
   isUnreachable,
+  listPeers,
   nodeViews,
   onCluster,
-  peersOf,
 } from './data/cluster.js';
 import { endpointUrl, findEndpoint } from './data/endpoint.js';
 import { monitorHealth, switchEndpoint } from './data/health-monitor.js';
@@ -85,7 +85,7 @@ function showStopHint() {
 
 /** Shows a button for each node whose faults can be set. */
 function showFaultButtons() {
-  const ids = health === null ? [] : peersOf(health).map(({ id }) => id);
+  const ids = health === null ? [] : listPeers(health).map(({ id }) => id);
   const row = byId('fault-nodes');
   if (row.dataset.of === ids.join()) return;
   row.dataset.of = ids.join();

@@ -1,6 +1,6 @@
 /** The wire format of an ack: one line in the response of a replication stream. */
 import type { Ack } from '../core/protocol.ts';
-import { fieldsOf, isCount, isEpochOrNone, isPeerName } from './fields.ts';
+import { isCount, isEpochOrNone, isPeerName, tryParseObject } from './fields.ts';
 
 /** Encodes an ack as a line, including the newline. */
 export function encodeAck({ isLogMatched: agreed, ...ack }: Ack): string {
@@ -9,7 +9,7 @@ export function encodeAck({ isLogMatched: agreed, ...ack }: Ack): string {
 
 /** Parses an ack; null if it is invalid. */
 export function parseAck(line: Uint8Array): Ack | null {
-  const fields = fieldsOf(line);
+  const fields = tryParseObject(line);
   if (fields === null) return null;
   const { bootId, logId, epoch, length, agreed, consumers } = fields;
   if (!isPeerName(bootId) || !isPeerName(logId)) return null;

@@ -4,21 +4,21 @@
  */
 
 import type { WriteConcern } from '../core/concerns/write-concern.ts';
-import { isIdempotencyKey } from '../core/log/idempotency.ts';
+import { isIdempotencyKey } from '../core/keys/idempotency.ts';
 import { type PackedMessages, packMessages } from '../core/log/messages.ts';
 import { BATCH_MESSAGES_MAX, MESSAGE_BYTES_CEILING } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
 import {
   badRequest,
+  describeType,
   type Fields,
-  fieldsOf,
   isCount,
-  isKnownIn,
+  isKnownField,
   isWithin,
-  kindOf,
   parseJson,
   requireObject,
   STRINGIFY_HINT,
+  tryParseObject,
 } from './fields.ts';
 import { findMessages } from './json-fast-path.ts';
 import { parseBulkTags, parseConditions, parseTags, Unless } from './tags.ts';
@@ -70,7 +70,7 @@ export function readBulk(bytes: Uint8Array, route: BulkRoute = 'POST /appends'):
 /** Reads a line of a bulk stream: appends, or the cancellation of the line whose first append has the index `left`. */
 export function readBulkLine(line: Uint8Array): BulkBody | { readonly left: number } {
   // A line of appends is longer.
-  const { left } = (line.length < 32 && fieldsOf(line)) || {};
+  const { left } = (line.length < 32 && tryParseObject(line)) || {};
   return isCount(left) ? { left } : readBulk(line, 'a line of POST /appends');
 }
 
@@ -90,17 +90,17 @@ function readAppendFast(
   const partMax = messageBytesMax + '"",'.length;
   if (ends.some((end, i) => end - (ends[i - 1] ?? 0) > partMax)) return null;
   const isSingle = route === 'POST /messages';
-  if (!Object.keys(fields).every((name) => isKnownIn(route, name)) || !(isSingle || isList)) {
+  if (!Object.keys(fields).every((name) => isKnownField(route, name)) || !(isSingle || isList)) {
     return null;
   }
-  const routeFields = isSingle ? { keys: null } : bulkFieldsIn(fields, ends.length);
-  const options = appendFieldsIn(fields);
-  const tagged = tagFieldsIn(fields, ends.length, route);
+  const routeFields = isSingle ? { keys: null } : parseBulkFields(fields, ends.length);
+  const options = parseAppendFields(fields);
+  const tagged = parseTagFields(fields, ends.length, route);
   return withTags({ ...options, ...routeFields, messages: found.pack(), isBatch: isList }, tagged);
 }
 
 /** Parses `tags` and `unless`. In `POST /appends`, both are lists with one item for each append. */
-function tagFieldsIn(fields: Fields, count: number, route: Route) {
+function parseTagFields(fields: Fields, count: number, route: Route) {
   const { tags, unless } = fields;
   if (route === 'POST /messages') {
     const conditions = unless === undefined ? undefined : [new Unless(unless)];
@@ -115,7 +115,7 @@ function tagFieldsIn(fields: Fields, count: number, route: Route) {
 
 function withTags(
   body: AppendBody,
-  { tags, conditions }: ReturnType<typeof tagFieldsIn>,
+  { tags, conditions }: ReturnType<typeof parseTagFields>,
 ): AppendBody {
   if (tags === undefined && conditions === undefined) return body;
   const messages = tags === undefined ? body.messages : { ...body.messages, tags };
@@ -123,7 +123,7 @@ function withTags(
 }
 
 /** The fields that only `POST /appends` has, for `count` messages. */
-function bulkFieldsIn(fields: Fields, count: number): Pick<BulkBody, 'keys' | 'headers'> {
+function parseBulkFields(fields: Fields, count: number): Pick<BulkBody, 'keys' | 'headers'> {
   const { key, keys = [key], headers = {} } = fields;
   const isKey = (value: unknown) => typeof value === 'string' && isIdempotencyKey(value);
   const hasExactlyOne = Object.hasOwn(fields, 'key') !== Object.hasOwn(fields, 'keys');
@@ -140,12 +140,12 @@ function bulkFieldsIn(fields: Fields, count: number): Pick<BulkBody, 'keys' | 'h
   throw badRequest("'headers' must map names to strings");
 }
 
-function appendFieldsIn(fields: Fields): Omit<AppendFields, 'keys'> {
+function parseAppendFields(fields: Fields): Omit<AppendFields, 'keys'> {
   const w = Object.hasOwn(fields, 'w') ? parseW(fields.w) : null;
   if (!Object.hasOwn(fields, 'expectedLength')) return { w, expectedLength: null };
   const { expectedLength } = fields;
   if (isCount(expectedLength)) return { w, expectedLength };
-  const got = typeof expectedLength === 'number' ? expectedLength : kindOf(expectedLength);
+  const got = typeof expectedLength === 'number' ? expectedLength : describeType(expectedLength);
   throw badRequest(`'expectedLength' must be an integer from 0; got ${got}`);
 }
 
@@ -169,12 +169,12 @@ export function parseAppend(
   }
   const list = hasBatch ? (messages as unknown[]) : [message];
   const routeFields =
-    route === 'POST /messages' ? { keys: null } : bulkFieldsIn(fields, list.length);
+    route === 'POST /messages' ? { keys: null } : parseBulkFields(fields, list.length);
   const name = (index: number) => (hasBatch ? `messages[${index}]` : 'message');
   for (const [index, item] of list.entries()) checkMessage(item, name(index), messageBytesMax);
   const messagesFields = { messages: packMessages(list as string[]), isBatch: hasBatch };
-  const parsed = { ...messagesFields, ...routeFields, ...appendFieldsIn(fields) };
-  return withTags(parsed, tagFieldsIn(fields, list.length, route));
+  const parsed = { ...messagesFields, ...routeFields, ...parseAppendFields(fields) };
+  return withTags(parsed, parseTagFields(fields, list.length, route));
 }
 
 function checkMessage(value: unknown, name: string, bytesMax: number): void {
@@ -185,7 +185,7 @@ function checkMessage(value: unknown, name: string, bytesMax: number): void {
       : value === null
         ? ''
         : `; ${STRINGIFY_HINT}`;
-    throw badRequest(`'${name}' must be a string, not ${kindOf(value)}${hint}`);
+    throw badRequest(`'${name}' must be a string, not ${describeType(value)}${hint}`);
   }
   if (!value.isWellFormed())
     throw badRequest(`'${name}' has a lone surrogate, which is not valid Unicode`);
@@ -204,7 +204,7 @@ export function parseW(value: unknown): WriteConcern {
   if (Number.isSafeInteger(value) && (value as number) >= 1) return value as number;
   const word = typeof value === 'string' ? value.trim().toLowerCase() : null;
   if (word === 'majority' || word === 'all') return word;
-  const got = typeof value === 'number' ? String(value) : kindOf(value);
+  const got = typeof value === 'number' ? String(value) : describeType(value);
   const rule = `w must be an integer from 1, "majority" or "all"; got ${got}`;
   throw new HttpProblem('bad-w', `${rule}${hintFor(value)}`);
 }

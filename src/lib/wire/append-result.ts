@@ -39,17 +39,17 @@ export function readResultLine(line: string): AppendResult {
 }
 
 /** The body for the append at `offset` within a run, whose seqs are consecutive. */
-export function bodyAt({ body }: AppendResult, offset: number): ResultBody {
+export function bodyForOffset({ body }: AppendResult, offset: number): ResultBody {
   return body.seq === undefined || offset === 0 ? body : { ...body, seq: body.seq + offset };
 }
 
 /** The name of a node's problem, such as `read-only`; null for a receipt, or for an error response of a proxy. */
-export function problemNameOf({ type }: ResultBody): string | null {
+export function parseProblemName({ type }: ResultBody): string | null {
   return typeof type === 'string' ? (type.split('/problems/')[1] ?? null) : null;
 }
 
 /** The value of a header of a result. `name` is in lower case. */
-export function headerOf({ headers = [] }: AppendResult, name: string): string | null {
+export function findHeader({ headers = [] }: AppendResult, name: string): string | null {
   const index = headers.findIndex((item, at) => at % 2 === 0 && `${item}`.toLowerCase() === name);
   return index < 0 ? null : (headers[index + 1] ?? null);
 }

@@ -8,7 +8,7 @@ import {
 } from '../core/consumers/settings.ts';
 import { brokenTagRule } from '../core/tags/tags.ts';
 import { HttpProblem } from '../http/problems.ts';
-import { badRequest, isSeq, isWithin, kindOf, requireObject } from './fields.ts';
+import { badRequest, describeType, isSeq, isWithin, requireObject } from './fields.ts';
 import { parseFilter } from './tags.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
@@ -27,9 +27,9 @@ export function parseConsumerName(name: string): string {
   );
 }
 
-function integerIn(value: unknown, name: string, min: number, max: number): number {
+function parseInteger(value: unknown, name: string, min: number, max: number): number {
   if (Number.isSafeInteger(value) && isWithin(value as number, min, max)) return value as number;
-  const got = typeof value === 'number' ? value : kindOf(value);
+  const got = typeof value === 'number' ? value : describeType(value);
   throw badRequest(`'${name}' must be an integer from ${min} to ${max}; got ${got}`);
 }
 
@@ -41,14 +41,14 @@ export function parseSettings(body: unknown): ConsumerSettings {
   if (from !== null && from !== 'end' && !isSeq(from))
     throw badRequest('\'from\' must be a seq from 1, or "end"');
   if (typeof holdRetention !== 'boolean')
-    throw badRequest(`'holdRetention' must be true or false, not ${kindOf(holdRetention)}`);
+    throw badRequest(`'holdRetention' must be true or false, not ${describeType(holdRetention)}`);
   return {
     tags: tags === null ? null : sorted(parseFilter(tags, 'tags').alternatives),
     from,
     orderBy: parseOrderBy(value('orderBy')),
-    ackTimeoutMs: integerIn(value('ackTimeoutMs'), 'ackTimeoutMs', 1, DAY_MS),
-    maxAttempts: integerIn(value('maxAttempts'), 'maxAttempts', 1, ATTEMPTS_MAX),
-    maxInFlight: integerIn(value('maxInFlight'), 'maxInFlight', 1, IN_FLIGHT_MAX),
+    ackTimeoutMs: parseInteger(value('ackTimeoutMs'), 'ackTimeoutMs', 1, DAY_MS),
+    maxAttempts: parseInteger(value('maxAttempts'), 'maxAttempts', 1, ATTEMPTS_MAX),
+    maxInFlight: parseInteger(value('maxInFlight'), 'maxInFlight', 1, IN_FLIGHT_MAX),
     holdRetention,
   };
 }
@@ -62,7 +62,9 @@ function sorted(alternatives: readonly (readonly string[])[]): string[][] {
 function parseOrderBy(value: unknown): string | null {
   if (value === null) return null;
   if (typeof value !== 'string')
-    throw badRequest(`'orderBy' must be a prefix of tags, such as "order:", not ${kindOf(value)}`);
+    throw badRequest(
+      `'orderBy' must be a prefix of tags, such as "order:", not ${describeType(value)}`,
+    );
   const rule = brokenTagRule(value);
   if (rule === null) return value;
   throw new HttpProblem('bad-tag', `'orderBy' must be the beginning of a tag: ${rule}`);
@@ -75,17 +77,18 @@ export interface PullRequest extends Settlement {
 /** Parses the body of `POST /consumers/{name}/pull`. */
 export function parsePull(body: unknown): PullRequest {
   const fields = requireObject(body, 'POST /consumers/{name}/pull');
-  const ids = (name: string) => listIn(fields[name], name).map((id) => parseDeliveryId(id, name));
+  const ids = (name: string) =>
+    parseList(fields[name], name).map((id) => parseDeliveryId(id, name));
   return {
-    max: integerIn(fields.max ?? 1, 'max', 0, IN_FLIGHT_MAX),
+    max: parseInteger(fields.max ?? 1, 'max', 0, IN_FLIGHT_MAX),
     ack: ids('ack'),
-    nack: listIn(fields.nack, 'nack').map(parseNack),
+    nack: parseList(fields.nack, 'nack').map(parseNack),
     extend: ids('extend'),
     release: ids('release'),
   };
 }
 
-function listIn(value: unknown, name: string, lengthMax = IN_FLIGHT_MAX): readonly unknown[] {
+function parseList(value: unknown, name: string, lengthMax = IN_FLIGHT_MAX): readonly unknown[] {
   if (value === undefined) return [];
   if (Array.isArray(value) && value.length <= lengthMax) return value;
   throw badRequest(`'${name}' must be a list of at most ${lengthMax} items`);
@@ -93,14 +96,17 @@ function listIn(value: unknown, name: string, lengthMax = IN_FLIGHT_MAX): readon
 
 function parseNack(value: unknown): Nack {
   if (typeof value !== 'object' || value === null)
-    throw badRequest(`an item of 'nack' must be an object with an 'id', not ${kindOf(value)}`);
+    throw badRequest(
+      `an item of 'nack' must be an object with an 'id', not ${describeType(value)}`,
+    );
   const { id, error = '', retryMs } = requireObject(value, "an item of 'nack'");
-  if (typeof error !== 'string') throw badRequest(`'error' must be a string, not ${kindOf(error)}`);
+  if (typeof error !== 'string')
+    throw badRequest(`'error' must be a string, not ${describeType(error)}`);
   return {
     id: parseDeliveryId(id, 'nack'),
     // JSON takes six bytes for most control characters, and the table must fit in a frame.
     error: error.replace(/[^\P{Cc}\n\t]/gu, ' '),
-    retryMs: retryMs === undefined ? null : integerIn(retryMs, 'retryMs', 0, DAY_MS),
+    retryMs: retryMs === undefined ? null : parseInteger(retryMs, 'retryMs', 0, DAY_MS),
   };
 }
 
@@ -118,7 +124,7 @@ export function deliveryIdText({ prefix, seq, serial }: DeliveryId): string {
 export function parseRetry(body: unknown): readonly number[] | null {
   const { seqs } = requireObject(body, 'POST /consumers/{name}/retry');
   if (seqs === undefined) return null;
-  const list = listIn(seqs, 'seqs', DEAD_MAX);
+  const list = parseList(seqs, 'seqs', DEAD_MAX);
   if (list.every(isSeq)) return list;
   throw badRequest("'seqs' must be a list of integers from 1");
 }

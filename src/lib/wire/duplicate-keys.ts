@@ -24,7 +24,7 @@ export function hasFewCommas(text: string, count: number): boolean {
  * The offsets of an object's top-level field names. Its fields are at `start..end - 1`, and must be
  * valid JSON.
  */
-export function namesIn(bytes: Uint8Array, start: number, end: number): number[] {
+export function findFieldNames(bytes: Uint8Array, start: number, end: number): number[] {
   const names: number[] = [];
   let depth = 0;
   let expectsName = true;
@@ -48,7 +48,11 @@ export function namesIn(bytes: Uint8Array, start: number, end: number): number[]
 export function findDuplicateName(text: string, bytes: Uint8Array, value: object): string | null {
   const count = Object.keys(value).length;
   if (hasFewCommas(text, count)) return null;
-  const starts = namesIn(bytes, bytes.indexOf(OPEN_OBJECT) + 1, bytes.lastIndexOf(CLOSE_OBJECT));
+  const starts = findFieldNames(
+    bytes,
+    bytes.indexOf(OPEN_OBJECT) + 1,
+    bytes.lastIndexOf(CLOSE_OBJECT),
+  );
   if (starts.length === count) return null;
   const names = starts.map((start) => {
     const name = bytes.subarray(start, endOfString(bytes, start + 1) + 1);

@@ -11,7 +11,7 @@
 import { createHash } from 'node:crypto';
 import { type Ballot, NO_BALLOT } from '../core/ballot.ts';
 import type { LogView } from '../core/concerns/tail-cursor.ts';
-import { type EpochStart, endOfStart, startAt } from '../core/log/epochs.ts';
+import { type EpochStart, endOfStart, findEpochStart } from '../core/log/epochs.ts';
 import type { LogPosition, NameDigests } from '../core/log/log-position.ts';
 import { HttpProblem } from '../http/problems.ts';
 
@@ -30,8 +30,8 @@ const ID =
 
 /** The digest functions for event ids. */
 export const ID_DIGESTS: NameDigests = {
-  log: (logId) => digestOf(logId).slice(0, LOG_DIGEST_LENGTH),
-  writer: (name) => name && digestOf(name).slice(0, WRITER_DIGEST_LENGTH),
+  log: (logId) => computeDigest(logId).slice(0, LOG_DIGEST_LENGTH),
+  writer: (name) => name && computeDigest(name).slice(0, WRITER_DIGEST_LENGTH),
 };
 
 /**
@@ -71,20 +71,20 @@ export interface EventId {
 }
 
 /** The id of the entry at `seq` (1..length). */
-export function eventIdAt({ log, logId }: LogView, seq: number): EventId {
+export function buildEventId({ log, logId }: LogView, seq: number): EventId {
   const { epochs } = log;
-  const start = startAt(epochs, seq) as EpochStart;
-  const before = startAt(epochs, start.firstSeq - 1) ?? NO_BALLOT;
+  const start = findEpochStart(epochs, seq) as EpochStart;
+  const before = findEpochStart(epochs, start.firstSeq - 1) ?? NO_BALLOT;
   const ballots = `${ballotText(start)}.${start.firstSeq}.${ballotText(before)}`;
   const rest = `-${ID_DIGESTS.log(logId as string)}.${ballots}`;
   return { rest, last: endOfStart(epochs, seq) };
 }
 
 /** The id of the entry at `seq` as text; the seq alone if this log has no such entry. */
-export function positionAt(view: LogView, seq: number): string {
+export function formatPosition(view: LogView, seq: number): string {
   const { start, length } = view.log;
   const isInLog = seq > 0 && seq >= start - 1 && seq <= length;
-  return `${seq}${isInLog ? eventIdAt(view, seq).rest : ''}`;
+  return `${seq}${isInLog ? buildEventId(view, seq).rest : ''}`;
 }
 
 function ballotText({ epoch, writer }: Ballot): string {
@@ -93,7 +93,7 @@ function ballotText({ epoch, writer }: Ballot): string {
 
 const digestCache = new Map<string, string>();
 
-function digestOf(name: string): string {
+function computeDigest(name: string): string {
   const known = digestCache.get(name);
   if (known !== undefined) return known;
   if (digestCache.size >= DIGEST_CACHE_SIZE_MAX) digestCache.clear();

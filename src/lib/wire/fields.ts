@@ -71,7 +71,7 @@ function decode(decoder: Pick<typeof utf8, 'decode'>, bytes: Uint8Array): string
 }
 
 /** Parses a JSON object; null if the bytes are anything else. */
-export function fieldsOf(bytes: Uint8Array): Fields | null {
+export function tryParseObject(bytes: Uint8Array): Fields | null {
   try {
     return requireObject(parseJson(bytes));
   } catch {
@@ -110,7 +110,7 @@ const CONSUMER_BODY = /consumers|nack/;
 export type BodyOf = Exclude<keyof typeof BODIES, 'POST /replicate'>;
 
 /** Whether the body of this route may have this field. */
-export function isKnownIn(route: BodyOf, name: string): boolean {
+export function isKnownField(route: BodyOf, name: string): boolean {
   return BODIES[route].includes(name);
 }
 
@@ -122,7 +122,7 @@ export function requireObject(value: unknown, route?: BodyOf): Fields {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     const isDoubleEncoded = typeof value === 'string' && /^\s*\{/.test(value);
     const hint = isDoubleEncoded ? ': the JSON was encoded twice' : '';
-    throw badRequest(`expected a JSON object, not ${kindOf(value)}${hint}`);
+    throw badRequest(`expected a JSON object, not ${describeType(value)}${hint}`);
   }
   const known = route && BODIES[route];
   const unknown = known && Object.keys(value).find((name) => !known.includes(name));
@@ -200,7 +200,7 @@ export function isWithin(value: number, min: number, max: number): boolean {
 }
 
 /** The type of a JSON value, in words. */
-export function kindOf(value: unknown): string {
+export function describeType(value: unknown): string {
   if (value === null) return 'null';
   if (typeof value === 'object') return Array.isArray(value) ? 'a list' : 'an object';
   return `a ${typeof value}`;

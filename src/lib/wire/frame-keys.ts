@@ -4,8 +4,8 @@
  * properties.
  */
 
-import { KEY_LENGTH_MAX } from '../core/log/idempotency.ts';
-import type { LogKeys } from '../core/log/log-keys.ts';
+import { KEY_LENGTH_MAX } from '../core/keys/idempotency.ts';
+import type { LogKeys } from '../core/keys/log-keys.ts';
 import { FRAME_MESSAGES_ACCEPTED_MAX } from '../http/limits.ts';
 
 /** The end of the messages and the start of the keys. */

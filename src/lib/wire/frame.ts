@@ -5,7 +5,7 @@
  */
 
 import { EPOCH_MAX, isEpoch } from '../core/ballot.ts';
-import { type EntryKeys, isIdempotencyKey } from '../core/log/idempotency.ts';
+import { type EntryKeys, isIdempotencyKey } from '../core/keys/idempotency.ts';
 import { isTime, type PackedMessages, packMessages, type TimeRun } from '../core/log/messages.ts';
 import type { EntryTrace, Frame, OutgoingFrame } from '../core/protocol.ts';
 import {
@@ -13,7 +13,7 @@ import {
   FRAME_MESSAGES_ACCEPTED_MAX,
   JSON_CONTAINERS_MAX,
 } from '../http/limits.ts';
-import { parsePosition } from '../http/query.ts';
+import { parsePosition } from '../http/server/query.ts';
 import { parseTrace } from '../http/trace.ts';
 import { parseTableUpdate } from './consumer-table.ts';
 import {
@@ -47,7 +47,7 @@ export function encodeFrame(
   traces: readonly (readonly [seq: number, parent: string])[] = [],
 ): Uint8Array[] {
   const { logId, epoch, writer, bootId, completeFrom, committed, epochs, part, from, to } = frame;
-  const tags = tagsIn(frame);
+  const tags = listTagChanges(frame);
   // `JSON.stringify` omits undefined fields.
   const head = JSON.stringify({
     logId,
@@ -65,7 +65,8 @@ export function encodeFrame(
     consumers: frame.consumers && JSON.stringify(frame.consumers),
     trimmedTime: (epochs !== null && frame.log.trimmedTime) || undefined,
   }).slice(0, -1);
-  const members = bySeq('traces', traces) + bySeq('times', timesIn(frame)) + bySeq('tags', tags);
+  const members =
+    bySeq('traces', traces) + bySeq('times', listTimeChanges(frame)) + bySeq('tags', tags);
   const keys = encodeKeys(frame.keys, from, to);
   const end =
     keys === null
@@ -99,7 +100,7 @@ function bySeq(
  * The timestamp of each entry whose timestamp differs from the previous entry's; 0 for no
  * timestamp.
  */
-function timesIn({ log, from, to }: OutgoingFrame): [seq: number, time: number][] {
+function listTimeChanges({ log, from, to }: OutgoingFrame): [seq: number, time: number][] {
   const times: [number, number][] = [];
   for (let seq = from; seq <= to; seq = log.sameTimeEnd(seq, to) + 1) {
     const time = log.timeAt(seq);
@@ -109,7 +110,7 @@ function timesIn({ log, from, to }: OutgoingFrame): [seq: number, time: number][
 }
 
 /** The tag string of each entry whose tags differ from the previous entry's. */
-function tagsIn({ log, from, to }: OutgoingFrame): [seq: number, tags: string][] {
+function listTagChanges({ log, from, to }: OutgoingFrame): [seq: number, tags: string][] {
   const runs: [number, string][] = [];
   if (log.tagBytes === 0) return runs;
   for (let seq = from, previous = ''; seq <= to; seq += 1) {
@@ -129,7 +130,7 @@ export function readFrame(bytes: Uint8Array): Frame {
   if (found === null || !found.isList || found.ends.length > FRAME_MESSAGES_ACCEPTED_MAX) {
     return parseFrame(parseJson(bytes));
   }
-  return frameOf(found.fields, found.pack());
+  return validateFrame(found.fields, found.pack());
 }
 
 /**
@@ -151,7 +152,7 @@ function readAroundKeys(bytes: Uint8Array, { start, end, keys }: FoundKeys): Fra
   const isDuplicate = (name: string) =>
     name === 'keys' || name === 'messages' || Object.hasOwn(found.fields, name);
   if (Object.keys(rest).some(isDuplicate)) return null;
-  return frameOf({ ...found.fields, ...rest }, found.pack(), keys);
+  return validateFrame({ ...found.fields, ...rest }, found.pack(), keys);
 }
 
 /**
@@ -174,14 +175,18 @@ function membersFrom(bytes: Uint8Array, start: number): Fields | null {
 
 /** Validates a parsed frame. Unknown fields are ignored, for forward compatibility. */
 export function parseFrame(value: unknown): Frame {
-  return frameOf(requireObject(value), null);
+  return validateFrame(requireObject(value), null);
 }
 
 /**
  * Validates a frame's fields, and its messages unless they are already `packed`. `foundKeys`
  * replaces the field `keys`.
  */
-function frameOf(fields: Fields, packed: PackedMessages | null, foundKeys?: EntryKeys): Frame {
+function validateFrame(
+  fields: Fields,
+  packed: PackedMessages | null,
+  foundKeys?: EntryKeys,
+): Frame {
   const { logId, epoch, writer, from = fields.taggedFrom, keys, traces, start = 1 } = fields;
   if (!isPeerName(logId))
     throw badRequest("a frame's 'logId' must be a string of 1 to 255 characters");

@@ -13,20 +13,20 @@ import type {
   LiveMaster,
   PrepareReply,
 } from '../core/protocol.ts';
-import { originIn } from '../http/node-address.ts';
+import { parseOrigin } from '../http/node-address.ts';
 import { HttpProblem } from '../http/problems.ts';
-import { parsePosition } from '../http/query.ts';
+import { parsePosition } from '../http/server/query.ts';
 import { isTableVersion } from './consumer-table.ts';
 import {
   badRequest,
   decodeName,
   type Fields,
-  fieldsOf,
   isCount,
   isEpochOrNone,
   isPeerName,
   isSeq,
   isWriter,
+  tryParseObject,
 } from './fields.ts';
 import { memberHeaders, parseMemberHeaders } from './member-headers.ts';
 
@@ -63,7 +63,7 @@ export function parseHeartbeatRequest(headers: IncomingHttpHeaders): HeartbeatRe
   if (logId === undefined && epochText === undefined && writer === undefined) {
     if (headers['log-poll'] !== 'true') return null;
     const poll = { prepare: null, bootId: null, completeFrom: null, committed: 0 };
-    return { ...poll, ...senderIn(headers) };
+    return { ...poll, ...parseSenderState(headers) };
   }
   const names = [decodeName(logId), decodeName(writer)];
   const epoch = typeof epochText === 'string' ? parsePosition(epochText) : null;
@@ -75,12 +75,12 @@ export function parseHeartbeatRequest(headers: IncomingHttpHeaders): HeartbeatRe
     );
   }
   const prepare = { logId: names[0], epoch, writer: names[1] };
-  return { prepare, ...detailsOf(headers), ...senderIn(headers) };
+  return { prepare, ...parseDetails(headers), ...parseSenderState(headers) };
 }
 
 /** What the sender of a poll or prepare reports about itself. */
-function senderIn(headers: IncomingHttpHeaders): Partial<HeartbeatRequest> {
-  return { ...featuresIn(headers), ...masterIn(headers), ...parseMemberHeaders(headers) };
+function parseSenderState(headers: IncomingHttpHeaders): Partial<HeartbeatRequest> {
+  return { ...parseFeatures(headers), ...parseMasterPart(headers), ...parseMemberHeaders(headers) };
 }
 
 type MasterPart = Pick<HeartbeatRequest, 'intervalMs' | 'fixedMaster'>;
@@ -95,7 +95,7 @@ function masterHeaders({ intervalMs, fixedMaster }: MasterPart): Record<string, 
   };
 }
 
-function masterIn(headers: IncomingHttpHeaders): MasterPart {
+function parseMasterPart(headers: IncomingHttpHeaders): MasterPart {
   const intervalMs = parsePosition(String(headers['heartbeat-interval-ms']));
   const id = decodeName(headers['master-id']);
   const secondaries = decodeName(headers['master-secondaries']);
@@ -105,28 +105,28 @@ function masterIn(headers: IncomingHttpHeaders): MasterPart {
   };
 }
 
-function featuresIn({
+function parseFeatures({
   'node-features': text,
 }: IncomingHttpHeaders): Pick<HeartbeatRequest, 'features'> {
   return text === undefined ? {} : { features: String(text).split(',') };
 }
 
-function detailsOf(headers: IncomingHttpHeaders): Omit<HeartbeatRequest, 'prepare'> {
+function parseDetails(headers: IncomingHttpHeaders): Omit<HeartbeatRequest, 'prepare'> {
   const bootId = decodeName(headers['boot-id']);
-  const start = lengthIn(headers['log-start']);
+  const start = parseLength(headers['log-start']);
   const port = parsePosition(String(headers['node-port']));
   if ((bootId === null && headers['boot-id'] !== undefined) || start === 0) throw badDetails();
   return {
     bootId,
-    completeFrom: lengthIn(headers['log-complete-from']),
-    committed: lengthIn(headers['log-committed']) ?? 0,
+    completeFrom: parseLength(headers['log-complete-from']),
+    committed: parseLength(headers['log-committed']) ?? 0,
     ...(start === null ? {} : { start }),
     ...(port === null ? {} : { port }),
   };
 }
 
 /** Parses a non-negative integer header; null if it is absent. */
-function lengthIn(text: string | string[] | undefined): number | null {
+function parseLength(text: string | string[] | undefined): number | null {
   if (text === undefined) return null;
   const length = text === '0' ? 0 : parsePosition(String(text));
   if (length === null) throw badDetails();
@@ -151,7 +151,7 @@ const OPTIONAL = {
   start: isSeq,
   members: isPeerName,
   disk: isPeerName,
-  calledAt: (value: unknown) => typeof value === 'string' && originIn(value) === value,
+  calledAt: (value: unknown) => typeof value === 'string' && parseOrigin(value) === value,
   cannotCall: isPeerName,
   consumers: isTableVersion,
   features: (value: unknown) => Array.isArray(value) && value.every(isPeerName),
@@ -168,10 +168,10 @@ export function heartbeatJson({ prepareReply, ...status }: HeartbeatResponse): s
 
 /** Parses a heartbeat response; null if it is invalid. */
 export function parseHeartbeat(body: Uint8Array): HeartbeatResponse | null {
-  const fields = fieldsOf(body);
+  const fields = tryParseObject(body);
   if (fields === null) return null;
   const { nodeId, bootId, logId, epoch, length } = fields;
-  const prepareReply = prepareReplyOf(fields);
+  const prepareReply = parsePrepareReply(fields);
   if (prepareReply === undefined) return null;
   if (!isPeerName(nodeId) || !isPeerName(bootId)) return null;
   if (!isEpochOrNone(epoch) || !isCount(length)) return null;
@@ -188,7 +188,7 @@ export function parseHeartbeat(body: Uint8Array): HeartbeatResponse | null {
 }
 
 /** The reply to a poll or prepare in these fields; null if there is none, undefined if it is invalid. */
-function prepareReplyOf({
+function parsePrepareReply({
   writer,
   lastEpoch,
   lastWriter,

@@ -7,7 +7,7 @@ import { isUtf8 } from 'node:buffer';
 import type { PackedMessages } from '../core/log/messages.ts';
 import { NO_TEXT, TextScanner } from '../core/log/text-scanner.ts';
 import { JSON_CONTAINERS_MAX } from '../http/limits.ts';
-import { hasFewCommas, namesIn } from './duplicate-keys.ts';
+import { findFieldNames, hasFewCommas } from './duplicate-keys.ts';
 import type { Fields } from './fields.ts';
 import { isWithinJsonLimits } from './json-limits.ts';
 
@@ -51,13 +51,13 @@ interface Run {
 
 /** Finds the messages in an object like `{"w": 2, "messages": ["a", "b"]}`; null for any other form. */
 export function findMessages(bytes: Uint8Array): FoundMessages | null {
-  const name = nameIn(bytes);
+  const name = findMessageField(bytes);
   let at = name + NAME.length;
   const isList = bytes[at] === SMALL_S;
   if (isList) at += 1;
   if (name < 0 || bytes[at] !== QUOTE || bytes[at + 1] !== COLON) return null;
   at = skipSpaces(bytes, at + 2);
-  const run = isList ? listAt(bytes, at) : stringAt(bytes, at);
+  const run = isList ? scanList(bytes, at) : scanString(bytes, at);
   if (run === null || !isUtf8(bytes)) return null;
   // The rest of a large body may have too many values to parse.
   const restBytes = bytes.length - (run.end - run.start);
@@ -70,7 +70,7 @@ export function findMessages(bytes: Uint8Array): FoundMessages | null {
 }
 
 /** The offset of the first `"message`; -1 if it is not near the start. */
-function nameIn(bytes: Uint8Array): number {
+function findMessageField(bytes: Uint8Array): number {
   const last = Math.min(HEAD_BYTES_MAX, bytes.length - NAME.length);
   for (let at = 1; at <= last; at += 1) {
     let matched = 0;
@@ -80,7 +80,7 @@ function nameIn(bytes: Uint8Array): number {
   return -1;
 }
 
-function stringAt(bytes: Uint8Array, start: number): Run | null {
+function scanString(bytes: Uint8Array, start: number): Run | null {
   const end = new TextScanner(bytes).endOf(start);
   return end === NO_TEXT ? null : { start, end, ends: [end + 1 - start], gap: 0 };
 }
@@ -89,7 +89,7 @@ function stringAt(bytes: Uint8Array, start: number): Run | null {
  * The strings in the array at `open`; null unless all commas are followed by the same number of
  * spaces.
  */
-function listAt(bytes: Uint8Array, open: number): Run | null {
+function scanList(bytes: Uint8Array, open: number): Run | null {
   if (bytes[open] !== OPEN_LIST) return null;
   const scanner = new TextScanner(bytes);
   const start = open + 1;
@@ -122,9 +122,9 @@ function fieldsAround(bytes: Uint8Array, name: number, end: number): Fields | nu
   if (after < last && bytes[after] !== COMMA) return null;
   const w = before === 0 ? digitOfW(bytes, after + 1, last) : 0;
   if (w > 0) return { w };
-  const head = before > 0 ? membersIn(bytes, 1, before) : {};
+  const head = before > 0 ? parseFieldRange(bytes, 1, before) : {};
   if (after === last || head === null) return head;
-  const tail = membersIn(bytes, after + 1, last);
+  const tail = parseFieldRange(bytes, after + 1, last);
   if (tail === null || Object.keys(tail).some((name) => Object.hasOwn(head, name))) return null;
   return { ...head, ...tail };
 }
@@ -141,14 +141,14 @@ function digitOfW(bytes: Uint8Array, start: number, end: number): number {
  * Parses these bytes as the fields of an object; null if they are invalid, empty, or have a
  * duplicate name.
  */
-function membersIn(bytes: Uint8Array, start: number, end: number): Fields | null {
+function parseFieldRange(bytes: Uint8Array, start: number, end: number): Fields | null {
   try {
     const text = utf8.decode(bytes.subarray(start, end));
     const fields = JSON.parse(`{${text}}`);
     const count = Object.keys(fields).length;
     if (count === 0) return null;
     const hasNoDuplicates =
-      hasFewCommas(text, count) || count === namesIn(bytes, start, end).length;
+      hasFewCommas(text, count) || count === findFieldNames(bytes, start, end).length;
     return hasNoDuplicates ? fields : null;
   } catch {
     return null;

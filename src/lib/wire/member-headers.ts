@@ -7,8 +7,8 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { type Ballot, isEpoch } from '../core/ballot.ts';
 import { parseMemberList } from '../core/member-list.ts';
 import type { HeartbeatRequest, Sender } from '../core/protocol.ts';
-import { parsePosition } from '../http/query.ts';
-import { badRequest, decodeName, fieldsOf } from './fields.ts';
+import { parsePosition } from '../http/server/query.ts';
+import { badRequest, decodeName, tryParseObject } from './fields.ts';
 
 type MemberPart = Pick<
   HeartbeatRequest,
@@ -37,17 +37,17 @@ export function memberHeaders({
 
 /** Parses the headers. Throws a 400 if they are invalid. */
 export function parseMemberHeaders(headers: IncomingHttpHeaders): MemberPart {
-  const sender = senderIn(headers);
+  const sender = parseSender(headers);
   if (sender === undefined) return {};
   const isCandidate = headers['log-candidate'] === 'true';
   const isBootstrap = isCandidate && headers['log-birth'] === 'true';
   const text = headers['log-handover'];
-  const handover = text === undefined ? {} : { handover: ballotIn(text) };
-  const list = listIn(headers['member-list']);
+  const handover = text === undefined ? {} : { handover: parseBallotHeader(text) };
+  const list = parseListHeader(headers['member-list']);
   return { sender, ...list, isCandidate, ...(isBootstrap ? { isBootstrap } : {}), ...handover };
 }
 
-function senderIn(headers: IncomingHttpHeaders): Sender | undefined {
+function parseSender(headers: IncomingHttpHeaders): Sender | undefined {
   const texts = [headers['member-id'], headers['member-boot-id'], headers['log-members']];
   if (texts.every((text) => text === undefined)) return undefined;
   const [id, bootId, members] = texts.map(decodeName);
@@ -57,9 +57,9 @@ function senderIn(headers: IncomingHttpHeaders): Sender | undefined {
   );
 }
 
-function listIn(text: string | string[] | undefined): Pick<MemberPart, 'list'> {
+function parseListHeader(text: string | string[] | undefined): Pick<MemberPart, 'list'> {
   if (text === undefined) return {};
-  const list = parseMemberList(fieldsOf(Buffer.from(String(text), 'latin1')));
+  const list = parseMemberList(tryParseObject(Buffer.from(String(text), 'latin1')));
   if (list === null) throw badRequest('Member-List must be a list of members, as JSON');
   return { list };
 }
@@ -69,7 +69,7 @@ function ballotText({ epoch, writer }: Ballot): string {
   return `${epoch}/${encodeURIComponent(writer)}`;
 }
 
-function ballotIn(text: string | string[]): Ballot {
+function parseBallotHeader(text: string | string[]): Ballot {
   const [epochText = '', writerText, ...rest] = String(text).split('/');
   const [epoch, writer] = [parsePosition(epochText), decodeName(writerText)];
   if (isEpoch(epoch) && writer !== null && rest.length === 0) return { epoch, writer };

@@ -8,9 +8,9 @@ import {
   TagFilter,
 } from '../core/tags/tags.ts';
 import { HttpProblem } from '../http/problems.ts';
-import { parsePosition } from '../http/query.ts';
+import { parsePosition } from '../http/server/query.ts';
 import { ID_DIGESTS, parseEventId } from './event-id.ts';
-import { badRequest, isCount, isWithin, kindOf, requireObject } from './fields.ts';
+import { badRequest, describeType, isCount, isWithin, requireObject } from './fields.ts';
 
 function badTag(detail: string, fields = {}): HttpProblem {
   return new HttpProblem('bad-tag', detail, fields);
@@ -18,9 +18,11 @@ function badTag(detail: string, fields = {}): HttpProblem {
 
 /** Validates a list of tags, and drops repeated ones. */
 function parseTagList(value: unknown, name: string): readonly string[] {
-  if (!Array.isArray(value)) throw badTag(`'${name}' must be a list of tags, not ${kindOf(value)}`);
+  if (!Array.isArray(value))
+    throw badTag(`'${name}' must be a list of tags, not ${describeType(value)}`);
   for (const tag of value) {
-    if (typeof tag !== 'string') throw badTag(`a tag in '${name}' is ${kindOf(tag)}, not a string`);
+    if (typeof tag !== 'string')
+      throw badTag(`a tag in '${name}' is ${describeType(tag)}, not a string`);
     const rule = brokenTagRule(tag);
     if (rule === null) continue;
     const shown = tag.slice(0, 300).toWellFormed();
@@ -94,7 +96,9 @@ export class Unless extends Condition {
   /** Throws a 400 that names the cause. */
   constructor(value: unknown) {
     if (typeof value !== 'object' || value === null || Array.isArray(value))
-      throw badRequest(`'unless' must be an object with 'tags' or 'after', not ${kindOf(value)}`);
+      throw badRequest(
+        `'unless' must be an object with 'tags' or 'after', not ${describeType(value)}`,
+      );
     const { tags, after } = requireObject(value, "'unless'");
     super(tags === undefined ? null : parseFilter(tags, 'unless.tags'), parseAfter(after));
     this.json = value;

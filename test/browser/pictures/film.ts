@@ -3,9 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import type { TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { mustAppend, setFaults } from '../../support/client.ts';
 import { newDirectory } from '../../support/directory.ts';
-import { type Member, type Members, startMembers } from '../../support/members.ts';
+import { mustAppend, setFaults } from '../../support/http/client.ts';
+import { type Member, type Members, startMembers } from '../../support/nodes/members.ts';
 import { launch } from '../browser.ts';
 import { type LogPage, logPage } from '../page.ts';
 

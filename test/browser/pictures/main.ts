@@ -5,10 +5,10 @@
 import { execFileSync } from 'node:child_process';
 import { after, it } from 'node:test';
 import type { BrowserContextOptions } from 'playwright-core';
-import { mustAppend, post, put, setFaults } from '../../support/client.ts';
-import { type NodeProcess, startCluster } from '../../support/cluster.ts';
+import { mustAppend, post, put, setFaults } from '../../support/http/client.ts';
+import { type NodeProcess, startCluster } from '../../support/nodes/cluster.ts';
+import type { Cluster } from '../../support/nodes/starters.ts';
 import { range } from '../../support/range.ts';
-import type { Cluster } from '../../support/starters.ts';
 import { launch, quit, skip } from '../browser.ts';
 import { type LogPage, logPage } from '../page.ts';
 import { film, PALETTE } from './film.ts';

@@ -5,7 +5,7 @@ import type { WaitListener } from '../../../src/lib/api/ports.ts';
 import type { AppendRequest } from '../../../src/lib/core/appends.ts';
 import { Log } from '../../../src/lib/core/log/log.ts';
 import { BODY_TIMEOUT_MS, HEADER_BYTES_MAX } from '../../../src/lib/http/limits.ts';
-import { openRaw } from '../../support/raw.ts';
+import { openRaw } from '../../support/http/raw.ts';
 import { waitFor } from '../../support/wait.ts';
 import { textOf } from '../support.ts';
 import { serveRoutes } from './served-routes.ts';

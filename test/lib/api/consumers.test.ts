@@ -14,16 +14,16 @@ import {
   request,
   setFaults,
   untilHealth,
-} from '../../support/client.ts';
-import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../support/consumers.ts';
+} from '../../support/http/client.ts';
+import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../support/http/consumers.ts';
 import {
   FAST,
   startCluster,
   startMaster,
   startRecovered,
   startSecondary,
-} from '../../support/local.ts';
-import { freePort } from '../../support/port.ts';
+} from '../../support/nodes/local.ts';
+import { freePort } from '../../support/nodes/port.ts';
 import { waitFor } from '../../support/wait.ts';
 import { TABLE } from '../consumer-table.ts';
 

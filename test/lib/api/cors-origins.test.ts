@@ -4,9 +4,9 @@ import type { IncomingMessage } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import { CorsOrigins } from '../../../src/lib/api/cors-origins.ts';
 import { webUiRoute } from '../../../src/lib/api/web-ui.ts';
-import { sendJson } from '../../../src/lib/http/request-context.ts';
-import { JSON_ONLY, type Route, route } from '../../../src/lib/http/server.ts';
-import { send, sendFrom } from '../../support/cross-origin.ts';
+import { sendJson } from '../../../src/lib/http/server/request-context.ts';
+import { JSON_ONLY, type Route, route } from '../../../src/lib/http/server/server.ts';
+import { send, sendFrom } from '../../support/http/cross-origin.ts';
 import { serve } from './serve.ts';
 
 type Port = ConstructorParameters<typeof CorsOrigins>[0];

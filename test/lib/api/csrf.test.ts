@@ -1,9 +1,9 @@
 /** CSRF and DNS rebinding protection of a node that requires no token. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { sendJson } from '../../../src/lib/http/request-context.ts';
-import { JSON_ONLY, type Route, route } from '../../../src/lib/http/server.ts';
-import { send } from '../../support/cross-origin.ts';
+import { sendJson } from '../../../src/lib/http/server/request-context.ts';
+import { JSON_ONLY, type Route, route } from '../../../src/lib/http/server/server.ts';
+import { send } from '../../support/http/cross-origin.ts';
 import { serve } from './serve.ts';
 
 type RequestHeaders = Record<string, string>;

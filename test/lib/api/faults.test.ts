@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { faultRoutes, secondaryFaultRoutes } from '../../../src/lib/api/faults.ts';
 import type { NodePort } from '../../../src/lib/api/ports.ts';
 import { Secondary } from '../../../src/lib/core/secondary.ts';
-import { request } from '../../support/client.ts';
+import { request } from '../../support/http/client.ts';
 import { serve } from './serve.ts';
 
 const NO_FAULTS = { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 };

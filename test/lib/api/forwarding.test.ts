@@ -7,8 +7,8 @@ import { describe, it, type TestContext } from 'node:test';
 import { FORWARDED } from '../../../src/lib/api/forward/master-retry.ts';
 import type { ConfirmEnd } from '../../../src/lib/core/concerns/read-index.ts';
 import type { Rejection } from '../../../src/lib/core/rejection.ts';
-import { linesOf } from '../../../src/lib/http/chunks.ts';
 import { DEFERRED_LINES_BYTES_MAX } from '../../../src/lib/http/limits.ts';
+import { readLines } from '../../../src/lib/http/outbound/chunks.ts';
 import {
   fakeNode,
   type Handler,
@@ -18,8 +18,8 @@ import {
   RECEIPT,
   type RecordedRequest,
 } from '../../client/support.ts';
+import { openRaw, rawAppend } from '../../support/http/raw.ts';
 import { range } from '../../support/range.ts';
-import { openRaw, rawAppend } from '../../support/raw.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
 import { listen } from '../http/listen.ts';
 import { serve } from '../replication/serve.ts';
@@ -516,7 +516,7 @@ describe('a forwarded bulk request', () => {
     const abort = new AbortController();
     t.after(() => abort.abort());
     const init = { method: 'POST', headers: NDJSON, body: line.repeat(9), signal: abort.signal };
-    for await (const lines of linesOf(await fetch(`${call.url}/appends`, init), abort.signal)) {
+    for await (const lines of readLines(await fetch(`${call.url}/appends`, init), abort.signal)) {
       const [result] = resultsIn(lines.join('\n'));
       if (result === undefined) continue;
       return assert.deepEqual([result.at, result.body.type], [8, '/problems/overloaded']);

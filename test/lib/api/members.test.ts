@@ -4,7 +4,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { membersRoutes } from '../../../src/lib/api/members.ts';
 import type { NodePort } from '../../../src/lib/api/ports.ts';
 import type { ChangeRequest } from '../../../src/lib/core/election/member-changes.ts';
-import { request } from '../../support/client.ts';
+import { request } from '../../support/http/client.ts';
 import { serve } from './serve.ts';
 
 const A = { id: 'a', url: 'http://a:1', epoch: 4 };

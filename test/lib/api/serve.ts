@@ -1,7 +1,11 @@
 /** Serves routes on a real socket. */
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
-import { createServer, type Route, type ServerOptions } from '../../../src/lib/http/server.ts';
+import {
+  createServer,
+  type Route,
+  type ServerOptions,
+} from '../../../src/lib/http/server/server.ts';
 import { listen } from '../http/listen.ts';
 
 /**

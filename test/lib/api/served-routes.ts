@@ -1,9 +1,9 @@
 /** Serves a member's routes on a real socket, with a `NodePort` that the test controls. */
 import type { TestContext } from 'node:test';
-import type { MasterLength } from '../../../src/lib/api/linearizable.ts';
 import type { NodePort } from '../../../src/lib/api/ports.ts';
+import type { MasterLength } from '../../../src/lib/api/read/linearizable.ts';
 import { nodeRoutes } from '../../../src/lib/api/routes.ts';
-import { type RequestOptions, request, type TestResponse } from '../../support/client.ts';
+import { type RequestOptions, request, type TestResponse } from '../../support/http/client.ts';
 import { serve } from './serve.ts';
 
 export const MASTER = {

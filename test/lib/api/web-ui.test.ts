@@ -7,7 +7,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { Script } from 'node:vm';
 import type { NodePort } from '../../../src/lib/api/ports.ts';
 import { nodeRoutes, type RoutesOptions } from '../../../src/lib/api/routes.ts';
-import { request } from '../../support/client.ts';
+import { request } from '../../support/http/client.ts';
 import { serve } from './serve.ts';
 import { MASTER, ROUTES } from './served-routes.ts';
 

@@ -2,7 +2,12 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { describe, it } from 'node:test';
-import { BATCH_LENGTH, BATCH_MESSAGES, batchesOf, linesOf } from '../../../src/lib/cli/batches.ts';
+import {
+  BATCH_LENGTH,
+  BATCH_MESSAGES,
+  readInputLines,
+  splitIntoBatches,
+} from '../../../src/lib/cli/batches.ts';
 import { EXIT } from '../../../src/lib/cli/errors.ts';
 import type { Part } from '../../../src/lib/cli/input.ts';
 
@@ -18,7 +23,8 @@ async function batchesIn(parts: readonly string[] | readonly Buffer[], isDetermi
   }
   const batches: string[][] = [];
   try {
-    for await (const batch of batchesOf(linesOf(input(), isDeterministic))) batches.push(batch);
+    for await (const batch of splitIntoBatches(readInputLines(input(), isDeterministic)))
+      batches.push(batch);
     return { batches, error: null };
   } catch (error) {
     return { batches, error: error as Error & { exitCode: number } };
@@ -46,7 +52,7 @@ describe('input lines', () => {
 describe('a batch', () => {
   it('is limited by message count and by total length', async () => {
     const countsOf = async (messages: string[]) =>
-      (await Readable.from(batchesOf([messages])).toArray()).map(({ length }) => length);
+      (await Readable.from(splitIntoBatches([messages])).toArray()).map(({ length }) => length);
     const many = Array.from({ length: 2 * BATCH_MESSAGES + 1 }, String);
     assert.deepEqual(await countsOf(many), [BATCH_MESSAGES, BATCH_MESSAGES, 1]);
     const half = 'x'.repeat(BATCH_LENGTH / 2);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Health, MasterHealth, ReaderHealth } from '../../../src/client.ts';
-import { viewOf } from '../../../src/lib/cli/cluster-view.ts';
+import { buildClusterView } from '../../../src/lib/cli/cluster-view.ts';
 
 type Secondary = MasterHealth['secondaries'][number];
 
@@ -26,8 +26,8 @@ function secondary(nodeId: string, length = 7): Health {
 }
 
 /** The rows as `node status length lag`. */
-const rowsOf = (responses: Parameters<typeof viewOf>[0]) =>
-  viewOf(responses).nodes.map(({ node, status, length, lag }) =>
+const rowsOf = (responses: Parameters<typeof buildClusterView>[0]) =>
+  buildClusterView(responses).nodes.map(({ node, status, length, lag }) =>
     [node, status, length, lag].join(' '),
   );
 
@@ -46,7 +46,7 @@ describe('the cluster view', () => {
   it('lists read replicas whether or not they respond', () => {
     const readers = [tracked('r1', { length: 5, lag: 2 }), tracked('r2', { url: B })];
     const reader = { ...secondary('r1', 5), role: 'reader' } as ReaderHealth;
-    const { nodes, summary } = viewOf([
+    const { nodes, summary } = buildClusterView([
       { url: M, health: master([tracked('s1')], { readers }) },
       { url: A, health: reader },
       { url: B, health: null },
@@ -61,20 +61,20 @@ describe('the cluster view', () => {
 
   it('gives the reason when appends are not accepted', () => {
     const summaryOf = (more: Partial<MasterHealth>) =>
-      viewOf([{ url: M, health: master([], more) }]).summary;
+      buildClusterView([{ url: M, health: master([], more) }]).summary;
     const quorum = { required: 2, available: 1, nodes: 3 };
     const short = summaryOf({ status: 'read-only', quorum });
     assert.equal(short, 'no appends: 1 of 3 nodes are available, 2 are needed');
     const reason = 's2 does not respond';
     assert.equal(summaryOf({ status: 'recovering', reason }), `no appends yet: ${reason}`);
     assert.equal(summaryOf({ status: 'recovering' }), 'no appends yet');
-    const { status, summary } = viewOf([{ url: A, health: secondary('s1') }]);
+    const { status, summary } = buildClusterView([{ url: A, health: secondary('s1') }]);
     assert.deepEqual([status, summary], ['no-master', 'no appends: no master responds']);
   });
 
   it('names the forwarding member if no URL leads to the master, as behind a load balancer', () => {
     const master = { id: 'a', url: M, epoch: 1 };
-    const { status, summary } = viewOf([
+    const { status, summary } = buildClusterView([
       { url: B, health: { ...secondary('b'), master } as Health },
     ]);
     const possible = 'appends are possible: b forwards them to a';
@@ -82,7 +82,7 @@ describe('the cluster view', () => {
   });
 
   it('uses the master with the highest epoch that is not fenced', () => {
-    const view = viewOf([
+    const view = buildClusterView([
       { url: M, health: master([], { nodeId: 'a', epoch: 3 }) },
       { url: A, health: master([], { nodeId: 'b', epoch: 9, fenced: { byEpoch: 10 } }) },
       { url: B, health: master([tracked('b')], { nodeId: 'c', epoch: 4, status: 'degraded' }) },

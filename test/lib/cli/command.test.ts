@@ -1,7 +1,7 @@
 /** Argument parsing and `--help`, both driven by a command's option table. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type Command, helpOf, parseCall } from '../../../src/lib/cli/command.ts';
+import { type Command, formatHelp, parseCall } from '../../../src/lib/cli/command.ts';
 import { UsageError } from '../../../src/lib/cli/errors.ts';
 import { COMMANDS } from '../../../src/lib/cli/main.ts';
 
@@ -91,7 +91,7 @@ describe('argument parsing', () => {
 describe('the help', () => {
   it('has the usage line, every option and the notes', () => {
     assert.equal(
-      helpOf(sing),
+      formatHelp(sing),
       `Usage: replicated-log sing [OPTION...] [WORD...]
 Sing a song.
 
@@ -109,7 +109,7 @@ Bring your own voice.
 
   it('of every command fits in 100 columns', () => {
     for (const command of COMMANDS) {
-      for (const line of helpOf(command).split('\n')) assert(line.length <= 100, line);
+      for (const line of formatHelp(command).split('\n')) assert(line.length <= 100, line);
     }
   });
 });

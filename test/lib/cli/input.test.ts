@@ -1,7 +1,7 @@
 /** Piped input is split into parts at pauses and at a size limit. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { PART_END, partsOf } from '../../../src/lib/cli/input.ts';
+import { bufferParts, PART_END } from '../../../src/lib/cli/input.ts';
 
 describe('the parts of a pipe', () => {
   it('end at a pause and at the end of the input', async () => {
@@ -15,7 +15,7 @@ describe('the parts of a pipe', () => {
       yield Buffer.from('c');
     }
     const seen: [string, boolean][] = [];
-    for await (const { chunks, isLast } of partsOf(stream())) {
+    for await (const { chunks, isLast } of bufferParts(stream())) {
       const text = Buffer.concat([...(chunks() as Iterable<Uint8Array>)]).toString();
       seen.push([text, isLast]);
       // The stream stays paused until the first part has been yielded.
@@ -32,7 +32,7 @@ describe('the parts of a pipe', () => {
     async function* endless(): AsyncGenerator<Uint8Array> {
       for (;;) yield chunk;
     }
-    for await (const { chunks } of partsOf(endless())) {
+    for await (const { chunks } of bufferParts(endless())) {
       assert.equal([...(chunks() as Iterable<Uint8Array>)].length, 4);
       break;
     }

@@ -1,10 +1,10 @@
 /** Master discovery: which node is chosen for each combination of health responses. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { type Health, readHealth } from '../../../src/lib/client/admin/health.ts';
 import { CancelScope } from '../../../src/lib/client/cancel-scope.ts';
 import { NoAnswerError } from '../../../src/lib/client/errors.ts';
-import { type Health, readHealth } from '../../../src/lib/client/health.ts';
-import { findMaster } from '../../../src/lib/client/master-discovery.ts';
+import { findMaster } from '../../../src/lib/client/routing/master-discovery.ts';
 import { range } from '../../support/range.ts';
 
 type ReportedMaster = readonly [id: string, epoch: number] | null;

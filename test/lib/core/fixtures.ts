@@ -1,5 +1,5 @@
 /** Builds frames, prepares and restored state from a compact notation. */
-import { KeyIndex } from '../../../src/lib/core/log/idempotency.ts';
+import { KeyIndex } from '../../../src/lib/core/keys/idempotency.ts';
 import { Log } from '../../../src/lib/core/log/log.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import type { Restored } from '../../../src/lib/core/log/replica.ts';

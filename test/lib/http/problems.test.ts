@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Rejection } from '../../../src/lib/core/rejection.ts';
-import { problemOf } from '../../../src/lib/http/problems.ts';
+import { toHttpProblem } from '../../../src/lib/http/problems.ts';
 
 describe('problemOf', () => {
   type Case = Rejection extends infer One
@@ -61,7 +61,7 @@ describe('problemOf', () => {
   ];
   for (const [rejection, status, detail] of table) {
     it(`maps ${JSON.stringify(rejection)} to ${status}, with its fields in the body`, () => {
-      const problem = problemOf({ kind: 'rejected', ...rejection } as Rejection);
+      const problem = toHttpProblem({ kind: 'rejected', ...rejection } as Rejection);
       const { problem: name, ...fields } = rejection;
       const { title, detail: text, requestId, ...rest } = JSON.parse(problem.body('r1'));
       assert.equal(requestId, 'r1');
@@ -74,7 +74,7 @@ describe('problemOf', () => {
 
   it('maps disk-full to 507 log-full', () => {
     const { type, status, detail } = JSON.parse(
-      problemOf({ kind: 'rejected', problem: 'disk-full' }).body('r1'),
+      toHttpProblem({ kind: 'rejected', problem: 'disk-full' }).body('r1'),
     );
     assert.deepEqual([type, status], ['/problems/log-full', 507]);
     assert.match(detail, /out of disk space/);

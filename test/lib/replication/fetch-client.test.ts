@@ -3,7 +3,7 @@ import type { ServerResponse } from 'node:http';
 import { describe, it } from 'node:test';
 import type { Frame } from '../../../src/lib/core/protocol.ts';
 import { fetchLog } from '../../../src/lib/replication/fetch-client.ts';
-import { freePort } from '../../support/port.ts';
+import { freePort } from '../../support/nodes/port.ts';
 import { waitFor } from '../../support/wait.ts';
 import { serve } from './serve.ts';
 

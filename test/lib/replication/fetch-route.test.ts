@@ -6,8 +6,8 @@ import {
   FRAME_MESSAGES_MAX,
 } from '../../../src/lib/core/replication/frame-end.ts';
 import { FRAME_EPOCHS_MAX } from '../../../src/lib/core/replication/outgoing-stream.ts';
-import { request } from '../../support/client.ts';
-import { openRaw } from '../../support/raw.ts';
+import { request } from '../../support/http/client.ts';
+import { openRaw } from '../../support/http/raw.ts';
 import { ManualDisk } from '../core/log/manual-disk.ts';
 import { preparing } from '../support.ts';
 import { type ServedSecondary, serveSecondary } from './secondary-server.ts';

@@ -5,14 +5,14 @@ import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import type { StreamFailure } from '../../../src/lib/core/replication/cluster.ts';
-import { isBrowser } from '../../../src/lib/http/csrf.ts';
 import { LOOKUP_INTERVAL_MS_MIN } from '../../../src/lib/http/limits.ts';
+import { isBrowser } from '../../../src/lib/http/server/csrf.ts';
 import { fetchLog } from '../../../src/lib/replication/fetch-client.ts';
 import { sendHeartbeat } from '../../../src/lib/replication/heartbeat-client.ts';
 import {
   discardConnection,
-  dnsErrorOf,
   fetchPeer,
+  findDnsError,
   PEER_DNS_CACHE,
 } from '../../../src/lib/replication/peer-fetch.ts';
 import { ReplicationStream } from '../../../src/lib/replication/stream-client.ts';
@@ -93,9 +93,9 @@ describe('a request to a peer by name', () => {
       assert.deepEqual(response, { reason, isDown: false }, 'the peer may be running');
     }
     const url = hanging[0] as string;
-    assert.equal(dnsErrorOf(url)?.code, 'EAI_AGAIN');
-    assert.equal(dnsErrorOf(`http://well.test:${port}`), null);
-    assert.equal(dnsErrorOf(`http://127.0.0.1:${port}`), null);
+    assert.equal(findDnsError(url)?.code, 'EAI_AGAIN');
+    assert.equal(findDnsError(`http://well.test:${port}`), null);
+    assert.equal(findDnsError(`http://127.0.0.1:${port}`), null);
     const failure = await new Promise<StreamFailure>((resolve) => {
       new ReplicationStream(url, null, { onAck: () => {}, onTaken: () => {}, onFailed: resolve });
     });

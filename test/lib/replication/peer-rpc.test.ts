@@ -5,7 +5,7 @@ import { sendHeartbeat } from '../../../src/lib/replication/heartbeat-client.ts'
 import { readProblem } from '../../../src/lib/replication/peer-rpc.ts';
 import { ReplicationStream } from '../../../src/lib/replication/stream-client.ts';
 import { isDown } from '../../../src/lib/replication/unreachable.ts';
-import { freePort } from '../../support/port.ts';
+import { freePort } from '../../support/nodes/port.ts';
 import { serve } from './serve.ts';
 
 const POLL = { prepare: null, bootId: null, completeFrom: null, committed: 0 };

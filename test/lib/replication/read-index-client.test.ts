@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type http from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import { fetchReadIndex } from '../../../src/lib/replication/read-index-client.ts';
-import { freePort } from '../../support/port.ts';
+import { freePort } from '../../support/nodes/port.ts';
 import { serve } from './serve.ts';
 
 /** A fake master that responds with `respond`, and records its requests. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fetchReaders } from '../../../src/lib/replication/readers-client.ts';
-import { freePort } from '../../support/port.ts';
+import { freePort } from '../../support/nodes/port.ts';
 import { serve } from './serve.ts';
 
 describe('fetchReaders', () => {

@@ -7,9 +7,9 @@ import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import { Replica } from '../../../src/lib/core/log/replica.ts';
 import type { Frame } from '../../../src/lib/core/protocol.ts';
 import type { Secondary } from '../../../src/lib/core/secondary.ts';
-import { createServer } from '../../../src/lib/http/server.ts';
+import { createServer } from '../../../src/lib/http/server/server.ts';
 import { NodeDriver } from '../../../src/lib/runtime/driver.ts';
-import { Logger } from '../../../src/lib/runtime/logger.ts';
+import { Logger } from '../../../src/lib/runtime/logging/logger.ts';
 import { listen } from '../http/listen.ts';
 
 const NO_FAULTS = { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 };

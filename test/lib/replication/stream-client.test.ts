@@ -3,7 +3,7 @@ import type { ServerResponse } from 'node:http';
 import { describe, it } from 'node:test';
 import type { StreamFailure } from '../../../src/lib/core/replication/cluster.ts';
 import { ReplicationStream } from '../../../src/lib/replication/stream-client.ts';
-import { FakeSecondary } from '../../support/fake-secondary.ts';
+import { FakeSecondary } from '../../support/http/fake-secondary.ts';
 import { waitFor } from '../../support/wait.ts';
 
 const LINE = [Buffer.from('{"logId":"L","epoch":1,"from":1,"messages":["a"]}\n')];

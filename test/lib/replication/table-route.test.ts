@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fetchTable } from '../../../src/lib/replication/table-route.ts';
-import { assertStatus, frameOf, replicate, request } from '../../support/client.ts';
-import { startSecondary } from '../../support/local.ts';
+import { assertStatus, frameOf, replicate, request } from '../../support/http/client.ts';
+import { startSecondary } from '../../support/nodes/local.ts';
 import { DEADLINE_MS } from '../../support/wait.ts';
 import { TABLE } from '../consumer-table.ts';
 import { serve } from './serve.ts';

@@ -1,7 +1,7 @@
-/** The messages for TLS errors. test/processes/tls.test.ts provokes the real errors. */
+/** The messages for TLS errors. test/processes/http/tls.test.ts provokes the real errors. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { reasonOf } from '../../../src/lib/replication/peer-rpc.ts';
+import { describeFailure } from '../../../src/lib/replication/peer-rpc.ts';
 import { describeTlsError } from '../../../src/lib/replication/tls-errors.ts';
 
 const coded = (code: string, more = {}) => Object.assign(new Error(code), { code, ...more });
@@ -28,12 +28,15 @@ describe('describeTlsError', () => {
   }
 
   it('is used by reasonOf for TLS errors only', () => {
-    assert.match(reasonOf(failed(coded('SELF_SIGNED_CERT_IN_CHAIN'))), /NODE_EXTRA_CA_CERTS/);
     assert.match(
-      reasonOf(failed(coded('ERR_SSL_WRONG_VERSION_NUMBER'))),
+      describeFailure(failed(coded('SELF_SIGNED_CERT_IN_CHAIN'))),
+      /NODE_EXTRA_CA_CERTS/,
+    );
+    assert.match(
+      describeFailure(failed(coded('ERR_SSL_WRONG_VERSION_NUMBER'))),
       /does not seem to use TLS/,
     );
-    assert.equal(reasonOf(failed(coded('ECONNRESET'))), 'fetch failed: ECONNRESET');
+    assert.equal(describeFailure(failed(coded('ECONNRESET'))), 'fetch failed: ECONNRESET');
   });
 
   it('truncates a long list of certificate names', () => {

@@ -4,11 +4,11 @@ import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
-import type { Certificate } from '../../../src/lib/http/server.ts';
+import type { Certificate } from '../../../src/lib/http/server/server.ts';
 import { readCertificateFiles, watchCertificate } from '../../../src/lib/runtime/certificate.ts';
-import { EnvParser } from '../../../src/lib/runtime/env-parser.ts';
-import { Logger } from '../../../src/lib/runtime/logger.ts';
-import { Authority } from '../../support/certificates.ts';
+import { EnvParser } from '../../../src/lib/runtime/config/env-parser.ts';
+import { Logger } from '../../../src/lib/runtime/logging/logger.ts';
+import { Authority } from '../../support/http/certificates.ts';
 
 function read(environment: Record<string, string>) {
   const parser = new EnvParser(environment);

@@ -7,7 +7,7 @@ import { describe, it } from 'node:test';
 import type { MemberList } from '../../../src/lib/core/member-list.ts';
 import type { HeartbeatResponse } from '../../../src/lib/core/protocol.ts';
 import { ClusterGuard } from '../../../src/lib/runtime/cluster-guard.ts';
-import { Logger } from '../../../src/lib/runtime/logger.ts';
+import { Logger } from '../../../src/lib/runtime/logging/logger.ts';
 
 /**
  * `listOf('a b', 'other')` is a master-written list with a at host `a.other` and b at `b.other`.

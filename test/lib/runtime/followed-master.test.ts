@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { HeartbeatRequest } from '../../../src/lib/core/protocol.ts';
-import { FollowedMaster, fixedMasterOf } from '../../../src/lib/runtime/followed-master.ts';
-import { Logger } from '../../../src/lib/runtime/logger.ts';
+import { FollowedMaster, identifyFixedMaster } from '../../../src/lib/runtime/followed-master.ts';
+import { Logger } from '../../../src/lib/runtime/logging/logger.ts';
 
 const BALLOT = { epoch: 4, writer: 'w' };
 const [S1, S2] = [
@@ -14,9 +14,9 @@ const FIRST: HeartbeatRequest = {
   ...POLL,
   prepare: { ...BALLOT, logId: 'log' },
   intervalMs: 2000,
-  fixedMaster: fixedMasterOf('master', [S1, S2]),
+  fixedMaster: identifyFixedMaster('master', [S1, S2]),
 };
-const COPY: HeartbeatRequest = { ...POLL, fixedMaster: fixedMasterOf('test', [S2]) };
+const COPY: HeartbeatRequest = { ...POLL, fixedMaster: identifyFixedMaster('test', [S2]) };
 
 function following() {
   const lines: string[] = [];
@@ -34,7 +34,7 @@ describe('FollowedMaster', () => {
 
   it('accepts the same secondaries in any order and scheme, and a master of an older version', () => {
     const { followed } = following();
-    const fixedMaster = fixedMasterOf('other', [{ ...S2, url: 'https://two:8081' }, S1]);
+    const fixedMaster = identifyFixedMaster('other', [{ ...S2, url: 'https://two:8081' }, S1]);
     assert.equal(followed.liveMasterAgainst({ ...POLL, fixedMaster }, BALLOT, 1), null);
     assert.equal(followed.liveMasterAgainst(POLL, BALLOT, 1), null);
   });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { Replica } from '../../../src/lib/core/log/replica.ts';
-import { Logger } from '../../../src/lib/runtime/logger.ts';
+import { Logger } from '../../../src/lib/runtime/logging/logger.ts';
 import { describe } from '../../../src/lib/runtime/start.ts';
 
 /** Builds a master without starting it, and returns its warnings. */

@@ -6,15 +6,15 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type Ballot, compareBallots } from '../../../src/lib/core/ballot.ts';
-import { type EpochStart, startAt } from '../../../src/lib/core/log/epochs.ts';
+import { type EpochStart, findEpochStart } from '../../../src/lib/core/log/epochs.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import { OPEN_TIME_INTERVAL_MS, Replica } from '../../../src/lib/core/log/replica.ts';
 import { Directory, segmentFile } from '../../../src/lib/storage/directory.ts';
 import { EXIT_IO, type StorageError } from '../../../src/lib/storage/disk.ts';
 import { DiskJournal } from '../../../src/lib/storage/disk-journal.ts';
-import { openLog } from '../../../src/lib/storage/reading/open-log.ts';
 import { type FetchEntries, Repairer } from '../../../src/lib/storage/sealed/repair.ts';
 import { COLUMN } from '../../../src/lib/storage/sealed/segment-index.ts';
+import { openLog } from '../../../src/lib/storage/startup/open-log.ts';
 import { isInDepth } from '../../support/depth.ts';
 import { Dice, messagesOf } from '../support.ts';
 import { CrashDisk } from './crash-disk.ts';
@@ -316,7 +316,11 @@ function problemOf({ logId, log, keys }: Replica, written: Written): string | nu
   const keyOf = new Map(keys.within(log.start, log.length));
   for (let seq = log.start; seq <= log.length; seq += 1) {
     const text = JSON.parse(Buffer.from(log.textAt(seq)).toString());
-    const entry = entryOf(startAt(log.epochs, seq) as EpochStart, keyOf.get(seq) ?? '', text);
+    const entry = entryOf(
+      findEpochStart(log.epochs, seq) as EpochStart,
+      keyOf.get(seq) ?? '',
+      text,
+    );
     if (entry === written.entries[seq]) continue;
     return `${label} has "${entry}" at ${seq}, where "${written.entries[seq]}" was written`;
   }

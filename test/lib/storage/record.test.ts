@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
-import { decodeRecord, endsWithRecord } from '../../../src/lib/storage/reading/decode.ts';
 import type { MetaRecord } from '../../../src/lib/storage/record.ts';
 import { RecordBuffer } from '../../../src/lib/storage/record-buffer.ts';
+import { decodeRecord, endsWithRecord } from '../../../src/lib/storage/startup/decode.ts';
 
 function line(records: RecordBuffer): Buffer {
   const bytes = Buffer.from(records.bytes);

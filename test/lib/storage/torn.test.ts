@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { describe, it } from 'node:test';
 import type { StorageError } from '../../../src/lib/storage/disk.ts';
-import { linesOf } from '../../../src/lib/storage/reading/line-reader.ts';
-import { RestoredLog } from '../../../src/lib/storage/reading/restored-log.ts';
-import { type FileEnd, readSegment } from '../../../src/lib/storage/reading/segment-reader.ts';
+import { readLines } from '../../../src/lib/storage/startup/line-reader.ts';
+import { RestoredLog } from '../../../src/lib/storage/startup/restored-log.ts';
+import { type FileEnd, readSegment } from '../../../src/lib/storage/startup/segment-reader.ts';
 import { isInDepth } from '../../support/depth.ts';
 import { newDirectory } from '../../support/directory.ts';
 import {
@@ -33,7 +33,7 @@ function read(bytes: Buffer, chunkBytes = 64, lineBytesMax = 1e9): Loaded {
     return bytes.copy(into, offset, at, at + length);
   };
   const disk = diskWith({ readSync: readSync as typeof fs.readSync });
-  const lines = linesOf(disk, 0, Buffer.alloc(chunkBytes), lineBytesMax);
+  const lines = readLines(disk, 0, Buffer.alloc(chunkBytes), lineBytesMax);
   const restored = new RestoredLog();
   const end = readSegment(lines, 'FILE', restored);
   restored.applyTrims();
@@ -292,7 +292,7 @@ describe('a large log', () => {
     const readSync = () => {
       throw new TypeError('a fault');
     };
-    const lines = linesOf(diskWith({ readSync }), 0, Buffer.alloc(64));
+    const lines = readLines(diskWith({ readSync }), 0, Buffer.alloc(64));
     assert.throws(() => readSegment(lines, 'FILE', new RestoredLog()), TypeError);
   });
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { Content } from '../../../src/lib/streams/content.ts';
-import { bodyOf, dataEvent } from '../../../src/lib/streams/response-body.ts';
+import { buildBody, dataEvent } from '../../../src/lib/streams/response-body.ts';
 import type { Stream } from '../../../src/lib/streams/stream.ts';
 import { Dice, seeds } from '../support.ts';
 
@@ -23,7 +23,7 @@ it('splits bodies and events into small slices that join to the same data', () =
       ['image/png', text],
     ] as const) {
       const stream = { type, content: new Content(bytes, [bytes.length]) } as Stream;
-      const { length, slices } = bodyOf(stream, 0, bytes.length);
+      const { length, slices } = buildBody(stream, 0, bytes.length);
       const [parts, event] = [[...slices], [...dataEvent(stream, 0, bytes.length, '')]];
       assert(parts.length > 2 && event.length > 2);
       assert(`${Buffer.concat(parts, length)}` === body, `seed ${seed}: the body of ${type}`);

@@ -54,7 +54,9 @@ describe('the cluster state in the web UI', () => {
       const { page, hear: reportHealth } = await open(cluster);
       const members = cluster === 'elected' ? MEMBERS : [];
       const progress = page.localProgress(reportHealth({ ...B, members, held: 1 }));
-      const labels = [3, 4, 6].map((seq) => page.STATE_LABELS[page.stateAt(progress, seq, false)]);
+      const labels = [3, 4, 6].map(
+        (seq) => page.STATE_LABELS[page.messageState(progress, seq, false)],
+      );
       assert.deepEqual(labels, ['visible', third, 'buffered']);
     });
   }
@@ -66,8 +68,8 @@ describe('the cluster state in the web UI', () => {
     const states = (secondary: object) => {
       const secondaries = [{ ...SECONDARY, ...secondary }];
       const body = { ...LOG, length: 8, nodeId: 'master', quorum, waiting: 0, secondaries };
-      const progress = page.progressOf(reportHealth(body).secondaries[0] as SecondaryHealth);
-      return [5, 6, 7, 8].map((seq) => page.stateAt(progress, seq, false));
+      const progress = page.toProgress(reportHealth(body).secondaries[0] as SecondaryHealth);
+      return [5, 6, 7, 8].map((seq) => page.messageState(progress, seq, false));
     };
     const ahead = { length: 5, sent: 8, held: 3 };
     assert.deepEqual(states(ahead), ['visible', 'buffered', 'buffered', 'buffered']);
@@ -117,7 +119,7 @@ describe('the cluster state in the web UI', () => {
         ...asMaster,
         secondaries: [{ ...SECONDARY, ...secondary }],
       });
-      return page.progressOf(secondaries[0] as SecondaryHealth).buffered;
+      return page.toProgress(secondaries[0] as SecondaryHealth).buffered;
     };
     assert.equal(bufferedAsMaster({}), 6);
     reportHealth({ ...B, members: MEMBERS });

@@ -5,7 +5,7 @@ import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { openPage } from './page.ts';
 
-const { curlOf } = await openPage({ token: 'none' })('views/curl.js');
+const { formatCurl } = await openPage({ token: 'none' })('views/curl.js');
 
 /** A stub for curl that prints its arguments and stdin. */
 const CURL = `curl() { for one; do printf '%s\\0' "$one"; done; if [ "$one" = @- ]; then cat; fi; }\n`;
@@ -30,7 +30,7 @@ describe('the curl command for an append', () => {
   for (const shell of shells) {
     it(`passes arbitrary messages unchanged through ${shell}`, () => {
       const property = fc.property(fc.array(text, { minLength: 1, maxLength: 60 }), (texts) => {
-        const [url, ...rest] = curlInput(shell, curlOf('http://m:1', texts, 'all', '5'));
+        const [url, ...rest] = curlInput(shell, formatCurl('http://m:1', texts, 'all', '5'));
         assert.equal(url, 'http://m:1/messages');
         const headers = ['-H', 'content-type: application/json', '-H', 'prefer: wait=5'];
         assert.deepEqual(rest.slice(0, -1), [...headers, '-d']);
@@ -42,7 +42,7 @@ describe('the curl command for an append', () => {
 
     it(`pipes a 200 kB body through stdin in ${shell}`, () => {
       const message = "it's long ".repeat(20_000);
-      const args = curlInput(shell, curlOf('http://m:1', [message], 2, ''));
+      const args = curlInput(shell, formatCurl('http://m:1', [message], 2, ''));
       assert.deepEqual(args.slice(-2, -1), ['@-']);
       assert.deepEqual(JSON.parse(args.at(-1) as string), { message, w: 2 });
     });
@@ -51,7 +51,7 @@ describe('the curl command for an append', () => {
   // Fish collapses double backslashes and interprets an escaped quote, even inside single quotes.
   it('has a printable one-line body without single quotes or double backslashes', () => {
     const property = fc.property(text, (message) => {
-      const [, json = ''] = / -d '(.*)'$/s.exec(curlOf('http://m:1', [message], 1, '')) ?? [];
+      const [, json = ''] = / -d '(.*)'$/s.exec(formatCurl('http://m:1', [message], 1, '')) ?? [];
       assert.doesNotMatch(json, /['\p{Cc}\p{Zl}\p{Zp}]|\\\\/u);
       assert.deepEqual(JSON.parse(json), { message, w: 1 });
     });
@@ -60,7 +60,7 @@ describe('the curl command for an append', () => {
 
   it('refers to $API_TOKEN instead of embedding the token', async () => {
     const needing = await openPage({ token: 'needed' })('views/curl.js');
-    const command = needing.curlOf('http://m:1', ['a'], 1, '');
+    const command = needing.formatCurl('http://m:1', ['a'], 1, '');
     assert.match(command, /-H "authorization: Bearer \$API_TOKEN"/);
   });
 });

@@ -5,7 +5,7 @@ import { openPage } from './page.ts';
 
 const load = openPage({});
 const { indentedTokens, isJsonContainer, jsonTokens } = await load('data/json-tokens.js');
-const { excerptOf } = await load('data/message-cache.js');
+const { cutExcerpt } = await load('data/message-cache.js');
 const indent = (json: string) => [...indentedTokens(json)].map(({ text }) => text).join('');
 
 describe('JSON in the web UI', () => {
@@ -53,7 +53,7 @@ describe('JSON in the web UI', () => {
 
   it('colours an excerpt that starts inside a string of 1 MiB', () => {
     const text = `{"a":"${'\\"'.repeat(2 ** 19)}1","b":2}`;
-    const { tokens = [] } = excerptOf({ text, length: text.length, tokens: [] }, text.length - 9);
+    const { tokens = [] } = cutExcerpt({ text, length: text.length, tokens: [] }, text.length - 9);
     assert.deepEqual(
       tokens.map((token: { kind: string; text: string }) => `${token.kind[0]} ${token.text}`),
       ['p …', 's 1"', 'p ,', 'k "b"', 'p :', 'n 2', 'p }'],

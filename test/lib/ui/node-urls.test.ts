@@ -22,8 +22,8 @@ describe('the browser URL of another node', () => {
   for (const [what, here, port, other, expected] of table) {
     it(what, async () => {
       const load = openPage({ port: String(port) }, { location: new URL(`http://${here}`) });
-      const { browserUrlOf } = await load('data/setup.js');
-      assert.equal(browserUrlOf(`http://${other}`), `http://${expected}`);
+      const { toBrowserUrl } = await load('data/setup.js');
+      assert.equal(toBrowserUrl(`http://${other}`), `http://${expected}`);
     });
   }
 });

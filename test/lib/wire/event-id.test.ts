@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { Log } from '../../../src/lib/core/log/log.ts';
 import { comparePosition, type LogPosition } from '../../../src/lib/core/log/log-position.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
-import { eventIdAt, ID_DIGESTS, parseEventId } from '../../../src/lib/wire/event-id.ts';
+import { buildEventId, ID_DIGESTS, parseEventId } from '../../../src/lib/wire/event-id.ts';
 
 /** A log with two entries from each writer, each in its own epoch. A writer's name may be empty. */
 function logOf(...writers: string[]): Log {
@@ -15,7 +15,7 @@ function logOf(...writers: string[]): Log {
 }
 
 const textAt = (log: Log, seq: number, logId = 'L') =>
-  `${seq}${eventIdAt({ log, logId }, seq).rest}`;
+  `${seq}${buildEventId({ log, logId }, seq).rest}`;
 
 describe('an event id', () => {
   it('encodes the seq, the log and the ballots, and parses back', () => {
@@ -45,9 +45,12 @@ describe('an event id', () => {
 
   it('differs only in the seq among the entries of one ballot', () => {
     const log = logOf('one', 'two');
-    const lasts = [1, 2, 3, 4].map((seq) => eventIdAt({ log, logId: 'L' }, seq).last);
+    const lasts = [1, 2, 3, 4].map((seq) => buildEventId({ log, logId: 'L' }, seq).last);
     assert.deepEqual(lasts, [2, 2, Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY]);
-    assert.equal(eventIdAt({ log, logId: 'L' }, 3).rest, eventIdAt({ log, logId: 'L' }, 4).rest);
+    assert.equal(
+      buildEventId({ log, logId: 'L' }, 3).rest,
+      buildEventId({ log, logId: 'L' }, 4).rest,
+    );
   });
 
   it('is unique among 3000 logs and 3000 writers', () => {

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import { KeyIndex } from '../../../src/lib/core/keys/idempotency.ts';
 import { type EpochStart, WHOLE_LIST } from '../../../src/lib/core/log/epochs.ts';
-import { KeyIndex } from '../../../src/lib/core/log/idempotency.ts';
 import { Log } from '../../../src/lib/core/log/log.ts';
 import { frameEnd } from '../../../src/lib/core/replication/frame-end.ts';
 import { FRAME_EPOCHS_MAX } from '../../../src/lib/core/replication/outgoing-stream.ts';

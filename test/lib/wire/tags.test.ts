@@ -1,8 +1,8 @@
 /** Tags, filters and conditions in requests, and tags in frames. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { KeyIndex } from '../../../src/lib/core/keys/idempotency.ts';
 import { WHOLE_LIST } from '../../../src/lib/core/log/epochs.ts';
-import { KeyIndex } from '../../../src/lib/core/log/idempotency.ts';
 import { Log } from '../../../src/lib/core/log/log.ts';
 import { readAppend, readBulk } from '../../../src/lib/wire/append-body.ts';
 import { encodeFrame, parseFrame, readFrame } from '../../../src/lib/wire/frame.ts';

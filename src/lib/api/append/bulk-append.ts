@@ -1,11 +1,11 @@
 /** The one form in which a node handles appends. Every route decodes its request into it; a single append has one key. */
 import type { WriteConcern } from '../../core/concerns/write-concern.ts';
-import { isIdempotencyKey } from '../../core/log/idempotency.ts';
+import { isIdempotencyKey } from '../../core/keys/idempotency.ts';
 import type { PackedMessages } from '../../core/log/messages.ts';
 import { parsePrefer, type WaitPreference } from '../../http/headers.ts';
 import { HttpProblem } from '../../http/problems.ts';
 import { unquote } from '../../http/quoted-string.ts';
-import type { RequestContext } from '../../http/request-context.ts';
+import type { RequestContext } from '../../http/server/request-context.ts';
 import type { Origin } from '../../http/trace.ts';
 import type { BulkBody } from '../../wire/append-body.ts';
 import type { AppendResult } from '../../wire/append-result.ts';
@@ -76,7 +76,7 @@ export function parseAppendHeaders(raw: AppendHeaders['raw']): AppendHeaders {
 }
 
 /** The bulk append for a body of `POST /appends`, or for a line of it. */
-export function bulkAppendOf(
+export function buildBulkAppend(
   { messages, keys, w, conditions }: BulkBody,
   headers: AppendHeaders,
   context: RequestContext,
@@ -99,7 +99,7 @@ export function bulkAppendOf(
 }
 
 /** The number of appends. */
-export function countOf({ keys }: BulkAppend): number {
+export function countAppends({ keys }: BulkAppend): number {
   return keys?.length ?? 1;
 }
 

@@ -3,17 +3,17 @@
  * that every append has its position, so a client may send the next request without waiting for the write concern.
  */
 import { APPEND_BODY_BYTES_MAX, PLACED_NOTICE_MS } from '../../http/limits.ts';
-import { parseQuery } from '../../http/query.ts';
-import { type RequestContext, send } from '../../http/request-context.ts';
-import { type Route, route } from '../../http/server.ts';
+import { parseQuery } from '../../http/server/query.ts';
+import { type RequestContext, send } from '../../http/server/request-context.ts';
+import { type Route, route } from '../../http/server/server.ts';
 import { readBulk } from '../../wire/append-body.ts';
-import { problemNameOf, resultLine } from '../../wire/append-result.ts';
+import { parseProblemName, resultLine } from '../../wire/append-result.ts';
 import { NDJSON } from '../../wire/bulk-request.ts';
 import { readJsonBody } from '../json-body.ts';
 import {
   type BulkAppend,
-  bulkAppendOf,
-  countOf,
+  buildBulkAppend,
+  countAppends,
   type LocalResult,
   parseAppendHeaders,
   type ResultSink,
@@ -33,7 +33,7 @@ export function bulkRoute(pipeline: AppendPipeline): Route {
       return new BulkStreamRequest(pipeline, context).listen();
     const headers = parseAppendHeaders(context.req.headers);
     readJsonBody(context, APPEND_BODY_BYTES_MAX, "messages=@('Hello'); keys=@('1')", (bytes) => {
-      const bulk = bulkAppendOf(readBulk(bytes), headers, context, context);
+      const bulk = buildBulkAppend(readBulk(bytes), headers, context, context);
       const submission = pipeline.submit(bulk, new BulkResponse(bulk));
       context.res.once('close', () => submission.cancel());
     });
@@ -52,7 +52,7 @@ class BulkResponse implements ResultSink {
 
   constructor(bulk: BulkAppend) {
     this.#context = bulk.context;
-    this.#count = countOf(bulk);
+    this.#count = countAppends(bulk);
     this.#isBatch = bulk.isBatch;
   }
 
@@ -74,7 +74,7 @@ class BulkResponse implements ResultSink {
   #rejectsRequest({ status, count, body }: LocalResult): boolean {
     if (status < 300 || count < this.#count || this.#context.res.headersSent) return false;
     const isPerMessage =
-      PER_MESSAGE_STATUSES.includes(status) || problemNameOf(body) === 'conflict';
+      PER_MESSAGE_STATUSES.includes(status) || parseProblemName(body) === 'conflict';
     return body.appended !== true && (this.#isBatch || !isPerMessage);
   }
 

@@ -2,8 +2,7 @@
  * `POST /appends` with an NDJSON body, which a busy sender keeps open as a bulk stream. Each line is one bulk append with
  * its own headers. Appends are numbered from 0 across all lines, and each result is written as soon as it is known.
  */
-import { bodyBudget, tooSlow } from '../../http/body.ts';
-import { onImmediate } from '../../http/immediate-queue.ts';
+
 import {
   APPEND_BODY_BYTES_MAX,
   BODY_TIMEOUT_MS,
@@ -12,13 +11,15 @@ import {
   HEADER_BYTES_MAX,
 } from '../../http/limits.ts';
 import { HttpProblem } from '../../http/problems.ts';
-import { type RequestContext, STREAMED } from '../../http/request-context.ts';
+import { bodyBudget, tooSlow } from '../../http/server/body.ts';
+import { onImmediate } from '../../http/server/immediate-queue.ts';
+import { type RequestContext, STREAMED } from '../../http/server/request-context.ts';
 import { isRequestId, type Origin, parseTrace } from '../../http/trace.ts';
 import { type BulkBody, type LineHeaders, readBulkLine } from '../../wire/append-body.ts';
 import { type AppendResult, resultLine } from '../../wire/append-result.ts';
 import { NDJSON } from '../../wire/bulk-request.ts';
 import { LineSplitter, LineTooLong } from '../../wire/lines.ts';
-import { bulkAppendOf, parseAppendHeaders, rejection } from './bulk-append.ts';
+import { buildBulkAppend, parseAppendHeaders, rejection } from './bulk-append.ts';
 import type { AppendPipeline, Submission } from './submit.ts';
 
 /**
@@ -151,7 +152,7 @@ export class BulkStreamRequest {
       const detail = 'too many lines of this request are waiting for the master';
       throw new HttpProblem('overloaded', detail, { limit: DEFERRED_LINES_MAX });
     }
-    const bulk = bulkAppendOf(body, parseAppendHeaders(headers), this.#context, origin);
+    const bulk = buildBulkAppend(body, parseAppendHeaders(headers), this.#context, origin);
     let isLineDone = false;
     const submission = this.#pipeline.submit(bulk, {
       add: (result) => this.#writeResult(first, result),

@@ -2,6 +2,8 @@
  * Places a bulk append in the master's log and waits for its write concern. All appends get their positions in one
  * synchronous step, so later requests cannot overtake them. Each gets the result that it would have had alone.
  */
+
+import { newKey } from '../../client/append/idempotency-key.ts';
 import type { Accepted } from '../../core/appends.ts';
 import type { WaitEnd, Waiter, WriteConcern } from '../../core/concerns/write-concern.ts';
 import { messageText, type PackedMessages, sliceMessages } from '../../core/log/messages.ts';
@@ -9,21 +11,20 @@ import type { Master } from '../../core/master.ts';
 import type { Rejection } from '../../core/rejection.ts';
 import { mayConflictWithin } from '../../core/tags/condition.ts';
 import { unmetCondition } from '../../http/headers.ts';
-import { newKey } from '../../http/idempotency-key.ts';
 import { READ_WAIT_MS } from '../../http/limits.ts';
-import { HttpProblem, problemOf } from '../../http/problems.ts';
+import { HttpProblem, toHttpProblem } from '../../http/problems.ts';
 import { tooLarge } from '../../wire/append-body.ts';
 import { confirmLeadership } from '../leadership-check.ts';
-import { logEtags } from '../messages.ts';
 import type { NodePort, WaitListener } from '../ports.ts';
+import { logEtags } from '../read/messages.ts';
 import {
   type AppendOptions,
   type BulkAppend,
-  countOf,
+  countAppends,
   type ResultSink,
   rejection,
 } from './bulk-append.ts';
-import { receiptOf, statusOf, writeConcernError } from './receipt.ts';
+import { buildReceipt, receiptStatus, writeConcernError } from './receipt.ts';
 
 /**
  * Rejections that depend on the log or the membership. A deposed master may be wrong about them.
@@ -103,7 +104,7 @@ export class Placement {
     this.#bulk = bulk;
     this.#sink = sink;
     this.#deadline = deadline;
-    this.#remaining = countOf(bulk);
+    this.#remaining = countAppends(bulk);
   }
 
   /**
@@ -134,7 +135,7 @@ export class Placement {
       }
       if (isSingle || !PER_APPEND.includes(outcome.problem)) {
         if (!isConfirmed && NEED_LEADERSHIP_CHECK.includes(outcome.problem)) return false;
-        throw problemOf(outcome);
+        throw toHttpProblem(outcome);
       }
     }
     this.#placeEach(isConfirmed);
@@ -230,7 +231,7 @@ export class Placement {
         if (!runs.at(-1)?.extend(run)) runs.push(run);
       } else if (this.#needsCommit(outcome)) this.#rejectOnceCommitted(at, outcome);
       else {
-        const problem = problemOf(outcome);
+        const problem = toHttpProblem(outcome);
         const isAboutNode = problem.status === 503 && outcome.problem !== 'overloaded';
         if (at === 0 && isAboutNode) throw problem;
         if (isConfirmed || !NEED_LEADERSHIP_CHECK.includes(outcome.problem))
@@ -254,7 +255,7 @@ export class Placement {
       if (outcome.kind === 'accepted') wait = outcome.wait;
       // A new append is reported as pending instead: a 503 would invite a retry, perhaps without its key.
       else if (outcome.problem === 'overloaded' && accepted.isDuplicate) {
-        this.#reject(run.at, count, problemOf({ ...outcome, appended: true }));
+        this.#reject(run.at, count, toHttpProblem({ ...outcome, appended: true }));
         return;
       }
     }
@@ -280,8 +281,12 @@ export class Placement {
       const pending =
         port.core.members === null
           ? new HttpProblem('not-replicated', `${reason}; nothing was appended`)
-          : problemOf({ kind: 'rejected', problem: 'no-master', reason });
-      this.#reject(at, 1, end === 'acked' || end === 'trimmed' ? problemOf(collision) : pending);
+          : toHttpProblem({ kind: 'rejected', problem: 'no-master', reason });
+      this.#reject(
+        at,
+        1,
+        end === 'acked' || end === 'trimmed' ? toHttpProblem(collision) : pending,
+      );
     };
     if (collision.seq <= port.core.committed) {
       reject('acked');
@@ -293,7 +298,7 @@ export class Placement {
         this.#flush();
       },
     });
-    if (outcome.kind === 'rejected') this.#reject(at, 1, problemOf(outcome));
+    if (outcome.kind === 'rejected') this.#reject(at, 1, toHttpProblem(outcome));
     else if (typeof outcome.wait === 'string') reject(outcome.wait);
   }
 
@@ -303,7 +308,7 @@ export class Placement {
   ): Promise<void> {
     const isMaster = await confirmLeadership(this.#port).catch(() => false);
     const reason = 'no majority has confirmed that this node is the master';
-    const noMaster = problemOf({ kind: 'rejected', problem: 'no-master', reason });
+    const noMaster = toHttpProblem({ kind: 'rejected', problem: 'no-master', reason });
     for (const [at, problem] of problems) this.#reject(at, 1, isMaster ? problem : noMaster);
     this.#flush();
   }
@@ -339,13 +344,13 @@ export class Placement {
     // `majority` and `all` follow the size of the cluster, which may have changed during the wait.
     const current =
       typeof wait === 'string' || wait.w === accepted.w ? accepted : { ...accepted, w: wait.w };
-    const body = receiptOf(this.#master, current, epoch, this.#bulk.isBatch);
+    const body = buildReceipt(this.#master, current, epoch, this.#bulk.isBatch);
     if (end !== 'acked' && end !== 'time-is-up') {
       this.#reject(at, count, writeConcernError(this.#port, this.#master, end, body));
       return;
     }
     this.#remaining -= count;
-    this.#sink.add({ at, count, status: statusOf(end, isDuplicate), body });
+    this.#sink.add({ at, count, status: receiptStatus(end, isDuplicate), body });
   }
 
   #reject(at: number, count: number, problem: HttpProblem): void {

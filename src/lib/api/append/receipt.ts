@@ -6,7 +6,7 @@ import { HttpProblem } from '../../http/problems.ts';
 import type { NodePort } from '../ports.ts';
 
 /** The body of a successful append; for a batch it includes `count`. */
-export function receiptOf(
+export function buildReceipt(
   master: Master,
   { seq, count, w, isDuplicate }: Pick<Accepted, 'seq' | 'count' | 'w' | 'isDuplicate'>,
   epoch: number,
@@ -19,7 +19,7 @@ export function receiptOf(
 }
 
 /** 201 for a new append, 200 for a duplicate, 202 if the wait ended before the write concern was met. */
-export function statusOf(end: WaitEnd, isDuplicate: boolean): number {
+export function receiptStatus(end: WaitEnd, isDuplicate: boolean): number {
   if (end !== 'acked') return 202;
   return isDuplicate ? 200 : 201;
 }

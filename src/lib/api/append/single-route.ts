@@ -2,11 +2,11 @@
 import { hasCondition, parseIdempotencyKey, type WaitPreference } from '../../http/headers.ts';
 import { appendBodyBytesMax, MESSAGE_BYTES_CEILING } from '../../http/limits.ts';
 import { problemHeaders } from '../../http/problems.ts';
-import { parseQuery } from '../../http/query.ts';
-import { type RequestContext, send, sendJson } from '../../http/request-context.ts';
-import { JSON_ONLY, type Route, route } from '../../http/server.ts';
+import { parseQuery } from '../../http/server/query.ts';
+import { type RequestContext, send, sendJson } from '../../http/server/request-context.ts';
+import { JSON_ONLY, type Route, route } from '../../http/server/server.ts';
 import { readAppend } from '../../wire/append-body.ts';
-import { headerOf } from '../../wire/append-result.ts';
+import { findHeader } from '../../wire/append-result.ts';
 import { readJsonBody } from '../json-body.ts';
 import { type LocalResult, parseAppendHeaders, type ResultSink } from './bulk-append.ts';
 import type { AppendPipeline } from './submit.ts';
@@ -87,7 +87,7 @@ export function sendRejection(context: RequestContext, result: LocalResult): voi
     return;
   }
   const missing = Object.entries(problemHeaders(status, context.requestId)).filter(
-    ([name]) => headerOf(result, name.toLowerCase()) === null,
+    ([name]) => findHeader(result, name.toLowerCase()) === null,
   );
   send(context.res, status, `${JSON.stringify(body)}\n`, [...missing.flat(), ...headers]);
 }

@@ -4,16 +4,16 @@
  */
 import { copyMessages } from '../../core/log/messages.ts';
 import { HttpProblem } from '../../http/problems.ts';
-import type { RequestContext } from '../../http/request-context.ts';
+import type { RequestContext } from '../../http/server/request-context.ts';
 import { ForwardCoalescer } from '../forward/forward-coalescer.ts';
 import { ForwardedAppend } from '../forward/forwarded-append.ts';
 import { confirmUnlessReplaced, isForwarded, MasterRetry } from '../forward/master-retry.ts';
 import { isElected } from '../leadership-check.ts';
-import { deadlineOf, type NodePort } from '../ports.ts';
+import { computeDeadline, type NodePort } from '../ports.ts';
 import {
   type AppendOptions,
   type BulkAppend,
-  countOf,
+  countAppends,
   type ResultSink,
   rejection,
 } from './bulk-append.ts';
@@ -62,7 +62,7 @@ export class AppendPipeline {
 
   /** Never throws: every failure reaches the sink as a result, perhaps before this returns. */
   submit(bulk: BulkAppend, sink: ResultSink): Submission {
-    const deadline = deadlineOf(this.port, bulk.headers.preference);
+    const deadline = computeDeadline(this.port, bulk.headers.preference);
     const master = this.port.core.activeMaster;
     const search = bulk.conditions && master ? new SearchAhead(master.log, bulk.conditions) : null;
     const earlier = this.#searches.get(bulk.context);
@@ -143,6 +143,6 @@ export class AppendPipeline {
 }
 
 function rejectAll(bulk: BulkAppend, sink: ResultSink, error: unknown): void {
-  sink.add(rejection(bulk.origin, 0, countOf(bulk), bulk.context.problemOf(error)));
+  sink.add(rejection(bulk.origin, 0, countAppends(bulk), bulk.context.problemOf(error)));
   sink.flush(true);
 }

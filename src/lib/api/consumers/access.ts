@@ -4,7 +4,7 @@ import type { ReplicatedEnd } from '../../core/consumers/coordinator.ts';
 import type { Master } from '../../core/master.ts';
 import type { Rejection } from '../../core/rejection.ts';
 import { READ_WAIT_MS } from '../../http/limits.ts';
-import { HttpProblem, problemOf } from '../../http/problems.ts';
+import { HttpProblem, toHttpProblem } from '../../http/problems.ts';
 import { confirmLeadership } from '../leadership-check.ts';
 import { type NodePort, requireMaster } from '../ports.ts';
 
@@ -12,7 +12,7 @@ import { type NodePort, requireMaster } from '../ports.ts';
 export function requireWritable(port: NodePort): Master {
   const master = requireMaster(port);
   const rejection = master.writeRejection();
-  if (rejection !== null) throw problemOf(rejection);
+  if (rejection !== null) throw toHttpProblem(rejection);
   return master;
 }
 
@@ -23,7 +23,7 @@ export function noSuchConsumer(name: string): Rejection {
 /** Throws a rejection that depends on the table, after an elected master has checked that it still leads. */
 export async function rejectConfirmed(port: NodePort, rejection: Rejection): Promise<never> {
   const isConfirmed = port.core.members === null || (await confirmLeadership(port));
-  throw problemOf(isConfirmed ? rejection : port.core.notMasterRejection(port.now()));
+  throw toHttpProblem(isConfirmed ? rejection : port.core.notMasterRejection(port.now()));
 }
 
 /** Calls `use` in the same step in which the consumer is found. Rejects with a 404 if it does not exist. */
@@ -47,7 +47,7 @@ export async function replicated(port: NodePort, master: Master): Promise<void> 
     port.flushSoon();
   });
   if (end === 'acked') return;
-  if (end !== 'time-is-up') throw problemOf(master.writeRejection() as Rejection);
+  if (end !== 'time-is-up') throw toHttpProblem(master.writeRejection() as Rejection);
   const detail = `no majority has stored the consumers' new state within ${READ_WAIT_MS} ms; the request may still take effect, and is safe to retry`;
   throw new HttpProblem('not-replicated', detail);
 }

@@ -4,16 +4,20 @@
  */
 import type { ServerResponse } from 'node:http';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { type Consumer, type DeliveryId, prefixOf } from '../../core/consumers/consumer.ts';
+import {
+  type Consumer,
+  type DeliveryId,
+  deliveryKeyPrefix,
+} from '../../core/consumers/consumer.ts';
 import { DamagedError } from '../../core/log/cold-log.ts';
 import type { Master } from '../../core/master.ts';
 import { parsePrefer, type WaitPreference } from '../../http/headers.ts';
 import { PULL_BYTES_MAX, PULL_WAIT_MS_MAX } from '../../http/limits.ts';
-import { problemOf } from '../../http/problems.ts';
-import { type RequestContext, sendJson } from '../../http/request-context.ts';
+import { toHttpProblem } from '../../http/problems.ts';
+import { type RequestContext, sendJson } from '../../http/server/request-context.ts';
 import { deliveryIdText, type PullRequest } from '../../wire/consumer-requests.ts';
 import type { NodePort } from '../ports.ts';
-import { awaitVisible } from '../sse-tail.ts';
+import { awaitVisible } from '../read/sse-tail.ts';
 import { noSuchConsumer, replicated } from './access.ts';
 import { deliveryEncoder, STOPPED } from './encoding.ts';
 
@@ -24,7 +28,7 @@ export interface PullWait {
 }
 
 /** The wait that a pull asks for, up to `PULL_WAIT_MS_MAX`; null without a preference. */
-export function pullWaitOf({ req }: RequestContext, now: number): PullWait | null {
+export function parsePullWait({ req }: RequestContext, now: number): PullWait | null {
   const asked = parsePrefer(req.headers.prefer);
   if (asked === null) return null;
   const longest = { waitMs: PULL_WAIT_MS_MAX, applied: `wait=${PULL_WAIT_MS_MAX / 1000}` };
@@ -113,8 +117,8 @@ export class Pull {
       else if (hasNews || port.now() >= deadline) return;
       else if (await this.#awaitWork(res, deadline)) return;
       const rejection = this.#master.writeRejection();
-      if (rejection !== null) throw problemOf(rejection);
-      if (!this.#isActive) throw problemOf(noSuchConsumer(name));
+      if (rejection !== null) throw toHttpProblem(rejection);
+      if (!this.#isActive) throw toHttpProblem(noSuchConsumer(name));
       if (res.destroyed) return;
     }
   }
@@ -123,7 +127,7 @@ export class Pull {
   #take(): boolean {
     const { log, committed } = this.#master;
     const { state } = this.#consumer;
-    const [encode, prefix] = [deliveryEncoder(log, state), prefixOf(state)];
+    const [encode, prefix] = [deliveryEncoder(log, state), deliveryKeyPrefix(state)];
     try {
       return this.#consumer.take(committed, this.#port.now(), (seq, attempt, serial) => {
         this.#messages += (this.#ids.length > 0 ? ',' : '') + encode(seq, attempt, serial);

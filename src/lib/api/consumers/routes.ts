@@ -5,10 +5,10 @@
 import { randomBytes } from 'node:crypto';
 import type { ConsumerState } from '../../core/consumers/state.ts';
 import { CONSUMER_BODY_BYTES_MAX } from '../../http/limits.ts';
-import { HttpProblem, problemOf } from '../../http/problems.ts';
-import { decodePathSegment, parseQuery, positiveParameter } from '../../http/query.ts';
-import { type RequestContext, sendJson } from '../../http/request-context.ts';
-import { JSON_ONLY, type Route, route } from '../../http/server.ts';
+import { HttpProblem, toHttpProblem } from '../../http/problems.ts';
+import { decodePathSegment, parseQuery, positiveParameter } from '../../http/server/query.ts';
+import { type RequestContext, sendJson } from '../../http/server/request-context.ts';
+import { JSON_ONLY, type Route, route } from '../../http/server/server.ts';
 import {
   type PullRequest,
   parseConsumerName,
@@ -34,7 +34,7 @@ import {
   requireWritable,
   withConsumer,
 } from './access.ts';
-import { Pull, type PullWait, pullWaitOf } from './pull.ts';
+import { Pull, type PullWait, parsePullWait } from './pull.ts';
 import type { ConsumerViews } from './views.ts';
 
 /** Twelve characters in base64, the prefix length of a key with a counter (`key-parts.ts`). */
@@ -85,14 +85,14 @@ class ConsumerApi {
   }
 
   describe(context: RequestContext): Promise<void> {
-    const name = nameIn(context);
+    const name = consumerName(context);
     return this.#read(context, async () => {
       respond(context, 200, await this.#views.describe(this.#stateOf(name)));
     });
   }
 
   dead(context: RequestContext): Promise<void> {
-    const name = nameIn(context);
+    const name = consumerName(context);
     const parameters = parseQuery(context.query, ['from', 'limit']);
     const from = positiveParameter(parameters, 'from', 1);
     const limit = positiveParameter(parameters, 'limit', Number.MAX_SAFE_INTEGER);
@@ -116,11 +116,11 @@ class ConsumerApi {
 
   delete(context: RequestContext): Promise<void> {
     this.#requireWritesHere(context);
-    const name = nameIn(context);
+    const name = consumerName(context);
     const serve = async () =>
       withConsumer(this.#port, name, async (consumer, master) => {
         const rejection = master.consumers.delete(consumer);
-        if (rejection !== null) throw problemOf(rejection);
+        if (rejection !== null) throw toHttpProblem(rejection);
         await replicated(this.#port, master);
         respond(context, 200, { name, deleted: true });
       });
@@ -129,7 +129,7 @@ class ConsumerApi {
 
   pull(context: RequestContext): void {
     const port = this.#port;
-    const wait = pullWaitOf(context, port.now());
+    const wait = parsePullWait(context, port.now());
     const serve = async (name: string, request: PullRequest) =>
       withConsumer(port, name, (consumer, master) =>
         new Pull(port, master, consumer, context, request).run(wait),
@@ -151,7 +151,7 @@ class ConsumerApi {
 
   #stateOf(name: string): ConsumerState {
     const state = this.#port.core.consumerTable.consumers.get(name);
-    if (state === undefined) throw problemOf(noSuchConsumer(name));
+    if (state === undefined) throw toHttpProblem(noSuchConsumer(name));
     return state;
   }
 
@@ -181,7 +181,7 @@ class ConsumerApi {
     wait: PullWait | null = null,
   ): void {
     this.#requireWritesHere(context);
-    const name = nameIn(context);
+    const name = consumerName(context);
     const onBody = (bytes: Uint8Array) => {
       const body = parse(parseJson(bytes));
       // The buffer is reused after this call.
@@ -234,7 +234,7 @@ class ConsumerApi {
   }
 }
 
-function nameIn({ parameter }: RequestContext): string {
+function consumerName({ parameter }: RequestContext): string {
   return parseConsumerName(decodePathSegment(parameter));
 }
 

@@ -1,13 +1,13 @@
 /** Describes the consumers, on any node: their settings and counts, and their dead letters. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { prefixOf } from '../../core/consumers/consumer.ts';
+import { deliveryKeyPrefix } from '../../core/consumers/consumer.ts';
 import { DEAD_MAX } from '../../core/consumers/settings.ts';
 import { type ConsumerState, DEAD } from '../../core/consumers/state.ts';
 import { type ConsumerCounts, countMessages, countOpen } from '../../core/consumers/status.ts';
 import { unlessDamaged } from '../../core/log/cold-log.ts';
 import type { Role } from '../../core/role.ts';
 import { SEARCH_SLICE_MS } from '../../http/limits.ts';
-import { type RequestContext, readyForMore } from '../../http/request-context.ts';
+import { type RequestContext, readyForMore } from '../../http/server/request-context.ts';
 import { deliveryIdText } from '../../wire/consumer-requests.ts';
 import { deliveryEncoder, STOPPED } from './encoding.ts';
 
@@ -94,7 +94,7 @@ export class ConsumerViews {
     for (const [index, { seq, attempts, serial, error }] of dead.entries()) {
       const errorField = `,"error":${JSON.stringify(error)}`;
       // This node may lag, or have damage; the dead letter is then listed without its message.
-      const id = deliveryIdText({ prefix: prefixOf(state), seq, serial });
+      const id = deliveryIdText({ prefix: deliveryKeyPrefix(state), seq, serial });
       const bare = () => `{"id":"${id}","seq":${seq},"attempt":${attempts}${errorField}}`;
       const isHere = seq >= log.start && seq <= this.#core.committed;
       text += index === 0 ? '' : ',';

@@ -8,12 +8,12 @@ import {
   type SendListener,
   utf8Length,
 } from '../../client/append/bulk-sender.ts';
+import { Coalescer } from '../../client/append/coalescer.ts';
 import { CancelScope } from '../../client/cancel-scope.ts';
-import { Coalescer } from '../../http/coalescer.ts';
-import { onImmediate } from '../../http/immediate-queue.ts';
+import { onImmediate } from '../../http/server/immediate-queue.ts';
 import type { Origin } from '../../http/trace.ts';
 import { fetchPeer } from '../../replication/peer-fetch.ts';
-import { type AppendResult, bodyAt } from '../../wire/append-result.ts';
+import { type AppendResult, bodyForOffset } from '../../wire/append-result.ts';
 import type { BulkRequest } from '../../wire/bulk-request.ts';
 import { FORWARDED } from './master-retry.ts';
 
@@ -105,7 +105,12 @@ async function sendCoalesced(all: readonly Queued[], onTaken: () => void): Promi
     if (queued.length === 1) return first.forwarding.onResult(result);
     for (const [offset, item] of queued.slice(result.at, result.at + result.count).entries()) {
       if (!item.forwarding.scope.isOver)
-        item.forwarding.onResult({ ...result, at: 0, count: 1, body: bodyAt(result, offset) });
+        item.forwarding.onResult({
+          ...result,
+          at: 0,
+          count: 1,
+          body: bodyForOffset(result, offset),
+        });
       open.delete(item);
       item.resolve();
     }
@@ -115,7 +120,7 @@ async function sendCoalesced(all: readonly Queued[], onTaken: () => void): Promi
     for (const { forwarding } of open) if (!forwarding.scope.isOver) forwarding.onPlaced();
   };
   const { sender } = first;
-  const request = requestOf(queued);
+  const request = buildBulkRequest(queued);
   const bytes = queued.reduce((sum, item) => sum + item.bytes, 0);
   const encoding = sender.encodingFor(request.keys.length, bytes, request.isSingleOnly, false);
   try {
@@ -136,7 +141,7 @@ async function sendCoalesced(all: readonly Queued[], onTaken: () => void): Promi
   }
 }
 
-function requestOf(queued: readonly Queued[]): BulkRequest {
+function buildBulkRequest(queued: readonly Queued[]): BulkRequest {
   const { request, origin } = (queued[0] as Queued).forwarding;
   // A request that is sent alone carries the id that this node logs.
   if (queued.length === 1)

@@ -2,15 +2,16 @@
  * A bulk append that a member forwards. Each attempt carries the appends that have no final result yet. An append without
  * a key gets one first, so that retries store it once.
  */
+
+import { newKey } from '../../client/append/idempotency-key.ts';
 import { joinMessages, sliceMessages } from '../../core/log/messages.ts';
 import { splitTags } from '../../core/tags/tags.ts';
 import { CONDITIONS } from '../../http/headers.ts';
-import { newKey } from '../../http/idempotency-key.ts';
-import { problemOf } from '../../http/problems.ts';
+import { toHttpProblem } from '../../http/problems.ts';
 import { quote } from '../../http/quoted-string.ts';
 import { discardConnection } from '../../replication/peer-fetch.ts';
 import { isDown } from '../../replication/unreachable.ts';
-import { bodyAt, problemNameOf } from '../../wire/append-result.ts';
+import { bodyForOffset, parseProblemName } from '../../wire/append-result.ts';
 import { AFTER_KEY, type BulkRequest } from '../../wire/bulk-request.ts';
 import {
   type BulkAppend,
@@ -130,7 +131,7 @@ export class ForwardedAppend implements Forwardable {
 
   #needsRetry({ status, body }: LocalResult, { master }: ForwardAttempt): boolean {
     if (status !== 421 && status < 500) return this.isInDoubt(status);
-    const problem = problemNameOf(body);
+    const problem = parseProblemName(body);
     if (problem !== null && !NOT_MASTER_PROBLEMS.includes(problem)) return this.isInDoubt(status);
     discardConnection(master.url);
     // A proxy may have delivered the request before it failed, and the next master may have what this one stored.
@@ -140,7 +141,7 @@ export class ForwardedAppend implements Forwardable {
 
   /** This node has validated the request, so a master that finds it invalid does not know its fields. */
   #explained(result: LocalResult): LocalResult {
-    const isUnknown = this.#usesTags && problemNameOf(result.body) === 'bad-request';
+    const isUnknown = this.#usesTags && parseProblemName(result.body) === 'bad-request';
     return isUnknown ? this.#oldMember(result.at, result.count) : result;
   }
 
@@ -149,7 +150,7 @@ export class ForwardedAppend implements Forwardable {
   }
 
   #oldMember(at: number, count: number): LocalResult {
-    const problem = problemOf({ kind: 'rejected', problem: 'old-member', feature: 'tags' });
+    const problem = toHttpProblem({ kind: 'rejected', problem: 'old-member', feature: 'tags' });
     return rejection(this.#bulk.origin, at, count, problem);
   }
 
@@ -174,7 +175,7 @@ export class ForwardedAppend implements Forwardable {
         count += 1;
       }
       let { status } = result;
-      let body = bodyAt(result, offset);
+      let body = bodyForOffset(result, offset);
       if (isNew && body.duplicate) {
         const { duplicate: _, ...receipt } = body;
         [status, body] = [status === 200 ? 201 : status, receipt];

@@ -4,17 +4,17 @@
  */
 
 import type { Feature } from '../../core/features.ts';
-import { sendWithToken } from '../../http/bearer-token.ts';
-import { chunksOf } from '../../http/chunks.ts';
 import { CONDITIONS, parsePrefer, type WaitPreference } from '../../http/headers.ts';
 import { SMALL_BODY_BYTES_MAX } from '../../http/limits.ts';
-import { problemOf } from '../../http/problems.ts';
-import { type RequestContext, readyForMore, send } from '../../http/request-context.ts';
-import type { Route } from '../../http/server.ts';
+import { sendWithToken } from '../../http/outbound/bearer-token.ts';
+import { readChunks } from '../../http/outbound/chunks.ts';
+import { toHttpProblem } from '../../http/problems.ts';
+import { type RequestContext, readyForMore, send } from '../../http/server/request-context.ts';
+import type { Route } from '../../http/server/server.ts';
 import { discardConnection, fetchPeer } from '../../replication/peer-fetch.ts';
 import { readResponseBody } from '../../replication/peer-rpc.ts';
-import { problemNameOf } from '../../wire/append-result.ts';
-import { fieldsOf } from '../../wire/fields.ts';
+import { parseProblemName } from '../../wire/append-result.ts';
+import { tryParseObject } from '../../wire/fields.ts';
 import { isElected } from '../leadership-check.ts';
 import type { NodePort } from '../ports.ts';
 import {
@@ -113,10 +113,10 @@ export class ForwardedRequest implements Forwardable {
       return 'done';
     }
     const body = await readResponseBody(response, signal, SMALL_BODY_BYTES_MAX);
-    const problem = problemNameOf(fieldsOf(body) ?? {});
+    const problem = parseProblemName(tryParseObject(body) ?? {});
     const { feature } = this.#options;
     if (problem === 'not-found' && feature !== undefined) {
-      this.#context.fail(problemOf({ kind: 'rejected', problem: 'old-member', feature }));
+      this.#context.fail(toHttpProblem({ kind: 'rejected', problem: 'old-member', feature }));
       return 'done';
     }
     if (status === 421 || status >= 500) {
@@ -157,7 +157,7 @@ export class ForwardedRequest implements Forwardable {
 
   async #pipe(response: Response, signal: AbortSignal): Promise<void> {
     const { res } = this.#context;
-    for await (const chunk of chunksOf(response, signal)) {
+    for await (const chunk of readChunks(response, signal)) {
       res.write(chunk);
       await readyForMore(res);
     }

@@ -7,8 +7,8 @@ import { CancelScope } from '../../client/cancel-scope.ts';
 import type { MasterInfo } from '../../core/node-ports.ts';
 import type { WaitPreference } from '../../http/headers.ts';
 import { READ_WAIT_MS } from '../../http/limits.ts';
-import { HttpProblem, problemOf } from '../../http/problems.ts';
-import type { RequestContext } from '../../http/request-context.ts';
+import { HttpProblem, toHttpProblem } from '../../http/problems.ts';
+import type { RequestContext } from '../../http/server/request-context.ts';
 import { confirmLeadership, isElected } from '../leadership-check.ts';
 import type { NodePort } from '../ports.ts';
 import { AttemptTimeout } from './attempt-timeout.ts';
@@ -71,7 +71,7 @@ export function isForwarded({ req }: RequestContext): boolean {
 export async function confirmUnlessReplaced(port: NodePort): Promise<void> {
   const isSettled = port.core.activeMaster === null || (await confirmLeadership(port));
   if (!isSettled && port.core.activeMaster !== null)
-    throw problemOf(port.core.notMasterRejection(port.now()));
+    throw toHttpProblem(port.core.notMasterRejection(port.now()));
 }
 
 export class MasterRetry {
@@ -182,7 +182,7 @@ export class MasterRetry {
     const port = this.#port;
     const now = port.now();
     const isStopping = port.stopping.aborted;
-    const problem = problemOf(
+    const problem = toHttpProblem(
       isStopping
         ? { kind: 'rejected', problem: 'shutting-down' }
         : { kind: 'rejected', problem: 'no-master', reason: port.core.noMasterReason(now) },

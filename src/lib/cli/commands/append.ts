@@ -3,17 +3,17 @@ import { isUtf8 } from 'node:buffer';
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { Receipt, WriteConcern } from '../../../client.ts';
-import { isIdempotencyKey } from '../../core/log/idempotency.ts';
-import { printableJson } from '../../runtime/printable.ts';
+import { isIdempotencyKey } from '../../core/keys/idempotency.ts';
+import { printableJson } from '../../runtime/logging/printable.ts';
 import { Appender } from '../appender.ts';
-import { batchesOf, linesOf } from '../batches.ts';
-import { clientOf, NODES, suggestDemo, TOKEN_NOTE } from '../cluster.ts';
+import { readInputLines, splitIntoBatches } from '../batches.ts';
+import { createClient, NODES, suggestDemo, TOKEN_NOTE } from '../cluster.ts';
 import type { Call, Command } from '../command.ts';
 import { CommandError, EXIT, note, reportError, UsageError } from '../errors.ts';
 import { isFile, partsOfInput } from '../input.ts';
 import { Output, StatusLine } from '../output.ts';
 import { programName } from '../program-name.ts';
-import { tagsIn, unlessIn } from '../tags.ts';
+import { parseTagFlags, parseUnlessFlags } from '../tags.ts';
 
 /** The maximum length of `--key`, which leaves room for the batch number suffix. */
 const KEY_LENGTH_MAX = 240;
@@ -65,18 +65,18 @@ ${TOKEN_NOTE}`,
   async run(call) {
     const interrupt = new AbortController();
     const status = new StatusLine();
-    const key = keyIn(call);
+    const key = parseKeyFlag(call);
     const waitMs = call.seconds('wait') ?? Number.POSITIVE_INFINITY;
-    const w = writeConcernIn(call);
+    const w = parseWriteConcernFlag(call);
     const expectedLength = call.nonNegativeInt('expected-length');
-    const terms = { tags: tagsIn(call), unless: unlessIn(call) };
-    const client = clientOf(call, {
+    const terms = { tags: parseTagFlags(call), unless: parseUnlessFlags(call) };
+    const client = createClient(call, {
       signal: interrupt.signal,
       backoffMaxMs: BACKOFF_MS_MAX,
       onRetry: (retry) => appender.checkRetry(retry),
     });
     const appender = new Appender(client, status, { w, waitMs, key, expectedLength, ...terms });
-    const input = inputOf(call, interrupt.signal);
+    const input = selectInput(call, interrupt.signal);
     process.once('SIGINT', () => {
       // Ends the line on which the terminal has echoed ^C.
       if (process.stderr.isTTY) process.stderr.write('\n');
@@ -110,7 +110,7 @@ interface Input {
   readonly isDeterministic: boolean;
 }
 
-function inputOf(call: Call, signal: AbortSignal): Input {
+function selectInput(call: Call, signal: AbortSignal): Input {
   const { operands, isLiteral } = call;
   const isStdin = operands.length === 0 || (operands.join() === '-' && !isLiteral);
   if (!isStdin) {
@@ -118,11 +118,11 @@ function inputOf(call: Call, signal: AbortSignal): Input {
     if (/^\{\s*[\w$-]+\s*:[^"]*\}$/.test(operands.join(' '))) {
       note('the shell has removed the double quotes of this JSON: put single quotes around it');
     }
-    return { batches: batchesOf([operands]), count: operands.length, isDeterministic: true };
+    return { batches: splitIntoBatches([operands]), count: operands.length, isDeterministic: true };
   }
   const isDeterministic = call.has('key') || isFile();
   return {
-    batches: batchesOf(linesOf(partsOfInput(signal), isDeterministic)),
+    batches: splitIntoBatches(readInputLines(partsOfInput(signal), isDeterministic)),
     count: null,
     isDeterministic,
   };
@@ -183,14 +183,14 @@ function summary({ stored, last, lastSeq }: Appender): string {
   return `${messageCount(stored)}, up to seq ${lastSeq}${missing}`;
 }
 
-function writeConcernIn(call: Call): WriteConcern | undefined {
+function parseWriteConcernFlag(call: Call): WriteConcern | undefined {
   const text = call.text('w')?.toLowerCase();
   if (text === undefined || text === 'majority' || text === 'all') return text;
   if (/^[1-9][0-9]{0,8}$/.test(text)) return Number(text);
   throw new UsageError(`--w must be a positive integer, majority or all; got '${text}'`);
 }
 
-function keyIn(call: Call): string {
+function parseKeyFlag(call: Call): string {
   const key = call.text('key') ?? randomUUID();
   if (isIdempotencyKey(key) && key.length <= KEY_LENGTH_MAX) return key;
   throw new UsageError(`--key must be 1 to ${KEY_LENGTH_MAX} printable ASCII characters`);

@@ -3,11 +3,11 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { ConsumeOptions, Delivery } from '../../../client.ts';
 import { expiredText, failedText, skippedText } from '../../client/consume/reports.ts';
-import { printableJson } from '../../runtime/printable.ts';
-import { clientOf, NODES, TOKEN_NOTE } from '../cluster.ts';
+import { printableJson } from '../../runtime/logging/printable.ts';
+import { createClient, NODES, TOKEN_NOTE } from '../cluster.ts';
 import type { Call, Command } from '../command.ts';
 import { CommandError, EXIT, note, UsageError } from '../errors.ts';
-import { FILTER, filterIn } from '../tags.ts';
+import { FILTER, parseFilterFlag } from '../tags.ts';
 import { requireName } from './consumers.ts';
 
 /** How a shell or `env` exits if it cannot execute a program, or cannot find it. */
@@ -52,8 +52,8 @@ ${TOKEN_NOTE}`,
         'expected consume NAME -- COMMAND, such as: consume mailer -- ./send.sh',
       );
     requireName(name);
-    const options = { ...settingsIn(call), ...reportsOf(call, name) };
-    const client = clientOf(call);
+    const options = { ...pickSettings(call), ...createReporters(call, name) };
+    const client = createClient(call);
     // Fails fast if no node responds at startup. After that, the worker retries without limit.
     await client.health();
     const runner = new Runner(name, program, args);
@@ -64,10 +64,10 @@ ${TOKEN_NOTE}`,
   },
 };
 
-function settingsIn(call: Call): ConsumeOptions {
+function pickSettings(call: Call): ConsumeOptions {
   const timeoutMs = call.seconds('ack-timeout');
   return {
-    tags: filterIn(call, 'tags'),
+    tags: parseFilterFlag(call, 'tags'),
     from: call.text('from') === 'end' ? 'end' : call.positiveInt('from'),
     orderBy: call.text('order-by'),
     concurrency: call.positiveInt('concurrency'),
@@ -79,7 +79,7 @@ function settingsIn(call: Call): ConsumeOptions {
 }
 
 /** Reports go to stderr even with `--json`, because stdout belongs to the commands. */
-function reportsOf(call: Call, name: string): ConsumeOptions {
+function createReporters(call: Call, name: string): ConsumeOptions {
   const report = (text: string, fields: object) => {
     if (call.isJson) process.stderr.write(`${printableJson(fields)}\n`);
     else note(`consumer ${name}: ${text}`);

@@ -1,8 +1,8 @@
 /** `replicated-log consumers`: lists the consumers and their dead letters, retries or discards those, and deletes a consumer. */
 import type { ConsumerInfo, ReplicatedLogClient, Retry } from '../../../client.ts';
-import { escapeControls, printableJson } from '../../runtime/printable.ts';
+import { escapeControls, printableJson } from '../../runtime/logging/printable.ts';
 import { parseConsumerName } from '../../wire/consumer-requests.ts';
-import { clientOf, NODES, THRESHOLDS, TOKEN_NOTE } from '../cluster.ts';
+import { createClient, NODES, THRESHOLDS, TOKEN_NOTE } from '../cluster.ts';
 import type { Call, Command } from '../command.ts';
 import { EXIT, note, UsageError } from '../errors.ts';
 import { Output, printResult } from '../output.ts';
@@ -27,7 +27,7 @@ ${TOKEN_NOTE}`,
     const onRetry = ({ failingMs, pauseMs, error }: Retry) => {
       if (failingMs + pauseMs > THRESHOLDS.unreachableMs) throw error;
     };
-    const client = clientOf(call, { onRetry });
+    const client = createClient(call, { onRetry });
     const seqs = rest.map(Number);
     if (action === undefined) await list(call, client);
     else if (name === undefined || !rest.every((seq) => /^[1-9]\d{0,14}$/.test(seq)))
@@ -81,12 +81,12 @@ async function list(call: Call, client: ReplicatedLogClient): Promise<void> {
     'tags',
     'order-by',
   ] as const;
-  await printList(call, all, table(all.map(rowOf), fields));
+  await printList(call, all, table(all.map(formatRow), fields));
   for (const { name, stopped } of call.isJson ? [] : all)
     if (stopped !== undefined) note(`consumer ${name}: ${stopped}`);
 }
 
-function rowOf(info: ConsumerInfo) {
+function formatRow(info: ConsumerInfo) {
   const { tags, inFlight, lagMs, orderBy } = info;
   const filter = tags?.join(Array.isArray(tags[0]) ? ' or ' : ',');
   const lag = `${(lagMs / 1000).toFixed(1)}s`;
@@ -96,12 +96,12 @@ function rowOf(info: ConsumerInfo) {
 async function listDead(call: Call, client: ReplicatedLogClient, name: string): Promise<void> {
   const letters = await client.deadLetters(name);
   const rows = letters.map(({ seq, attempt, error, message = '-' }) => {
-    return { seq, attempts: attempt, error: cellOf(error), message: cellOf(message) };
+    return { seq, attempts: attempt, error: formatCell(error), message: formatCell(message) };
   });
   await printList(call, letters, table(rows, ['seq', 'attempts', 'error', 'message']));
 }
 
-function cellOf(text: string): string {
+function formatCell(text: string): string {
   const start = text.slice(0, CELL_LENGTH_MAX).toWellFormed().replace(/\s/g, ' ');
   return text.length > CELL_LENGTH_MAX ? `${start}...` : start;
 }

@@ -1,6 +1,6 @@
 /** `replicated-log handover`: transfers leadership to another member. */
 import { NoAnswerError, ProblemError } from '../../../client.ts';
-import { clientOf, envVar, NODES, THRESHOLDS } from '../cluster.ts';
+import { createClient, envVar, NODES, THRESHOLDS } from '../cluster.ts';
 import type { Command } from '../command.ts';
 import { CommandError, EXIT, note, UsageError } from '../errors.ts';
 import { printResult } from '../output.ts';
@@ -17,7 +17,7 @@ CLUSTER_TOKEN is sent to the master, if it is set.`,
     const [to, ...more] = call.operands;
     if (more.length > 0) throw new UsageError('handover takes at most one member');
     const clusterToken = envVar('CLUSTER_TOKEN');
-    const client = clientOf(call);
+    const client = createClient(call);
     // The request times out only after a minute, so report the wait in case the master hangs.
     const warn = () => note(`still waiting for the master among ${client.nodes.join(', ')}`);
     const timer = setTimeout(warn, THRESHOLDS.warnMs);

@@ -1,9 +1,9 @@
 /** `replicated-log health`: prints the state of all nodes as a table. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { escapeControls, printableJson } from '../../runtime/printable.ts';
+import { escapeControls, printableJson } from '../../runtime/logging/printable.ts';
 import { exitOnBrokenPipe } from '../broken-pipe.ts';
 import { fetchAllHealth, NODES, suggestDemo } from '../cluster.ts';
-import { type ClusterView, type NodeRow, viewOf } from '../cluster-view.ts';
+import { buildClusterView, type ClusterView, type NodeRow } from '../cluster-view.ts';
 import type { Call, Command } from '../command.ts';
 import { EXIT } from '../errors.ts';
 import { Output, printResult } from '../output.ts';
@@ -27,7 +27,7 @@ The exit code is 0 if the cluster accepts appends, otherwise 69.`,
     exitOnBrokenPipe();
     if (call.has('watch')) return watch(call);
     const responses = await fetchAllHealth(call);
-    const view = viewOf(responses);
+    const view = buildClusterView(responses);
     await printResult(call, view, formatView(view));
     suggestDemo(call, { silent: responses.filter(({ health }) => health === null) });
     return ['ok', 'degraded', 'known-master'].includes(view.status) ? EXIT.done : EXIT.unavailable;
@@ -37,7 +37,7 @@ The exit code is 0 if the cluster accepts appends, otherwise 69.`,
 async function watch(call: Call): Promise<never> {
   const output = new Output();
   for (let previous = ''; ; await sleep(POLL_MS)) {
-    const view = viewOf(await fetchAllHealth(call));
+    const view = buildClusterView(await fetchAllHealth(call));
     const text = call.isJson ? printableJson(view) : escapeControls(formatView(view));
     if (text !== previous) await output.line(call.isJson ? text : eraseSequence(previous) + text);
     previous = text;

@@ -1,14 +1,14 @@
 /** `replicated-log members`: lists the members and read replicas, and changes the membership. */
 import type { ListedMember, MemberList, Retry } from '../../../client.ts';
 import {
-  clientOf,
+  createClient,
   envVar,
   fetchAllHealth,
   isAllUnreachable,
   NODES,
   THRESHOLDS,
 } from '../cluster.ts';
-import { type ClusterView, viewOf } from '../cluster-view.ts';
+import { buildClusterView, type ClusterView } from '../cluster-view.ts';
 import type { Call, Command } from '../command.ts';
 import { CommandError, EXIT, note, UsageError } from '../errors.ts';
 import { printResult } from '../output.ts';
@@ -34,14 +34,14 @@ If they are set, CLUSTER_TOKEN is sent to the master with a change, and API_TOKE
       throw new UsageError('expected members, members add NAME or members remove NAME');
     }
     const isCommitted = id === undefined || (await change(call, id, action === 'add'));
-    const list = await clientOf(call).members();
+    const list = await createClient(call).members();
     if (list.members.length === 0) {
       throw new CommandError(
         'no master responds, and no other node has the member list',
         EXIT.unavailable,
       );
     }
-    const rows = rowsOf(list, viewOf(await fetchAllHealth(call)));
+    const rows = buildRows(list, buildClusterView(await fetchAllHealth(call)));
     const { epoch, version } = list;
     const text = table(rows, ['node', 'role', 'status', 'length', 'url']);
     await printResult(call, { epoch, version, nodes: rows }, text);
@@ -61,14 +61,14 @@ async function change(call: Call, id: string, isMember: boolean): Promise<boolea
       : Math.max(waitMs, THRESHOLDS.unreachableMs);
     if (retry.failingMs + retry.pauseMs > giveUpMs) throw retry.error;
   };
-  const client = clientOf(call, { onRetry });
+  const client = createClient(call, { onRetry });
   const options = { waitMs, clusterToken: envVar('CLUSTER_TOKEN') };
   const changed = await client[isMember ? 'addMember' : 'removeMember'](id, options);
   return changed.status === 'acknowledged';
 }
 
 /** Joins the member list with the health of each node. */
-function rowsOf({ members, readers }: MemberList, { nodes }: ClusterView) {
+function buildRows({ members, readers }: MemberList, { nodes }: ClusterView) {
   const rowOf = ({ id, url, disk }: ListedMember, role: string) => {
     const row = nodes.find(({ node }) => node === id);
     return {

@@ -2,7 +2,7 @@
  * `replicated-log master` and `replicated-log secondary`: run a node, as `src/master.ts` and
  * `src/secondary.ts` do.
  */
-import { nodeHelp } from '../../runtime/help/variables.ts';
+import { nodeHelp } from '../../runtime/config/help/variables.ts';
 import type { Command, Options } from '../command.ts';
 
 /** Defines the command that runs a node in this role. */

@@ -1,11 +1,11 @@
 /** `replicated-log read`: prints the log or a range of it, one message per line. */
 
 import { exitOnBrokenPipe } from '../broken-pipe.ts';
-import { clientOf, NODES, TOKEN_NOTE } from '../cluster.ts';
+import { createClient, NODES, TOKEN_NOTE } from '../cluster.ts';
 import type { Command } from '../command.ts';
 import { EXIT } from '../errors.ts';
 import { COLUMNS, entryLine, Output } from '../output.ts';
-import { FILTER, filterIn } from '../tags.ts';
+import { FILTER, parseFilterFlag } from '../tags.ts';
 
 export const read: Command = {
   name: 'read',
@@ -35,13 +35,13 @@ export const read: Command = {
     call.requireAtMostOne('from', 'last', 'since');
     const from = call.positiveInt('from');
     const last = call.nonNegativeInt('last');
-    const tags = filterIn(call, 'tags');
+    const tags = parseFilterFlag(call, 'tags');
     const since = call.time('since');
     const until = call.time('until');
     const limit = call.positiveInt('limit');
     const readConcern = call.oneOf('read-concern', ['local', 'majority', 'linearizable']);
     const output = new Output();
-    for await (const entry of clientOf(call).readAll({
+    for await (const entry of createClient(call).readAll({
       tags,
       from,
       last,

@@ -5,12 +5,12 @@
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { disablePretenuring } from '../../runtime/gc-tuning.ts';
-import { Logger } from '../../runtime/logger.ts';
-import { handleSignals, supportNohup } from '../../runtime/signals.ts';
+import { Logger } from '../../runtime/logging/logger.ts';
+import { disablePretenuring } from '../../runtime/process/gc-tuning.ts';
+import { handleSignals, supportNohup } from '../../runtime/process/signals.ts';
 import type { StreamsOptions } from '../../streams/gateway.ts';
 import type { Connect } from '../../streams/log-consumer.ts';
-import { clientOf, envVar, NODES } from '../cluster.ts';
+import { createClient, envVar, NODES } from '../cluster.ts';
 import type { Call, Command } from '../command.ts';
 import { CommandError, EXIT, UsageError } from '../errors.ts';
 
@@ -64,7 +64,7 @@ STREAMS_READ_TOKEN grants read-only access.`,
     // A gateway trims the log, which no other token may do.
     const token = envVar('API_TOKEN');
     const connect: Connect = (signal, nodes) =>
-      clientOf(call, { signal, token, ...(nodes && { nodes }) }, (reason) =>
+      createClient(call, { signal, token, ...(nodes && { nodes }) }, (reason) =>
         logger.warn('streams-retrying', { reason }),
       );
     // Imported lazily, so that other commands do not load the gateway.
@@ -72,7 +72,7 @@ STREAMS_READ_TOKEN grants read-only access.`,
     const { UnsupportedFormatError } = await import('../../streams/commands.ts');
     disablePretenuring();
     supportNohup();
-    const gateway = new Gateway(connect, { ...optionsOf(call), log: logger });
+    const gateway = new Gateway(connect, { ...parseOptions(call), log: logger });
     const { server } = gateway.http;
     await once(server.listen(port, host), 'listening').catch(({ code }) => {
       throw new CommandError(
@@ -98,7 +98,7 @@ STREAMS_READ_TOKEN grants read-only access.`,
   },
 };
 
-function optionsOf(call: Call): Omit<StreamsOptions, 'log'> {
+function parseOptions(call: Call): Omit<StreamsOptions, 'log'> {
   const token = envVar('STREAMS_TOKEN') ?? envVar('API_TOKEN') ?? null;
   const readToken = envVar('STREAMS_READ_TOKEN') ?? null;
   if (token === null && readToken !== null)
@@ -117,14 +117,14 @@ function optionsOf(call: Call): Omit<StreamsOptions, 'log'> {
     longPollMs: call.seconds('long-poll') ?? 3000,
     garbageBytes: call.nonNegativeInt('garbage-bytes') ?? 16 * MIB,
     dropsForeign: call.has('drop-foreign'),
-    origins: origins.map(originOf),
+    origins: origins.map(normalizeOrigin),
     token,
     readToken,
   };
 }
 
 /** Normalizes an origin as browsers send it: without a path or a default port. */
-function originOf(text: string): string {
+function normalizeOrigin(text: string): string {
   if (text === '*') return text;
   if (/^https?:\/\//i.test(text) && URL.canParse(text)) return new URL(text).origin;
   throw new UsageError(`--cors takes origins such as https://example.com, or *; got '${text}'`);

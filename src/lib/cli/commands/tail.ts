@@ -1,12 +1,12 @@
 /** `replicated-log tail`: prints the last messages and follows the log, across node failures. */
 import type { LogReset } from '../../../client.ts';
-import { printableJson } from '../../runtime/printable.ts';
+import { printableJson } from '../../runtime/logging/printable.ts';
 import { exitOnBrokenPipe } from '../broken-pipe.ts';
-import { clientOf, NODES, TOKEN_NOTE } from '../cluster.ts';
+import { createClient, NODES, TOKEN_NOTE } from '../cluster.ts';
 import type { Command } from '../command.ts';
 import { EXIT, note } from '../errors.ts';
 import { COLUMNS, entryLine, Output } from '../output.ts';
-import { FILTER, filterIn } from '../tags.ts';
+import { FILTER, parseFilterFlag } from '../tags.ts';
 
 /** How many existing messages are printed first, as in `tail -f`. */
 const DEFAULT_LAST = 10;
@@ -45,12 +45,12 @@ ${TOKEN_NOTE}`,
     exitOnBrokenPipe();
     const readConcern = call.oneOf('read-concern', ['local', 'majority']);
     call.requireAtMostOne('from', 'last', 'since');
-    const tags = filterIn(call, 'tags');
+    const tags = parseFilterFlag(call, 'tags');
     const since = call.time('since');
     const from = call.positiveInt('from');
     const hasStart = from !== undefined || since !== undefined;
     const last = hasStart ? undefined : (call.nonNegativeInt('last') ?? DEFAULT_LAST);
-    const client = clientOf(call);
+    const client = createClient(call);
     // Fails fast if no node responds at startup. After that, the tail retries without limit.
     await client.read({ last: 0 });
     const output = new Output();

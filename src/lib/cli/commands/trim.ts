@@ -1,6 +1,6 @@
 /** `replicated-log trim`: deletes the oldest messages on all nodes. */
 import type { ReplicatedLogClient } from '../../../client.ts';
-import { clientOf, NODES, TOKEN_NOTE } from '../cluster.ts';
+import { createClient, NODES, TOKEN_NOTE } from '../cluster.ts';
 import type { Command } from '../command.ts';
 import { EXIT, UsageError } from '../errors.ts';
 import { printResult } from '../output.ts';
@@ -22,7 +22,7 @@ export const trim: Command = {
   async run(call) {
     call.requireAtMostOne('before', 'until');
     const [before, until] = [call.positiveInt('before'), call.time('until')];
-    const client = clientOf(call);
+    const client = createClient(call);
     let start: number;
     if (before !== undefined) start = await client.trim(before);
     else if (until !== undefined) start = await trimUntil(client, until);

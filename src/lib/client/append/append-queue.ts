@@ -10,11 +10,11 @@
 import { BATCH_MESSAGES_MAX } from '../../http/limits.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { ProblemError, retryAfterMs } from '../errors.ts';
-import type { AssumedMaster } from '../master-discovery.ts';
-import { NO_MASTER, RetryState } from '../master-retry.ts';
-import type { NodePool } from '../node-pool.ts';
 import type { AppendOptions } from '../options.ts';
 import type { Receipt } from '../responses.ts';
+import type { AssumedMaster } from '../routing/master-discovery.ts';
+import { NO_MASTER, RetryState } from '../routing/master-retry.ts';
+import type { NodePool } from '../routing/node-pool.ts';
 import type { Transport } from '../transport.ts';
 import { Attempt, type AttemptOwner } from './attempt.ts';
 import { Backlog } from './backlog.ts';

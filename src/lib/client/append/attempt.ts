@@ -2,17 +2,22 @@
  * One request of the append queue, and what its results mean for each append. A first attempt places its appends in the
  * log. Those that are still short of their write concern when it ends are polled: sent again under their keys, to wait on.
  */
-import { type AppendResult, bodyAt, headerOf, problemNameOf } from '../../wire/append-result.ts';
+import {
+  type AppendResult,
+  bodyForOffset,
+  findHeader,
+  parseProblemName,
+} from '../../wire/append-result.ts';
 import type { BulkRequest } from '../../wire/bulk-request.ts';
 import { CancelScope } from '../cancel-scope.ts';
-import { type ProblemError, problemOf } from '../errors.ts';
-import type { AssumedMaster } from '../master-discovery.ts';
-import { abortOnNewMaster, isRetryableAt, pollMsOf } from '../master-retry.ts';
-import type { NodePool } from '../node-pool.ts';
+import { buildProblemError, type ProblemError } from '../errors.ts';
 import { type Receipt, readReceipt } from '../responses.ts';
+import type { AssumedMaster } from '../routing/master-discovery.ts';
+import { abortOnNewMaster, computePollMs, isRetryableFailure } from '../routing/master-retry.ts';
+import type { NodePool } from '../routing/node-pool.ts';
 import type { StallWarning } from '../stall-warning.ts';
 import { type Transport, toClientError } from '../transport.ts';
-import { type Run, requestOf, runsOf, usesTags, waitMsOf } from './bulk-builder.ts';
+import { buildRequest, computeWaitMs, type Run, splitIntoRuns, usesTags } from './bulk-builder.ts';
 import { type BulkSender, type Encoding, FallbackError, mayHaveArrived } from './bulk-sender.ts';
 import type { Carrier, PendingAppend } from './pending-append.ts';
 
@@ -82,8 +87,8 @@ export class Attempt implements Carrier {
       afterKey !== null,
     );
     const appendsMax = this.encoding === 'stream' ? LINE_APPENDS_MAX : Number.POSITIVE_INFINITY;
-    const pollMs = pollMsOf(owner.transport, polled === undefined);
-    const runs = runsOf(appends, { pollMs, stepMs: waitStepMsOf(sender) }, appendsMax);
+    const pollMs = computePollMs(owner.transport, polled === undefined);
+    const runs = splitIntoRuns(appends, { pollMs, stepMs: chooseWaitStepMs(sender) }, appendsMax);
     this.#waitMsMax = this.#shortWaitMs(runs) ?? pollMs;
     this.#runs = runs.map((run) => ({ ...run, waitMs: Math.min(run.waitMs, this.#waitMsMax) }));
     this.#stall = plan.isRetry
@@ -136,7 +141,8 @@ export class Attempt implements Carrier {
     const encoding = sender.encodingFor(appends.length, this.bytes, isSingleOnly, false);
     let hasVerdicts = true;
     const onResult = (result: AppendResult) => {
-      if (result.status >= 300) hasVerdicts &&= !isRetryableAt(master, errorOf(result, 0));
+      if (result.status >= 300)
+        hasVerdicts &&= !isRetryableFailure(master, toProblemError(result, 0));
       else
         this.#eachStored(appends, result, true, (append, receipt) =>
           this.#waiting.set(append, receipt),
@@ -145,7 +151,7 @@ export class Attempt implements Carrier {
     const scope = new CancelScope([this.#scope]);
     scope.expireIn(this.#owner.transport.timeoutMs);
     const requests = this.#requestsOf(
-      runsOf(appends, { pollMs: 0, stepMs: 1000 }, Number.POSITIVE_INFINITY),
+      splitIntoRuns(appends, { pollMs: 0, stepMs: 1000 }, Number.POSITIVE_INFINITY),
     );
     this.#probe = sender
       .send(requests, encoding, { onResult, onPlaced: () => {} }, scope)
@@ -185,7 +191,8 @@ export class Attempt implements Carrier {
     if (this.encoding === 'stream' || polled !== undefined) return null;
     const [first] = runs as [Run];
     const isMixed = runs.some(
-      (run) => groupOf(run.appends[0], run.waitMs) !== groupOf(first.appends[0], first.waitMs),
+      (run) =>
+        groupingKey(run.appends[0], run.waitMs) !== groupingKey(first.appends[0], first.waitMs),
     );
     if (isMixed) return shortMs;
     if (this.encoding === 'bulk' || !hasSuccessors) return null;
@@ -198,7 +205,7 @@ export class Attempt implements Carrier {
     const { afterKey, polled } = this.plan;
     return runs.map((run, index) => {
       const before = polled === undefined ? runs[index - 1]?.appends.at(-1) : run.appends.at(-1);
-      return requestOf(run, before?.key ?? afterKey);
+      return buildRequest(run, before?.key ?? afterKey);
     });
   }
 
@@ -210,8 +217,8 @@ export class Attempt implements Carrier {
       this.#eachStored(appends, result, !this.mayBlock, (append, receipt) =>
         this.#onReceipt(append, receipt),
       );
-    else if (isRetryableAt(master, errorOf(result, 0)) || isResent) {
-      const error = isResent ? new FallbackError(null) : errorOf(result, 0);
+    else if (isRetryableFailure(master, toProblemError(result, 0)) || isResent) {
+      const error = isResent ? new FallbackError(null) : toProblemError(result, 0);
       // The results that arrived in the same chunk are handled first.
       this.#deferred.push(Promise.resolve().then(() => this.#fail(error)));
       this.#hasFailed = true;
@@ -237,7 +244,7 @@ export class Attempt implements Carrier {
     if (rejection === null || this.encoding === 'single') return false;
     const { appends } = this.plan;
     const { at, count, body } = rejection;
-    const problem = problemNameOf(body);
+    const problem = parseProblemName(body);
     const isTooBroad = problem === 'old-member' && !appends.slice(at, at + count).every(usesTags);
     if (problem !== 'bad-request' && !isTooBroad) return false;
     const tagged = appends.filter(usesTags);
@@ -259,7 +266,7 @@ export class Attempt implements Carrier {
       this,
       first,
       first.seq + result.count * count - 1,
-      headerOf(result, 'log-id'),
+      findHeader(result, 'log-id'),
     );
     for (let offset = 0; offset < result.count; offset += 1) {
       const append = appends[result.at + offset] as PendingAppend;
@@ -296,7 +303,7 @@ export class Attempt implements Carrier {
       .entries()) {
       append.notifySent();
       // If the probe has stored it, a poll finds out the rest.
-      if (!this.#waiting.has(append)) append.reject(errorOf(result, offset));
+      if (!this.#waiting.has(append)) append.reject(toProblemError(result, offset));
     }
   }
 
@@ -305,12 +312,12 @@ export class Attempt implements Carrier {
     const groups = new Map<string, PendingAppend[]>();
     const now = performance.now();
     const limits = {
-      pollMs: pollMsOf(this.#owner.transport, false),
-      stepMs: waitStepMsOf(this.plan.sender),
+      pollMs: computePollMs(this.#owner.transport, false),
+      stepMs: chooseWaitStepMs(this.plan.sender),
     };
     for (const append of this.plan.appends) {
       if (append.isSettled) continue;
-      const name = groupOf(append, waitMsOf(append, now, limits));
+      const name = groupingKey(append, computeWaitMs(append, now, limits));
       const group = groups.get(name) ?? [];
       groups.set(name, group);
       group.push(append);
@@ -342,15 +349,15 @@ export class Attempt implements Carrier {
 }
 
 /** RFC 7240 has only whole seconds, so only nodes are asked for fractions; a mock may not read them. */
-function waitStepMsOf({ health }: BulkSender): number {
+function chooseWaitStepMs({ health }: BulkSender): number {
   return health.isNode ? 100 : 1000;
 }
 
-function groupOf(append: PendingAppend | undefined, waitMs: number): string {
+function groupingKey(append: PendingAppend | undefined, waitMs: number): string {
   return `${append?.w} ${waitMs}`;
 }
 
-function errorOf(result: AppendResult, offset: number): ProblemError {
-  const headers = { get: (name: string) => headerOf(result, name) };
-  return problemOf(result.status, headers, JSON.stringify(bodyAt(result, offset)));
+function toProblemError(result: AppendResult, offset: number): ProblemError {
+  const headers = { get: (name: string) => findHeader(result, name) };
+  return buildProblemError(result.status, headers, JSON.stringify(bodyForOffset(result, offset)));
 }

@@ -17,7 +17,7 @@ export interface WaitLimits {
 }
 
 /** How long the master is to wait for an append from now on, in ms. */
-export function waitMsOf(
+export function computeWaitMs(
   { deadline }: PendingAppend,
   now: number,
   { pollMs, stepMs }: WaitLimits,
@@ -37,7 +37,7 @@ export function usesTags({ tags, unless }: PendingAppend): boolean {
   return tags !== undefined || unless !== undefined;
 }
 
-export function runsOf(
+export function splitIntoRuns(
   appends: readonly PendingAppend[],
   limits: WaitLimits,
   appendsMax: number,
@@ -46,7 +46,7 @@ export function runsOf(
   const runs: Run[] = [];
   let run: Run | undefined;
   for (const append of appends) {
-    const waitMs = waitMsOf(append, now, limits);
+    const waitMs = computeWaitMs(append, now, limits);
     const fits = run?.waitMs === waitMs && run.appends.length < appendsMax;
     if (fits && canShareRun(run?.appends[0] as PendingAppend, append)) run?.appends.push(append);
     else {
@@ -58,9 +58,9 @@ export function runsOf(
 }
 
 /** @param afterKey the key that the log must have; null for none */
-export function requestOf({ appends, waitMs }: Run, afterKey: string | null): BulkRequest {
+export function buildRequest({ appends, waitMs }: Run, afterKey: string | null): BulkRequest {
   const { isBatch, w, expectedLength, isSingleOnly } = appends[0] as PendingAppend;
-  const prefer = preferOf(waitMs);
+  const prefer = formatPrefer(waitMs);
   const hasTags = appends.some(({ tags }) => tags !== undefined);
   const hasUnless = appends.some(({ unless }) => unless !== undefined);
   return {
@@ -77,7 +77,7 @@ export function requestOf({ appends, waitMs }: Run, afterKey: string | null): Bu
 }
 
 /** A node uses the first `wait` that it can read, and the first release reads only whole seconds. */
-function preferOf(waitMs: number): string {
+function formatPrefer(waitMs: number): string {
   const seconds = waitMs / 1000;
   if (Number.isInteger(seconds)) return `wait=${seconds}`;
   return `wait=${seconds}, wait=${waitMs < 100 ? 0 : Math.ceil(seconds)}`;

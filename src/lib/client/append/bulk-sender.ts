@@ -3,12 +3,12 @@
  * on the way to that node, and reports the same results for all of them. It makes one attempt; its callers retry.
  */
 
-import { sendWithToken } from '../../http/bearer-token.ts';
-import { linesOf } from '../../http/chunks.ts';
+import { sendWithToken } from '../../http/outbound/bearer-token.ts';
+import { readLines } from '../../http/outbound/chunks.ts';
 import { IS_BROWSER, oneShotBody } from '../../replication/one-shot-body.ts';
 import {
   type AppendResult,
-  problemNameOf,
+  parseProblemName,
   type ResultBody,
   readResultLine,
 } from '../../wire/append-result.ts';
@@ -152,8 +152,8 @@ export class BulkSender {
   async #sendSingle(bulk: BulkRequest, listener: SendListener, scope: CancelScope): Promise<void> {
     const response = await this.#request(encodeSingle(bulk), scope);
     const result = response.ok
-      ? await receiptIn(response, scope)
-      : await rejectionIn(response, 1, scope);
+      ? await readReceipt(response, scope)
+      : await readRejectedResult(response, 1, scope);
     if (result.status < 500) this.health.singleWorked();
     else this.health.singleFailed();
     listener.onResult(result);
@@ -168,7 +168,7 @@ export class BulkSender {
     const count = bulks.reduce((sum, { keys }) => sum + keys.length, 0);
     const response = await this.#request(request, scope);
     if (!response.ok) {
-      const rejection = await rejectionIn(response, count, scope);
+      const rejection = await readRejectedResult(response, count, scope);
       this.#checkForFallback(rejection, request);
       listener.onResult(rejection);
       return;
@@ -180,7 +180,7 @@ export class BulkSender {
     if (bulks.length === 1) listener.onPlaced();
     const headers = resultHeaders(response);
     let remaining = count;
-    for await (const lines of linesOf(response, scope.signal)) {
+    for await (const lines of readLines(response, scope.signal)) {
       for (const line of lines) {
         if (line === '') continue;
         const result = readResultLine(line);
@@ -200,7 +200,7 @@ export class BulkSender {
   /** Throws unless this rejection of a whole `POST /appends` is a node's verdict on its appends. */
   #checkForFallback(rejection: AppendResult, request: EncodedRequest): void {
     const { status, body } = rejection;
-    const problem = problemNameOf(body);
+    const problem = parseProblemName(body);
     const isAboutRoute = problem === null || UNSUPPORTED_PROBLEMS.includes(problem);
     if (!isAboutRoute) {
       this.health.bulkWorked();
@@ -308,21 +308,21 @@ function resultHeaders({ headers }: Response): string[] {
   return found;
 }
 
-async function receiptIn(response: Response, scope: CancelScope): Promise<AppendResult> {
+async function readReceipt(response: Response, scope: CancelScope): Promise<AppendResult> {
   const body = JSON.parse(await scope.within(response.text()));
   if (!Number.isSafeInteger(body?.seq)) throw new TypeError('the response is not a receipt');
   return { at: 0, count: 1, status: response.status, headers: resultHeaders(response), body };
 }
 
 /** The result of all `count` appends of a request that was rejected as a whole, by a node or by a proxy. */
-async function rejectionIn(
+async function readRejectedResult(
   response: Response,
   count: number,
   scope: CancelScope,
 ): Promise<AppendResult> {
   const { status } = response;
   const detail = 'the response is not problem+json; it may come from a proxy';
-  const body = problemIn(await errorText(response, scope)) ?? {
+  const body = parseProblemBody(await errorText(response, scope)) ?? {
     type: 'about:blank',
     title: `HTTP ${status}`,
     status,
@@ -331,10 +331,10 @@ async function rejectionIn(
   return { at: 0, count, status, headers: resultHeaders(response), body };
 }
 
-function problemIn(text: string): ResultBody | null {
+function parseProblemBody(text: string): ResultBody | null {
   try {
     const body = JSON.parse(text);
-    return problemNameOf(body) === null ? null : body;
+    return parseProblemName(body) === null ? null : body;
   } catch {
     return null;
   }

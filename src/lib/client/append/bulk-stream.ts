@@ -3,7 +3,7 @@
  * `fetch`, but proxies may buffer or delay the lines, and the stream may occupy the only connection of a pool. So no append
  * uses it until a ping on it has proved faster than the same ping in a request of its own.
  */
-import { linesOf } from '../../http/chunks.ts';
+import { readLines } from '../../http/outbound/chunks.ts';
 import { type AppendResult, readResultLine } from '../../wire/append-result.ts';
 import { encodeCancel, encodeLines } from '../../wire/bulk-request.ts';
 import { afterRealMs } from './real-timer.ts';
@@ -151,7 +151,7 @@ export class BulkStream {
     const { signal } = this.#abort;
     const response = await this.#post(encodeLines(''), body, signal);
     if (!response.ok) throw new Error(`the bulk stream was rejected with ${response.status}`);
-    for await (const lines of linesOf(response, signal)) {
+    for await (const lines of readLines(response, signal)) {
       this.#quietMs = 0;
       for (const line of lines) {
         if (line === '') this.#onPong?.();

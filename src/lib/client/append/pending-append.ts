@@ -3,13 +3,13 @@
  * options and its array. A program may have a million of these, so they have fields and no closures.
  */
 import type { AsyncResource } from 'node:async_hooks';
-import { newKey } from '../../http/idempotency-key.ts';
 import { BATCH_MESSAGES_MAX } from '../../http/limits.ts';
 import { listenTo } from '../cancel-scope.ts';
 import { type AppendOptions, requireKey, requireMessages, requireWaitMs } from '../options.ts';
 import type { Receipt, WriteConcern } from '../responses.ts';
 import { copyTags, copyUnless, type TagLists, type Unless } from '../tags.ts';
 import { utf8Length } from './bulk-sender.ts';
+import { newKey } from './idempotency-key.ts';
 
 /** Loaded at run time, because a static import would break the client in browsers. */
 const ASYNC_HOOKS = globalThis.process?.getBuiltinModule?.('node:async_hooks');

@@ -71,7 +71,7 @@ export class SendWindow {
     if (last === undefined) return true;
     if (this.#canPipeline(last, next, sender ?? last.plan.sender))
       return last.plan.appends.length >= LINGER.belowAppends || this.#isOlderThan(last, LINGER.ms);
-    if (last.mayBlock && this.#isOlderThan(last, probeMsOf(last))) last.probe();
+    if (last.mayBlock && this.#isOlderThan(last, computeProbeMs(last))) last.probe();
     return false;
   }
 
@@ -104,7 +104,7 @@ export class SendWindow {
   }
 }
 
-function probeMsOf({ encoding, bytes, plan }: Attempt): number {
+function computeProbeMs({ encoding, bytes, plan }: Attempt): number {
   const singleMs = Math.min(PROBE.msMin + 2 * plan.sender.health.roundTripMs, PROBE.msMax);
   return (encoding === 'single' ? singleMs : PROBE.msMax) + bytes / PROBE.bytesPerMs;
 }

@@ -22,7 +22,7 @@ export class Outbox {
     const wanted = (error as { retryMs?: unknown } | null | undefined)?.retryMs;
     const isValid = typeof wanted === 'number' && wanted >= 0;
     const retryMs = isValid ? Math.min(Math.ceil(wanted), RETRY_MS_MAX) : undefined;
-    const text = textOf(error).slice(0, ERROR_LENGTH_MAX).toWellFormed();
+    const text = formatError(error).slice(0, ERROR_LENGTH_MAX).toWellFormed();
     this.#nack.push({ id, error: text, retryMs });
   }
 
@@ -48,7 +48,7 @@ export class Outbox {
 }
 
 /** The message of anything that a handler may throw. */
-export function textOf(error: unknown): string {
+export function formatError(error: unknown): string {
   try {
     return String((error as Error | null | undefined)?.message || error);
   } catch {

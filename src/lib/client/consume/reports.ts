@@ -1,6 +1,6 @@
 /** Passes a worker's events to the program's callbacks, or turns them into warnings. */
 import { emitWarning } from '../stall-warning.ts';
-import { textOf } from './outbox.ts';
+import { formatError } from './outbox.ts';
 import type { Pulled, Settlement } from './requests.ts';
 import type { ConsumeOptions, Delivery } from './types.ts';
 
@@ -14,7 +14,7 @@ export const expiredText = (count: number) =>
   `${count} of its messages were acknowledged after the ack timeout, and may be processed twice`;
 
 export const failedText = (error: unknown, { seq, attempt }: Delivery) =>
-  `attempt ${attempt} of message ${seq} failed: ${textOf(error)}`;
+  `attempt ${attempt} of message ${seq} failed: ${formatError(error)}`;
 
 export class Reports {
   readonly failed: (error: unknown, entry: Delivery) => void;

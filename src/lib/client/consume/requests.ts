@@ -1,9 +1,15 @@
 /** The requests under `/consumers`. Changes go to the master, and are retried without limit because all are idempotent. */
 import { CancelScope } from '../cancel-scope.ts';
 import { isRetryable, ProblemError } from '../errors.ts';
-import { abortOnNewMaster, NO_MASTER, pollMsOf, preferWait, RetryState } from '../master-retry.ts';
-import type { NodePool } from '../node-pool.ts';
-import { readFromAny } from '../read-failover.ts';
+import { readFromAny } from '../read/read-failover.ts';
+import {
+  abortOnNewMaster,
+  computePollMs,
+  NO_MASTER,
+  preferWait,
+  RetryState,
+} from '../routing/master-retry.ts';
+import type { NodePool } from '../routing/node-pool.ts';
 import { copyFilter } from '../tags.ts';
 import { isUnsent, type NodeRequest, type Transport } from '../transport.ts';
 import type {
@@ -69,7 +75,7 @@ export class ConsumerRequests {
       if (typeof value === 'number' && !Number.isFinite(value))
         throw new RangeError(`${setting} must be an integer; got ${value}`);
     }
-    return this.#atMaster(scope, call, withBody('PUT', pathOf(name), settings), readInfo);
+    return this.#atMaster(scope, call, withBody('PUT', consumerPath(name), settings), readInfo);
   }
 
   pull(
@@ -79,12 +85,12 @@ export class ConsumerRequests {
     body: Partial<Settlement> & { readonly max: number },
     options?: SendOptions,
   ): Promise<Pulled> {
-    const request = withBody('POST', `${pathOf(name)}/pull`, body);
+    const request = withBody('POST', `${consumerPath(name)}/pull`, body);
     return this.#atMaster(scope, call, request, readPulled, options);
   }
 
   retry(scope: CancelScope, name: string, seqs: readonly number[] | undefined): Promise<number> {
-    const request = withBody('POST', `${pathOf(name)}/retry`, { seqs });
+    const request = withBody('POST', `${consumerPath(name)}/retry`, { seqs });
     return this.#atMaster(scope, 'retryDeadLetters', request, (body) =>
       required(Number.isInteger(body?.retried), body?.retried),
     );
@@ -95,7 +101,7 @@ export class ConsumerRequests {
     const onFailure = (mayHaveApplied: boolean) => {
       mayBeDeleted ||= mayHaveApplied;
     };
-    const request = { method: 'DELETE', path: pathOf(name) } as const;
+    const request = { method: 'DELETE', path: consumerPath(name) } as const;
     const read = (body: Json) => required(body?.deleted === true, body);
     try {
       await this.#atMaster(scope, 'deleteConsumer', request, read, { onFailure });
@@ -112,19 +118,19 @@ export class ConsumerRequests {
   }
 
   describe(scope: CancelScope, name: string): Promise<ConsumerInfo> {
-    return this.#read(scope, pathOf(name), readInfo);
+    return this.#read(scope, consumerPath(name), readInfo);
   }
 
   /** As `describe`, but only from the master, and retried without limit. */
   describeAtMaster(scope: CancelScope, name: string): Promise<ConsumerInfo> {
-    return this.#atMaster(scope, 'consume', { path: pathOf(name) }, readInfo);
+    return this.#atMaster(scope, 'consume', { path: consumerPath(name) }, readInfo);
   }
 
   dead(scope: CancelScope, name: string, { from, limit }: DeadLetterOptions) {
     const query = new URLSearchParams();
     if (from !== undefined) query.set('from', String(from));
     if (limit !== undefined) query.set('limit', String(limit));
-    return this.#read<DeadLetter[]>(scope, `${pathOf(name)}/dead?${query}`, (body) =>
+    return this.#read<DeadLetter[]>(scope, `${consumerPath(name)}/dead?${query}`, (body) =>
       required(Array.isArray(body?.messages), body?.messages),
     );
   }
@@ -160,7 +166,7 @@ export class ConsumerRequests {
         let route = NO_MASTER;
         try {
           route = await nodes.master(scope);
-          const waitMs = waits && retry === null ? pollMsOf(transport, false) : 0;
+          const waitMs = waits && retry === null ? computePollMs(transport, false) : 0;
           const headers = { ...request.headers, ...(waitMs > 0 && preferWait(waitMs)) };
           const value = await abortOnNewMaster(nodes, scope, route, (attempt) =>
             transport.requestJson(attempt, route.url, { ...request, headers }, read, waitMs),
@@ -181,7 +187,7 @@ export class ConsumerRequests {
 }
 
 /** The nodes validate names, but these would change the path. */
-function pathOf(name: string): string {
+function consumerPath(name: string): string {
   if (typeof name === 'string' && !/^\.{0,2}$/.test(name))
     return `/consumers/${encodeURIComponent(name)}`;
   throw new TypeError(`a consumer needs a name, such as 'mailer'; got '${String(name)}'`);

@@ -1,5 +1,5 @@
 /** Appends the result of a handler exactly once, under the idempotency key of its message. */
-import { type Decision, messagesOf } from '../decide.ts';
+import { type Decision, parseMessages } from '../decide.ts';
 import { ProblemError } from '../errors.ts';
 import type { AppendOptions } from '../options.ts';
 
@@ -20,7 +20,7 @@ export async function appendResult(
   key: string,
   signal: AbortSignal,
 ): Promise<void> {
-  const messages = messagesOf(result, 'a result');
+  const messages = parseMessages(result, 'a result');
   try {
     await log.append(messages, { tags: result.tags, key, w: 'majority', signal });
   } catch (error) {

@@ -7,7 +7,7 @@ import { countStarts } from '../log/epochs.ts';
 import type { Log } from '../log/log.ts';
 import {
   comparePosition,
-  divergedAt,
+  divergenceReset,
   type LogPosition,
   type NameDigests,
   type Reset,
@@ -136,12 +136,12 @@ export class TailCursor {
       this.#logId = logId;
       if (kept < this.#matched) {
         return this.#reset(
-          isOtherLog ? { from: log.start, reason: 'other-log' } : divergedAt(log, kept + 1),
+          isOtherLog ? { from: log.start, reason: 'other-log' } : divergenceReset(log, kept + 1),
         );
       }
     }
     this.#logId = logId;
-    if (this.#next < log.start) return this.#reset(divergedAt(log, this.#next));
+    if (this.#next < log.start) return this.#reset(divergenceReset(log, this.#next));
     // A bare seq does not identify a log. It is assumed to refer to this log once this log is that
     // long.
     this.#matched = Math.max(this.#matched, Math.min(this.#next - 1, this.#visibleLength()));

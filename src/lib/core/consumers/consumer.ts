@@ -68,7 +68,7 @@ const DELAY_RESOLUTION_MS = 10;
 const TIMED_OUT = 'the ack timeout has passed';
 const NOT_KEPT = '(not kept: the dead letters have too much error text)';
 
-export function prefixOf({ id, generation }: ConsumerState): string {
+export function deliveryKeyPrefix({ id, generation }: ConsumerState): string {
   return `${id}${generation}`;
 }
 
@@ -131,7 +131,7 @@ export class Consumer {
   settle({ ack, nack, extend, release }: Settlement, now: number): DeliveryId[] {
     this.expire(now);
     const expired: DeliveryId[] = [];
-    const prefix = prefixOf(this.state);
+    const prefix = deliveryKeyPrefix(this.state);
     const inFlight = (id: DeliveryId, apply: (message: OpenMessage) => void) => {
       const message = id.prefix === prefix ? this.state.open.get(id.seq) : undefined;
       if (message?.status === IN_FLIGHT && message.serial === id.serial) apply(message);

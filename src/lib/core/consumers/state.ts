@@ -53,7 +53,7 @@ export interface ConsumerChange {
 export const OPEN_ROW = 4;
 
 /** The change that brings the messages at `seqs` up to date. */
-export function changeOf(state: ConsumerState, seqs: Iterable<number>): ConsumerChange {
+export function buildChange(state: ConsumerState, seqs: Iterable<number>): ConsumerChange {
   const [open, finished]: [number[], number[]] = [[], []];
   const errors: [number, string][] = [];
   for (const seq of seqs) {

@@ -3,7 +3,7 @@
  * accumulate until a stream can send them, so one version covers many pulls.
  */
 import type { Consumer } from './consumer.ts';
-import { type ConsumerChange, changeOf } from './state.ts';
+import { buildChange, type ConsumerChange } from './state.ts';
 import type { ConsumerTable, TableUpdate } from './table.ts';
 
 /** A stream that is more versions behind gets the whole table. */
@@ -39,7 +39,7 @@ export class TableFeed {
     if (this.#changed.size === 0) return;
     const count = this.version;
     const changes = [...this.#changed].map(({ state, changedSeqs }) => {
-      const change = changeOf(state, changedSeqs);
+      const change = buildChange(state, changedSeqs);
       changedSeqs.clear();
       return change;
     });

@@ -9,9 +9,9 @@ import { type Ballot, compareBallots, isSameBallot } from '../ballot.ts';
 import type { EpochStart } from '../log/epochs.ts';
 import {
   applyChange,
+  buildChange,
   type ConsumerChange,
   type ConsumerState,
-  changeOf,
   type Definition,
 } from './state.ts';
 
@@ -54,11 +54,11 @@ export function compareVersions(a: TableVersion, b: TableVersion): number {
   return compareBallots(a, b) || a.count - b.count;
 }
 
-export function snapshotOf(head: TableHead, consumers: Iterable<ConsumerState>): TableSnapshot {
+export function buildSnapshot(head: TableHead, consumers: Iterable<ConsumerState>): TableSnapshot {
   const { logId, epoch, writer, count, definedAt, epochs } = head;
   const rows = Array.from(consumers, (state) => {
     const { id, generation, settings } = state;
-    return { id, generation, settings, ...changeOf(state, state.open.keys()) };
+    return { id, generation, settings, ...buildChange(state, state.open.keys()) };
   });
   return { logId, epoch, writer, count, definedAt, epochs, consumers: rows };
 }
@@ -87,7 +87,7 @@ export class ConsumerTable {
 
   /** Requires a `head`. */
   snapshot(): TableSnapshot {
-    return snapshotOf(this.#head as TableHead, this.#consumers.values());
+    return buildSnapshot(this.#head as TableHead, this.#consumers.values());
   }
 
   /** The version of the table if the master with this ballot wrote it; otherwise undefined. */
@@ -136,7 +136,7 @@ export class ConsumerTable {
 
   /** On the master: sets the consumers. Returns false, and changes nothing, if the disk is full. */
   define(head: TableHead, consumers: Map<string, ConsumerState>): boolean {
-    if (this.#store?.save(snapshotOf(head, consumers.values())) === false) return false;
+    if (this.#store?.save(buildSnapshot(head, consumers.values())) === false) return false;
     [this.#head, this.#consumers] = [head, consumers];
     return true;
   }

@@ -5,7 +5,7 @@
 
 import type { AppendRequest } from '../appends.ts';
 import { nodesRequired } from '../concerns/write-concern.ts';
-import type { LogKeys } from '../log/log-keys.ts';
+import type { LogKeys } from '../keys/log-keys.ts';
 import { majorityOf } from '../quorum.ts';
 
 /**

@@ -11,6 +11,7 @@
  */
 
 import { type Ballot, ballotMatches, compareBallots } from '../ballot.ts';
+import type { EntryKeys } from '../keys/idempotency.ts';
 import type { Frame, HeartbeatRequest, Prepare } from '../protocol.ts';
 import { hasCaughtUp } from '../recovery/completeness.ts';
 import type { LogEvent, Rejection } from '../rejection.ts';
@@ -19,20 +20,19 @@ import {
   countStarts,
   type EpochStart,
   type EpochsPart,
-  startAt,
+  findEpochStart,
   startsWithin,
   WHOLE_LIST,
 } from './epochs.ts';
 import { bufferedBytes, HoldBack } from './hold-back.ts';
-import type { EntryKeys } from './idempotency.ts';
 import type { LogBase } from './log.ts';
 import {
+  expandTimes,
   joinMessages,
   messageWithComma,
   type PackedMessages,
   sameBytes,
   sliceMessages,
-  timesOf,
 } from './messages.ts';
 import type { Replica } from './replica.ts';
 
@@ -263,7 +263,8 @@ export class Applier {
    * if the master has appended nothing yet. This is the equivalent of a Raft leader's no-op entry.
    */
   #beginEpoch(): boolean {
-    const start = this.#masterEpochs && startAt(this.#masterEpochs, this.#replica.log.length + 1);
+    const start =
+      this.#masterEpochs && findEpochStart(this.#masterEpochs, this.#replica.log.length + 1);
     return !start || this.#replica.beginEpoch(start);
   }
 
@@ -302,7 +303,7 @@ export class Applier {
     }
     const { log, logId } = this.#replica;
     if (logId === null || log.length < first.firstSeq - 1) return false;
-    const local = startAt(log.epochs, first.firstSeq);
+    const local = findEpochStart(log.epochs, first.firstSeq);
     return local !== undefined && compareBallots(local, first) === 0;
   }
 
@@ -431,7 +432,7 @@ export class Applier {
     const keys = new Map(frame.keys);
     const { messages, from } = frame;
     this.#holdBack.put(
-      timesOf(messages).map((time, i) => [
+      expandTimes(messages).map((time, i) => [
         from + i,
         {
           text: messageWithComma(messages, i),

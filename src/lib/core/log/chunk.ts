@@ -145,7 +145,7 @@ export function sizeBefore({ ends, tags }: Chunk, count: number): number {
 }
 
 /** The newest timestamp among the first `count` messages; 0 if none has one. */
-export function newestIn({ times }: Chunk, count: number): number {
+export function newestTimestamp({ times }: Chunk, count: number): number {
   return Math.abs(times.at(count - 1));
 }
 

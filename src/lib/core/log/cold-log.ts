@@ -3,10 +3,11 @@
  * segments on disk. Reads are synchronous, so correctness never depends on a cache. Bulk readers
  * call `prefetch` first, so that they do not block the process.
  */
+
+import type { HashKey } from '../keys/half-sip-hash.ts';
+import type { KeyVisitor } from '../keys/idempotency.ts';
 import type { TagFilter } from '../tags/tags.ts';
 import type { Chunk } from './chunk.ts';
-import type { HashKey } from './half-sip-hash.ts';
-import type { KeyVisitor } from './idempotency.ts';
 
 /** Consecutive entries that are loaded together. A block never splits a keyed append. */
 export interface ColdBlock {

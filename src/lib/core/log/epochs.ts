@@ -42,7 +42,7 @@ export function countStarts(starts: readonly EpochStart[], seq: number): number 
 }
 
 /** The start that covers the entry at `seq`; undefined if the list begins later. */
-export function startAt(starts: readonly EpochStart[], seq: number): EpochStart | undefined {
+export function findEpochStart(starts: readonly EpochStart[], seq: number): EpochStart | undefined {
   return starts[countStarts(starts, seq) - 1];
 }
 
@@ -117,8 +117,8 @@ export function sharedLength(
   let our = Math.max(0, countStarts(ours, seq) - 1);
   let their = 0;
   while (seq <= length) {
-    our = indexAt(ours, our, seq);
-    their = indexAt(theirs, their, seq);
+    our = scanToSeq(ours, our, seq);
+    their = scanToSeq(theirs, their, seq);
     if (!isSame(ours[our], theirs[their], seq)) break;
     seq = Math.min(firstSeqOf(ours, our + 1), firstSeqOf(theirs, their + 1));
   }
@@ -126,16 +126,16 @@ export function sharedLength(
 }
 
 /** Whether both lists cover the entry at `seq`, with compatible ballots. */
-export function isSameAt(
+export function agreeOnEntry(
   ours: readonly EpochStart[],
   theirs: readonly EpochStart[],
   seq: number,
 ): boolean {
-  return isSame(startAt(ours, seq), startAt(theirs, seq), seq);
+  return isSame(findEpochStart(ours, seq), findEpochStart(theirs, seq), seq);
 }
 
 /** The index of the start that covers `seq`, scanning forward from `index`. */
-function indexAt(starts: readonly EpochStart[], index: number, seq: number): number {
+function scanToSeq(starts: readonly EpochStart[], index: number, seq: number): number {
   let at = index;
   while (firstSeqOf(starts, at + 1) <= seq) at += 1;
   return at;

@@ -6,12 +6,12 @@
 
 import type { Ballot } from '../ballot.ts';
 import type { TableStore } from '../consumers/table.ts';
+import type { EntryKeys } from '../keys/idempotency.ts';
+import type { LogKeys } from '../keys/log-keys.ts';
 import type { MemberStore } from '../member-list.ts';
 import type { ColdLog } from './cold-log.ts';
 import type { EpochStart } from './epochs.ts';
-import type { EntryKeys } from './idempotency.ts';
 import type { Log, LogBase } from './log.ts';
-import type { LogKeys } from './log-keys.ts';
 import type { PackedMessages } from './messages.ts';
 
 export interface Journal {

@@ -5,7 +5,7 @@
  * and the ballot before that.
  */
 import { type Ballot, ballotsCompatible } from '../ballot.ts';
-import { type EpochStart, endOfStart, startAt, startsOfEpoch } from './epochs.ts';
+import { type EpochStart, endOfStart, findEpochStart, startsOfEpoch } from './epochs.ts';
 
 /**
  * The last entry that a consumer received, with its ballot. Writers are identified by a short
@@ -62,21 +62,22 @@ export function comparePosition(
   // A node that knows only a logId may still join another log.
   if (log.logId === null || newest === undefined) return 'behind';
   if (digests.log(log.logId) !== position.log) return { from: log.start, reason: 'other-log' };
-  if (position.seq < log.start - 1) return divergedAt(log, position.seq + 1);
-  const start = startOf(log, position, digests);
-  const end = start === undefined ? 0 : endOf(log, start);
+  if (position.seq < log.start - 1) return divergenceReset(log, position.seq + 1);
+  const start = findBallotStart(log, position, digests);
+  const end = start === undefined ? 0 : lastSeqInEpoch(log, start);
   if (end >= position.seq) return 'same';
   // Unless this node knows a newer ballot, the consumer's entries may still arrive.
-  if (start !== undefined) return start === newest ? 'behind' : divergedAt(log, end + 1);
-  const before = startOf(log, position.previous, digests);
-  const matched = before === undefined ? 0 : Math.min(endOf(log, before), position.firstSeq - 1);
+  if (start !== undefined) return start === newest ? 'behind' : divergenceReset(log, end + 1);
+  const before = findBallotStart(log, position.previous, digests);
+  const matched =
+    before === undefined ? 0 : Math.min(lastSeqInEpoch(log, before), position.firstSeq - 1);
   const cannotArrive = newest.epoch > position.epoch || log.visibleLength >= position.seq;
   if (!cannotArrive && !hasDiverged(log, position, before)) return 'behind';
-  return divergedAt(log, matched + 1);
+  return divergenceReset(log, matched + 1);
 }
 
 /** The reset for a consumer whose entries match this log before `from`. */
-export function divergedAt({ start }: { readonly start: number }, from: number): Reset {
+export function divergenceReset({ start }: { readonly start: number }, from: number): Reset {
   return from < start ? { from: start, reason: 'trimmed' } : { from, reason: 'cut' };
 }
 
@@ -90,12 +91,12 @@ function hasDiverged(
   { previous }: LogPosition,
   before: EpochStart | undefined,
 ): boolean {
-  if (before !== undefined) return endOf(log, before) < log.length;
-  return (startAt(log.starts, log.length)?.epoch ?? 0) > previous.epoch;
+  if (before !== undefined) return lastSeqInEpoch(log, before) < log.length;
+  return (findEpochStart(log.starts, log.length)?.epoch ?? 0) > previous.epoch;
 }
 
 /** Where a ballot starts in this log; undefined if the log does not contain it. */
-function startOf(
+function findBallotStart(
   { starts }: ComparedLog,
   position: Ballot,
   digests: NameDigests,
@@ -106,6 +107,6 @@ function startOf(
 }
 
 /** The last seq that this log has in the given epoch. */
-function endOf({ starts, length }: ComparedLog, { firstSeq }: EpochStart): number {
+function lastSeqInEpoch({ starts, length }: ComparedLog, { firstSeq }: EpochStart): number {
   return Math.min(endOfStart(starts, firstSeq), length);
 }

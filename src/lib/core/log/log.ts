@@ -12,11 +12,11 @@
  * `ColdLog`. Reading those may throw a `DamagedError`; changing the log never does.
  */
 import { type Ballot, ballotMatches } from '../ballot.ts';
+import type { HashKey } from '../keys/half-sip-hash.ts';
 import { haveSameTags, sizeOfTags, type TagFilter } from '../tags/tags.ts';
-import { type Chunk, fill, newChunk, newestIn, shortened, sizeBefore } from './chunk.ts';
+import { type Chunk, fill, newChunk, newestTimestamp, shortened, sizeBefore } from './chunk.ts';
 import { type ColdLog, type DamagedError, type TagSpan, unlessDamaged } from './cold-log.ts';
-import { countStarts, type EpochStart, startAt, startsAfterTrim } from './epochs.ts';
-import type { HashKey } from './half-sip-hash.ts';
+import { countStarts, type EpochStart, findEpochStart, startsAfterTrim } from './epochs.ts';
 import { messageText, type PackedMessages, sameBytes } from './messages.ts';
 
 /**
@@ -26,7 +26,7 @@ import { messageText, type PackedMessages, sameBytes } from './messages.ts';
 const END_BYTES = 4;
 
 /** The memory that these messages use in a log, in bytes. */
-export function bytesOf({ bytes, ends, tags = [] }: PackedMessages): number {
+export function measureMessages({ bytes, ends, tags = [] }: PackedMessages): number {
   return tags.reduce((sum, one) => sum + sizeOfTags(one), bytes.length + END_BYTES * ends.length);
 }
 
@@ -120,7 +120,7 @@ export class Log {
     return this.#start;
   }
 
-  /** The size of the retained messages, in memory or not, in bytes, as counted by `bytesOf`. */
+  /** The size of the retained messages, in memory or not, in bytes, as counted by `measureMessages`. */
   get bytes(): number {
     const textBytes = this.#textBytes + (this.cold === null ? 0 : this.cold.textBytes);
     return textBytes + this.tagBytes + END_BYTES * (this.#length + 1 - this.#start);
@@ -200,7 +200,7 @@ export class Log {
     const last = this.#chunks.at(-1);
     let time = this.newestTime;
     const inLast = last === undefined || count === 0 ? 0 : fill(last, messages, 0, time);
-    if (inLast > 0) time = newestIn(last as Chunk, (last as Chunk).count + inLast);
+    if (inLast > 0) time = newestTimestamp(last as Chunk, (last as Chunk).count + inLast);
     const chunks: Chunk[] = [];
     for (let index = inLast; index < count; ) {
       const bytes = (messages.ends[index] as number) - (messages.ends[index - 1] ?? 0);
@@ -210,7 +210,7 @@ export class Log {
       const chunk = newChunk(this.#length + index + 1, bytes, before, isAppendOnly);
       const taken = fill(chunk, messages, index, time);
       chunk.count = taken;
-      time = newestIn(chunk, taken);
+      time = newestTimestamp(chunk, taken);
       chunks.push(chunk);
       index += taken;
     }
@@ -227,12 +227,12 @@ export class Log {
     if (count > 0) this.#begin(ballot, this.#length + 1);
     if (inLast > 0) {
       const last = this.#chunks.at(-1) as Chunk;
-      this.#tagBytes += tagBytesIn(last, last.count, last.count + inLast);
+      this.#tagBytes += countTagBytes(last, last.count, last.count + inLast);
       last.count += inLast;
     }
     for (const chunk of chunks) {
       this.#chunks.push(chunk);
-      this.#tagBytes += tagBytesIn(chunk, 0, chunk.count);
+      this.#tagBytes += countTagBytes(chunk, 0, chunk.count);
     }
     this.#length += count;
     this.#textBytes += bytes;
@@ -389,7 +389,7 @@ export class Log {
     if (seq < this.#start) return this.trimmedTime;
     if (seq <= this.coldLength) return (this.cold as ColdLog).newestTimeAt(seq);
     const chunk = this.chunkOf(seq);
-    return newestIn(chunk, seq - chunk.firstSeq + 1);
+    return newestTimestamp(chunk, seq - chunk.firstSeq + 1);
   }
 
   /** The timestamp of the message at `seq` (1..length), in ms since 1970; 0 if it has none. */
@@ -461,7 +461,7 @@ export class Log {
     for (let seq = Math.max(from, this.coldLength + 1); seq <= to; ) {
       const chunk = this.chunkOf(seq);
       const end = Math.min(to + 1, chunk.firstSeq + chunk.count);
-      bytes += tagBytesIn(chunk, seq - chunk.firstSeq, end - chunk.firstSeq);
+      bytes += countTagBytes(chunk, seq - chunk.firstSeq, end - chunk.firstSeq);
       seq = end;
     }
     return bytes;
@@ -469,7 +469,7 @@ export class Log {
 
   /** The epoch under which the message at `seq` (1..length) was written. */
   epochAt(seq: number): number {
-    const start = startAt(this.#epochs, seq);
+    const start = findEpochStart(this.#epochs, seq);
     if (start === undefined) throw new RangeError(`seq ${seq} is before the log's first message`);
     return start.epoch;
   }
@@ -556,6 +556,6 @@ export class Log {
 }
 
 /** The size of the tags of a chunk's messages `start..end - 1`. */
-function tagBytesIn({ tags }: Chunk, start: number, end: number): number {
+function countTagBytes({ tags }: Chunk, start: number, end: number): number {
   return tags === null ? 0 : tags.sizeBefore(end) - tags.sizeBefore(start);
 }

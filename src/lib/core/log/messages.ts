@@ -41,7 +41,7 @@ function runsWithin(times: readonly TimeRun[], start: number, end: number): Time
 }
 
 /** The timestamp of each message; 0 for none. */
-export function timesOf({ ends, times = [] }: PackedMessages): number[] {
+export function expandTimes({ ends, times = [] }: PackedMessages): number[] {
   let [run, time] = [0, 0];
   return ends.map((_, index) => {
     for (; (times[run]?.[0] ?? Number.POSITIVE_INFINITY) <= index; run += 1) {

@@ -6,14 +6,14 @@
 
 import { type Ballot, ballotMatches, compareBallots, NO_BALLOT, newerBallot } from '../ballot.ts';
 import { ConsumerTable } from '../consumers/table.ts';
+import type { HashKey } from '../keys/half-sip-hash.ts';
+import type { EntryKeys } from '../keys/idempotency.ts';
+import { createLogKeys, type LogKeys } from '../keys/log-keys.ts';
 import type { MemberStore } from '../member-list.ts';
 import { AgeIndex, type LengthSample } from './age-index.ts';
-import { type EpochStart, isSameAt, sharedLength } from './epochs.ts';
-import type { HashKey } from './half-sip-hash.ts';
-import type { EntryKeys } from './idempotency.ts';
+import { agreeOnEntry, type EpochStart, sharedLength } from './epochs.ts';
 import { type Journal, MEMORY } from './journal.ts';
 import { Log, type LogBase, UNTRIMMED_BASE } from './log.ts';
-import { keysOf, type LogKeys } from './log-keys.ts';
 import type { PackedMessages } from './messages.ts';
 
 const NO_STARTS: readonly EpochStart[] = [];
@@ -68,7 +68,7 @@ export class Replica {
   constructor(journal: Journal = MEMORY, restored: Restored | null = null, hashKey?: HashKey) {
     this.#journal = journal;
     this.log = restored?.log ?? new Log(journal.cold, hashKey);
-    this.keys = restored?.keys ?? keysOf(this.log, hashKey);
+    this.keys = restored?.keys ?? createLogKeys(this.log, hashKey);
     this.ages = new AgeIndex(restored?.times);
     this.#logId = restored?.logId ?? null;
     this.consumers = new ConsumerTable(journal.consumers ?? null, () => this.#logId);
@@ -326,7 +326,7 @@ export class Replica {
     if (length < from - 1) return null;
     const listed = starts[0]?.firstSeq ?? from;
     // The last trimmed entry is the first one that both lists cover.
-    if (from > 1 && listed < from && !isSameAt(epochs, starts, from - 1)) return null;
+    if (from > 1 && listed < from && !agreeOnEntry(epochs, starts, from - 1)) return null;
     return sharedLength(epochs, length, starts, Math.max(from, listed));
   }
 }

@@ -36,7 +36,7 @@ export function bestLog(
   }
   for (const [secondary, response] of responses) {
     const { length, epoch, prepareReply } = response;
-    const id = logOf(response);
+    const id = appliedLogId(response);
     if (id === null) continue;
     const lastBallot = prepareReply && {
       epoch: prepareReply.lastEpoch,
@@ -56,7 +56,7 @@ export function bestLog(
 }
 
 /** The secondary's logId if it has applied a frame of that log; otherwise null. */
-export function logOf({ logId, length, prepareReply }: HeartbeatResponse): string | null {
+export function appliedLogId({ logId, length, prepareReply }: HeartbeatResponse): string | null {
   return length > 0 || (prepareReply?.lastEpoch ?? 0) > 0 ? logId : null;
 }
 
@@ -65,7 +65,7 @@ export function logOf({ logId, length, prepareReply }: HeartbeatResponse): strin
  * this prepare.
  */
 export function isForeign(response: HeartbeatResponse, { logId }: Prepare): boolean {
-  const other = logOf(response);
+  const other = appliedLogId(response);
   return other !== null && other !== logId;
 }
 
@@ -75,10 +75,12 @@ export function isForeign(response: HeartbeatResponse, { logId }: Prepare): bool
  */
 export function ignoredPrepare(response: HeartbeatResponse, prepare: Prepare): boolean {
   if (response.prepareReply === null || isForeign(response, prepare)) return false;
-  return response.logId !== prepare.logId || compareBallots(ballotOf(response), prepare) < 0;
+  return (
+    response.logId !== prepare.logId || compareBallots(newestReportedBallot(response), prepare) < 0
+  );
 }
 
 /** The newest ballot that the secondary reports having seen. */
-export function ballotOf({ epoch, prepareReply }: HeartbeatResponse): Ballot {
+export function newestReportedBallot({ epoch, prepareReply }: HeartbeatResponse): Ballot {
   return { epoch, writer: prepareReply?.writer ?? '' };
 }

@@ -22,13 +22,13 @@ import { backoffMs } from '../replication/backoff.ts';
 import type { Peer } from '../replication/peer.ts';
 import { type PeerConfig, REQUEST_TIMED_OUT } from '../replication/peer-ports.ts';
 import { followsLiveMaster } from '../replication/response-validation.ts';
-import { claimOf, type StorageClaim, type Voters } from '../voters.ts';
+import { extractClaim, type StorageClaim, type Voters } from '../voters.ts';
 import {
-  ballotOf,
+  appliedLogId,
   bestLog,
   ignoredPrepare,
   isForeign,
-  logOf,
+  newestReportedBallot,
   type OfferedLog,
 } from './best-log.ts';
 import { isCompleteFor, nonResponders, type PolledMember, type Verdict } from './completeness.ts';
@@ -337,8 +337,9 @@ export class Recovery {
     seen = newerBallot(seen, this.#voters.senderInfo.list ?? NO_BALLOT);
     for (const [secondary, response] of this.#responses) {
       this.#polled.set(secondary, response);
-      const other = logOf(response);
-      if (other === null || other === logId) seen = newerBallot(seen, ballotOf(response));
+      const other = appliedLogId(response);
+      if (other === null || other === logId)
+        seen = newerBallot(seen, newestReportedBallot(response));
     }
     const prepare = { logId, ...nextBallot(seen, this.#config.writer) };
     this.#prepare = prepare;
@@ -381,8 +382,11 @@ export class Recovery {
     let isSuperseded = false;
     for (const [secondary, response] of this.#responses) {
       if (this.#isStaleResponse(secondary, response, prepare)) this.#responses.delete(secondary);
-      else if (!isForeign(response, prepare) && compareBallots(ballotOf(response), prepare) > 0) {
-        this.#newestSeen = newerBallot(this.#newestSeen, ballotOf(response));
+      else if (
+        !isForeign(response, prepare) &&
+        compareBallots(newestReportedBallot(response), prepare) > 0
+      ) {
+        this.#newestSeen = newerBallot(this.#newestSeen, newestReportedBallot(response));
         isSuperseded = true;
       }
     }
@@ -482,11 +486,13 @@ export class Recovery {
     const self = responded(this.#config.nodeId, hasLog ? logId : null, this.#voters.ownClaim);
     const others = this.#candidate.peers.map(({ id }, index): PolledMember => {
       const response = responses.get(index);
-      if (response !== undefined) return responded(id, logOf(response), claimOf(id, response));
+      if (response !== undefined)
+        return responded(id, appliedLogId(response), extractClaim(id, response));
       // A node that had a log in the poll and then goes down counts as unresponsive, so that no new
       // log replaces its log.
       const polled = this.#polled.get(index);
-      const isDown = this.#down.has(index) && (polled === undefined || logOf(polled) === null);
+      const isDown =
+        this.#down.has(index) && (polled === undefined || appliedLogId(polled) === null);
       return { id, state: isDown ? 'down' : 'unresponsive', logId: null, isComplete: false };
     });
     return [self, ...others];

@@ -3,8 +3,8 @@
  * that exceeds the limits gets a frame of its own, so nothing else adds to that frame's size.
  */
 
+import type { LogKeys } from '../keys/log-keys.ts';
 import type { Log } from '../log/log.ts';
-import type { LogKeys } from '../log/log-keys.ts';
 
 /** The maximum bytes of messages in a frame. A larger message or keyed append is sent alone. */
 export const FRAME_MESSAGE_BYTES_MAX = 1024 * 1024;

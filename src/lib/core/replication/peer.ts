@@ -19,9 +19,9 @@ import type {
   OutgoingFrame,
   Prepare,
 } from '../protocol.ts';
-import { ballotOf } from '../recovery/best-log.ts';
+import { newestReportedBallot } from '../recovery/best-log.ts';
 import { type LogEvent, seqFields } from '../rejection.ts';
-import { claimOf } from '../voters.ts';
+import { extractClaim } from '../voters.ts';
 import { FailureDetector, type Status } from './failure-detector.ts';
 import { HeartbeatScheduler, NEVER_CONFIRMED } from './heartbeat.ts';
 import { lacksTable, OutgoingStream } from './outgoing-stream.ts';
@@ -444,9 +444,9 @@ export class Peer {
     }
     if (this.progress.bootId === bootId) {
       const isFollowing =
-        this.#leadership !== null && isSameBallot(ballotOf(response), this.#leadership);
+        this.#leadership !== null && isSameBallot(newestReportedBallot(response), this.#leadership);
       this.#duplicates = response.duplicates ?? 0;
-      this.progress.updateMetadata(response, claimOf(this.id, response), isFollowing);
+      this.progress.updateMetadata(response, extractClaim(this.id, response), isFollowing);
     }
     return change;
   }

@@ -5,7 +5,7 @@
 
 import { compareBallots } from '../ballot.ts';
 import type { Ack, HeartbeatResponse, LiveMaster, Prepare } from '../protocol.ts';
-import { ballotOf } from '../recovery/best-log.ts';
+import { newestReportedBallot } from '../recovery/best-log.ts';
 
 /** @param ownLength the length of the master's log */
 export function validateAck(ack: Ack, leadership: Prepare, ownLength: number): string | null {
@@ -37,7 +37,10 @@ export function validateHeartbeat(
  * soon will.
  */
 export function reportsNewerBallot(response: HeartbeatResponse, leadership: Prepare): boolean {
-  return response.logId === leadership.logId && compareBallots(ballotOf(response), leadership) > 0;
+  return (
+    response.logId === leadership.logId &&
+    compareBallots(newestReportedBallot(response), leadership) > 0
+  );
 }
 
 function validateLength(length: number, ownLength: number): string | null {

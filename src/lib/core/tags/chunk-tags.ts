@@ -3,7 +3,7 @@
  * message to the oldest. The index is extended when it is read, so an append only copies bytes. It
  * lives and dies with its chunk, so there is no dictionary of tags to trim or truncate.
  */
-import { type HashKey, halfSipHash } from '../log/half-sip-hash.ts';
+import { type HashKey, halfSipHash } from '../keys/half-sip-hash.ts';
 import { TAG_OVERHEAD_BYTES } from './tags.ts';
 
 /** A chunk in memory takes no more messages beyond these limits, which bound one step of a search. */

@@ -3,7 +3,7 @@
  * memory, in frames and on disk. A tag has no character that JSON escapes, so that string is also
  * its own JSON text.
  */
-import { type HashKey, halfSipHash } from '../log/half-sip-hash.ts';
+import { type HashKey, halfSipHash } from '../keys/half-sip-hash.ts';
 
 export const TAGS_MAX = 16;
 export const TAG_BYTES_MAX = 255;

@@ -8,7 +8,7 @@ import { ROLES } from '../../core/node-ports.ts';
 import { STATUSES } from '../../core/replication/failure-detector.ts';
 import type { SecondaryHealth } from '../../core/replication/secondary-health.ts';
 import { formatMetric, type Sample } from '../../wire/exposition.ts';
-import type { Scrubber } from '../scrubber.ts';
+import type { Scrubber } from '../disk/scrubber.ts';
 import { CONSUMER_METRIC_NAMES } from './consumer-metrics.ts';
 import { type LoopDelay, RESOLUTION_MS } from './loop-delay.ts';
 import type { MasterCounts } from './master-counts.ts';

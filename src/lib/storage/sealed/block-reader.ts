@@ -5,7 +5,7 @@
 import { crc32 } from 'node:zlib';
 import { DamagedError } from '../../core/log/cold-log.ts';
 import { type Directory, indexFile, segmentFile } from '../directory.ts';
-import { codeOf, readAll } from '../disk.ts';
+import { errorCode, readAll } from '../disk.ts';
 import { DecodedBlock } from './decode-block.ts';
 import { type PartExtent, readPart } from './index-file.ts';
 import { LruCache } from './lru-cache.ts';
@@ -54,7 +54,7 @@ export class BlockReader {
 
   /** Returns a block, and blocks the process if it is not cached. Throws a `DamagedError`. */
   load(segment: SealedSegment, block: number): DecodedBlock {
-    if (segment.damagedBlocks.has(block)) throw damageAt(segment, block);
+    if (segment.damagedBlocks.has(block)) throw buildDamagedError(segment, block);
     const id = segment.firstBlockId + block;
     if (this.#newest?.id === id) return this.#newest.block;
     const loaded = this.#blocks.get(id) ?? this.#decode(segment, block, this.#read(segment, block));
@@ -73,11 +73,11 @@ export class BlockReader {
       );
       if (isIntact(segment, block, raw)) return raw;
     } catch (error) {
-      if (TRANSIENT_ERRORS.includes(codeOf(error))) throw error;
-      reason = `cannot be read: ${codeOf(error)}`;
+      if (TRANSIENT_ERRORS.includes(errorCode(error))) throw error;
+      reason = `cannot be read: ${errorCode(error)}`;
     }
     this.#listener.onBlockDamaged(segment, block, reason);
-    throw damageAt(segment, block);
+    throw buildDamagedError(segment, block);
   }
 
   #decode(segment: SealedSegment, block: number, raw: Buffer): DecodedBlock {
@@ -196,7 +196,7 @@ function isIntact(segment: SealedSegment, block: number, raw: Buffer): boolean {
 }
 
 /** The error for a damaged block. It names the whole run of damaged blocks around it. */
-export function damageAt(segment: SealedSegment, block: number): DamagedError {
+export function buildDamagedError(segment: SealedSegment, block: number): DamagedError {
   let [first, last] = [block, block];
   while (segment.damagedBlocks.has(first - 1)) first -= 1;
   while (segment.damagedBlocks.has(last + 1)) last += 1;

@@ -2,10 +2,11 @@
  * Decodes a block of a sealed segment into a chunk and its keys. The caller has verified the
  * block's checksum, and its lines were validated when they were indexed, so this only finds fields.
  */
+
+import type { KeyVisitor } from '../../core/keys/idempotency.ts';
 import { type Chunk, sizeBefore } from '../../core/log/chunk.ts';
 import { ChunkTimes } from '../../core/log/chunk-times.ts';
 import type { ColdBlock } from '../../core/log/cold-log.ts';
-import type { KeyVisitor } from '../../core/log/idempotency.ts';
 import { ChunkTags } from '../../core/tags/chunk-tags.ts';
 import { CRC_SUFFIX_LENGTH } from '../record.ts';
 
@@ -47,10 +48,10 @@ export class DecodedBlock implements ColdBlock {
     for (let line = 0, end = 0; index < count; line = end + 1) {
       end = raw.indexOf(NEWLINE, line);
       if (end < 0) throw new RangeError(`the block ends before seq ${firstSeq + index}`);
-      if (raw[line + 2] === T && index > 0) time = integerAt(raw, line + '{"time":'.length);
+      if (raw[line + 2] === T && index > 0) time = readInteger(raw, line + '{"time":'.length);
       if (raw[line + 2] !== S || raw[line + 3] !== E) continue;
       // The block may begin with entries that were trimmed before it was indexed.
-      if (index === 0 && integerAt(raw, line + '{"seq":'.length) < firstSeq) continue;
+      if (index === 0 && readInteger(raw, line + '{"seq":'.length) < firstSeq) continue;
       let at = digitsEnd(raw, digitsEnd(raw, line + '{"seq":'.length) + ',"epoch":'.length);
       if (raw[at + 2] === K) {
         at += ',"key":"'.length;
@@ -150,7 +151,7 @@ function digitsEnd(bytes: Uint8Array, start: number): number {
   return end;
 }
 
-function integerAt(bytes: Uint8Array, start: number): number {
+function readInteger(bytes: Uint8Array, start: number): number {
   let value = 0;
   for (let at = start, end = digitsEnd(bytes, start); at < end; at += 1)
     value = 10 * value + ((bytes[at] as number) - ZERO);

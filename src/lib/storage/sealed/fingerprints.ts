@@ -33,7 +33,7 @@ export class Fingerprints {
     const found: number[] = [];
     const slots = this.#shards[shard];
     if (slots === undefined) return found;
-    for (let at = slotOf(slots, hash); slots[at + 1] !== 0; at = (at + 2) % slots.length) {
+    for (let at = homeSlot(slots, hash); slots[at + 1] !== 0; at = (at + 2) % slots.length) {
       if (slots[at] === hash) found.push(slots[at + 1] as number);
     }
     return found;
@@ -60,12 +60,12 @@ export class Fingerprints {
 }
 
 /** Scales the hash instead of taking a remainder, so that a rehash writes sequentially. */
-function slotOf(slots: Uint32Array, hash: number): number {
+function homeSlot(slots: Uint32Array, hash: number): number {
   return 2 * Math.floor((hash / 2 ** 32) * (slots.length / 2));
 }
 
 function insert(slots: Uint32Array, hash: number, blockId: number): void {
-  let at = slotOf(slots, hash);
+  let at = homeSlot(slots, hash);
   while (slots[at + 1] !== 0) at = (at + 2) % slots.length;
   slots[at] = hash;
   slots[at + 1] = blockId;

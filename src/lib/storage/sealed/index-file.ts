@@ -42,7 +42,7 @@ export function writeIndex(
   segment: SegmentName,
   { head, parts }: SegmentIndex,
 ): PartExtents | null {
-  const tail = tailOf(directory, segment, head.size);
+  const tail = readSegmentTail(directory, segment, head.size);
   if (tail === null) return null;
   const name = indexFile(segment);
   const listed = Object.entries(parts).map(([part, bytes]) => {
@@ -52,7 +52,7 @@ export function writeIndex(
   const line = Buffer.from(`${INDEX_FORMAT} ${json.length} ${crc32(json)}\n`);
   const file = directory.createFile(name, Buffer.concat([line, json, ...Object.values(parts)]));
   file?.close();
-  return file && extentsOf(listed, line.length + json.length);
+  return file && computeExtents(listed, line.length + json.length);
 }
 
 /** Reads the index of a segment. Returns null if it is missing, damaged or of another format. */
@@ -69,11 +69,16 @@ export function readIndex(directory: Directory, segment: SegmentName): StoredInd
     const headEnd = line.length + headExtent.length;
     const isWhole = size === listed.reduce((end, [, bytes]) => end + bytes, headEnd);
     if (!isWhole || name !== indexFile(segment)) return null;
-    const extents = extentsOf(listed, headEnd);
+    const extents = computeExtents(listed, headEnd);
     const parts: Parts = {};
     for (const part of ['blocks', 'key-hashes'] as const)
       parts[part] = readVerified(disk, fd, extents[part] as PartExtent);
-    return { head, parts, extents, isCurrent: tailOf(directory, segment, head.size) === tail };
+    return {
+      head,
+      parts,
+      extents,
+      isCurrent: readSegmentTail(directory, segment, head.size) === tail,
+    };
   });
 }
 
@@ -86,7 +91,7 @@ export function readPart(
   return withFile(directory, indexFile(segment), (fd) => readVerified(directory.disk, fd, extent));
 }
 
-function extentsOf(listed: StoredHead['parts'], firstOffset: number): PartExtents {
+function computeExtents(listed: StoredHead['parts'], firstOffset: number): PartExtents {
   const extents: PartExtents = {};
   let offset = firstOffset;
   for (const [name, length, crc] of listed) {
@@ -103,7 +108,7 @@ function readVerified(disk: Disk, fd: number, { offset, length, crc }: PartExten
 }
 
 /** The last bytes of a segment; null unless it can be read and has this size. */
-function tailOf(directory: Directory, segment: SegmentName, size: number): string | null {
+function readSegmentTail(directory: Directory, segment: SegmentName, size: number): string | null {
   const { disk } = directory;
   return withFile(directory, segmentFile(segment), (fd) => {
     if (disk.fstatSync(fd).size !== size) return null;

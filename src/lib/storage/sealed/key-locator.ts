@@ -2,21 +2,21 @@
  * Finds the blocks of sealed segments that may have an idempotency key. A new key almost never has
  * a candidate, so an append reads nothing from disk.
  */
-import { type HashKey, halfSipHash } from '../../core/log/half-sip-hash.ts';
-import { KEY_LENGTH_MAX } from '../../core/log/idempotency.ts';
+import { type HashKey, halfSipHash } from '../../core/keys/half-sip-hash.ts';
+import { KEY_LENGTH_MAX } from '../../core/keys/idempotency.ts';
 import type { BlockReader } from './block-reader.ts';
 import { Fingerprints } from './fingerprints.ts';
 import {
   BLOCK_BITS,
-  counterOf,
+  computeShard,
   HASH_ROW,
+  keyPrefixLength,
   NO_COUNTER,
-  prefixLengthOf,
+  parseCounter,
   RANGE_ROW,
-  shardOf,
 } from './key-parts.ts';
 import { firstWhere, type SealedSegment } from './sealed-segment.ts';
-import { wordsOf } from './typed-bytes.ts';
+import { asWords } from './typed-bytes.ts';
 
 export type Candidate = readonly [segment: SealedSegment, block: number];
 
@@ -51,7 +51,7 @@ export class KeyLocator {
       known.ranges.push([segment, range]);
       this.#byPrefix.set(prefix, known);
     }
-    const rows = wordsOf(hashPart);
+    const rows = asWords(hashPart);
     if (rows.length > 0) this.#hashed.push(segment);
     for (let at = 0; at < rows.length; at += HASH_ROW) {
       const place = rows[at + 1] as number;
@@ -84,7 +84,7 @@ export class KeyLocator {
     for (let i = 0; i < length; i += 1) this.#bytes[i] = key.charCodeAt(i);
     this.#findInRanges(key, found);
     if (this.#fingerprints.isEmpty) return found;
-    const shard = shardOf(this.#bytes, 0, length, this.#hashKey);
+    const shard = computeShard(this.#bytes, 0, length, this.#hashKey);
     const hash = halfSipHash(this.#bytes, 0, length, this.#hashKey);
     const hashed = this.#hashed;
     for (const id of this.#fingerprints.find(shard, hash)) {
@@ -99,9 +99,9 @@ export class KeyLocator {
   }
 
   #findInRanges(key: string, found: Candidate[]): void {
-    const counter = counterOf(this.#bytes, 0, key.length);
+    const counter = parseCounter(this.#bytes, 0, key.length);
     if (counter === NO_COUNTER) return;
-    const known = this.#byPrefix.get(key.slice(0, prefixLengthOf(key.length)));
+    const known = this.#byPrefix.get(key.slice(0, keyPrefixLength(key.length)));
     if (known === undefined || counter > known.greatest) return;
     for (const [segment, range] of known.ranges) {
       const [, least = 0, greatest = 0] = segment.head.keyRanges[range] ?? [];
@@ -114,7 +114,7 @@ export class KeyLocator {
   #blocksInRange(segment: SealedSegment, range: number, counter: number): number[] {
     const part = this.#reader.part(segment, 'key-ranges');
     if (part === null) return Array.from({ length: segment.blocks }, (_, block) => block);
-    const rows = wordsOf(part);
+    const rows = asWords(part);
     const first = firstWhere(
       rows.length / RANGE_ROW,
       (row) => (rows[row * RANGE_ROW] as number) >= range,

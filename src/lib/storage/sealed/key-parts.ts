@@ -3,8 +3,8 @@
  * and a counter, so a range of counters per prefix describes them. Any other key is reduced to a
  * fingerprint of 44 bits. Both only name candidate blocks.
  */
-import { type HashKey, halfSipHash } from '../../core/log/half-sip-hash.ts';
-import type { KeyVisitor } from '../../core/log/idempotency.ts';
+import { type HashKey, halfSipHash } from '../../core/keys/half-sip-hash.ts';
+import type { KeyVisitor } from '../../core/keys/idempotency.ts';
 
 /** The least and the greatest counter of the keys with this prefix. */
 export type KeyRange = readonly [prefix: string, least: number, greatest: number];
@@ -29,18 +29,18 @@ export const NO_COUNTER = -1;
 /** A UUID ends with 8 hex digits. The keys of 6d1e352 have 12 characters, then a counter in base 36. */
 const [UUID_LENGTH, UUID_PREFIX, SHORT_PREFIX, SHORT_LENGTH_MAX] = [36, 28, 12, 18];
 
-export function prefixLengthOf(keyLength: number): number {
+export function keyPrefixLength(keyLength: number): number {
   return keyLength === UUID_LENGTH ? UUID_PREFIX : SHORT_PREFIX;
 }
 
 /** The counter of the key at `start..end - 1`, below 2^32, or `NO_COUNTER`. */
-export function counterOf(bytes: Uint8Array, start: number, end: number): number {
+export function parseCounter(bytes: Uint8Array, start: number, end: number): number {
   const length = end - start;
   const isUuid = length === UUID_LENGTH;
   if (!isUuid && (length <= SHORT_PREFIX || length > SHORT_LENGTH_MAX)) return NO_COUNTER;
   const base = isUuid ? 16 : 36;
   let counter = 0;
-  for (let at = start + prefixLengthOf(length); at < end; at += 1) {
+  for (let at = start + keyPrefixLength(length); at < end; at += 1) {
     const byte = bytes[at] as number;
     const digit = byte >= 0x61 ? byte - 0x57 : byte <= 0x39 ? byte - 0x30 : base;
     if (digit < 0 || digit >= base) return NO_COUNTER;
@@ -50,7 +50,12 @@ export function counterOf(bytes: Uint8Array, start: number, end: number): number
 }
 
 /** The upper 12 bits of a key's fingerprint. The lower 32 bits are its `halfSipHash`. */
-export function shardOf(bytes: Uint8Array, start: number, end: number, hashKey: HashKey): number {
+export function computeShard(
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+  hashKey: HashKey,
+): number {
   return halfSipHash(bytes, start, end, [~hashKey[0], hashKey[1]]) % SHARDS;
 }
 
@@ -93,7 +98,7 @@ export function buildKeyParts(
     inBlocks((block, bytes, start, end) => {
       const group = groupOfKey[index++];
       if (group && isDense(group)) return;
-      const shard = shardOf(bytes, start, end, hashKey);
+      const shard = computeShard(bytes, start, end, hashKey);
       hashRows.push(halfSipHash(bytes, start, end, hashKey), (shard << BLOCK_BITS) | block);
     });
   }
@@ -127,9 +132,9 @@ class Groups {
 
   /** Adds a key to its group, and returns that; null if the key needs a fingerprint. */
   add(block: number, bytes: Uint8Array, start: number, end: number): Group | null {
-    const counter = counterOf(bytes, start, end);
+    const counter = parseCounter(bytes, start, end);
     if (counter === NO_COUNTER) return null;
-    const group = this.#groupOf(bytes, start, prefixLengthOf(end - start));
+    const group = this.#groupOf(bytes, start, keyPrefixLength(end - start));
     if (group === null) return null;
     const { rows } = group;
     const row = rows.length - 3;

@@ -2,7 +2,7 @@
  * Verifies and repairs sealed segments. The caller decides when, and fetches the lost entries from
  * other nodes.
  */
-import type { EntryKeys } from '../../core/log/idempotency.ts';
+import type { EntryKeys } from '../../core/keys/idempotency.ts';
 import { sliceMessages, type TimeRun } from '../../core/log/messages.ts';
 import { type Directory, REPAIR_NAME, segmentFile, syncDirectory } from '../directory.ts';
 import type { DecodedBlock } from './decode-block.ts';
@@ -104,13 +104,13 @@ export class Repairer {
     fetched: ReadonlyMap<number, readonly Entries[]>,
   ): Generator<Entries> {
     for (let block = segment.blockAt(start); block < segment.blocks; block += 1) {
-      yield* fetched.get(block) ?? [entriesIn(this.log.reader.load(segment, block), start)];
+      yield* fetched.get(block) ?? [sliceEntries(this.log.reader.load(segment, block), start)];
     }
   }
 }
 
 /** The entries of a block from `start` on. */
-function entriesIn(block: DecodedBlock, start: number): Entries {
+function sliceEntries(block: DecodedBlock, start: number): Entries {
   const { chunk } = block;
   const from = Math.max(start, chunk.firstSeq);
   const keys: EntryKeys[number][] = [];

@@ -5,9 +5,9 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { NO_BALLOT } from '../../core/ballot.ts';
-import type { EntryKeys } from '../../core/log/idempotency.ts';
+import type { EntryKeys } from '../../core/keys/idempotency.ts';
+import { createLogKeys, type LogKeys } from '../../core/keys/log-keys.ts';
 import { Log } from '../../core/log/log.ts';
-import { keysOf, type LogKeys } from '../../core/log/log-keys.ts';
 import { type PackedMessages, packMessages, sliceMessages } from '../../core/log/messages.ts';
 import type { LogFile } from '../log-file.ts';
 import { RecordBuffer } from '../record-buffer.ts';
@@ -75,7 +75,7 @@ class SegmentWriter {
     this.#file = file;
     this.#segment = segment;
     this.log = new Log(null, segment.head.hashKey);
-    this.keys = keysOf(this.log, segment.head.hashKey);
+    this.keys = createLogKeys(this.log, segment.head.hashKey);
     this.log.restart({ start: segment.name.firstSeq, epochs: [], trimmedTime });
     this.#buffer.time = 0;
   }

@@ -3,15 +3,15 @@
  * block tables in memory, so most questions about a range load at most the blocks at its two ends.
  */
 import { randomInt } from 'node:crypto';
-import { newestIn } from '../../core/log/chunk.ts';
+import type { HashKey } from '../../core/keys/half-sip-hash.ts';
+import { newestTimestamp } from '../../core/log/chunk.ts';
 import type { TagSpan } from '../../core/log/cold-log.ts';
 import { type ColdLog, type DamagedError, unlessDamaged } from '../../core/log/cold-log.ts';
-import type { HashKey } from '../../core/log/half-sip-hash.ts';
 import type { LogEvent } from '../../core/rejection.ts';
 import type { TagFilter } from '../../core/tags/tags.ts';
 import { type Directory, indexFile, segmentFile } from '../directory.ts';
 import type { Segment } from '../segments.ts';
-import { BlockReader, type DamageListener, damageAt } from './block-reader.ts';
+import { BlockReader, buildDamagedError, type DamageListener } from './block-reader.ts';
 import type { DecodedBlock } from './decode-block.ts';
 import { KeyLocator } from './key-locator.ts';
 import { firstWhere, SealedSegment } from './sealed-segment.ts';
@@ -248,7 +248,7 @@ export class SealedLog implements ColdLog, DamageListener {
     if (seq === segment.lastSeqOf(block)) return segment.timeAfter(block);
     const read = () => {
       const { chunk } = this.reader.load(segment, block);
-      return newestIn(chunk, seq - chunk.firstSeq + 1);
+      return newestTimestamp(chunk, seq - chunk.firstSeq + 1);
     };
     return unlessDamaged(read, () => segment.timeAfter(block));
   }
@@ -335,7 +335,7 @@ export class SealedLog implements ColdLog, DamageListener {
     segment.textBytes = segment.at(block, COLUMN.textBefore) + chunk.bytes.length;
     segment.tagBytes =
       segment.at(block, COLUMN.tagsBefore) + (chunk.tags?.sizeBefore(chunk.count) ?? 0);
-    segment.newestTime = newestIn(chunk, chunk.count);
+    segment.newestTime = newestTimestamp(chunk, chunk.count);
   }
 
   onIndexDamaged(segment: SealedSegment): void {
@@ -373,7 +373,7 @@ export class SealedLog implements ColdLog, DamageListener {
       [...segment.damagedBlocks]
         .filter((block) => !segment.damagedBlocks.has(block - 1))
         .sort((a, b) => a - b)
-        .map((block) => damageAt(segment, block)),
+        .map((block) => buildDamagedError(segment, block)),
     );
   }
 }

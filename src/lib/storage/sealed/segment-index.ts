@@ -3,13 +3,13 @@
  * reading it. An index is derived data. It is built from the entries while they are still in
  * memory, and rebuilt from the segment if its file is lost.
  */
-import type { HashKey } from '../../core/log/half-sip-hash.ts';
+import type { HashKey } from '../../core/keys/half-sip-hash.ts';
+import type { LogKeys } from '../../core/keys/log-keys.ts';
 import type { Log } from '../../core/log/log.ts';
-import type { LogKeys } from '../../core/log/log-keys.ts';
 import { buildKeyParts, type KeyRange } from './key-parts.ts';
 import type { PlacedRecord, SegmentLayout } from './segment-layout.ts';
 import { buildTagParts } from './tag-parts.ts';
-import { bytesOf } from './typed-bytes.ts';
+import { asBytes } from './typed-bytes.ts';
 
 export interface IndexHead {
   /** The size of the segment's file. */
@@ -111,9 +111,9 @@ export function buildIndex(
     records: withFewerAges(layout.records, log.start),
   };
   const parts = {
-    blocks: bytesOf(Float64Array.from(rows)),
-    'key-hashes': bytesOf(hashRows),
-    'key-ranges': bytesOf(rangeRows),
+    blocks: asBytes(Float64Array.from(rows)),
+    'key-hashes': asBytes(hashRows),
+    'key-ranges': asBytes(rangeRows),
     ...buildTagParts(log, firstSeqs),
   };
   return { head, parts };

@@ -1,12 +1,12 @@
 /** Finds the blocks of a sealed segment that may match a filter. */
 
+import type { HashKey } from '../../core/keys/half-sip-hash.ts';
 import type { TagSpan } from '../../core/log/cold-log.ts';
-import type { HashKey } from '../../core/log/half-sip-hash.ts';
 import { placesMatching, type TagFilter } from '../../core/tags/tags.ts';
 import type { BlockReader } from './block-reader.ts';
 import { firstWhere, type SealedSegment } from './sealed-segment.ts';
 import { COLUMN } from './segment-index.ts';
-import { blocksIn, bucketExtentOf } from './tag-parts.ts';
+import { findBlocks, findBucketExtent } from './tag-parts.ts';
 
 export class TagLocator {
   readonly #reader: BlockReader;
@@ -40,10 +40,10 @@ export class TagLocator {
     const filterPart = this.#reader.part(segment, 'tag-filter');
     if (filterPart === null) return all();
     return placesMatching(filter.hashes(this.#hashKey), (hash) => {
-      const extent = bucketExtentOf(filterPart, hash);
+      const extent = findBucketExtent(filterPart, hash);
       if (extent === null) return [];
       const bucket = this.#reader.slice(segment, 'tags', extent);
-      return bucket === null ? all() : blocksIn(bucket, hash);
+      return bucket === null ? all() : findBlocks(bucket, hash);
     });
   }
 }

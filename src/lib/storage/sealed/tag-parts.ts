@@ -6,21 +6,21 @@
  */
 import { crc32 } from 'node:zlib';
 import type { Log } from '../../core/log/log.ts';
-import { bytesOf, wordsOf } from './typed-bytes.ts';
+import { asBytes, asWords } from './typed-bytes.ts';
 
 const BUCKETS = 256;
 const ROW_BYTES = 8;
 /** With three bits per tag in one word, about 3 % of absent tags pass. */
 const TAGS_PER_WORD = 3;
 
-const bucketOf = (hash: number) => hash >>> 24;
+const bucketIndex = (hash: number) => hash >>> 24;
 
 /** The word of the Bloom filter for a hash, as an index of the part. */
-function wordOf(hash: number, partWords: number): number {
+function bloomWordIndex(hash: number, partWords: number): number {
   return 2 * BUCKETS + (hash % (partWords - 2 * BUCKETS));
 }
 
-function bitsOf(hash: number): number {
+function bloomBits(hash: number): number {
   const mixed = Math.imul(hash, 0x9e3779b1);
   return (1 << (mixed >>> 27)) | (1 << (mixed >>> 22)) | (1 << (mixed >>> 17));
 }
@@ -38,7 +38,7 @@ export function buildTagParts(log: Log, firstSeqs: readonly number[]) {
         seen.clear();
       }
       // Signed, the hash is a small integer for V8.
-      if (seen.size < seen.add(hash | 0).size) buckets[bucketOf(hash)]?.push(hash | 0, block);
+      if (seen.size < seen.add(hash | 0).size) buckets[bucketIndex(hash)]?.push(hash | 0, block);
     });
     seq = firstSeq + count;
   }
@@ -49,32 +49,32 @@ export function buildTagParts(log: Log, firstSeqs: readonly number[]) {
   let end = 0;
   for (const [bucket, words] of buckets.entries()) {
     rows.set(words, end);
-    filter[2 * bucket + 1] = crc32(bytesOf(rows.subarray(end, end + words.length)));
+    filter[2 * bucket + 1] = crc32(asBytes(rows.subarray(end, end + words.length)));
     end += words.length;
     filter[2 * bucket] = end / 2;
   }
   for (let at = 0; at < rows.length; at += 2) {
     const hash = rows[at] as number;
-    const word = wordOf(hash, filter.length);
-    filter[word] = (filter[word] as number) | bitsOf(hash);
+    const word = bloomWordIndex(hash, filter.length);
+    filter[word] = (filter[word] as number) | bloomBits(hash);
   }
-  return { tags: bytesOf(rows), 'tag-filter': bytesOf(filter) };
+  return { tags: asBytes(rows), 'tag-filter': asBytes(filter) };
 }
 
 /** Where the rows for a hash are within the part `tags`; null if the segment has no such tag. */
-export function bucketExtentOf(filterPart: Uint8Array, hash: number) {
-  const filter = wordsOf(filterPart);
-  const bits = bitsOf(hash);
-  if (((filter[wordOf(hash, filter.length)] as number) & bits) !== bits) return null;
-  const at = 2 * bucketOf(hash);
+export function findBucketExtent(filterPart: Uint8Array, hash: number) {
+  const filter = asWords(filterPart);
+  const bits = bloomBits(hash);
+  if (((filter[bloomWordIndex(hash, filter.length)] as number) & bits) !== bits) return null;
+  const at = 2 * bucketIndex(hash);
   const [start, end] = [filter[at - 2] ?? 0, filter[at] as number];
   const crc = filter[at + 1] as number;
   return { offset: start * ROW_BYTES, length: (end - start) * ROW_BYTES, crc };
 }
 
 /** The blocks that a bucket lists for a hash, ascending. */
-export function blocksIn(bucket: Uint8Array, hash: number): number[] {
-  const rows = wordsOf(bucket);
+export function findBlocks(bucket: Uint8Array, hash: number): number[] {
+  const rows = asWords(bucket);
   const blocks: number[] = [];
   for (let at = 0; at < rows.length; at += 2) {
     if (rows[at] === hash) blocks.push(rows[at + 1] as number);

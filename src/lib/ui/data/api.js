@@ -118,7 +118,7 @@ export async function callApi(path, options = {}) {
 }
 
 /** Yields the lines of a response body, one array per chunk. @param {Response} response */
-export async function* linesOf({ body }) {
+export async function* readLines({ body }) {
   // Safari cannot iterate over a stream.
   const reader = body?.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';

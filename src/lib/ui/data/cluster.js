@@ -1,7 +1,7 @@
 /** The last known health of the cluster, and the per-node message states derived from it. */
 
 /** @import { Health, HealthBody, SecondaryHealth, WriteConcern } from './responses.d.ts' */
-import { browserUrlOf, isMember, servingUrl } from './setup.js';
+import { isMember, servingUrl, toBrowserUrl } from './setup.js';
 
 /**
  * The state of a message on one node. `uncommitted`: visible but not yet committed. `stale`: visible
@@ -95,7 +95,7 @@ export function withDefaults(body) {
 }
 
 /** All nodes that the master replicates to. @param {Health} now */
-export function peersOf({ secondaries, readers }) {
+export function listPeers({ secondaries, readers }) {
   return [...secondaries, ...readers];
 }
 
@@ -105,7 +105,7 @@ export function peersOf({ secondaries, readers }) {
  */
 export function applyHealth(body, from = '') {
   const next = withDefaults(body);
-  const known = health === null ? [] : peersOf(health);
+  const known = health === null ? [] : listPeers(health);
   // A different master has different secondaries, and the recorded buffer positions no longer
   // apply.
   if (next.role !== health?.role || next.nodeId !== health.nodeId) bufferedEnds.clear();
@@ -117,7 +117,7 @@ export function applyHealth(body, from = '') {
   lastLogId = next.logId ?? lastLogId;
   if (body.quorum !== undefined || next.members.length > 0) knownQuorum = next.quorum;
   else if (knownQuorum !== null) next.quorum = { ...knownQuorum, available: 0 };
-  for (const secondary of peersOf(next)) {
+  for (const secondary of listPeers(next)) {
     const before = known.find(({ id }) => id === secondary.id);
     if (before !== undefined && before.held === secondary.held) continue;
     bufferedEnds.set(secondary.id, secondary.length + (secondary.held ?? 0));
@@ -134,7 +134,7 @@ export function applyHealth(body, from = '') {
 /** @param {Health} current @param {string} from */
 function updateKnownNodes(current, from) {
   const { nodeId, members, role } = current;
-  const peers = peersOf(current);
+  const peers = listPeers(current);
   const reported = new Set([nodeId, ...members.map(({ id }) => id), ...peers.map(({ id }) => id)]);
   // Only the master reports every node.
   if (role === 'master')
@@ -146,7 +146,7 @@ function updateKnownNodes(current, from) {
       lastSeenAt: null,
       isDown: false,
       ...knownNodes.get(id),
-      url: browserUrlOf(url),
+      url: toBrowserUrl(url),
     });
   }
   const url = knownNodes.get(nodeId)?.url || from;
@@ -162,13 +162,13 @@ function updateKnownNodes(current, from) {
   });
   for (const peer of peers) {
     const isDown = peer.status === 'Unhealthy';
-    const address = /^https?:/.test(peer.url) ? browserUrlOf(peer.url) : '';
+    const address = /^https?:/.test(peer.url) ? toBrowserUrl(peer.url) : '';
     const before = knownNodes.get(peer.id);
     // A master has no data on a node that has never responded to it, so keep the last snapshot.
     // A new master also reports length 0 until the first ack, even for a node that has lost nothing.
     const isBeforeAck = peer.length === 0 && peer.complete && (before?.progress.visible ?? 0) > 0;
     const isKnown = (peer.lastSeenMsAgo !== null && !isBeforeAck) || !before;
-    const last = isKnown ? { progress: progressOf(peer), lastSeenAt: lastSeenTime(peer) } : before;
+    const last = isKnown ? { progress: toProgress(peer), lastSeenAt: lastSeenTime(peer) } : before;
     knownNodes.set(peer.id, { ...last, url: address, isDown });
   }
 }
@@ -212,7 +212,7 @@ function trackMaster({ role, nodeId, master, length, epoch }) {
 export function nodeViews() {
   if (health === null) return [];
   const { nodeId, role, members, master, readers } = health;
-  const peers = new Map(peersOf(health).map((peer) => [peer.id, peer]));
+  const peers = new Map(listPeers(health).map((peer) => [peer.id, peer]));
   const ids = new Set([...members.map(({ id }) => id), ...knownNodes.keys()]);
   return [...ids].map((id) => {
     const {
@@ -303,7 +303,7 @@ export function localProgress({ length, held = 0 }) {
 }
 
 /** @param {SecondaryHealth} secondary @returns {Progress} */
-export function progressOf(secondary) {
+export function toProgress(secondary) {
   const { id, length, sent } = secondary;
   const isReordering = reorderingNodes.has(id) && sent > length;
   // All later messages wait for the first missing one.
@@ -340,7 +340,7 @@ function lastSeenTime({ status, lastSeenMsAgo }) {
  * The state of a message on a node.
  * @param {Progress} progress @param {number} seq @param {boolean} isUnreachable @returns {MessageState}
  */
-export function stateAt(progress, seq, isUnreachable) {
+export function messageState(progress, seq, isUnreachable) {
   if (progress.isLowerBound && seq > progress.visible) return 'unknown';
   if (isUnreachable) return seq <= progress.visible ? 'stale' : 'absent';
   if (seq <= progress.visible)

@@ -5,7 +5,7 @@
  * broadcasts an update.
  */
 
-import { linesOf, setStreamUrl } from './api.js';
+import { readLines, setStreamUrl } from './api.js';
 import { applyHealth, markAlive, markDisconnected } from './cluster.js';
 import { endpointUrl, findEndpoint, setEndpoint } from './endpoint.js';
 import { acceptReport, forgetResponder } from './identity.js';
@@ -113,7 +113,7 @@ async function readHealth(cancelled) {
       applyHealth(body, url);
       return true;
     }
-    for await (const lines of linesOf(response)) {
+    for await (const lines of readLines(response)) {
       clearTimeout(timer);
       timer = setTimeout(abort, IDLE_TIMEOUT_MS);
       // Only the last event of a chunk is current.

@@ -6,7 +6,7 @@
  */
 
 /** @import { HealthBody } from './responses.d.ts' */
-import { browserUrlOf, masterUrl, needsToken, servingUrl } from './setup.js';
+import { masterUrl, needsToken, servingUrl, toBrowserUrl } from './setup.js';
 
 /** The id of a secondary without a `NODE_ID`. Its master may list it under any name. */
 const DEFAULT_NODE_ID = /^secondary-\d+$/;
@@ -97,7 +97,7 @@ export function acceptReport(body, url) {
   reportedIds.set(url, nodeId);
   for (const node of [...members, ...secondaries, ...readers]) {
     clusterNodeIds.add(node.id);
-    if (/^https?:/.test(node.url)) listedIds.set(browserUrlOf(node.url), node.id);
+    if (/^https?:/.test(node.url)) listedIds.set(toBrowserUrl(node.url), node.id);
   }
   return true;
 }

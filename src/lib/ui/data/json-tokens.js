@@ -26,14 +26,14 @@ export function isJsonContainer(text) {
 /** @param {string} json must be valid @returns {Generator<JsonToken>} */
 export function* jsonTokens(json) {
   for (let at = 0; at < json.length; ) {
-    const token = json[at] === '"' ? stringTokenAt(json, at) : unquotedTokenAt(json, at);
+    const token = json[at] === '"' ? readStringToken(json, at) : readUnquotedToken(json, at);
     at += token.text.length;
     yield token;
   }
 }
 
 /** @param {string} json @param {number} at @returns {JsonToken} */
-function stringTokenAt(json, at) {
+function readStringToken(json, at) {
   // A regular expression could overflow its stack on a long string.
   let end = at + 1;
   while (end < json.length && json[end] !== '"') end += json[end] === '\\' ? 2 : 1;
@@ -42,7 +42,7 @@ function stringTokenAt(json, at) {
 }
 
 /** @param {string} json @param {number} at @returns {JsonToken} */
-function unquotedTokenAt(json, at) {
+function readUnquotedToken(json, at) {
   UNQUOTED_TOKEN.lastIndex = at;
   const [text, space, literal, digits] = /** @type {RegExpExecArray} */ (UNQUOTED_TOKEN.exec(json));
   if (space) return { kind: 'space', text };

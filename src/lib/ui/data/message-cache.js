@@ -1,7 +1,7 @@
 /** Loads and caches the messages in view, and searches the log. */
 
 /** @import { JsonToken } from './json-tokens.js' */
-import { callApi, isAuthorized, linesOf } from './api.js';
+import { callApi, isAuthorized, readLines } from './api.js';
 import { health, isConnected, logStart } from './cluster.js';
 import { isJsonContainer, jsonTokens, sliceTokens } from './json-tokens.js';
 
@@ -88,7 +88,7 @@ export async function loadMessages(from, to) {
   // Without a timeout, the stream would wait forever for messages that were truncated meanwhile.
   const options = { accept: 'text/event-stream', signal: AbortSignal.timeout(LOAD_TIMEOUT_MS) };
   const keep = (/** @type {CachedMessage} */ message) => {
-    messageCache.set(message.seq, excerptOf(message, 0));
+    messageCache.set(message.seq, cutExcerpt(message, 0));
     if (message.version !== cacheVersion) return;
     for (const listener of loadListeners) listener(message.text);
   };
@@ -104,7 +104,7 @@ export async function loadMessages(from, to) {
  * @template {Excerpt} Message @param {Message} message @param {number} first its offset
  * @returns {Message}
  */
-export function excerptOf(message, first) {
+export function cutExcerpt(message, first) {
   const end = first + EXCERPT_LENGTH;
   const text = (first > 0 ? '…' : '') + message.text.slice(first, end);
   if (!isJsonContainer(message.text)) return { ...message, text };
@@ -127,7 +127,7 @@ export async function eachMessage(query, onMessage, options = {}) {
   });
   /** @type {EpochInfo | null} */
   let last = null;
-  for await (const lines of linesOf(response)) {
+  for await (const lines of readLines(response)) {
     for (const line of lines) {
       const [, epoch, firstSeq] = EVENT_ID.exec(line) ?? [];
       if (epoch !== undefined) last = { epoch: Number(epoch), firstSeq: Number(firstSeq) };
@@ -171,7 +171,7 @@ export async function searchLog(term, signal, onProgress) {
       const at = message.text.search(pattern);
       // Keep as much text before the match as fits in a row.
       const first = at + term.length > EXCERPT_LENGTH / 4 ? Math.max(0, at - 20) : 0;
-      if (at >= 0) found.push(excerptOf(message, first));
+      if (at >= 0) found.push(cutExcerpt(message, first));
       // A range of large messages takes a long time.
       if (performance.now() - reportedAt < SEARCH_PROGRESS_MS) return;
       reportedAt = performance.now();

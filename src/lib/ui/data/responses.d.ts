@@ -1,7 +1,7 @@
 /** Types of the responses that the web UI receives from nodes. */
 
-export type SecondaryHealth = import('../../client/health.ts').SecondaryOfMaster;
-export type MasterHealth = import('../../client/health.ts').MasterHealth;
+export type SecondaryHealth = import('../../client/admin/health.ts').SecondaryOfMaster;
+export type MasterHealth = import('../../client/admin/health.ts').MasterHealth;
 
 /** A voting member of a cluster with elections. */
 export interface Member {

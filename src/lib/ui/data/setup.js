@@ -26,7 +26,7 @@ export const { defaultW = 'all', startedBy = 'other' } = setup;
  * The master's URL in this browser; empty if it is not configured, or if the serving node is the
  * master.
  */
-export const masterUrl = setup.masterUrl ? browserUrlOf(setup.masterUrl).replace(/\/$/, '') : '';
+export const masterUrl = setup.masterUrl ? toBrowserUrl(setup.masterUrl).replace(/\/$/, '') : '';
 
 /**
  * Maps a node's cluster-internal URL to one that this browser can reach. If the web UI is open on
@@ -34,7 +34,7 @@ export const masterUrl = setup.masterUrl ? browserUrlOf(setup.masterUrl).replace
  * assumed to be published with the same offset as the serving node's port.
  * @param {string} url
  */
-export function browserUrlOf(url) {
+export function toBrowserUrl(url) {
   const other = new URL(url);
   const isContainer = LOOPBACK.test(location.hostname) && !LOOPBACK.test(other.hostname);
   const portOffset = Number(other.port || 80) - servingPort;

@@ -7,7 +7,7 @@
 /** @import { CachedMessage } from './message-cache.js' */
 import { ResponseError } from './api.js';
 import { health, logStart } from './cluster.js';
-import { cacheVersion, eachMessage, excerptOf } from './message-cache.js';
+import { cacheVersion, cutExcerpt, eachMessage } from './message-cache.js';
 
 /** The number of matches that a new filter shows. */
 const FIRST_MATCHES = 500;
@@ -120,7 +120,7 @@ export class FilteredLog {
     const signal = AbortSignal.any([this.#abort.signal, AbortSignal.timeout(MATCHES_TIMEOUT_MS)]);
     const headers = await eachMessage(
       `${filterQuery(this.alternatives)}&${range}`,
-      (message) => found.push(excerptOf(message, 0)),
+      (message) => found.push(cutExcerpt(message, 0)),
       { signal },
     );
     return { found, scannedTo: Number.parseInt(headers.get('log-position') ?? '0', 10) };

@@ -33,7 +33,7 @@ function svg(name, attributes, text = '') {
 /** The ranges of both axes. @typedef {{nowMs: number, spanMs: number, top: number}} Scale */
 
 /** @param {Line[]} lines @returns {Scale} */
-function scaleOf(lines) {
+function computeScale(lines) {
   const nowMs = performance.now();
   // The time axis starts at one minute, so that the first samples are not squeezed into dots.
   const spanMs = Math.min(WINDOW_MS, Math.max(60_000, nowMs - (samples[0]?.atMs ?? nowMs)));
@@ -45,20 +45,20 @@ function scaleOf(lines) {
 }
 
 /** @param {Scale} scale @param {number} atMs */
-function xOf({ nowMs, spanMs }, atMs) {
+function toX({ nowMs, spanMs }, atMs) {
   return PLOT.right - ((PLOT.right - PLOT.left) * (nowMs - atMs)) / spanMs;
 }
 
 /** @param {Scale} scale @param {number} value */
-function yOf({ top }, value) {
+function toY({ top }, value) {
   return PLOT.bottom - ((PLOT.bottom - PLOT.top) * value) / top;
 }
 
 /** The grid lines and the labelled ticks: three values, and round clock times. @param {Scale} scale */
-function axesOf(scale) {
+function drawAxes(scale) {
   const { nowMs, spanMs, top } = scale;
   const parts = [0, top / 2, top].flatMap((value) => {
-    const y = yOf(scale, value);
+    const y = toY(scale, value);
     return [
       svg('path', { class: value === 0 ? 'axis' : 'grid', d: `M${PLOT.left} ${y}H${PLOT.right}` }),
       svg('text', { class: 'tick-y', x: PLOT.left - 6, y: y + 4 }, compact.format(value)),
@@ -67,7 +67,7 @@ function axesOf(scale) {
   parts.push(svg('path', { class: 'axis', d: `M${PLOT.left} ${PLOT.top}V${PLOT.bottom}` }));
   const [clockMs, stepMs] = [Date.now(), spanMs > 90_000 ? 60_000 : 20_000];
   for (let ageMs = clockMs % stepMs; ageMs <= spanMs; ageMs += stepMs) {
-    const x = xOf(scale, nowMs - ageMs);
+    const x = toX(scale, nowMs - ageMs);
     parts.push(svg('path', { class: 'axis', d: `M${x} ${PLOT.bottom}v4` }));
     // A label at the right edge would be clipped.
     if (x > WIDTH - 26) continue;
@@ -77,15 +77,15 @@ function axesOf(scale) {
 }
 
 /** An unknown value leaves a gap. @param {Line} line @param {Scale} scale @returns {string} */
-function pathOf({ points, isDots }, scale) {
+function buildPath({ points, isDots }, scale) {
   let lastMs = Number.NEGATIVE_INFINITY;
   const parts = points.map(({ atMs, value }) => {
-    const x = xOf(scale, atMs);
+    const x = toX(scale, atMs);
     const isJoined = !isDots && atMs - lastMs < GAP_MS;
     const isShown = value !== undefined && x >= PLOT.left;
     lastMs = isShown ? atMs : Number.NEGATIVE_INFINITY;
     if (!isShown) return '';
-    const position = `${x.toFixed(1)} ${yOf(scale, value).toFixed(1)}`;
+    const position = `${x.toFixed(1)} ${toY(scale, value).toFixed(1)}`;
     return isJoined ? `L${position}` : `M${position}h0`;
   });
   return parts.join('');
@@ -100,13 +100,13 @@ function chart(title, unit, getLines) {
   const legend = element('ul', 'figures');
   const refresh = () => {
     const lines = getLines();
-    const scale = scaleOf(lines);
+    const scale = computeScale(lines);
     const paths = lines.map((line, i) => {
       // Gives sixteen distinct combinations of colour and dash pattern.
       const style = line.isDots ? 'dots' : `hue-${i % 4} dash-${(i + Math.floor(i / 4)) % 4}`;
-      return svg('path', { class: `line ${style}`, d: pathOf(line, scale) });
+      return svg('path', { class: `line ${style}`, d: buildPath(line, scale) });
     });
-    plot.replaceChildren(...axesOf(scale), ...paths);
+    plot.replaceChildren(...drawAxes(scale), ...paths);
     plot.setAttribute('aria-label', `${title}: ${lines.map(({ label }) => label).join(', ')}`);
     const items = lines.map(({ label }, i) => {
       const key = svg('svg', { viewBox: '0 0 22 6', 'aria-hidden': 'true' });

@@ -11,8 +11,8 @@ import {
   isMaster,
   isWritable,
   knownQuorum,
+  listPeers,
   nodeViews,
-  peersOf,
 } from '../data/cluster.js';
 import { masterUrl } from '../data/setup.js';
 import { byId, setData, setText } from './dom.js';
@@ -128,7 +128,7 @@ export function clusterStatus() {
   }
   switch (health.status) {
     case 'ok': {
-      const peers = peersOf(health).map(({ id }) => id);
+      const peers = listPeers(health).map(({ id }) => id);
       const name = nodeId === 'master' ? 'the master' : `the master, ${nodeId}`;
       const detail =
         peers.length === 0

@@ -28,7 +28,7 @@ function updateHeader(header, node) {
   const status = isBlocked || isStale(node) ? 'Suspected' : node.status;
   setData(header, 'role', isUnreachable && role === 'master' ? 'gone' : role);
   setData(header, 'status', status);
-  setText(badge, badgeOf(node));
+  setText(badge, chooseBadge(node));
   // The icon for narrow columns.
   setData(badge, 'sign', role === 'master' && status === 'Healthy' ? '★' : STATUS_ICONS[status]);
   setText(lag, lagText(node));
@@ -54,7 +54,7 @@ function lagText({ id, progress: { visible, isLowerBound }, isUnreachable, lastS
 }
 
 /** @param {NodeView} node */
-function badgeOf(node) {
+function chooseBadge(node) {
   const { role, status } = node;
   if (isStale(node)) return 'stale';
   if (status === 'unknown') return 'unknown';

@@ -19,7 +19,7 @@ import { untilLogSampled } from '../data/streams-log.js';
 import { parseTags } from '../data/tag-filter.js';
 import { clusterStatus } from './cluster-status.js';
 import { copyButton } from './commands.js';
-import { curlOf } from './curl.js';
+import { formatCurl } from './curl.js';
 import { byId, inputById, onSubmit, setData, setText } from './dom.js';
 import { offerOtherToken } from './forbidden.js';
 import { counted, number, shortened } from './format.js';
@@ -112,7 +112,7 @@ function formValues() {
  * Builds `count` numbered copies of a message, or the plain message if `count` is 1.
  * @param {string} text @param {number} count
  */
-function copiesOf(text, count) {
+function buildCopies(text, count) {
   const before = text === '' ? '' : `${text} `;
   return count === 1 ? [text] : Array.from({ length: count }, (_, i) => `${before}${i + 1}`);
 }
@@ -147,7 +147,7 @@ async function submitForm() {
   try {
     await untilLogSampled();
     if (isAppendBlocked('composer')) throw new Error('See the warning above.');
-    const content = { messages: copiesOf(text, count), tags, w, expectedLength };
+    const content = { messages: buildCopies(text, count), tags, w, expectedLength };
     const tracked = await append(content, wait === '' ? null : Number(wait));
     if (tracked.seq === 0) return;
     if (expectedLength !== null) expectedLength = tracked.seq;
@@ -179,8 +179,8 @@ function showFormNote(kind, text) {
 function curlOfForm(lengthMax = Number.POSITIVE_INFINITY) {
   const { text, tags, count, w, wait } = formValues();
   const fitting = Math.max(2, Math.ceil(lengthMax / (text.length + 1)));
-  const messages = copiesOf(text.slice(0, lengthMax), Math.min(count, fitting));
-  return curlOf(endpointUrl, messages, w, wait, expectedLength, tags);
+  const messages = buildCopies(text.slice(0, lengthMax), Math.min(count, fitting));
+  return formatCurl(endpointUrl, messages, w, wait, expectedLength, tags);
 }
 
 /** Lists one option per node count. Two of them are sent as `majority` and `all`. */

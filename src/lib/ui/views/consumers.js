@@ -6,7 +6,7 @@
 /** @import { ConsumerStatus, DeadLetter } from '../data/responses.d.ts' */
 import { isWritable } from '../data/cluster.js';
 import { fetchConsumers, fetchDeadLetters, retryDeadLetters } from '../data/consumers.js';
-import { excerptOf } from '../data/message-cache.js';
+import { cutExcerpt } from '../data/message-cache.js';
 import { byId, element, setChildren, setData, setText, smallButton } from './dom.js';
 import { offerOtherToken } from './forbidden.js';
 import { counted, duration, number, shortened } from './format.js';
@@ -154,7 +154,7 @@ class DeadLetterPanel {
     if (message !== undefined)
       showExcerpt(
         excerpt,
-        excerptOf({ text: message, length: message.length }, 0),
+        cutExcerpt({ text: message, length: message.length }, 0),
         DEAD_LETTER_LENGTH,
       );
     const reason = element('bdi', '', error || 'no error was reported');

@@ -30,7 +30,7 @@ function shellJson(value) {
  * @param {number | null} [expectedLength] of the log; null for any
  * @param {string[]} [tags]
  */
-export function curlOf(url, messages, w, wait, expectedLength = null, tags = []) {
+export function formatCurl(url, messages, w, wait, expectedLength = null, tags = []) {
   const json = shellJson(appendBody(messages, w, expectedLength, tags));
   const options = ["-H 'content-type: application/json'"];
   if (needsToken) options.push('-H "authorization: Bearer $API_TOKEN"');

@@ -5,7 +5,7 @@ import { FilteredLog, filterOfQuery, filterQuery, parseFilter } from '../data/ta
 import { sleep } from '../data/throttle.js';
 import { announce, byId, element, inputById, onSubmit, setData, setText } from './dom.js';
 import { counted, number } from './format.js';
-import { onFragment, searchTermOf, setFragment } from './url-fragment.js';
+import { onFragment, parseSearchTerm, setFragment } from './url-fragment.js';
 
 /** The pause after a load of matches, and after a failed one, in ms. */
 const LOAD_PAUSE_MS = 100;
@@ -120,5 +120,5 @@ export function startFilterBar(onMatches) {
     byId('text').focus();
   });
   // A search and a filter exclude each other, also in a URL that has both.
-  onFragment((fragment) => applyFilter(searchTermOf(fragment) ? [] : filterOfQuery(fragment)));
+  onFragment((fragment) => applyFilter(parseSearchTerm(fragment) ? [] : filterOfQuery(fragment)));
 }

@@ -4,7 +4,14 @@
  */
 
 /** @import { SecondaryHealth } from '../data/responses.d.ts' */
-import { health, healthAgeMs, isConnected, isMaster, onCluster, peersOf } from '../data/cluster.js';
+import {
+  health,
+  healthAgeMs,
+  isConnected,
+  isMaster,
+  listPeers,
+  onCluster,
+} from '../data/cluster.js';
 import { byId, element, setChildren, setData, setText } from './dom.js';
 import { counted, duration, explainError, number, shortened } from './format.js';
 
@@ -81,7 +88,7 @@ function updateRetryLine(line, peer) {
 
 function showRetries() {
   if (health !== null && isMaster())
-    retriedPeers = peersOf(health).filter((peer) => peer.failedDeliveries || peer.duplicates);
+    retriedPeers = listPeers(health).filter((peer) => peer.failedDeliveries || peer.duplicates);
   const lines = retriedPeers.map((peer) => {
     const line = retryLines.get(peer.id) ?? createRetryLine(peer.id);
     updateRetryLine(line, peer);

@@ -4,7 +4,7 @@
 /** @import { CachedMessage } from '../data/message-cache.js' */
 import { callApi } from '../data/api.js';
 import { trackedAppends } from '../data/appends.js';
-import { mastersByEpoch, nodeViews, STATE_LABELS, stateAt } from '../data/cluster.js';
+import { mastersByEpoch, messageState, nodeViews, STATE_LABELS } from '../data/cluster.js';
 import { isDamaged, messageCache } from '../data/message-cache.js';
 import { appendStatusText } from './appends.js';
 import { copyButton } from './commands.js';
@@ -87,7 +87,7 @@ export class Row {
 
 /** The state of a message on a node, and its label. @param {NodeView} node @param {number} seq */
 function stateOn({ id, progress, isUnreachable }, seq) {
-  const state = stateAt(progress, seq, isUnreachable);
+  const state = messageState(progress, seq, isUnreachable);
   return [state, `${id}: ${STATE_LABELS[state]}`];
 }
 

@@ -5,7 +5,7 @@ import { MATCHES_MAX, readObstacle } from '../data/message-cache.js';
 import { LogSearch } from '../data/search.js';
 import { announce, byId, inputById, onSubmit, setData, setText } from './dom.js';
 import { counted, number } from './format.js';
-import { onFragment, searchTermOf, setFragment } from './url-fragment.js';
+import { onFragment, parseSearchTerm, setFragment } from './url-fragment.js';
 
 /** Null while the table shows no search. @type {LogSearch | null} */
 export let activeSearch = null;
@@ -104,7 +104,7 @@ export function startSearchBar(onProgress) {
     onProgress();
   });
   onFragment((fragment) => {
-    const term = searchTermOf(fragment);
+    const term = parseSearchTerm(fragment);
     activeSearch?.stop();
     activeSearch = term === '' ? null : new LogSearch(term);
     input.value = term;

@@ -26,6 +26,6 @@ export function onFragment(listener) {
 }
 
 /** The search term in a fragment; empty if there is none. @param {string} fragment */
-export function searchTermOf(fragment) {
+export function parseSearchTerm(fragment) {
   return new URLSearchParams(fragment).get('search') ?? '';
 }

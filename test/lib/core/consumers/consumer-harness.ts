@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import {
   type Consumer,
   type DeliveryId,
-  prefixOf,
+  deliveryKeyPrefix,
   type Settlement,
 } from '../../../../src/lib/core/consumers/consumer.ts';
 import { Coordinator } from '../../../../src/lib/core/consumers/coordinator.ts';
@@ -20,7 +20,7 @@ import type { ColdLog } from '../../../../src/lib/core/log/cold-log.ts';
 import { type Journal, MEMORY } from '../../../../src/lib/core/log/journal.ts';
 import { packMessages } from '../../../../src/lib/core/log/messages.ts';
 import { Replica } from '../../../../src/lib/core/log/replica.ts';
-import type { SimColdLog } from '../../../simulator/sim-cold-log.ts';
+import type { SimColdLog } from '../../../simulator/world/sim-cold-log.ts';
 import { ballotOf } from '../fixtures.ts';
 
 /** A table file. Background writes happen only when the test calls `flush`. */
@@ -133,7 +133,7 @@ export class ConsumerHarness {
   pull(max = Number.POSITIVE_INFINITY, consumer = this.consumer): Delivery[] {
     const taken: Delivery[] = [];
     const deliver = (seq: number, attempt: number, serial: number) => {
-      const delivery = { prefix: prefixOf(consumer.state), seq, serial, attempt };
+      const delivery = { prefix: deliveryKeyPrefix(consumer.state), seq, serial, attempt };
       this.#deliveries.set(seq, delivery);
       return taken.push(delivery) < max;
     };

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { WORK_MAX } from '../../../../src/lib/core/consumers/consumer.ts';
 import { CONSUMERS_MAX } from '../../../../src/lib/core/consumers/settings.ts';
 import { DamagedError } from '../../../../src/lib/core/log/cold-log.ts';
-import { SimColdLog } from '../../../simulator/sim-cold-log.ts';
+import { SimColdLog } from '../../../simulator/world/sim-cold-log.ts';
 import { ConsumerHarness, consumerOf, repeat } from './consumer-harness.ts';
 
 const BY_KEY = { orderBy: 'k:' };

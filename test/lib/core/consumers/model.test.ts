@@ -7,7 +7,7 @@ import { it } from 'node:test';
 import type { ConsumerSettings } from '../../../../src/lib/core/consumers/settings.ts';
 import { ConsumerTable, type TableHead } from '../../../../src/lib/core/consumers/table.ts';
 import { NO_VERSION } from '../../../../src/lib/core/consumers/table-feed.ts';
-import { SimColdLog } from '../../../simulator/sim-cold-log.ts';
+import { SimColdLog } from '../../../simulator/world/sim-cold-log.ts';
 import { Dice, seeds } from '../../support.ts';
 import { ConsumerHarness, type Delivery, settingsOf } from './consumer-harness.ts';
 

@@ -1,8 +1,8 @@
 /** A replica whose older entries and keys are read through a `ColdLog`. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { bytesOfKey } from '../../../../src/lib/core/keys/idempotency.ts';
 import { DamagedError, unlessDamaged } from '../../../../src/lib/core/log/cold-log.ts';
-import { bytesOfKey } from '../../../../src/lib/core/log/idempotency.ts';
 import { Log } from '../../../../src/lib/core/log/log.ts';
 import { packMessages } from '../../../../src/lib/core/log/messages.ts';
 import { Replica } from '../../../../src/lib/core/log/replica.ts';

@@ -4,9 +4,9 @@ import { ballotsCompatible } from '../../../../src/lib/core/ballot.ts';
 import {
   type EpochStart,
   endOfStart,
+  findEpochStart,
   indexOfEpoch,
   sharedLength,
-  startAt,
   startsOfEpoch,
   startsWithin,
 } from '../../../../src/lib/core/log/epochs.ts';
@@ -27,7 +27,7 @@ describe('an epoch list', () => {
       const index = list.findIndex(
         (start) => start.epoch === epoch && start.writer === ballot.writer,
       );
-      assert.deepEqual([startAt(list, from)], [covering[0]]);
+      assert.deepEqual([findEpochStart(list, from)], [covering[0]]);
       assert.deepEqual([endOfStart(list, from), startsWithin(list, from, to)], [end, within]);
       const ofEpoch = list.filter((start) => start.epoch === epoch);
       assert.deepEqual([startsOfEpoch(list, epoch), indexOfEpoch(list, ballot)], [ofEpoch, index]);
@@ -41,7 +41,7 @@ describe('an epoch list', () => {
       firstSeq: 3 * i + 1,
     }));
     for (let seq = 1; seq < 3_000_000; seq += 11) {
-      if (startAt(many, seq)?.epoch !== Math.ceil(seq / 3)) assert.fail(`seq ${seq}`);
+      if (findEpochStart(many, seq)?.epoch !== Math.ceil(seq / 3)) assert.fail(`seq ${seq}`);
     }
     assert.equal(sharedLength(many, 3_000_000, many), 3_000_000);
   });

@@ -4,11 +4,11 @@
  */
 
 import type { Ballot } from '../../../../src/lib/core/ballot.ts';
+import type { EntryKeys } from '../../../../src/lib/core/keys/idempotency.ts';
+import type { LogKeys } from '../../../../src/lib/core/keys/log-keys.ts';
 import type { EpochStart } from '../../../../src/lib/core/log/epochs.ts';
-import type { EntryKeys } from '../../../../src/lib/core/log/idempotency.ts';
 import type { Journal } from '../../../../src/lib/core/log/journal.ts';
 import type { Log, LogBase } from '../../../../src/lib/core/log/log.ts';
-import type { LogKeys } from '../../../../src/lib/core/log/log-keys.ts';
 import type { PackedMessages } from '../../../../src/lib/core/log/messages.ts';
 import { messagesOf } from '../../support.ts';
 

@@ -1,6 +1,7 @@
 /** Simulates running out of memory for large typed arrays. */
+
+import { BLOCK_RUNS } from '../../../../src/lib/core/keys/key-block.ts';
 import { FIRST_CHUNK_BYTES } from '../../../../src/lib/core/log/chunk.ts';
-import { BLOCK_RUNS } from '../../../../src/lib/core/log/key-block.ts';
 
 /**
  * Runs `act` with only `left` more large allocations allowed; the next one throws a RangeError.

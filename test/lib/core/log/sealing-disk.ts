@@ -1,7 +1,8 @@
 /** A `ManualDisk` that seals segments of a few entries, which are then read through `cold`. */
+
+import type { LogKeys } from '../../../../src/lib/core/keys/log-keys.ts';
 import type { Log } from '../../../../src/lib/core/log/log.ts';
-import type { LogKeys } from '../../../../src/lib/core/log/log-keys.ts';
-import { SimColdLog } from '../../../simulator/sim-cold-log.ts';
+import { SimColdLog } from '../../../simulator/world/sim-cold-log.ts';
 import { ManualDisk } from './manual-disk.ts';
 
 export class SealingDisk extends ManualDisk {

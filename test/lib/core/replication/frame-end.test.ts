@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { KeyIndex } from '../../../../src/lib/core/log/idempotency.ts';
+import { KeyIndex } from '../../../../src/lib/core/keys/idempotency.ts';
 import { Log } from '../../../../src/lib/core/log/log.ts';
 import { packMessages } from '../../../../src/lib/core/log/messages.ts';
 import { FRAME_MESSAGES_MAX, frameEnd } from '../../../../src/lib/core/replication/frame-end.ts';

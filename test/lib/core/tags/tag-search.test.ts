@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { bytesOf, Log } from '../../../../src/lib/core/log/log.ts';
+import { Log, measureMessages } from '../../../../src/lib/core/log/log.ts';
 import {
   joinMessages,
   packMessages,
@@ -54,7 +54,10 @@ describe('a log with tags', () => {
           all.push(...tags);
         }
         const kept = all.slice(log.start - 1);
-        assert.equal(log.tagBytes, bytesOf(tagged(kept)) - bytesOf(tagged(kept.map(() => ''))));
+        assert.equal(
+          log.tagBytes,
+          measureMessages(tagged(kept)) - measureMessages(tagged(kept.map(() => ''))),
+        );
         assert.deepEqual(
           kept.map((_, index) => log.tagsAt(log.start + index)),
           kept,

@@ -4,7 +4,7 @@
  * other.
  */
 import { type Ballot, compareBallots } from '../../../../src/lib/core/ballot.ts';
-import { must, mustEqual } from '../../invariant-ids.ts';
+import { must, mustEqual } from '../../checks/invariant-ids.ts';
 import type { View } from './member.ts';
 import type { Event, Output } from './messages.ts';
 

@@ -15,15 +15,15 @@ import type { HeartbeatRequest, OutgoingFrame } from '../../../../src/lib/core/p
 import type { LogEvent } from '../../../../src/lib/core/rejection.ts';
 import type { FrameResponse } from '../../../../src/lib/core/secondary.ts';
 import { encodeFrame, parseFrame } from '../../../../src/lib/wire/frame.ts';
+import { idAt, textAt } from '../../checks/log-checks.ts';
 import {
   electionConfig,
   MEMBERS_DIGEST,
   masterConfig,
   TIMES as USUAL_TIMES,
-} from '../../config.ts';
-import { exportLog } from '../../frames.ts';
-import { idAt, textAt } from '../../log-checks.ts';
-import { SimDisk, SimJournal } from '../../sim-disk.ts';
+} from '../../world/config.ts';
+import { exportLog } from '../../world/frames.ts';
+import { SimDisk, SimJournal } from '../../world/sim-disk.ts';
 import { type Event, IDS, type Message, type Outcome, type Output } from './messages.ts';
 import { NOW } from './snapshot.ts';
 

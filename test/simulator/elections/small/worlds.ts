@@ -1,5 +1,5 @@
 /** The small worlds: the initial state and the bounds of each exhaustive search. */
-import { must } from '../../invariant-ids.ts';
+import { must } from '../../checks/invariant-ids.ts';
 import { type Bounds, Cluster, NONE, type State } from './cluster.ts';
 import type { Transition } from './invariants.ts';
 import { type SearchResult, search } from './search.ts';

@@ -1,0 +1,93 @@
+/** `GET /messages/{seq}`: one entry. A master also reports which nodes have acknowledged it. */
+import type { WaitEnd, WriteConcern } from '../../core/concerns/write-concern.ts';
+import type { Master } from '../../core/master.ts';
+import { parsePrefer, type WaitPreference } from '../../http/headers.ts';
+import { toHttpProblem } from '../../http/problems.ts';
+import { parseQuery } from '../../http/server/query.ts';
+import { type RequestContext, sendJson } from '../../http/server/request-context.ts';
+import { parseWText } from '../../wire/append-body.ts';
+import { writeConcernError } from '../append/receipt.ts';
+import { computeDeadline, type NodePort, requireMaster } from '../ports.ts';
+import type { MasterLength } from './linearizable.ts';
+import { parseReadConcern, requireSeq, resolveReadConcern } from './messages.ts';
+import { entryJson } from './serializers.ts';
+
+/**
+ * Responds with the entry. A master adds which nodes have acknowledged it; with `w` it waits until
+ * enough have, or until the client's wait ends.
+ * @param mayBeMaster whether this node accepts the parameter `w`
+ */
+export async function readEntry(
+  port: NodePort,
+  masterLength: MasterLength | null,
+  mayBeMaster: boolean,
+  context: RequestContext,
+): Promise<void> {
+  const { core } = port;
+  context.log = core;
+  const parameters = parseQuery(
+    context.query,
+    mayBeMaster ? ['w', 'readConcern'] : ['readConcern'],
+  );
+  const requested = parseReadConcern(parameters);
+  const wText = parameters.get('w');
+  const w = wText === undefined ? null : parseWText(wText);
+  if (w !== null) requireMaster(port);
+  const { concern } = await resolveReadConcern(port, masterLength, context, requested);
+  const seq = requireSeq(core, context.parameter, concern);
+  if (w === null) {
+    const { activeMaster: master, log } = core;
+    const fields = master === null ? {} : { epoch: log.epochAt(seq), ...master.holders(seq) };
+    sendJson(context.res, 200, entryJson(log, seq, fields), context.logHeaders());
+    return;
+  }
+  const preference = parsePrefer(context.req.headers.prefer);
+  awaitEntry(port, context, seq, w, preference);
+}
+
+/** Responds when `w` nodes have the entry, or the client's wait ends. Throws a rejection. */
+function awaitEntry(
+  port: NodePort,
+  context: RequestContext,
+  seq: number,
+  w: WriteConcern,
+  preference: WaitPreference | null,
+): void {
+  // This master may have stepped down by the end of the wait, and the entry may be trimmed.
+  const master = port.core.master as Master;
+  const epoch = master.log.epochAt(seq);
+  const holders = () => ({ epoch, ...master.holders(seq) });
+  const respond = (end: WaitEnd, fields: object) => {
+    if (end !== 'acked' && end !== 'time-is-up') {
+      context.sendProblem(writeConcernError(port, master, end, fields));
+      return;
+    }
+    const headers = context.logHeaders();
+    if (preference !== null) headers.push('Preference-Applied', preference.applied);
+    sendJson(
+      context.res,
+      end === 'acked' ? 200 : 202,
+      entryJson(port.core.log, seq, fields),
+      headers,
+    );
+  };
+  const outcome = port.await(seq, w, computeDeadline(port, preference), {
+    // This runs within a step of the core, which a failed read of the entry must not interrupt.
+    onWaitEnd: (end) => {
+      try {
+        respond(end, holders());
+      } catch (error) {
+        context.fail(error);
+      }
+    },
+  });
+  if (outcome.kind === 'rejected') throw toHttpProblem(outcome);
+  const { wait } = outcome;
+  if (typeof wait !== 'string') {
+    context.res.on('close', () => master.cancel(wait));
+    return;
+  }
+  // Read now: by the time the response is sent, a node that has the entry may turn out to have restarted.
+  const fields = holders();
+  context.respondSoon(() => respond(wait, fields));
+}

@@ -1,0 +1,269 @@
+/**
+ * A tail: the log as server-sent events, from a given seq and then live. A consumer can disconnect
+ * and resume at any node with the last event id that it received. An idle tail costs the node one
+ * waiter. A slow consumer delays only itself.
+ */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { ReadEnd } from '../../core/concerns/read-barrier.ts';
+import { type ReadConcern, visibleLengthFor } from '../../core/concerns/read-concern.ts';
+import { TailCursor } from '../../core/concerns/tail-cursor.ts';
+import type { LogPosition, Reset } from '../../core/log/log-position.ts';
+import type { TagFilter } from '../../core/tags/tags.ts';
+import { TAIL_COMMENT_MS } from '../../http/limits.ts';
+import {
+  type HeaderList,
+  type RequestContext,
+  STREAMED,
+} from '../../http/server/request-context.ts';
+import { buildEventId, formatPosition, ID_DIGESTS, parseEventId } from '../../wire/event-id.ts';
+import type { LogView, NodePort } from '../ports.ts';
+import { MatchReader, startOfLastMatches } from './filtered-read.ts';
+import { entryEncoder, writeEntries } from './serializers.ts';
+
+/**
+ * The resume position from `Last-Event-ID`; null without the header. `EventSource` polyfills that
+ * cannot set headers send it as a query parameter.
+ */
+export function resumeAfter(
+  { headers }: IncomingMessage,
+  parameter: string | undefined,
+): number | LogPosition | null {
+  const text = (headers['last-event-id'] ?? parameter ?? '').toString().trim();
+  return text === '' ? null : parseEventId(text);
+}
+
+/** The first seq of a `last=N` tail. The entries before it need not be on this node yet. */
+export interface LastNStart {
+  readonly first: number;
+  /** The newest epoch known when `first` was chosen. Entries of later epochs were not counted. */
+  readonly epoch: number;
+}
+
+/** Resolves with the first seq or, after a few seconds, with the reason why it is still unknown. */
+export type LateStart = () => Promise<LastNStart | ReadEnd | 'gone'>;
+
+interface TailRequest {
+  /** The first seq, or the position of the last entry that the consumer received. */
+  readonly start: number | LogPosition | LastNStart | LateStart;
+  /** The maximum number of entries. */
+  readonly limit: number;
+  readonly concern: ReadConcern;
+  /**
+   * Skips entries with an earlier timestamp, including those that reach this node after the tail
+   * has started; 0 for no filter.
+   */
+  readonly since: number;
+  /**
+   * Whether the same request may resolve to another position later (`last`, `since`). The consumer
+   * then needs an event id up front to resume.
+   */
+  readonly isRelativeStart: boolean;
+  /** Null for all entries. With a filter, `limit` counts matches. */
+  readonly filter: TagFilter | null;
+  /** How many matches before `start` are sent too. */
+  readonly lastMatches: number;
+}
+
+/** Streams events until `limit` entries were sent, the consumer disconnects, or the node stops. */
+export async function tail(
+  port: NodePort,
+  context: RequestContext,
+  { start, limit, concern, since, isRelativeStart, filter, lastMatches }: TailRequest,
+  headers: HeaderList,
+): Promise<void> {
+  const { res } = context;
+  const { core } = port;
+  if (typeof start !== 'function' && filter === null) {
+    const first =
+      typeof start === 'number' ? start : 'first' in start ? start.first : start.seq + 1;
+    core.log.requireReadable(first, first);
+  }
+  if (!startEventStream(context, headers)) return;
+  let found = typeof start === 'function' ? await lateStart(res, start) : start;
+  if (found !== null && filter !== null && lastMatches > 0) {
+    const end = found as number | LastNStart;
+    found = await lastMatchesStart(port, res, { end, concern, filter, count: lastMatches });
+  }
+  const begin = found;
+  if (begin === null) return;
+  const cursorAt = (position: number | LogPosition) =>
+    new TailCursor(core, () => visibleLengthFor(core, concern), position, ID_DIGESTS, concern);
+  const isLastN = typeof begin === 'object' && 'first' in begin;
+  let cursor = cursorAt(isLastN ? begin.first : begin);
+  // The cursor detects the truncation of visible entries only. Until the log reaches the start, this loop does.
+  let unreached = isLastN && begin.first - 1 > visibleLengthFor(core, concern) ? begin : null;
+  if (isRelativeStart) {
+    // Many consumers treat every blank line as the end of an entry. So if an entry follows
+    // immediately, this id joins its event. With a filter, the next entry may not match.
+    const { next, last } = cursor;
+    const isAlone = next > last || filter !== null;
+    res.write(`id: ${formatPosition(core, next - 1)}\n${isAlone ? '\n' : ''}`);
+  }
+  let remaining = limit;
+  let commentAt = port.now() + TAIL_COMMENT_MS;
+  while (remaining > 0 && !res.destroyed) {
+    const reset = cursor.checkReset();
+    if (reset !== null) res.write(resetEvent(core, reset));
+    if (unreached !== null) {
+      const from = firstSeqAfterEpoch(core, unreached.epoch);
+      if (from < cursor.next && from <= cursor.last) {
+        res.write(resetEvent(core, { from, reason: 'cut' }));
+        cursor = cursorAt(from);
+      }
+      if (cursor.last >= cursor.next - 1) {
+        unreached = null;
+        continue;
+      }
+    }
+    const { next, last: visibleEnd } = cursor;
+    const from = since === 0 ? next : Math.max(next, core.log.firstSince(since));
+    if (next <= visibleEnd && from > visibleEnd) cursor.advanceTo(visibleEnd);
+    else if (from <= visibleEnd && filter !== null) {
+      const reader = new MatchReader(res, core.log, filter, { from, to: visibleEnd }, remaining);
+      await reader.write(entryEncoder(core.log, (seq) => buildEventId(core, seq)));
+      cursor.advanceTo(reader.scannedTo);
+      remaining = reader.remaining;
+    } else if (from <= visibleEnd) {
+      const range = { from, to: Math.min(visibleEnd, from + remaining - 1) };
+      const last = await writeEntries(res, core.log, range, (seq) => buildEventId(core, seq));
+      cursor.advanceTo(last);
+      remaining -= last - from + 1;
+    } else if (filter !== null && cursor.isAtEnd && unreached === null) {
+      const { end, scannedTo } = await awaitMatch(port, res, filter, commentAt, concern);
+      cursor.advanceTo(scannedTo);
+      if (end === 'stopping') break;
+    } else {
+      const awaited = unreached === null ? cursor.awaitedSeq : visibleEnd + 1;
+      const end = await awaitVisible(port, res, awaited, commentAt, concern);
+      if (end === 'stopping') break;
+    }
+    if (port.now() < commentAt) continue;
+    res.write(':\n\n');
+    // A consumer that resumes with this id scans nothing twice.
+    if (filter !== null && cursor.isInLog)
+      res.write(`id: ${formatPosition(core, cursor.next - 1)}\n\n`);
+    commentAt = port.now() + TAIL_COMMENT_MS;
+  }
+  if (!res.destroyed) res.end();
+}
+
+/**
+ * The seq of the oldest of the last `count` matches before `end`, once this node has the entries up
+ * to there. Returns null if the response ends first.
+ */
+async function lastMatchesStart(
+  port: NodePort,
+  res: ServerResponse,
+  options: { end: number | LastNStart; concern: ReadConcern; filter: TagFilter; count: number },
+): Promise<number | null> {
+  const { core } = port;
+  const { end, concern, filter, count } = options;
+  const { first, epoch } = typeof end === 'number' ? { first: end, epoch: core.logEpoch } : end;
+  while (!res.destroyed) {
+    // A failover may have replaced the entries that this node was waiting for.
+    const last = Math.min(first, firstSeqAfterEpoch(core, epoch)) - 1;
+    if (visibleLengthFor(core, concern) >= last) {
+      const start = await startOfLastMatches(res, core.log, filter, last, count);
+      if (start !== null) return start;
+      continue;
+    }
+    const woken = await awaitVisible(port, res, last, port.now() + TAIL_COMMENT_MS, concern);
+    if (woken === 'time-is-up') res.write(':\n\n');
+    if (woken === 'stopping') {
+      res.end();
+      break;
+    }
+  }
+  return null;
+}
+
+/**
+ * Waits as `awaitVisible` does, but for a new entry that matches. No entry up to `scannedTo` has.
+ */
+async function awaitMatch(
+  port: NodePort,
+  res: ServerResponse,
+  filter: TagFilter,
+  deadline: number,
+  concern: ReadConcern,
+): Promise<{ end: ReadEnd | 'gone'; scannedTo: number }> {
+  const watch = port.tagWatches[concern];
+  const wake = { now: () => {} };
+  const watcher = watch.watch(filter, () => wake.now());
+  const end = await awaitVisible(port, res, Number.MAX_SAFE_INTEGER, deadline, concern, wake);
+  watch.cancel(watcher);
+  return { end, scannedTo: watcher.scannedTo };
+}
+
+/** The first seq written in an epoch after `epoch`; Infinity if there is none. */
+function firstSeqAfterEpoch({ log }: LogView, epoch: number): number {
+  const later = log.epochs.find((start) => start.epoch > epoch);
+  return Math.max(log.start, later?.firstSeq ?? Number.POSITIVE_INFINITY);
+}
+
+/** Waits until the first seq is known. Returns null if the response ends first. */
+async function lateStart(res: ServerResponse, find: LateStart): Promise<LastNStart | null> {
+  for (;;) {
+    const found = await find();
+    if (typeof found === 'object') return found;
+    if (found === 'time-is-up') res.write(':\n\n');
+    else {
+      if (!res.destroyed) res.end();
+      return null;
+    }
+  }
+}
+
+/**
+ * The `reset` event: the consumer's entries from `from` on may not be in this log. Its id is the id
+ * of the preceding entry.
+ */
+function resetEvent(view: LogView, { from, reason }: Reset): string {
+  const data = JSON.stringify({ from, logId: view.logId, reason });
+  return `id: ${formatPosition(view, from - 1)}\nevent: reset\ndata: ${data}\n\n`;
+}
+
+/** Sends the headers of an event stream. Returns false for HEAD, whose response ends there. */
+export function startEventStream({ req, res }: RequestContext, headers: HeaderList = []): boolean {
+  const fixed = ['Content-Type', 'text/event-stream', 'Cache-Control', STREAMED];
+  res.writeHead(200, [...fixed, 'X-Accel-Buffering', 'no', ...headers]);
+  if (req.method === 'HEAD') {
+    res.end();
+    return false;
+  }
+  res.flushHeaders();
+  return true;
+}
+
+/**
+ * Like `NodePort.awaitVisible`, but also resolves when the client disconnects.
+ * @param wake receives a function that ends the wait early
+ */
+export function awaitVisible(
+  port: NodePort,
+  res: ServerResponse,
+  seq: number,
+  deadline: number,
+  concern: ReadConcern,
+  wake?: { now: () => void },
+): Promise<ReadEnd | 'gone'> {
+  return new Promise((resolve) => {
+    const onClose = () => {
+      if (waiter !== null) port.cancelRead(waiter);
+      resolve('gone');
+    };
+    const onEnd = (end: ReadEnd) => {
+      res.removeListener('close', onClose);
+      resolve(end);
+    };
+    const waiter = port.awaitVisible(seq, deadline, onEnd, concern);
+    if (wake !== undefined && waiter !== null) {
+      wake.now = () => {
+        port.cancelRead(waiter);
+        onEnd('acked');
+      };
+    }
+    if (waiter === null) resolve('stopping');
+    else res.once('close', onClose);
+  });
+}

@@ -1,0 +1,423 @@
+/**
+ * Reads with failover: the next node is tried when one fails, lags too far, or is slow to respond.
+ */
+import { visibleLengthFor } from '../../core/concerns/read-concern.ts';
+import type { CancelScope } from '../cancel-scope.ts';
+import {
+  allNodesUnreachable,
+  isBadRequest,
+  isRetryable,
+  mostSpecificError,
+  NoAnswerError,
+  OtherLogError,
+  ProblemError,
+} from '../errors.ts';
+import type { Range, ReadConcern } from '../options.ts';
+import { type Entry, readEntry } from '../responses.ts';
+import { preferWait } from '../routing/master-retry.ts';
+import type { NodePool } from '../routing/node-pool.ts';
+import { addFilter } from '../tags.ts';
+import type { NodeRequest, OpenResponse, Transport } from '../transport.ts';
+import { streamEntries } from './entries.ts';
+import { type Attempt, hedge, type Winner } from './hedge.ts';
+import { type Position, parsePosition } from './position.ts';
+import { reportLength, reportUnresponsive } from './unresponsive.ts';
+
+export interface Page {
+  readonly messages: string[];
+  /**
+   * The seq of the node's first retained message. Without `from`, `last`, `since` or `tags`, it is the seq
+   * of `messages[0]`.
+   */
+  readonly start: number;
+  /** The seq of the node's last message that is visible at this read concern. */
+  readonly length: number;
+  /** The highest seq that the node knew to be committed. */
+  readonly committed: number;
+  /** The epoch of the newest master that the node's log comes from. */
+  readonly epoch: number;
+  /**
+   * The log id, a string; null if the node has no log yet. It is typed `any` for compatibility:
+   * some programs assign it to `string | null`, and others construct a page without it.
+   */
+  // biome-ignore lint/suspicious/noExplicitAny: no narrower type suits both
+  readonly logId?: any;
+  /**
+   * Where the page ends: it has all matches from its beginning up to here. Pass it as `after` to
+   * `tail`, or in the `unless` of an append. Missing if the node is of an older version.
+   */
+  readonly position?: string;
+}
+
+/**
+ * Sends a hedged read. Later reads start at the node that has responded.
+ * @throws the most informative failure if no node served the read; the reason of an abort
+ */
+export function readFromAny<Result>(
+  nodes: NodePool,
+  scope: CancelScope,
+  send: (attempt: Attempt) => Promise<Result>,
+): Promise<Result> {
+  return awaitResult(hedgeRead(nodes, scope, send));
+}
+
+/**
+ * As `readFromAny`, but the caller must close the scope of the winner.
+ * @param triesNextNode whether another node is tried after this failure
+ */
+async function hedgeRead<Result>(
+  nodes: NodePool,
+  scope: CancelScope,
+  send: (attempt: Attempt) => Promise<Result>,
+  triesNextNode: (error: unknown) => boolean = isRetryable,
+): Promise<Winner<Result>> {
+  try {
+    return await hedge(scope, {
+      urls: nodes.readOrder(),
+      send,
+      isRetryable: (error) => triesNextNode(error) || error instanceof OtherLogError,
+      onResponse: (url, overtaken) => {
+        nodes.readFrom(url);
+        for (const slow of overtaken) reportUnresponsive(slow);
+      },
+      errorOf: (errors) => combineReadErrors(nodes.urls, errors),
+    });
+  } catch (error) {
+    scope.throwIfOver();
+    throw error;
+  }
+}
+
+/** The error of a read that has failed at every node. */
+function combineReadErrors(urls: readonly string[], errors: readonly unknown[]): unknown {
+  const failure = errors.reduce(mostSpecificError);
+  if (!(failure instanceof NoAnswerError) || failure instanceof OtherLogError) return failure;
+  const isOutage = urls.length > 1 && errors.every((error) => error instanceof NoAnswerError);
+  return isOutage ? allNodesUnreachable(urls, failure) : failure;
+}
+
+/** The result of a read whose response is complete. */
+async function awaitResult<Result>(read: Promise<Winner<Result>>): Promise<Result> {
+  const { value, scope } = await read;
+  scope.close();
+  return value;
+}
+
+/**
+ * Divides the `waitMs` of a read among the nodes. For `minSeq`, the first node may use all of it,
+ * and later nodes what is left. For a linearizable read or `last`, each node gets an equal share,
+ * so that a node that cannot reach the master or is still catching up does not use up the budget. A
+ * hedge runs concurrently with other requests, so it may use all that is left.
+ */
+class WaitBudget {
+  readonly #shareMs: number | null;
+  readonly #deadline: number;
+
+  constructor(nodes: NodePool, waitMs: number, isSplit: boolean) {
+    this.#shareMs = isSplit ? Math.ceil(waitMs / nodes.urls.length) : null;
+    this.#deadline = performance.now() + waitMs;
+  }
+
+  /** How long the node of an attempt that starts now may wait, in ms. */
+  msFor({ isHedge }: Attempt): number {
+    if (this.#shareMs === null) return this.leftMs;
+    return isHedge ? Math.max(this.#shareMs, this.leftMs) : this.#shareMs;
+  }
+
+  get leftMs(): number {
+    return Math.max(0, this.#deadline - performance.now());
+  }
+}
+
+/** Builds the request for a range. */
+class RangeRequest {
+  readonly #range: Range;
+  readonly #mayWait: boolean;
+  /** The parameters of the filter. */
+  readonly #query = new URLSearchParams();
+  readonly wait: WaitBudget;
+
+  constructor(nodes: NodePool, range: Range) {
+    this.#range = range;
+    addFilter(this.#query, range.tags);
+    const { minSeq, waitMs, readConcern, last = 0 } = range;
+    const isSplit = last > 0 || readConcern === 'linearizable';
+    this.#mayWait = minSeq > 0 || isSplit;
+    this.wait = new WaitBudget(nodes, this.#mayWait ? waitMs : 0, isSplit);
+  }
+
+  build(accept: string, waitMs: number): NodeRequest {
+    const { from, last, since, until, limit, minSeq, readConcern, logId } = this.#range;
+    const query = new URLSearchParams(this.#query);
+    if (from !== null) query.set('from', String(from));
+    if (last !== undefined) query.set('last', String(last));
+    if (since !== undefined) query.set('since', since.toISOString());
+    if (until !== undefined) query.set('until', until.toISOString());
+    if (limit !== undefined) query.set('limit', String(limit));
+    if (minSeq > 0) query.set('minSeq', String(minSeq));
+    if (readConcern !== 'local') query.set('readConcern', readConcern);
+    const wait = this.#mayWait ? preferWait(waitMs) : {};
+    return { path: `/messages?${query}`, headers: { accept, ...wait }, logId };
+  }
+}
+
+interface ReadTerms {
+  readonly wait: WaitBudget;
+  readonly concern: ReadConcern;
+  readonly isFiltered?: boolean;
+}
+
+/**
+ * Sends a hedged read at this read concern. A linearizable read is retried while time remains,
+ * because an election may be in progress. It skips nodes that can never confirm it, such as the
+ * secondaries of a fixed master. A filtered read skips nodes that predate tags.
+ */
+async function readWithConcern<Result>(
+  transport: Transport,
+  nodes: NodePool,
+  scope: CancelScope,
+  { wait, concern, isFiltered }: ReadTerms,
+  send: (attempt: Attempt) => Promise<Result>,
+): Promise<Winner<Result>> {
+  const triesNextNode = (error: unknown) => isRetryable(error) || isBadRequest(error);
+  if (concern !== 'linearizable')
+    return hedgeRead(nodes, scope, send, isFiltered ? triesNextNode : isRetryable);
+  const retries = transport.retries(nodes.urls, scope, null);
+  for (;;) {
+    try {
+      return await hedgeRead(nodes, scope, send, triesNextNode);
+    } catch (error) {
+      if (!isRetryable(error) || wait.leftMs === 0) throw error;
+      await retries.pause(scope, error, 0);
+    }
+  }
+}
+
+/**
+ * Reads one entry from any node that has it.
+ * @param logId the required log id; null for any
+ */
+export function readOne(
+  transport: Transport,
+  nodes: NodePool,
+  scope: CancelScope,
+  seq: number,
+  waitMs: number,
+  concern: ReadConcern,
+  logId: string | null,
+): Promise<Entry> {
+  const path = `/messages/${seq}${concern === 'local' ? '' : `?readConcern=${concern}`}`;
+  if (concern !== 'linearizable') {
+    const send = ({ scope, url, onHeaders }: Attempt) =>
+      transport.requestJson(scope, url, { path, logId, onHeaders }, readEntry);
+    // After a 404, another node may already have the entry.
+    return awaitResult(
+      hedgeRead(nodes, scope, send, (error) => isRetryable(error) || isNotFound(error)),
+    );
+  }
+  const wait = new WaitBudget(nodes, waitMs, true);
+  const send = (attempt: Attempt) => {
+    const ms = wait.msFor(attempt);
+    const request = { path, headers: preferWait(ms), logId, onHeaders: attempt.onHeaders };
+    return transport.requestJson(attempt.scope, attempt.url, request, readEntry, ms + 1000);
+  };
+  return awaitResult(readWithConcern(transport, nodes, scope, { wait, concern }, send));
+}
+
+function isNotFound(error: unknown): boolean {
+  return error instanceof ProblemError && error.problem === 'not-found';
+}
+
+/** Reads one page from any node. */
+export async function readPage(
+  transport: Transport,
+  nodes: NodePool,
+  scope: CancelScope,
+  range: Range,
+): Promise<Page> {
+  const rangeRequest = new RangeRequest(nodes, range);
+  const { wait } = rangeRequest;
+  const read = (body: unknown, { headers }: Response): Page => {
+    if (!Array.isArray(body)) throw new TypeError('the response is not a JSON array');
+    const position = parsePosition(headers);
+    const length = visibleLength(position, range.readConcern);
+    const page = { messages: body as string[], ...position, length };
+    const end = headers.get('log-position');
+    return end === null ? page : { ...page, position: end };
+  };
+  const send = (attempt: Attempt) => {
+    const ms = wait.msFor(attempt);
+    const request = { ...rangeRequest.build('application/json', ms), onHeaders: attempt.onHeaders };
+    return transport.requestJson(attempt.scope, attempt.url, request, read, ms + 1000);
+  };
+  const winner = await readWithConcern(
+    transport,
+    nodes,
+    scope,
+    { wait, concern: range.readConcern, isFiltered: range.tags !== undefined },
+    send,
+  );
+  winner.scope.close();
+  reportLength(winner.value.length, winner.url, nodes.urls);
+  return winner.value;
+}
+
+/**
+ * Streams the entries from `range.from` to the end that the log had at the first request. An
+ * interrupted response is resumed at another node that has the same log up to that end.
+ */
+export function readEntries(
+  transport: Transport,
+  nodes: NodePool,
+  scope: CancelScope,
+  range: Range,
+): AsyncGenerator<Entry, unknown> {
+  // A limit of 0 needs no request, with or without a filter.
+  const read = range.tags === undefined || range.limit === 0 ? readConsecutive : readMatches;
+  return read(transport, nodes, scope, range);
+}
+
+async function* readConsecutive(
+  transport: Transport,
+  nodes: NodePool,
+  scope: CancelScope,
+  range: Range,
+): AsyncGenerator<Entry> {
+  let { from: next, minSeq, readConcern, logId } = range;
+  const { last, since } = range;
+  let remaining = range.limit ?? Number.MAX_SAFE_INTEGER;
+  let end: number | null = null;
+  let attemptsWithoutProgress = 0;
+  while (remaining > 0 && (end === null || next === null || next <= end)) {
+    const rest: Partial<Range> =
+      end === null || next === null
+        ? {}
+        : { from: next, last: undefined, since: undefined, limit: end - next + 1 };
+    const current = { ...range, ...rest, minSeq, readConcern, logId };
+    const winner = await openEntries(transport, nodes, scope, current);
+    const { url } = winner;
+    const { opened, visibleEnd, position } = winner.value;
+    // The first response has confirmed the log up to `end`, so a resumed read needs only
+    // `majority`.
+    if (readConcern === 'linearizable') readConcern = 'majority';
+    logId ??= position.logId;
+    // With `last` or `since`, the start is known only from the first entry.
+    if (last === undefined && since === undefined) next ??= position.start;
+    // Only the node knows which seq `until` refers to.
+    if (range.until !== undefined)
+      end ??= Number.parseInt(opened.response.headers.get('log-position') ?? `${visibleEnd}`, 10);
+    end ??= next === null ? visibleEnd : Math.min(visibleEnd, next + remaining - 1);
+    minSeq = Math.max(minSeq, end);
+    attemptsWithoutProgress += 1;
+    try {
+      for await (const entry of streamEntries(opened, transport.timeoutMs)) {
+        if (entry.seq !== (next ?? entry.seq))
+          throw new NoAnswerError(`${url} returned seq ${entry.seq}; expected ${next}`);
+        next = entry.seq + 1;
+        remaining -= 1;
+        attemptsWithoutProgress = 0;
+        yield entry;
+      }
+      if (next === null) return;
+      if (remaining > 0 && next <= end)
+        throw new NoAnswerError(`the response from ${url} ended before seq ${end}`);
+    } catch (error) {
+      scope.throwIfOver();
+      if (!isRetryable(error) || attemptsWithoutProgress > nodes.urls.length) throw error;
+      nodes.rotateReadNode(url);
+    } finally {
+      opened.scope.close();
+      winner.scope.close();
+    }
+  }
+}
+
+/**
+ * As `readEntries`, for a range with a filter. Seqs have gaps, so `Log-Position` gives the end.
+ * @returns that position
+ */
+export async function* readMatches(
+  transport: Transport,
+  nodes: NodePool,
+  scope: CancelScope,
+  range: Range,
+): AsyncGenerator<Entry, string> {
+  let remaining = range.limit ?? Number.MAX_SAFE_INTEGER;
+  /** What is left to read, and where it ends. Null until an entry has been yielded. */
+  let rest: { readonly range: Range; readonly position: string } | null = null;
+  let attemptsWithoutProgress = 0;
+  for (;;) {
+    const winner = await openEntries(transport, nodes, scope, rest?.range ?? range);
+    const { url, value } = winner;
+    const position: string =
+      rest?.position ?? value.opened.response.headers.get('log-position') ?? '';
+    const end = Number.parseInt(position, 10);
+    let next: number = rest?.range.from ?? range.from ?? 1;
+    const first = next;
+    attemptsWithoutProgress += 1;
+    try {
+      if (Number.isNaN(end)) throw new NoAnswerError(`the response from ${url} lacks Log-Position`);
+      for await (const entry of streamEntries(value.opened, transport.timeoutMs)) {
+        if (entry.seq < next)
+          throw new NoAnswerError(`${url} returned seq ${entry.seq}; expected at least ${next}`);
+        // The log has grown since the first response.
+        if (entry.seq > end) break;
+        next = entry.seq + 1;
+        remaining -= 1;
+        attemptsWithoutProgress = 0;
+        yield entry;
+      }
+      return position;
+    } catch (error) {
+      scope.throwIfOver();
+      if (!isRetryable(error) || attemptsWithoutProgress > nodes.urls.length) throw error;
+      nodes.rotateReadNode(url);
+    } finally {
+      value.opened.scope.close();
+      winner.scope.close();
+    }
+    if (next === first) continue;
+    if (next > end) return position;
+    const { tags, waitMs, readConcern } = range;
+    const pinned = { minSeq: Math.max(range.minSeq, end), logId: value.position.logId };
+    // The first response has confirmed the log up to `end`.
+    const concern = readConcern === 'linearizable' ? 'majority' : readConcern;
+    const left = { tags, from: next, limit: remaining, waitMs, readConcern: concern, ...pinned };
+    rest = { range: left, position };
+  }
+}
+
+/** Opens the NDJSON of a range at any node. The caller must close the response and the winner. */
+function openEntries(transport: Transport, nodes: NodePool, scope: CancelScope, range: Range) {
+  const rangeRequest = new RangeRequest(nodes, range);
+  const { wait } = rangeRequest;
+  const terms = { wait, concern: range.readConcern, isFiltered: range.tags !== undefined };
+  return readWithConcern(transport, nodes, scope, terms, async (attempt) => {
+    const ms = wait.msFor(attempt);
+    const request = rangeRequest.build('application/x-ndjson', ms);
+    const opened = await transport.open(attempt.scope, attempt.url, request, ms + 1000);
+    return { opened, ...parseExtent(opened, range.readConcern) };
+  });
+}
+
+/**
+ * The last seq that is visible at this read concern. A linearizable read sees only committed
+ * entries.
+ */
+function visibleLength(position: Pick<Page, 'length' | 'committed'>, concern: ReadConcern): number {
+  return visibleLengthFor(position, concern === 'local' ? 'local' : 'majority');
+}
+
+/** The node's position, and the last seq that this response may contain. */
+function parseExtent(
+  { response, scope }: OpenResponse,
+  concern: ReadConcern,
+): { readonly position: Position; readonly visibleEnd: number } {
+  try {
+    const position = parsePosition(response.headers);
+    return { position, visibleEnd: visibleLength(position, concern) };
+  } catch (error) {
+    scope.close();
+    throw error;
+  }
+}

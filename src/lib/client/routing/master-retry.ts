@@ -1,0 +1,204 @@
+/**
+ * Retries requests to the master. An unlimited wait is a series of long polls of a few seconds
+ * each, so that a dead connection is detected. Every poll refers to the same message, also after a
+ * failover.
+ */
+
+import { type KnownMaster, readKnownMaster } from '../admin/health.ts';
+import type { Backoff } from '../backoff.ts';
+import { CancelScope } from '../cancel-scope.ts';
+import { isRetryable, NoAnswerError, ProblemError } from '../errors.ts';
+import type { AckProgress } from '../stall-warning.ts';
+import type { NodeRequest, Transport } from '../transport.ts';
+import type { AssumedMaster } from './master-discovery.ts';
+import type { NodePool } from './node-pool.ts';
+
+/**
+ * Problems from a node that is not the master, or is about to step down. Another node is tried,
+ * ignoring `Retry-After`.
+ */
+const FAILOVER_PROBLEMS = ['not-master', 'no-master', 'maybe-appended', 'fenced', 'shutting-down'];
+
+/** The wait of the first poll, in ms. It is short, so that the pending nodes are known early. */
+const FIRST_POLL_MS = 2000;
+/** The longest wait in one request, in ms, however long `timeoutMs` is: `fetch` gives up after 300 s. */
+const POLL_MS_MAX = 120_000;
+
+/** A request that only the master serves. */
+export interface MasterRequest extends NodeRequest {
+  /** The name of the client method, for stall warnings. */
+  readonly call: string;
+}
+
+/** `Prefer: wait=N`, in seconds, rounded up. */
+export function preferWait(waitMs: number): Record<string, string> {
+  return { prefer: `wait=${Math.ceil(waitMs / 1000)}` };
+}
+
+/** The target of an attempt for which no master was found. */
+export const NO_MASTER: AssumedMaster = { url: '', isKnown: false, epoch: null };
+
+/** The wait of one long poll, in ms; a whole number of seconds. */
+export function computePollMs({ timeoutMs }: Transport, isFirst: boolean): number {
+  return Math.ceil(Math.min(isFirst ? FIRST_POLL_MS : POLL_MS_MAX, timeoutMs) / 1000) * 1000;
+}
+
+/**
+ * Sends a request to the current master until its response is no longer pending, or `waitMs` have passed since the first
+ * request.
+ * @throws ProblemError for a rejection that a retry cannot change; the reason of an abort
+ */
+export async function retryUntilAcked<Result extends AckProgress>(
+  transport: Transport,
+  nodes: NodePool,
+  scope: CancelScope,
+  request: MasterRequest,
+  // biome-ignore lint/suspicious/noExplicitAny: unvalidated JSON
+  read: (body: any, response: Response) => Result,
+  waitMs: number,
+): Promise<Result> {
+  const retry = new RetryState(transport, nodes, scope, request.call);
+  let pollMs = computePollMs(transport, true);
+  let deadline: number | null = null;
+  for (;;) {
+    let route = NO_MASTER;
+    try {
+      route = await nodes.master(scope);
+      deadline ??= performance.now() + waitMs;
+      const leftMs = Math.max(0, deadline - performance.now());
+      const requestWaitMs = Math.min(leftMs, pollMs);
+      const headers = { ...request.headers, ...preferWait(requestWaitMs) };
+      const result = await abortOnNewMaster(nodes, scope, route, (attempt) =>
+        // The node rounds the wait up to whole seconds.
+        transport.requestJson(
+          attempt,
+          route.url,
+          { ...request, headers },
+          read,
+          requestWaitMs + 1000,
+        ),
+      );
+      retry.succeeded(result, waitMs);
+      if (result.status === 'acknowledged' || requestWaitMs === leftMs) return result;
+      pollMs = computePollMs(transport, false);
+    } catch (error) {
+      scope.throwIfOver();
+      await retry.failed(scope, route, error);
+    }
+  }
+}
+
+/**
+ * Runs `send`, and aborts it with a NoAnswerError if a new master or a better route is found in the
+ * meantime.
+ */
+export async function abortOnNewMaster<Result>(
+  nodes: NodePool,
+  scope: CancelScope,
+  route: AssumedMaster,
+  send: (attempt: CancelScope) => Promise<Result>,
+): Promise<Result> {
+  if (route.epoch === null) return send(scope);
+  const attempt = new CancelScope([scope]);
+  nodes.untilObsolete(attempt, route).then(
+    () => attempt.close(),
+    () => {}, // The attempt is over.
+  );
+  try {
+    return await send(attempt);
+  } catch (error) {
+    if (!attempt.isOver || scope.isOver) throw error;
+    const message = `no response from ${route.url}, and another node now leads to the master`;
+    throw new NoAnswerError(message, { silent: [route.url] });
+  } finally {
+    attempt.close();
+  }
+}
+
+/** The retry state of one call: which node to try next, and when. */
+export class RetryState {
+  readonly #transport: Transport;
+  readonly #nodes: NodePool;
+  readonly #backoff: Backoff;
+  /** The highest epoch of a master hint that was followed without a search. */
+  #followedEpoch = -1;
+  /**
+   * The master that rejections keep naming, which may not be among the client's nodes, and since
+   * when.
+   */
+  #unlistedMaster: { readonly master: KnownMaster; readonly since: number } | null = null;
+
+  constructor(
+    transport: Transport,
+    nodes: NodePool,
+    scope: CancelScope,
+    call: string,
+    since?: number,
+  ) {
+    this.#transport = transport;
+    this.#nodes = nodes;
+    this.#backoff = transport.retries(nodes.urls, scope, call, since);
+  }
+
+  succeeded(result: AckProgress, waitMs: number): void {
+    this.#backoff.succeeded();
+    this.#backoff.stallWarning?.noteAcks(result, waitMs);
+    this.#unlistedMaster = null;
+  }
+
+  /**
+   * Chooses the next node and backs off, unless the error names a newer master. Rethrows an error
+   * that is not retryable.
+   */
+  async failed(scope: CancelScope, route: AssumedMaster, error: unknown): Promise<void> {
+    const { url } = route;
+    const hint = parseMasterHint(error);
+    if (hint === null) {
+      this.#nodes.forgetMaster(url);
+      this.#unlistedMaster = null;
+      if (!isRetryableFailure(route, error)) throw error;
+    } else {
+      if (this.#isUnlistedTooLong(hint)) throw error;
+      // A stale node may name the previous master. Following that hint again would loop.
+      const isNewer = hint.epoch > this.#followedEpoch;
+      this.#followedEpoch = Math.max(this.#followedEpoch, hint.epoch);
+      if (isNewer && this.#nodes.followHint(hint, url)) return;
+      this.#nodes.forgetMaster(url);
+    }
+    const isFailover = error instanceof ProblemError && FAILOVER_PROBLEMS.includes(error.problem);
+    const minMs = isFailover && this.#nodes.urls.length > 1 ? 0 : undefined;
+    await this.#backoff.pause(scope, error as ProblemError | NoAnswerError, minMs);
+  }
+
+  /**
+   * Whether rejections have named this master for so long that it cannot be among the client's
+   * nodes. They name it briefly during a leadership transfer, and for longer behind a load
+   * balancer.
+   */
+  #isUnlistedTooLong(master: KnownMaster): boolean {
+    const now = performance.now();
+    const before = this.#unlistedMaster?.master;
+    if (
+      this.#unlistedMaster === null ||
+      before?.id !== master.id ||
+      before.epoch !== master.epoch
+    ) {
+      this.#unlistedMaster = { master, since: now };
+    }
+    return now - this.#unlistedMaster.since > 2 * this.#transport.timeoutMs;
+  }
+}
+
+/** The master hint of a `not-master` rejection; null for any other failure. */
+export function parseMasterHint(error: unknown): KnownMaster | null {
+  const isNotMaster = error instanceof ProblemError && error.problem === 'not-master';
+  return isNotMaster ? readKnownMaster(error.fields.master) : null;
+}
+
+/** Whether a request that has failed at this node may succeed later, or at another one. */
+export function isRetryableFailure({ isKnown }: AssumedMaster, error: unknown): boolean {
+  if (isRetryable(error) || parseMasterHint(error) !== null) return true;
+  const problem = error instanceof ProblemError ? error.problem : null;
+  // A 405 means that a secondary now runs at the master's former address.
+  return problem === 'out-of-order' || (isKnown && problem === 'method-not-allowed');
+}

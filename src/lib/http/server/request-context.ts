@@ -1,0 +1,228 @@
+/** The state of one request, and helpers that send its response. */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { DamagedError } from '../../core/log/cold-log.ts';
+import { damageRejection } from '../../core/rejection.ts';
+import { JOINED_BYTES_MAX } from '../limits.ts';
+import { HttpProblem, toHttpProblem } from '../problems.ts';
+import { chooseRequestId, type Origin, originFields, parseTrace, type Trace } from '../trace.ts';
+import { onImmediate } from './immediate-queue.ts';
+
+/** The logger for rejected and failed requests. */
+export interface RequestLog {
+  debug(event: string, fields: Readonly<Record<string, unknown>>): void;
+  error(event: string, fields: Readonly<Record<string, unknown>>): void;
+}
+
+export class RequestContext implements Origin {
+  readonly req: IncomingMessage;
+  readonly res: ServerResponse;
+  readonly path: string;
+  /** The query, without its question mark. */
+  readonly query: string;
+  /** The segment that matches `{}` in the route's path; empty if the route has none. */
+  parameter = '';
+  /** The negotiated media type of the response. */
+  mediaType = '';
+  /**
+   * Whether the response closes the connection. Later requests on it must not be processed (RFC
+   * 9112, 9.6).
+   */
+  isLast = false;
+  /**
+   * The log that the request reads or writes. If set, every response, including a rejection,
+   * carries `logHeaders()`.
+   */
+  log: {
+    readonly logId: string | null;
+    readonly committed: number;
+    readonly log: { readonly start: number };
+  } | null = null;
+  /**
+   * Whether another request is pipelined behind this one, so that the connection must stay open.
+   */
+  hasPipelinedNext = false;
+  readonly #logger: RequestLog;
+  #requestId: string | null = null;
+
+  constructor(req: IncomingMessage, res: ServerResponse, logger: RequestLog) {
+    this.req = req;
+    this.res = res;
+    this.#logger = logger;
+    const target = req.url ?? '/';
+    const start = target.startsWith('/') ? 0 : originLength(target);
+    const mark = target.indexOf('?', start);
+    this.path = target.slice(start, mark < 0 ? undefined : mark) || '/';
+    this.query = mark < 0 ? '' : target.slice(mark + 1);
+  }
+
+  /**
+   * The headers with the log's id, its commit index and, except for POST, its start. Returns a new
+   * list that the caller may extend.
+   */
+  logHeaders(): HeaderList {
+    if (this.log === null) return [];
+    const { logId, committed, log } = this.log;
+    const headers = ['Log-Committed', String(committed)];
+    if (logId !== null) headers.push('Log-Id', encodeURIComponent(logId));
+    if (this.req.method !== 'POST') headers.push('Log-Start', String(log.start));
+    return headers;
+  }
+
+  /**
+   * Calls `respond` at the end of this turn of the event loop, so that all responses of the turn
+   * are sent together. A sleeping client process is then woken once instead of once per response.
+   */
+  respondSoon(respond: () => void): void {
+    onImmediate(() => {
+      try {
+        respond();
+      } catch (error) {
+        this.fail(error);
+      }
+    });
+  }
+
+  /** The id of this request: the client's `X-Request-Id`, or a new one. */
+  get requestId(): string {
+    this.#requestId ??= chooseRequestId(this.req);
+    return this.#requestId;
+  }
+
+  /** The request's trace context; null for none. */
+  get trace(): Trace | null {
+    return parseTrace(this.req.headers.traceparent as string | undefined);
+  }
+
+  fail(error: unknown): void {
+    this.sendProblem(this.problemOf(error));
+  }
+
+  /**
+   * Logs the error, and returns it if it is an `HttpProblem`. Damage on disk becomes a 503. Any
+   * other error is a bug, and becomes a 500.
+   */
+  problemOf(error: unknown): HttpProblem {
+    if (error instanceof DamagedError) return this.problemOf(toHttpProblem(damageRejection(error)));
+    const { method } = this.req;
+    const origin = originFields(this);
+    if (error instanceof HttpProblem) {
+      this.#logger.debug('request-refused', { method, problem: error.problem, ...origin });
+      return error;
+    }
+    const stack = error instanceof Error ? error.stack : String(error);
+    this.#logger.error('handler-failed', { method, stack, ...origin });
+    return new HttpProblem('internal-error', 'see the log of this node');
+  }
+
+  /**
+   * Responds with a problem. Destroys the connection instead if the response headers were already
+   * sent.
+   */
+  sendProblem(problem: HttpProblem): void {
+    const { res, requestId } = this;
+    if (res.headersSent) {
+      res.destroy();
+      return;
+    }
+    const headers = problem.allHeaders(requestId);
+    if (this.hasPipelinedNext) delete headers.Connection;
+    this.isLast = headers.Connection === 'close';
+    const all = [...Object.entries(headers).flat(), ...this.logHeaders()];
+    send(res, problem.status, problem.body(requestId), all);
+  }
+}
+
+/**
+ * The length of the scheme and authority of a request target in absolute form (RFC 9112, 3.2.2).
+ */
+function originLength(target: string): number {
+  return /^https?:\/\/[^/?]*/i.exec(target)?.[0].length ?? 0;
+}
+
+/** Alternating header names and values, as `writeHead` takes them. */
+export type HeaderList = string[];
+
+/**
+ * The `Cache-Control` of a streamed response. Without `no-transform`, a compressing proxy delays
+ * the chunks until its buffer is full.
+ */
+export const STREAMED = 'no-store, no-transform';
+
+const NEWLINE = Buffer.from('\n');
+
+/**
+ * Sends a complete JSON response from a string or from chunks. Appends a newline, so that a shell
+ * prompt starts on its own line. Modifies `headers`.
+ */
+export function sendJson(
+  res: ServerResponse,
+  status: number,
+  body: string | readonly Uint8Array[],
+  headers: HeaderList = [],
+): void {
+  headers.push('Content-Type', 'application/json');
+  send(res, status, typeof body === 'string' ? `${body}\n` : [...body, NEWLINE], headers);
+}
+
+/**
+ * Sends a complete response from a string or from chunks. Modifies `headers`. Reads default to
+ * `no-store`, because a cache might otherwise keep even the 404 for a message that does not exist
+ * yet.
+ */
+export function send(
+  res: ServerResponse,
+  status: number,
+  body: string | readonly Uint8Array[],
+  headers: HeaderList,
+): void {
+  const isText = typeof body === 'string';
+  const bytes = isText ? Buffer.byteLength(body) : sumOfLengths(body);
+  const isRead = res.req.method === 'GET' || res.req.method === 'HEAD';
+  if (isRead && !headers.some((name) => /^cache-control$/i.test(name)))
+    headers.push('Cache-Control', 'no-store');
+  headers.push('Content-Length', String(bytes));
+  res.writeHead(status, headers);
+  // Node writes a string body together with the headers. Most bodies are ASCII, for which latin1 is
+  // faster.
+  if (isText) res.end(body, bytes === body.length ? 'latin1' : 'utf8');
+  else endWith(res, body);
+}
+
+/**
+ * Writes the chunks and ends the response. Large chunks stay views of the log instead of being
+ * copied, because a slow client can keep responses queued for long, and one packet can request
+ * thousands of them.
+ */
+export function endWith(res: ServerResponse, chunks: readonly Uint8Array[]): void {
+  if (sumOfLengths(chunks) <= JOINED_BYTES_MAX) {
+    res.end(chunks.length === 1 ? chunks[0] : Buffer.concat(chunks));
+    return;
+  }
+  res.cork();
+  for (const chunk of chunks) res.write(chunk);
+  res.end();
+}
+
+/** The total number of bytes in the chunks. */
+export function sumOfLengths(chunks: readonly Uint8Array[]): number {
+  return chunks.reduce((sum, chunk) => sum + chunk.length, 0);
+}
+
+/**
+ * Waits until the response can take the next chunk, or is closed. Always yields to the event loop,
+ * so that a fast client cannot monopolize the process.
+ */
+export async function readyForMore(res: ServerResponse): Promise<void> {
+  if (res.writableNeedDrain) await drained(res);
+  if (!res.destroyed) await new Promise((resolve) => setImmediate(resolve));
+}
+
+function drained(res: ServerResponse): Promise<void> {
+  return new Promise((resolve) => {
+    const done = () => {
+      res.removeListener('drain', done).removeListener('close', done);
+      resolve();
+    };
+    res.on('drain', done).on('close', done);
+  });
+}

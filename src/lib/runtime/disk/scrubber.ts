@@ -1,0 +1,118 @@
+/**
+ * The background work of a node with a disk. The scrub slowly verifies all sealed segments, because
+ * a start does not read them. The repair replaces damaged ones with entries from other nodes.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type EpochStart, findEpochStart } from '../../core/log/epochs.ts';
+import { backoffMs } from '../../core/replication/backoff.ts';
+import type { Role } from '../../core/role.ts';
+import { fetchRange } from '../../replication/repair-route.ts';
+import { segmentFile } from '../../storage/directory.ts';
+import type { Repairer } from '../../storage/sealed/repair.ts';
+import type { Entries } from '../../storage/sealed/rewrite.ts';
+import type { SealedSegment } from '../../storage/sealed/sealed-segment.ts';
+import type { Logger } from '../logging/logger.ts';
+
+/** Lets a node that has just started catch up first. */
+const FIRST_SCRUB_MS = 5000;
+const SCRUB_BYTES_PER_MS = (8 * 1024 * 1024) / 1000;
+/** The scrub runs a tenth of the time, and at most once a minute. */
+const [PAUSE_PER_PASS, PAUSE_MIN_MS, PAUSE_MAX_MS] = [9, 60_000, 14 * 24 * 60 * 60 * 1000];
+/** How often the repair looks for damage, and its backoff. */
+const [REPAIR_POLL_MS, REPAIR_BACKOFF_BASE_MS, REPAIR_BACKOFF_MAX_MS] = [250, 1000, 30_000];
+
+export interface ScrubberOptions {
+  readonly core: Role;
+  readonly clusterToken: string | null;
+  /** The URLs of the nodes that may have a good copy. */
+  readonly sources: () => Promise<readonly string[]>;
+  readonly logger: Logger;
+  readonly stopping: AbortSignal;
+}
+
+export class Scrubber {
+  readonly #repairer: Repairer;
+  readonly #options: ScrubberOptions;
+  scrubbedBytes = 0;
+  repairedSegments = 0;
+
+  constructor(repairer: Repairer, options: ScrubberOptions) {
+    this.#repairer = repairer;
+    this.#options = options;
+  }
+
+  /** The number of blocks loaded from disk. */
+  get blockReads(): number {
+    return this.#repairer.log.reader.reads;
+  }
+
+  /** Runs until the node stops. */
+  start(): void {
+    this.#keepScrubbing();
+    this.#keepRepairing();
+  }
+
+  /** Resolves with false if the node stops first. */
+  #pause(ms: number): Promise<boolean> {
+    return sleep(ms, true, { signal: this.#options.stopping }).catch(() => false);
+  }
+
+  async #keepScrubbing(): Promise<void> {
+    for (let pauseMs = FIRST_SCRUB_MS; await this.#pause(pauseMs); ) {
+      const began = performance.now();
+      for (const segment of [...this.#repairer.log.segments]) {
+        for await (const bytes of this.#repairer.verify(segment)) {
+          this.scrubbedBytes += bytes;
+          if (!(await this.#pause(bytes / SCRUB_BYTES_PER_MS))) return;
+        }
+      }
+      const idleMs = PAUSE_PER_PASS * (performance.now() - began);
+      pauseMs = Math.min(Math.max(PAUSE_MIN_MS, idleMs), PAUSE_MAX_MS);
+    }
+  }
+
+  async #keepRepairing(): Promise<void> {
+    const failed = new WeakMap<SealedSegment, { failures: number; retryAt: number }>();
+    while (await this.#pause(REPAIR_POLL_MS)) {
+      for (const segment of this.#repairer.log.damagedSegments()) {
+        const { failures, retryAt } = failed.get(segment) ?? { failures: 0, retryAt: 0 };
+        if (performance.now() < retryAt || this.#options.stopping.aborted) continue;
+        const reason = await this.#repair(segment);
+        if (reason === null) continue;
+        const retryInMs = Math.round(
+          backoffMs(failures + 1, REPAIR_BACKOFF_BASE_MS, REPAIR_BACKOFF_MAX_MS, Math.random()),
+        );
+        failed.set(segment, { failures: failures + 1, retryAt: performance.now() + retryInMs });
+        const file = segmentFile(segment.name);
+        this.#options.logger.warn('repair-failed', { file, reason, retryInMs });
+      }
+    }
+  }
+
+  /** Resolves with the reason for a failure, or null. */
+  async #repair(segment: SealedSegment): Promise<string | null> {
+    try {
+      const entries = await this.#repairer.repair(segment, (from, to) => this.#fetch(from, to));
+      if (entries === null) return null;
+      this.repairedSegments += 1;
+      this.#options.logger.info('segment-repaired', { file: segmentFile(segment.name), entries });
+      return null;
+    } catch (error) {
+      return (error as Error).message;
+    }
+  }
+
+  async #fetch(from: number, to: number): Promise<readonly Entries[]> {
+    const { core, clusterToken, sources } = this.#options;
+    const { epoch, writer } = findEpochStart(core.log.epochs, to) as EpochStart;
+    const range = { logId: core.logId as string, epoch, writer, from, to };
+    const reasons: string[] = [];
+    for (const url of await sources()) {
+      const frames = await fetchRange(url, clusterToken, range);
+      if (typeof frames !== 'string') return frames;
+      reasons.push(`${url}: ${frames}`);
+    }
+    const why = reasons.join('; ') || 'no other node is known';
+    throw new Error(`no node has sent seq ${from} to ${to}: ${why}`);
+  }
+}

@@ -1,0 +1,67 @@
+/**
+ * Builds a stand-in for the index of a sealed segment that is damaged and has no index. The intact
+ * records still give the segment's epochs, so the node can start. All its entries count as one
+ * damaged block until they are fetched from another node.
+ */
+import type { HashKey } from '../../core/keys/half-sip-hash.ts';
+import type { SegmentName } from '../directory.ts';
+import type { SegmentIndex } from '../sealed/segment-index.ts';
+import { SegmentLayout } from '../sealed/segment-layout.ts';
+import { asBytes } from '../sealed/typed-bytes.ts';
+import { decodeRecord } from './decode.ts';
+import type { Line } from './line-reader.ts';
+
+/** No checksum has this value. */
+const UNKNOWN_CRC = -1;
+
+/**
+ * Returns null if the segment may have lost a writer record or a truncation. The replay of the
+ * result checks its header, and its epochs against the next header.
+ *
+ * @param timeBefore the newest timestamp of the earlier segments, in case the segment has lost it
+ */
+export function salvageIndex(
+  lines: Iterable<Line>,
+  { firstSeq }: SegmentName,
+  next: SegmentName,
+  timeBefore: number,
+  hashKey: HashKey,
+): SegmentIndex | null {
+  const layout = new SegmentLayout();
+  let [nextSeq, epoch, newestTime, size, textBytes] = [firstSeq, 0, timeBefore, 0, 0];
+  for (const line of lines) {
+    const decoded = decodeRecord(line.bytes, line.start, line.end);
+    size += line.end - line.start + 1;
+    if (decoded.kind === 'entry') {
+      const { entry } = decoded;
+      if (entry.epoch !== epoch) return null;
+      nextSeq = entry.seq + 1;
+      textBytes += entry.textEnd - entry.textStart + 1;
+    } else if (decoded.kind === 'meta') {
+      const { record } = decoded;
+      if ('from' in record) {
+        // Lost entries may have had an epoch of their own, unless there is no number left for it.
+        const mayHideEpoch = record.from > nextSeq && record.epoch > epoch + 1;
+        if (mayHideEpoch || record.from < nextSeq) return null;
+        [epoch, nextSeq] = [record.epoch, record.from];
+      }
+      if ('time' in record) newestTime = Math.max(newestTime, record.time);
+      if ('cut' in record) {
+        layout.cutAt(record.cut, size);
+        nextSeq = record.cut + 1;
+      } else layout.addRecord(record, nextSeq);
+    }
+  }
+  const lastSeq = Math.max(nextSeq, next.firstSeq) - 1;
+  const firstWriterAt = layout.records.find(([, record]) => 'from' in record)?.[0];
+  if (lastSeq >= firstSeq && firstWriterAt !== firstSeq) return null;
+  const inherited = layout.records[1]?.[1];
+  const before = inherited !== undefined && 'time' in inherited ? inherited.time : timeBefore;
+  const rows = lastSeq < firstSeq ? [] : [firstSeq, 0, 0, UNKNOWN_CRC, 0, 0, before, 0];
+  const [start, trimmedTime, keyBytes, { records }] = [1, 0, 0, layout];
+  const sizes = { size, start, trimmedTime, lastSeq, textBytes, keyBytes, tagBytes: 0 };
+  return {
+    head: { ...sizes, newestTime, hashKey, keyRanges: [], records },
+    parts: { blocks: asBytes(Float64Array.from(rows)), 'key-hashes': new Uint8Array() },
+  };
+}

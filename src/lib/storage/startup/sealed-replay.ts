@@ -1,0 +1,148 @@
+/**
+ * Restores the sealed segments at a start. A segment with a usable index is not read. Any other is
+ * replayed and indexed. If that finds damage, the node still starts, with the damaged range marked
+ * for repair.
+ *
+ * A failed attempt leaves the restored log half changed, so the caller starts over after `retry`.
+ */
+import type { LogEvent } from '../../core/rejection.ts';
+import {
+  type Directory,
+  indexFile,
+  type SegmentName,
+  segmentFile,
+  syncDirectory,
+} from '../directory.ts';
+import { readIndex, type StoredIndex } from '../sealed/index-file.ts';
+import { IndexWriter } from '../sealed/index-writer.ts';
+import { SealedLog } from '../sealed/sealed-log.ts';
+import { buildIndex, type SegmentIndex } from '../sealed/segment-index.ts';
+import type { Segment } from '../segments.ts';
+import { readLines } from './line-reader.ts';
+import { RestoredLog } from './restored-log.ts';
+import { salvageIndex } from './salvage.ts';
+
+/**
+ * How a sealed segment is restored: from the index that was found, by a replay, from the index that
+ * a replay has built, or without a replay because that has failed.
+ */
+type Way = 'index' | 'replay' | 'rebuilt' | 'damaged';
+
+export class SealedReplay {
+  readonly #directory: Directory;
+  readonly #logEvent: (event: LogEvent) => void;
+  /** By segment number; absent until the first attempt. */
+  readonly #ways = new Map<number, Way>();
+  /** By segment number: the error that its replay has found. */
+  readonly #errors = new Map<number, Error>();
+  sealed!: SealedLog;
+  indexes!: IndexWriter;
+  restored!: RestoredLog;
+
+  constructor(directory: Directory, logEvent: (event: LogEvent) => void) {
+    this.#directory = directory;
+    this.#logEvent = logEvent;
+  }
+
+  /** Begins an attempt to restore these sealed segments. */
+  begin(names: readonly SegmentName[]): void {
+    let first: StoredIndex | null = null;
+    for (const name of names) first ??= readIndex(this.#directory, name);
+    this.sealed = new SealedLog(this.#directory, first?.head.hashKey);
+    this.indexes = new IndexWriter(this.#directory);
+    this.restored = new RestoredLog(this.sealed);
+  }
+
+  #indexOf(name: SegmentName): StoredIndex | null {
+    const index = readIndex(this.#directory, name);
+    return `${index?.head.hashKey}` === `${this.sealed.hashKey}` ? index : null;
+  }
+
+  /** Whether the segment was indexed, which proves that it was once whole and synced. */
+  wasIndexed(name: SegmentName): boolean {
+    return this.#indexOf(name) !== null;
+  }
+
+  /**
+   * Restores a segment without replaying it. Returns false if it must be replayed, and an error if
+   * this attempt has failed.
+   */
+  restore(segment: Segment, next: SegmentName, buffer: Buffer): boolean | Error {
+    const way = this.#ways.get(segment.number) ?? 'index';
+    const stored = way === 'replay' ? null : this.#indexOf(segment);
+    if (way !== 'damaged' && !stored?.isCurrent) {
+      this.#ways.set(segment.number, 'replay');
+      return false;
+    }
+    this.#ways.set(segment.number, way);
+    const index = stored ?? this.#salvage(segment, next, buffer);
+    if (index === null || this.restored.addIndexed(index.head) !== null)
+      return new Error('the index does not continue the log');
+    const added = this.sealed.add(segment, index, stored === null);
+    if (stored !== null) [added.extents, added.index] = [stored.extents, null];
+    this.restored.evict();
+    return true;
+  }
+
+  #salvage(name: SegmentName, next: SegmentName, buffer: Buffer): SegmentIndex | null {
+    const { log } = this.restored;
+    try {
+      return this.#directory.withFile(segmentFile(name), (fd) => {
+        const lines = readLines(this.#directory.disk, fd, buffer);
+        // The segment's header may truncate the log.
+        const timeBefore = log.newestTimeAt(Math.min(log.length, name.firstSeq - 1));
+        return salvageIndex(lines, name, next, timeBefore, this.sealed.hashKey);
+      });
+    } catch {
+      return null;
+    }
+  }
+
+  /** Indexes the synced segment that has just been replayed, and frees its entries. */
+  seal(segment: Segment, done: number, total: number): void {
+    const { layout, log, keys } = this.restored;
+    const index = buildIndex(layout, log, keys, this.sealed.hashKey);
+    this.indexes.add(this.sealed.add(segment, index), true);
+    this.restored.evict();
+    this.#ways.set(segment.number, 'rebuilt');
+    const fields = { file: indexFile(segment), done, total };
+    this.#logEvent({ level: 'info', event: 'index-built', fields });
+  }
+
+  /**
+   * Chooses another way after `error` at the segment `name`. Throws if none is left.
+   *
+   * @param previous the preceding segment, if the error may be that `name` does not continue it
+   * @param isSealed whether `name` is sealed and was once whole, so that it can be repaired
+   */
+  retry(error: Error, name: SegmentName, previous: SegmentName | undefined, isSealed: boolean) {
+    const way = this.#ways.get(name.number);
+    const before = previous && this.#ways.get(previous.number);
+    if (way === 'index' || way === 'rebuilt') this.#ways.set(name.number, 'replay');
+    else if (previous && before === 'index') this.#ways.set(previous.number, 'replay');
+    else if (previous && before === 'damaged') throw this.#errors.get(previous.number);
+    else if (way === 'damaged') throw this.#errors.get(name.number);
+    else if (!isSealed) throw error;
+    else {
+      this.#ways.set(name.number, 'damaged');
+      this.#errors.set(name.number, error);
+    }
+  }
+
+  /** Ends the last attempt. `names` are the sealed segments, whose indexes are the only ones kept. */
+  finish(names: readonly SegmentName[]): void {
+    this.restored.applyTrims();
+    this.sealed.onDamage = this.#logEvent;
+    for (const segment of this.sealed.segments) {
+      // A trim or a truncation may already have found damage, which is not logged yet.
+      for (const block of segment.isUnindexed ? [0] : segment.damagedBlocks)
+        this.sealed.onBlockDamaged(segment, block, 'the file has corrupt lines');
+      if (this.#errors.has(segment.name.number)) this.sealed.findDamage(segment);
+    }
+    const needed = new Set(names.map(indexFile));
+    const obsolete = this.#directory.indexes().filter((name) => !needed.has(name));
+    for (const name of obsolete) this.#directory.remove(name);
+    // After a torn tail, a segment grows again or a name recurs. Its old index must not return.
+    if (obsolete.length > 0) syncDirectory(this.#directory.disk, this.#directory.path);
+  }
+}

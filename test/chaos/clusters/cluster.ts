@@ -1,0 +1,101 @@
+/** The operations that the nemesis performs on a cluster, whether local or in Docker. */
+import type { Dice } from '../../lib/support.ts';
+import type { LogLine } from '../../support/nodes/cluster.ts';
+import { freePort } from '../../support/nodes/port.ts';
+import type { Finding } from '../history.ts';
+import type { ClusterKind, Mode } from './cluster-kinds.ts';
+
+/** The connections that one node opens to another, including their responses. */
+export interface Link {
+  readonly from: string;
+  readonly to: string;
+}
+
+export function linkName({ from, to }: Link): string {
+  return `${from} to ${to}`;
+}
+
+export abstract class Cluster {
+  readonly kind: ClusterKind;
+  readonly mode: Mode;
+  readonly nodes: readonly string[];
+  /** The initial members. The membership never shrinks below their number. */
+  readonly members: readonly string[];
+  /** All links on which one node sends requests to another. */
+  readonly links: readonly Link[];
+  /** The link faults that this implementation supports. */
+  abstract readonly linkFaults: readonly string[];
+  /** The port of each node's current incarnation. */
+  protected readonly ports = new Map<string, number>();
+  readonly #badExits: Finding[] = [];
+
+  /** @param count the number of initial members */
+  constructor(kind: ClusterKind, mode: Mode, count: number) {
+    this.kind = kind;
+    this.mode = mode;
+    this.nodes = kind.nodes(count + kind.readers);
+    this.members = this.nodes.slice(0, count);
+    this.links = kind.links(this.nodes);
+  }
+
+  /** The client URL of the node's current incarnation. Link faults do not affect it. */
+  url(node: string): string {
+    return `http://127.0.0.1:${this.port(node)}`;
+  }
+
+  /** The number of the node's current or last incarnation, starting at 1. */
+  abstract incarnation(node: string): number;
+  /** Starts the node, and waits until it listens. */
+  abstract start(node: string): Promise<void>;
+  /** Stops the node with this signal. On SIGTERM an elected master transfers leadership. */
+  abstract stop(node: string, signal: 'SIGKILL' | 'SIGTERM'): Promise<void>;
+  /** Suspends the node's process. */
+  abstract freeze(node: string): Promise<void>;
+  abstract thaw(node: string): Promise<void>;
+  /** Replaces the node's disk with an empty one. The node must be down. */
+  abstract wipe(node: string): Promise<void>;
+  abstract breakLinks(links: readonly Link[], fault: string, dice: Dice): Promise<void>;
+  abstract heal(links: readonly Link[]): Promise<void>;
+
+  /** Stops the remaining nodes gracefully and releases all resources. */
+  abstract close(): Promise<void>;
+  /** The node's log lines. For containers they are available only after `close`. */
+  abstract logOf(node: string): readonly LogLine[];
+
+  /** Defects found in the nodes' logs and exit codes. */
+  findings(): Finding[] {
+    const defects = this.nodes
+      .flatMap((node) => this.logOf(node))
+      .filter(({ event }) => event === 'defect' || event === 'handler-failed')
+      .map((line) => ({ name: 'defect', detail: JSON.stringify(line) }));
+    return [...this.#badExits, ...defects];
+  }
+
+  /** How often the nodes logged each of these events. */
+  eventCounts(events: readonly string[]): Map<string, number> {
+    const lines = this.nodes.flatMap((node) => this.logOf(node));
+    return new Map(
+      events.map((name) => [name, lines.filter(({ event }) => event === name).length]),
+    );
+  }
+
+  /** The last lines of each node's log, for the failure report. */
+  lastLines(count: number): string {
+    const lines = this.nodes.flatMap((node) => this.logOf(node).slice(-count));
+    return lines.map((line) => JSON.stringify(line)).join('\n');
+  }
+
+  protected async allocatePorts(): Promise<void> {
+    for (const node of this.nodes) this.ports.set(node, await freePort());
+  }
+
+  protected port(node: string): number {
+    return this.ports.get(node) as number;
+  }
+
+  /** Records an unexpected exit or exit code. */
+  protected recordBadExit(node: string, how: string): void {
+    const detail = `${node}, incarnation ${this.incarnation(node)}, ${how}`;
+    this.#badExits.push({ name: 'unexpected exit', detail });
+  }
+}

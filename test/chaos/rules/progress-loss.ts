@@ -1,0 +1,77 @@
+/**
+ * Decides whether faults may have undone a consumer's progress.
+ *
+ * A majority has the progress in memory when a pull returns, and on disk about a second later. It
+ * is lost only if a node that had it restarts without it, and the next master takes over with that
+ * node while the others that had it are unreachable or have restarted too. A fixed master waits for
+ * every reachable secondary. An election ends with the first majority, so there any other member may
+ * have been too slow.
+ */
+import type { Consumer, History, Interval } from '../history.ts';
+
+/** The time to write progress to disk, in ms: a second, and a margin for slow machines. */
+const SAVE_MS = 5000;
+/** How much later than the nodes the test may notice that a node is back, and vice versa, in ms. */
+const NOTICE_MS = 1500;
+
+/** A restart: the node lost its memory between `from` and `to`, and was listening at `backAt`. */
+interface Restart extends Interval {
+  readonly backAt: number;
+}
+
+/** Whether progress that was made between `from` and `to` may have been lost by the time `at`. */
+export function mayLoseProgress(
+  history: History,
+  consumer: Consumer,
+  from: number,
+  to: number,
+  at: number,
+): boolean {
+  const { master, outages, diskFaults } = history;
+  const restarts = restartsIn(history);
+  const hasOtherFault = (node: string) =>
+    [...outages, ...diskFaults.filter(({ what }) => what !== 'full')].some(
+      (fault) => fault.node !== node && overlaps(fault, from - NOTICE_MS, at),
+    );
+  return restarts.some(
+    (restart) =>
+      overlaps(restart, from, at) &&
+      restart.backAt <= at + NOTICE_MS &&
+      !isSaved(history, consumer, restart, from, to) &&
+      (master === null || hasOtherFault(restart.node)),
+  );
+}
+
+/** Whether the node's disk must have had the progress when the node restarted. */
+function isSaved(
+  { mode, outages, diskFaults, trims, isRetained }: History,
+  { settings }: Consumer,
+  restart: Restart,
+  from: number,
+  to: number,
+): boolean {
+  if (mode === 'memory' || restart.what === 'wiped' || restart.from <= to + SAVE_MS) return false;
+  // If a trim has overtaken the saved state, the keys of its open messages are unknown. A consumer
+  // with `orderBy` then begins again at the start of the log.
+  const isTrimmed = isRetained || trims.some(({ sentAt }) => sentAt <= restart.to);
+  if (settings.orderBy !== null && isTrimmed) return false;
+  const delays = [...outages.filter(({ what }) => what === 'frozen'), ...diskFaults];
+  return !delays.some(
+    (fault) => fault.node === restart.node && overlaps(fault, from, to + SAVE_MS),
+  );
+}
+
+function restartsIn({ kills, outages, diskFaults }: History): Restart[] {
+  const backAt = ({ node, from, to }: Interval) =>
+    outages.find((down) => down.node === node && down.what === 'down' && overlaps(down, from, from))
+      ?.to ?? to;
+  return [...kills, ...diskFaults.filter(({ what }) => what !== 'full')].map((restart) => ({
+    ...restart,
+    // The interval of a failed sync includes the restart.
+    backAt: restart.what === 'kill' ? backAt(restart) : restart.to,
+  }));
+}
+
+function overlaps(interval: Interval, from: number, to: number): boolean {
+  return interval.from <= to && interval.to >= from;
+}

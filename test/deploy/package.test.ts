@@ -1,0 +1,166 @@
+/** The package as its users get it: packed, installed into an empty project, imported with its types, and run. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { describe, it } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { CommandRun } from '../support/command.ts';
+import { newDirectory } from '../support/directory.ts';
+import { startCluster } from '../support/nodes/cluster.ts';
+import { freePorts } from '../support/nodes/port.ts';
+import { RUNTIME } from '../support/runtime.ts';
+import { waitFor } from '../support/wait.ts';
+
+const ROOT = fileURLToPath(new URL('../../', import.meta.url));
+/** Limits on compressed sizes: of `dist/`, and of the whole package, which is mostly the manual's pictures. */
+const CODE_BYTES_MAX = 520_000;
+const PACKAGE_BYTES_MAX = 1_500_000;
+/** The runtime without a loader, which the package does not need. */
+const [PROGRAM] = RUNTIME as [string];
+
+/** The path of a Markdown link or an HTML image, without its anchor. */
+const RELATIVE_LINK = /(?<=\]\(|src(?:set)?=")(?![a-z]+:)[\w./-]+(?=[#)"])/g;
+
+const USER = `import { type Receipt, ReplicatedLogClient } from 'replicated-log';
+const client = new ReplicatedLogClient({ nodes: process.argv.slice(2) });
+const { seq, acked }: Receipt = await client.append('Hello', { w: 'majority' });
+// @ts-expect-error w is a number, 'majority' or 'all'
+const rejected = () => client.append('Hello', { w: 'most' });
+console.log(seq satisfies number, acked.length >= 2, typeof rejected);
+`;
+
+/** Module settings that are common in users' projects. */
+const MODULES = [
+  { module: 'nodenext' },
+  { module: 'node16' },
+  { module: 'esnext', moduleResolution: 'bundler' },
+  { module: 'commonjs', moduleResolution: 'bundler' },
+];
+
+const TYPES = `import { type Receipt, ReplicatedLogClient } from 'replicated-log';
+export const append = (client: ReplicatedLogClient): Promise<Receipt> => client.append('Hello');
+`;
+
+/**
+ * Checks that `import` and `require` return the same classes, and that the CommonJS bundle exports
+ * them too.
+ */
+const REQUIRING = `const required = require('replicated-log');
+const { main } = require('replicated-log/package.json');
+const whole = require(require('node:path').resolve('node_modules/replicated-log', main));
+import('replicated-log').then((imported) => console.log(
+  imported.ReplicatedLogClient === required.ReplicatedLogClient,
+  Object.keys(required).every((name) => name in whole)));
+`;
+
+const COMPILER = {
+  strict: true,
+  target: 'es2022',
+  types: ['node'],
+  typeRoots: [join(ROOT, 'node_modules/@types')],
+};
+
+/**
+ * Runs a program with a clean environment: a nested npm would read the outer npm's variables as
+ * options.
+ */
+function run(folder: string, program: string, ...args: string[]): string {
+  const { HOME, PATH } = process.env;
+  return execFileSync(program, args, {
+    cwd: folder,
+    env: { HOME, PATH },
+    encoding: 'utf8',
+    stdio: 'pipe',
+  });
+}
+
+describe('the package', () => {
+  it('can be built with deploy/package/build.sh', () => {
+    fs.rmSync(join(ROOT, 'dist'), { recursive: true, force: true });
+    run(tmpdir(), 'sh', join(ROOT, 'deploy/package/build.sh'));
+    assert.match(run(ROOT, PROGRAM, 'dist/cli.js', '--help'), /^Usage: /);
+  });
+
+  it('stays within its size limits and installs without dependencies', async (suite) => {
+    const folder = newDirectory(suite);
+    const manifest = fs.readFileSync(join(ROOT, 'package.json'), 'utf8');
+    const [packed] = JSON.parse(
+      run(ROOT, 'npm', 'pack', '--json', '--silent', '--pack-destination', folder),
+    );
+    assert(packed.size < PACKAGE_BYTES_MAX, `the package has ${packed.size} bytes`);
+    const codeBytes = execFileSync('tar', ['-cz', 'dist'], { cwd: ROOT }).length;
+    assert(codeBytes < CODE_BYTES_MAX, `the code has ${codeBytes} bytes`);
+    const paths: string[] = packed.files.map(({ path }: { path: string }) => path);
+    assert(paths.includes('LICENSE') && paths.every((path) => !/^(src|test)\//.test(path)));
+
+    assert.equal(
+      fs.readFileSync(join(ROOT, 'package.json'), 'utf8'),
+      manifest,
+      'npm pack leaves package.json unchanged',
+    );
+
+    fs.writeFileSync(join(folder, 'package.json'), '{"type":"module"}');
+    run(folder, 'npm', 'install', '--offline', '--no-audit', '--no-fund', packed.filename);
+    assert.deepEqual(
+      fs.readdirSync(join(folder, 'node_modules')).filter((name) => !name.startsWith('.')),
+      ['replicated-log'],
+    );
+
+    await suite.test('contains every file that its pages link to', () => {
+      const installed = join(folder, 'node_modules/replicated-log');
+      const links = paths
+        .filter((path) => path.endsWith('.md'))
+        .flatMap((page) => {
+          const text = fs.readFileSync(join(installed, page), 'utf8');
+          return [...text.matchAll(RELATIVE_LINK)].map(([link]) => join(dirname(page), link));
+        });
+      assert(links.includes('docs/client.md'));
+      assert.deepEqual(
+        links.filter((link) => !fs.existsSync(join(installed, link))),
+        [],
+      );
+    });
+
+    await suite.test('exports the client with types for every common module setting', async (t) => {
+      fs.writeFileSync(join(folder, 'user.ts'), USER);
+      fs.writeFileSync(join(folder, 'types.cts'), TYPES);
+      const compile = (options: object, ...files: string[]) => {
+        const project = { compilerOptions: { ...COMPILER, ...options }, files };
+        fs.writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify(project));
+        run(folder, join(ROOT, 'node_modules/.bin/tsc'), '-p', '.');
+      };
+      for (const options of MODULES) {
+        compile({ ...options, noEmit: true }, 'types.cts');
+      }
+      compile({ module: 'nodenext' }, 'user.ts');
+      const { master } = await startCluster(t);
+      assert.equal(run(folder, PROGRAM, 'user.js', master.url), '1 true function\n');
+    });
+
+    await suite.test('returns the same classes from `require` and `import`', () => {
+      fs.writeFileSync(join(folder, 'user.cjs'), REQUIRING);
+      assert.equal(run(folder, PROGRAM, 'user.cjs'), 'true true\n');
+    });
+
+    await suite.test('has a command that starts a cluster, appends and tails', async (t) => {
+      const command = join(folder, 'node_modules/.bin/replicated-log');
+      const call = (...args: string[]) => new CommandRun(t, [PROGRAM, command, ...args], {});
+      const port = await freePorts(3);
+      const demo = call('demo', '--port', String(port));
+      await waitFor('the demo', () => demo.output.includes('Ctrl-C'));
+      const nodes = ['--nodes', `${port},${port + 1}`];
+      const tail = call('tail', ...nodes);
+      assert.equal(
+        await call('append', 'Hello', ...nodes).succeeded(),
+        'seq 1 on master, s1, s2\n',
+      );
+      await waitFor('the message', () => tail.output === 'Hello\n');
+      const page = await fetch(`http://127.0.0.1:${port}/`);
+      assert.deepEqual([page.status, (await page.text()).includes('<html')], [200, true]);
+      demo.child.kill('SIGINT');
+      assert.equal(await demo.succeeded(), demo.output);
+    });
+  });
+});

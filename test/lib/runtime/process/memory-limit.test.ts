@@ -1,0 +1,163 @@
+/** A node without a disk under a container's memory limit. No test reads the machine's own limit. */
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { Replica } from '../../../../src/lib/core/log/replica.ts';
+import { Logger } from '../../../../src/lib/runtime/logging/logger.ts';
+import {
+  collectGarbageNear,
+  logBytesWithin,
+  processHeap,
+  readMemoryLimit,
+} from '../../../../src/lib/runtime/process/memory-limit.ts';
+import { describe as describeNode } from '../../../../src/lib/runtime/start.ts';
+import { waitFor } from '../../../support/wait.ts';
+
+const MIB = 2 ** 20;
+
+describe('the memory limit', () => {
+  const [v1, v2] = ['memory/memory.limit_in_bytes', 'memory.max'];
+  const cases: [
+    what: string,
+    cgroup: string,
+    files: Record<string, number | string>,
+    limit: number | null,
+  ][] = [
+    ['a v2 container', '0::/', { [v2]: 128 * MIB }, 128 * MIB],
+    ['v2 without a limit', '0::/', { [v2]: 'max' }, null],
+    ['a v2 soft limit', '0::/', { [v2]: 'max', 'memory.high': 64 * MIB }, null],
+    [
+      'a lower limit of a v2 ancestor',
+      '0::/a/b',
+      { [`a/${v2}`]: 128 * MIB, [`a/b/${v2}`]: 256 * MIB },
+      128 * MIB,
+    ],
+    [
+      "a v1 container that sees the host's path",
+      '5:cpu:/x\n4:memory:/docker/1\n0::/',
+      { [v1]: 256 * MIB },
+      256 * MIB,
+    ],
+    [
+      'a v1 group with two controllers',
+      '4:cpu,memory:/a',
+      { 'memory/a/memory.limit_in_bytes': 256 * MIB },
+      256 * MIB,
+    ],
+    ['v1 without a limit', '4:memory:/', { [v1]: '9223372036854771712' }, null],
+    ["a limit above the machine's memory", '0::/', { [v2]: 4097 * MIB }, null],
+    ['a system without cgroups', '', {}, null],
+  ];
+  for (const [what, cgroup, files, limit] of cases) {
+    it(`is ${limit} for ${what}`, () => {
+      const read = (path: string) =>
+        `${path === '/proc/self/cgroup' ? cgroup : (files[path.replace('/sys/fs/cgroup/', '')] ?? '')}\n`;
+      assert.equal(readMemoryLimit(read, 4096 * MIB), limit);
+    });
+  }
+});
+
+describe('MAX_LOG_BYTES under a memory limit', () => {
+  const logBytesOf = (env: Record<string, string>, limit: number | null = 128 * MIB) =>
+    describeNode('master', env, false, limit).config.core?.logBytesMax;
+
+  it('defaults to the sizes that docs/configuration.md states', () => {
+    const sizes = [64, 128, 256, 1024].map((limit) =>
+      Math.floor(logBytesWithin(limit * MIB) / MIB),
+    );
+    assert.deepEqual(sizes, [2, 16, 67, 374]);
+  });
+
+  it('is derived if the variable is unset or empty', () => {
+    assert.equal(logBytesOf({}), 16 * MIB);
+    assert.equal(logBytesOf({ MAX_LOG_BYTES: '' }), 16 * MIB);
+  });
+
+  it('keeps an explicit value, including 0', () => {
+    for (const bytes of [0, 10, 1024 * MIB])
+      assert.equal(logBytesOf({ MAX_LOG_BYTES: String(bytes) }), bytes);
+  });
+
+  it('stays unlimited with DATA_DIR, or without a limit', () => {
+    assert.equal(logBytesOf({ DATA_DIR: '/nonexistent/data' }), 0);
+    assert.equal(logBytesOf({}, null), 0);
+  });
+
+  it('is logged at startup, together with the memory limit', () => {
+    const factsOf = (limit: number | null) =>
+      describeNode('master', {}, false, limit).begin(
+        new Logger('m', 'warn', 'json', () => {}),
+        new Replica(),
+      ).facts;
+    assert.deepEqual(factsOf(128 * MIB), {
+      secondaries: [],
+      memoryLimitBytes: 128 * MIB,
+      maxLogBytes: 16 * MIB,
+    });
+    assert.deepEqual(factsOf(null), { secondaries: [] });
+  });
+});
+
+describe('early garbage collection', () => {
+  /** Watches a fake heap under a limit of 256 MiB. `step` takes MiB, and returns the collections so far. */
+  function watch(t: TestContext) {
+    let check = () => {};
+    const schedule = (callback: () => void) => {
+      check = callback;
+      return { unref() {} };
+    };
+    let [rss, arrayBuffers, collections] = [0, 0, 0];
+    const heap = {
+      usage() {
+        if (rss < 0) throw new Error('EMFILE');
+        return { rss, arrayBuffers };
+      },
+      collect: () => {
+        collections += 1;
+      },
+    };
+    const withFakeTimer = (run: () => void) => {
+      const timer = t.mock.method(
+        globalThis,
+        'setTimeout',
+        schedule as unknown as typeof setTimeout,
+      );
+      run();
+      assert.equal(timer.mock.callCount(), 1, 'the next check is scheduled');
+      timer.mock.restore();
+    };
+    withFakeTimer(() => collectGarbageNear(256 * MIB, heap));
+    return (resident: number, buffers: number) => {
+      [rss, arrayBuffers] = [resident * MIB, buffers * MIB];
+      withFakeTimer(check);
+      return collections;
+    };
+  }
+
+  it('runs only near the limit, after buffers grew by 8 MiB and a quarter of the free memory', (t) => {
+    const step = watch(t);
+    assert.equal(step(150, 60), 0);
+    assert.equal(step(176, 60), 1);
+    assert.equal(step(176, 80), 1);
+    assert.equal(step(176, 81), 2);
+    assert.equal(step(250, 89), 2, 'live buffers do not cause repeated collections');
+    assert.equal(step(250, 10), 2);
+    assert.equal(step(250, 19), 3);
+  });
+
+  it('continues after the usage could not be read', (t) => {
+    const step = watch(t);
+    assert.equal(step(-1, 60), 0);
+    assert.equal(step(170, 60), 1);
+  });
+
+  it('frees unreachable buffers of this process', async () => {
+    const heap = processHeap();
+    const buffers = [new Uint8Array(64 * MIB)];
+    const before = heap.usage().arrayBuffers;
+    buffers.pop();
+    await waitFor('the buffer to be freed', () => {
+      heap.collect();
+      return heap.usage().arrayBuffers < before - 32 * MIB;
+    });
+  });
+});

@@ -1,0 +1,132 @@
+/** Leadership transfer, by `POST /handover` and on SIGTERM. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import {
+  append,
+  assertStatus,
+  health,
+  messages,
+  mustAppend,
+  waitForMessages,
+} from '../../support/http/client.ts';
+import { waitForLength } from '../../support/nodes/disk-cluster.ts';
+import { startSecondary } from '../../support/nodes/local.ts';
+import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
+import { startElected } from './support.ts';
+
+const TOKEN = 'the-token-of-members';
+
+/**
+ * A master does not transfer to a member that seems down, and gives up after the election timeout.
+ */
+const LONG_TIMEOUTS = { ELECTION_TIMEOUT_MS: 15_000, HEARTBEAT_TIMEOUT_MS: 5000 };
+
+describe('POST /handover', () => {
+  it('makes the requested member the master and loses nothing', async (t) => {
+    const [members, old, , target] = await startElected(t, {
+      ...LONG_TIMEOUTS,
+      CLUSTER_TOKEN: TOKEN,
+    });
+    const before = await Promise.all(
+      Array.from({ length: 20 }, (_, at) => append(old, { message: `m${at}` })),
+    );
+    assert(before.every(({ status }) => status === 201));
+    const beganAt = performance.now();
+    const handover = members.handOver(old, target);
+    await waitFor('the handover to begin', () => old.process.events('handing-over')[0]);
+    const late = await append(old, { message: 'late' });
+    t.diagnostic(`handed over in ${Math.round(performance.now() - beganAt)} ms`);
+    assert.deepEqual([late.status, late.body.seq], [201, 21], 'the new master appended it');
+    const { status, body } = await handover;
+    assert.deepEqual([status, body.master], [200, target.id]);
+    assert(body.epoch > 1);
+    assert.equal(await members.master(), target);
+    const after = await append(target, { message: 'after' });
+    assert.deepEqual([after.status, after.body.seq, after.body.epoch], [201, 22, body.epoch]);
+
+    // Without a target, another member takes over. With the master as the target, nothing happens.
+    const again = await members.handOver(target);
+    assert.equal(again.status, 200);
+    const third = await members.master();
+    assert.equal(third.id, again.body.master);
+    assert(again.body.epoch > body.epoch);
+    assert.notEqual(third, target);
+    const same = await members.handOver(third, third);
+    assert.deepEqual([same.status, same.body], [200, again.body]);
+    await waitForLength(members.list, 22);
+    for (const member of members.list) {
+      assert.deepEqual(await messages(member), await messages(third), member.id);
+      assert.equal((await health(member)).discarded, 0);
+    }
+  });
+
+  it('is noticed by read replicas as soon as the old master closes its stream', async (t) => {
+    const [members, old] = await startElected(t, LONG_TIMEOUTS);
+    // By timeout alone, the replica would look for a new master only after this test has ended.
+    const longTimeout = { ELECTION_TIMEOUT_MS: 10 * DEADLINE_MS };
+    const reader = await startSecondary(t, { ...longTimeout, NODE_ID: 'r', JOIN: old.url });
+    await waitFor('the read replica to have the log', async () => (await health(reader)).logId);
+    assert.equal((await members.handOver(old)).status, 200);
+    const { status, body } = await append(reader, { message: 'one' });
+    assert.deepEqual([status, body.epoch > 1], [201, true]);
+    await waitForLength([...members.list, reader], 1);
+  });
+
+  it('returns 503 if the target hangs; appends wait meanwhile and then succeed', async (t) => {
+    const [members, master, target] = await startElected(t);
+    target.pause();
+    let finishedAt = Number.POSITIVE_INFINITY;
+    const handover = members.handOver(master, target).finally(() => {
+      finishedAt = performance.now();
+    });
+    await waitFor('the handover to begin', () => master.process.events('handing-over')[0]);
+    const response = await append(master, { message: 'meanwhile' });
+    const respondedAt = performance.now();
+    const { status, body } = await handover;
+    // The responses use separate connections, so either may arrive first. An append takes a few ms.
+    assert(respondedAt > finishedAt - 500, 'the append returned before the handover had ended');
+    assert.deepEqual([status, body.type], [503, '/problems/handover-failed']);
+    assert.match(body.detail, new RegExp(`^${target.id} `));
+    assert.deepEqual(
+      [response.status, response.body.epoch],
+      [201, 1],
+      'the old master remains the master',
+    );
+    // On resuming, the member may receive the old offer. It checks with the master first, which
+    // stays.
+    target.resume();
+    assert.equal(await members.waitUntilHealthy(), master);
+    assert.equal((await health(master)).epoch, 1);
+    await waitForMessages(members.list, ['meanwhile']);
+  });
+});
+
+describe('a master that receives SIGTERM', () => {
+  it('transfers leadership and exits with 0', async (t) => {
+    const [members, old] = await startElected(t, LONG_TIMEOUTS);
+    await mustAppend(old, { message: 'one' });
+    assert.equal(await old.stop(), 0);
+    const [over] = old.process.events('handover-over');
+    const next = await members.master();
+    assert.equal(over?.to, next.id);
+    assert.equal((await append(next, { message: 'two' })).body.seq, 2);
+    await old.start();
+    assert.equal(await members.waitUntilHealthy(), next);
+  });
+
+  it('responds to a pending POST /handover before it exits', async (t) => {
+    const [members, old, target] = await startElected(t);
+    target.pause();
+    const handover = members.handOver(old, target);
+    await waitFor('the handover to begin', () => old.process.events('handing-over')[0]);
+    const stopped = old.stop();
+    await assertStatus('503 handover-failed', handover);
+    assert.equal(await stopped, 0);
+  });
+
+  it('exits with 0 even if no member can take over', async (t) => {
+    const [members, old] = await startElected(t);
+    await Promise.all(members.others(old).map((other) => other.kill()));
+    assert.equal(await old.stop(), 0);
+  });
+});

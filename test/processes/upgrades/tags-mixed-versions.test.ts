@@ -1,0 +1,79 @@
+/** Clusters in which some nodes run the last release without tags. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import {
+  append,
+  assertStatus,
+  health,
+  messages,
+  mustAppend,
+  waitForMessages,
+} from '../../support/http/client.ts';
+import { FAST, startMaster } from '../../support/nodes/cluster.ts';
+import { type Member, startMembers } from '../../support/nodes/members.ts';
+import { missingHistory, OldRelease } from '../../support/nodes/old-release.ts';
+import { isClusterHealthy } from '../../support/nodes/starters.ts';
+import { range } from '../../support/range.ts';
+import { waitFor } from '../../support/wait.ts';
+import { PATIENT } from '../storage/large-log-support.ts';
+
+const WITHOUT_TAGS = '6d1e352';
+const TAGGED = { message: 'ann', tags: ['name:ann'] };
+
+describe('a node of a release without tags', { skip: missingHistory }, () => {
+  it('as a secondary gets plain appends, and makes the first tags fail with 409', async (t) => {
+    const release = await OldRelease.of(t, WITHOUT_TAGS);
+    const secondary = await release.starters.startSecondary(t, { NODE_ID: 's1' });
+    const master = await startMaster(t, [secondary.port], { ...FAST, ...PATIENT });
+    await waitFor('the cluster to be ok', () => isClusterHealthy(master));
+    assert.equal((await assertStatus('409 old-member', append(master, TAGGED))).feature, 'tags');
+    await mustAppend(master, { message: 'plain', tags: [], unless: { after: 0 }, w: 2 });
+    assert.deepEqual(await messages(secondary), ['plain']);
+  });
+
+  it('as the master makes forwarded tags fail with 409, but not the appends beside them', async (t) => {
+    const release = await OldRelease.of(t, WITHOUT_TAGS);
+    const members = await startMembers(t, 3, { ELECTION_TIMEOUT_MS: 3000 }, undefined, release);
+    const [upgraded] = members.others(await members.master()) as [Member];
+    upgraded.release = null;
+    await upgraded.restart();
+    await members.waitUntilHealthy();
+    // Plain appends make the member open a bulk stream, which the first tags then arrive on.
+    for (const round of range(1, 8)) {
+      const bodies = range(1, 20).map((n) =>
+        round > 6 && n % 4 === 0 ? TAGGED : { message: 'plain' },
+      );
+      const responses = await Promise.all(bodies.map((body) => append(upgraded, body)));
+      assert.deepEqual(
+        responses.map(({ status }) => status),
+        bodies.map((body) => (body === TAGGED ? 409 : 201)),
+      );
+    }
+    await Promise.all(members.list.map((member) => member.kill()));
+  });
+
+  it('as a member that returns stores no tagged entry, and blocks no election', async (t) => {
+    const release = await OldRelease.of(t, WITHOUT_TAGS);
+    const members = await startMembers(t);
+    const [old] = members.others(await members.master()) as [Member];
+    await old.kill();
+    await mustAppend(await members.master(), { ...TAGGED, w: 'majority' });
+    old.release = release;
+    await old.start();
+    const master = await waitFor('lastError to name the cause', async () => {
+      const current = await members.master();
+      const { secondaries = [] } = await health(current);
+      const { lastError } = secondaries.find(({ id }: Member) => id === old.id) ?? {};
+      return /the log has tags/.test(lastError) && current;
+    });
+    const other = members.others(master).find((member) => member !== old) as Member;
+    await master.kill();
+    await waitFor('a new master', async () => (await health(other)).role === 'master');
+    assert.deepEqual(await messages(old), []);
+    old.release = null;
+    await old.restart();
+    await waitForMessages([old], ['ann']);
+    await assertStatus('412 conflict', append(old, { ...TAGGED, unless: { tags: TAGGED.tags } }));
+    await Promise.all(members.list.map((member) => member.kill()));
+  });
+});

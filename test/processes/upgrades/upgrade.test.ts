@@ -1,0 +1,241 @@
+/**
+ * Rolling upgrade from an earlier release while clients append and tail. Afterwards the membership
+ * can change; until it does, the cluster can be downgraded.
+ */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { ReplicatedLogClient } from '../../../src/client.ts';
+import { RecordedTail } from '../../client/support.ts';
+import { type HasUrl, health, messages, mustAppend, request } from '../../support/http/client.ts';
+import { startSecondary } from '../../support/nodes/cluster.ts';
+import { DiskCluster, kill } from '../../support/nodes/disk-cluster.ts';
+import { type Member, startMembers } from '../../support/nodes/members.ts';
+import { missingHistory, OldRelease, RELEASED } from '../../support/nodes/old-release.ts';
+import { waitFor } from '../../support/wait.ts';
+
+/** A client that appends keyed batches one after the other, and a tail. */
+class Load {
+  readonly acked: string[] = [];
+  readonly tail: RecordedTail;
+  readonly #end = new AbortController();
+  readonly #running: Promise<unknown>;
+
+  constructor(t: TestContext, nodes: readonly string[]) {
+    const client = new ReplicatedLogClient({ nodes, timeoutMs: 1000, signal: this.#end.signal });
+    this.tail = new RecordedTail(t, client, { readConcern: 'majority' });
+    this.#running = this.#append(client).catch((error) => {
+      if (!this.#end.signal.aborted) throw error;
+    });
+    t.after(() => this.stop());
+  }
+
+  async #append(client: ReplicatedLogClient): Promise<void> {
+    for (let batch = 1; ; batch += 1) {
+      const texts = [`${batch}.1`, `${batch}.2`, `${batch}.3`];
+      await client.append(texts, { w: 'majority', key: `batch ${batch}` });
+      this.acked.push(...texts);
+    }
+  }
+
+  /** Waits until 30 more messages are acknowledged. */
+  async waitForProgress(): Promise<void> {
+    const enough = this.acked.length + 30;
+    await waitFor('more appends to be acknowledged', () => this.acked.length >= enough);
+  }
+
+  async stop(): Promise<void> {
+    this.#end.abort();
+    await this.#running;
+  }
+}
+
+/**
+ * Checks that each node has every acknowledged message once and in order, and that the tail agrees.
+ */
+async function checkAll(load: Load, nodes: readonly HasUrl[]): Promise<void> {
+  const { acked, tail } = load;
+  assert.ifError(tail.error);
+  await load.stop();
+  const followed = tail.entries.map(({ message }) => message);
+  for (const node of nodes) {
+    const shown = await waitFor(`${node.url} to catch up`, async () => {
+      const texts = await messages(node);
+      return texts.length >= acked.length && texts;
+    });
+    // The last batch may be in the log without having been acknowledged.
+    assert.deepEqual(shown.slice(0, acked.length), acked);
+    assert.equal(new Set(shown).size, shown.length);
+    assert.deepEqual(followed, shown.slice(0, followed.length));
+  }
+}
+
+/** A rolling upgrade proceeds when a node is ready, whichever releases the other nodes run. */
+const ready = ({ url }: HasUrl) =>
+  waitFor(`${url} to be ready`, async () => (await request(`${url}/readyz`)).status === 200);
+
+async function upgrade(member: Member): Promise<void> {
+  await member.stop();
+  member.release = null;
+  await member.start();
+  await ready(member);
+}
+
+/** Converts a data directory for the earlier release, with the command from docs/upgrading.md. */
+function downgradeData(directory: string): void {
+  const [command = ''] = /sed -i .*/.exec(readFileSync('docs/upgrading.md', 'utf8')) ?? [];
+  assert(command.includes('data/s1'));
+  execFileSync('sh', ['-c', command.replace('data/s1', directory)]);
+}
+
+describe('a rolling upgrade from an earlier release', { skip: missingHistory }, () => {
+  it('of members loses nothing, even if the master is killed while releases are mixed', async (t) => {
+    const release = await OldRelease.of(t, RELEASED);
+    const members = await startMembers(t, 3, {}, undefined, release);
+    const load = new Load(t, members.urls);
+    await load.waitForProgress();
+    const master = await members.waitUntilHealthy();
+    const [first, last] = members.others(master) as [Member, Member];
+    for (const member of [first, master, last]) {
+      if (member === master) {
+        await master.kill();
+        await load.waitForProgress();
+      }
+      await upgrade(member);
+      await load.waitForProgress();
+      await members.waitUntilHealthy();
+    }
+    await (await members.master()).kill();
+    await load.waitForProgress();
+    await checkAll(load, members.awake);
+  });
+
+  it('of a fixed master between its secondaries loses nothing', async (t) => {
+    const cluster = new DiskCluster(t);
+    const release = await OldRelease.of(t, RELEASED);
+    const under = release.wrapperFor('secondary');
+    let s1 = release.skipValidation(await cluster.secondary('s1', under));
+    let s2 = release.skipValidation(await cluster.secondary('s2', under));
+    let master = release.skipValidation(await cluster.master({}, release.wrapperFor('master')));
+    const PORT = master.port;
+    const load = new Load(t, [master.url]);
+    const steps = [
+      async () => {
+        await kill(s1);
+        s1 = await cluster.secondary('s1');
+      },
+      async () => {
+        await kill(master);
+        master = await cluster.master({ PORT });
+      },
+      async () => {
+        await kill(s2);
+        s2 = await cluster.secondary('s2');
+      },
+    ];
+    for (const step of steps) {
+      await load.waitForProgress();
+      await step();
+      await load.waitForProgress();
+      await waitFor(
+        'the cluster to be healthy',
+        async () => (await health(master)).status === 'ok',
+      );
+      for (const node of [s1, master, s2]) await ready(node);
+    }
+    await checkAll(load, [master, s1, s2]);
+  });
+
+  it('allows membership changes only once all members are upgraded', async (t) => {
+    // Leadership changes only on request.
+    const stable = { ELECTION_TIMEOUT_MS: 15_000 };
+    const release = await OldRelease.of(t, RELEASED);
+    const members = await startMembers(t, 3, stable, undefined, release);
+    const load = new Load(t, members.urls);
+    const last = await members.waitUntilHealthy();
+    const [master, wiped] = members.others(last) as [Member, Member];
+    for (const member of [master, wiped]) {
+      await upgrade(member);
+      await members.waitUntilHealthy();
+    }
+    await members.changeMaster(master);
+    await members.waitUntilHealthy();
+
+    const directory = join(dirname(master.directory), 'd');
+    const identity = { ...stable, NODE_ID: 'd', DATA_DIR: directory };
+    const reader = await startSecondary(t, { ...identity, JOIN: master.url });
+    const hasLog = ({ url }: HasUrl) =>
+      waitFor(`${url} to have the log`, async () => {
+        return (await health({ url })).length >= load.acked.length;
+      });
+    await hasLog(reader);
+    const change = async (method: 'PUT' | 'DELETE', id: string) => {
+      const { status, body } = await request(`${master.url}/members/${id}`, { method });
+      return status === 200 ? status : body.type;
+    };
+    assert.equal(await change('PUT', 'd'), '/problems/old-member');
+    assert.equal(await change('DELETE', wiped.id), '/problems/old-member');
+    await wiped.kill();
+    wiped.wipe();
+    await wiped.start();
+    await hasLog(wiped);
+    await load.waitForProgress();
+    assert.equal((await health(wiped)).complete, false, 'it has no voter slot');
+
+    await upgrade(last);
+    await members.waitUntilHealthy();
+    // On a busy machine too few members may respond in time.
+    await waitFor('d to be a member', async () => (await change('PUT', 'd')) === 200);
+    await waitFor(
+      'the member to be removed',
+      async () => (await change('DELETE', last.id)) === 200,
+    );
+    await load.waitForProgress();
+    await last.stop();
+    await wiped.kill();
+    await load.waitForProgress();
+    await checkAll(load, [master, reader]);
+    // On SIGTERM it would wait for a successor.
+    await master.kill();
+  });
+
+  it('can be reverted: directly before the first append, later by removing the message times', async (t) => {
+    const release = await OldRelease.of(t, RELEASED);
+    const cluster = new DiskCluster(t);
+    const oldSecondary = () => cluster.spawnSecondary('s1', release.wrapperFor('secondary'));
+    await kill(await cluster.secondary('s1'), await cluster.master());
+    const idle = release.skipValidation(await (await oldSecondary()).listening());
+    await kill(idle);
+
+    const secondary = await cluster.secondary('s1');
+    const master = await cluster.master();
+    await mustAppend(master, { message: 'Hello', w: 2 });
+    await kill(secondary, master);
+    assert.equal(await (await oldSecondary()).exited(), 65);
+    for (const id of ['s1', 'master']) downgradeData(cluster.directory(id));
+    const old = release.skipValidation(await (await oldSecondary()).listening());
+    const oldMaster = release.skipValidation(
+      await cluster.master({}, release.wrapperFor('master')),
+    );
+    await mustAppend(oldMaster, { message: 'again', w: 2 });
+    assert.deepEqual(await messages(old), ['Hello', 'again']);
+  });
+
+  it('of members can be reverted one by one while appends continue', async (t) => {
+    const release = await OldRelease.of(t, RELEASED);
+    const members = await startMembers(t);
+    const load = new Load(t, members.urls);
+    for (const member of members.list) {
+      await load.waitForProgress();
+      await member.stop();
+      downgradeData(member.directory);
+      member.release = release;
+      await member.start();
+      await members.waitUntilHealthy();
+    }
+    await load.waitForProgress();
+    await checkAll(load, members.awake);
+  });
+});

@@ -1,0 +1,35 @@
+/** Bundles a program into one file, which starts several times as fast. */
+import { readFileSync } from 'node:fs';
+import { pathToFileURL } from 'node:url';
+import { build } from 'esbuild';
+
+/**
+ * Pins `import.meta.url` to the source file, so that a bundle finds the files next to its sources.
+ */
+export const besideSources = {
+  name: 'beside-sources',
+  setup({ onLoad }) {
+    onLoad({ filter: /\.ts$/ }, ({ path }) => {
+      const url = JSON.stringify(pathToFileURL(path).href);
+      const contents = readFileSync(path, 'utf8').replaceAll('import.meta.url', url);
+      return { contents, loader: 'ts' };
+    });
+  },
+};
+
+export const options = {
+  bundle: true,
+  platform: 'node',
+  format: 'esm',
+  target: 'node20',
+  logLevel: 'warning',
+};
+
+/**
+ * Bundles programs into `outdir`.
+ * @param names the entry points in `src`, without `.ts`
+ */
+export function bundlePrograms(src, names, outdir) {
+  const entryPoints = names.map((name) => `${src}/${name}.ts`);
+  return build({ ...options, entryPoints, outdir, plugins: [besideSources] });
+}

@@ -1,0 +1,245 @@
+/**
+ * Checks the guarantees of consumers against a record of all acks. They rest on committed entries
+ * being final, so they apply only while the durability guarantee holds.
+ */
+import type { Accepted } from '../../../src/lib/core/appends.ts';
+import type { DeliveryId } from '../../../src/lib/core/consumers/consumer.ts';
+import { type ConsumerState, DEAD } from '../../../src/lib/core/consumers/state.ts';
+import type { Master } from '../../../src/lib/core/master.ts';
+import type {
+  HeartbeatRequest,
+  HeartbeatResponse,
+  Prepare,
+} from '../../../src/lib/core/protocol.ts';
+import type { AppendClient } from '../clients/append-client.ts';
+import type { Machine } from '../world/machine.ts';
+import type { World } from '../world/world.ts';
+import type { Call, Observer } from './checker.ts';
+import { must } from './invariant-ids.ts';
+import { messagesOf, textAt } from './log-checks.ts';
+import { isNewer, matchesFilter } from './oracle.ts';
+
+/** One pull at a master. */
+export interface Pull {
+  readonly state: ConsumerState;
+  readonly master: Master;
+  /** The number of pulls and of crashes before it. */
+  readonly number: number;
+  readonly crashes: number;
+  /** The open messages that it acknowledges, and the messages that it delivers. */
+  readonly acked: readonly number[];
+  readonly taken: number[];
+  /** The version of the table that has its acks. */
+  readonly version: number;
+}
+
+/** An ack whose pull has succeeded. */
+interface ConfirmedAck {
+  readonly pull: Pull;
+  /** The incarnations that had the ack in memory when the pull succeeded. */
+  readonly holders: readonly string[];
+}
+
+/** The history of one consumer. */
+interface Tracked {
+  /** Its position at creation. */
+  readonly first: number;
+  /** False once it has delivered a message that the durability guarantee did not cover. */
+  isCovered: boolean;
+  /** Whether it may have begun again at the log start; see `Consumer.dropBefore`. */
+  isRestarted: boolean;
+  /** The messages whose ack has reached any master. */
+  readonly acked: Set<number>;
+  readonly confirmed: Map<number, ConfirmedAck>;
+}
+
+/** The text of a worker's result, which is the same in every attempt. */
+export function resultText(consumerId: string, seq: number, message: string): string {
+  return `result ${consumerId}${seq} ${message}`;
+}
+
+export function isResult(text: string): boolean {
+  return text.startsWith('result ');
+}
+
+export class ConsumerChecks implements Observer {
+  readonly #world: World;
+  /** By consumer id. */
+  readonly #consumers = new Map<string, Tracked>();
+  /** By candidate and peer: the incarnation that responded last. */
+  readonly #responders = new WeakMap<Master, Map<string, string>>();
+  /** Every takeover, with the incarnations whose tables were compared. */
+  readonly #takeovers: { readonly ballot: Prepare; readonly bootIds: readonly string[] }[] = [];
+  #pulls = 0;
+  #crashes = 0;
+
+  constructor(world: World) {
+    this.#world = world;
+  }
+
+  #trackedOf({ id }: ConsumerState): Tracked {
+    return this.#consumers.get(id) as Tracked;
+  }
+
+  #isCovered(state: ConsumerState, logId: string | null): boolean {
+    return this.#trackedOf(state).isCovered && this.#world.checker.durability.holds(logId);
+  }
+
+  #isMatch({ settings }: ConsumerState, text: string): boolean {
+    return matchesFilter(settings.tags, this.#world.tagsOf(text));
+  }
+
+  #keyOf({ settings: { orderBy } }: ConsumerState, text: string): string | undefined {
+    return this.#world.tagsOf(text).find((tag) => orderBy !== null && tag.startsWith(orderBy));
+  }
+
+  // --- pulls -------------------------------------------------------------------------------------
+
+  created(id: string, first: number): void {
+    const flags = { isCovered: true, isRestarted: false };
+    this.#consumers.set(id, { first, ...flags, acked: new Set(), confirmed: new Map() });
+  }
+
+  /** Call before the master applies the acks of a pull. */
+  beginPull({ id, node }: Machine, state: ConsumerState, acks: readonly DeliveryId[]): Pull {
+    const master = node.master as Master;
+    const own = acks.filter(({ prefix }) => prefix.startsWith(state.id));
+    const acked = own.map(({ seq }) => seq).filter((seq) => state.open.has(seq));
+    for (const { seq } of own) this.#trackedOf(state).acked.add(seq);
+    if (acked.length > 0) this.#world.log(`${id}: ${state.id} gets acks for ${acked}`);
+    this.#pulls += 1;
+    const { version } = master.consumers.feed;
+    const counts = { number: this.#pulls, crashes: this.#crashes };
+    return { state, master, ...counts, acked, taken: [], version };
+  }
+
+  /** Checks a message that a master is about to deliver. */
+  taken({ id, node }: Machine, { state, taken }: Pull, seq: number): void {
+    const { log, committed, logId } = node;
+    const tracked = this.#trackedOf(state);
+    const text = textAt(log, seq);
+    taken.push(seq);
+    this.#world.log(`${id}: ${state.id} delivers ${seq}`);
+    // A new master redelivers messages before it learns that they are committed.
+    const known = Math.max(committed, this.#world.checker.durability.lengthOf(logId));
+    const isDue = seq <= known && this.#isMatch(state, text);
+    tracked.isCovered = this.#isCovered(state, logId);
+    if (!tracked.isCovered) return;
+    must('matches-are-delivered', isDue, `${id}: seq ${seq} is uncommitted, or does not match`);
+    const key = this.#keyOf(state, text);
+    if (key === undefined) return;
+    const from = Math.max(tracked.first, log.start);
+    const overtaken = messagesOf(log, from)
+      .slice(0, Math.max(0, seq - from))
+      .filter((other, index) => !tracked.acked.has(from + index) && this.#isMatch(state, other))
+      .filter((other) => this.#keyOf(state, other) === key);
+    // Messages are counted as skipped some time before they are trimmed.
+    const message = `${id}: ${state.id} delivers seq ${seq} before ${overtaken} of the same key`;
+    must('keys-in-order', overtaken.length <= state.skipped, message);
+  }
+
+  /** A majority has the state after this pull, so the master responds. */
+  confirmed({ id }: Machine, pull: Pull): void {
+    const { state, master, version } = pull;
+    const ballot = master.leadership as Prepare;
+    if (!this.#isCovered(state, ballot.logId)) return;
+    const { confirmed, isRestarted } = this.#trackedOf(state);
+    for (const seq of pull.taken) {
+      const ack = confirmed.get(seq);
+      if (ack === undefined) continue;
+      const earlier = ack.pull.master.leadership as Prepare;
+      const isLater =
+        ack.pull.master === master ? ack.pull.number <= pull.number : isNewer(ballot, earlier);
+      const isAllowed =
+        !isLater || (ack.pull.master !== master && (isRestarted || this.#mayBeLost(ack)));
+      must('acks-are-final', isAllowed, `${id}: ${state.id} delivers seq ${seq} after its ack`);
+    }
+    if (pull.acked.length === 0) return;
+    const holders = this.#world.running
+      .filter(({ node }) => node.logId === ballot.logId)
+      .filter(({ node }) => (node.secondary.consumerTable.countUnder(ballot) ?? -1) >= version)
+      .map(({ node }) => node.bootId);
+    for (const seq of pull.acked) confirmed.set(seq, { pull, holders });
+  }
+
+  /**
+   * An ack is only in memory at first. It may be lost if a node that had it has restarted, and no
+   * other such node took part in a later takeover.
+   */
+  #mayBeLost({ pull, holders }: ConfirmedAck): boolean {
+    const { misrouteRate, membershipRate } = this.#world.profile;
+    // A node that has responded under two names counts twice, and a new member list waits only
+    // for the entries, not for the table.
+    if (this.#crashes === pull.crashes && misrouteRate + membershipRate === 0) return false;
+    return this.#takeovers.some(
+      ({ ballot, bootIds }) =>
+        isNewer(ballot, pull.master.leadership as Prepare) &&
+        !bootIds.some((bootId) => holders.includes(bootId)),
+    );
+  }
+
+  // --- events ------------------------------------------------------------------------------------
+
+  crashed(): void {
+    this.#crashes += 1;
+  }
+
+  beforeResponse({ master, peer }: Call, _: HeartbeatRequest, { bootId }: HeartbeatResponse): void {
+    if (master.leadership !== null) return;
+    this.#responders.set(master, (this.#responders.get(master) ?? new Map()).set(peer.id, bootId));
+  }
+
+  tookOver({ node }: Machine, master: Master, responders: readonly string[]): void {
+    const bootIds = responders.flatMap((id) => this.#responders.get(master)?.get(id) ?? []);
+    const ballot = master.leadership as Prepare;
+    this.#takeovers.push({ ballot, bootIds: [node.bootId, ...bootIds] });
+    for (const state of master.consumerTable.consumers.values()) {
+      const tracked = this.#trackedOf(state);
+      if (tracked.confirmed.size > 0) this.#world.reached('acks-taken-over');
+      const { settings, open, skipped, next } = state;
+      const isAtStart = open.size === 0 && skipped > 0 && next >= node.log.start;
+      if (settings.orderBy === null || !isAtStart || this.#crashes === 0) continue;
+      // The adopted table may be older than the last trim.
+      tracked.isRestarted = true;
+    }
+  }
+
+  /** A slow worker may append a result again only after the first one was trimmed. */
+  appended({ id, node: { log } }: Machine, { texts: [text = ''] }: AppendClient, at: Accepted) {
+    if (!isResult(text)) return;
+    if (at.isDuplicate) this.#world.reached('result-repeated');
+    else {
+      const isFirst = log.start + messagesOf(log, log.start).indexOf(text) === at.seq;
+      must('one-result-each', isFirst, `${id}: '${text}' is in the log twice`);
+    }
+  }
+
+  /** After the faults have ended, every match is finished or waits for a dead letter. */
+  converged({ id, node }: Machine): void {
+    const { log, logId, secondary } = node;
+    for (const state of secondary.consumerTable.consumers.values()) {
+      if (!this.#isCovered(state, logId)) continue;
+      const { first, acked, isRestarted } = this.#trackedOf(state);
+      const texts = this.#world.checker.logs.historyOf(log, log.length).map(({ text }) => text);
+      const blockedKeys = new Set<string | undefined>();
+      const missed: number[] = [];
+      for (let seq = first; seq <= texts.length; seq += 1) {
+        const text = texts[seq - 1] as string;
+        if (!this.#isMatch(state, text)) continue;
+        const key = this.#keyOf(state, text);
+        if (state.open.get(seq)?.status === DEAD) {
+          blockedKeys.add(key);
+          this.#world.reached('dead-letter');
+        } else if (acked.has(seq)) {
+          const hasResult = isResult(text) || texts.includes(resultText(state.id, seq, text), seq);
+          must('one-result-each', hasResult, `${id}: ${state.id} has no result for seq ${seq}`);
+        } else if (key !== undefined && blockedKeys.has(key)) this.#world.reached('key-blocked');
+        // An old table does not show how many trimmed messages waited for their key.
+        else if (seq >= log.start || !isRestarted) missed.push(seq);
+      }
+      const message = `${id}: ${state.id} has not finished ${missed}, and counts ${state.skipped} as skipped`;
+      must('matches-are-delivered', missed.length <= state.skipped, message);
+      if (missed.length > 0) this.#world.reached('matches-skipped');
+    }
+  }
+}

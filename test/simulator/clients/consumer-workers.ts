@@ -1,0 +1,246 @@
+/**
+ * Workers that share the messages of a few consumers. A worker pulls from any master, appends a result
+ * for each message under its idempotency key, and acknowledges it. Until the faults end, workers
+ * crash, hang, fail and lose responses.
+ */
+import { deliveryEncoder } from '../../../src/lib/api/consumers/encoding.ts';
+import {
+  type DeliveryId,
+  deliveryKeyPrefix,
+  type Nack,
+} from '../../../src/lib/core/consumers/consumer.ts';
+import {
+  type ConsumerSettings,
+  DEFAULT_SETTINGS,
+} from '../../../src/lib/core/consumers/settings.ts';
+import type { Master } from '../../../src/lib/core/master.ts';
+import { ConsumerChecks, isResult, resultText } from '../checks/consumer-checks.ts';
+import type { Operation } from '../checks/linearizer.ts';
+import type { Machine } from '../world/machine.ts';
+import type { World } from '../world/world.ts';
+import { AppendClient } from './append-client.ts';
+import { KEY_PREFIX } from './tag-workload.ts';
+import { Choices } from './workloads.ts';
+
+/** How long a master waits for a majority, and how long a worker waits for a response, in ms. */
+const [REPLICATION_WAIT_MS, PULL_TIMEOUT_MS] = [2000, 2500];
+/** How often a worker checks whether its result is appended, in ms. */
+const POLL_MS = 30;
+const HANG_MS_MAX = 5000;
+/** Longer than any hang, retry delay or timeout together with the next pull, in ms. */
+const IDLE_MS = 9000;
+const DRAIN_MS_MAX = 120_000;
+
+interface Delivery {
+  readonly id: DeliveryId;
+  readonly consumerId: string;
+  readonly message: string;
+  readonly idempotencyKey: string;
+}
+
+/** What a worker reports with its next pull. */
+interface Report {
+  readonly ack: DeliveryId[];
+  readonly nack: Nack[];
+  readonly extend: DeliveryId[];
+  readonly release: DeliveryId[];
+}
+
+export class ConsumerWorkload {
+  readonly world: World;
+  readonly choices: Choices;
+  readonly checks: ConsumerChecks;
+  /** By result: the operation that its first append began. Later appends are retries of it. */
+  readonly #operations = new Map<string, Operation>();
+  #ids = 0;
+  /** When a worker last received or reported anything, or got no response. */
+  busyAt = 0;
+
+  constructor(world: World, seed: number) {
+    this.world = world;
+    this.choices = new Choices(seed + 10_000_019);
+    this.checks = new ConsumerChecks(world);
+    const { choices } = this;
+    for (const name of ['mailer', 'indexer'].slice(0, choices.upTo(2))) {
+      const settings: ConsumerSettings = {
+        ...DEFAULT_SETTINGS,
+        tags: choices.pick([null, [['red']], [['big', 'red'], [`${KEY_PREFIX}1`]]]),
+        orderBy: choices.happens(0.7) ? KEY_PREFIX : null,
+        ackTimeoutMs: 200 + choices.upTo(1800),
+        maxAttempts: choices.upTo(3),
+        maxInFlight: choices.pick([2, 5, 1000]),
+        holdRetention: choices.happens(0.25),
+      };
+      for (let workers = 1 + choices.upTo(2); workers > 0; workers -= 1) {
+        const worker = new Worker(this, name, settings);
+        world.after(choices.upTo(4000), () => worker.pull());
+      }
+    }
+  }
+
+  /** Whether a worker has this fault now. */
+  fails(probability: number): boolean {
+    return !this.world.isHealed && this.choices.happens(probability);
+  }
+
+  /** Runs until the workers have worked off their backlog. */
+  drain(): void {
+    const { world } = this;
+    const deadline = world.now + DRAIN_MS_MAX;
+    while (world.now < Math.min(deadline, this.busyAt + IDLE_MS))
+      world.clock.runUntil(world.now + 500);
+  }
+
+  newConsumerId(): string {
+    this.#ids += 1;
+    return `c${this.#ids}-`;
+  }
+
+  appendResult({ consumerId, id, message, idempotencyKey }: Delivery): AppendClient {
+    const { world } = this;
+    const text = resultText(consumerId, id.seq, message);
+    const operation = this.#operations.get(text) ?? world.linearizer.begin();
+    this.#operations.set(text, operation);
+    const client = new AppendClient(world, [text], [idempotencyKey], 'majority', operation);
+    world.clients.push(client);
+    return client;
+  }
+}
+
+class Worker {
+  readonly #workload: ConsumerWorkload;
+  readonly #world: World;
+  readonly #name: string;
+  readonly #settings: ConsumerSettings;
+  #report = emptyReport();
+  /** The deliveries whose result is being appended. */
+  readonly #running = new Set<DeliveryId>();
+
+  constructor(workload: ConsumerWorkload, name: string, settings: ConsumerSettings) {
+    this.#workload = workload;
+    this.#world = workload.world;
+    this.#name = name;
+    this.#settings = settings;
+  }
+
+  /** Sends one pull, and schedules the next when it has ended. */
+  pull(): void {
+    const world = this.#world;
+    const { choices } = this.#workload;
+    if (this.#workload.fails(0.02)) this.#crash();
+    const report = this.#report;
+    this.#report = emptyReport();
+    if (choices.happens(0.5)) report.extend.push(...this.#running);
+    let isOver = false;
+    const end = (deliveries: readonly Delivery[] | null) => {
+      if (isOver) return;
+      isOver = true;
+      if (deliveries === null) this.#report.ack.push(...report.ack);
+      for (const delivery of deliveries ?? []) this.#handle(delivery);
+      const unfinished = world.isHealed ? this.#running.size + this.#report.ack.length : 0;
+      const isBusy = deliveries !== null && deliveries.length + report.ack.length + unfinished > 0;
+      if (isBusy || deliveries === null) this.#workload.busyAt = world.now;
+      world.after(isBusy ? POLL_MS + 10 : choices.upTo(world.isHealed ? 2000 : 600), () =>
+        this.pull(),
+      );
+    };
+    const masters = world.running.filter(({ node }) => node.activeMaster !== null);
+    if (masters.length === 0) {
+      end(null);
+      return;
+    }
+    const machine = choices.pick(masters);
+    const respond = (deliveries: readonly Delivery[] | null) => {
+      if (!this.#workload.fails(0.03)) world.after(world.latency(), () => end(deliveries));
+    };
+    machine.later(world.latency(), () => this.#serve(machine, report, respond));
+    world.after(PULL_TIMEOUT_MS, () => end(null));
+  }
+
+  /** Forgets all deliveries. Results that were already sent may still be appended. */
+  #crash(): void {
+    if (this.#running.size > 0) this.#world.reached('worker-crashed');
+    this.#running.clear();
+    this.#report = emptyReport();
+  }
+
+  /** Serves a pull as `POST /consumers/{name}/pull` does, or creates the consumer if it is missing. */
+  #serve(machine: Machine, report: Report, respond: (deliveries: Delivery[] | null) => void): void {
+    const { checks, choices } = this.#workload;
+    const { clock, node } = machine;
+    const { activeMaster: master } = node;
+    if (master === null || master.writeRejection() !== null) {
+      respond(null);
+      return;
+    }
+    const consumer = master.consumers.get(this.#name);
+    if (consumer === undefined) {
+      this.#create(machine, master);
+      master.flush(clock);
+      respond(null);
+      return;
+    }
+    // A dead letter would hold retention forever, so the operator retries it after the faults.
+    const mustRetry = this.#world.isHealed && this.#settings.holdRetention;
+    if ((mustRetry || this.#workload.fails(0.03)) && consumer.retry(null, clock) > 0)
+      this.#world.reached('dead-letter-retried');
+    const { state } = consumer;
+    if (Object.values(report).some((ids) => ids.length > 0)) master.consumers.changed(consumer);
+    const pull = checks.beginPull(machine, state, report.ack);
+    if (consumer.settle(report, clock).length > 0) this.#world.reached('delivery-expired');
+    const deliveries: Delivery[] = [];
+    const [max, encode] = [choices.upTo(6), deliveryEncoder(master.log, state)];
+    consumer.take(master.committed, clock, (seq, attempt, serial) => {
+      checks.taken(machine, pull, seq);
+      const { message, idempotencyKey } = JSON.parse(encode(seq, attempt, serial));
+      const id = { prefix: deliveryKeyPrefix(state), seq, serial };
+      return deliveries.push({ id, consumerId: state.id, message, idempotencyKey }) < max;
+    });
+    consumer.reportSkipped();
+    master.consumers.awaitReplicated(clock + REPLICATION_WAIT_MS, (end) => {
+      if (end === 'acked') checks.confirmed(machine, pull);
+      respond(end === 'acked' ? deliveries : null);
+    });
+    master.flush(clock);
+  }
+
+  #create({ id: nodeId, clock }: Machine, master: Master): void {
+    const id = this.#workload.newConsumerId();
+    if (master.putConsumer(this.#name, this.#settings, id, clock) !== 'created') return;
+    this.#world.log(`${nodeId}: creates ${this.#name} as ${id} ${JSON.stringify(this.#settings)}`);
+    this.#workload.checks.created(id, master.consumers.get(this.#name)?.state.next as number);
+  }
+
+  #handle(delivery: Delivery): void {
+    const workload = this.#workload;
+    const { choices } = workload;
+    const { id } = delivery;
+    const hangMs = () => (workload.fails(0.08) ? choices.upTo(HANG_MS_MAX) : 0);
+    if (workload.fails(0.03)) {
+      this.#report.release.push(id);
+      return;
+    }
+    const finish = () => {
+      if (!workload.fails(0.12)) this.#report.ack.push(id);
+      else this.#report.nack.push({ id, error: 'failed', retryMs: choices.pick([null, 0, 300]) });
+    };
+    // A consumer may match results too. They get no result of their own.
+    if (isResult(delivery.message)) {
+      this.#world.after(hangMs(), finish);
+      return;
+    }
+    this.#world.after(hangMs(), () => {
+      const client = workload.appendResult(delivery);
+      this.#running.add(id);
+      const poll = () => {
+        if (!client.isOver) this.#world.after(POLL_MS, poll);
+        else if (this.#running.delete(id) && client.isAcked) this.#world.after(hangMs(), finish);
+      };
+      poll();
+    });
+  }
+}
+
+function emptyReport(): Report {
+  return { ack: [], nack: [], extend: [], release: [] };
+}

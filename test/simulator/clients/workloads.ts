@@ -1,0 +1,43 @@
+/** Which simulations use tags and consumers, and the random choices of those workloads. */
+import { seededRandom } from '../../../src/lib/runtime/random.ts';
+
+/**
+ * A workload changes the order of all later events. Lower seeds have none, because the mutants and
+ * the rare states in `seeds.test.ts` depend on their exact order.
+ */
+export const FIRST_WORKLOAD_SEED = 10_000;
+/** The seeds with tags and consumers, modulo 7. These remainders exclude the regression seeds. */
+const REMAINDERS = [2, 3, 5];
+
+export function hasWorkloads(seed: number): boolean {
+  return seed >= FIRST_WORKLOAD_SEED && REMAINDERS.includes(seed % 7);
+}
+
+/** The first `count` seeds with tags and consumers, starting at `from`. */
+export function workloadSeeds(count: number, from = FIRST_WORKLOAD_SEED): number[] {
+  const seeds: number[] = [];
+  for (let seed = from; seeds.length < count; seed += 1) if (hasWorkloads(seed)) seeds.push(seed);
+  return seeds;
+}
+
+/** Random choices that are separate from the world's generator. */
+export class Choices {
+  readonly random: () => number;
+
+  constructor(seed: number) {
+    this.random = seededRandom(seed);
+  }
+
+  happens(probability: number): boolean {
+    return this.random() < probability;
+  }
+
+  /** An integer from 1 to `max`. */
+  upTo(max: number): number {
+    return 1 + Math.floor(this.random() * max);
+  }
+
+  pick<Item>(items: readonly Item[]): Item {
+    return items[this.upTo(items.length) - 1] as Item;
+  }
+}

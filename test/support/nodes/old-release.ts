@@ -1,0 +1,117 @@
+/** Runs nodes of earlier releases, built from this repository's history. */
+import { execFileSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import type { TestContext } from 'node:test';
+import { newDirectory } from '../directory.ts';
+import { realPorts } from '../http/response-validation.ts';
+import { NodeProcess } from './node-process.ts';
+import { Starters } from './starters.ts';
+
+/**
+ * The commits that count as releases, oldest first; add each new release here. `test/compatibility/`
+ * checks the current code against each.
+ */
+export const RELEASES = ['70c6cdc', '80aa89c', '6d1e352'] as const;
+
+/** The oldest release that all later ones interoperate with and whose data they open. */
+export const [RELEASED] = RELEASES;
+
+/** A commit that wrote each on-disk format, and what was new in that format. */
+export const FORMATS: readonly (readonly [commit: string, format: string])[] = [
+  ['ffd9321', 'replicated-log/1'],
+  ['c83d3bf', 'replicated-log/1, with records of completeness'],
+  ['f7bdb7e', 'replicated-log/2'],
+  [RELEASED, 'replicated-log/2, with notes of the time and a list of members'],
+  ['628d6e2', 'replicated-log/2, with times of messages'],
+];
+
+/** The reason to skip tests of earlier releases, or false if their commits are available. */
+export const missingHistory = skipReason(RELEASED);
+
+function skipReason(commit: string): string | false {
+  try {
+    execFileSync('git', ['cat-file', '-e', `${commit}^{commit}`], { stdio: 'ignore' });
+    return false;
+  } catch {
+    return `the history of this checkout does not have ${commit}`;
+  }
+}
+
+/** The content of a file in a release. */
+export function releasedText(commit: string, path: string): string {
+  return execFileSync('git', ['show', `${commit}:${path}`], {
+    encoding: 'utf8',
+    maxBuffer: 2 ** 28,
+  });
+}
+
+/** The paths in a release that end with this suffix. */
+export function releasedPaths(commit: string, suffix: string): string[] {
+  const args = ['ls-tree', '-r', '--name-only', '--full-tree', commit];
+  const paths = execFileSync('git', args, { encoding: 'utf8' }).split('\n');
+  return paths.filter((path) => path.endsWith(suffix));
+}
+
+/** Extracts these paths of a release into a folder that is removed after the test. */
+export function releasedFolder(t: TestContext, commit: string, ...paths: string[]): string {
+  const folder = newDirectory(t);
+  const archive = execFileSync('git', ['archive', commit, ...paths], { maxBuffer: 2 ** 28 });
+  execFileSync('tar', ['-x', '-C', folder], { input: archive });
+  return folder;
+}
+
+const { bundlePrograms } = await import(new URL('../../runner/bundle.mjs', import.meta.url).href);
+
+/** A node whose responses are not validated against the current openapi.yaml. */
+class OldNode extends NodeProcess {
+  override async listening(): Promise<this> {
+    await super.listening();
+    realPorts.delete(this.port);
+    return this;
+  }
+}
+
+/**
+ * A build of an earlier release, removed after the test. `wrapperFor` makes a `NodeProcess` run it.
+ */
+export class OldRelease {
+  readonly #path: string;
+
+  private constructor(path: string) {
+    this.#path = path;
+  }
+
+  static async of(t: TestContext, commit: string): Promise<OldRelease> {
+    const path = releasedFolder(t, commit, 'package.json', 'src');
+    // The oldest commits have no CLI.
+    const programs = ['master', 'secondary', 'cli'].filter((name) =>
+      existsSync(`${path}/src/${name}.ts`),
+    );
+    await bundlePrograms(`${path}/src`, programs, `${path}/whole`);
+    return new OldRelease(path);
+  }
+
+  wrapperFor(entry: 'master' | 'secondary'): readonly string[] {
+    // The wrapper ignores the current node's command that follows it, and turns coverage off.
+    const program = `exec "${process.execPath}" "${this.program(entry)}"`;
+    return ['sh', '-c', `unset NODE_V8_COVERAGE; ${program}`];
+  }
+
+  /** The path of the bundle for a node or the command. */
+  program(entry: 'master' | 'secondary' | 'cli'): string {
+    return `${this.#path}/whole/${entry}.js`;
+  }
+
+  /** Starts in-memory clusters of this release. */
+  get starters(): Starters<NodeProcess> {
+    return new Starters((entry, environment) => {
+      return new OldNode(entry, environment, this.wrapperFor(entry));
+    });
+  }
+
+  /** Exempts a node from validation against the current openapi.yaml. */
+  skipValidation<Node extends { readonly port: number }>(node: Node): Node {
+    realPorts.delete(node.port);
+    return node;
+  }
+}

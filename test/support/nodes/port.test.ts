@@ -1,0 +1,19 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { range } from '../range.ts';
+import { Ports } from './port.ts';
+
+describe('the port allocator', () => {
+  it('never returns a port twice, even across allocators and before it is bound', async () => {
+    const processes = [new Ports(), new Ports()];
+    const given = processes.map((ports) => Promise.all(range(1, 400).map(() => ports.take(1))));
+    assert.equal(new Set((await Promise.all(given)).flat()).size, 800);
+  });
+
+  it('returns ranges of consecutive ports that do not overlap', async () => {
+    const ports = new Ports();
+    const firsts = await Promise.all(range(1, 40).map(() => ports.take(7)));
+    const all = firsts.flatMap((first) => range(first, first + 6));
+    assert.equal(new Set(all).size, 280);
+  });
+});
