@@ -66,7 +66,7 @@ import {
 import { retryUntilAcked } from './lib/client/routing/master-retry.ts';
 import { NodePool, urlOfNode } from './lib/client/routing/node-pool.ts';
 import { Transport } from './lib/client/transport.ts';
-import { READ_WAIT_MS, TAIL_COMMENT_MS } from './lib/http/limits.ts';
+import { READ_WAIT_MS, TAIL_COMMENT_MS } from './lib/wire/limits.ts';
 
 // Users also construct these types in their tests, so any new field must be optional.
 export type { HandoverOptions, Successor } from './lib/client/admin/handover.ts';

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
+import { CONSUMER_BODY_BYTES_MAX } from '../../src/lib/api/limits.ts';
 import { Outbox } from '../../src/lib/client/consume/outbox.ts';
-import { CONSUMER_BODY_BYTES_MAX } from '../../src/lib/http/limits.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
 import { gate, startWorker } from './consume-support.ts';

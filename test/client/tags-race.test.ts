@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ConflictError, type ReplicatedLogClient } from '../../src/client.ts';
-import { splitIntoRuns } from '../../src/lib/client/append/bulk-builder.ts';
+import { splitIntoGroups } from '../../src/lib/client/append/bulk-builder.ts';
 import type { PendingAppend } from '../../src/lib/client/append/pending-append.ts';
 import { startMembers } from '../support/nodes/members.ts';
 import { missingHistory, OldRelease } from '../support/nodes/old-release.ts';
@@ -93,7 +93,7 @@ describe('the lines of a bulk request', () => {
   it('keep plain appends apart from those with tags or conditions', () => {
     const options: object[] = [{}, {}, { tags: [['a']] }, { unless: { tags: ['a'] } }, {}];
     const appends = options.map((each) => ({ w: 1, deadline: 0, ...each }) as PendingAppend);
-    const runs = splitIntoRuns(appends, { pollMs: 0, stepMs: 100 }, 250);
+    const runs = splitIntoGroups(appends, { pollMs: 0, stepMs: 100 }, 250);
     assert.deepEqual(
       runs.map((run) => run.appends.length),
       [2, 2, 1],

@@ -4,11 +4,15 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import * as apiLimits from '../../src/lib/api/limits.ts';
+import * as readLimits from '../../src/lib/api/read/limits.ts';
 import { KEY_LENGTH_MAX } from '../../src/lib/core/keys/idempotency.ts';
 import { mayTakeOver } from '../../src/lib/core/recovery/completeness.ts';
-import * as limits from '../../src/lib/http/limits.ts';
+import * as httpLimits from '../../src/lib/http/limits.ts';
 import { PROBLEMS } from '../../src/lib/http/problems.ts';
+import * as replicationLimits from '../../src/lib/replication/limits.ts';
 import { LOG_UNREAD_BYTES_MAX } from '../../src/lib/runtime/logging/logger.ts';
+import * as wireLimits from '../../src/lib/wire/limits.ts';
 import { DOCUMENT } from '../openapi/document.ts';
 import { examplesOf } from './examples.ts';
 import { isRunnable } from './page-runner.ts';
@@ -16,6 +20,7 @@ import { PAGES, rowsUnder, textOf } from './pages.ts';
 import { PAGES_WITH_TABLES, pageWithTables } from './tables.ts';
 
 const PROTOCOL = textOf('docs/protocol.md');
+const limits = { ...httpLimits, ...wireLimits, ...replicationLimits, ...apiLimits, ...readLimits };
 const IN_SOURCES: Readonly<Record<string, unknown>> = { ...limits, LOG_UNREAD_BYTES_MAX };
 const UNITS = { '': 1, ms: 1, s: 1000, KiB: 1024, MiB: 1024 ** 2 };
 /** Limits that appear in sentences instead of the table. */

@@ -4,7 +4,6 @@
  */
 import type { HandoverEnd } from '../core/election/handover.ts';
 import type { MasterInfo } from '../core/node-ports.ts';
-import { SMALL_BODY_BYTES_MAX } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { isBrowser } from '../http/server/csrf.ts';
 import { parseQuery } from '../http/server/query.ts';
@@ -12,6 +11,7 @@ import { type RequestContext, sendJson } from '../http/server/request-context.ts
 import { JSON_ONLY, type Route, route } from '../http/server/server.ts';
 import { type BodyOf, badRequest, type Fields, parseJson, requireObject } from '../wire/fields.ts';
 import { readJsonBody } from './json-body.ts';
+import { SMALL_BODY_BYTES_MAX } from './limits.ts';
 import { type NodePort, requireMaster } from './ports.ts';
 
 /** The operator routes. They require `CLUSTER_TOKEN`. */

@@ -6,7 +6,6 @@
 
 import type { Faults } from '../core/faults.ts';
 import type { Member } from '../core/member-list.ts';
-import { FAULTS_TIMEOUT_MS, SMALL_BODY_BYTES_MAX } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { decodePathSegment, parseQuery } from '../http/server/query.ts';
 import { type RequestContext, sendJson } from '../http/server/request-context.ts';
@@ -20,6 +19,7 @@ import {
 import { parseFaults } from '../wire/faults.ts';
 import { parseJson } from '../wire/fields.ts';
 import { readJsonBody } from './json-body.ts';
+import { FAULTS_TIMEOUT_MS, SMALL_BODY_BYTES_MAX } from './limits.ts';
 import type { NodePort } from './ports.ts';
 
 /** The routes of `GET|PUT /faults`. */

@@ -4,12 +4,12 @@
  */
 
 import { requireContentType } from '../http/headers.ts';
-import { SMALL_BODY_BYTES_MAX } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { readBody } from '../http/server/body.ts';
 import type { RequestContext } from '../http/server/request-context.ts';
 import { toUtf8 } from '../wire/fields.ts';
 import { isUnquoted } from '../wire/json-hints.ts';
+import { SMALL_BODY_BYTES_MAX } from './limits.ts';
 
 /**
  * Calls `onBody` with the whole body, as `readBody` does. An error that it throws or rejects with

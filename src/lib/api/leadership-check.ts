@@ -3,8 +3,9 @@
  * So a response that depends only on its log is sent after a majority has confirmed its leadership,
  * or else by the next master.
  */
-import { READ_WAIT_MS } from '../http/limits.ts';
+
 import { HttpProblem, toHttpProblem } from '../http/problems.ts';
+import { READ_WAIT_MS } from '../wire/limits.ts';
 import type { NodePort } from './ports.ts';
 
 /**

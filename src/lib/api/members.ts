@@ -7,7 +7,7 @@ import { type Member, type MemberList, parseMemberList } from '../core/member-li
 import type { MasterInfo } from '../core/node-ports.ts';
 import type { Rejection } from '../core/rejection.ts';
 import { requireConditions } from '../http/headers.ts';
-import { SMALL_BODY_BYTES_MAX, TIMER_MS_MAX } from '../http/limits.ts';
+import { TIMER_MS_MAX } from '../http/limits.ts';
 import { isLoopback } from '../http/loopback.ts';
 import {
   callerUrl,
@@ -24,6 +24,7 @@ import { JSON_ONLY, type Route, route } from '../http/server/server.ts';
 import { badRequest, isCount, isPeerName, parseJson, requireObject } from '../wire/fields.ts';
 import { readJsonBody } from './json-body.ts';
 import { confirmLeadership } from './leadership-check.ts';
+import { SMALL_BODY_BYTES_MAX } from './limits.ts';
 import { type NodePort, requireMaster } from './ports.ts';
 import { readWait } from './read/linearizable.ts';
 

@@ -2,7 +2,7 @@
 
 import type { ReadConcern as ShownConcern } from '../core/concerns/read-concern.ts';
 import { isIdempotencyKey } from '../core/keys/idempotency.ts';
-import { READ_WAIT_MS } from '../http/limits.ts';
+import { READ_WAIT_MS } from '../wire/limits.ts';
 import type { Retry } from './backoff.ts';
 import type { LogReset, WriteConcern } from './responses.ts';
 import type { TagFilter, Tags, Unless } from './tags.ts';

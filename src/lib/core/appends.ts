@@ -66,7 +66,7 @@ export interface Accepted {
  * The position of appended entries and their write concern: `concern` as requested, `w` as a number
  * of nodes.
  */
-interface Placement extends Pick<Accepted, 'seq' | 'count' | 'w' | 'isDuplicate'> {
+interface AppendedRange extends Pick<Accepted, 'seq' | 'count' | 'w' | 'isDuplicate'> {
   readonly concern: WriteConcern;
 }
 
@@ -148,7 +148,7 @@ export class Appends {
    * yet.
    */
   accept(
-    { concern, ...placement }: Placement,
+    { concern, ...placement }: AppendedRange,
     deadline: number,
     now: number,
     onEnd: (end: WaitEnd) => void,
@@ -158,7 +158,7 @@ export class Appends {
     const last = seq + count - 1;
     if (this.#tracker.isAckedBy(last, w)) return { ...accepted, wait: 'acked' };
     // `w` exceeds the cluster size if members were removed after the original append.
-    if (deadline <= now || w > this.#tracker.nodes) return { ...accepted, wait: 'time-is-up' };
+    if (deadline <= now || w > this.#tracker.nodes) return { ...accepted, wait: 'timeout' };
     const rejection = this.#checkWaiterLimit();
     // A duplicate is in the log even though its wait is rejected.
     if (rejection !== null)

@@ -4,9 +4,9 @@
  */
 import type { Frame } from '../core/protocol.ts';
 import { ByteBudget } from '../http/byte-buffer.ts';
-import { FRAME_LINE_BYTES_MAX } from '../http/limits.ts';
 import { readChunks } from '../http/outbound/chunks.ts';
 import { readFrame } from '../wire/frame.ts';
+import { FRAME_LINE_BYTES_MAX } from '../wire/limits.ts';
 import { LineSplitter } from '../wire/lines.ts';
 import { callPeer, describeFailure } from './peer-rpc.ts';
 

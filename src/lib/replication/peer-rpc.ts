@@ -4,9 +4,9 @@
  */
 import { EPOCH_MAX } from '../core/ballot.ts';
 import { REQUEST_TIMED_OUT } from '../core/replication/peer-ports.ts';
-import { PEER_RESPONSE_BYTES_MAX } from '../http/limits.ts';
 import { sendWithToken } from '../http/outbound/bearer-token.ts';
 import { readChunks } from '../http/outbound/chunks.ts';
+import { PEER_RESPONSE_BYTES_MAX } from './limits.ts';
 import { discardConnection, fetchPeer, findDnsError } from './peer-fetch.ts';
 import { describeTlsError } from './tls-errors.ts';
 

@@ -1,7 +1,7 @@
 /** Lets a response wait for entries on disk without blocking other requests. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Log } from '../core/log/log.ts';
-import { PREFETCH_BYTES, PREFETCH_PAUSE_MS } from '../http/limits.ts';
+import { PREFETCH_BYTES, PREFETCH_PAUSE_MS } from './limits.ts';
 
 /**
  * Loads about `bytesMax` bytes of entries from `from` on. Resolves with the last seq, at most `to`,

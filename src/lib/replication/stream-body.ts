@@ -3,7 +3,7 @@
  * accepts them, in chunks small enough that progress on a slow connection is visible. A large
  * queued frame is a view of the log, and needs no extra memory.
  */
-import { FRAME_CHUNK_BYTES } from '../http/limits.ts';
+import { FRAME_CHUNK_BYTES } from './limits.ts';
 
 export class FrameBody {
   /** The body for `fetch`. */

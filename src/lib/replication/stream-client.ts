@@ -6,10 +6,10 @@
 
 import type { Ack } from '../core/protocol.ts';
 import type { StreamFailure } from '../core/replication/cluster.ts';
-import { PEER_RESPONSE_BYTES_MAX, STREAM_END_MS } from '../http/limits.ts';
 import { readChunks } from '../http/outbound/chunks.ts';
 import { parseAck } from '../wire/ack.ts';
 import { LineSplitter } from '../wire/lines.ts';
+import { PEER_RESPONSE_BYTES_MAX, STREAM_END_MS } from './limits.ts';
 import { callPeer, describeFailure, PeerRejection } from './peer-rpc.ts';
 import { FrameBody } from './stream-body.ts';
 

@@ -9,17 +9,13 @@ import type { Rejection } from '../core/rejection.ts';
 import type { FrameResponse, Secondary } from '../core/secondary.ts';
 import { ByteBudget } from '../http/byte-buffer.ts';
 import { requireContentType } from '../http/headers.ts';
-import {
-  FRAME_LINE_BYTES_MAX,
-  FRAME_LINE_STALL_MS,
-  FRAME_LINES_BYTES_MAX,
-  FRAMES_PENDING_MAX,
-} from '../http/limits.ts';
 import { HttpProblem, toHttpProblem } from '../http/problems.ts';
 import { type RequestContext, STREAMED } from '../http/server/request-context.ts';
 import { encodeAck } from '../wire/ack.ts';
 import { readFrame } from '../wire/frame.ts';
+import { FRAME_LINE_BYTES_MAX } from '../wire/limits.ts';
 import { LineSplitter, LineTooLong } from '../wire/lines.ts';
+import { FRAME_LINE_STALL_MS, FRAME_LINES_BYTES_MAX, FRAMES_PENDING_MAX } from './limits.ts';
 
 /** The incarnation of the node that sent a request. */
 export type CallerIdentity = Pick<Sender, 'id' | 'bootId'>;

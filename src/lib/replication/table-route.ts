@@ -1,11 +1,11 @@
 /** `GET /replicate/consumers`: a node's consumer table, for a candidate that has an older one. */
 import type { TableSnapshot } from '../core/consumers/table.ts';
 import type { Role } from '../core/role.ts';
-import { FRAME_LINE_BYTES_MAX } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { parseQuery } from '../http/server/query.ts';
 import { type RequestContext, sendJson } from '../http/server/request-context.ts';
 import { parseTableSnapshot } from '../wire/consumer-table.ts';
+import { FRAME_LINE_BYTES_MAX } from '../wire/limits.ts';
 import { describeFailure, requestPeer } from './peer-rpc.ts';
 
 /** The largest table takes seconds on a slow link, unlike a heartbeat. */

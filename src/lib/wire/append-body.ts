@@ -6,7 +6,6 @@
 import type { WriteConcern } from '../core/concerns/write-concern.ts';
 import { isIdempotencyKey } from '../core/keys/idempotency.ts';
 import { type PackedMessages, packMessages } from '../core/log/messages.ts';
-import { BATCH_MESSAGES_MAX, MESSAGE_BYTES_CEILING } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
 import {
   badRequest,
@@ -21,6 +20,7 @@ import {
   tryParseObject,
 } from './fields.ts';
 import { findMessages } from './json-fast-path.ts';
+import { BATCH_MESSAGES_MAX, MESSAGE_BYTES_CEILING } from './limits.ts';
 import { parseBulkTags, parseConditions, parseTags, Unless } from './tags.ts';
 
 /** The options of an append; null for those that the body omits. */

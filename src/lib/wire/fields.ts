@@ -4,11 +4,11 @@
  * in a body has no effect.
  */
 import { EPOCH_MAX } from '../core/ballot.ts';
-import { PEER_NAME_LENGTH_MAX } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { findDuplicateName } from './duplicate-keys.ts';
 import { jsonHintFor } from './json-hints.ts';
 import { isWithinJsonLimits } from './json-limits.ts';
+import { PEER_NAME_LENGTH_MAX } from './limits.ts';
 
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 

@@ -6,7 +6,7 @@
 
 import { KEY_LENGTH_MAX } from '../core/keys/idempotency.ts';
 import type { LogKeys } from '../core/keys/log-keys.ts';
-import { FRAME_MESSAGES_ACCEPTED_MAX } from '../http/limits.ts';
+import { FRAME_MESSAGES_ACCEPTED_MAX } from './limits.ts';
 
 /** The end of the messages and the start of the keys. */
 export const KEYS_START = Buffer.from('],"keys":{');

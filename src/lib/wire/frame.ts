@@ -8,11 +8,6 @@ import { EPOCH_MAX, isEpoch } from '../core/ballot.ts';
 import { type EntryKeys, isIdempotencyKey } from '../core/keys/idempotency.ts';
 import { isTime, type PackedMessages, packMessages, type TimeRun } from '../core/log/messages.ts';
 import type { EntryTrace, Frame, OutgoingFrame } from '../core/protocol.ts';
-import {
-  FRAME_JOINED_BYTES_MAX,
-  FRAME_MESSAGES_ACCEPTED_MAX,
-  JSON_CONTAINERS_MAX,
-} from '../http/limits.ts';
 import { parsePosition } from '../http/server/query.ts';
 import { parseTrace } from '../http/trace.ts';
 import { parseTableUpdate } from './consumer-table.ts';
@@ -31,6 +26,11 @@ import { epochsJson, parseEpochs } from './frame-epochs.ts';
 import { encodeKeys, type FoundKeys, findKeys, KEYS_START } from './frame-keys.ts';
 import { findMessages } from './json-fast-path.ts';
 import { isWithinJsonLimits } from './json-limits.ts';
+import {
+  FRAME_JOINED_BYTES_MAX,
+  FRAME_MESSAGES_ACCEPTED_MAX,
+  JSON_CONTAINERS_MAX,
+} from './limits.ts';
 import { parseFrameTags } from './tags.ts';
 
 const [COMMA, OPEN_OBJECT, CLOSE_OBJECT] = [0x2c, 0x7b, 0x7d];

@@ -6,10 +6,10 @@
 import { isUtf8 } from 'node:buffer';
 import type { PackedMessages } from '../core/log/messages.ts';
 import { NO_TEXT, TextScanner } from '../core/log/text-scanner.ts';
-import { JSON_CONTAINERS_MAX } from '../http/limits.ts';
 import { findFieldNames, hasFewCommas } from './duplicate-keys.ts';
 import type { Fields } from './fields.ts';
 import { isWithinJsonLimits } from './json-limits.ts';
+import { JSON_CONTAINERS_MAX } from './limits.ts';
 
 const [QUOTE, COMMA, COLON, SMALL_S, ZERO] = [0x22, 0x2c, 0x3a, 0x73, 0x30];
 const [OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d];
@@ -40,7 +40,7 @@ interface FoundMessages {
 }
 
 /** The JSON strings at `start..end - 1`. */
-interface Run {
+interface StringSpan {
   readonly start: number;
   readonly end: number;
   /** As in `FoundMessages`. */
@@ -80,7 +80,7 @@ function findMessageField(bytes: Uint8Array): number {
   return -1;
 }
 
-function scanString(bytes: Uint8Array, start: number): Run | null {
+function scanString(bytes: Uint8Array, start: number): StringSpan | null {
   const end = new TextScanner(bytes).endOf(start);
   return end === NO_TEXT ? null : { start, end, ends: [end + 1 - start], gap: 0 };
 }
@@ -89,7 +89,7 @@ function scanString(bytes: Uint8Array, start: number): Run | null {
  * The strings in the array at `open`; null unless all commas are followed by the same number of
  * spaces.
  */
-function scanList(bytes: Uint8Array, open: number): Run | null {
+function scanList(bytes: Uint8Array, open: number): StringSpan | null {
   if (bytes[open] !== OPEN_LIST) return null;
   const scanner = new TextScanner(bytes);
   const start = open + 1;
@@ -155,7 +155,7 @@ function parseFieldRange(bytes: Uint8Array, start: number, end: number): Fields 
   }
 }
 
-function pack(bytes: Uint8Array, { start, end, ends, gap }: Run): PackedMessages {
+function pack(bytes: Uint8Array, { start, end, ends, gap }: StringSpan): PackedMessages {
   const length = ends.at(-1) ?? 0;
   if (length > 0) bytes[end] = COMMA;
   let from = 0;

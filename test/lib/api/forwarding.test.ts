@@ -5,9 +5,9 @@ import { createInterface } from 'node:readline';
 import { json as readJson } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
 import { FORWARDED } from '../../../src/lib/api/forward/master-retry.ts';
+import { DEFERRED_LINES_BYTES_MAX } from '../../../src/lib/api/limits.ts';
 import type { ConfirmEnd } from '../../../src/lib/core/concerns/read-index.ts';
 import type { Rejection } from '../../../src/lib/core/rejection.ts';
-import { DEFERRED_LINES_BYTES_MAX } from '../../../src/lib/http/limits.ts';
 import { readLines } from '../../../src/lib/http/outbound/chunks.ts';
 import {
   fakeNode,
@@ -597,7 +597,7 @@ describe('a master that may have been deposed', () => {
     } = await memberWaiting(t, 50, respondWith(201, RECEIPT));
     core.activeMaster = {};
     port.confirmMaster = (_, onEnd) => {
-      onEnd('time-is-up');
+      onEnd('timeout');
       return null;
     };
     port.append = () => ({ kind: 'rejected', problem: 'length-differs', length: 1 });

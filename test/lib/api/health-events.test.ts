@@ -93,7 +93,7 @@ class Node {
     for (const end = this.now + ms; this.now < end; ) {
       this.now += 50;
       for (const wait of this.#waits.splice(0)) {
-        if (wait.deadline <= this.now) wait.onEnd('time-is-up');
+        if (wait.deadline <= this.now) wait.onEnd('timeout');
         else this.#waits.push(wait);
       }
       await this.settle();

@@ -49,7 +49,7 @@ describe('Master: a linearizable read', () => {
     harness.master.cancelRead(cancelled.wait);
     assert.ok(harness.node.nextWakeAt() <= 3100);
     harness.tick(3100);
-    assert.deepEqual([late.ends, cancelled.ends], [['time-is-up'], []]);
+    assert.deepEqual([late.ends, cancelled.ends], [['timeout'], []]);
     const last = read(harness);
     harness.node.stop(3100, 10);
     harness.tick(3110);
@@ -95,7 +95,7 @@ describe('Master: responses that a newer master could invalidate', () => {
     harness.tick(3100);
     check();
     harness.reply('a', 0, { epoch: 9 });
-    assert.deepEqual(ends, ['confirmed', 'time-is-up', 'fenced']);
+    assert.deepEqual(ends, ['confirmed', 'timeout', 'fenced']);
   });
 });
 

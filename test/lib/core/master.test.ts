@@ -98,7 +98,7 @@ describe('Master: a rejected append', () => {
     const harness = new MasterHarness({ waitingMax: 0 })
       .allUp()
       .expectAppend('seq 1 acked', 'a', { w: 1 });
-    harness.expectAppend('seq 2 time-is-up', 'b', { w: 2, waitMs: 0 });
+    harness.expectAppend('seq 2 timeout', 'b', { w: 2, waitMs: 0 });
     assert.equal(harness.master.waiting, 0);
   });
 
@@ -119,7 +119,7 @@ describe('Master: a retried append', () => {
     const again = (w: number, waitMs = NEVER) =>
       harness.tryAppend('a', { w, key: 'k', as: 'again', waitMs });
     assert.equal(again(1), 'seq 1 acked, a duplicate');
-    assert.equal(again(3, 0), 'seq 1 time-is-up, a duplicate');
+    assert.equal(again(3, 0), 'seq 1 timeout, a duplicate');
     assert.equal(again(2), 'seq 1 waits, a duplicate');
     harness.did().ack('s1', 1).did('alice acked', 'again acked');
     assert.equal(again(2), 'seq 1 acked, a duplicate');

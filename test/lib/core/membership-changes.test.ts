@@ -308,7 +308,7 @@ describe('Master: a membership change', () => {
     const ends = harness.append('x', 3);
     harness.setMember('a', false);
     respondUntil(harness, 'bc', 'c');
-    assert.deepEqual(ends, ['time-is-up']);
+    assert.deepEqual(ends, ['timeout']);
   });
 
   it('updates the address of a member that has moved', () => {

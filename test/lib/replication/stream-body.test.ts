@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { FRAME_CHUNK_BYTES } from '../../../src/lib/http/limits.ts';
+import { FRAME_CHUNK_BYTES } from '../../../src/lib/replication/limits.ts';
 import { FrameBody } from '../../../src/lib/replication/stream-body.ts';
 import { Dice, seeds } from '../support.ts';
 

@@ -10,19 +10,19 @@ import { type EpochStart, WHOLE_LIST } from '../../../src/lib/core/log/epochs.ts
 import { Log } from '../../../src/lib/core/log/log.ts';
 import { frameEnd } from '../../../src/lib/core/replication/frame-end.ts';
 import { FRAME_EPOCHS_MAX } from '../../../src/lib/core/replication/outgoing-stream.ts';
+import { BODIES_BYTES_MAX } from '../../../src/lib/http/limits.ts';
+import { FRAME_LINES_BYTES_MAX } from '../../../src/lib/replication/limits.ts';
+import { readAppend } from '../../../src/lib/wire/append-body.ts';
+import { encodeFrame, readFrame } from '../../../src/lib/wire/frame.ts';
 import {
   appendBodyBytesMax,
   BATCH_MESSAGES_MAX,
-  BODIES_BYTES_MAX,
   FRAME_LINE_BYTES_MAX,
-  FRAME_LINES_BYTES_MAX,
   FRAME_MESSAGES_ACCEPTED_MAX,
   frameLineBytesMax,
   MESSAGE_BYTES_CEILING,
   PEER_NAME_LENGTH_MAX,
-} from '../../../src/lib/http/limits.ts';
-import { readAppend } from '../../../src/lib/wire/append-body.ts';
-import { encodeFrame, readFrame } from '../../../src/lib/wire/frame.ts';
+} from '../../../src/lib/wire/limits.ts';
 
 const LONGEST_KEY = '"'.repeat(255);
 

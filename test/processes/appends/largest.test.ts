@@ -9,7 +9,7 @@ import {
   appendBodyBytesMax,
   BATCH_MESSAGES_MAX,
   MESSAGE_BYTES_CEILING,
-} from '../../../src/lib/http/limits.ts';
+} from '../../../src/lib/wire/limits.ts';
 import { health } from '../../support/http/client.ts';
 import { DiskCluster, kill, waitForLength } from '../../support/nodes/disk-cluster.ts';
 

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { READ_WAIT_MS } from '../../../src/lib/http/limits.ts';
+import { READ_WAIT_MS } from '../../../src/lib/wire/limits.ts';
 import { append, assertStatus, mustAppend, request } from '../../support/http/client.ts';
 import type { Member } from '../../support/nodes/members.ts';
 import { startElected, startStableMembers } from './support.ts';

@@ -282,7 +282,7 @@ export class AppendClient {
     if (attempt !== this.#attempt || this.isOver) return;
     this.#world.log(`client ${this.texts[0]}: ${end}`);
     this.isAcked = end === 'acked';
-    this.isOver = end === 'acked' || end === 'time-is-up' || end === 'trimmed';
+    this.isOver = end === 'acked' || end === 'timeout' || end === 'trimmed';
     if (!this.isOver) this.#retry();
   }
 

@@ -2,14 +2,16 @@
  * `POST /appends` with a JSON body: decodes one bulk append, and encodes its results as lines. The response headers show
  * that every append has its position, so a client may send the next request without waiting for the write concern.
  */
-import { APPEND_BODY_BYTES_MAX, PLACED_NOTICE_MS } from '../../http/limits.ts';
+
 import { parseQuery } from '../../http/server/query.ts';
 import { type RequestContext, send } from '../../http/server/request-context.ts';
 import { type Route, route } from '../../http/server/server.ts';
 import { readBulk } from '../../wire/append-body.ts';
 import { parseProblemName, resultLine } from '../../wire/append-result.ts';
 import { NDJSON } from '../../wire/bulk-request.ts';
+import { APPEND_BODY_BYTES_MAX } from '../../wire/limits.ts';
 import { readJsonBody } from '../json-body.ts';
+import { PLACED_NOTICE_MS } from '../limits.ts';
 import {
   type BulkAppend,
   buildBulkAppend,

@@ -3,13 +3,7 @@
  * its own headers. Appends are numbered from 0 across all lines, and each result is written as soon as it is known.
  */
 
-import {
-  APPEND_BODY_BYTES_MAX,
-  BODY_TIMEOUT_MS,
-  DEFERRED_LINES_BYTES_MAX,
-  DEFERRED_LINES_MAX,
-  HEADER_BYTES_MAX,
-} from '../../http/limits.ts';
+import { BODY_TIMEOUT_MS, HEADER_BYTES_MAX } from '../../http/limits.ts';
 import { HttpProblem } from '../../http/problems.ts';
 import { bodyBudget, tooSlow } from '../../http/server/body.ts';
 import { onImmediate } from '../../http/server/immediate-queue.ts';
@@ -18,7 +12,9 @@ import { isRequestId, type Origin, parseTrace } from '../../http/trace.ts';
 import { type BulkBody, type LineHeaders, readBulkLine } from '../../wire/append-body.ts';
 import { type AppendResult, resultLine } from '../../wire/append-result.ts';
 import { NDJSON } from '../../wire/bulk-request.ts';
+import { APPEND_BODY_BYTES_MAX } from '../../wire/limits.ts';
 import { LineSplitter, LineTooLong } from '../../wire/lines.ts';
+import { DEFERRED_LINES_BYTES_MAX, DEFERRED_LINES_MAX } from '../limits.ts';
 import { buildBulkAppend, parseAppendHeaders, rejection } from './bulk-append.ts';
 import type { AppendPipeline, Submission } from './submit.ts';
 

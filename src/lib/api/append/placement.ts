@@ -11,9 +11,9 @@ import type { Master } from '../../core/master.ts';
 import type { Rejection } from '../../core/rejection.ts';
 import { mayConflictWithin } from '../../core/tags/condition.ts';
 import { unmetCondition } from '../../http/headers.ts';
-import { READ_WAIT_MS } from '../../http/limits.ts';
 import { HttpProblem, toHttpProblem } from '../../http/problems.ts';
 import { tooLarge } from '../../wire/append-body.ts';
+import { READ_WAIT_MS } from '../../wire/limits.ts';
 import { confirmLeadership } from '../leadership-check.ts';
 import type { NodePort, WaitListener } from '../ports.ts';
 import { logEtags } from '../read/messages.ts';
@@ -48,7 +48,7 @@ const IMPOSSIBLE_LENGTH = -1;
 const utf8 = new TextDecoder();
 
 /** Consecutive appends at consecutive positions, which share one wait and one result. */
-class Run implements WaitListener {
+class PlacedAppends implements WaitListener {
   readonly #placement: Placement;
   /** The index of its first append in the request. */
   readonly at: number;
@@ -63,7 +63,7 @@ class Run implements WaitListener {
   }
 
   /** Adds the single append of `next` if it continues this run; returns whether it does. */
-  extend({ at, epoch, accepted: { seq, isDuplicate, wait, w } }: Run): boolean {
+  extend({ at, epoch, accepted: { seq, isDuplicate, wait, w } }: PlacedAppends): boolean {
     const { accepted } = this;
     const isAdjacent = at === this.at + this.count && seq === accepted.seq + this.count;
     const isAlike =
@@ -86,7 +86,7 @@ export class Placement {
   readonly #sink: ResultSink;
   readonly #deadline: number;
   /** Runs that have had to wait, and how many appends have no result yet. */
-  readonly #waited: Run[] = [];
+  readonly #waited: PlacedAppends[] = [];
   #remaining: number;
   /** The master that placed them; it may have stepped down by the time a wait ends. */
   #master!: Master;
@@ -114,7 +114,7 @@ export class Placement {
    */
   place(isConfirmed: boolean): boolean {
     if (this.#canPlaceAtOnce()) {
-      const run = new Run(this, 0);
+      const run = new PlacedAppends(this, 0);
       const outcome = this.#appendAll(run);
       if (outcome instanceof HttpProblem) {
         if (isConfirmed) throw outcome;
@@ -147,7 +147,7 @@ export class Placement {
     for (const { accepted } of this.#waited) this.#master.cancel(accepted.wait as Waiter);
   }
 
-  waitEnded(run: Run, end: WaitEnd): void {
+  waitEnded(run: PlacedAppends, end: WaitEnd): void {
     this.#report(run, end);
     this.#flush();
   }
@@ -186,7 +186,7 @@ export class Placement {
     return !mayConflictWithin(conditions, messages.tags);
   }
 
-  #appendAll(run: Run): Accepted | Rejection | HttpProblem {
+  #appendAll(run: PlacedAppends): Accepted | Rejection | HttpProblem {
     const port = this.#port;
     const { messages, keys, expectedLength, conditions, hasPreconditions, context, origin } =
       this.#bulk;
@@ -213,14 +213,14 @@ export class Placement {
   #placeEach(isConfirmed: boolean): void {
     const port = this.#port;
     const { messages, keys, origin } = this.#bulk;
-    const runs: Run[] = [];
+    const runs: PlacedAppends[] = [];
     const unconfirmed: [at: number, HttpProblem][] = [];
     // The appends wait in runs, below. At the waiter limit each passes its deadline, so that the core rejects it before
     // it is stored.
     const deadline = port.core.master?.isAtWaiterLimit ? this.#deadline : port.now();
     for (const [at, key] of (keys as readonly string[]).entries()) {
       const message = sliceMessages(messages, at, at + 1);
-      const run = new Run(this, at);
+      const run = new PlacedAppends(this, at);
       const condition = this.#bulk.conditions?.[at];
       const conditions = condition ? [condition] : undefined;
       const request = { messages: message, key, conditions, w: this.#w, deadline };
@@ -245,10 +245,10 @@ export class Placement {
   }
 
   /** Starts one wait for a run whose appends were placed one by one. */
-  #awaitRun(run: Run): void {
+  #awaitRun(run: PlacedAppends): void {
     const { accepted, count } = run;
     let { wait } = accepted;
-    if (wait === 'time-is-up') {
+    if (wait === 'timeout') {
       // A duplicate or a conditional append may need a majority, regardless of the requested write concern.
       const w = typeof this.#w === 'number' ? accepted.w : this.#w;
       const outcome = this.#port.await(accepted.seq + count - 1, w, this.#deadline, run, count);
@@ -327,25 +327,25 @@ export class Placement {
     return null;
   }
 
-  #recordAccepted(run: Run, accepted: Accepted): void {
+  #recordAccepted(run: PlacedAppends, accepted: Accepted): void {
     this.#master = this.#port.core.master as Master;
     run.accepted = accepted;
     run.epoch = this.#master.log.epochAt(accepted.seq);
   }
 
-  #waitFor(run: Run): void {
+  #waitFor(run: PlacedAppends): void {
     const { wait } = run.accepted;
     if (typeof wait === 'string') this.#report(run, wait);
     else this.#waited.push(run);
   }
 
-  #report({ at, count, accepted, epoch }: Run, end: WaitEnd): void {
+  #report({ at, count, accepted, epoch }: PlacedAppends, end: WaitEnd): void {
     const { wait, isDuplicate } = accepted;
     // `majority` and `all` follow the size of the cluster, which may have changed during the wait.
     const current =
       typeof wait === 'string' || wait.w === accepted.w ? accepted : { ...accepted, w: wait.w };
     const body = buildReceipt(this.#master, current, epoch, this.#bulk.isBatch);
-    if (end !== 'acked' && end !== 'time-is-up') {
+    if (end !== 'acked' && end !== 'timeout') {
       this.#reject(at, count, writeConcernError(this.#port, this.#master, end, body));
       return;
     }

@@ -55,7 +55,7 @@ const WRITE_CONCERN_ERRORS = {
 export function writeConcernError(
   { core }: NodePort,
   { log }: Master,
-  end: Exclude<WaitEnd, 'acked' | 'time-is-up'>,
+  end: Exclude<WaitEnd, 'acked' | 'timeout'>,
   receipt: object,
 ): HttpProblem {
   const [problem, detail] =

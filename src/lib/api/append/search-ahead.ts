@@ -6,7 +6,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { unlessDamaged } from '../../core/log/cold-log.ts';
 import type { Log } from '../../core/log/log.ts';
 import type { Condition } from '../../core/tags/condition.ts';
-import { SEARCH_SLICE_MS } from '../../http/limits.ts';
+import { SEARCH_SLICE_MS } from '../limits.ts';
 
 export class SearchAhead {
   readonly #log: Log;

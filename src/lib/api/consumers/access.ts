@@ -3,8 +3,8 @@ import type { Consumer } from '../../core/consumers/consumer.ts';
 import type { ReplicatedEnd } from '../../core/consumers/coordinator.ts';
 import type { Master } from '../../core/master.ts';
 import type { Rejection } from '../../core/rejection.ts';
-import { READ_WAIT_MS } from '../../http/limits.ts';
 import { HttpProblem, toHttpProblem } from '../../http/problems.ts';
+import { READ_WAIT_MS } from '../../wire/limits.ts';
 import { confirmLeadership } from '../leadership-check.ts';
 import { type NodePort, requireMaster } from '../ports.ts';
 
@@ -47,7 +47,7 @@ export async function replicated(port: NodePort, master: Master): Promise<void> 
     port.flushSoon();
   });
   if (end === 'acked') return;
-  if (end !== 'time-is-up') throw toHttpProblem(master.writeRejection() as Rejection);
+  if (end !== 'timeout') throw toHttpProblem(master.writeRejection() as Rejection);
   const detail = `no majority has stored the consumers' new state within ${READ_WAIT_MS} ms; the request may still take effect, and is safe to retry`;
   throw new HttpProblem('not-replicated', detail);
 }

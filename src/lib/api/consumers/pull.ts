@@ -12,10 +12,10 @@ import {
 import { DamagedError } from '../../core/log/cold-log.ts';
 import type { Master } from '../../core/master.ts';
 import { parsePrefer, type WaitPreference } from '../../http/headers.ts';
-import { PULL_BYTES_MAX, PULL_WAIT_MS_MAX } from '../../http/limits.ts';
 import { toHttpProblem } from '../../http/problems.ts';
 import { type RequestContext, sendJson } from '../../http/server/request-context.ts';
 import { deliveryIdText, type PullRequest } from '../../wire/consumer-requests.ts';
+import { PULL_BYTES_MAX, PULL_WAIT_MS_MAX } from '../limits.ts';
 import type { NodePort } from '../ports.ts';
 import { awaitVisible } from '../read/sse-tail.ts';
 import { noSuchConsumer, replicated } from './access.ts';

@@ -4,7 +4,6 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { ConsumerState } from '../../core/consumers/state.ts';
-import { CONSUMER_BODY_BYTES_MAX } from '../../http/limits.ts';
 import { HttpProblem, toHttpProblem } from '../../http/problems.ts';
 import { decodePathSegment, parseQuery, positiveParameter } from '../../http/server/query.ts';
 import { type RequestContext, sendJson } from '../../http/server/request-context.ts';
@@ -26,6 +25,7 @@ import {
 } from '../forward/master-retry.ts';
 import { readJsonBody } from '../json-body.ts';
 import { isElected } from '../leadership-check.ts';
+import { CONSUMER_BODY_BYTES_MAX } from '../limits.ts';
 import { type NodePort, requireMaster } from '../ports.ts';
 import {
   noSuchConsumer,

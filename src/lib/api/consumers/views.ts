@@ -6,9 +6,9 @@ import { type ConsumerState, DEAD } from '../../core/consumers/state.ts';
 import { type ConsumerCounts, countMessages, countOpen } from '../../core/consumers/status.ts';
 import { unlessDamaged } from '../../core/log/cold-log.ts';
 import type { Role } from '../../core/role.ts';
-import { SEARCH_SLICE_MS } from '../../http/limits.ts';
 import { type RequestContext, readyForMore } from '../../http/server/request-context.ts';
 import { deliveryIdText } from '../../wire/consumer-requests.ts';
+import { SEARCH_SLICE_MS } from '../limits.ts';
 import { deliveryEncoder, STOPPED } from './encoding.ts';
 
 /** A count that takes longer is reused for `REUSE_FACTOR` times as long, which bounds its share of the CPU. */

@@ -5,7 +5,6 @@
 
 import type { Feature } from '../../core/features.ts';
 import { CONDITIONS, parsePrefer, type WaitPreference } from '../../http/headers.ts';
-import { SMALL_BODY_BYTES_MAX } from '../../http/limits.ts';
 import { sendWithToken } from '../../http/outbound/bearer-token.ts';
 import { readChunks } from '../../http/outbound/chunks.ts';
 import { toHttpProblem } from '../../http/problems.ts';
@@ -16,6 +15,7 @@ import { readResponseBody } from '../../replication/peer-rpc.ts';
 import { parseProblemName } from '../../wire/append-result.ts';
 import { tryParseObject } from '../../wire/fields.ts';
 import { isElected } from '../leadership-check.ts';
+import { SMALL_BODY_BYTES_MAX } from '../limits.ts';
 import type { NodePort } from '../ports.ts';
 import {
   type AttemptOutcome,

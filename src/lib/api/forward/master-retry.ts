@@ -6,9 +6,9 @@
 import { CancelScope } from '../../client/cancel-scope.ts';
 import type { MasterInfo } from '../../core/node-ports.ts';
 import type { WaitPreference } from '../../http/headers.ts';
-import { READ_WAIT_MS } from '../../http/limits.ts';
 import { HttpProblem, toHttpProblem } from '../../http/problems.ts';
 import type { RequestContext } from '../../http/server/request-context.ts';
+import { READ_WAIT_MS } from '../../wire/limits.ts';
 import { confirmLeadership, isElected } from '../leadership-check.ts';
 import type { NodePort } from '../ports.ts';
 import { AttemptTimeout } from './attempt-timeout.ts';

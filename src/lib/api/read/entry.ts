@@ -58,7 +58,7 @@ function awaitEntry(
   const epoch = master.log.epochAt(seq);
   const holders = () => ({ epoch, ...master.holders(seq) });
   const respond = (end: WaitEnd, fields: object) => {
-    if (end !== 'acked' && end !== 'time-is-up') {
+    if (end !== 'acked' && end !== 'timeout') {
       context.sendProblem(writeConcernError(port, master, end, fields));
       return;
     }

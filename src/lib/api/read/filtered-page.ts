@@ -6,9 +6,9 @@
 import type { ServerResponse } from 'node:http';
 import type { Log } from '../../core/log/log.ts';
 import type { TagFilter } from '../../core/tags/tags.ts';
-import { READ_CHUNK_BYTES } from '../../http/limits.ts';
 import type { HeaderList } from '../../http/server/request-context.ts';
 import { type Encode, MatchReader } from './filtered-read.ts';
+import { READ_CHUNK_BYTES } from './limits.ts';
 import { entryEncoder, type Range, textOf } from './serializers.ts';
 
 export interface FilteredPage {

@@ -7,9 +7,10 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Log } from '../../core/log/log.ts';
 import { TagSearch } from '../../core/tags/tag-search.ts';
 import type { TagFilter } from '../../core/tags/tags.ts';
-import { ENTRIES_CHUNK_BYTES, SEARCH_MATCHES_MAX, SEARCH_SLICE_MS } from '../../http/limits.ts';
 import { readyForMore } from '../../http/server/request-context.ts';
 import { prefetch } from '../../replication/prefetch.ts';
+import { SEARCH_SLICE_MS } from '../limits.ts';
+import { ENTRIES_CHUNK_BYTES, SEARCH_MATCHES_MAX } from './limits.ts';
 import type { Range } from './serializers.ts';
 
 /** Encodes the entry at a seq, which is in memory or in the cache. */

@@ -8,10 +8,11 @@ import { type ReadConcern, visibleLengthFor } from '../../core/concerns/read-con
 import type { ConfirmEnd } from '../../core/concerns/read-index.ts';
 import type { Master } from '../../core/master.ts';
 import type { Rejection } from '../../core/rejection.ts';
-import { LAST_N_POLL_MS, READ_WAIT_MS } from '../../http/limits.ts';
 import { toHttpProblem } from '../../http/problems.ts';
 import type { RequestContext } from '../../http/server/request-context.ts';
+import { READ_WAIT_MS } from '../../wire/limits.ts';
 import type { NodePort } from '../ports.ts';
+import { LAST_N_POLL_MS } from './limits.ts';
 import { awaitVisible, type LastNStart, type LateStart } from './sse-tail.ts';
 
 /** How long the headers of a tail wait for its position, in ms. The typed client times out after 5 s. */
@@ -41,13 +42,13 @@ export async function awaitClusterEnd(
   }
   const seq = await findClusterEnd(port, context, concern, deadline);
   if (seq === 'no-master') return 0;
-  if (seq === 'time-is-up' && core.mayReadWithoutMaster) return core.announcedLength;
+  if (seq === 'timeout' && core.mayReadWithoutMaster) return core.announcedLength;
   if (typeof seq !== 'number') return seq;
   // The master may fail before it has sent the entries.
   const probe = () =>
     visibleLengthFor(core, concern) >= seq ? seq : isWithoutMaster(port) ? 0 : null;
   const reached = await poll(port, context, deadline, probe, { seq, concern });
-  return reached === 'time-is-up' ? seq : reached;
+  return reached === 'timeout' ? seq : reached;
 }
 
 /**
@@ -82,7 +83,7 @@ export async function findLastNStart(
     // Without a master, a node that had caught up uses the end of its own log, and later entries
     // continue from there.
     const usesLocalEnd =
-      found === 'no-master' || (found === 'time-is-up' && core.notReadyReason === null);
+      found === 'no-master' || (found === 'timeout' && core.notReadyReason === null);
     const lateEnd = usesLocalEnd ? visibleLengthFor(core, concern) : found;
     if (typeof lateEnd !== 'number') return lateEnd;
     // This end may include entries that were appended after the headers. Only their timestamps identify them.
@@ -147,7 +148,7 @@ async function mayCountAsMaster(
     port,
     Math.min(deadline, port.now() + 2 * port.responseTimeoutMs),
   );
-  return end === 'confirmed' || end === 'time-is-up';
+  return end === 'confirmed' || end === 'timeout';
 }
 
 function checkLeadership(port: NodePort, deadline: number): Promise<ConfirmEnd> {
@@ -177,7 +178,7 @@ async function poll<Value>(
     if (res.destroyed) return 'gone';
     if (port.stopping.aborted) return 'stopping';
     const now = port.now();
-    if (now >= deadline) return 'time-is-up';
+    if (now >= deadline) return 'timeout';
     const nextAt = Math.min(deadline, now + LAST_N_POLL_MS);
     const end = await awaitVisible(port, res, wakeAt.seq, nextAt, wakeAt.concern);
     if (end === 'stopping' || end === 'gone') return end;

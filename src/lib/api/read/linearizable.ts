@@ -6,7 +6,6 @@
  */
 import type { ConfirmEnd } from '../../core/concerns/read-index.ts';
 import { parsePrefer } from '../../http/headers.ts';
-import { READ_WAIT_MS } from '../../http/limits.ts';
 import { HttpProblem, toHttpProblem } from '../../http/problems.ts';
 import { parseQuery, positiveParameter } from '../../http/server/query.ts';
 import {
@@ -15,6 +14,7 @@ import {
   sendJson,
 } from '../../http/server/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../../http/server/server.ts';
+import { READ_WAIT_MS } from '../../wire/limits.ts';
 import { type NodePort, requireMaster } from '../ports.ts';
 
 /**

@@ -5,11 +5,11 @@
  */
 import type { ServerResponse } from 'node:http';
 import type { Log } from '../../core/log/log.ts';
-import { ENTRIES_CHUNK_BYTES, ENTRIES_CHUNK_MAX, READ_CHUNK_BYTES } from '../../http/limits.ts';
 import { endWith, readyForMore } from '../../http/server/request-context.ts';
 import { pacedPrefetch } from '../../replication/prefetch.ts';
 import type { EventId } from '../../wire/event-id.ts';
 import { tagsField } from '../../wire/tags.ts';
+import { ENTRIES_CHUNK_BYTES, ENTRIES_CHUNK_MAX, READ_CHUNK_BYTES } from './limits.ts';
 
 /** The entries `from..to`, inclusive; empty if `from > to`. */
 export interface Range {

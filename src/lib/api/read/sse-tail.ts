@@ -9,13 +9,13 @@ import { type ReadConcern, visibleLengthFor } from '../../core/concerns/read-con
 import { TailCursor } from '../../core/concerns/tail-cursor.ts';
 import type { LogPosition, Reset } from '../../core/log/log-position.ts';
 import type { TagFilter } from '../../core/tags/tags.ts';
-import { TAIL_COMMENT_MS } from '../../http/limits.ts';
 import {
   type HeaderList,
   type RequestContext,
   STREAMED,
 } from '../../http/server/request-context.ts';
 import { buildEventId, formatPosition, ID_DIGESTS, parseEventId } from '../../wire/event-id.ts';
+import { TAIL_COMMENT_MS } from '../../wire/limits.ts';
 import type { LogView, NodePort } from '../ports.ts';
 import { MatchReader, startOfLastMatches } from './filtered-read.ts';
 import { entryEncoder, writeEntries } from './serializers.ts';
@@ -168,7 +168,7 @@ async function lastMatchesStart(
       continue;
     }
     const woken = await awaitVisible(port, res, last, port.now() + TAIL_COMMENT_MS, concern);
-    if (woken === 'time-is-up') res.write(':\n\n');
+    if (woken === 'timeout') res.write(':\n\n');
     if (woken === 'stopping') {
       res.end();
       break;
@@ -206,7 +206,7 @@ async function lateStart(res: ServerResponse, find: LateStart): Promise<LastNSta
   for (;;) {
     const found = await find();
     if (typeof found === 'object') return found;
-    if (found === 'time-is-up') res.write(':\n\n');
+    if (found === 'timeout') res.write(':\n\n');
     else {
       if (!res.destroyed) res.end();
       return null;

@@ -7,13 +7,13 @@
  * 3. A request names the latest unsettled append before it. A master that lacks that append, as after a failover that the
  *    client has not noticed yet, rejects the request, like Kafka's check of producer sequence numbers.
  */
-import { BATCH_MESSAGES_MAX } from '../../http/limits.ts';
+import { BATCH_MESSAGES_MAX } from '../../wire/limits.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { ProblemError, retryAfterMs } from '../errors.ts';
 import type { AppendOptions } from '../options.ts';
 import type { Receipt } from '../responses.ts';
 import type { AssumedMaster } from '../routing/master-discovery.ts';
-import { NO_MASTER, RetryState } from '../routing/master-retry.ts';
+import { CallRetries, NO_MASTER } from '../routing/master-retry.ts';
 import type { NodePool } from '../routing/node-pool.ts';
 import type { Transport } from '../transport.ts';
 import { Attempt, type AttemptOwner } from './attempt.ts';
@@ -43,7 +43,7 @@ interface Failure {
 /** Failures in a row. */
 interface Outage {
   readonly scope: CancelScope;
-  readonly retry: RetryState;
+  readonly retry: CallRetries;
   /** Appends with a smaller index were pending when it began. */
   readonly endIndex: number;
 }
@@ -233,7 +233,7 @@ export class AppendQueue implements AppendOwner, AttemptOwner {
     if (this.#outage === null) {
       const scope = new CancelScope([outer]);
       const since = Math.max(oldest.calledAt, this.#lastStoredAt);
-      const retry = new RetryState(this.transport, this.nodes, scope, 'append', since);
+      const retry = new CallRetries(this.transport, this.nodes, scope, 'append', since);
       this.#outage = { scope, retry, endIndex: this.#nextIndex };
     }
     const { retry, endIndex } = this.#outage;

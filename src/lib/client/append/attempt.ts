@@ -17,7 +17,13 @@ import { abortOnNewMaster, computePollMs, isRetryableFailure } from '../routing/
 import type { NodePool } from '../routing/node-pool.ts';
 import type { StallWarning } from '../stall-warning.ts';
 import { type Transport, toClientError } from '../transport.ts';
-import { buildRequest, computeWaitMs, type Run, splitIntoRuns, usesTags } from './bulk-builder.ts';
+import {
+  type AppendGroup,
+  buildRequest,
+  computeWaitMs,
+  splitIntoGroups,
+  usesTags,
+} from './bulk-builder.ts';
 import { type BulkSender, type Encoding, FallbackError, mayHaveArrived } from './bulk-sender.ts';
 import type { Carrier, PendingAppend } from './pending-append.ts';
 
@@ -61,7 +67,7 @@ export class Attempt implements Carrier {
   readonly sentAt = performance.now();
   readonly #owner: AttemptOwner;
   readonly #scope = new CancelScope([]);
-  readonly #runs: readonly Run[];
+  readonly #runs: readonly AppendGroup[];
   /** The longest wait that the master is asked for, in ms. */
   readonly #waitMsMax: number;
   /** Appends that are stored and still wait, with their receipts. */
@@ -88,7 +94,7 @@ export class Attempt implements Carrier {
     );
     const appendsMax = this.encoding === 'stream' ? LINE_APPENDS_MAX : Number.POSITIVE_INFINITY;
     const pollMs = computePollMs(owner.transport, polled === undefined);
-    const runs = splitIntoRuns(appends, { pollMs, stepMs: chooseWaitStepMs(sender) }, appendsMax);
+    const runs = splitIntoGroups(appends, { pollMs, stepMs: chooseWaitStepMs(sender) }, appendsMax);
     this.#waitMsMax = this.#shortWaitMs(runs) ?? pollMs;
     this.#runs = runs.map((run) => ({ ...run, waitMs: Math.min(run.waitMs, this.#waitMsMax) }));
     this.#stall = plan.isRetry
@@ -151,7 +157,7 @@ export class Attempt implements Carrier {
     const scope = new CancelScope([this.#scope]);
     scope.expireIn(this.#owner.transport.timeoutMs);
     const requests = this.#requestsOf(
-      splitIntoRuns(appends, { pollMs: 0, stepMs: 1000 }, Number.POSITIVE_INFINITY),
+      splitIntoGroups(appends, { pollMs: 0, stepMs: 1000 }, Number.POSITIVE_INFINITY),
     );
     this.#probe = sender
       .send(requests, encoding, { onResult, onPlaced: () => {} }, scope)
@@ -185,11 +191,11 @@ export class Attempt implements Carrier {
    * A proxy may deliver a response only when it is complete. So a request must not wait for a write concern if later appends
    * need its response, or if its appends wait for different things. Returns the wait to use instead, or null.
    */
-  #shortWaitMs(runs: readonly Run[]): number | null {
+  #shortWaitMs(runs: readonly AppendGroup[]): number | null {
     const { hasSuccessors, afterKey, polled, sender } = this.plan;
     const shortMs = sender.health.isNode ? SHORT_WAIT_MS : 0;
     if (this.encoding === 'stream' || polled !== undefined) return null;
-    const [first] = runs as [Run];
+    const [first] = runs as [AppendGroup];
     const isMixed = runs.some(
       (run) =>
         groupingKey(run.appends[0], run.waitMs) !== groupingKey(first.appends[0], first.waitMs),
@@ -201,7 +207,7 @@ export class Attempt implements Carrier {
   }
 
   /** Each request names the append before it. A poll names its own, so that it never stores what a failover has lost. */
-  #requestsOf(runs: readonly Run[]): BulkRequest[] {
+  #requestsOf(runs: readonly AppendGroup[]): BulkRequest[] {
     const { afterKey, polled } = this.plan;
     return runs.map((run, index) => {
       const before = polled === undefined ? runs[index - 1]?.appends.at(-1) : run.appends.at(-1);
@@ -230,7 +236,7 @@ export class Attempt implements Carrier {
       this.#deferred.push(this.#probe.then(reject));
     }
     // Lines are placed in order, and all appends of a line at once.
-    const lastRun = this.#runs.at(-1) as Run;
+    const lastRun = this.#runs.at(-1) as AppendGroup;
     const isInLastRun = result.at >= appends.length - lastRun.appends.length;
     if (isInLastRun && !this.#hasFailed) this.#owner.onPlaced(this);
   }

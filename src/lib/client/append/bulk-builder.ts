@@ -4,7 +4,7 @@ import { AFTER_KEY, type BulkRequest } from '../../wire/bulk-request.ts';
 import type { PendingAppend } from './pending-append.ts';
 
 /** Appends with the same write concern and wait; they are consecutive, or it is one batch. */
-export interface Run {
+export interface AppendGroup {
   readonly appends: PendingAppend[];
   /** How long the master is to wait for the write concern, in ms. */
   readonly waitMs: number;
@@ -37,14 +37,14 @@ export function usesTags({ tags, unless }: PendingAppend): boolean {
   return tags !== undefined || unless !== undefined;
 }
 
-export function splitIntoRuns(
+export function splitIntoGroups(
   appends: readonly PendingAppend[],
   limits: WaitLimits,
   appendsMax: number,
-): Run[] {
+): AppendGroup[] {
   const now = performance.now();
-  const runs: Run[] = [];
-  let run: Run | undefined;
+  const runs: AppendGroup[] = [];
+  let run: AppendGroup | undefined;
   for (const append of appends) {
     const waitMs = computeWaitMs(append, now, limits);
     const fits = run?.waitMs === waitMs && run.appends.length < appendsMax;
@@ -58,7 +58,10 @@ export function splitIntoRuns(
 }
 
 /** @param afterKey the key that the log must have; null for none */
-export function buildRequest({ appends, waitMs }: Run, afterKey: string | null): BulkRequest {
+export function buildRequest(
+  { appends, waitMs }: AppendGroup,
+  afterKey: string | null,
+): BulkRequest {
   const { isBatch, w, expectedLength, isSingleOnly } = appends[0] as PendingAppend;
   const prefer = formatPrefer(waitMs);
   const hasTags = appends.some(({ tags }) => tags !== undefined);

@@ -2,7 +2,7 @@
  * Coalesces the writes that a member forwards, and those of the streams gateway. The first is sent at once, with all that
  * arrive in the same turn; more are collected while those are in flight. Order is preserved within a lane.
  */
-import { BATCH_MESSAGES_MAX } from '../../http/limits.ts';
+import { BATCH_MESSAGES_MAX } from '../../wire/limits.ts';
 
 /**
  * The maximum bytes of one coalesced group; many proxies limit bodies to 1 MiB. A larger item is

@@ -3,7 +3,7 @@
  * options and its array. A program may have a million of these, so they have fields and no closures.
  */
 import type { AsyncResource } from 'node:async_hooks';
-import { BATCH_MESSAGES_MAX } from '../../http/limits.ts';
+import { BATCH_MESSAGES_MAX } from '../../wire/limits.ts';
 import { listenTo } from '../cancel-scope.ts';
 import { type AppendOptions, requireKey, requireMessages, requireWaitMs } from '../options.ts';
 import type { Receipt, WriteConcern } from '../responses.ts';

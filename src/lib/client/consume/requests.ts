@@ -4,10 +4,10 @@ import { isRetryable, ProblemError } from '../errors.ts';
 import { readFromAny } from '../read/read-failover.ts';
 import {
   abortOnNewMaster,
+  CallRetries,
   computePollMs,
   NO_MASTER,
   preferWait,
-  RetryState,
 } from '../routing/master-retry.ts';
 import type { NodePool } from '../routing/node-pool.ts';
 import { copyFilter } from '../tags.ts';
@@ -160,7 +160,7 @@ export class ConsumerRequests {
     const [transport, nodes] = [this.#transport, this.#nodes];
     const scope = new CancelScope([outer]);
     // Created at the first failure, after which no attempt waits: a long poll is not a stall.
-    let retry: RetryState | null = null;
+    let retry: CallRetries | null = null;
     try {
       for (;;) {
         let route = NO_MASTER;
@@ -176,7 +176,7 @@ export class ConsumerRequests {
         } catch (error) {
           scope.throwIfOver();
           onFailure?.(route !== NO_MASTER && isRetryable(error) && !isUnsent(error));
-          retry ??= new RetryState(transport, nodes, scope, call);
+          retry ??= new CallRetries(transport, nodes, scope, call);
           await retry.failed(scope, route, error);
         }
       }

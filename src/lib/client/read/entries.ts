@@ -1,7 +1,7 @@
 /** Streaming parsers for entries: `application/x-ndjson` lines and `text/event-stream` events. */
 
-import { FRAME_LINE_BYTES_MAX } from '../../http/limits.ts';
 import { readChunks } from '../../http/outbound/chunks.ts';
+import { FRAME_LINE_BYTES_MAX } from '../../wire/limits.ts';
 import { LineSplitter } from '../../wire/lines.ts';
 import { NoAnswerError } from '../errors.ts';
 import { type Entry, type LogReset, readEntry, readReset } from '../responses.ts';

@@ -5,7 +5,7 @@
  * in turn.
  */
 import type { ReadConcern } from '../../core/concerns/read-concern.ts';
-import { TAIL_COMMENT_MS } from '../../http/limits.ts';
+import { TAIL_COMMENT_MS } from '../../wire/limits.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { isBadRequest, isRetryable, LogResetError, NoAnswerError } from '../errors.ts';
 import type { TailOptions } from '../options.ts';
@@ -44,7 +44,7 @@ export async function* followEntries(
   if (since !== undefined) query.set('since', since.toISOString());
   addFilter(query, options.tags);
   const path = `/messages?${query}`;
-  const cursor = new TailCursor(options);
+  const cursor = new ResumePoint(options);
   const retries = transport.retries(nodes.urls, scope, 'tail');
   let failures = 0;
   /** The nodes that have rejected the filter since the last connection, as older versions do. */
@@ -124,7 +124,7 @@ function isBefore({ time }: Entry, since: Date | undefined): boolean {
 }
 
 /** The position of a tail. */
-class TailCursor {
+class ResumePoint {
   /** The seq of the last entry that is still valid. With a filter, it may have been only scanned. */
   last: number;
   /**

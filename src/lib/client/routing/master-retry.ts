@@ -57,7 +57,7 @@ export async function retryUntilAcked<Result extends AckProgress>(
   read: (body: any, response: Response) => Result,
   waitMs: number,
 ): Promise<Result> {
-  const retry = new RetryState(transport, nodes, scope, request.call);
+  const retry = new CallRetries(transport, nodes, scope, request.call);
   let pollMs = computePollMs(transport, true);
   let deadline: number | null = null;
   for (;;) {
@@ -116,7 +116,7 @@ export async function abortOnNewMaster<Result>(
 }
 
 /** The retry state of one call: which node to try next, and when. */
-export class RetryState {
+export class CallRetries {
   readonly #transport: Transport;
   readonly #nodes: NodePool;
   readonly #backoff: Backoff;

@@ -6,7 +6,7 @@
 import { type ReadConcern, type VisibleLengths, visibleLengthFor } from './read-concern.ts';
 import { type WaitEnd, type Waiter, WriteConcernTracker } from './write-concern.ts';
 
-/** Why a read stopped waiting. A truncation of the log also ends the wait with `time-is-up`. */
+/** Why a read stopped waiting. A truncation of the log also ends the wait with `timeout`. */
 export type ReadEnd = Exclude<WaitEnd, 'fenced'>;
 
 /**
@@ -57,7 +57,7 @@ export class ReadBarrier {
     const { length } = lengths;
     const committed = visibleLengthFor(lengths, 'majority');
     const isRewritten = length < this.#length || revision !== this.#revision;
-    if (isRewritten) this.#tracker.endAll('time-is-up');
+    if (isRewritten) this.#tracker.endAll('timeout');
     this.#revision = revision;
     if (length === this.#length && committed === this.#committed) return;
     this.#length = length;

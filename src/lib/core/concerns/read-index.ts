@@ -11,7 +11,7 @@
  */
 
 /** Why the wait ended. The read may be served only after `confirmed`. */
-export type ConfirmEnd = 'confirmed' | 'time-is-up' | 'stopping' | 'fenced';
+export type ConfirmEnd = 'confirmed' | 'timeout' | 'stopping' | 'fenced';
 
 export interface ReadWait {
   /** The id of the last heartbeat sent before the read arrived. */
@@ -68,7 +68,7 @@ export class ReadIndex {
     const expired = this.#waits.filter(({ deadline }) => deadline <= now);
     if (expired.length === 0) return;
     this.#waits = this.#waits.filter(({ deadline }) => deadline > now);
-    for (const wait of expired) wait.onEnd('time-is-up');
+    for (const wait of expired) wait.onEnd('timeout');
   }
 
   /** Ends all waits with this outcome. */

@@ -21,7 +21,7 @@ export function nodesRequired(w: WriteConcern, nodes: number): number {
  * newer master exists, or the entry was trimmed before w nodes acknowledged it. All values except
  * `acked` appear in log lines, as `reason`.
  */
-export type WaitEnd = 'acked' | 'time-is-up' | 'stopping' | 'fenced' | 'trimmed';
+export type WaitEnd = 'acked' | 'timeout' | 'stopping' | 'fenced' | 'trimmed';
 
 /** A client that waits until the entry at `seq` is on `w` nodes. */
 export interface Waiter {
@@ -117,7 +117,7 @@ export class WriteConcernTracker {
 
   /**
    * Changes the cluster size. Waiters for `majority` or `all` adapt to it; waiters for more nodes
-   * than remain end with `time-is-up`.
+   * than remain end with `timeout`.
    */
   resize(nodes: number): void {
     if (nodes === this.#lengths.length) return;
@@ -126,7 +126,7 @@ export class WriteConcernTracker {
     for (const waiter of waiters) {
       waiter.w = nodesRequired(waiter.concern, nodes);
       if (waiter.w <= nodes) this.#bySeq[waiter.w - 1]?.insert(waiter);
-      else this.#end([waiter], 'time-is-up');
+      else this.#end([waiter], 'timeout');
     }
   }
 
@@ -168,7 +168,7 @@ export class WriteConcernTracker {
 
   /** Ends the waits whose deadline has passed. */
   expire(now: number): void {
-    this.#end(this.#byDeadline.upTo(now), 'time-is-up');
+    this.#end(this.#byDeadline.upTo(now), 'timeout');
   }
 
   /** Ends the waits for entries up to `seq` (default: all waits) with this outcome. */

@@ -27,7 +27,7 @@ const EPOCHS_KEPT = 32;
 const PASS_WORK_MAX = 4 * WORK_MAX;
 const DISK_FULL: Rejection = { kind: 'rejected', problem: 'disk-full' };
 
-export type ReplicatedEnd = 'acked' | 'time-is-up' | 'fenced' | 'stopping';
+export type ReplicatedEnd = 'acked' | 'timeout' | 'fenced' | 'stopping';
 
 interface VersionWait {
   readonly version: number;
@@ -190,7 +190,7 @@ export class Coordinator implements ConsumerHost {
   tick(now: number): void {
     if (now < this.nextAt) return;
     this.nextAt = Number.POSITIVE_INFINITY;
-    this.#endWaits('time-is-up', ({ deadline }) => deadline <= now);
+    this.#endWaits('timeout', ({ deadline }) => deadline <= now);
     for (const { deadline } of this.#waits) this.dueAt(deadline);
     for (const consumer of this.#consumers.values()) consumer.expire(now);
   }

@@ -163,11 +163,11 @@ export class Membership {
   /** Persists the list and makes it current. Returns false if the disk is full. */
   write(list: MemberList): boolean {
     if (this.#store?.save(list) === false) return false;
-    const before = describe(this.#list);
-    const [isChanged, wasMember] = [describe(list) !== before, this.isMember];
+    const before = formatMembers(this.#list);
+    const [isChanged, wasMember] = [formatMembers(list) !== before, this.isMember];
     this.#list = list;
     if (!isChanged) return true;
-    const fields = { epoch: list.epoch, version: list.version, members: describe(list) };
+    const fields = { epoch: list.epoch, version: list.version, members: formatMembers(list) };
     this.#logEvent({ level: 'info', event: 'members', fields });
     if (wasMember && !this.isMember) {
       this.#logEvent({ level: 'warn', event: 'member-no-more', fields: { disk: this.disk } });
@@ -207,7 +207,7 @@ export class Membership {
 }
 
 /** Formats a list for the log: `a=http://a:8080 (first:a), b=http://b:8080 (vacant)`. */
-function describe({ members }: MemberList): string {
+function formatMembers({ members }: MemberList): string {
   return members
     .map(({ id, url, disk }) => `${id}=${url}${disk === null ? ' (vacant)' : ` (${disk})`}`)
     .join(', ');

@@ -3,8 +3,9 @@
  * parses variables from this table, and the configuration types, `--help` and the tables in the
  * docs are derived from it.
  */
-import { KEEP_ALIVE_DEFAULT, MESSAGE_BYTES_CEILING, TIMER_MS_MAX } from '../../http/limits.ts';
+import { KEEP_ALIVE_DEFAULT, TIMER_MS_MAX } from '../../http/limits.ts';
 import { FAULT_DELAY_MS_MAX } from '../../wire/faults.ts';
+import { MESSAGE_BYTES_CEILING } from '../../wire/limits.ts';
 import { LOG_LEVELS } from '../logging/logger.ts';
 import { duration, flag, integer, oneOf, rate, type Setting, size, text } from './setting.ts';
 

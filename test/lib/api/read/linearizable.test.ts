@@ -45,7 +45,7 @@ class FakePort {
   awaitVisible(_seq: number, deadline: number, onEnd: (end: ReadEnd) => void): object {
     const [count, end] = this.committing;
     this.core.committed += count;
-    if (end === 'time-is-up') this.#now = deadline;
+    if (end === 'timeout') this.#now = deadline;
     setImmediate(onEnd, end);
     return {};
   }
@@ -76,7 +76,7 @@ describe('readConcern=linearizable on the master', () => {
   });
 
   const rejections: [end: ConfirmEnd | Rejection, status: number, problem: string][] = [
-    ['time-is-up', 503, 'not-linearizable'],
+    ['timeout', 503, 'not-linearizable'],
     ['fenced', 503, 'not-linearizable'],
     ['stopping', 503, 'shutting-down'],
     [{ kind: 'rejected', problem: 'recovering', reason: null }, 503, 'recovering'],
@@ -95,7 +95,7 @@ describe('readConcern=linearizable on the master', () => {
 
   it('gets 503 if the entries are not committed in time, or the node stops', async (t) => {
     const { port, ask: call } = await serve(t);
-    port.committing = [1, 'time-is-up'];
+    port.committing = [1, 'timeout'];
     const body = await assertStatus('503 not-linearizable', call(LIST));
     assert.match(body.detail, /commit index is 4, and has not reached the read index 5 yet$/);
     port.committing = [0, 'stopping'];

@@ -98,7 +98,7 @@ describe('GET /messages as events', () => {
         if (waits.push(deadline) === 4) return null;
         setImmediate(() => {
           clock = deadline;
-          onEnd('time-is-up');
+          onEnd('timeout');
         });
         return { seq, w: 1, deadline, since: 0, onEnd: () => {} };
       },

@@ -29,17 +29,17 @@ describe('ReadBarrier', () => {
     assert.equal(harness.barrier.nextDeadline, 100);
     harness.barrier.expire(99);
     harness.barrier.expire(100);
-    assert.deepEqual([harness.drain(), harness.barrier.nextDeadline], [['a time-is-up'], NEVER]);
+    assert.deepEqual([harness.drain(), harness.barrier.nextDeadline], [['a timeout'], NEVER]);
   });
 
   it('wakes all waiters when the log shrinks or its revision changes', () => {
     const harness = new BarrierHarness().publish(5);
     harness.await('a', 6);
-    harness.publish(3).did('a time-is-up');
+    harness.publish(3).did('a timeout');
     harness.await('b', 4);
-    harness.publish(3, 1).publish(3, 1).did('b time-is-up');
+    harness.publish(3, 1).publish(3, 1).did('b timeout');
     harness.await('c', 7);
-    harness.publish(6, 2).did('c time-is-up');
+    harness.publish(6, 2).did('c timeout');
     harness.await('d', 7);
     harness.publish(7, 2).did('d acked');
   });

@@ -53,7 +53,7 @@ describe('WriteConcernTracker', () => {
     harness.tracker.update([1, 1, 0, 0]);
     assert.deepEqual(harness.ended, [], 'a majority of four is three');
     harness.tracker.resize(2);
-    assert.deepEqual(harness.ended.splice(0), ['three time-is-up'], 'w=3 cannot be met by 2 nodes');
+    assert.deepEqual(harness.ended.splice(0), ['three timeout'], 'w=3 cannot be met by 2 nodes');
     assert.deepEqual([harness.tracker.nodes, harness.tracker.nextDeadline], [2, NEVER]);
     harness.tracker.update([1, 1]);
     assert.deepEqual(harness.ended, ['majority acked', 'all acked']);
@@ -93,7 +93,7 @@ function countNaively(dice: Dice): void {
       end('acked', ({ seq, w }) => holders(seq) >= w);
     } else if (act === 'expire') {
       harness.tracker.expire(step);
-      end('time-is-up', ({ deadline }) => deadline <= step);
+      end('timeout', ({ deadline }) => deadline <= step);
     } else if (waiters.length > 0) {
       const [removed] = waiters.splice(dice.integer(0, waiters.length - 1), 1);
       // Removal is idempotent.

@@ -95,7 +95,7 @@ describe('a wait for a majority', () => {
     const { harness, coordinator, ends } = waiting();
     assert.equal(coordinator.nextAt, 100);
     harness.tick(100);
-    assert.deepEqual(ends, ['100 time-is-up']);
+    assert.deepEqual(ends, ['100 timeout']);
     assert.equal(coordinator.nextAt, 200);
   });
 

@@ -134,7 +134,7 @@ describe('a master with consumers', () => {
   });
 
   it('wakes for the deadline of a wait and for an ack timeout', () => {
-    const harness = replicated().pull(500).skip().wakesAt(500).tick(500).did('pull time-is-up');
+    const harness = replicated().pull(500).skip().wakesAt(500).tick(500).did('pull timeout');
     harness.ack('s1', 9, { consumers: 1 }).wakesAt(30_000).tick(30_000).did('table s1 1..2');
   });
 

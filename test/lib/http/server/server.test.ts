@@ -6,13 +6,7 @@ import type { NodePort } from '../../../../src/lib/api/ports.ts';
 import { listRoute } from '../../../../src/lib/api/read/messages.ts';
 import { Log } from '../../../../src/lib/core/log/log.ts';
 import { packMessages } from '../../../../src/lib/core/log/messages.ts';
-import {
-  BODIES_BYTES_MAX,
-  BODY_TIMEOUT_MS,
-  DISCARD_MS,
-  FRAME_LINE_BYTES_MAX,
-  FRAME_LINE_STALL_MS,
-} from '../../../../src/lib/http/limits.ts';
+import { BODIES_BYTES_MAX, BODY_TIMEOUT_MS, DISCARD_MS } from '../../../../src/lib/http/limits.ts';
 import { readBody } from '../../../../src/lib/http/server/body.ts';
 import { type RequestContext, sendJson } from '../../../../src/lib/http/server/request-context.ts';
 import {
@@ -21,7 +15,9 @@ import {
   type Route,
   route,
 } from '../../../../src/lib/http/server/server.ts';
+import { FRAME_LINE_STALL_MS } from '../../../../src/lib/replication/limits.ts';
 import { Logger } from '../../../../src/lib/runtime/logging/logger.ts';
+import { FRAME_LINE_BYTES_MAX } from '../../../../src/lib/wire/limits.ts';
 import { openRaw, type RawConnection } from '../../../support/http/raw.ts';
 import { waitFor } from '../../../support/wait.ts';
 import { serveSecondary } from '../../replication/secondary-server.ts';
