@@ -4,8 +4,9 @@ import { describe, it } from 'node:test';
 import { ConflictError, type ReplicatedLogClient } from '../../src/client.ts';
 import { splitIntoGroups } from '../../src/lib/client/append/bulk-builder.ts';
 import type { PendingAppend } from '../../src/lib/client/append/pending-append.ts';
+import { missingHistory } from '../releases/history.ts';
 import { startMembers } from '../support/nodes/members.ts';
-import { missingHistory, OldRelease } from '../support/nodes/old-release.ts';
+import { OldRelease } from '../support/nodes/old-release.ts';
 import { range } from '../support/range.ts';
 import { clientOf, collected, RecordedTail } from './support.ts';
 

@@ -6,9 +6,10 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { parseCall } from '../../src/lib/cli/command.ts';
 import { COMMANDS } from '../../src/lib/cli/main.ts';
+import { missingHistory, RELEASES } from '../releases/history.ts';
 import { CommandRun, type Ended } from '../support/command.ts';
 import { startCluster } from '../support/nodes/local.ts';
-import { missingHistory, OldRelease, RELEASES } from '../support/nodes/old-release.ts';
+import { OldRelease } from '../support/nodes/old-release.ts';
 import { programOf } from '../support/runtime.ts';
 import { assertCompatible, type Broken } from './guard.ts';
 

@@ -6,7 +6,7 @@ import { describe, it } from 'node:test';
 import { parse } from 'yaml';
 import { SETTINGS } from '../../src/lib/runtime/config/settings.ts';
 import { textOf } from '../docs/pages.ts';
-import { missingHistory, RELEASES, releasedText } from '../support/nodes/old-release.ts';
+import { missingHistory, RELEASES, releasedText } from '../releases/history.ts';
 import { configErrorsOf } from './config-errors.ts';
 import { assertCompatible, type Broken } from './guard.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { textOf } from '../docs/pages.ts';
-import { missingHistory, RELEASES, releasedPaths } from '../support/nodes/old-release.ts';
+import { missingHistory, RELEASES, releasedPaths } from '../releases/history.ts';
 import { type Check, DIFFERENCES, type ExpectedFailure, HANGS } from './differences.ts';
 import { type Broken, expectedOf, mismatches } from './guard.ts';
 

@@ -2,7 +2,7 @@
  * The intended differences from each release. Programs written against a release must keep working,
  * so any other failure of its tests, docs, types or openapi.yaml is a defect.
  */
-import type { RELEASES } from '../support/nodes/old-release.ts';
+import type { RELEASES } from '../releases/history.ts';
 
 type Release = (typeof RELEASES)[number];
 

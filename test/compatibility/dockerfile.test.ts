@@ -8,9 +8,9 @@ import * as fs from 'node:fs';
 import { basename, join, posix } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { ROOT, textOf } from '../docs/pages.ts';
+import { missingHistory, RELEASES, releasedText } from '../releases/history.ts';
 import { newDirectory } from '../support/directory.ts';
 import { NodeProcess } from '../support/nodes/node-process.ts';
-import { missingHistory, RELEASES, releasedText } from '../support/nodes/old-release.ts';
 import { assertCompatible } from './guard.ts';
 
 /** A typical Dockerfile of a Node application. */

@@ -3,12 +3,7 @@ import { describe, it } from 'node:test';
 import { examplesOf } from '../docs/examples.ts';
 import { isRunnable, runPage } from '../docs/page-runner.ts';
 import { PAGES, textOf } from '../docs/pages.ts';
-import {
-  missingHistory,
-  RELEASES,
-  releasedPaths,
-  releasedText,
-} from '../support/nodes/old-release.ts';
+import { missingHistory, RELEASES, releasedPaths, releasedText } from '../releases/history.ts';
 import type { Check } from './differences.ts';
 import { assertCompatible } from './guard.ts';
 

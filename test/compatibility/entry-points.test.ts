@@ -7,7 +7,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { ROOT, textOf } from '../docs/pages.ts';
-import { missingHistory, RELEASES, releasedText } from '../support/nodes/old-release.ts';
+import { missingHistory, RELEASES, releasedText } from '../releases/history.ts';
 import { assertCompatible, type Broken } from './guard.ts';
 
 /** The targets of a Makefile, each with the variables that its help text lists. */

@@ -14,10 +14,11 @@ import { describe, it, type TestContext } from 'node:test';
 import { build } from 'esbuild';
 import type { Receipt } from '../../src/client.ts';
 import { ROOT } from '../docs/pages.ts';
+import { releasedFolder } from '../releases/history.ts';
 import { type HasUrl, messages, request } from '../support/http/client.ts';
 import { startProxy } from '../support/http/http-proxy.ts';
 import { startRecovered } from '../support/nodes/local.ts';
-import { OldRelease, releasedFolder } from '../support/nodes/old-release.ts';
+import { OldRelease } from '../support/nodes/old-release.ts';
 import { DEADLINE_MS } from '../support/wait.ts';
 
 const { options } = await import(new URL('../runner/bundle.mjs', import.meta.url).href);

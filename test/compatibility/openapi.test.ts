@@ -3,15 +3,11 @@ import { describe, it, type TestContext } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { parse } from 'yaml';
 import { textOf } from '../docs/pages.ts';
+import { missingHistory, RELEASES, releasedText } from '../releases/history.ts';
 import { type HasUrl, mustAppend } from '../support/http/client.ts';
 import { startCluster, startSecondary } from '../support/nodes/local.ts';
 import { type Member, startMembers } from '../support/nodes/members.ts';
-import {
-  missingHistory,
-  OldRelease,
-  RELEASES,
-  releasedText,
-} from '../support/nodes/old-release.ts';
+import { OldRelease } from '../support/nodes/old-release.ts';
 import { DEADLINE_MS } from '../support/wait.ts';
 import { assertCompatible, type Broken } from './guard.ts';
 import { type GeneratedRequest, type OpenApiNode, requestsFor } from './requests.ts';

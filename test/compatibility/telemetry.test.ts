@@ -5,8 +5,9 @@
 import { readdirSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { ROOT, textOf } from '../docs/pages.ts';
+import { missingHistory, RELEASES } from '../releases/history.ts';
 import type { LogLine } from '../support/nodes/node-process.ts';
-import { missingHistory, OldRelease, RELEASES } from '../support/nodes/old-release.ts';
+import { OldRelease } from '../support/nodes/old-release.ts';
 import { assertCompatible } from './guard.ts';
 import { runScenario, type Telemetry } from './scenario.ts';
 

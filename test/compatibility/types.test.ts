@@ -4,7 +4,7 @@ import { cpSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { ROOT } from '../docs/pages.ts';
-import { missingHistory, RELEASES, releasedFolder } from '../support/nodes/old-release.ts';
+import { missingHistory, RELEASES, releasedFolder } from '../releases/history.ts';
 import { compile } from './compiler.ts';
 import { programsFor } from './declarations.ts';
 import { assertCompatible, type Broken } from './guard.ts';

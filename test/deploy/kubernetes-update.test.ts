@@ -7,7 +7,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { missingHistory, RELEASED, RELEASES } from '../support/nodes/old-release.ts';
+import { missingHistory, RELEASED, RELEASES } from '../releases/history.ts';
 import {
   containersOf,
   deploy,

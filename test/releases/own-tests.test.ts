@@ -13,12 +13,7 @@ import { describe, it } from 'node:test';
 import { type Check, HANGS } from '../compatibility/differences.ts';
 import { assertNoMismatches, expectedOf, mismatches } from '../compatibility/guard.ts';
 import { ROOT, textOf } from '../docs/pages.ts';
-import {
-  missingHistory,
-  RELEASES,
-  releasedPaths,
-  releasedText,
-} from '../support/nodes/old-release.ts';
+import { missingHistory, RELEASES, releasedPaths, releasedText } from './history.ts';
 import { type FileResult, runFiles, skipTest, treeOf } from './release-tree.ts';
 
 const { ONLY = '', SECONDS = ONLY === '' ? 45 : 600 } = process.env;

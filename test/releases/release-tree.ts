@@ -11,8 +11,8 @@ import type { TestContext } from 'node:test';
 import { promisify } from 'node:util';
 import { phraseChangesSince } from '../compatibility/release-wording.ts';
 import { ROOT, textOf } from '../docs/pages.ts';
-import { releasedFolder, releasedText } from '../support/nodes/old-release.ts';
 import { inherited } from '../support/runtime.ts';
+import { releasedFolder, releasedText } from './history.ts';
 import { withLaterResponses } from './later-responses.ts';
 
 const { bundlePrograms } = await import(new URL('../runner/bundle.mjs', import.meta.url).href);

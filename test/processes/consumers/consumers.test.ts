@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { describe, it } from 'node:test';
+import { missingHistory } from '../../releases/history.ts';
 import {
   damageEntry,
   indexedSegments,
@@ -19,7 +20,7 @@ import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../support/http/consume
 import { startCluster, startMaster, startSecondary } from '../../support/nodes/cluster.ts';
 import { DiskCluster, kill } from '../../support/nodes/disk-cluster.ts';
 import { type Member, newMembers } from '../../support/nodes/members.ts';
-import { missingHistory, OldRelease } from '../../support/nodes/old-release.ts';
+import { OldRelease } from '../../support/nodes/old-release.ts';
 import { freePort } from '../../support/nodes/port.ts';
 import { urlAt } from '../../support/nodes/transport.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';

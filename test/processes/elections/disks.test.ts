@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { renameSync } from 'node:fs';
 import { describe, it } from 'node:test';
+import { missingHistory } from '../../releases/history.ts';
 import {
   append,
   assertStatus,
@@ -16,7 +17,7 @@ import {
 import { NodeProcess } from '../../support/nodes/cluster.ts';
 import { DiskCluster, kill, waitForLength } from '../../support/nodes/disk-cluster.ts';
 import { ELECTION, type Member } from '../../support/nodes/members.ts';
-import { missingHistory, OldRelease } from '../../support/nodes/old-release.ts';
+import { OldRelease } from '../../support/nodes/old-release.ts';
 import { freePort } from '../../support/nodes/port.ts';
 import { urlAt } from '../../support/nodes/transport.ts';
 import { waitFor } from '../../support/wait.ts';

@@ -8,6 +8,7 @@ import * as fs from 'node:fs';
 import { basename } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { ReplicatedLogClient } from '../../../src/client.ts';
+import { missingHistory, RELEASES } from '../../releases/history.ts';
 import {
   indexedSegments,
   type SealedSegment,
@@ -26,7 +27,7 @@ import {
 } from '../../support/http/client.ts';
 import { follow } from '../../support/http/events.ts';
 import { DiskCluster, kill, waitForLength } from '../../support/nodes/disk-cluster.ts';
-import { missingHistory, OldRelease, RELEASES } from '../../support/nodes/old-release.ts';
+import { OldRelease } from '../../support/nodes/old-release.ts';
 import { waitFor } from '../../support/wait.ts';
 import {
   assertSame,

@@ -1,10 +1,11 @@
 /** Data written by any earlier release is served byte for byte, with its keys and epochs. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { FORMATS, missingHistory } from '../../releases/history.ts';
 import { append, mustAppend, request, setFaults } from '../../support/http/client.ts';
 import type { NodeProcess } from '../../support/nodes/cluster.ts';
 import { DiskCluster, kill, waitForLength } from '../../support/nodes/disk-cluster.ts';
-import { FORMATS, missingHistory, OldRelease } from '../../support/nodes/old-release.ts';
+import { OldRelease } from '../../support/nodes/old-release.ts';
 import { waitFor } from '../../support/wait.ts';
 
 const APPENDS: readonly (readonly [texts: string[], key?: string])[] = [

@@ -1,6 +1,7 @@
 /** Clusters in which some nodes run the last release without tags. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { missingHistory } from '../../releases/history.ts';
 import {
   append,
   assertStatus,
@@ -11,7 +12,7 @@ import {
 } from '../../support/http/client.ts';
 import { FAST, startMaster } from '../../support/nodes/cluster.ts';
 import { type Member, startMembers } from '../../support/nodes/members.ts';
-import { missingHistory, OldRelease } from '../../support/nodes/old-release.ts';
+import { OldRelease } from '../../support/nodes/old-release.ts';
 import { isClusterHealthy } from '../../support/nodes/starters.ts';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';

@@ -9,11 +9,12 @@ import { dirname, join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { ReplicatedLogClient } from '../../../src/client.ts';
 import { RecordedTail } from '../../client/support.ts';
+import { missingHistory, RELEASED } from '../../releases/history.ts';
 import { type HasUrl, health, messages, mustAppend, request } from '../../support/http/client.ts';
 import { startSecondary } from '../../support/nodes/cluster.ts';
 import { DiskCluster, kill } from '../../support/nodes/disk-cluster.ts';
 import { type Member, startMembers } from '../../support/nodes/members.ts';
-import { missingHistory, OldRelease, RELEASED } from '../../support/nodes/old-release.ts';
+import { OldRelease } from '../../support/nodes/old-release.ts';
 import { waitFor } from '../../support/wait.ts';
 
 /** A client that appends keyed batches one after the other, and a tail. */
