@@ -6,14 +6,14 @@ export const COLD_LOG_BUGS: Bugs = {
     'the keys of cold entries are forgotten': {
       text: 'return this.#findCold(key) ?? this.#recent.find(key);',
       replacement: 'return this.#recent.find(key);',
-      breaks: ['keys-travel', 'once-each', 'keyed-append-is-whole'],
+      breaks: ['keys-replicated', 'no-duplicates', 'keyed-append-atomic'],
     },
   },
   'replication/outgoing-stream.ts': {
     'a frame of cold entries ends with its prefetch, inside a keyed append': {
       text: 'replica.keys.runEnd(last)',
       replacement: 'last',
-      breaks: ['keyed-append-is-whole'],
+      breaks: ['keyed-append-atomic'],
     },
   },
 };

@@ -8,73 +8,73 @@ export const COMPLETENESS_BUGS: Bugs = {
     'a majority of responders is enough, even if they are incomplete': {
       text: 'logId !== null && complete.length >= nodes - majority + 1;',
       replacement: 'logId !== null;',
-      breaks: ['takeover-by-rule'],
+      breaks: ['takeover-safety'],
     },
     'two of four nodes are enough to take over': {
       text: 'responders.length >= majority || nodes === 2;',
       replacement: 'true;',
-      breaks: ['takeover-by-rule'],
+      breaks: ['takeover-safety'],
     },
     'recovery requires one complete node too few': {
       text: 'complete.length >= nodes - majority + 1;',
       replacement: 'complete.length >= nodes - majority;',
-      breaks: ['takeover-by-rule'],
+      breaks: ['takeover-safety'],
     },
     'incomplete nodes count as complete': {
       text: `member.isComplete && member.logId === logId);
   if`,
       replacement: `member.logId === logId);
   if`,
-      breaks: ['takeover-by-rule'],
+      breaks: ['takeover-safety'],
     },
     'all nodes but one count as all nodes': {
       text: 'if (responders.length === nodes)',
       replacement: 'if (responders.length >= nodes - 1)',
-      breaks: ['takeover-by-rule'],
+      breaks: ['takeover-safety'],
     },
     'a new log is created while a node is unresponsive': {
       text: 'responders.length >= majority && !isAnyUnresponsive)',
       replacement: 'responders.length >= majority)',
-      breaks: ['takeover-by-rule'],
+      breaks: ['takeover-safety'],
     },
     'a minority creates a new log': {
       text: 'if (logId === null && responders.length >= majority && !isAnyUnresponsive)',
       replacement: 'if (logId === null && !isAnyUnresponsive)',
-      breaks: ['takeover-by-rule'],
+      breaks: ['takeover-safety'],
     },
     'a node becomes complete before it has caught up': {
       text: 'compareBallots(newestMarker, promised) === 0 && durableLength >= completeFrom;',
       replacement: 'compareBallots(newestMarker, promised) === 0;',
-      breaks: ['complete-is-earned'],
+      breaks: ['completeness-flag'],
     },
   },
   'recovery/recovery.ts': {
     'a secondary that refuses connections is treated as unresponsive forever': {
       text: 'else if (isDown) this.#down.add(secondary);',
-      breaks: ['waits-only-if-it-must'],
+      breaks: ['takeover-liveness'],
     },
     'an unresponsive secondary is treated as down': {
       text: 'else if (isDown) this.#down.add(secondary);',
       replacement: 'else this.#down.add(secondary);',
-      breaks: ['takeover-by-rule'],
+      breaks: ['takeover-safety'],
     },
   },
   'replication/progress.ts': {
     'a late secondary becomes complete at the length that the master took over': {
       text: 'this.completeFrom = this.#ownLength();',
-      breaks: ['complete-is-earned'],
+      breaks: ['completeness-flag'],
     },
   },
   'log/apply.ts': {
     'a node applies a completeness update addressed to another incarnation': {
       text: 'if (prepare === null || (bootId !== null && bootId !== this.#bootId)) return;',
       replacement: 'if (prepare === null) return;',
-      breaks: ['meant-for-one-run'],
+      breaks: ['stale-incarnation-ignored'],
     },
     'a node accepts a stream addressed to another incarnation': {
       text: 'if (frame.bootId !== undefined && frame.bootId !== this.#bootId) {',
       replacement: 'if (frame.bootId !== undefined && this.#bootId === undefined) {',
-      breaks: ['meant-for-one-run', 'complete-is-earned'],
+      breaks: ['stale-incarnation-ignored', 'completeness-flag'],
     },
   },
   'log/replica.ts': {
@@ -82,12 +82,12 @@ export const COMPLETENESS_BUGS: Bugs = {
       text: 'if (!this.#journal.begin(logId, this.#ballot, base)) return false;',
       replacement: `this.#ballot = NO_BALLOT;
     if (!this.#journal.begin(logId, this.#ballot, base)) return false;`,
-      breaks: ['epoch-never-falls'],
+      breaks: ['ballot-monotonic'],
     },
     'completeness is not persisted': {
       text: 'this.#isComplete = this.#journal.markComplete();',
       replacement: 'this.#isComplete = true;',
-      breaks: ['complete-is-earned'],
+      breaks: ['completeness-flag'],
     },
     'a secondary treats its whole log as committed': {
       text: 'Math.max(this.#committed, Math.min(length, this.log.length));',
@@ -99,14 +99,14 @@ export const COMPLETENESS_BUGS: Bugs = {
     'a node is ready at its first contact with a master': {
       text: 'if (!hasCaughtUp) {',
       replacement: 'if (!hasSeenMaster) {',
-      breaks: ['ready-has-the-log', 'works-again'],
+      breaks: ['rolling-restart-lossless', 'available-after-faults'],
     },
   },
   'voters.ts': {
     'a master does not become complete when it takes over': {
       text: 'return this.#replica.becomeComplete();',
       replacement: 'return this.#replica.hasLog;',
-      breaks: ['complete-is-earned'],
+      breaks: ['completeness-flag'],
     },
   },
   'master.ts': {

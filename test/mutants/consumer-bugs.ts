@@ -46,7 +46,7 @@ export const CONSUMER_BUGS: Bugs = {
     'consumers: each attempt has another idempotency key': {
       text: 'seq.toString(36)',
       replacement: "seq.toString(36) + '.' + serial",
-      breaks: ['one-result-each'],
+      breaks: ['exactly-once-results'],
     },
   },
 };

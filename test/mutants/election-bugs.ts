@@ -7,7 +7,7 @@ export const ELECTION_BUGS: Bugs = {
       text: 'this.#candidate.applier.lead(prepare);',
       replacement:
         'if (!this.#voters.isElection) this.#candidate.applier.lead(prepare); else return true;',
-      breaks: ['promised-before-asked'],
+      breaks: ['promise-before-prepare'],
       breaksInSmallWorlds: ['committed-is-final'],
     },
     'an elected master writes no epoch start marker': {
@@ -22,13 +22,13 @@ export const ELECTION_BUGS: Bugs = {
       text: `this.#promise(prepare);
     return true;`,
       replacement: 'return true;',
-      breaks: ['takeover-by-rule', 'works-again', 'convergence'],
-      breaksInSmallWorlds: ['works-again'],
+      breaks: ['takeover-safety', 'available-after-faults', 'convergence'],
+      breaksInSmallWorlds: ['available-after-faults'],
     },
     'a member applies a prepare addressed to another incarnation': {
       text: 'if (prepare === null || (bootId !== null && bootId !== this.#bootId)) return;',
       replacement: 'if (prepare === null) return;',
-      breaks: ['meant-for-one-run'],
+      breaks: ['stale-incarnation-ignored'],
     },
     "the master's committed length is adopted before the logs are compared": {
       text: `    if (this.#masterEpochs === null) return;
@@ -42,85 +42,90 @@ export const ELECTION_BUGS: Bugs = {
       text: `(ballotsCompatible(a.lastBallot, b.lastBallot) ? 0 : compareBallots(b.lastBallot, a.lastBallot)) ||
     b.length - a.length ||`,
       replacement: 'b.length - a.length ||',
-      breaks: ['best-log-wins', 'majority-survives', 'committed-is-final', 'trims-committed'],
+      breaks: [
+        'best-log-wins',
+        'majority-writes-survive',
+        'committed-is-final',
+        'trim-only-committed',
+      ],
     },
   },
   'recovery/completeness.ts': {
     'an election requires one complete member too few': {
       text: 'const required = majorityOf(members.length);',
       replacement: 'const required = majorityOf(members.length) - 1;',
-      breaks: ['takeover-by-rule'],
-      breaksInSmallWorlds: ['majority-survives'],
+      breaks: ['takeover-safety'],
+      breaksInSmallWorlds: ['majority-writes-survive'],
     },
     'an incomplete member is elected': {
       text: 'if (members[0] === undefined || !isComplete(members[0])) {',
       replacement: 'if (members[0] === undefined) {',
-      breaks: ['takeover-by-rule'],
+      breaks: ['takeover-safety'],
     },
     'incomplete members vote': {
       text: 'return member.isComplete && (member.logId ?? logId) === logId;',
       replacement: 'return (member.logId ?? logId) === logId;',
-      breaks: ['takeover-by-rule'],
+      breaks: ['takeover-safety'],
     },
   },
   'node.ts': {
     'a member that has only promised a bootstrap campaigns': {
       text: 'return this.isComplete && this.replica.hasLog;',
       replacement: 'return this.isComplete;',
-      breaks: ['takeover-by-rule', 'no-second-log'],
+      breaks: ['takeover-safety', 'no-second-log'],
     },
     'an active master considers any candidate': {
       text: 'if (this.#handover?.isOfferedTo(request)) return null;',
       replacement: 'if (request.sender !== undefined) return null;',
-      breaks: ['sticky'],
+      breaks: ['sticky-master'],
     },
     'a candidate keeps campaigning after contact with a master': {
       text: "if (!isSuccessor) this.#master?.stepDown('another master is active');",
       replacement: 'if (isSuccessor) return;',
-      breaks: ['sticky'],
+      breaks: ['sticky-master'],
     },
     'a heartbeat addressed to another incarnation counts as contact with the master': {
       text: 'if (isPromised && this.#isForThisIncarnation(request)) {',
       replacement: 'if (isPromised) {',
-      breaks: ['meant-for-one-run'],
+      breaks: ['stale-incarnation-ignored'],
     },
     'a master keeps its role after stepping down': {
       text: `this.#master = null;
     if (wasMaster) this.#handover?.steppedDown();`,
       replacement: `if (!wasMaster) this.#master = null;
     if (wasMaster) this.#handover?.steppedDown();`,
-      breaks: ['acked-length-is-told', 'steps-down', 'works-again'],
+      breaks: ['acked-length-matches-acks', 'check-quorum', 'available-after-faults'],
     },
   },
   'election/election-timer.ts': {
     'a member with a live master considers a candidate': {
       text: 'if (known === null || isSameBallot(handover, known)) return null;',
       replacement: 'if (known === null || sender !== undefined) return null;',
-      breaks: ['sticky'],
+      breaks: ['sticky-master'],
     },
   },
   'election/quorum-check.ts': {
     'a master that has lost its majority does not step down': {
       text: 'Math.min(Math.max(sentAt, this.#tookOverAt), this.#syncedAt);',
       replacement: 'this.#syncedAt + 0 * (sentAt > 0 ? 1 : 0);',
-      breaks: ['steps-down'],
+      breaks: ['check-quorum'],
     },
     'a master with a hung disk does not step down': {
       text: 'Math.min(Math.max(sentAt, this.#tookOverAt), this.#syncedAt);',
       replacement: 'Math.max(sentAt, this.#tookOverAt);',
-      breaks: ['steps-down'],
+      breaks: ['check-quorum'],
     },
     'the quorum check spins while the master waits for its disk': {
       text: 'return this.#checkedAt + CHECK_MS;',
       replacement: 'return this.#syncedAt + CHECK_MS;',
-      breaks: ['time-passes'],
+      breaks: ['no-livelock'],
     },
   },
   'replication/heartbeat.ts': {
     'a heartbeat response confirms heartbeats that were sent later': {
       text: 'heartbeatId: this.#heartbeatId,',
       replacement: 'heartbeatId: this.#heartbeatId + 9,',
-      breaks: ['linearizable', 'admitted-by-rule'],
+      breaks: ['linearizable', 'member-change-safety'],
     },
   },
   'concerns/read-index.ts': {
@@ -134,26 +139,31 @@ export const ELECTION_BUGS: Bugs = {
     'members that lost their disks confirm a master': {
       text: 'this.#members.filter((peer) => peer.isComplete)',
       replacement: 'this.#members',
-      breaks: ['steps-down', 'linearizable'],
+      breaks: ['check-quorum', 'linearizable'],
     },
   },
   'replication/peer.ts': {
     'leadership is offered to a member that is incomplete or lags': {
       text: "return this.status === 'Healthy' && this.isComplete && this.countedLength >= length;",
       replacement: "return this.status === 'Healthy' && length >= 0;",
-      breaks: ['handover-to-the-whole'],
+      breaks: ['handover-target-in-sync'],
     },
     'an entry of an older epoch is committed by counting replicas': {
       text: 'return acked >= start.firstSeq - 1 && this.counts ? acked : 0;',
       replacement: 'return start.firstSeq > 0 && this.counts ? acked : 0;',
-      breaks: ['committed-is-final', 'majority-survives', 'one-acknowledges', 'w-is-held'],
+      breaks: [
+        'committed-is-final',
+        'majority-writes-survive',
+        'no-split-brain',
+        'write-concern-met',
+      ],
     },
   },
   'election/handover.ts': {
     'an offer of leadership is sent after the transfer has ended': {
       seed: 470,
       text: 'this.#master.withdrawHandover();',
-      breaks: ['handover-to-the-whole'],
+      breaks: ['handover-target-in-sync'],
     },
   },
   'log/replica.ts': {
@@ -161,7 +171,7 @@ export const ELECTION_BUGS: Bugs = {
       text: `truncate();
     this.keys.truncate(length);`,
       replacement: 'truncate();',
-      breaks: ['keys-travel'],
+      breaks: ['keys-replicated'],
     },
   },
   'log/log.ts': {
@@ -183,14 +193,14 @@ export const ELECTION_BUGS: Bugs = {
         : log.epochs;`,
       replacement: `const { length, epochs: starts } = log;
     if (this.#concern === 'majority') countStarts(starts, visibleLength);`,
-      breaks: ['committed-is-final', 'tail-is-true'],
+      breaks: ['committed-is-final', 'tail-matches-log'],
     },
   },
   '../replication/unreachable.ts': {
     'a temporary DNS failure marks the master as down': {
       text: "'EAI_NODATA',",
       replacement: "'EAI_NODATA', 'EAI_AGAIN',",
-      breaks: ['sticky'],
+      breaks: ['sticky-master'],
     },
   },
 };

@@ -76,7 +76,7 @@ class Worker {
         resolve(outcome);
       };
       const timeout = setTimeout(() => {
-        finish({ seed, problem: '[time-passes] the seed timed out' });
+        finish({ seed, problem: '[no-livelock] the seed timed out' });
         this.end();
       }, SEED_MS_MAX);
       child.on('message', (seedResult: SeedResult) => {

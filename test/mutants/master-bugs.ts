@@ -8,91 +8,91 @@ export const MASTER_BUGS: Bugs = {
     'one node is counted twice under two ids': {
       text: 'if (other === undefined) return null;',
       replacement: 'if (other !== peer) return null;',
-      breaks: ['committed-is-final', 'w-is-held'],
+      breaks: ['committed-is-final', 'write-concern-met'],
     },
     'copies count towards w before the entry is durable on the master': {
       text: 'Math.min(ownLength, (this.#members[i] as Peer).countedLength)',
       replacement: '(this.#members[i] as Peer).countedLength',
-      breaks: ['w-is-held'],
+      breaks: ['write-concern-met'],
     },
   },
   'replication/progress.ts': {
     'a restarted secondary keeps the acked length of its previous incarnation': {
       text: 'this.acked = isLogMatched ? length : 0;',
       replacement: 'this.acked = Math.max(atSend.acked, isLogMatched ? length : 0);',
-      breaks: ['acked-length-is-told'],
+      breaks: ['acked-length-matches-acks'],
     },
     'the length of an unmatched log counts as acked': {
       text: 'this.acked = isLogMatched ? length : 0;',
       replacement: 'this.acked = length;',
-      breaks: ['acked-length-is-told'],
+      breaks: ['acked-length-matches-acks'],
     },
     'a stale response lowers the acked length': {
       text: 'if (length >= atSend.acked || length === before || isOutdated)',
       replacement: 'if (length === before)',
-      breaks: ['acked-length-is-told'],
+      breaks: ['acked-length-matches-acks'],
     },
   },
   'replication/response-validation.ts': {
     'acks from an older epoch are counted': {
       text: 'if (ack.epoch !== epoch) return',
       replacement: 'if (ack.epoch > epoch) return',
-      breaks: ['acked-length-is-told', 'w-is-held'],
+      breaks: ['acked-length-matches-acks', 'write-concern-met'],
     },
   },
   'replication/peer.ts': {
     'acks from a closed stream are attributed to the current stream': {
       text: 'return this.#stream?.number === stream;',
       replacement: 'return this.#stream !== null;',
-      breaks: ['acked-length-is-told', 'bounded'],
+      breaks: ['acked-length-matches-acks', 'bounded'],
     },
     'a secondary counts towards w before it has the whole log that the master took over': {
       text: 'return acked >= start.firstSeq - 1 && this.counts ? acked : 0;',
       replacement: 'return acked > 0 ? acked : start.firstSeq * 0;',
-      breaks: ['committed-is-final', 'w-is-held'],
+      breaks: ['committed-is-final', 'write-concern-met'],
     },
     'an ack of a partial epoch list counts as an ack of entries': {
       text: 'this.#recordLength(ack, isLogMatched, frame.atSend);',
       replacement: 'this.#recordLength(ack, true, frame.atSend);',
-      breaks: ['acked-length-is-told'],
+      breaks: ['acked-length-matches-acks'],
     },
     'heartbeats do not repair a lost ack': {
       text: 'this.#recordResponse(response, isLogMatched(response, leadership), atSend);',
       replacement: 'this.#recordResponse(response, false, atSend);',
-      breaks: ['retried-in-time'],
+      breaks: ['replication-resumes'],
     },
     'a Suspected secondary does not count towards the quorum': {
       text: "return this.status !== 'Unhealthy';",
       replacement: "return this.status === 'Healthy';",
-      breaks: ['quorum-decides'],
+      breaks: ['appends-need-quorum'],
     },
   },
   'log/replica.ts': {
     'the master counts its own entries before they are durable': {
       text: 'return durableLength >= this.newestEpochStart.firstSeq - 1 ? durableLength : 0;',
       replacement: 'return durableLength >= 0 ? this.log.length : 0;',
-      breaks: ['w-is-held'],
+      breaks: ['write-concern-met'],
     },
     'the idempotency keys of appended entries are not indexed': {
       text: 'for (const [seq, key] of keys) this.keys.record(key, seq);',
-      breaks: ['keys-travel'],
+      breaks: ['keys-replicated'],
     },
   },
   'concerns/write-concern.ts': {
     'a write concern is met with one node too few': {
       text: 'return seq <= (this.#lengths[w - 1] ?? 0);',
       replacement: 'return seq <= (this.#lengths[Math.max(0, w - 2)] ?? 0);',
-      breaks: ['w-is-held'],
+      breaks: ['write-concern-met'],
     },
     'a waiter completes when the previous entry is acknowledged': {
       text: 'const acked = this.#lengths[index] as number;',
       replacement: 'const acked = (this.#lengths[index] as number) + 1;',
-      breaks: ['w-is-held'],
+      breaks: ['write-concern-met'],
     },
     'the acked lengths are sorted in the wrong order': {
       text: '(this.#lengths[slot - 1] as number) < length;',
       replacement: '(this.#lengths[slot - 1] as number) > length;',
-      breaks: ['w-is-held', 'waits-complete'],
+      breaks: ['write-concern-met', 'waits-complete'],
     },
   },
   'concerns/wait-queue.ts': {
@@ -106,7 +106,7 @@ export const MASTER_BUGS: Bugs = {
     'a batch completes when its first message is acknowledged': {
       text: 'const last = seq + count - 1;',
       replacement: 'const last = seq + count - count;',
-      breaks: ['w-is-held'],
+      breaks: ['write-concern-met'],
     },
     'the number of waiting clients is unbounded': {
       text: 'if (!this.isAtWaiterLimit) return null;',
@@ -116,28 +116,28 @@ export const MASTER_BUGS: Bugs = {
     'an append with a known idempotency key is not deduplicated': {
       text: 'const earlier = key === null ? undefined : this.#replica.keys.find(key);',
       replacement: 'const earlier = key === "" ? this.#replica.keys.find(key) : undefined;',
-      breaks: ['refused-is-not-appended', 'once-each'],
+      breaks: ['rejection-has-no-effect', 'no-duplicates'],
     },
     'an append that is rejected for a reused key is written anyway': {
       text: "return { kind: 'rejected', problem: 'idempotency-key-reused', seq: earlier.seq };",
       replacement: `this.#replica.append(messages, this.#replica.ballot, []);
       return { kind: 'rejected', problem: 'idempotency-key-reused', seq: earlier.seq };`,
-      breaks: ['refused-is-not-appended'],
+      breaks: ['rejection-has-no-effect'],
     },
     'only the first append of a bulk request keeps its key': {
       text: '? entryKeys.map((entryKey, i) => [seq + i, entryKey] as const)',
       replacement: '? entryKeys.slice(0, 1).map((entryKey, i) => [seq + i, entryKey] as const)',
-      breaks: ['keys-travel'],
+      breaks: ['keys-replicated'],
     },
     'the appends of a bulk request share one key, like a batch': {
       text: '? entryKeys.map((entryKey, i) => [seq + i, entryKey] as const)',
       replacement: '? entryKeys.map((_, i) => [seq + i, entryKeys[0] as string] as const)',
-      breaks: ['keys-travel'],
+      breaks: ['keys-replicated'],
     },
     'a reused key with a different message is treated as a retry': {
       text: 'if (!isSame || seq < 1) {',
       replacement: 'if (seq < 1) {',
-      breaks: ['refused-is-not-appended'],
+      breaks: ['rejection-has-no-effect'],
     },
   },
   'quorum.ts': {
@@ -162,27 +162,27 @@ export const MASTER_BUGS: Bugs = {
     },
     'waiters never time out': {
       text: 'this.#tracker.expire(now);',
-      breaks: ['time-passes'],
+      breaks: ['no-livelock'],
     },
     'a master without a quorum reports read-only but accepts appends': {
       text: 'this.#isQuorumMissing() ? this.#cluster.noQuorumRejection() : null',
       replacement: 'this.nodes === 0 ? this.#cluster.noQuorumRejection() : null',
-      breaks: ['quorum-decides'],
+      breaks: ['appends-need-quorum'],
     },
     'a stale-epoch rejection does not fence the master': {
       text: 'staleBy >= this.epoch)) this.#fence(staleBy);',
       replacement: 'staleBy >= this.epoch)) peer.fail(reason, now, random, isRestarted);',
-      breaks: ['fenced-for-good'],
+      breaks: ['fencing-is-permanent'],
     },
     'a fenced master accepts appends': {
       text: 'if (epoch !== null) return',
       replacement: 'if (epoch === 0) return',
-      breaks: ['quorum-decides', 'waits-complete'],
+      breaks: ['appends-need-quorum', 'waits-complete'],
     },
     'a master is never fenced': {
       text: 'this.#fencedBy = epoch;',
       replacement: 'if (epoch >= 0) return;',
-      breaks: ['fenced-for-good'],
+      breaks: ['fencing-is-permanent'],
     },
     'fencing does not end the pending waits': {
       text: "this.#endWaits('fenced');",
@@ -193,7 +193,7 @@ export const MASTER_BUGS: Bugs = {
     'a batch with an idempotency key is split across two frames': {
       text: 'if (runEnd === end) return end;',
       replacement: 'if (runEnd >= end) return end;',
-      breaks: ['keyed-append-is-whole'],
+      breaks: ['keyed-append-atomic'],
     },
   },
   'replication/outgoing-stream.ts': {
@@ -210,31 +210,31 @@ export const MASTER_BUGS: Bugs = {
     'the first frame of a stream omits the epoch list': {
       text: 'if (!this.isProbing || this.inFlight.length > 0) {',
       replacement: 'if (this.#sentAt < Number.POSITIVE_INFINITY) {',
-      breaks: ['works-again'],
+      breaks: ['available-after-faults'],
     },
     'a stream without acks never times out': {
       text: 'return this.#lastActivityAt + this.ackTimeoutMs;',
       replacement: 'return Number.POSITIVE_INFINITY;',
-      breaks: ['works-again', 'convergence'],
+      breaks: ['available-after-faults', 'convergence'],
     },
   },
   'replication/retry-state.ts': {
     'a failed stream is never reopened': {
       text: 'this.retryAt = now + delayMs;',
       replacement: 'this.retryAt = now + delayMs * Number.POSITIVE_INFINITY;',
-      breaks: ['works-again', 'convergence'],
+      breaks: ['available-after-faults', 'convergence'],
     },
     'a success does not reset the failure count': {
       text: `this.failures = 0;
     this.retryAt = 0;`,
       replacement: 'this.retryAt = 0;',
-      breaks: ['retried-in-time'],
+      breaks: ['replication-resumes'],
     },
     'a secondary that is back up still waits out its backoff': {
       text: `this.failures = 0;
     this.retryAt = 0;`,
       replacement: 'this.failures = 0;',
-      breaks: ['retried-in-time'],
+      breaks: ['replication-resumes'],
     },
   },
   'replication/backoff.ts': {
@@ -248,13 +248,13 @@ export const MASTER_BUGS: Bugs = {
     'a secondary never becomes Unhealthy': {
       text: 'this.#misses >= this.#config.unhealthyAfterMisses',
       replacement: 'this.#misses >= this.#config.unhealthyAfterMisses + 1000',
-      breaks: ['quorum-decides'],
+      breaks: ['appends-need-quorum'],
     },
     'an Unhealthy secondary stays Unhealthy after it responds': {
       text: `this.#hasResponded = true;
     this.#misses = 0;`,
       replacement: 'this.#hasResponded = true;',
-      breaks: ['quorum-decides', 'convergence'],
+      breaks: ['appends-need-quorum', 'convergence'],
     },
   },
 };

@@ -6,21 +6,26 @@ export const MEMBERSHIP_BUGS: Bugs = {
     'acks from unlisted disks are counted': {
       text: 'this.#context.voters.isFixed ? this.isMember : this.isComplete;',
       replacement: 'this.isMember;',
-      breaks: ['w-is-held', 'majority-survives', 'committed-is-final', 'waits-complete'],
+      breaks: [
+        'write-concern-met',
+        'majority-writes-survive',
+        'committed-is-final',
+        'waits-complete',
+      ],
     },
   },
   'recovery/recovery.ts': {
     'unlisted disks vote': {
       text: 'this.#voters.isComplete(id, claim);',
       replacement: 'id !== this.#config.nodeId || this.#voters.isComplete(id, claim);',
-      breaks: ['takeover-by-rule'],
+      breaks: ['takeover-safety'],
     },
   },
   'election/listed-voters.ts': {
     'a new master does not rewrite the member list': {
       text: 'return this.#membership.write({ logId, epoch, writer, version: 0, members });',
       replacement: 'return members.length > 0;',
-      breaks: ['admitted-by-rule'],
+      breaks: ['member-change-safety'],
     },
   },
   'recovery/completeness.ts': {
@@ -28,57 +33,67 @@ export const MEMBERSHIP_BUGS: Bugs = {
       text: 'const required = majorityOf(members.length); if (members[0]',
       replacement:
         'const required = members.length - majorityOf(members.length) + 1; if (members[0]',
-      breaks: ['takeover-by-rule'],
+      breaks: ['takeover-safety'],
     },
   },
   'election/member-changes.ts': {
     'the member list changes before a majority has the previous list': {
       text: 'if (!isListReplicated) return false;',
-      breaks: ['admitted-by-rule'],
+      breaks: ['member-change-safety'],
     },
     'the member list changes before a majority has all committed entries': {
       text: 'if (!isLogReplicated || hasLegacyMember(this.#cluster)) return false;',
       replacement: 'if (hasLegacyMember(this.#cluster)) return false;',
-      breaks: ['admitted-by-rule'],
+      breaks: ['member-change-safety'],
     },
     'a lost disk is replaced without vacating its voter slot first': {
       text: 'const isVacated = slot.disk !== null && members.length % 2 === 1;',
       replacement: 'const isVacated = false;',
-      breaks: ['one-seat-at-a-time'],
+      breaks: ['majorities-overlap'],
     },
     'a member list is written although its members could not elect a master': {
       text: `return proposal !== null && this.#checkElectable(proposal) === null;
     });
     if (!members || !this.#isConfirmed(members, now)) return false;`,
       replacement: 'return proposal !== null; }); if (!members) return false;',
-      breaks: ['electable-list'],
+      breaks: ['member-list-has-quorum'],
     },
   },
   'replication/cluster.ts': {
     'the member list changes before a majority has the log that the master took over': {
       text: 'return Math.max(this.#replica.committed, this.#replica.newestEpochStart.firstSeq - 1);',
       replacement: 'return this.#replica.committed;',
-      breaks: ['admitted-by-rule'],
+      breaks: ['member-change-safety'],
     },
   },
   'election/membership.ts': {
     'a new disk gets the identity of the lost disk': {
       text: 'if (mayBeFirst && this.#replica.isComplete) return firstDisk(id);',
       replacement: 'if (mayBeFirst) return firstDisk(id);',
-      breaks: ['takeover-by-rule', 'majority-survives', 'w-is-held', 'complete-is-earned'],
+      breaks: [
+        'takeover-safety',
+        'majority-writes-survive',
+        'write-concern-met',
+        'completeness-flag',
+      ],
     },
   },
   'node.ts': {
     'a member is ready before its new disk is in the member list': {
       text: 'this.#membership?.isListed === true && !this.isComplete,',
       replacement: 'false,',
-      breaks: ['works-again'],
+      breaks: ['available-after-faults'],
     },
     'a master does not step down for a newer member list': {
       seed: 453,
       text: "if (this.#membership?.learn(list)) this.#master?.stepDown('superseded by a newer member list');",
       replacement: 'this.#membership?.learn(list);',
-      breaks: ['one-acknowledges', 'takeover-by-rule', 'admitted-by-rule', 'works-again'],
+      breaks: [
+        'no-split-brain',
+        'takeover-safety',
+        'member-change-safety',
+        'available-after-faults',
+      ],
     },
   },
   'master.ts': {
@@ -87,10 +102,10 @@ export const MEMBERSHIP_BUGS: Bugs = {
       breaks: [
         'waits-complete',
         'crash',
-        'w-is-held',
+        'write-concern-met',
         'committed-is-final',
         'receipt-is-exact',
-        'works-again',
+        'available-after-faults',
       ],
     },
   },

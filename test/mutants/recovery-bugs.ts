@@ -5,43 +5,43 @@ export const RECOVERY_BUGS: Bugs = {
   'recovery/best-log.ts': {
     'recovery picks the longest log, regardless of its ballot': {
       text: '(ballotsCompatible(a.lastBallot, b.lastBallot) ? 0 : compareBallots(b.lastBallot, a.lastBallot)) ||',
-      breaks: ['no-loss', 'best-log-wins'],
+      breaks: ['no-data-loss', 'best-log-wins'],
     },
     'recovery picks the shortest log': {
       text: 'b.length - a.length ||',
       replacement: 'a.length - b.length ||',
-      breaks: ['no-loss', 'best-log-wins'],
+      breaks: ['no-data-loss', 'best-log-wins'],
     },
     'recovery picks the log of the first responder': {
       text: '(ballotsCompatible(a.lastBallot, b.lastBallot) ? 0 : compareBallots(b.lastBallot, a.lastBallot)) || b.length - a.length ||',
-      breaks: ['no-loss', 'best-log-wins'],
+      breaks: ['no-data-loss', 'best-log-wins'],
     },
     'recovery picks the log with the oldest ballot': {
       text: 'compareBallots(b.lastBallot, a.lastBallot)',
       replacement: 'compareBallots(a.lastBallot, b.lastBallot)',
-      breaks: ['no-loss', 'best-log-wins', 'waits-only-if-it-must'],
+      breaks: ['no-data-loss', 'best-log-wins', 'takeover-liveness'],
     },
     'recovery prefers an old log to a new one with a quorum of complete nodes': {
       seed: 605,
       text: 'logs.find((offered) => hasCompleteQuorum(offered.logId)) ??',
-      breaks: ['majority-survives', 'waits-only-if-it-must'],
+      breaks: ['majority-writes-survive', 'takeover-liveness'],
     },
     'a log is ranked by the promised ballot instead of its last written ballot': {
       text: 'epoch: prepareReply.lastEpoch, writer: prepareReply.lastWriter',
       replacement: 'epoch, writer: prepareReply.writer',
-      breaks: ['no-loss'],
+      breaks: ['no-data-loss'],
     },
   },
   'recovery/recovery.ts': {
     'recovery always keeps the local log': {
       text: 'if (best === null || best.secondary === null) {',
       replacement: 'if (best === null || best.length >= 0) {',
-      breaks: ['no-loss', 'fetched-log-is-compared'],
+      breaks: ['no-data-loss', 'fetched-log-verified'],
     },
     'a secondary that missed the poll counts as a responder': {
       text: "state: isDown ? 'down' : 'unresponsive',",
       replacement: "state: 'responded',",
-      breaks: ['takeover-by-rule'],
+      breaks: ['takeover-safety'],
     },
     'a recovery attempt reuses the epoch of an earlier attempt': {
       text: 'let seen = newerBallot(this.#replica.ballot, this.#newestSeen);',
@@ -53,7 +53,7 @@ export const RECOVERY_BUGS: Bugs = {
 `,
       replacement: `if (this.#outstanding.size > 0 && this.#responses.size === 0) return;
 `,
-      breaks: ['works-again', 'waits-only-if-it-must'],
+      breaks: ['available-after-faults', 'takeover-liveness'],
     },
     'the next epoch ignores the epochs that the secondaries report': {
       text: 'if (other === null || other === logId) seen = newerBallot(seen, newestReportedBallot(response));',
@@ -68,80 +68,80 @@ export const RECOVERY_BUGS: Bugs = {
     'the prepare is never sent': {
       text: 'prepare: this.#prepare,',
       replacement: 'prepare: null,',
-      breaks: ['waits-only-if-it-must'],
+      breaks: ['takeover-liveness'],
     },
     'a superseded candidate continues its recovery': {
       text: '        isSuperseded = true;',
-      breaks: ['takeover-by-rule'],
+      breaks: ['takeover-safety'],
     },
     'a secondary that ignored the prepare counts as a promise': {
       text: 'this.#polled.get(secondary)?.bootId || ignoredPrepare(response, prepare)',
       replacement: 'this.#polled.get(secondary)?.bootId',
-      breaks: ['takeover-by-rule'],
+      breaks: ['takeover-safety'],
     },
     'a response from an incarnation other than the polled one counts': {
       text: 'response.bootId !== this.#polled.get(secondary)?.bootId || ignoredPrepare(response, prepare)',
       replacement: 'response.bootId === response.logId && ignoredPrepare(response, prepare)',
-      breaks: ['takeover-by-rule'],
+      breaks: ['takeover-safety'],
     },
     'a candidate sends its prepare without promising its own ballot': {
       text: `    this.#candidate.applier.lead(prepare);
     return compareBallots(replica.durableBallot, prepare) === 0;`,
       replacement: 'return true;',
-      breaks: ['promised-before-asked', 'convergence'],
+      breaks: ['promise-before-prepare', 'convergence'],
     },
     'a candidate sends its prepare although its own promise is not durable': {
       text: 'return compareBallots(replica.durableBallot, prepare) === 0;',
       replacement: 'return true;',
-      breaks: ['promised-before-asked'],
+      breaks: ['promise-before-prepare'],
     },
     'a candidate sends its prepare after an insufficient poll': {
       text: `if (verdict.rule === null) this.#retryLater(verdict.reason);
     else this.#beginPrepare`,
       replacement: 'this.#beginPrepare',
-      breaks: ['takeover-by-rule'],
+      breaks: ['takeover-safety'],
     },
     'a candidate takes over based on the poll instead of the promises': {
       text: `else if (verdict.rule === null) this.#retryLater(verdict.reason);
     else {`,
       replacement: 'else {',
-      breaks: ['takeover-by-rule'],
+      breaks: ['takeover-safety'],
     },
     'a fetch continues after its source has promised a newer ballot': {
       text: 'return compareBallots(frame, this.#prepare as Prepare) > 0 ? COMPETING_MASTER : null;',
       replacement: 'return null;',
-      breaks: ['fetched-log-is-compared'],
+      breaks: ['fetched-log-verified'],
     },
     'an interrupted fetch counts as finished': {
       text: 'if (this.#isCompared && this.#replica.log.length >= best.length) this.#takeOver();',
       replacement: 'if (this.#isCompared && best.length >= 0) this.#takeOver();',
-      breaks: ['no-loss', 'best-log-wins'],
+      breaks: ['no-data-loss', 'best-log-wins'],
     },
     'a fetch that never started counts as finished if the local log is long enough': {
       seed: 364,
       text: 'if (this.#isCompared && this.#replica.log.length >= best.length) this.#takeOver();',
       replacement: 'if (this.#replica.log.length >= best.length) this.#takeOver();',
-      breaks: ['fetched-log-is-compared'],
+      breaks: ['fetched-log-verified'],
     },
     'a recovered master writes no epoch start marker': {
       text: 'this.#replica.beginEpoch(prepare) &&',
-      breaks: ['ack-is-a-fact'],
+      breaks: ['ack-matches-log'],
     },
     'a failed recovery is not retried': {
       text: 'this.attemptAt = this.#now + this.#retryDelayMs;',
-      breaks: ['works-again'],
+      breaks: ['available-after-faults'],
     },
   },
   'recovery/completeness.ts': {
     'recovery proceeds with any set of responders': {
       text: "if (!needsQuorum) return { rule: 'whoever-answers' };",
       replacement: "if (!needsQuorum || nodes > 0) return { rule: 'whoever-answers' };",
-      breaks: ['takeover-by-rule'],
+      breaks: ['takeover-safety'],
     },
     'a complete node with a different log counts towards this log': {
       text: 'member.isComplete && member.logId === logId);',
       replacement: 'member.isComplete);',
-      breaks: ['takeover-by-rule'],
+      breaks: ['takeover-safety'],
     },
   },
   'ballot.ts': {
@@ -155,7 +155,7 @@ export const RECOVERY_BUGS: Bugs = {
     'a temporary DNS failure marks a secondary as down': {
       text: "'EAI_NODATA',",
       replacement: "'EAI_NODATA', 'EAI_AGAIN',",
-      breaks: ['takeover-by-rule'],
+      breaks: ['takeover-safety'],
     },
   },
 };

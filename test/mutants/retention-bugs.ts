@@ -13,19 +13,19 @@ export const RETENTION_BUGS: Bugs = {
     'a trim request reports uncommitted entries as trimmed': {
       text: 'const start = Math.min(seq, this.#replica.committed + 1);',
       replacement: 'const start = seq;',
-      breaks: ['trims-committed'],
+      breaks: ['trim-only-committed'],
     },
   },
   'log/replica.ts': {
     "a log that ends before the master's log starts is kept": {
       text: 'if (length < from - 1) return null;',
       replacement: 'if (length < from - 1) return length;',
-      breaks: ['works-again', 'convergence'],
+      breaks: ['available-after-faults', 'convergence'],
     },
     'a member becomes incomplete when its log restarts after a trim': {
       text: 'const staysComplete = this.#isComplete && (neverHadLog || logId === this.#logId);',
       replacement: 'const staysComplete = this.#isComplete && neverHadLog;',
-      breaks: ['complete-is-earned'],
+      breaks: ['completeness-flag'],
     },
   },
 };

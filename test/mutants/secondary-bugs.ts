@@ -11,13 +11,13 @@ export const SECONDARY_BUGS: Bugs = {
         ack: { bootId: this.bootId, logId: frame.logId, epoch: frame.epoch, length: early },
       });
       let rejection: Rejection | null;`,
-      breaks: ['ack-is-a-fact'],
+      breaks: ['ack-matches-log'],
     },
     'an ack includes buffered entries': {
       text: 'const ack = { bootId: this.bootId, logId, epoch, length: this.length, ...table };',
       replacement: `const received = Math.max(this.length, ...this.#applier.bufferedSeqs());
     const ack = { bootId: this.bootId, logId, epoch, length: received, ...table };`,
-      breaks: ['ack-is-a-fact'],
+      breaks: ['ack-matches-log'],
     },
     'an ack includes entries that are not durable yet': {
       text: 'if (this.length < Math.min(frame.length, this.log.length)) return null;',
@@ -26,50 +26,50 @@ export const SECONDARY_BUGS: Bugs = {
       const { logId, epoch } = frame;
       return { kind: 'ack', ack: { bootId, logId, epoch, length: log.length } };
     }`,
-      breaks: ['ack-is-a-fact'],
+      breaks: ['ack-matches-log'],
     },
     'a secondary exposes entries that are not durable yet': {
       text: `get length(): number {
     return this.replica.durableLength;`,
       replacement: `get length(): number {
     return this.log.length;`,
-      breaks: ['shown-is-durable'],
+      breaks: ['visible-entries-durable'],
     },
     'a secondary counts buffered entries as visible': {
       text: `get length(): number {
     return this.replica.durableLength;`,
       replacement: `get length(): number {
     return this.replica.durableLength + this.#applier.bufferedCount;`,
-      breaks: ['shown-never-shrinks'],
+      breaks: ['visible-length-monotonic'],
     },
     'a secondary ignores prepares': {
       text: 'this.#applier.applyHeartbeat(request);',
-      breaks: ['works-again'],
+      breaks: ['available-after-faults'],
     },
   },
   'log/replica.ts': {
     'the durable length includes entries that are not synced yet': {
       text: 'return Math.min(this.log.length, this.#journal.durableLength);',
       replacement: 'return this.log.length;',
-      breaks: ['shown-is-durable'],
+      breaks: ['visible-entries-durable'],
     },
     'truncation keeps the idempotency keys of the truncated entries': {
       text: 'this.keys.truncate(length);',
-      breaks: ['keys-travel'],
+      breaks: ['keys-replicated'],
     },
     'a secondary does not record the ballot that it promised': {
       text: 'this.#ballot = newerBallot(this.#ballot, ballot);',
-      breaks: ['works-again'],
+      breaks: ['available-after-faults'],
     },
     'a promise is not persisted': {
       text: 'this.#durableBallot !== this.#ballot && this.#journal.promise(this.#ballot)',
       replacement: 'this.#durableBallot !== this.#ballot',
-      breaks: ['promised-before-asked', 'no-loss'],
+      breaks: ['promise-before-prepare', 'no-data-loss'],
     },
     'entries are appended in memory although the disk is full': {
       text: 'if (!this.#journal.append(this.log, messages, ballot, keys, later)) return false;',
       replacement: 'this.#journal.append(this.log, messages, ballot, keys, later);',
-      breaks: ['convergence', 'works-again'],
+      breaks: ['convergence', 'available-after-faults'],
     },
   },
   'log/apply.ts': {
@@ -77,17 +77,17 @@ export const SECONDARY_BUGS: Bugs = {
       text: `if (!isCurrentBallot && compareBallots(frame, ballot) < 0) {
       return { kind: 'rejected', problem: 'stale-epoch', epoch: ballot.epoch };
     }`,
-      breaks: ['ack-is-a-fact', 'acked-length-is-told', 'cut-only-what-differs'],
+      breaks: ['ack-matches-log', 'acked-length-matches-acks', 'truncate-only-conflicts'],
     },
     'frames from the previous epoch are accepted': {
       text: 'compareBallots(frame, ballot) < 0',
       replacement: 'compareBallots(frame, ballot) < -1',
-      breaks: ['ack-is-a-fact', 'acked-length-is-told', 'cut-only-what-differs'],
+      breaks: ['ack-matches-log', 'acked-length-matches-acks', 'truncate-only-conflicts'],
     },
     'frames with the current ballot are rejected as stale': {
       text: '!isCurrentBallot && compareBallots(frame, ballot) < 0',
       replacement: 'isCurrentBallot || compareBallots(frame, ballot) < 0',
-      breaks: ['works-again'],
+      breaks: ['available-after-faults'],
     },
     'frames from a different log are accepted': {
       text: 'if (logId !== null && frame.logId !== logId && isBound) {',
@@ -97,7 +97,7 @@ export const SECONDARY_BUGS: Bugs = {
     'frames are accepted before the epoch lists have been compared': {
       text: "if ((frame.writer !== '' && !isCompared) || !this.#canContinueList(frame)) {",
       replacement: 'if (!this.#canContinueList(frame)) {',
-      breaks: ['ack-is-a-fact', 'total-order'],
+      breaks: ['ack-matches-log', 'total-order'],
     },
     'the tail of an epoch list is accepted without the omitted prefix': {
       text: "if ((frame.writer !== '' && !isCompared) || !this.#canContinueList(frame)) {",
@@ -107,7 +107,7 @@ export const SECONDARY_BUGS: Bugs = {
     'only the last part of a multi-part epoch list is used': {
       text: 'return partial === null ? epochs : partial.starts.concat(epochs);',
       replacement: 'return epochs;',
-      breaks: ['ack-is-a-fact', 'crash'],
+      breaks: ['ack-matches-log', 'crash'],
     },
     'a conflicting message at an existing seq is not rejected': {
       text: 'if (seq !== null) return',
@@ -118,12 +118,12 @@ export const SECONDARY_BUGS: Bugs = {
       text: `#forgetMaster(): void {
     this.#holdBack.clear();`,
       replacement: '#forgetMaster(): void {',
-      breaks: ['ack-is-a-fact', 'total-order'],
+      breaks: ['ack-matches-log', 'total-order'],
     },
     'an out-of-order frame is applied at once': {
       text: 'if (known < 0) this.#buffer(frame);',
       replacement: 'if (known < -1000) this.#buffer(frame);',
-      breaks: ['time-passes'],
+      breaks: ['no-livelock'],
     },
     'buffered entries are not applied when the gap closes': {
       text: 'const buffered = this.#bufferedFrom(frame.from + frame.messages.ends.length);',
@@ -133,42 +133,42 @@ export const SECONDARY_BUGS: Bugs = {
     'a buffered batch is not written atomically': {
       text: 'for (let seq = from; message !== undefined; message',
       replacement: 'for (let seq = from; message !== undefined && run.length === 0; message',
-      breaks: ['keyed-append-is-whole'],
+      breaks: ['keyed-append-atomic'],
     },
     'a duplicate frame is stored twice': {
       text: 'const local = sliceMessages(frame.messages, known);',
       replacement: 'const local = sliceMessages(frame.messages, 0);',
-      breaks: ['ack-is-a-fact', 'total-order'],
+      breaks: ['ack-matches-log', 'total-order'],
     },
     'a divergent suffix is never truncated': {
       text: 'if (shared >= length) return true;',
       replacement: 'if (shared >= 0) return true;',
-      breaks: ['ack-is-a-fact'],
+      breaks: ['ack-matches-log'],
     },
     'truncation removes one entry too few': {
       text: 'this.#replica.truncate(shared)',
       replacement: 'this.#replica.truncate(shared + 1)',
-      breaks: ['ack-is-a-fact'],
+      breaks: ['ack-matches-log'],
     },
     'truncation removes one entry too many': {
       text: 'this.#replica.truncate(shared)',
       replacement: 'this.#replica.truncate(Math.max(0, shared - 1))',
-      breaks: ['cut-only-what-differs'],
+      breaks: ['truncate-only-conflicts'],
     },
     'the idempotency keys in a frame are dropped': {
       text: 'const local = keys.filter(([seq]) => seq >= first);',
       replacement: 'const local = keys.filter(([seq]) => seq < 0);',
-      breaks: ['keys-travel'],
+      breaks: ['keys-replicated'],
     },
     'the idempotency keys of buffered entries are dropped': {
       text: 'key: keys.get(from + i),',
       replacement: 'key: keys.get(-from - i),',
-      breaks: ['keys-travel'],
+      breaks: ['keys-replicated'],
     },
     'a caught-up secondary does not write the epoch start marker of the new master': {
       text: 'return !start || this.#replica.beginEpoch(start);',
       replacement: 'return !start || start.firstSeq > 0;',
-      breaks: ['ack-is-a-fact'],
+      breaks: ['ack-matches-log'],
     },
     'an epoch start marker is written before all earlier entries': {
       text: 'const start = this.#masterEpochs && findEpochStart(this.#masterEpochs, this.#replica.log.length + 1);',
@@ -180,7 +180,7 @@ export const SECONDARY_BUGS: Bugs = {
     'two ballots with the same epoch compare as equal': {
       text: 'return a.writer < b.writer ? -1 : 1;',
       replacement: 'return 0;',
-      breaks: ['takeover-by-rule'],
+      breaks: ['takeover-safety'],
     },
   },
   'log/hold-back.ts': {
@@ -194,12 +194,12 @@ export const SECONDARY_BUGS: Bugs = {
     'the divergence point of two logs is one entry too late': {
       text: 'return Math.min(seq - 1, length);',
       replacement: 'return Math.min(seq, length);',
-      breaks: ['ack-is-a-fact'],
+      breaks: ['ack-matches-log'],
     },
     'the divergence point of two logs is one entry too early': {
       text: 'return Math.min(seq - 1, length);',
       replacement: 'return Math.max(0, Math.min(seq - 2, length));',
-      breaks: ['cut-only-what-differs'],
+      breaks: ['truncate-only-conflicts'],
     },
   },
   'log/log.ts': {
@@ -211,13 +211,13 @@ export const SECONDARY_BUGS: Bugs = {
       seed: 502,
       text: 'countStarts(this.#epochs, length)',
       replacement: 'countStarts(this.#epochs, length - 1)',
-      breaks: ['ack-is-a-fact', 'epochs-in-order'],
+      breaks: ['ack-matches-log', 'epochs-in-order'],
     },
   },
   'keys/idempotency.ts': {
     'the key table still points to truncated entries': {
       text: 'this.#tables.at(-1)?.truncate(left);',
-      breaks: ['keys-travel'],
+      breaks: ['keys-replicated'],
     },
   },
 };

@@ -6,29 +6,29 @@ export const TAIL_BUGS: Bugs = {
     'a live tail is not reset after a truncation': {
       text: 'if (kept < this.#matched) {',
       replacement: 'if (kept < 0) {',
-      breaks: ['tail-is-true'],
+      breaks: ['tail-matches-log'],
     },
     'a live tail resumes one entry too late after a truncation': {
       text: 'divergenceReset(log, kept + 1),',
       replacement: 'divergenceReset(log, kept + 2),',
-      breaks: ['tail-is-true'],
+      breaks: ['tail-matches-log'],
     },
   },
   'log/log-position.ts': {
     'a tail resumes by seq alone, without comparing epochs': {
       text: "if (end >= position.seq) return 'same';",
       replacement: "if (log.length >= position.seq) return 'same';",
-      breaks: ['tail-is-true'],
+      breaks: ['tail-matches-log'],
     },
     'a tail resumes in a different log': {
       text: 'if (digests.log(log.logId) !== position.log)',
       replacement: 'if (position.log === null)',
-      breaks: ['tail-is-true'],
+      breaks: ['tail-matches-log'],
     },
     'a resumed tail overestimates the common prefix': {
       text: 'Math.min(lastSeqInEpoch(log, before), position.firstSeq - 1)',
       replacement: 'position.firstSeq - 1',
-      breaks: ['tail-is-true'],
+      breaks: ['tail-matches-log'],
     },
   },
   'concerns/read-concern.ts': {

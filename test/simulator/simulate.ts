@@ -74,7 +74,11 @@ export function healAndSettle(world: World, operatorMs: readonly number[]): void
   }
   world.clock.runUntil(repairedAt + LIVE_MS);
   for (const { texts, isAcked } of clients) {
-    must('works-again', isAcked, `${texts[0]} is not acknowledged ${LIVE_MS} ms after the faults`);
+    must(
+      'available-after-faults',
+      isAcked,
+      `${texts[0]} is not acknowledged ${LIVE_MS} ms after the faults`,
+    );
   }
   world.clock.runUntil(repairedAt + CONVERGENCE_MS);
   world.consumers?.drain();
@@ -151,7 +155,7 @@ function isolateAndRejoin(world: World): void {
   if (world.happens(0.5)) trimAll(world, master);
   world.clock.runUntil(world.now + ISOLATED_MS - TRIMMED_AFTER_MS + CATCH_UP_MS);
   const isSame = world.master === master && master.node.epoch === epoch;
-  must('sticky', isSame, `the return of the isolated ${isolated.id} caused a new epoch`);
+  must('sticky-master', isSame, `the return of the isolated ${isolated.id} caused a new epoch`);
   world.consumers?.drain();
   checkConverged(world);
 }

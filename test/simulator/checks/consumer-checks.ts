@@ -210,7 +210,7 @@ export class ConsumerChecks implements Observer {
     if (at.isDuplicate) this.#world.reached('result-repeated');
     else {
       const isFirst = log.start + messagesOf(log, log.start).indexOf(text) === at.seq;
-      must('one-result-each', isFirst, `${id}: '${text}' is in the log twice`);
+      must('exactly-once-results', isFirst, `${id}: '${text}' is in the log twice`);
     }
   }
 
@@ -232,7 +232,11 @@ export class ConsumerChecks implements Observer {
           this.#world.reached('dead-letter');
         } else if (acked.has(seq)) {
           const hasResult = isResult(text) || texts.includes(resultText(state.id, seq, text), seq);
-          must('one-result-each', hasResult, `${id}: ${state.id} has no result for seq ${seq}`);
+          must(
+            'exactly-once-results',
+            hasResult,
+            `${id}: ${state.id} has no result for seq ${seq}`,
+          );
         } else if (key !== undefined && blockedKeys.has(key)) this.#world.reached('key-blocked');
         // An old table does not show how many trimmed messages waited for their key.
         else if (seq >= log.start || !isRestarted) missed.push(seq);

@@ -141,7 +141,7 @@ export class DurabilityChecks implements Observer {
     if (log.start !== seen.start) {
       const isTrimmed = log.start <= tracked.maxCommitted + 1 && log.start >= seen.start;
       const message = `${id}: the log start moved to ${log.start} from ${seen.start} with commit index ${tracked.maxCommitted}`;
-      must('trims-committed', isTrimmed || tracked.state !== 'holds', message);
+      must('trim-only-committed', isTrimmed || tracked.state !== 'holds', message);
       seen.start = log.start;
       seen.committed = Math.max(seen.committed, log.start - 1);
     }
@@ -185,7 +185,7 @@ export class DurabilityChecks implements Observer {
       const id = idAt(log, seq + i);
       const known = tracked.committed.get(seq + i)?.id ?? id;
       must(
-        'one-acknowledges',
+        'no-split-brain',
         known === id,
         `${nodeId} acknowledged ${id}, but ${known} is committed`,
       );
@@ -194,7 +194,7 @@ export class DurabilityChecks implements Observer {
         // Ballots of different logs are not comparable.
         if (newer?.logId !== logId || compareBallots(newer, leadership) <= 0) continue;
         const message = `${nodeId} acknowledged ${id}, which the newer master ${other.id} lacks`;
-        must('one-acknowledges', hasEntry(other.node.log, id), message);
+        must('no-split-brain', hasEntry(other.node.log, id), message);
       }
       this.#record(tracked, seq + i, id, leadership, nodeId);
     }
@@ -218,12 +218,12 @@ export class DurabilityChecks implements Observer {
     for (const [other, { state, committed }] of this.#logs) {
       if (state !== 'holds' || committed.size === 0) continue;
       const isSame = other === logId;
-      must('majority-survives', isSame, `${id} replaced a log that has committed entries`);
+      must('majority-writes-survive', isSame, `${id} replaced a log that has committed entries`);
       this.#world.reached('promise-kept');
       for (const { id: entry, ballot } of committed.values()) {
         if (compareBallots(ballot, masterBallot) > 0) continue;
         const message = `${entry} was committed, but ${id} took over without it`;
-        must('majority-survives', hasEntry(log, entry), message);
+        must('majority-writes-survive', hasEntry(log, entry), message);
       }
     }
   }

@@ -142,7 +142,7 @@ export class ElectionChecks implements Observer {
     const isSingleChange =
       removed.length <= 1 && added.length <= 1 && (removed.length + added.length < 2 || mayReplace);
     must(
-      'one-seat-at-a-time',
+      'majorities-overlap',
       isSingleChange,
       `${id}: ${slots(before)} changed to ${slots(after)} in one step`,
     );
@@ -161,13 +161,13 @@ export class ElectionChecks implements Observer {
       return list !== undefined && compareLists(list, before) >= 0;
     });
     const message = `${id} changed ${slots(before)}, but only ${informed} have that list and ${holders} have the committed log`;
-    must('admitted-by-rule', Math.min(informed, holders) >= majority, message);
+    must('member-change-safety', Math.min(informed, holders) >= majority, message);
     const responding = after.members.filter(({ id: member, disk }) => {
       return member === id || (disk !== null && term.peers.get(member)?.disk === disk);
     });
     const electable = responding.length >= majorityOf(after.members.length);
     must(
-      'electable-list',
+      'member-list-has-quorum',
       electable,
       `${id} wrote ${slots(after)}, but only ${responding.length} of those disks have responded`,
     );
@@ -201,7 +201,7 @@ export class ElectionChecks implements Observer {
     if (request.isCandidate || request.handover === undefined) return;
     const isOpen = node.isHandingOver;
     must(
-      'handover-to-the-whole',
+      'handover-target-in-sync',
       isOpen,
       `${machine.id} offers a leadership transfer that has ended`,
     );
@@ -210,7 +210,7 @@ export class ElectionChecks implements Observer {
     const isMember = isVoter(this.#listOf(master), peer.id, diskOf(peer));
     const isInSync = isMember && peer.node.secondary.length >= node.length;
     must(
-      'handover-to-the-whole',
+      'handover-target-in-sync',
       isInSync,
       `${machine.id} offers leadership to ${peer.id}, which is not an in-sync member`,
     );
@@ -326,7 +326,7 @@ export class ElectionChecks implements Observer {
     const { leadership } = master;
     const isOwn = leadership !== null && isSameBallot(leadership, list);
     must(
-      'admitted-by-rule',
+      'member-change-safety',
       isOwn,
       `${machine.id} took over without rewriting the member list under its ballot`,
     );
@@ -339,12 +339,12 @@ export class ElectionChecks implements Observer {
     const isNewest = votes.every(([, member]) => {
       return !hasLog(member) || member.list === undefined || compareLists(member.list, list) <= 0;
     });
-    must('takeover-by-rule', isNewest, `${machine.id} was elected with an outdated member list`);
+    must('takeover-safety', isNewest, `${machine.id} was elected with an outdated member list`);
     const isElected = term.wasComplete && 1 + votes.length >= majorityOf(nodes);
     const isBootstrap =
       promises.length === nodes - 1 && !promises.some(hasLog) && !term.wasComplete;
     const message = `${machine.id} took over with only ${promises.length} promises and ${votes.length} votes`;
-    must('takeover-by-rule', isElected || isBootstrap, message);
+    must('takeover-safety', isElected || isBootstrap, message);
     if (isElected && votes.length < promises.length) this.#world.reached('incomplete-no-vote');
   }
 
@@ -366,11 +366,11 @@ export class ElectionChecks implements Observer {
     const recent = peers.filter(({ lastConfirmed }) => lastConfirmed.at >= since);
     const hasMajority = recent.length >= mustHave || term.tookOverAt >= since;
     must(
-      'steps-down',
+      'check-quorum',
       hasMajority,
       `${machine.id} is still the master without a responding majority`,
     );
     const isSynced = (this.#syncedAt.get(machine) ?? clock) >= since;
-    must('steps-down', isSynced, `${machine.id} is still the master although its disk hangs`);
+    must('check-quorum', isSynced, `${machine.id} is still the master although its disk hangs`);
   }
 }

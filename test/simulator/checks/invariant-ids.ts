@@ -7,51 +7,55 @@ import { isDeepStrictEqual } from 'node:util';
 
 export const INVARIANTS = {
   'total-order': 'an entry has the same seq, text, timestamp and predecessor on every node',
-  'once-each': 'no message appears in a log twice',
-  'keys-travel':
+  'no-duplicates': 'no message appears in a log twice',
+  'keys-replicated':
     'every node stores the idempotency key of every entry, and can look the entry up by it',
-  'keyed-append-is-whole': 'an append with an idempotency key is stored atomically',
+  'keyed-append-atomic': 'an append with an idempotency key is stored atomically',
   'epochs-in-order': 'the epoch list is ordered and does not extend beyond the log',
-  'epoch-never-falls': 'a node never goes back to an older ballot unless it loses its data',
-  'shown-never-shrinks': 'the visible length never exceeds the log, and shrinks only by truncation',
-  'shown-is-durable': 'on a node with a synced disk, visible entries survive a crash',
+  'ballot-monotonic': 'a node never goes back to an older ballot unless it loses its data',
+  'visible-length-monotonic':
+    'the visible length never exceeds the log, and shrinks only by truncation',
+  'visible-entries-durable': 'on a node with a synced disk, visible entries survive a crash',
   'gap-closes': 'buffered entries become visible as soon as the gap before them closes',
-  'cut-only-what-differs': 'a node never truncates an entry that its master has',
+  'truncate-only-conflicts': 'a node never truncates an entry that its master has',
   bounded: 'buffers, windows, backoffs and queues are bounded',
-  'ack-is-a-fact':
+  'ack-matches-log':
     "an ack reports the visible length, and covers only entries that are in the master's log",
-  'acked-length-is-told':
+  'acked-length-matches-acks':
     "the master's acked length for a secondary is what the secondary reported, no more and no less",
-  'w-is-held': 'an append is acknowledged only when w nodes have stored it',
+  'write-concern-met': 'an append is acknowledged only when w nodes have stored it',
   'receipt-is-exact':
     'a receipt has the exact seq of each message, and the number of nodes that w stands for',
   'waits-complete':
     'a client waits only while its write concern is unmet, and not beyond its deadline',
-  'refused-is-not-appended': 'a rejected append changes nothing',
-  'quorum-decides': 'a master accepts appends if and only if it has a quorum',
-  'fenced-for-good': 'a master that has seen a newer ballot is fenced permanently',
-  'retried-in-time':
+  'rejection-has-no-effect': 'a rejected append changes nothing',
+  'appends-need-quorum': 'a master accepts appends if and only if it has a quorum',
+  'fencing-is-permanent': 'a master that has seen a newer ballot is fenced permanently',
+  'replication-resumes':
     'replication resumes as soon as a secondary is back, and a heartbeat repairs a lost ack',
-  'meant-for-one-run': 'a request addressed to another incarnation of a node changes nothing',
-  'complete-is-earned':
+  'stale-incarnation-ignored':
+    'a request addressed to another incarnation of a node changes nothing',
+  'completeness-flag':
     'a node is incomplete when it starts a log and complete when it takes over, and completeness survives a crash',
-  'takeover-by-rule':
+  'takeover-safety':
     'a master takes over only if the responses it received satisfy one of the three rules',
-  'waits-only-if-it-must': 'a master does not wait if the responses allow it to take over',
+  'takeover-liveness': 'a master does not wait if the responses allow it to take over',
   'best-log-wins': 'recovery adopts the best log that was reported',
   'epoch-is-new': 'every recovery attempt prepares an epoch above all reported epochs',
-  'promised-before-asked':
+  'promise-before-prepare':
     'a candidate promises its own ballot, on disk if it has one, before it sends a prepare',
-  'fetched-log-is-compared':
+  'fetched-log-verified':
     'a fetched log is adopted only after comparison with the local log, and only if its source promised no newer ballot',
   'no-second-log': 'a new log starts only if no node has one, and never replaces another',
-  'no-loss':
+  'no-data-loss':
     'an acknowledged entry survives unless every node that stored it lost its data or did not respond',
-  'majority-survives': 'an entry acknowledged at a majority is in the log of every later master',
-  'ready-has-the-log': 'a rolling restart that waits for each node to be ready loses nothing',
+  'majority-writes-survive':
+    'an entry acknowledged at a majority is in the log of every later master',
+  'rolling-restart-lossless':
+    'a rolling restart that waits for each node to be ready loses nothing',
   'committed-is-final': 'a committed entry stays at its seq on all nodes',
-  'trims-committed': 'only committed entries are trimmed, and the log start never moves back',
-  'tail-is-true': 'a live tail matches the log of its node, or receives a reset',
+  'trim-only-committed': 'only committed entries are trimmed, and the log start never moves back',
+  'tail-matches-log': 'a live tail matches the log of its node, or receives a reset',
   'filter-is-exact': 'at every node, a filtered read equals the filtered full read',
   'condition-holds':
     'no accepted append violates its condition, and a conflict names the newest match',
@@ -60,24 +64,24 @@ export const INVARIANTS = {
   'keys-in-order': 'a message is delivered only after all earlier messages of its key are finished',
   'acks-are-final':
     'an acknowledged message is not delivered again, unless nodes restarted and none that had the ack took part in a takeover',
-  'one-result-each':
+  'exactly-once-results':
     "the log has a worker's result for each acknowledged message, and keeps no two",
-  'one-acknowledges':
-    'a deposed master acknowledges nothing at a majority that its successor lacks',
-  'one-seat-at-a-time':
+  'no-split-brain': 'a deposed master acknowledges nothing at a majority that its successor lacks',
+  'majorities-overlap':
     'any majority of a member list shares a disk with any majority of the next list',
-  'electable-list': 'a master writes a member list only if a majority of its disks have responded',
-  'admitted-by-rule':
+  'member-list-has-quorum':
+    'a master writes a member list only if a majority of its disks have responded',
+  'member-change-safety':
     'a member list changes only once a majority has the previous list and all committed entries',
-  sticky:
+  'sticky-master':
     'a member with a live master neither votes nor campaigns, except in a leadership transfer',
-  'steps-down': 'a master steps down if a majority or its own disk does not respond in time',
-  'handover-to-the-whole':
+  'check-quorum': 'a master steps down if a majority or its own disk does not respond in time',
+  'handover-target-in-sync':
     'leadership is offered only to a complete member that is in sync, and only while the transfer is active',
   linearizable: 'appends at majority and linearizable reads are consistent with real time',
-  'works-again': 'after all faults end, appends at majority succeed within a time limit',
+  'available-after-faults': 'after all faults end, appends at majority succeed within a time limit',
   convergence: 'after all faults end, all nodes converge and no client is left waiting',
-  'time-passes': 'there is no livelock: time always advances',
+  'no-livelock': 'there is no livelock: time always advances',
 } as const;
 
 export type InvariantId = keyof typeof INVARIANTS;

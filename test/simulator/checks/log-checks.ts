@@ -149,7 +149,7 @@ export class LogChecks implements Observer {
     const { ack } = response;
     const { length, log } = node.secondary;
     mustEqual(
-      'ack-is-a-fact',
+      'ack-matches-log',
       ack.length,
       length,
       `${id}: the ack differs from the visible length`,
@@ -159,12 +159,12 @@ export class LogChecks implements Observer {
     // count yet.
     if (sent === undefined || frame.part?.hasMore) return;
     const isWithin = ack.length <= sent.length;
-    must('ack-is-a-fact', isWithin, `${id}: the ack is beyond the end of the master's log`);
+    must('ack-matches-log', isWithin, `${id}: the ack is beyond the end of the master's log`);
     // The master may have trimmed further in the meantime.
     if (ack.length < sent.start - 1) return;
     const [ackedId, mastersId] = [idAt(log, ack.length), idAt(sent, ack.length)];
     mustEqual(
-      'ack-is-a-fact',
+      'ack-matches-log',
       ackedId,
       mastersId,
       `${id}: the acked entry is not in the master's log`,
@@ -174,7 +174,7 @@ export class LogChecks implements Observer {
     const newest = log.epochs.at(-1);
     const isAsNew = newest?.epoch === start.epoch && newest.writer === start.writer;
     const message = `${id}: acked everything that the master took over, but lacks its epoch start marker`;
-    must('ack-is-a-fact', isAsNew, message);
+    must('ack-matches-log', isAsNew, message);
   }
 
   // --- after each event --------------------------------------------------------------------------
@@ -201,10 +201,14 @@ export class LogChecks implements Observer {
     seen.revision = log.revision;
     seen.length = log.length;
     const { length: shown, bufferedCount: held } = secondary;
-    must('shown-never-shrinks', shown <= log.length, `${id}: the visible length exceeds the log`);
+    must(
+      'visible-length-monotonic',
+      shown <= log.length,
+      `${id}: the visible length exceeds the log`,
+    );
     const isMonotonic = shown >= seen.shown;
     must(
-      'shown-never-shrinks',
+      'visible-length-monotonic',
       isMonotonic,
       `${id}: the visible length shrank without a truncation`,
     );
@@ -226,7 +230,7 @@ export class LogChecks implements Observer {
     if (this.#restartedAt.get(node) === log.truncations) return;
     for (const entry of seen.ids) {
       const isKept = hasEntry(log, entry) || !this.everContained(written, entry);
-      must('cut-only-what-differs', isKept, `${id} truncated ${entry}, which the master has`);
+      must('truncate-only-conflicts', isKept, `${id} truncated ${entry}, which the master has`);
     }
   }
 
@@ -246,16 +250,16 @@ export class LogChecks implements Observer {
     mustEqual('total-order', before, placed.before, `${id}: ${entry} has the wrong predecessor`);
     // A key is trimmed with its entry, after which the message may be appended again.
     const isTwice = (texts.get(text) ?? 0) >= this.maxStart;
-    must('once-each', !isTwice, `${id}: ${text} is in the log twice`);
+    must('no-duplicates', !isTwice, `${id}: ${text} is in the log twice`);
     texts.set(text, seq);
     ids.push(entry);
     const key = keys.within(seq, seq)[0]?.[1] ?? null;
-    mustEqual('keys-travel', key, placed.key, `${id}: ${entry} has the wrong key`);
+    mustEqual('keys-replicated', key, placed.key, `${id}: ${entry} has the wrong key`);
     if (key === null) return;
     const run = keys.find(key);
     const isEarlier = run !== undefined && run.seq < this.maxStart;
     const isIn = isEarlier || (run !== undefined && run.seq <= seq && seq < run.seq + run.count);
-    must('keys-travel', isIn, `${id}: looking up key ${key} does not find its entries`);
+    must('keys-replicated', isIn, `${id}: looking up key ${key} does not find its entries`);
   }
 
   #checkEnd({ id, node: { log, keys } }: Machine): void {
@@ -266,7 +270,7 @@ export class LogChecks implements Observer {
     // have appended it again.
     const isTrimmed = run !== undefined && (run.seq === log.start || run.seq < this.maxStart);
     const isWhole = run?.count === whole || isTrimmed;
-    must('keyed-append-is-whole', isWhole, `${id}: the log ends inside an append with a key`);
+    must('keyed-append-atomic', isWhole, `${id}: the log ends inside an append with a key`);
   }
 
   #checkEpochs({ id, node: { log } }: Machine): void {

@@ -168,13 +168,13 @@ export class MasterChecks implements Observer {
     const isRetried = known.lag === 0 || (known.nextAttemptInMs ?? 0) === 0;
     const isBack = !reported.wasHealthy && known.status === 'Healthy';
     must(
-      'retried-in-time',
+      'replication-resumes',
       !isBack || isRetried,
       `${machine.id}: a secondary is back, but replication did not resume at once`,
     );
     const isKnown = isLogMatched(prepare, response) && reported.bootId === response.bootId;
     const isRepaired = !isKnown || known.length >= response.length;
-    must('retried-in-time', isRepaired, `${machine.id}: a heartbeat did not repair a lost ack`);
+    must('replication-resumes', isRepaired, `${machine.id}: a heartbeat did not repair a lost ack`);
   }
 
   beforeAck(
@@ -202,7 +202,7 @@ export class MasterChecks implements Observer {
     if (!hasLanded || restarts !== restartsBefore || !isOpen) return;
     const { failures = 0 } = healthOf(machine, master, peer) ?? {};
     must(
-      'retried-in-time',
+      'replication-resumes',
       failures === 0,
       `${machine.id}: an ack did not reset the failure count`,
     );
@@ -232,7 +232,7 @@ export class MasterChecks implements Observer {
     for (const [bootId, length] of this.#ackedLengths.get(`${epoch}/${secondary.writer}`) ?? []) {
       const isKept = nodeOf(bootId) !== id || secondary.length >= length;
       const message = `${id} is complete with ${secondary.length} entries, but ${bootId} acknowledged ${length}`;
-      must('complete-is-earned', isKept, message);
+      must('completeness-flag', isKept, message);
     }
   }
 
@@ -273,7 +273,7 @@ export class MasterChecks implements Observer {
     const message = `${machine.id}: seq ${seq} is on ${holders}, but was acknowledged with w=${w}`;
     // The master itself must always be one of the holders.
     const isHere = holders.includes(machine.node.bootId);
-    must('w-is-held', isHere && this.#countNodes(machine, holders) >= w, message);
+    must('write-concern-met', isHere && this.#countNodes(machine, holders) >= w, message);
   }
 
   waits(master: Master, waiter: Waiter): void {
@@ -293,7 +293,7 @@ export class MasterChecks implements Observer {
     const record = this.#recordOf(master);
     const isFenced = master.fencedBy !== null;
     must(
-      'fenced-for-good',
+      'fencing-is-permanent',
       isFenced || !record.hasSeenNewer,
       `${id}: saw a newer ballot, but is not fenced`,
     );
@@ -342,7 +342,7 @@ export class MasterChecks implements Observer {
       const { peer: other, bootId } = reported;
       const { length = 0, nextAttemptInMs } = known.find((health) => health.id === other?.id) ?? {};
       must(
-        'acked-length-is-told',
+        'acked-length-matches-acks',
         length <= (isReplicating ? reported.length : reported.highestLength),
         `${id}: an acked length exceeds the reported length`,
       );
@@ -356,7 +356,7 @@ export class MasterChecks implements Observer {
       const last = before[index];
       if (bootId === '' || wasMisrouted || last?.bootId !== bootId) continue;
       const isKept = length >= last.length;
-      must('acked-length-is-told', isKept, `${id}: the acked length of ${bootId} decreased`);
+      must('acked-length-matches-acks', isKept, `${id}: the acked length of ${bootId} decreased`);
     }
   }
 
@@ -374,14 +374,14 @@ export class MasterChecks implements Observer {
     const responding = peers.filter(({ misses }) => misses < TIMES.unhealthyAfterMisses).length;
     const status = master.status();
     if (!wasMisrouted && 1 + responding >= majority) {
-      must('quorum-decides', status !== 'read-only', `${id}: read-only despite a quorum`);
+      must('appends-need-quorum', status !== 'read-only', `${id}: read-only despite a quorum`);
     }
     const recent = peers.filter(({ respondedAt }) => respondedAt >= now - DETECTION_MS).length;
     if (1 + recent >= majority) return;
     this.#world.reached('read-only');
-    must('quorum-decides', status === 'read-only', `${id}: not read-only without a quorum`);
+    must('appends-need-quorum', status === 'read-only', `${id}: not read-only without a quorum`);
     const isRejecting = master.writeRejection() !== null;
-    must('quorum-decides', isRejecting, `${id}: accepts appends without a quorum`);
+    must('appends-need-quorum', isRejecting, `${id}: accepts appends without a quorum`);
   }
 }
 

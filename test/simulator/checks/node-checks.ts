@@ -49,7 +49,7 @@ export class NodeChecks implements Observer {
     const before = this.#ballots.get(machine);
     const isFall = before?.since === since && isNewer(before, ballot);
     must(
-      'epoch-never-falls',
+      'ballot-monotonic',
       !isFall,
       `${id} went back from epoch ${before?.epoch} to ${node.epoch}`,
     );
@@ -69,25 +69,25 @@ export class NodeChecks implements Observer {
     this.#complete.set(node, { logId, isComplete, list });
     // A new member list may have removed it.
     const isLost = before?.isComplete && !isComplete && isKnown;
-    must('complete-is-earned', !isLost, `${id}: became incomplete with the same log`);
+    must('completeness-flag', !isLost, `${id}: became incomplete with the same log`);
     if (before === undefined || !isComplete) return;
     // A secondary may accept its first frame, and a master may take over, in the same step that
     // starts the log.
     const isRecovering = node.members === null && master !== null && master.leadership === null;
     const hasBegun = before.logId !== logId && isRecovering;
-    must('complete-is-earned', !hasBegun, `${id}: complete right after starting a log`);
+    must('completeness-flag', !hasBegun, `${id}: complete right after starting a log`);
     if (before.isComplete || this.#world.profile.disk === 'none') return;
     const isKept = this.#world.cluster.countsOnDisk(machine);
-    must('complete-is-earned', isKept, `${id}: complete in memory, but not on disk`);
+    must('completeness-flag', isKept, `${id}: complete in memory, but not on disk`);
   }
 
   crashedWithDisk({ id }: Machine, shown: number, left: number): void {
     const isKept = this.#world.profile.disk !== 'always' || left >= shown;
-    must('shown-is-durable', isKept, `${id}: visible entries were lost in a crash`);
+    must('visible-entries-durable', isKept, `${id}: visible entries were lost in a crash`);
   }
 
   tookOver({ id, node }: Machine): void {
-    must('complete-is-earned', node.isComplete, `${id}: incomplete after taking over`);
+    must('completeness-flag', node.isComplete, `${id}: incomplete after taking over`);
   }
 
   // --- requests for other incarnations
@@ -101,7 +101,7 @@ export class NodeChecks implements Observer {
   frameResponded({ id, node }: Machine, { bootId }: Frame, { kind }: FrameResponse): void {
     const isAddressed = bootId === undefined || bootId === node.bootId;
     const message = `${id}: accepted a stream for another incarnation`;
-    must('meant-for-one-run', isAddressed || kind === 'rejected', message);
+    must('stale-incarnation-ignored', isAddressed || kind === 'rejected', message);
   }
 
   afterFrame(to: Machine, { bootId }: Frame): void {
@@ -125,7 +125,7 @@ export class NodeChecks implements Observer {
 
   #mustBeUnchanged(to: Machine): void {
     const message = `${to.id}: a poll or a request for another incarnation changed the state`;
-    mustEqual('meant-for-one-run', stateOf(to), this.#before, message);
+    mustEqual('stale-incarnation-ignored', stateOf(to), this.#before, message);
   }
 }
 

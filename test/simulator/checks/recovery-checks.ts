@@ -86,7 +86,11 @@ export class RecoveryChecks implements Observer {
   #prepares({ id, disk }: Machine, attempt: Attempt, prepare: Prepare): void {
     if (this.#world.profile.disk !== 'none') {
       const isPromised = !isNewer(prepare, disk.load()?.ballot ?? NO_BALLOT);
-      must('promised-before-asked', isPromised, `${id} sent a prepare before promising it on disk`);
+      must(
+        'promise-before-prepare',
+        isPromised,
+        `${id} sent a prepare before promising it on disk`,
+      );
     }
     const { polled, prepared } = attempt;
     const seen = polled.map((response) => (response?.logId === prepare.logId ? response.epoch : 0));
@@ -115,7 +119,7 @@ export class RecoveryChecks implements Observer {
     const attempt = this.attemptOf(master);
     const isOutbid = isNewer(frame, attempt.prepared as Prepare);
     must(
-      'fetched-log-is-compared',
+      'fetched-log-verified',
       !isOutbid,
       `${id} continued a fetch whose source has promised a newer ballot`,
     );
@@ -126,7 +130,7 @@ export class RecoveryChecks implements Observer {
     const { id } = machine;
     const attempt = this.attemptOf(master);
     const isCompared = from === null || from === id || attempt.isCompared;
-    must('fetched-log-is-compared', isCompared, `${id} adopted a log without comparing it`);
+    must('fetched-log-verified', isCompared, `${id} adopted a log without comparing it`);
     const responses = attempt.peers.flatMap((peer, index) => {
       const response = attempt.polled[index];
       return response !== undefined && responders.includes(peer.id) ? [{ peer, response }] : [];

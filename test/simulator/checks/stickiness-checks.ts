@@ -82,7 +82,7 @@ export class StickinessChecks implements Observer {
       : contact === null || isSameBallot(handover, contact);
     const status = isMaster ? 'is the master' : `follows ${contact?.id}`;
     must(
-      'sticky',
+      'sticky-master',
       mayPromise,
       `${to.id} ${status}, but promised ${sender.id} epoch ${prepare.epoch}`,
     );
@@ -97,7 +97,11 @@ export class StickinessChecks implements Observer {
     if (!isCandidate || prepare === null || machine.pendingAcceptLoss > 0) return;
     const contact = this.liveMasterOf(machine);
     const mayCampaign = contact === null || isSameBallot(handover, contact);
-    must('sticky', mayCampaign, `${machine.id} sent a prepare while following ${contact?.id}`);
+    must(
+      'sticky-master',
+      mayCampaign,
+      `${machine.id} sent a prepare while following ${contact?.id}`,
+    );
   }
 
   afterFrame(to: Machine, frame: Frame): void {

@@ -71,7 +71,7 @@ export class TakeoverChecks implements Observer {
     const poll = this.#summarize(machine, attempt);
     const isEnough = !this.#world.profile.quorumAppend || mayTakeOver(poll);
     const message = `${id} sent a prepare without enough responses: ${JSON.stringify(poll)}`;
-    must('takeover-by-rule', isEnough, message);
+    must('takeover-safety', isEnough, message);
     // It may have started the log in an earlier attempt, and now find it on a node that learned of
     // it.
     const found = attempt.polled.filter(hasLog).map(({ logId }) => logId);
@@ -95,7 +95,7 @@ export class TakeoverChecks implements Observer {
     if (!attempt.isPolling) return;
     const poll = this.#summarize(machine, attempt);
     const message = `${machine.id} waits although it could take over: ${JSON.stringify(poll)}`;
-    must('waits-only-if-it-must', !mayTakeOver(poll), message);
+    must('takeover-liveness', !mayTakeOver(poll), message);
     this.#world.reached('waits-for-memory');
   }
 
@@ -164,7 +164,7 @@ export class TakeoverChecks implements Observer {
       const promised = `${response?.logId} ${response?.epoch} ${response?.prepareReply?.writer}`;
       const { logId, epoch, writer } = leadership;
       const message = `${id} counted ${peer.id}, whose promise is for a different ballot`;
-      mustEqual('takeover-by-rule', promised, `${logId} ${epoch} ${writer}`, message);
+      mustEqual('takeover-safety', promised, `${logId} ${epoch} ${writer}`, message);
       if (hasLog(response) && response.prepareReply?.isComplete) complete += 1;
     }
     const unresponsive = peers.filter(
@@ -180,7 +180,7 @@ export class TakeoverChecks implements Observer {
     };
     const isEnough = !this.#world.profile.quorumAppend || mayTakeOver(poll);
     must(
-      'takeover-by-rule',
+      'takeover-safety',
       isEnough,
       `${id} took over without enough promises: ${JSON.stringify(poll)}`,
     );
@@ -235,7 +235,7 @@ export class TakeoverChecks implements Observer {
     const { maxStart } = this.#world.checker.logs;
     const wasTrimmed = ack.ids.some((id) => Number.parseInt(id, 10) < maxStart);
     const isExcused = keeper === undefined || wasTrimmed || this.#mayHaveLostWrites(keeper.machine);
-    must('no-loss', isExcused, message);
+    must('no-data-loss', isExcused, message);
     ack.isGivenUp = true;
     this.#world.reached('lost-within-the-promise');
   }
@@ -265,7 +265,7 @@ export class TakeoverChecks implements Observer {
       );
       if (ackLogId !== logId || isExcused || isGivenUp) continue;
       const isPresent = ids.every((id) => hasEntry(log, id));
-      must('no-loss', isPresent, `the acknowledged ${name} is missing from the final log`);
+      must('no-data-loss', isPresent, `the acknowledged ${name} is missing from the final log`);
     }
   }
 }

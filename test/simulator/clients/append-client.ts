@@ -185,7 +185,7 @@ export class AppendClient {
     const outcome = master.append(request, clock, onEnd, time);
     if (outcome.kind === 'rejected') {
       const message = `${machine.id}: ${outcome.problem}`;
-      must('refused-is-not-appended', node.log.length === length, message);
+      must('rejection-has-no-effect', node.log.length === length, message);
       if (outcome.problem === 'conflict')
         this.#world.tags?.conflicted(machine, this.unless as Unless, outcome);
       this.#rejected(outcome, attempt);
@@ -193,7 +193,7 @@ export class AppendClient {
     }
     accepted = outcome;
     const isReady = status === 'ok' || status === 'degraded' || outcome.isDuplicate;
-    must('quorum-decides', isReady, `${machine.id}: accepted an append while ${status}`);
+    must('appends-need-quorum', isReady, `${machine.id}: accepted an append while ${status}`);
     this.#stored(machine, outcome, epoch);
     if (this.#world.happens(0.02)) this.#useKeyAgain(machine, master);
     machine.later(0, () => master.flush(machine.clock));
@@ -241,7 +241,7 @@ export class AppendClient {
     const messages = packMessages([...(this.isBulk ? [] : texts.slice(1)), `not ${texts[0]}`]);
     const { kind } = master.append({ messages, key, w, deadline: clock }, clock, () => {});
     const message = `${id}: a key reused for a different message was not rejected cleanly`;
-    mustEqual('refused-is-not-appended', [kind, log.length], ['rejected', length], message);
+    mustEqual('rejection-has-no-effect', [kind, log.length], ['rejected', length], message);
     this.#world.reached('key-reused');
   }
 

@@ -70,14 +70,14 @@ export class Tail implements Observer {
       // A log without committed entries may still be replaced, so a tail of committed entries is not reset yet.
       const isBegun = length > 0 || this.#concern === 'local';
       const isWaiting = isBegun && this.#world.checker.durability.holds(logId);
-      must('tail-is-true', !isWaiting, `a tail waits for lost entries at ${id}`);
+      must('tail-matches-log', !isWaiting, `a tail waits for lost entries at ${id}`);
       return;
     }
     // It never received the entries that were trimmed before it connected.
     const from = Math.max(log.start, this.#received.lastIndexOf(undefined) + 2);
     const ids = Array.from({ length: length + 1 - from }, (_, index) => idAt(log, from + index));
     const received = this.#received.slice(from - 1, length);
-    mustEqual('tail-is-true', received, ids, `a tail differs from the final log of ${id}`);
+    mustEqual('tail-matches-log', received, ids, `a tail differs from the final log of ${id}`);
   }
 
   #connectTo(machine: Machine): void {
@@ -96,7 +96,7 @@ export class Tail implements Observer {
     const to = Math.min(last, next + entriesMax - 1);
     if (to < next) return;
     mustEqual(
-      'tail-is-true',
+      'tail-matches-log',
       next,
       this.#received.length + 1,
       'a tail skipped or repeated entries',
@@ -120,7 +120,7 @@ export class Tail implements Observer {
     const got = this.#received.length;
     const isBack = from >= 1 && (from <= got || from === node.log.start);
     must(
-      'tail-is-true',
+      'tail-matches-log',
       isBack,
       `a reset to ${from} neither revokes entries nor skips to the log start`,
     );
@@ -147,7 +147,7 @@ export class Tail implements Observer {
     for (const index of seqs) {
       const id = received[index];
       const isPresent = id === undefined || hasEntry(log, id);
-      must('tail-is-true', isPresent, `a tail kept ${id}, which is not in the log`);
+      must('tail-matches-log', isPresent, `a tail kept ${id}, which is not in the log`);
     }
   }
 }

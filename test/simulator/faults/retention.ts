@@ -60,7 +60,7 @@ function trimAt(world: World, machine: Machine, before: number): void {
   });
   if (typeof start !== 'number') return;
   must(
-    'trims-committed',
+    'trim-only-committed',
     start <= committed + 1,
     `${machine.id} trims uncommitted entries, up to ${start}`,
   );

@@ -60,7 +60,11 @@ export function rollingRestart(world: World): void {
   for (const { texts, seq } of clients) {
     const isPresent =
       seq < node.log.start || (seq <= node.length && textAt(node.log, seq) === texts[0]);
-    must('ready-has-the-log', isPresent, `${id} lost the acknowledged ${texts[0]} at seq ${seq}`);
+    must(
+      'rolling-restart-lossless',
+      isPresent,
+      `${id} lost the acknowledged ${texts[0]} at seq ${seq}`,
+    );
   }
   for (const other of world.running) other.now(() => other.node.secondary.setFaults(world.faults));
 }
@@ -82,7 +86,7 @@ function until(world: World, condition: () => boolean, label: string): void {
   const deadline = world.now + READY_MS_MAX;
   while (!condition()) {
     must(
-      'works-again',
+      'available-after-faults',
       world.now < deadline,
       `timed out after ${READY_MS_MAX} ms waiting until ${label}`,
     );

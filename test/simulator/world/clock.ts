@@ -39,7 +39,7 @@ export class Clock {
       const next = this.#queue.pop() as Event;
       atOnce = next.at === this.now ? atOnce + 1 : 0;
       must(
-        'time-passes',
+        'no-livelock',
         atOnce < EVENTS_AT_ONCE_MAX,
         'livelock: events keep running while no time passes',
       );

@@ -46,7 +46,7 @@ export function checkInvariants(history: History, transition: Transition): Histo
   const { id, event, before, after, outputs, others } = transition;
   const isWiped = event.kind === 'crash' && event.isWiped;
   const isKept = isWiped || compareBallots(after.ballot, before.ballot) >= 0;
-  must('epoch-never-falls', isKept, `${id} went back to an older ballot`);
+  must('ballot-monotonic', isKept, `${id} went back to an older ballot`);
   if (after.log !== before.log) for (const other of others) mustMatch(id, after.log, other.log);
   let { committed, reads } = history;
   const markCommitted = (length: number) => {
@@ -109,9 +109,9 @@ function ballotOf(entry: string): string {
 /** A new master has every entry committed before its ballot, and no duplicates. */
 function mustHaveAll(id: string, { log, ballot }: View, committed: History['committed']): void {
   const texts = log.map((entry) => entry.split('@')[0]);
-  must('once-each', new Set(texts).size === texts.length, `${id} has a duplicate in ${log}`);
+  must('no-duplicates', new Set(texts).size === texts.length, `${id} has a duplicate in ${log}`);
   for (const [i, { entry, ...under }] of committed.entries()) {
     if (compareBallots(under, ballot) > 0) continue;
-    must('majority-survives', log[i] === entry, `${id} was elected without ${entry}`);
+    must('majority-writes-survive', log[i] === entry, `${id} was elected without ${entry}`);
   }
 }

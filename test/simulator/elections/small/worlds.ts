@@ -60,7 +60,7 @@ function settle(cluster: Cluster, state: State): State {
     });
     if (agree && settled.inFlight.length === 0) return settled;
     const [outcome] = steps < 1000 ? cluster.next(settled) : [];
-    must('works-again', outcome, 'the members do not converge, even without faults');
+    must('available-after-faults', outcome, 'the members do not converge, even without faults');
     settled = outcome.state;
   }
 }
