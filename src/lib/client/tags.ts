@@ -2,7 +2,12 @@
  * Validates and copies the tags, filters and conditions of calls. The rules are those of the nodes,
  * which would reject a whole bulk request for one invalid append.
  */
-import { ALTERNATIVES_MAX, brokenTagRule, TAGS_MAX } from '../core/tags/tags.ts';
+import {
+  hasListPerMessage,
+  type TagErrors,
+  validateFilter,
+  validateTagList,
+} from '../core/tags/validation.ts';
 
 /**
  * Selects messages by their tags. `['a', 'b']` matches a message that has both tags, and
@@ -31,31 +36,20 @@ export type TagLists = readonly (readonly string[])[];
 const POSITION =
   /^(\d{1,16})(?:-[\w-]{8}\.\d{1,16}\.(?:[\w-]{5})?\.(\d{1,16})\.\d{1,16}\.(?:[\w-]{5})?)?$/;
 
-/** Copies a list without its repeated tags. */
-function copyList(list: unknown, name: string): string[] {
-  if (!Array.isArray(list)) throw new TypeError(`${name} must be an array, such as ['order:17']`);
-  for (const tag of list) {
-    if (typeof tag !== 'string')
-      throw new TypeError(`a tag in ${name} must be a string; got ${typeof tag}`);
-    const rule = brokenTagRule(tag);
-    if (rule === null) continue;
-    throw new TypeError(
-      `the tag ${JSON.stringify(tag.slice(0, 300))} in ${name} is invalid: ${rule}`,
-    );
-  }
-  const tags: string[] = list.length > 1 ? [...new Set(list)] : [...list];
-  if (tags.length <= TAGS_MAX) return tags;
-  throw new TypeError(`${name} has ${tags.length} tags; the limit is ${TAGS_MAX}`);
-}
-
-function isNested(value: unknown): value is unknown[] {
-  return Array.isArray(value) && value.some(Array.isArray);
-}
-
-function copyLists(value: unknown, name: string): string[][] {
-  // Unlike `map`, this also visits the holes of a sparse array.
-  return Array.from(isNested(value) ? value : [value], (list) => copyList(list, name));
-}
+const ERRORS: TagErrors = {
+  notList: (name) => new TypeError(`${name} must be an array, such as ['order:17']`),
+  notString: (name, tag) => new TypeError(`a tag in ${name} must be a string; got ${typeof tag}`),
+  invalidTag: (name, tag, rule) =>
+    new TypeError(`the tag ${JSON.stringify(tag)} in ${name} is invalid: ${rule}`),
+  overLimit: (name, count, noun, limit) =>
+    new TypeError(`${name} has ${count} ${noun}; the limit is ${limit}`),
+  wrongListCount(name, lists, messages) {
+    const fix = 'pass one list of tags for all messages, or one list for each';
+    return new TypeError(`${name} has ${lists} lists for ${messages} messages; ${fix}`);
+  },
+  emptyAlternative: (name) =>
+    new TypeError(`${name} has an empty list of tags; omit it to match every message`),
+};
 
 /**
  * The tags of `count` messages, as one list for all or one for each; undefined if none has tags.
@@ -67,11 +61,9 @@ export function copyTags(
   name = 'tags',
 ): TagLists | undefined {
   if (tags === undefined) return undefined;
-  if (isNested(tags) && tags.length !== count) {
-    const fix = 'pass one list of tags for all messages, or one list for each';
-    throw new TypeError(`${name} has ${tags.length} lists for ${count} messages; ${fix}`);
-  }
-  const lists = copyLists(tags, name);
+  const given = hasListPerMessage(tags, count, name, ERRORS) ? tags : [tags];
+  // Unlike `map`, this also visits the holes of a sparse array.
+  const lists = Array.from(given, (list) => validateTagList(list, name, ERRORS));
   return lists.some((list) => list.length > 0) ? lists : undefined;
 }
 
@@ -80,13 +72,7 @@ export function copyTags(
  * @throws TypeError if it is invalid
  */
 export function copyFilter(filter: TagFilter, name = 'tags'): TagLists {
-  const lists = copyLists(filter, name);
-  if (lists.length > ALTERNATIVES_MAX) {
-    const limit = `the limit is ${ALTERNATIVES_MAX}`;
-    throw new TypeError(`${name} has ${lists.length} alternatives; ${limit}`);
-  }
-  if (lists.every((list) => list.length > 0)) return lists;
-  throw new TypeError(`${name} has an empty list of tags; omit it to match every message`);
+  return validateFilter(filter, name, ERRORS);
 }
 
 /**

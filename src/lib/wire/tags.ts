@@ -1,12 +1,12 @@
 /** Parses the tags, filters and conditions of requests, and encodes the tags of responses and frames. */
 import { Condition } from '../core/tags/condition.ts';
+import { isTagString, TagFilter } from '../core/tags/tags.ts';
 import {
-  ALTERNATIVES_MAX,
-  brokenTagRule,
-  isTagString,
-  TAGS_MAX,
-  TagFilter,
-} from '../core/tags/tags.ts';
+  hasListPerMessage,
+  type TagErrors,
+  validateFilter,
+  validateTagList,
+} from '../core/tags/validation.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { parsePosition } from '../http/server/query.ts';
 import { ID_DIGESTS, parseEventId } from './event-id.ts';
@@ -16,24 +16,22 @@ function badTag(detail: string, fields = {}): HttpProblem {
   return new HttpProblem('bad-tag', detail, fields);
 }
 
-/** Validates a list of tags, and drops repeated ones. */
-function parseTagList(value: unknown, name: string): readonly string[] {
-  if (!Array.isArray(value))
-    throw badTag(`'${name}' must be a list of tags, not ${describeType(value)}`);
-  for (const tag of value) {
-    if (typeof tag !== 'string')
-      throw badTag(`a tag in '${name}' is ${describeType(tag)}, not a string`);
-    const rule = brokenTagRule(tag);
-    if (rule === null) continue;
-    const shown = tag.slice(0, 300).toWellFormed();
-    throw badTag(`the tag ${JSON.stringify(shown)} in '${name}' is invalid: ${rule}`, {
-      tag: shown,
-    });
-  }
-  const tags: readonly string[] = value.length > 1 ? [...new Set(value)] : value;
-  if (tags.length <= TAGS_MAX) return tags;
-  throw badTag(`'${name}' has ${tags.length} tags; the limit is ${TAGS_MAX}`);
-}
+const ERRORS: TagErrors = {
+  notList: (name, value) => badTag(`'${name}' must be a list of tags, not ${describeType(value)}`),
+  notString: (name, tag) => badTag(`a tag in '${name}' is ${describeType(tag)}, not a string`),
+  invalidTag(name, quoted, rule) {
+    const tag = quoted.toWellFormed();
+    return badTag(`the tag ${JSON.stringify(tag)} in '${name}' is invalid: ${rule}`, { tag });
+  },
+  overLimit: (name, count, noun, limit) =>
+    badTag(`'${name}' has ${count} ${noun}; the limit is ${limit}`),
+  wrongListCount(name, lists, messages) {
+    const fix = 'send one list of tags for all messages, or one list for each';
+    return badTag(`'${name}' has ${lists} lists for ${messages} messages; ${fix}`);
+  },
+  emptyAlternative: (name) =>
+    badTag(`'${name}' has an empty list of tags; omit '${name}' to match every message`),
+};
 
 /**
  * Parses `tags`: one list for all of `count` messages, or one list for each. Returns the tag string
@@ -41,18 +39,15 @@ function parseTagList(value: unknown, name: string): readonly string[] {
  */
 export function parseTags(value: unknown, count: number): readonly string[] | undefined {
   if (value === undefined) return undefined;
-  const isPerMessage = Array.isArray(value) && value.some(Array.isArray);
-  if (isPerMessage && value.length !== count) {
-    const lists = `'tags' has ${value.length} lists for ${count} messages`;
-    throw badTag(`${lists}; send one list of tags for all messages, or one list for each`);
-  }
-  if (isPerMessage) return parseTagLists(value);
-  const tags = parseTagList(value, 'tags').join();
+  if (hasListPerMessage(value, count, 'tags', ERRORS)) return parseTagLists(value);
+  const tags = validateTagList(value, 'tags', ERRORS).join();
   return tags === '' ? undefined : new Array(count).fill(tags);
 }
 
 function parseTagLists(lists: readonly unknown[]): readonly string[] | undefined {
-  const tags = lists.map((list, index) => parseTagList(list ?? [], `tags[${index}]`).join());
+  const tags = lists.map((list, index) =>
+    validateTagList(list ?? [], `tags[${index}]`, ERRORS).join(),
+  );
   return tags.some((one) => one !== '') ? tags : undefined;
 }
 
@@ -72,13 +67,7 @@ export function parseBulkTags(value: unknown, count: number, isBatch: boolean) {
 
 /** Parses a filter in JSON: `["a","b"]` for a and b, `[["a","b"],["c"]]` for that or c. */
 export function parseFilter(value: unknown, name: string): TagFilter {
-  const lists: unknown[] = Array.isArray(value) && value.some(Array.isArray) ? value : [value];
-  if (lists.length > ALTERNATIVES_MAX)
-    throw badTag(`'${name}' has ${lists.length} alternatives; the limit is ${ALTERNATIVES_MAX}`);
-  const alternatives = lists.map((list) => parseTagList(list, name));
-  if (alternatives.some((tags) => tags.length === 0))
-    throw badTag(`'${name}' has an empty list of tags; omit '${name}' to match every message`);
-  return new TagFilter(alternatives);
+  return new TagFilter(validateFilter(value, name, ERRORS));
 }
 
 /** Parses the repeatable query parameter `tags`; null if it is absent. */
