@@ -3,11 +3,11 @@ import { CancelScope } from '../cancel-scope.ts';
 import { isRetryable, ProblemError } from '../errors.ts';
 import { readFromAny } from '../read/read-failover.ts';
 import {
-  abortOnNewMaster,
   CallRetries,
   computePollMs,
   NO_MASTER,
   preferWait,
+  retryAtMaster,
 } from '../routing/master-retry.ts';
 import type { NodePool } from '../routing/node-pool.ts';
 import { copyFilter } from '../tags.ts';
@@ -75,7 +75,7 @@ export class ConsumerRequests {
       if (typeof value === 'number' && !Number.isFinite(value))
         throw new RangeError(`${setting} must be an integer; got ${value}`);
     }
-    return this.#atMaster(scope, call, withBody('PUT', consumerPath(name), settings), readInfo);
+    return this.#sendToMaster(scope, call, withBody('PUT', consumerPath(name), settings), readInfo);
   }
 
   pull(
@@ -86,12 +86,12 @@ export class ConsumerRequests {
     options?: SendOptions,
   ): Promise<Pulled> {
     const request = withBody('POST', `${consumerPath(name)}/pull`, body);
-    return this.#atMaster(scope, call, request, readPulled, options);
+    return this.#sendToMaster(scope, call, request, readPulled, options);
   }
 
   retry(scope: CancelScope, name: string, seqs: readonly number[] | undefined): Promise<number> {
     const request = withBody('POST', `${consumerPath(name)}/retry`, { seqs });
-    return this.#atMaster(scope, 'retryDeadLetters', request, (body) =>
+    return this.#sendToMaster(scope, 'retryDeadLetters', request, (body) =>
       required(Number.isInteger(body?.retried), body?.retried),
     );
   }
@@ -104,7 +104,7 @@ export class ConsumerRequests {
     const request = { method: 'DELETE', path: consumerPath(name) } as const;
     const read = (body: Json) => required(body?.deleted === true, body);
     try {
-      await this.#atMaster(scope, 'deleteConsumer', request, read, { onFailure });
+      await this.#sendToMaster(scope, 'deleteConsumer', request, read, { onFailure });
     } catch (error) {
       const isMissing = error instanceof ProblemError && error.problem === 'no-such-consumer';
       if (!(isMissing && mayBeDeleted)) throw error;
@@ -123,7 +123,7 @@ export class ConsumerRequests {
 
   /** As `describe`, but only from the master, and retried without limit. */
   describeAtMaster(scope: CancelScope, name: string): Promise<ConsumerInfo> {
-    return this.#atMaster(scope, 'consume', { path: consumerPath(name) }, readInfo);
+    return this.#sendToMaster(scope, 'consume', { path: consumerPath(name) }, readInfo);
   }
 
   dead(scope: CancelScope, name: string, { from, limit }: DeadLetterOptions) {
@@ -150,36 +150,30 @@ export class ConsumerRequests {
     }
   }
 
-  async #atMaster<Value>(
+  async #sendToMaster<Value>(
     outer: CancelScope,
     call: string,
     request: NodeRequest,
     read: (body: Json) => Value,
     { waits = false, onFailure }: SendOptions = {},
   ): Promise<Value> {
-    const [transport, nodes] = [this.#transport, this.#nodes];
+    const transport = this.#transport;
     const scope = new CancelScope([outer]);
-    // Created at the first failure, after which no attempt waits: a long poll is not a stall.
-    let retry: CallRetries | null = null;
+    // Created at the first failure, so that a long poll is not reported as a stall.
+    let retry: CallRetries | undefined;
+    const send = (attempt: CancelScope, url: string) => {
+      const waitMs = waits && retry === undefined ? computePollMs(transport, false) : 0;
+      const headers = { ...request.headers, ...(waitMs > 0 && preferWait(waitMs)) };
+      return transport.requestJson(attempt, url, { ...request, headers }, read, waitMs);
+    };
     try {
-      for (;;) {
-        let route = NO_MASTER;
-        try {
-          route = await nodes.master(scope);
-          const waitMs = waits && retry === null ? computePollMs(transport, false) : 0;
-          const headers = { ...request.headers, ...(waitMs > 0 && preferWait(waitMs)) };
-          const value = await abortOnNewMaster(nodes, scope, route, (attempt) =>
-            transport.requestJson(attempt, route.url, { ...request, headers }, read, waitMs),
-          );
-          retry?.succeeded({ status: 'acknowledged' }, 0);
-          return value;
-        } catch (error) {
-          scope.throwIfOver();
-          onFailure?.(route !== NO_MASTER && isRetryable(error) && !isUnsent(error));
-          retry ??= new CallRetries(transport, nodes, scope, call);
-          await retry.failed(scope, route, error);
-        }
-      }
+      const value = await retryAtMaster(this.#nodes, scope, send, (route, error) => {
+        onFailure?.(route !== NO_MASTER && isRetryable(error) && !isUnsent(error));
+        retry ??= new CallRetries(transport, this.#nodes, scope, call);
+        return retry.failed(scope, route, error);
+      });
+      retry?.succeeded({ status: 'acknowledged' }, 0);
+      return value;
     } finally {
       scope.close();
     }

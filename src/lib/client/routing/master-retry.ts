@@ -60,30 +60,45 @@ export async function retryUntilAcked<Result extends AckProgress>(
   const retry = new CallRetries(transport, nodes, scope, request.call);
   let pollMs = computePollMs(transport, true);
   let deadline: number | null = null;
+  let isLastPoll = false;
+  const poll = (attempt: CancelScope, url: string) => {
+    deadline ??= performance.now() + waitMs;
+    const leftMs = Math.max(0, deadline - performance.now());
+    const requestWaitMs = Math.min(leftMs, pollMs);
+    isLastPoll = requestWaitMs === leftMs;
+    const headers = { ...request.headers, ...preferWait(requestWaitMs) };
+    // The node rounds the wait up to whole seconds.
+    return transport.requestJson(attempt, url, { ...request, headers }, read, requestWaitMs + 1000);
+  };
+  const backOff = (route: AssumedMaster, error: unknown) => retry.failed(scope, route, error);
+  for (;;) {
+    const result = await retryAtMaster(nodes, scope, poll, backOff);
+    retry.succeeded(result, waitMs);
+    if (result.status === 'acknowledged' || isLastPoll) return result;
+    pollMs = computePollMs(transport, false);
+  }
+}
+
+/**
+ * Calls `send` with the URL of the current master until an attempt succeeds.
+ * @param backOff called after each failure, with `NO_MASTER` if no master was found. The next
+ *   attempt starts when it resolves; if it rejects, so does the call
+ * @throws the reason of an abort
+ */
+export async function retryAtMaster<Result>(
+  nodes: NodePool,
+  scope: CancelScope,
+  send: (attempt: CancelScope, url: string) => Promise<Result>,
+  backOff: (route: AssumedMaster, error: unknown) => Promise<void>,
+): Promise<Result> {
   for (;;) {
     let route = NO_MASTER;
     try {
       route = await nodes.master(scope);
-      deadline ??= performance.now() + waitMs;
-      const leftMs = Math.max(0, deadline - performance.now());
-      const requestWaitMs = Math.min(leftMs, pollMs);
-      const headers = { ...request.headers, ...preferWait(requestWaitMs) };
-      const result = await abortOnNewMaster(nodes, scope, route, (attempt) =>
-        // The node rounds the wait up to whole seconds.
-        transport.requestJson(
-          attempt,
-          route.url,
-          { ...request, headers },
-          read,
-          requestWaitMs + 1000,
-        ),
-      );
-      retry.succeeded(result, waitMs);
-      if (result.status === 'acknowledged' || requestWaitMs === leftMs) return result;
-      pollMs = computePollMs(transport, false);
+      return await abortOnNewMaster(nodes, scope, route, (attempt) => send(attempt, route.url));
     } catch (error) {
       scope.throwIfOver();
-      await retry.failed(scope, route, error);
+      await backOff(route, error);
     }
   }
 }
