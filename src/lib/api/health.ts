@@ -9,7 +9,7 @@ import { parseQuery } from '../http/server/query.ts';
 import { type RequestContext, sendJson } from '../http/server/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server/server.ts';
 import { HealthFeed } from './health-events.ts';
-import { confirmLeadership, isElected } from './leadership-check.ts';
+import { confirmLeadership, mayHaveElectedMaster } from './leadership-check.ts';
 import type { NodePort } from './ports.ts';
 
 /** `GET /health`, `GET /livez` and `GET /readyz`. */
@@ -33,7 +33,7 @@ export function healthRoutes(port: NodePort, nodeId: string, onTimeMs: number | 
         throw new HttpProblem('bad-request', "'role' must be master");
       // Without this check a deposed master would briefly report ready at the same time as the new
       // master.
-      if (role !== null && port.core.activeMaster !== null && isElected(port))
+      if (role !== null && port.core.activeMaster !== null && mayHaveElectedMaster(port))
         await confirmLeadership(port);
       requireReady(port, role !== null);
       ok(context);

@@ -9,11 +9,21 @@ import { READ_WAIT_MS } from '../wire/limits.ts';
 import type { NodePort } from './ports.ts';
 
 /**
- * Whether the master is, or may be, elected. If so, a newer master may exist that this node does
- * not know about.
+ * Whether the master may be an elected one: this node has a member list, or has had no contact with
+ * a master yet. If so, a newer master may exist that this node does not know about.
  */
-export function isElected({ core: { members, hasSeenMaster: hasHeardMaster } }: NodePort): boolean {
-  return members !== null || !hasHeardMaster;
+export function mayHaveElectedMaster({ core }: NodePort): boolean {
+  return core.members !== null || !core.hasSeenMaster;
+}
+
+/**
+ * Whether this node forwards requests and checks its leadership. That needs both elections in its
+ * own configuration and a master that may be elected, since a read replica can join either kind of
+ * cluster.
+ * @param electionWaitMs null if the node is configured without elections
+ */
+export function usesElections(port: NodePort, electionWaitMs: number | null): boolean {
+  return electionWaitMs !== null && mayHaveElectedMaster(port);
 }
 
 /**

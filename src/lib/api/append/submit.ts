@@ -8,7 +8,7 @@ import type { RequestContext } from '../../http/server/request-context.ts';
 import { ForwardCoalescer } from '../forward/forward-coalescer.ts';
 import { ForwardedAppend } from '../forward/forwarded-append.ts';
 import { confirmUnlessReplaced, isForwarded, MasterRetry } from '../forward/master-retry.ts';
-import { isElected } from '../leadership-check.ts';
+import { usesElections } from '../leadership-check.ts';
 import { computeDeadline, type NodePort } from '../ports.ts';
 import {
   type AppendOptions,
@@ -57,7 +57,7 @@ export class AppendPipeline {
 
   /** Whether this node would forward the request now. A request is forwarded at most once. */
   shouldForward(context: RequestContext): boolean {
-    return this.#isElected && this.port.core.activeMaster === null && !isForwarded(context);
+    return this.#usesElections && this.port.core.activeMaster === null && !isForwarded(context);
   }
 
   /** Never throws: every failure reaches the sink as a result, perhaps before this returns. */
@@ -93,7 +93,7 @@ export class AppendPipeline {
     if (!this.port.core.isHandingOver && !this.shouldForward(bulk.context)) {
       const placement = new Placement(this.port, this.options, bulk, sink, deadline);
       try {
-        if (placement.place(!this.#isElected)) return placement;
+        if (placement.place(!this.#usesElections)) return placement;
       } catch (error) {
         rejectAll(bulk, sink, error);
         return placement;
@@ -102,8 +102,8 @@ export class AppendPipeline {
     return this.#defer({ ...bulk, messages: copyMessages(bulk.messages) }, sink, deadline);
   }
 
-  get #isElected(): boolean {
-    return (this.options.electionWaitMs ?? null) !== null && isElected(this.port);
+  get #usesElections(): boolean {
+    return usesElections(this.port, this.options.electionWaitMs ?? null);
   }
 
   /** The slow path: waits for the end of a handover, then confirms leadership or forwards. */
@@ -120,7 +120,7 @@ export class AppendPipeline {
     const run = async (isAfterHandover: boolean) => {
       if (isCancelled) return;
       const mayBeHere = isAfterHandover && !this.shouldForward(bulk.context);
-      if (mayBeHere && place(bulk, sink, !this.#isElected)) return;
+      if (mayBeHere && place(bulk, sink, !this.#usesElections)) return;
       if (isForwarded(bulk.context)) {
         await confirmUnlessReplaced(port);
         place(bulk, sink);

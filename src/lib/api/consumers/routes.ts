@@ -24,7 +24,7 @@ import {
   NOT_MASTER_PROBLEMS,
 } from '../forward/master-retry.ts';
 import { readJsonBody } from '../json-body.ts';
-import { isElected } from '../leadership-check.ts';
+import { usesElections } from '../leadership-check.ts';
 import { CONSUMER_BODY_BYTES_MAX } from '../limits.ts';
 import { type NodePort, requireMaster } from '../ports.ts';
 import {
@@ -155,14 +155,14 @@ class ConsumerApi {
     return state;
   }
 
-  get #isElected(): boolean {
-    return this.#electionWaitMs !== null && isElected(this.#port);
+  get #usesElections(): boolean {
+    return usesElections(this.#port, this.#electionWaitMs);
   }
 
   #read(context: RequestContext, serve: Serve): Promise<void> {
     const port = this.#port;
     return this.#atMaster(context, null, async () => {
-      if (this.#isElected) {
+      if (this.#usesElections) {
         await confirmUnlessReplaced(port);
         requireMaster(port);
       }
@@ -185,7 +185,7 @@ class ConsumerApi {
     const onBody = (bytes: Uint8Array) => {
       const body = parse(parseJson(bytes));
       // The buffer is reused after this call.
-      const copy = this.#isElected ? Buffer.from(bytes) : null;
+      const copy = this.#usesElections ? Buffer.from(bytes) : null;
       return this.#atMaster(context, copy, () => serve(name, body), wait);
     };
     const { 'content-length': length = '0', 'transfer-encoding': encoding } = context.req.headers;
@@ -197,7 +197,7 @@ class ConsumerApi {
   }
 
   #requireWritesHere({ req }: RequestContext): void {
-    if (this.#isElected || this.#port.core.activeMaster !== null) return;
+    if (this.#usesElections || this.#port.core.activeMaster !== null) return;
     const detail = 'this request goes to the master; a secondary only lists the consumers';
     const headers = { Allow: req.method === 'POST' ? '' : 'GET, HEAD' };
     throw new HttpProblem('method-not-allowed', detail, {}, headers);
@@ -211,7 +211,7 @@ class ConsumerApi {
     wait: PullWait | null = null,
   ): Promise<void> {
     const port = this.#port;
-    if (!this.#isElected || isForwarded(context)) return serve();
+    if (!this.#usesElections || isForwarded(context)) return serve();
     try {
       if (port.core.activeMaster !== null) return await serve();
     } catch (error) {

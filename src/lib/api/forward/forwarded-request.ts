@@ -14,7 +14,7 @@ import { discardConnection, fetchPeer } from '../../replication/peer-fetch.ts';
 import { readResponseBody } from '../../replication/peer-rpc.ts';
 import { parseProblemName } from '../../wire/append-result.ts';
 import { tryParseObject } from '../../wire/fields.ts';
-import { isElected } from '../leadership-check.ts';
+import { mayHaveElectedMaster } from '../leadership-check.ts';
 import { SMALL_BODY_BYTES_MAX } from '../limits.ts';
 import type { NodePort } from '../ports.ts';
 import {
@@ -53,7 +53,7 @@ export function withForwarding(
     const { req, res, query } = context;
     const isForMaster = req.method === 'DELETE' || new URLSearchParams(query).has('w');
     const serve = () => served.handle(context);
-    if (!isForMaster || !isElected(port)) return serve();
+    if (!isForMaster || !mayHaveElectedMaster(port)) return serve();
     context.log = port.core;
     if (isForwarded(context)) return confirmUnlessReplaced(port).then(serve);
     const preference = parsePrefer(req.headers.prefer);

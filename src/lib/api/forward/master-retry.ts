@@ -9,7 +9,7 @@ import type { WaitPreference } from '../../http/headers.ts';
 import { HttpProblem, toHttpProblem } from '../../http/problems.ts';
 import type { RequestContext } from '../../http/server/request-context.ts';
 import { READ_WAIT_MS } from '../../wire/limits.ts';
-import { confirmLeadership, isElected } from '../leadership-check.ts';
+import { confirmLeadership, mayHaveElectedMaster } from '../leadership-check.ts';
 import type { NodePort } from '../ports.ts';
 import { AttemptTimeout } from './attempt-timeout.ts';
 
@@ -119,7 +119,7 @@ export class MasterRetry {
     this.#giveUpAt = port.now() + this.#timeoutMs;
     let backoffMs = BACKOFF_MS_MIN;
     while (!this.#scope.isOver && !port.stopping.aborted) {
-      if (request.serveIfFixed && !isElected(port)) return request.serveIfFixed();
+      if (request.serveIfFixed && !mayHaveElectedMaster(port)) return request.serveIfFixed();
       if (port.core.activeMaster !== null && (await this.#serveHere(request))) return;
       const master = port.core.masterAt(port.now());
       // An unconfirmed master does not forward to itself.
