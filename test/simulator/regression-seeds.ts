@@ -26,5 +26,9 @@ export const REGRESSION_SEEDS: Readonly<Record<ClusterKind['name'], ReadonlyMap<
         'a member that had lost its disk received an old member list naming only itself, and bootstrapped a second log',
       ],
       [1_770_012_264, 'after accept-loss, the new master saw a newer member list and stepped down'],
+      [
+        3_814_000_113,
+        'the simulator changed the rate of a stopped clock, which then ran backwards, so a backoff seemed too long',
+      ],
     ]),
   };

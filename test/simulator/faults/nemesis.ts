@@ -104,9 +104,7 @@ export function pause(
   });
 }
 
-/**
- * Changes the clock rate. Skips a paused machine, whose clock was already set back at the old rate.
- */
+/** Changes the clock rate of a machine that is not paused. */
 function drift(world: World, machine: Machine): void {
   if (!machine.isPaused) machine.setClock(0, 0.5 + world.random());
 }

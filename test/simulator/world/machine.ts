@@ -53,11 +53,10 @@ export class Machine {
   /** Appends waiting for a leadership transfer to end. */
   afterHandover: (() => void)[] = [];
   readonly #world: World;
-  #clockAt = 0;
-  #setAt = 0;
+  /** The clock shows `#clockBase` until the simulation time `#runsFrom`, and then runs at `#rate`. */
+  #clockBase = 0;
+  #runsFrom = 0;
   #rate = 1;
-  /** Whether its clock was stopped during the current or last pause. */
-  #isSuspended = false;
   #wakeAt = Number.POSITIVE_INFINITY;
 
   constructor(world: World, id: string) {
@@ -95,15 +94,15 @@ export class Machine {
     return (this.isUp ? this.node.logId : this.disk.load()?.logId) ?? '';
   }
 
-  /** The time on this machine's clock, in ms. */
+  /** The time on this machine's clock, in ms. Like `performance.now()`, it never decreases. */
   get clock(): number {
-    return this.#clockAt + (this.#world.now - this.#setAt) * this.#rate;
+    return this.#clockBase + Math.max(0, this.#world.now - this.#runsFrom) * this.#rate;
   }
 
-  /** Moves the clock by `aheadMs`, which may be negative, and sets its rate. */
+  /** Moves the clock forward by `aheadMs`, and sets its rate. A stopped clock stays stopped. */
   setClock(aheadMs: number, rate = this.#rate): void {
-    this.#clockAt = this.clock + aheadMs;
-    this.#setAt = this.#world.now;
+    this.#clockBase = this.clock + aheadMs;
+    this.#runsFrom = Math.max(this.#runsFrom, this.#world.now);
     this.#rate = rate;
     this.#wakeAt = Number.POSITIVE_INFINITY;
     this.graceUntil = Math.max(this.graceUntil, this.#world.now + GRACE_MS);
@@ -114,8 +113,9 @@ export class Machine {
   pause(ms: number, isSuspended: boolean): void {
     this.pausedUntil = this.#world.now + ms;
     this.graceUntil = this.pausedUntil + GRACE_MS;
-    this.#isSuspended = isSuspended;
-    if (isSuspended) this.#clockAt -= ms * this.#rate;
+    if (!isSuspended) return;
+    this.#clockBase = this.clock;
+    this.#runsFrom = this.pausedUntil;
   }
 
   /** Converts a duration on this machine's clock to simulation time. */
@@ -126,9 +126,8 @@ export class Machine {
   start(): void {
     this.incarnation += 1;
     this.isUp = true;
-    // The clock was set back by the whole pause, which a restart ends early.
-    const leftMs = Math.max(0, this.pausedUntil - this.#world.now);
-    if (this.#isSuspended) this.#clockAt += leftMs * this.#rate;
+    // A restart ends a pause early.
+    this.#runsFrom = Math.min(this.#runsFrom, this.#world.now);
     this.pausedUntil = 0;
     this.#wakeAt = Number.POSITIVE_INFINITY;
     this.afterHandover = [];
