@@ -19,6 +19,10 @@ export const REGRESSION_SEEDS: Readonly<Record<ClusterKind['name'], ReadonlyMap<
         1_790_000_535,
         'the last node of an old log returned, and its log won over the one that the others had started since',
       ],
+      [
+        3_814_001_578,
+        'after a loss of committed entries, a simulated worker never acknowledged a message whose result got a 422',
+      ],
     ]),
     elections: new Map([
       [

@@ -31,6 +31,8 @@ export class AppendClient {
   readonly operation: Operation;
   readonly unless: Unless | null;
   isAcked = false;
+  /** Whether it is a worker's result that got a 422, because another result has its key. */
+  isKeyTaken = false;
   /** The seq of its first message; 0 until it is stored. */
   seq = 0;
   /** Whether it has stopped sending. */
@@ -268,8 +270,8 @@ export class AppendClient {
     if (rejection.problem === 'w-exceeds-cluster') this.isOver = true;
     if (rejection.problem === 'conflict') this.isOver = true;
     // After a loss of committed entries, two messages may have had the same seq and result key.
-    const isKeyTaken = rejection.problem === 'idempotency-key-reused';
-    if (isKeyTaken && this.texts.some(isResult)) this.isOver = true;
+    this.isKeyTaken = rejection.problem === 'idempotency-key-reused' && this.texts.some(isResult);
+    if (this.isKeyTaken) this.isOver = true;
     if (this.isOver) return;
     this.#retry();
   }

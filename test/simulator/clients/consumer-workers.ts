@@ -233,8 +233,10 @@ class Worker {
       const client = workload.appendResult(delivery);
       this.#running.add(id);
       const poll = () => {
+        // Like `consume`, a worker acknowledges after a 422: the log has a result under that key.
+        const hasResult = client.isAcked || client.isKeyTaken;
         if (!client.isOver) this.#world.after(POLL_MS, poll);
-        else if (this.#running.delete(id) && client.isAcked) this.#world.after(hangMs(), finish);
+        else if (this.#running.delete(id) && hasResult) this.#world.after(hangMs(), finish);
       };
       poll();
     });

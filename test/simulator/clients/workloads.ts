@@ -6,7 +6,7 @@ import { seededRandom } from '../../../src/lib/runtime/random.ts';
  * the rare states in `seeds.test.ts` depend on their exact order.
  */
 export const FIRST_WORKLOAD_SEED = 10_000;
-/** The seeds with tags and consumers, modulo 7. These remainders exclude the regression seeds. */
+/** The seeds with tags and consumers, modulo 7. Other remainders would change the regression seeds. */
 const REMAINDERS = [2, 3, 5];
 
 export function hasWorkloads(seed: number): boolean {
