@@ -6,10 +6,9 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { parseCall } from '../../src/lib/cli/command.ts';
 import { COMMANDS } from '../../src/lib/cli/main.ts';
-import { missingHistory, RELEASES } from '../releases/history.ts';
+import { missingHistory, RELEASES, releasedProgram } from '../releases/history.ts';
 import { CommandRun, type Ended } from '../support/command.ts';
 import { startCluster } from '../support/nodes/local.ts';
-import { OldRelease } from '../support/nodes/old-release.ts';
 import { programOf } from '../support/runtime.ts';
 import { assertCompatible, type Broken } from './guard.ts';
 
@@ -107,7 +106,7 @@ describe('the command', { skip: missingHistory }, () => {
     const after = await runAll(t, programOf('cli').command);
     for (const release of RELEASES) {
       await t.test(`for scripts written for ${release}`, async (t) => {
-        const program = [process.execPath, (await OldRelease.of(t, release)).program('cli')];
+        const program = [process.execPath, await releasedProgram(release, 'cli')];
         const before = await runAll(t, program);
         const changed = CALLS.flatMap((call, index) => {
           const lost = before[index]?.filter((part) => !after[index]?.includes(part)) ?? [];

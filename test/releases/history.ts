@@ -1,7 +1,15 @@
 /** The earlier releases, and their files in this repository's history. */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
 import type { TestContext } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import { newDirectory } from '../support/directory.ts';
+
+const { bundlePrograms } = await import(new URL('../runner/bundle.mjs', import.meta.url).href);
+
+/** The sources and bundles of each commit, shared by all test processes. */
+const CACHE = fileURLToPath(new URL('../../node_modules/.cache/releases', import.meta.url));
 
 /**
  * The commits that count as releases, oldest first; add each new release here. `test/compatibility/`
@@ -12,14 +20,16 @@ export const RELEASES = ['70c6cdc', '80aa89c', '6d1e352'] as const;
 /** The oldest release that all later ones interoperate with and whose data they open. */
 export const [RELEASED] = RELEASES;
 
-/** A commit that wrote each on-disk format, and what was new in that format. */
-export const FORMATS: readonly (readonly [commit: string, format: string])[] = [
-  ['ffd9321', 'replicated-log/1'],
-  ['c83d3bf', 'replicated-log/1, with records of completeness'],
-  ['f7bdb7e', 'replicated-log/2'],
-  [RELEASED, 'replicated-log/2, with notes of the time and a list of members'],
-  ['628d6e2', 'replicated-log/2, with times of messages'],
-];
+/** A commit that wrote each on-disk format. All later commits support what it added. */
+export const FORMATS = {
+  'replicated-log/1': 'ffd9321',
+  'replicated-log/1 with members': 'c83d3bf',
+  'replicated-log/2': 'f7bdb7e',
+  'replicated-log-members/1': 'd255804',
+  'replicated-log/2 with times': '628d6e2',
+  'replicated-log-index/1 and tags': '35bc2356',
+  'replicated-log-consumers/1': '27ad72c8',
+} as const;
 
 /** The reason to skip tests of earlier releases, or false if their commits are available. */
 export const missingHistory = skipReason(RELEASED);
@@ -31,6 +41,11 @@ function skipReason(commit: string): string | false {
   } catch {
     return `the history of this checkout does not have ${commit}`;
   }
+}
+
+/** Whether a commit is `ancestor` or comes after it. */
+export function contains(commit: string, ancestor: string): boolean {
+  return spawnSync('git', ['merge-base', '--is-ancestor', ancestor, commit]).status === 0;
 }
 
 /** The content of a file in a release. */
@@ -51,7 +66,43 @@ export function releasedPaths(commit: string, suffix: string): string[] {
 /** Extracts these paths of a release into a folder that is removed after the test. */
 export function releasedFolder(t: TestContext, commit: string, ...paths: string[]): string {
   const folder = newDirectory(t);
+  extract(commit, paths, folder);
+  return folder;
+}
+
+function extract(commit: string, paths: readonly string[], folder: string): void {
   const archive = execFileSync('git', ['archive', commit, ...paths], { maxBuffer: 2 ** 28 });
   execFileSync('tar', ['-x', '-C', folder], { input: archive });
-  return folder;
+}
+
+/** The path of the bundle for a node or the command of a release. Each commit is built only once. */
+export async function releasedProgram(
+  commit: string,
+  entry: 'master' | 'secondary' | 'cli',
+): Promise<string> {
+  const root = join(CACHE, commit);
+  await createOnce(root, (draft) => extract(commit, ['package.json', 'src'], draft));
+  // A bundle contains the paths of its sources, so those must be in their final place first.
+  await createOnce(join(root, 'whole'), (draft) => {
+    // The oldest commits have no CLI.
+    const entries = ['master', 'secondary', 'cli'].filter((name) =>
+      fs.existsSync(join(root, `src/${name}.ts`)),
+    );
+    return bundlePrograms(join(root, 'src'), entries, draft);
+  });
+  return join(root, 'whole', `${entry}.js`);
+}
+
+/** Creates a folder atomically, unless it exists. Of several processes, the first to finish wins. */
+async function createOnce(folder: string, fill: (draft: string) => unknown): Promise<void> {
+  if (fs.existsSync(folder)) return;
+  fs.mkdirSync(CACHE, { recursive: true });
+  const draft = fs.mkdtempSync(join(CACHE, 'draft-'));
+  try {
+    await fill(draft);
+    fs.renameSync(draft, folder);
+  } catch (error) {
+    fs.rmSync(draft, { recursive: true });
+    if (!fs.existsSync(folder)) throw error;
+  }
 }

@@ -1,7 +1,7 @@
 /** Data written by any earlier release is served byte for byte, with its keys and epochs. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { FORMATS, missingHistory } from '../../releases/history.ts';
+import { FORMATS, missingHistory, RELEASED } from '../../releases/history.ts';
 import { append, mustAppend, request, setFaults } from '../../support/http/client.ts';
 import type { NodeProcess } from '../../support/nodes/cluster.ts';
 import { DiskCluster, kill, waitForLength } from '../../support/nodes/disk-cluster.ts';
@@ -26,7 +26,7 @@ async function servedBy(node: NodeProcess): Promise<{ logId: string; entries: st
 }
 
 describe('data from earlier releases', { skip: missingHistory }, () => {
-  for (const [commit, format] of FORMATS) {
+  for (const [format, commit] of Object.entries({ ...FORMATS, RELEASED })) {
     it(`is served unchanged: ${format}`, async (t) => {
       const cluster = new DiskCluster(t, { FAULT_INJECTION: true });
       const release = await OldRelease.of(t, commit);
