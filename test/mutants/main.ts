@@ -14,7 +14,7 @@ import { workloadSeeds } from '../simulator/clients/workloads.ts';
 import { WORLDS } from '../simulator/elections/small/worlds.ts';
 import { range } from '../support/range.ts';
 import { integerIn, stop } from '../support/settings.ts';
-import { failureOf, type Mutant, plant, type Simulator, validateMutant } from './mutant.ts';
+import { classifyFailure, type Mutant, plant, type Simulator, validateMutant } from './mutant.ts';
 import { MUTANTS } from './mutants.ts';
 import type { SeedResult, Task } from './worker.ts';
 
@@ -56,7 +56,7 @@ class Worker {
       const outcome = await this.#runSeeds({ folder, seeds, simulator });
       const ms = Math.round(performance.now() - since);
       const isExpected =
-        outcome.seed === null || mutant?.breaks.includes(failureOf(outcome.problem)) === true;
+        outcome.seed === null || mutant?.breaks.includes(classifyFailure(outcome.problem)) === true;
       return { name: mutant?.name ?? 'baseline', ...outcome, ms, isExpected };
     } finally {
       rmSync(folder, { recursive: true, force: true });
@@ -149,7 +149,7 @@ async function main(): Promise<number> {
   for (const { name } of survivors) console.log(`survived ${SEEDS_MAX} seeds: ${name}`);
   const unexpected = results.filter(({ isExpected }) => !isExpected);
   for (const { name, problem } of unexpected) {
-    console.log(`killed by an unexpected invariant: ${name}: ${failureOf(problem)}`);
+    console.log(`killed by an unexpected invariant: ${name}: ${classifyFailure(problem)}`);
   }
   console.log(`\n${results.length - survivors.length} killed, ${survivors.length} survived`);
   return survivors.length + unexpected.length === 0 ? 0 : 1;

@@ -7,7 +7,7 @@ import { cpSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { type InvariantId, idOf } from '../simulator/checks/invariant-ids.ts';
+import { type InvariantId, parseInvariantId } from '../simulator/checks/invariant-ids.ts';
 import type { KindName } from '../simulator/kinds.ts';
 
 /** How a mutant fails: it violates this invariant, or the core throws. */
@@ -46,7 +46,7 @@ const COPIED = ['package.json', 'src/lib', 'test/simulator'];
 
 /** Why this mutant cannot be planted; null if it can. */
 export function validateMutant(mutant: Mutant): string | null {
-  const count = findMatches(mutant.text, sourceOf(mutant)).length;
+  const count = findMatches(mutant.text, readSource(mutant)).length;
   if (count !== 1)
     return `"${mutant.name}": its text occurs ${count} times in ${mutant.file}; expected once`;
   if (mutant.text === mutant.replacement) return `"${mutant.name}" changes nothing`;
@@ -54,8 +54,8 @@ export function validateMutant(mutant: Mutant): string | null {
 }
 
 /** Classifies the error message of a failed seed. */
-export function failureOf(problem: string): Failure {
-  return idOf(problem) ?? 'crash';
+export function classifyFailure(problem: string): Failure {
+  return parseInvariantId(problem) ?? 'crash';
 }
 
 /** Copies the sources to a temporary folder, applies the mutant if any, and returns the folder. */
@@ -65,7 +65,7 @@ export function plant(mutant: Mutant | null): string {
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
   if (mutant !== null) {
     const { file, text, replacement = '' } = mutant;
-    const source = sourceOf(mutant);
+    const source = readSource(mutant);
     const [[start, end]] = findMatches(text, source) as [[number, number]];
     const changed = source.slice(0, start) + replacement + source.slice(end);
     writeFileSync(join(folder, 'src/lib/core', file), changed);
@@ -73,7 +73,7 @@ export function plant(mutant: Mutant | null): string {
   return folder;
 }
 
-function sourceOf({ file }: Mutant): string {
+function readSource({ file }: Mutant): string {
   return readFileSync(join(ROOT, 'src/lib/core', file), 'utf8');
 }
 

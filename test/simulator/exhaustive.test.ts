@@ -73,7 +73,7 @@ function play(secondaries: number, disk: FaultProfile['disk'], event: number, fa
 }
 
 /** The indices of the events of a fault-free run; a fault can be injected after each. */
-function eventsOf(secondaries: number, disk: FaultProfile['disk']): Iterable<number> {
+function eventIndices(secondaries: number, disk: FaultProfile['disk']): Iterable<number> {
   let events = 0;
   const inject = (world: World) => {
     world.after(APPENDS_UNTIL_MS, () => {
@@ -127,7 +127,7 @@ describe('exhaustive fault injection', () => {
     let visited = 0;
     let checked = 0;
     for (const disk of ['none', 'always'] as const) {
-      for (const event of eventsOf(2, disk)) {
+      for (const event of eventIndices(2, disk)) {
         for (const fault of crashes(disk)) {
           const nodes = fault.name.includes('keeps') ? 1 : 2;
           const simulation = play(2, disk, event, fault);
@@ -145,7 +145,7 @@ describe('exhaustive fault injection', () => {
     it(`keeps acknowledged entries when a second master starts in a cluster of ${secondaries + 1}`, (t) => {
       let visited = 0;
       const inject = ({ machines: [, second] }: World) => (second as Machine).start();
-      for (const event of eventsOf(secondaries, 'none')) {
+      for (const event of eventIndices(secondaries, 'none')) {
         for (let bits = 0; bits < 2 ** CHOICES; bits += 1) {
           const slow = Array.from({ length: CHOICES }, (_, i) => (bits & (1 << i)) !== 0);
           const name = `a second master, slow ${bits.toString(2)},`;

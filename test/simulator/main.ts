@@ -12,7 +12,7 @@ import { randomInt } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { integerIn, isOn } from '../support/settings.ts';
-import { KINDS, play as playSeed } from './kinds.ts';
+import { KINDS, play } from './kinds.ts';
 import { REGRESSION_SEEDS } from './regression-seeds.ts';
 import type { World } from './world/world.ts';
 
@@ -33,11 +33,11 @@ const SEEDS_FOR_ALL_STATES = 1000;
 const SEEDS_PER_BATCH = 10;
 const MS_MAX = 1000 * integerIn('SECONDS', Number.MAX_SAFE_INTEGER);
 
-function play(seed: number, onWorld: (world: World) => void = () => {}): Outcome {
+function tryPlay(seed: number, onWorld: (world: World) => void = () => {}): Outcome {
   let states: ReadonlySet<string> = new Set();
   let problem: string | null = null;
   try {
-    playSeed(kind.name, seed, (world) => {
+    play(kind.name, seed, (world) => {
       ({ states } = world);
       onWorld(world);
     });
@@ -47,9 +47,9 @@ function play(seed: number, onWorld: (world: World) => void = () => {}): Outcome
   return { seed, problem, states: [...states] };
 }
 
-function replaySeed(seed: number, hasTrace: boolean): number {
+function replay(seed: number, hasTrace: boolean): number {
   let world: World | undefined;
-  const { problem } = play(seed, (created) => {
+  const { problem } = tryPlay(seed, (created) => {
     world = created;
   });
   console.log(`seed ${seed}: ${JSON.stringify(world?.profile)}`);
@@ -88,8 +88,12 @@ async function playAll(
 }
 
 async function playMany(from: number, count: number): Promise<number> {
-  const [once, again] = [playSeed(kind.name, from), playSeed(kind.name, from)];
-  assert.deepEqual(once.trace, again.trace, 'the same seed produced two different traces');
+  const { trace } = play(kind.name, from);
+  assert.deepEqual(
+    play(kind.name, from).trace,
+    trace,
+    'the same seed produced two different traces',
+  );
   console.log(
     `the same seed produces the same trace; ${regressionSeeds.length} regression seeds run first`,
   );
@@ -120,7 +124,7 @@ async function playMany(from: number, count: number): Promise<number> {
 }
 
 async function main(): Promise<number> {
-  if (process.env.SEED) return replaySeed(integerIn('SEED', 1, 0), isOn('TRACE'));
+  if (process.env.SEED) return replay(integerIn('SEED', 1, 0), isOn('TRACE'));
   return playMany(
     integerIn('FROM', randomInt(RANDOM_SEED_MIN, 2 ** 31), 0),
     integerIn('SEEDS', 1000),
@@ -128,7 +132,7 @@ async function main(): Promise<number> {
 }
 
 if (process.env.WORKER) {
-  process.on('message', (seeds: number[]) => process.send?.(seeds.map((seed) => play(seed))));
+  process.on('message', (seeds: number[]) => process.send?.(seeds.map((seed) => tryPlay(seed))));
 } else {
   process.exitCode = await main();
 }

@@ -4,7 +4,7 @@
  */
 import { seededRandom } from '../../src/lib/runtime/random.ts';
 import { must, mustEqual } from './checks/invariant-ids.ts';
-import { messagesOf } from './checks/log-checks.ts';
+import { readMessages } from './checks/log-checks.ts';
 import { readLinearizably } from './clients/reads.ts';
 import { scheduleCorrelatedFaults } from './faults/correlated-faults.ts';
 import { injectFaults } from './faults/nemesis.ts';
@@ -100,12 +100,12 @@ export function checkConverged(world: World): void {
     `seqs ${log.start} to ${length} are kept, above the limit of ${retention.messages}`,
   );
   const start = checker.logs.maxStart;
-  const texts = messagesOf(log, start);
+  const texts = readMessages(log, start);
   for (const member of cluster.members) {
     const { node, id } = member;
     mustEqual(
       'convergence',
-      messagesOf(node.log, start),
+      readMessages(node.log, start),
       texts,
       `the log of ${id} differs from the master's`,
     );

@@ -38,8 +38,8 @@ export interface Call {
 /** The events that observers can handle. */
 export interface Events {
   started(machine: Machine): void;
-  /** An incarnation crashed with `shown` visible entries, and `left` entries remain on its disk. */
-  crashedWithDisk(machine: Machine, shown: number, left: number): void;
+  /** An incarnation crashed with `visible` visible entries, and `left` entries remain on its disk. */
+  crashedWithDisk(machine: Machine, visible: number, left: number): void;
   crashed(machine: Machine): void;
   /** A machine has finished handling an event. */
   afterEvent(machine: Machine): void;

@@ -1,6 +1,6 @@
 /**
- * Checks the guarantees of consumers against a record of all acks. They rest on committed entries
- * being final, so they apply only while the durability guarantee holds.
+ * Checks the guarantees of consumers against a record of all acks. They assume that committed
+ * entries are final, so they apply only while the durability guarantee holds.
  */
 import type { Accepted } from '../../../src/lib/core/appends.ts';
 import type { DeliveryId } from '../../../src/lib/core/consumers/consumer.ts';
@@ -16,7 +16,7 @@ import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { Call, Observer } from './checker.ts';
 import { must } from './invariant-ids.ts';
-import { messagesOf, textAt } from './log-checks.ts';
+import { readMessages, textAt } from './log-checks.ts';
 import { isNewer, matchesFilter } from './oracle.ts';
 
 /** One pull at a master. */
@@ -77,19 +77,19 @@ export class ConsumerChecks implements Observer {
     this.#world = world;
   }
 
-  #trackedOf({ id }: ConsumerState): Tracked {
+  #getTracked({ id }: ConsumerState): Tracked {
     return this.#consumers.get(id) as Tracked;
   }
 
   #isCovered(state: ConsumerState, logId: string | null): boolean {
-    return this.#trackedOf(state).isCovered && this.#world.checker.durability.holds(logId);
+    return this.#getTracked(state).isCovered && this.#world.checker.durability.holds(logId);
   }
 
   #isMatch({ settings }: ConsumerState, text: string): boolean {
     return matchesFilter(settings.tags, this.#world.tagsOf(text));
   }
 
-  #keyOf({ settings: { orderBy } }: ConsumerState, text: string): string | undefined {
+  #findKey({ settings: { orderBy } }: ConsumerState, text: string): string | undefined {
     return this.#world.tagsOf(text).find((tag) => orderBy !== null && tag.startsWith(orderBy));
   }
 
@@ -105,7 +105,7 @@ export class ConsumerChecks implements Observer {
     const master = node.master as Master;
     const own = acks.filter(({ prefix }) => prefix.startsWith(state.id));
     const acked = own.map(({ seq }) => seq).filter((seq) => state.open.has(seq));
-    for (const { seq } of own) this.#trackedOf(state).acked.add(seq);
+    for (const { seq } of own) this.#getTracked(state).acked.add(seq);
     if (acked.length > 0) this.#world.log(`${id}: ${state.id} gets acks for ${acked}`);
     this.#pulls += 1;
     const { version } = master.consumers.feed;
@@ -116,23 +116,23 @@ export class ConsumerChecks implements Observer {
   /** Checks a message that a master is about to deliver. */
   taken({ id, node }: Machine, { state, taken }: Pull, seq: number): void {
     const { log, committed, logId } = node;
-    const tracked = this.#trackedOf(state);
+    const tracked = this.#getTracked(state);
     const text = textAt(log, seq);
     taken.push(seq);
     this.#world.log(`${id}: ${state.id} delivers ${seq}`);
     // A new master redelivers messages before it learns that they are committed.
-    const known = Math.max(committed, this.#world.checker.durability.lengthOf(logId));
+    const known = Math.max(committed, this.#world.checker.durability.maxCommittedLength(logId));
     const isDue = seq <= known && this.#isMatch(state, text);
     tracked.isCovered = this.#isCovered(state, logId);
     if (!tracked.isCovered) return;
     must('matches-are-delivered', isDue, `${id}: seq ${seq} is uncommitted, or does not match`);
-    const key = this.#keyOf(state, text);
+    const key = this.#findKey(state, text);
     if (key === undefined) return;
     const from = Math.max(tracked.first, log.start);
-    const overtaken = messagesOf(log, from)
+    const overtaken = readMessages(log, from)
       .slice(0, Math.max(0, seq - from))
       .filter((other, index) => !tracked.acked.has(from + index) && this.#isMatch(state, other))
-      .filter((other) => this.#keyOf(state, other) === key);
+      .filter((other) => this.#findKey(state, other) === key);
     // Messages are counted as skipped some time before they are trimmed.
     const message = `${id}: ${state.id} delivers seq ${seq} before ${overtaken} of the same key`;
     must('keys-in-order', overtaken.length <= state.skipped, message);
@@ -143,7 +143,7 @@ export class ConsumerChecks implements Observer {
     const { state, master, version } = pull;
     const ballot = master.leadership as Prepare;
     if (!this.#isCovered(state, ballot.logId)) return;
-    const { confirmed, isRestarted } = this.#trackedOf(state);
+    const { confirmed, isRestarted } = this.#getTracked(state);
     for (const seq of pull.taken) {
       const ack = confirmed.get(seq);
       if (ack === undefined) continue;
@@ -168,8 +168,8 @@ export class ConsumerChecks implements Observer {
    */
   #mayBeLost({ pull, holders }: ConfirmedAck): boolean {
     const { misrouteRate, membershipRate } = this.#world.profile;
-    // A node that has responded under two names counts twice, and a new member list waits only
-    // for the entries, not for the table.
+    // Two faults can lose an ack without a crash. A misrouted node responds under two names, and so
+    // counts twice. A membership change waits for the entries, but not for the consumer table.
     if (this.#crashes === pull.crashes && misrouteRate + membershipRate === 0) return false;
     return this.#takeovers.some(
       ({ ballot, bootIds }) =>
@@ -194,7 +194,7 @@ export class ConsumerChecks implements Observer {
     const ballot = master.leadership as Prepare;
     this.#takeovers.push({ ballot, bootIds: [node.bootId, ...bootIds] });
     for (const state of master.consumerTable.consumers.values()) {
-      const tracked = this.#trackedOf(state);
+      const tracked = this.#getTracked(state);
       if (tracked.confirmed.size > 0) this.#world.reached('acks-taken-over');
       const { settings, open, skipped, next } = state;
       const isAtStart = open.size === 0 && skipped > 0 && next >= node.log.start;
@@ -209,7 +209,7 @@ export class ConsumerChecks implements Observer {
     if (!isResult(text)) return;
     if (at.isDuplicate) this.#world.reached('result-repeated');
     else {
-      const isFirst = log.start + messagesOf(log, log.start).indexOf(text) === at.seq;
+      const isFirst = log.start + readMessages(log, log.start).indexOf(text) === at.seq;
       must('exactly-once-results', isFirst, `${id}: '${text}' is in the log twice`);
     }
   }
@@ -219,14 +219,14 @@ export class ConsumerChecks implements Observer {
     const { log, logId, secondary } = node;
     for (const state of secondary.consumerTable.consumers.values()) {
       if (!this.#isCovered(state, logId)) continue;
-      const { first, acked, isRestarted } = this.#trackedOf(state);
-      const texts = this.#world.checker.logs.historyOf(log, log.length).map(({ text }) => text);
+      const { first, acked, isRestarted } = this.#getTracked(state);
+      const texts = this.#world.checker.logs.fullHistory(log, log.length).map(({ text }) => text);
       const blockedKeys = new Set<string | undefined>();
       const missed: number[] = [];
       for (let seq = first; seq <= texts.length; seq += 1) {
         const text = texts[seq - 1] as string;
         if (!this.#isMatch(state, text)) continue;
-        const key = this.#keyOf(state, text);
+        const key = this.#findKey(state, text);
         if (state.open.get(seq)?.status === DEAD) {
           blockedKeys.add(key);
           this.#world.reached('dead-letter');

@@ -31,7 +31,7 @@ interface Tracked {
 
 interface Seen {
   start: number;
-  cuts: number;
+  truncations: number;
   committed: number;
 }
 
@@ -41,7 +41,7 @@ export class DurabilityChecks implements Observer {
   /** By incarnation: how far its log has been checked. */
   #seen = new Map<Machine['node'], Seen>();
   /** By machine: the log for which it is complete, in memory or on disk; null if there is none. */
-  readonly #completeOf = new Map<Machine, string | null>();
+  readonly #completeLogId = new Map<Machine, string | null>();
 
   constructor(world: World) {
     this.#world = world;
@@ -63,13 +63,13 @@ export class DurabilityChecks implements Observer {
   }
 
   /** The highest commit index seen for this log. */
-  lengthOf(logId: string | null): number {
+  maxCommittedLength(logId: string | null): number {
     return this.#logs.get(logId ?? '')?.maxCommitted ?? 0;
   }
 
   /** The log for which this machine is complete; null if there is none. */
-  completeOf(machine: Machine): string | null {
-    return this.#completeOf.get(machine) ?? null;
+  completeLogId(machine: Machine): string | null {
+    return this.#completeLogId.get(machine) ?? null;
   }
 
   /** Voids the guarantee for all logs, for a reason other than lost data. */
@@ -91,9 +91,9 @@ export class DurabilityChecks implements Observer {
 
   /** Records whether the machine is complete, and re-evaluates the guarantee if that changed. */
   #updateComplete(machine: Machine): void {
-    const { completeOf } = machine;
-    if (this.#completeOf.get(machine) === completeOf) return;
-    this.#completeOf.set(machine, completeOf);
+    const { completeLogId } = machine;
+    if (this.#completeLogId.get(machine) === completeLogId) return;
+    this.#completeLogId.set(machine, completeLogId);
     this.update();
   }
 
@@ -128,12 +128,12 @@ export class DurabilityChecks implements Observer {
     );
     let seen = this.#seen.get(node);
     if (seen === undefined) {
-      seen = { start: 1, cuts: log.truncations, committed: 0 };
+      seen = { start: 1, truncations: log.truncations, committed: 0 };
       this.#seen.set(node, seen);
     }
-    if (seen.cuts !== log.truncations) {
-      seen.committed = Math.min(seen.committed, log.lowestTruncationSince(seen.cuts));
-      seen.cuts = log.truncations;
+    if (seen.truncations !== log.truncations) {
+      seen.committed = Math.min(seen.committed, log.lowestTruncationSince(seen.truncations));
+      seen.truncations = log.truncations;
     }
     const tracked = this.#logs.get(logId ?? '');
     if (tracked === undefined) return;
@@ -219,7 +219,7 @@ export class DurabilityChecks implements Observer {
       if (state !== 'holds' || committed.size === 0) continue;
       const isSame = other === logId;
       must('majority-writes-survive', isSame, `${id} replaced a log that has committed entries`);
-      this.#world.reached('promise-kept');
+      this.#world.reached('committed-entries-recovered');
       for (const { id: entry, ballot } of committed.values()) {
         if (compareBallots(ballot, masterBallot) > 0) continue;
         const message = `${entry} was committed, but ${id} took over without it`;

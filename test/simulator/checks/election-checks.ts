@@ -22,7 +22,7 @@ import type { Call, Observer } from './checker.ts';
 import type { DurabilityChecks } from './durability-checks.ts';
 import { must } from './invariant-ids.ts';
 import { hasLog } from './master-checks.ts';
-import { diskOf } from './member-lists.ts';
+import { diskId } from './member-lists.ts';
 import { majorityOf } from './oracle.ts';
 
 /** How late an elected master may run its quorum check, in ms. */
@@ -80,7 +80,7 @@ export class ElectionChecks implements Observer {
     this.#onList = onList;
   }
 
-  #termOf(master: Master): Term {
+  #getTerm(master: Master): Term {
     let term = this.#terms.get(master);
     if (term === undefined) {
       term = {
@@ -103,11 +103,11 @@ export class ElectionChecks implements Observer {
   /** Whether this master's member list names the disk of this incarnation. */
   isVoter(master: Master, bootId: string): boolean {
     const disk = this.#disks.get(bootId) ?? null;
-    return isVoter(this.#listOf(master), bootId.split('/')[0] as string, disk);
+    return isVoter(this.#getMemberList(master), bootId.split('/')[0] as string, disk);
   }
 
-  #listOf(master: Master): MemberList {
-    return this.#termOf(master).machine?.node.memberList as MemberList;
+  #getMemberList(master: Master): MemberList {
+    return this.#getTerm(master).machine?.node.memberList as MemberList;
   }
 
   afterEvent(machine: Machine): void {
@@ -116,7 +116,7 @@ export class ElectionChecks implements Observer {
       this.#known.set(machine, node.memberList);
       this.#onList(machine);
     }
-    const term = node.master && this.#termOf(node.master);
+    const term = node.master && this.#getTerm(node.master);
     if (term) term.machine = machine;
     if (term?.list && term.list !== node.memberList) this.#changed(machine, term, term.list);
     if (term?.list) term.committed = node.committed;
@@ -172,11 +172,12 @@ export class ElectionChecks implements Observer {
       `${id} wrote ${slots(after)}, but only ${responding.length} of those disks have responded`,
     );
     const more = after.members.length - before.members.length;
-    if (more !== 0) this.#world.reached(more > 0 ? 'members-more' : 'members-less');
+    if (more !== 0)
+      this.#world.reached(more > 0 ? 'member-added-to-list' : 'member-removed-from-list');
   }
 
   heartbeatSent({ machine, peer, master }: Call, request: HeartbeatRequest): void {
-    const term = this.#termOf(master);
+    const term = this.#getTerm(master);
     const { node } = machine;
     term.wasComplete = node.isComplete;
     term.machine = machine;
@@ -207,7 +208,7 @@ export class ElectionChecks implements Observer {
     );
     if (!peer.isUp || request.bootId !== peer.node.bootId) return;
     // Use the master's list: the peer may learn from this very request that it is a member.
-    const isMember = isVoter(this.#listOf(master), peer.id, diskOf(peer));
+    const isMember = isVoter(this.#getMemberList(master), peer.id, diskId(peer));
     const isInSync = isMember && peer.node.secondary.length >= node.length;
     must(
       'handover-target-in-sync',
@@ -219,7 +220,7 @@ export class ElectionChecks implements Observer {
   beforeResponse(call: Call, request: HeartbeatRequest, response: HeartbeatResponse): void {
     const { peer, master } = call;
     const { prepare, isCandidate, bootId: addressedTo } = request;
-    const term = this.#termOf(master);
+    const term = this.#getTerm(master);
     const { prepareReply, bootId } = response;
     const { disk = null, list } = response;
     if (response.nodeId !== peer.id) return;
@@ -233,7 +234,7 @@ export class ElectionChecks implements Observer {
     }
     if (isCandidate) {
       if (prepare === null && !hasLog(response)) term.empty.set(peer.id, bootId);
-      if (response.master !== undefined) this.#world.reached('there-is-a-master');
+      if (response.master !== undefined) this.#world.reached('candidate-finds-master');
       const isAddressed = response.master === undefined && bootId === addressedTo;
       const isPromise = prepare !== null && prepareReply?.writer === prepare.writer;
       if (isAddressed && isPromise) term.promises.set(peer.id, response);
@@ -250,7 +251,7 @@ export class ElectionChecks implements Observer {
 
   beforeAck({ master }: Call, { part }: Frame, { bootId, length }: Ack): void {
     const disk = this.#disks.get(bootId);
-    if (disk !== undefined && !part?.hasMore) this.#recordAck(this.#termOf(master), disk, length);
+    if (disk !== undefined && !part?.hasMore) this.#recordAck(this.#getTerm(master), disk, length);
   }
 
   #recordAck({ ackedLengths }: Term, disk: string, length: number): void {
@@ -262,8 +263,8 @@ export class ElectionChecks implements Observer {
    * after the read arrived.
    */
   readConfirmed(machine: Machine, master: Master, calls: number): void {
-    const list = this.#listOf(master);
-    const since = [...this.#termOf(master).peers].filter(([id, { disk, lastConfirmed }]) => {
+    const list = this.#getMemberList(master);
+    const since = [...this.#getTerm(master).peers].filter(([id, { disk, lastConfirmed }]) => {
       return lastConfirmed.number > calls && isVoter(list, id, disk);
     });
     const isMajority = 1 + since.length >= majorityOf(list.members.length);
@@ -299,17 +300,17 @@ export class ElectionChecks implements Observer {
 
   logged(machine: Machine, event: string, fields: Readonly<Record<string, unknown>>): void {
     if (event === 'elected') this.#elected(machine, machine.node.master as Master);
-    if (event === 'handover-over' && 'reason' in fields) this.#world.reached('handover-broke');
+    if (event === 'handover-over' && 'reason' in fields) this.#world.reached('handover-disrupted');
     if (event === 'handover-over' && 'to' in fields) this.#world.reached('handover-done');
     const isCandidate = machine.node.role !== 'secondary';
-    if (event === 'log-cut' && isCandidate) this.#world.reached('candidate-cut');
+    if (event === 'log-cut' && isCandidate) this.#world.reached('candidate-truncates');
   }
 
   tookOver({ node: { log, logId } }: Machine): void {
     if (this.#lengthBefore === log.length) this.#world.reached('masters-write-nothing');
     this.#lengthBefore = log.length;
-    const isShown = log.length <= this.#durability.lengthOf(logId);
-    if (!isShown && log.epochs.length > 1) this.#world.reached('older-epoch-uncommitted');
+    const isCommitted = log.length <= this.#durability.maxCommittedLength(logId);
+    if (!isCommitted && log.epochs.length > 1) this.#world.reached('older-epoch-uncommitted');
   }
 
   /**
@@ -318,7 +319,7 @@ export class ElectionChecks implements Observer {
    */
   #elected(machine: Machine, master: Master): void {
     const { node } = machine;
-    const term = this.#termOf(master);
+    const term = this.#getTerm(master);
     term.tookOverAt = machine.clock;
     term.machine = machine;
     const list = node.memberList as MemberList;
@@ -356,9 +357,9 @@ export class ElectionChecks implements Observer {
     this.afterEvent(machine);
     const { node, clock } = machine;
     if (node.role !== 'master') return;
-    const term = this.#termOf(node.master as Master);
+    const term = this.#getTerm(node.master as Master);
     const since = clock - TIMES.electionTimeoutMs - CHECK_SLACK_MS;
-    const { members } = this.#listOf(node.master as Master);
+    const { members } = this.#getMemberList(node.master as Master);
     const mustHave = majorityOf(members.length) - 1;
     const peers = members.flatMap(({ id }) => term.peers.get(id) ?? []);
     // Members that lost their disks count too: while they catch up, no other master could be

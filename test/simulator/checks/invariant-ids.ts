@@ -104,7 +104,7 @@ export function mustEqual(
 /**
  * The invariant id at the start of a failure message; null if the code under test threw instead.
  */
-export function idOf(problem: string): InvariantId | null {
+export function parseInvariantId(problem: string): InvariantId | null {
   const [, id = ''] = /^\[([a-z-]+)\] /.exec(problem) ?? [];
   return Object.hasOwn(INVARIANTS, id) ? (id as InvariantId) : null;
 }

@@ -14,10 +14,10 @@ import type { AppendClient } from '../clients/append-client.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Observer } from './checker.ts';
 import { must, mustEqual } from './invariant-ids.ts';
-import { isNewer, startOf } from './oracle.ts';
+import { findEpochStart, isNewer } from './oracle.ts';
 
 /** An entry as its master wrote it; `before` is the id of its predecessor. */
-interface Placed {
+interface WrittenEntry {
   readonly text: string;
   readonly key: string | null;
   readonly before: string;
@@ -28,8 +28,8 @@ interface Placed {
 interface Seen {
   logId: string | null;
   length: number;
-  shown: number;
-  cuts: number;
+  visible: number;
+  truncations: number;
   revision: number;
   /** Whether it has accepted a frame of its log. */
   hasLog: boolean;
@@ -43,17 +43,17 @@ const decoder = new TextDecoder();
 /** The id of an entry: `seq/epoch/writer`. */
 export function idAt(log: Log, seq: number): string {
   if (seq === 0) return 'beginning';
-  const start = startOf(log.epochs, seq);
+  const start = findEpochStart(log.epochs, seq);
   return `${seq}/${start?.epoch}/${start?.writer}`;
 }
 
-function seqOf(id: string): number {
+function parseSeq(id: string): number {
   return Number.parseInt(id, 10);
 }
 
 /** Whether the entry is in this log, or its seq has been trimmed and was therefore committed. */
 export function hasEntry(log: Log, id: string): boolean {
-  const seq = seqOf(id);
+  const seq = parseSeq(id);
   return seq < log.start || (seq <= log.length && idAt(log, seq) === id);
 }
 
@@ -62,7 +62,7 @@ export function textAt(log: Log, seq: number): string {
 }
 
 /** The messages of a log starting at `from`, which must not be trimmed. */
-export function messagesOf(log: Log, from = 1): string[] {
+export function readMessages(log: Log, from = 1): string[] {
   const length = Math.max(0, log.length + 1 - from);
   return Array.from({ length }, (_, i) => textAt(log, from + i));
 }
@@ -70,7 +70,7 @@ export function messagesOf(log: Log, from = 1): string[] {
 export class LogChecks implements Observer {
   /** The highest log start seen on any node. */
   maxStart = 1;
-  readonly #placed = new Map<string, Placed>();
+  readonly #written = new Map<string, WrittenEntry>();
   /** By idempotency key: the number of messages in the append. */
   readonly #counts = new Map<string, number>();
   readonly #seen = new Map<Node, Seen>();
@@ -101,21 +101,21 @@ export class LogChecks implements Observer {
       const key = client.keyAt(index);
       if (key !== null) this.#counts.set(key, client.isBulk ? 1 : count);
       const id = idAt(log, seq + index);
-      must('total-order', !this.#placed.has(id), `${id} was assigned twice`);
+      must('total-order', !this.#written.has(id), `${id} was assigned twice`);
       const time = log.timeAt(seq + index);
       const before = idAt(log, seq + index - 1);
-      const earlier = this.#placed.get(before)?.time ?? 0;
+      const earlier = this.#written.get(before)?.time ?? 0;
       must(
         'total-order',
         time > 0 && time >= earlier,
         `${id} has no timestamp, or an earlier one than its predecessor`,
       );
-      this.#placed.set(id, { text, key, before, time });
+      this.#written.set(id, { text, key, before, time });
     }
   }
 
   /** The log of the master with this writer name; undefined if it is no longer a master. */
-  #logOf(writer: string): Log | undefined {
+  #findMasterLog(writer: string): Log | undefined {
     const { node, master } = this.#writers.get(writer) ?? {};
     return node !== undefined && node.master === master ? node.log : undefined;
   }
@@ -125,18 +125,18 @@ export class LogChecks implements Observer {
    * the trimmed part.
    */
   everContained(log: Log, id: string): boolean {
-    const seq = seqOf(id);
+    const seq = parseSeq(id);
     if (seq >= log.start) return hasEntry(log, id);
     let at = idAt(log, log.start - 1);
-    while (seqOf(at) > seq) at = this.#placed.get(at)?.before as string;
+    while (parseSeq(at) > seq) at = this.#written.get(at)?.before as string;
     return at === id;
   }
 
   /** The entries 1..`length` of this log, including those that were trimmed. */
-  historyOf(log: Log, length: number): { readonly id: string; readonly text: string }[] {
+  fullHistory(log: Log, length: number): { readonly id: string; readonly text: string }[] {
     const history = [];
     for (let id = idAt(log, length); history.length < length; ) {
-      const { text, before } = this.#placed.get(id) as Placed;
+      const { text, before } = this.#written.get(id) as WrittenEntry;
       history.push({ id, text });
       id = before;
     }
@@ -154,7 +154,7 @@ export class LogChecks implements Observer {
       length,
       `${id}: the ack differs from the visible length`,
     );
-    const sent = this.#logOf(frame.writer);
+    const sent = this.#findMasterLog(frame.writer);
     // The logs are not compared until the whole epoch list has arrived, so the length does not
     // count yet.
     if (sent === undefined || frame.part?.hasMore) return;
@@ -162,11 +162,10 @@ export class LogChecks implements Observer {
     must('ack-matches-log', isWithin, `${id}: the ack is beyond the end of the master's log`);
     // The master may have trimmed further in the meantime.
     if (ack.length < sent.start - 1) return;
-    const [ackedId, mastersId] = [idAt(log, ack.length), idAt(sent, ack.length)];
     mustEqual(
       'ack-matches-log',
-      ackedId,
-      mastersId,
+      idAt(log, ack.length),
+      idAt(sent, ack.length),
       `${id}: the acked entry is not in the master's log`,
     );
     const start = sent.epochs.at(-1);
@@ -183,13 +182,14 @@ export class LogChecks implements Observer {
     const { node, id } = machine;
     const { log, logId, secondary } = node;
     let seen = this.#seen.get(node);
-    if (seen !== undefined && seen.cuts !== log.truncations) this.#checkTruncation(machine, seen);
-    if (seen === undefined || seen.cuts !== log.truncations) {
-      const { truncations: cuts } = log;
+    if (seen !== undefined && seen.truncations !== log.truncations)
+      this.#checkTruncation(machine, seen);
+    if (seen === undefined || seen.truncations !== log.truncations) {
+      const { truncations } = log;
       const hasLog = seen?.hasLog ?? false;
       const before = seen?.logId ?? logId;
-      const nothing = { length: 0, shown: 0, revision: -1, texts: new Map(), ids: [] };
-      seen = { logId: before, cuts, hasLog, ...nothing };
+      const nothing = { length: 0, visible: 0, revision: -1, texts: new Map(), ids: [] };
+      seen = { logId: before, truncations, hasLog, ...nothing };
       this.#seen.set(node, seen);
     }
     this.maxStart = Math.max(this.maxStart, log.start);
@@ -200,19 +200,19 @@ export class LogChecks implements Observer {
     if (seen.revision !== log.revision) this.#checkEpochs(machine);
     seen.revision = log.revision;
     seen.length = log.length;
-    const { length: shown, bufferedCount: held } = secondary;
+    const { length: visible, bufferedCount: held } = secondary;
     must(
       'visible-length-monotonic',
-      shown <= log.length,
+      visible <= log.length,
       `${id}: the visible length exceeds the log`,
     );
-    const isMonotonic = shown >= seen.shown;
+    const isMonotonic = visible >= seen.visible;
     must(
       'visible-length-monotonic',
       isMonotonic,
       `${id}: the visible length shrank without a truncation`,
     );
-    seen.shown = shown;
+    seen.visible = visible;
     // A recovering master may adopt a different log and set its own aside.
     const isSameLog = seen.logId === logId || !seen.hasLog || node.master !== null;
     must('no-second-log', isSameLog, `${id}: switched to a different log although it had one`);
@@ -224,12 +224,12 @@ export class LogChecks implements Observer {
   /** A node truncates only entries that its master does not have. */
   #checkTruncation({ id, node }: Machine, seen: Seen): void {
     const { log, logId, secondary } = node;
-    const written = this.#logOf(secondary.writer);
+    const masterLog = this.#findMasterLog(secondary.writer);
     // A restarted log receives everything from the master again.
-    if (written === undefined || written === log || seen.logId !== logId) return;
+    if (masterLog === undefined || masterLog === log || seen.logId !== logId) return;
     if (this.#restartedAt.get(node) === log.truncations) return;
     for (const entry of seen.ids) {
-      const isKept = hasEntry(log, entry) || !this.everContained(written, entry);
+      const isKept = hasEntry(log, entry) || !this.everContained(masterLog, entry);
       must('truncate-only-conflicts', isKept, `${id} truncated ${entry}, which the master has`);
     }
   }
@@ -237,29 +237,29 @@ export class LogChecks implements Observer {
   #checkEntry({ id, node: { log, keys } }: Machine, seq: number, { texts, ids }: Seen): void {
     const text = textAt(log, seq);
     const entry = idAt(log, seq);
-    const placed = this.#placed.get(entry);
-    must('total-order', placed !== undefined, `${id}: no master wrote ${entry}`);
-    mustEqual('total-order', text, placed.text, `${id}: ${entry} has the wrong text`);
+    const written = this.#written.get(entry);
+    must('total-order', written !== undefined, `${id}: no master wrote ${entry}`);
+    mustEqual('total-order', text, written.text, `${id}: ${entry} has the wrong text`);
     mustEqual(
       'total-order',
       log.timeAt(seq),
-      placed.time,
+      written.time,
       `${id}: ${entry} has the wrong timestamp`,
     );
     const before = idAt(log, seq - 1);
-    mustEqual('total-order', before, placed.before, `${id}: ${entry} has the wrong predecessor`);
+    mustEqual('total-order', before, written.before, `${id}: ${entry} has the wrong predecessor`);
     // A key is trimmed with its entry, after which the message may be appended again.
-    const isTwice = (texts.get(text) ?? 0) >= this.maxStart;
-    must('no-duplicates', !isTwice, `${id}: ${text} is in the log twice`);
+    const isDuplicate = (texts.get(text) ?? 0) >= this.maxStart;
+    must('no-duplicates', !isDuplicate, `${id}: ${text} is in the log twice`);
     texts.set(text, seq);
     ids.push(entry);
     const key = keys.within(seq, seq)[0]?.[1] ?? null;
-    mustEqual('keys-replicated', key, placed.key, `${id}: ${entry} has the wrong key`);
+    mustEqual('keys-replicated', key, written.key, `${id}: ${entry} has the wrong key`);
     if (key === null) return;
     const run = keys.find(key);
     const isEarlier = run !== undefined && run.seq < this.maxStart;
-    const isIn = isEarlier || (run !== undefined && run.seq <= seq && seq < run.seq + run.count);
-    must('keys-replicated', isIn, `${id}: looking up key ${key} does not find its entries`);
+    const isFound = isEarlier || (run !== undefined && run.seq <= seq && seq < run.seq + run.count);
+    must('keys-replicated', isFound, `${id}: looking up key ${key} does not find its entries`);
   }
 
   #checkEnd({ id, node: { log, keys } }: Machine): void {
@@ -282,7 +282,7 @@ export class LogChecks implements Observer {
       const message = `${id}: epoch ${start.epoch} does not start where its master took over`;
       mustEqual('epochs-in-order', start.firstSeq, length + 1, message);
     }
-    const isIn = (log.epochs.at(-1)?.firstSeq ?? 1) <= log.length + 1;
-    must('epochs-in-order', isIn, `${id}: an epoch starts beyond the end of the log`);
+    const isWithin = (log.epochs.at(-1)?.firstSeq ?? 1) <= log.length + 1;
+    must('epochs-in-order', isWithin, `${id}: an epoch starts beyond the end of the log`);
   }
 }

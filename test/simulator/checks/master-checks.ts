@@ -80,7 +80,7 @@ export class MasterChecks implements Observer {
     this.#world = world;
   }
 
-  #recordOf(master: Master): MasterRecord {
+  #getRecord(master: Master): MasterRecord {
     let record = this.#records.get(master);
     if (record === undefined) {
       record = {
@@ -98,50 +98,50 @@ export class MasterChecks implements Observer {
     return record;
   }
 
-  #peerRecordOf({ master, index }: Pick<Call, 'master' | 'index'>): PeerRecord {
-    const { peers } = this.#recordOf(master);
+  #getPeerRecord({ master, index }: Pick<Call, 'master' | 'index'>): PeerRecord {
+    const { peers } = this.#getRecord(master);
     // Read replicas may have joined since.
     while (peers.length <= index) peers.push(emptyPeerRecord());
     return peers[index] as PeerRecord;
   }
 
-  incarnationsOf(master: Master, index: number): number {
-    return this.#peerRecordOf({ master, index }).incarnations;
+  countIncarnations(master: Master, index: number): number {
+    return this.#getPeerRecord({ master, index }).incarnations;
   }
 
   // --- responses to a master ---------------------------------------------------------------------
 
   misrouted({ node }: Machine): void {
-    if (node.master !== null) this.#recordOf(node.master).wasMisrouted = true;
+    if (node.master !== null) this.#getRecord(node.master).wasMisrouted = true;
   }
 
   sawNewerBallot(master: Master): void {
-    this.#recordOf(master).hasSeenNewer = true;
+    this.#getRecord(master).hasSeenNewer = true;
   }
 
   logged(machine: Machine, event: string): void {
     const { node } = machine;
     if (event === 'became-complete') this.#becameComplete(machine);
     const isRestart = event === 'secondary-restarted' && node.master !== null;
-    if (isRestart) this.#recordOf(node.master).restarts += 1;
+    if (isRestart) this.#getRecord(node.master).restarts += 1;
   }
 
   tookOver({ node }: Machine, master: Master): void {
-    this.#recordOf(master).committed = node.committed;
+    this.#getRecord(master).committed = node.committed;
   }
 
   /** Records the peer at this index; read replicas get the next indices when they join. */
   heartbeatSent(call: Call): void {
-    this.#peerRecordOf(call).peer = call.peer;
+    this.#getPeerRecord(call).peer = call.peer;
   }
 
   missed({ master, index }: Call): void {
-    this.#peerRecordOf({ master, index }).misses += 1;
+    this.#getPeerRecord({ master, index }).misses += 1;
   }
 
   beforeResponse(call: Call, { prepare }: HeartbeatRequest, response: HeartbeatResponse): void {
     const { machine, master, peer } = call;
-    const reported = this.#peerRecordOf(call);
+    const reported = this.#getPeerRecord(call);
     const { leadership } = master;
     const isCounted = leadership !== null && isLogMatched(prepare, response);
     recordReport(reported, response.bootId, isCounted ? response.length : 0, call.incarnations);
@@ -149,21 +149,21 @@ export class MasterChecks implements Observer {
     const isOurs = !hasLog(response) || response.logId === (leadership ?? prepare)?.logId;
     if (isOurs || leadership === null) reported.respondedAt = this.#world.now;
     reported.misses = isOurs && response.nodeId === peer.id ? 0 : Number.POSITIVE_INFINITY;
-    reported.wasHealthy = healthOf(machine, master, peer)?.status === 'Healthy';
+    reported.wasHealthy = findPeerHealth(machine, master, peer)?.status === 'Healthy';
     reported.wasRecovering = leadership === null;
   }
 
   afterResponse(call: Call, { prepare }: HeartbeatRequest, response: HeartbeatResponse): void {
     const { machine, master, peer } = call;
     const { leadership } = master;
-    const record = this.#recordOf(master);
-    const reported = this.#peerRecordOf(call);
+    const record = this.#getRecord(master);
+    const reported = this.#getPeerRecord(call);
     if (reported.wasRecovering || response.logId !== leadership?.logId) return;
     const { epoch, prepareReply } = response;
     if (isNewer({ epoch, writer: prepareReply?.writer ?? '' }, leadership))
       record.hasSeenNewer = true;
     if (master.fencedBy !== null || record.wasMisrouted) return;
-    const known = healthOf(machine, master, peer);
+    const known = findPeerHealth(machine, master, peer);
     if (known === undefined) return;
     const isRetried = known.lag === 0 || (known.nextAttemptInMs ?? 0) === 0;
     const isBack = !reported.wasHealthy && known.status === 'Healthy';
@@ -183,24 +183,24 @@ export class MasterChecks implements Observer {
     ack: Ack,
     isOpen: boolean,
   ): void {
-    const record = this.#recordOf(master);
+    const record = this.#getRecord(master);
     record.restartsBefore = record.restarts;
     // The logs are not compared until the whole epoch list has arrived, so the length does not
     // count yet.
     const length = part?.hasMore ? 0 : ack.length;
     if (!isOpen) return;
-    const reported = this.#peerRecordOf({ master, index });
+    const reported = this.#getPeerRecord({ master, index });
     recordReport(reported, ack.bootId, length, incarnations);
     reported.highestLength = Math.max(reported.highestLength, length);
   }
 
   afterAck({ machine, master, peer }: Call, frame: Frame, ack: Ack, isOpen: boolean): void {
     const { part, from, messages } = frame;
-    const { restarts, restartsBefore } = this.#recordOf(master);
+    const { restarts, restartsBefore } = this.#getRecord(master);
     const hasLanded = !part?.hasMore && ack.length >= from + messages.ends.length - 1;
     // A new incarnation gets an immediate attempt instead of a backoff.
     if (!hasLanded || restarts !== restartsBefore || !isOpen) return;
-    const { failures = 0 } = healthOf(machine, master, peer) ?? {};
+    const { failures = 0 } = findPeerHealth(machine, master, peer) ?? {};
     must(
       'replication-resumes',
       failures === 0,
@@ -230,7 +230,7 @@ export class MasterChecks implements Observer {
    */
   #becameComplete({ id, node: { epoch, secondary } }: Machine): void {
     for (const [bootId, length] of this.#ackedLengths.get(`${epoch}/${secondary.writer}`) ?? []) {
-      const isKept = nodeOf(bootId) !== id || secondary.length >= length;
+      const isKept = parseNodeId(bootId) !== id || secondary.length >= length;
       const message = `${id} is complete with ${secondary.length} entries, but ${bootId} acknowledged ${length}`;
       must('completeness-flag', isKept, message);
     }
@@ -247,7 +247,7 @@ export class MasterChecks implements Observer {
    * The incarnations that have acknowledged the entry at `seq` and everything that this master took
    * over. As in Raft, copies of entries from older epochs do not count on their own.
    */
-  holdersOf({ node }: Machine, seq: number): readonly string[] {
+  findHolders({ node }: Machine, seq: number): readonly string[] {
     const master = node.master as Master;
     const { epoch, writer } = master.leadership as Ballot;
     const upTo = Math.max(seq, (node.log.epochs.at(-1)?.firstSeq ?? 1) - 1);
@@ -263,13 +263,13 @@ export class MasterChecks implements Observer {
    * may count in addition.
    */
   #countNodes({ node }: Machine, holders: readonly string[]): number {
-    const { wasMisrouted } = this.#recordOf(node.master as Master);
-    return wasMisrouted ? holders.length : new Set(holders.map(nodeOf)).size;
+    const { wasMisrouted } = this.#getRecord(node.master as Master);
+    return wasMisrouted ? holders.length : new Set(holders.map(parseNodeId)).size;
   }
 
   clientAcked(machine: Machine, { texts }: AppendClient, { seq: first, w }: Accepted): void {
     const seq = first + texts.length - 1;
-    const holders = this.holdersOf(machine, seq);
+    const holders = this.findHolders(machine, seq);
     const message = `${machine.id}: seq ${seq} is on ${holders}, but was acknowledged with w=${w}`;
     // The master itself must always be one of the holders.
     const isHere = holders.includes(machine.node.bootId);
@@ -277,11 +277,11 @@ export class MasterChecks implements Observer {
   }
 
   waits(master: Master, waiter: Waiter): void {
-    this.#recordOf(master).waiters.add(waiter);
+    this.#getRecord(master).waiters.add(waiter);
   }
 
   ended(master: Master, waiter: Waiter): void {
-    this.#recordOf(master).waiters.delete(waiter);
+    this.#getRecord(master).waiters.delete(waiter);
   }
 
   // --- after each event --------------------------------------------------------------------------
@@ -290,7 +290,7 @@ export class MasterChecks implements Observer {
     const { id, node, clock } = machine;
     const { master } = node;
     if (master === null) return;
-    const record = this.#recordOf(master);
+    const record = this.#getRecord(master);
     const isFenced = master.fencedBy !== null;
     must(
       'fencing-is-permanent',
@@ -308,7 +308,7 @@ export class MasterChecks implements Observer {
     if (master.leadership === null) return;
     if (node.committed > record.committed) {
       record.committed = node.committed;
-      const count = this.#countNodes(machine, this.holdersOf(machine, node.committed));
+      const count = this.#countNodes(machine, this.findHolders(machine, node.committed));
       const message = `${id} committed seq ${node.committed}, but only ${count} nodes have acknowledged it in this epoch`;
       must('committed-is-final', count >= majorityOf(master.nodes), message);
     }
@@ -399,7 +399,7 @@ function emptyPeerRecord(): PeerRecord {
   };
 }
 
-function healthOf(
+function findPeerHealth(
   { clock }: Machine,
   master: Master,
   { id }: Machine,
@@ -409,7 +409,7 @@ function healthOf(
   );
 }
 
-function nodeOf(bootId: string): string {
+function parseNodeId(bootId: string): string {
   return bootId.split('/')[0] as string;
 }
 

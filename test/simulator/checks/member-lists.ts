@@ -15,7 +15,7 @@ import type { World } from '../world/world.ts';
 import { majorityOf } from './oracle.ts';
 
 /** The disk id that this machine would report after a restart. */
-export function diskOf({ id, disk }: Machine): string {
+export function diskId({ id, disk }: Machine): string {
   return disk.isComplete ? firstDisk(id) : disk.identity;
 }
 
@@ -46,7 +46,7 @@ export class MemberLists {
 
   /** Records this machine's list. Returns whether the lists in force have changed. */
   observe(machine: Machine): boolean {
-    const list = listOf(machine);
+    const list = currentList(machine);
     const before = this.#inForce;
     if (
       list !== null &&
@@ -77,7 +77,7 @@ export class MemberLists {
   /** The machines that still have the disk that the list names. */
   #withListedDisk({ members }: MemberList): readonly Machine[] {
     return members.flatMap(({ id, disk }) => {
-      return this.#world.machines.find((other) => other.id === id && diskOf(other) === disk) ?? [];
+      return this.#world.machines.find((other) => other.id === id && diskId(other) === disk) ?? [];
     });
   }
 
@@ -93,10 +93,10 @@ export class MemberLists {
 }
 
 function hasListOrNewer(machine: Machine, list: MemberList): boolean {
-  const current = listOf(machine);
+  const current = currentList(machine);
   return current !== null && compareLists(current, list) >= 0;
 }
 
-function listOf({ isUp, node, disk }: Machine): MemberList | null {
+function currentList({ isUp, node, disk }: Machine): MemberList | null {
   return isUp ? node.memberList : disk.list;
 }

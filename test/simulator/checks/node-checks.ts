@@ -47,10 +47,10 @@ export class NodeChecks implements Observer {
     const since = isKept ? generation : -incarnation;
     const ballot = { ...machine.ballot, since };
     const before = this.#ballots.get(machine);
-    const isFall = before?.since === since && isNewer(before, ballot);
+    const hasDecreased = before?.since === since && isNewer(before, ballot);
     must(
       'ballot-monotonic',
-      !isFall,
+      !hasDecreased,
       `${id} went back from epoch ${before?.epoch} to ${node.epoch}`,
     );
     this.#ballots.set(machine, ballot);
@@ -81,8 +81,8 @@ export class NodeChecks implements Observer {
     must('completeness-flag', isKept, `${id}: complete in memory, but not on disk`);
   }
 
-  crashedWithDisk({ id }: Machine, shown: number, left: number): void {
-    const isKept = this.#world.profile.disk !== 'always' || left >= shown;
+  crashedWithDisk({ id }: Machine, visible: number, left: number): void {
+    const isKept = this.#world.profile.disk !== 'always' || left >= visible;
     must('visible-entries-durable', isKept, `${id}: visible entries were lost in a crash`);
   }
 
@@ -90,12 +90,11 @@ export class NodeChecks implements Observer {
     must('completeness-flag', node.isComplete, `${id}: incomplete after taking over`);
   }
 
-  // --- requests for other incarnations
-  // -------------------------------------------------------------
+  // --- requests for other incarnations -----------------------------------------------------------
 
   beforeDelivery(to: Machine): void {
     this.#list = to.node.memberList;
-    this.#before = stateOf(to);
+    this.#before = captureState(to);
   }
 
   frameResponded({ id, node }: Machine, { bootId }: Frame, { kind }: FrameResponse): void {
@@ -125,11 +124,11 @@ export class NodeChecks implements Observer {
 
   #mustBeUnchanged(to: Machine): void {
     const message = `${to.id}: a poll or a request for another incarnation changed the state`;
-    mustEqual('stale-incarnation-ignored', stateOf(to), this.#before, message);
+    mustEqual('stale-incarnation-ignored', captureState(to), this.#before, message);
   }
 }
 
-function stateOf({ node }: Machine): readonly unknown[] {
+function captureState({ node }: Machine): readonly unknown[] {
   const { epoch, logId, isComplete, committed, length } = node;
   return [epoch, logId, isComplete, committed, length, node.secondary.writer, node.role];
 }

@@ -21,7 +21,7 @@ export function nodesRequiredBy(w: WriteConcern, nodes: number): number {
 }
 
 /** The epoch start that covers the entry at `seq`. */
-export function startOf(starts: readonly EpochStart[], seq: number): EpochStart | undefined {
+export function findEpochStart(starts: readonly EpochStart[], seq: number): EpochStart | undefined {
   let covering: EpochStart | undefined;
   for (const start of starts) if (start.firstSeq <= seq) covering = start;
   return covering;

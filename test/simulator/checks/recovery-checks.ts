@@ -45,7 +45,7 @@ export interface Attempt {
 }
 
 /** The ballot of the node's newest epoch start marker. */
-export function newestMarkOf({ prepareReply }: HeartbeatResponse): Ballot {
+export function lastEpochBallot({ prepareReply }: HeartbeatResponse): Ballot {
   return { epoch: prepareReply?.lastEpoch ?? 0, writer: prepareReply?.lastWriter ?? '' };
 }
 
@@ -57,7 +57,7 @@ export class RecoveryChecks implements Observer {
     this.#world = world;
   }
 
-  attemptOf(master: Master): Attempt {
+  getAttempt(master: Master): Attempt {
     let attempt = this.#attempts.get(master);
     if (attempt === undefined) {
       const local = { logId: null, newest: NO_BALLOT, length: 0, isComplete: false };
@@ -70,7 +70,7 @@ export class RecoveryChecks implements Observer {
 
   heartbeatSent({ machine, master, index, peer }: Call, { prepare }: HeartbeatRequest): void {
     if (master.leadership !== null) return;
-    const attempt = this.attemptOf(master);
+    const attempt = this.getAttempt(master);
     attempt.peers[index] = peer;
     attempt.isPolling = prepare === null;
     if (prepare === null) {
@@ -108,15 +108,15 @@ export class RecoveryChecks implements Observer {
     response: HeartbeatResponse,
   ): void {
     if (master.leadership !== null) return;
-    this.attemptOf(master).polled[index] = response.master === undefined ? response : undefined;
+    this.getAttempt(master).polled[index] = response.master === undefined ? response : undefined;
   }
 
   missed({ master, index }: Call, reason: string): void {
-    this.attemptOf(master).wasDown[index] = reason === REFUSED.reason;
+    this.getAttempt(master).wasDown[index] = reason === REFUSED.reason;
   }
 
   fetched({ id }: Machine, master: Master, frame: Frame): void {
-    const attempt = this.attemptOf(master);
+    const attempt = this.getAttempt(master);
     const isOutbid = isNewer(frame, attempt.prepared as Prepare);
     must(
       'fetched-log-verified',
@@ -128,7 +128,7 @@ export class RecoveryChecks implements Observer {
 
   tookOver(machine: Machine, master: Master, responders: readonly string[], from: unknown): void {
     const { id } = machine;
-    const attempt = this.attemptOf(master);
+    const attempt = this.getAttempt(master);
     const isCompared = from === null || from === id || attempt.isCompared;
     must('fetched-log-verified', isCompared, `${id} adopted a log without comparing it`);
     const responses = attempt.peers.flatMap((peer, index) => {
@@ -137,7 +137,7 @@ export class RecoveryChecks implements Observer {
     });
     const { logId } = machine.node;
     const ofAdopted = responses.filter(({ response }) => response.logId === logId);
-    const newest = ofAdopted.map(({ response }) => newestMarkOf(response));
+    const newest = ofAdopted.map(({ response }) => lastEpochBallot(response));
     const best = newest.reduce((a, b) => (isNewer(b, a) ? b : a), NO_BALLOT);
     for (const { peer, response } of responses)
       this.#checkBest(machine, attempt.local, best, peer, response);
@@ -153,7 +153,7 @@ export class RecoveryChecks implements Observer {
   ): void {
     const { secondary, bootId } = peer.node;
     const { length } = response;
-    const newest = newestMarkOf(response);
+    const newest = lastEpochBallot(response);
     const isCurrent = response.bootId === bootId && secondary.writer === node.secondary.writer;
     if (!isCurrent || !hasLog(response) || length === 0 || peer.node.logId !== node.logId) return;
     if (local.logId === node.logId) {

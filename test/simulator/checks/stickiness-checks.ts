@@ -37,7 +37,7 @@ export class StickinessChecks implements Observer {
   }
 
   /** The master that contacted this machine within the election timeout; null if there is none. */
-  liveMasterOf(machine: Machine): Contact | null {
+  findLiveMaster(machine: Machine): Contact | null {
     const contact = this.#contacts.get(machine);
     const isLate = contact === undefined || machine.clock >= contact.at + TIMES.electionTimeoutMs;
     // A member that cannot connect to its master drops it as soon as the stream ends.
@@ -51,14 +51,14 @@ export class StickinessChecks implements Observer {
 
   /** Expired contact is dropped for good, so that a late frame cannot renew it. */
   afterEvent(machine: Machine): void {
-    if (this.liveMasterOf(machine) === null) this.#contacts.delete(machine);
+    if (this.findLiveMaster(machine) === null) this.#contacts.delete(machine);
   }
 
   beforeDelivery(to: Machine): void {
     this.#before = {
       ballot: to.ballot,
       isMaster: to.node.role === 'master',
-      contact: this.liveMasterOf(to),
+      contact: this.findLiveMaster(to),
     };
   }
 
@@ -95,7 +95,7 @@ export class StickinessChecks implements Observer {
    */
   heartbeatSent({ machine }: Call, { isCandidate, prepare, handover }: HeartbeatRequest): void {
     if (!isCandidate || prepare === null || machine.pendingAcceptLoss > 0) return;
-    const contact = this.liveMasterOf(machine);
+    const contact = this.findLiveMaster(machine);
     const mayCampaign = contact === null || isSameBallot(handover, contact);
     must(
       'sticky-master',
@@ -122,22 +122,22 @@ export class StickinessChecks implements Observer {
       this.#world.reached('no-majority');
       if (machine.hungUntil > this.#world.now) this.#world.reached('master-disk-hangs');
       const isFollowed = this.#world.running.some((other) => {
-        return other !== machine && this.liveMasterOf(other)?.id === machine.id;
+        return other !== machine && this.findLiveMaster(other)?.id === machine.id;
       });
-      if (isFollowed) this.#world.reached('no-quorum-but-heard');
+      if (isFollowed) this.#world.reached('step-down-while-followed');
     }
     if (
       event === 'stepped-down' &&
       `${reason}`.startsWith('too few members can reach this master')
     ) {
-      this.#world.reached('left-by-an-unreachable-master');
+      this.#world.reached('unreachable-master-steps-down');
     }
     const isOver = event === 'elected' || event === 'not-elected' || event === 'stepped-down';
     if (isOver) this.#contacts.delete(machine);
   }
 
   probed(machine: Machine, to: Machine, outcome: object): void {
-    const contact = this.liveMasterOf(machine);
+    const contact = this.findLiveMaster(machine);
     if (contact === null || contact.id !== to.id) return;
     const isGone = 'bootId' in outcome ? outcome.bootId !== contact.bootId : outcome === REFUSED;
     if (isGone) this.#contacts.delete(machine);

@@ -20,7 +20,7 @@ import { must, mustEqual } from './invariant-ids.ts';
 import { hasEntry, idAt } from './log-checks.ts';
 import { hasLog, type MasterChecks } from './master-checks.ts';
 import { isNewer, majorityOf, mayTakeOver, type PollSummary } from './oracle.ts';
-import { type Attempt, newestMarkOf, type RecoveryChecks } from './recovery-checks.ts';
+import { type Attempt, lastEpochBallot, type RecoveryChecks } from './recovery-checks.ts';
 
 /** A machine in one data generation. */
 interface Holder {
@@ -36,7 +36,7 @@ export interface Acknowledged {
   /** The nodes that stored it when it was acknowledged. */
   readonly holders: readonly Holder[];
   /** Whether a recovery has legitimately dropped it. */
-  isGivenUp: boolean;
+  isDropped: boolean;
 }
 
 interface Recovered extends Prepare {
@@ -65,15 +65,14 @@ export class TakeoverChecks implements Observer {
 
   /** A master sends a prepare only if the responses to its poll satisfy a takeover rule. */
   heartbeatSent({ machine, master }: Call, { prepare }: HeartbeatRequest): void {
-    const attempt = this.#recoveries.attemptOf(master);
+    const attempt = this.#recoveries.getAttempt(master);
     if (master.leadership !== null || !prepare || prepare === attempt.prepared) return;
     const { id, node } = machine;
     const poll = this.#summarize(machine, attempt);
     const isEnough = !this.#world.profile.quorumAppend || mayTakeOver(poll);
     const message = `${id} sent a prepare without enough responses: ${JSON.stringify(poll)}`;
     must('takeover-safety', isEnough, message);
-    // It may have started the log in an earlier attempt, and now find it on a node that learned of
-    // it.
+    // A log that this master created in an earlier attempt is not new, even if a peer now has it.
     const found = attempt.polled.filter(hasLog).map(({ logId }) => logId);
     const isOld = attempt.prepared?.logId === prepare.logId || found.includes(prepare.logId);
     const isBegun = prepare.logId === `log-of-${node.bootId}` && !isOld;
@@ -91,12 +90,12 @@ export class TakeoverChecks implements Observer {
     }
     const { reason } = fields;
     if (event !== 'recovery-unfinished' || !/not respond/.test(`${reason}`)) return;
-    const attempt = this.#recoveries.attemptOf(machine.node.master as Master);
+    const attempt = this.#recoveries.getAttempt(machine.node.master as Master);
     if (!attempt.isPolling) return;
     const poll = this.#summarize(machine, attempt);
     const message = `${machine.id} waits although it could take over: ${JSON.stringify(poll)}`;
     must('takeover-liveness', !mayTakeOver(poll), message);
-    this.#world.reached('waits-for-memory');
+    this.#world.reached('recovery-waits-for-node');
   }
 
   /** Summarizes the responses to a master's poll. */
@@ -105,7 +104,7 @@ export class TakeoverChecks implements Observer {
     const responses = peers.flatMap((_, index) => polled[index] ?? []);
     const logs: { logId: string | null; newest: Ballot }[] = responses
       .filter(hasLog)
-      .map((other) => ({ logId: other.logId, newest: newestMarkOf(other) }));
+      .map((other) => ({ logId: other.logId, newest: lastEpochBallot(other) }));
     if (local.logId !== null) logs.push(local);
     const nodes = peers.length + 1;
     const completeFor = (logId: string | null) => {
@@ -135,7 +134,7 @@ export class TakeoverChecks implements Observer {
     this.#checkResponses(machine, master, responders);
     const { log } = machine.node;
     const generations = new Map([[machine, machine.generation]]);
-    const { polled } = this.#recoveries.attemptOf(master);
+    const { polled } = this.#recoveries.getAttempt(master);
     for (const [index, peer] of this.#world.cluster.peersOf(machine).entries()) {
       // Use the generation at the time of the response; the peer may have lost its data since.
       const generation = peer.generationOf.get(polled[index]?.bootId ?? '');
@@ -151,7 +150,7 @@ export class TakeoverChecks implements Observer {
   /** Only nodes that promised the master's ballot count, and they must satisfy a takeover rule. */
   #checkResponses(machine: Machine, master: Master, responders: readonly string[]): void {
     const { id, node } = machine;
-    const { polled, local, wasDown } = this.#recoveries.attemptOf(master);
+    const { polled, local, wasDown } = this.#recoveries.getAttempt(master);
     const peers = this.#world.cluster.peersOf(machine);
     const leadership = master.leadership as Prepare;
     let complete = local.isComplete && local.logId === node.logId ? 1 : 0;
@@ -192,7 +191,7 @@ export class TakeoverChecks implements Observer {
   clientAcked(machine: Machine, { texts }: AppendClient, { seq }: Accepted): void {
     const { log, logId, master } = machine.node;
     const ballot = master?.leadership as Prepare;
-    const holders = this.#masters.holdersOf(machine, seq + texts.length - 1).map((bootId) => {
+    const holders = this.#masters.findHolders(machine, seq + texts.length - 1).map((bootId) => {
       const holder = this.#world.machines.find(({ generationOf }) =>
         generationOf.has(bootId),
       ) as Machine;
@@ -200,7 +199,7 @@ export class TakeoverChecks implements Observer {
     });
     const ids = texts.map((_, i) => idAt(log, seq + i));
     const name = texts[0] as string;
-    const ack = { name, ids, ballot, logId, holders, isGivenUp: false };
+    const ack = { name, ids, ballot, logId, holders, isDropped: false };
     this.acknowledged.push(ack);
     const ownIndex = this.#recovered.findLastIndex(({ writer }) => writer === ballot.writer);
     for (const [index, other] of this.#recovered.entries()) {
@@ -208,7 +207,7 @@ export class TakeoverChecks implements Observer {
       // Without QUORUM_APPEND a master may miss an earlier one and take over with an older ballot,
       // so its log may lose.
       if (this.#world.profile.quorumAppend || index > ownIndex) this.#mustHave(other, ack);
-      else if (other.logId === logId) ack.isGivenUp = true;
+      else if (other.logId === logId) ack.isDropped = true;
     }
   }
 
@@ -219,7 +218,7 @@ export class TakeoverChecks implements Observer {
     const { machine, log, logId, epoch, generations } = recovered;
     // If all nodes with the log were down, a new log was started. The operator decides what to do
     // with the old one.
-    if (ack.logId !== logId || ack.isGivenUp) return;
+    if (ack.logId !== logId || ack.isDropped) return;
     if (ack.ids.every((id) => hasEntry(log, id))) return;
     const keeper = ack.holders.find(
       (other) =>
@@ -236,8 +235,8 @@ export class TakeoverChecks implements Observer {
     const wasTrimmed = ack.ids.some((id) => Number.parseInt(id, 10) < maxStart);
     const isExcused = keeper === undefined || wasTrimmed || this.#mayHaveLostWrites(keeper.machine);
     must('no-data-loss', isExcused, message);
-    ack.isGivenUp = true;
-    this.#world.reached('lost-within-the-promise');
+    ack.isDropped = true;
+    this.#world.reached('permitted-loss');
   }
 
   #hasSetAside(machine: Machine, logId: string | null): boolean {
@@ -255,7 +254,7 @@ export class TakeoverChecks implements Observer {
    */
   converged({ node: { log, logId } }: Machine): void {
     const { members } = this.#world.cluster;
-    for (const { ids, isGivenUp, name, logId: ackLogId, holders } of this.acknowledged) {
+    for (const { ids, isDropped, name, logId: ackLogId, holders } of this.acknowledged) {
       const isExcused = holders.every(
         ({ machine, generation }) =>
           this.#mayHaveLostWrites(machine) ||
@@ -263,7 +262,7 @@ export class TakeoverChecks implements Observer {
           !members.includes(machine) ||
           machine.generation !== generation,
       );
-      if (ackLogId !== logId || isExcused || isGivenUp) continue;
+      if (ackLogId !== logId || isExcused || isDropped) continue;
       const isPresent = ids.every((id) => hasEntry(log, id));
       must('no-data-loss', isPresent, `the acknowledged ${name} is missing from the final log`);
     }

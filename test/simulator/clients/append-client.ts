@@ -161,7 +161,7 @@ export class AppendClient {
     }
     if (this.isBulk && this.keys.some((key) => master.keys.find(key) !== undefined)) {
       // Only new appends can be applied as one bulk append.
-      this.#world.reached('group-repeated');
+      this.#world.reached('bulk-append-retried');
       if (attempt === this.#attempt) this.#retry();
       return;
     }

@@ -22,8 +22,10 @@ import { AppendClient } from './append-client.ts';
 import { KEY_PREFIX } from './tag-workload.ts';
 import { Choices } from './workloads.ts';
 
-/** How long a master waits for a majority, and how long a worker waits for a response, in ms. */
-const [REPLICATION_WAIT_MS, PULL_TIMEOUT_MS] = [2000, 2500];
+/** How long a master waits for a majority, in ms. */
+const REPLICATION_WAIT_MS = 2000;
+/** How long a worker waits for a response, in ms. */
+const PULL_TIMEOUT_MS = 2500;
 /** How often a worker checks whether its result is appended, in ms. */
 const POLL_MS = 30;
 const HANG_MS_MAX = 5000;
@@ -50,7 +52,7 @@ export class ConsumerWorkload {
   readonly world: World;
   readonly choices: Choices;
   readonly checks: ConsumerChecks;
-  /** By result: the operation that its first append began. Later appends are retries of it. */
+  /** By result text: the operation of its first append. Later appends of that text are retries. */
   readonly #operations = new Map<string, Operation>();
   #ids = 0;
   /** When a worker last received or reported anything, or got no response. */
@@ -83,7 +85,7 @@ export class ConsumerWorkload {
     return !this.world.isHealed && this.choices.happens(probability);
   }
 
-  /** Runs until the workers have worked off their backlog. */
+  /** Runs until the workers have processed their backlog. */
   drain(): void {
     const { world } = this;
     const deadline = world.now + DRAIN_MS_MAX;
@@ -189,7 +191,8 @@ class Worker {
     const pull = checks.beginPull(machine, state, report.ack);
     if (consumer.settle(report, clock).length > 0) this.#world.reached('delivery-expired');
     const deliveries: Delivery[] = [];
-    const [max, encode] = [choices.upTo(6), deliveryEncoder(master.log, state)];
+    const max = choices.upTo(6);
+    const encode = deliveryEncoder(master.log, state);
     consumer.take(master.committed, clock, (seq, attempt, serial) => {
       checks.taken(machine, pull, seq);
       const { message, idempotencyKey } = JSON.parse(encode(seq, attempt, serial));

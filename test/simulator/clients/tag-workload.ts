@@ -92,8 +92,8 @@ export class TagWorkload implements Observer {
   appended({ id, node: { log } }: Machine, { unless, texts }: AppendClient, accepted: Accepted) {
     if (unless === null || accepted.isDuplicate) return;
     const { seq } = accepted;
-    const after = afterSeqOf(unless, log);
-    const history = this.#world.checker.logs.historyOf(log, seq - 1);
+    const after = resolveAfterSeq(unless, log);
+    const history = this.#world.checker.logs.fullHistory(log, seq - 1);
     const isRead =
       after < seq && (unless.entry === null || history[after - 1]?.id === unless.entry);
     must('condition-holds', isRead, `${id} appended ${texts[0]} to a log that was not read`);
@@ -108,7 +108,7 @@ export class TagWorkload implements Observer {
   conflicted({ id, node: { log } }: Machine, unless: Unless, conflict: Conflict): void {
     this.#world.reached(`conflict-${conflict.reason}`);
     if (conflict.reason !== 'match') return;
-    const from = Math.max(log.start, afterSeqOf(unless, log) + 1);
+    const from = Math.max(log.start, resolveAfterSeq(unless, log) + 1);
     const newest = this.#scan(log, unless.filter, from, log.length).at(-1);
     const message = `${id} reported a conflict at seq ${conflict.seq}, but the newest match is ${newest}`;
     mustEqual('condition-holds', conflict.seq, newest, message);
@@ -146,7 +146,7 @@ export class TagWorkload implements Observer {
 type Conflict = Extract<Rejection, { problem: 'conflict' }>;
 
 /** The seq after which no message may match. */
-function afterSeqOf({ after }: Unless, log: Log): number {
+function resolveAfterSeq({ after }: Unless, log: Log): number {
   if (after === null) return log.start - 1;
   return typeof after === 'number' ? after : after.position.seq;
 }

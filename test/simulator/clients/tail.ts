@@ -14,7 +14,7 @@ import { seededRandom } from '../../../src/lib/runtime/random.ts';
 import type { Observer } from '../checks/checker.ts';
 import { must, mustEqual } from '../checks/invariant-ids.ts';
 import { hasEntry, idAt } from '../checks/log-checks.ts';
-import { startOf } from '../checks/oracle.ts';
+import { findEpochStart } from '../checks/oracle.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 
@@ -66,8 +66,9 @@ export class Tail implements Observer {
     const { log, logId } = node;
     const length = visibleLengthFor(node, this.#concern);
     if (this.#connection?.cursor.last === 0 && this.#received.length > length) {
-      // The tail received entries that were lost, under a ballot that no node remembers, so to it the node seems to lag.
-      // A log without committed entries may still be replaced, so a tail of committed entries is not reset yet.
+      // The tail has received entries that were lost. No node remembers their ballot, so the tail
+      // waits as it would at a lagging node. A tail of committed entries may also wait while the
+      // log has no committed entries, because that log may still be replaced.
       const isBegun = length > 0 || this.#concern === 'local';
       const isWaiting = isBegun && this.#world.checker.durability.holds(logId);
       must('tail-matches-log', !isWaiting, `a tail waits for lost entries at ${id}`);
@@ -82,9 +83,9 @@ export class Tail implements Observer {
 
   #connectTo(machine: Machine): void {
     const { node } = machine;
-    const shown = () => visibleLengthFor(node, this.#concern);
+    const visible = () => visibleLengthFor(node, this.#concern);
     const from = this.#position ?? 1;
-    const cursor = new TailCursor(node, shown, from, DIGESTS, this.#concern);
+    const cursor = new TailCursor(node, visible, from, DIGESTS, this.#concern);
     this.#connection = { machine, node, cursor };
   }
 
@@ -153,9 +154,9 @@ export class Tail implements Observer {
 }
 
 export function positionAt({ log, logId }: Node, seq: number): LogPosition {
-  const start = startOf(log.epochs, seq);
+  const start = findEpochStart(log.epochs, seq);
   const firstSeq = start?.firstSeq ?? 1;
-  const before = startOf(log.epochs, firstSeq - 1);
+  const before = findEpochStart(log.epochs, firstSeq - 1);
   const previous = { epoch: before?.epoch ?? 0, writer: before?.writer ?? '' };
   const { epoch = 0, writer = '' } = start ?? {};
   return { seq, log: logId as string, epoch, writer, firstSeq, previous };

@@ -37,7 +37,7 @@ function injectFault(world: World, random: () => number): void {
   const ms = random() * (random() < 0.5 ? 100 : 2000);
   if (how < 0.4) {
     const isWiped = random() < 0.6 && world.cluster.mayLose(machine);
-    if (isWiped) world.reached('wiped-at-birth');
+    if (isWiped) world.reached('wiped-during-bootstrap');
     restart(world, machine, isWiped, ms);
   } else if (how < 0.6) pause(world, machine, ms, FOR_MS);
   else if (how < 0.8) world.isolate(machine, ms);

@@ -21,7 +21,7 @@ const dnsOutage: CorrelatedFault = (world, random) => {
       if (random() < share) unresolvable.set(id, world.now + ms);
   }
   world.log(`DNS is down for ${ms.toFixed(0)} ms`);
-  world.reached('no-name-server');
+  world.reached('dns-outage');
   for (const machine of world.cluster.members) {
     if (random() < 0.4) restart(world, machine, random() < 0.7, random() * 500);
   }

@@ -7,7 +7,7 @@ import { BUFFERED_MESSAGES_MAX } from '../../../src/lib/core/log/hold-back.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
 import { must, mustEqual } from '../checks/invariant-ids.ts';
-import { frameOf } from '../world/frames.ts';
+import { buildFrame } from '../world/frames.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 
@@ -42,7 +42,7 @@ const conflictingEntry: Forgery = (_world, machine) => {
  * The secondary then cannot determine where the logs diverge.
  */
 const skipEpochs: Forgery = (world, machine) => {
-  const { leadership, log } = masterOf(world, machine) ?? {};
+  const { leadership, log } = findMaster(world, machine) ?? {};
   const { length } = machine.node.log;
   const offset = firstLacking(world, machine);
   if (!leadership || log === undefined || offset < 1) return;
@@ -59,7 +59,7 @@ const skipEpochs: Forgery = (world, machine) => {
 /** While a master recovers, sends a newer prepare from a candidate that is never seen again. */
 const outbid: Forgery = (world, machine) => {
   const { logId, epoch } = machine.node;
-  if (logId === null || !isStarting(world)) return;
+  if (logId === null || !isRecovering(world)) return;
   const prepare = { logId, epoch: epoch + 1, writer: 'somebody' };
   machine.heartbeat({ prepare, bootId: null, completeFrom: null, committed: 0 });
   world.reached('outbid');
@@ -68,7 +68,7 @@ const outbid: Forgery = (world, machine) => {
 /** Delivers two frames of the current master in the wrong order. */
 const openGap: Forgery = (world, machine) => {
   const { node, disk } = machine;
-  const master = masterOf(world, machine);
+  const master = findMaster(world, machine);
   const first = node.log.length + 1;
   if (master === undefined || master.leadership === null || first < master.log.start) return;
   const { leadership, keys } = master;
@@ -76,9 +76,9 @@ const openGap: Forgery = (world, machine) => {
   if (last <= first || keys.runEnd(first) > first) return;
   const { bufferedCount: buffered } = node.secondary;
   const { truncations: cuts } = node.log;
-  machine.receive(frameOf(master, leadership, first + 1, keys.runEnd(last)), () => {});
+  machine.receive(buildFrame(master, leadership, first + 1, keys.runEnd(last)), () => {});
   if (node.secondary.bufferedCount === buffered) return;
-  machine.receive(frameOf(master, leadership, first, first), (response) => {
+  machine.receive(buildFrame(master, leadership, first, first), (response) => {
     if (response.kind === 'rejected' || machine.node !== node || node.log.truncations !== cuts)
       return;
     world.reached('gap-closed');
@@ -110,7 +110,7 @@ const foreignMachine: Forgery = (world, machine) => {
   const start = { epochs: [{ ...ballot, firstSeq: 1 }], bootId, completeFrom: 0 };
   machine.now(() => {
     machine.receive({ ...frame, ...(hasLog ? start : { epochs: null }) }, () => {});
-    if (machine.node.isComplete) world.reached('plugged-in-complete');
+    if (machine.node.isComplete) world.reached('foreign-node-complete');
   });
 };
 
@@ -122,7 +122,7 @@ const FORGERIES = [strayFrame, conflictingEntry, openGap, foreignMachine];
  */
 function firstLacking(world: World, machine: Machine): number {
   const { length } = machine.node.log;
-  const epochs = masterOf(world, machine)?.log.epochs ?? [];
+  const epochs = findMaster(world, machine)?.log.epochs ?? [];
   return epochs.findIndex(({ firstSeq }) => firstSeq - 1 > length);
 }
 
@@ -135,19 +135,19 @@ export function forge(world: World, machine: Machine): void {
   // recovering.
   const rare = [
     ...(firstLacking(world, machine) > 0 ? [skipEpochs] : []),
-    ...(isStarting(world) ? [outbid] : []),
+    ...(isRecovering(world) ? [outbid] : []),
   ];
   const forgery = world.pick(rare.length > 0 ? rare : FORGERIES);
   machine.now(() => forgery(world, machine));
 }
 
 /** Whether any master is still recovering. */
-function isStarting({ running }: World): boolean {
+function isRecovering({ running }: World): boolean {
   return running.some(({ node }) => node.master?.leadership === null);
 }
 
 /** The master that writes this secondary's log; undefined if there is none now. */
-function masterOf({ running }: World, { node: { secondary } }: Machine): Master | undefined {
+function findMaster({ running }: World, { node: { secondary } }: Machine): Master | undefined {
   const masters = running.flatMap(({ node }) => node.master ?? []);
   return masters.find(
     ({ leadership }) =>

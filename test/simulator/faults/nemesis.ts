@@ -61,10 +61,12 @@ export function restart(world: World, machine: Machine, isWiped: boolean, afterM
   const { length } = node.secondary;
   const maxCommitted = Math.max(
     0,
-    ...checker.durability.guaranteedLogs.map((logId) => checker.durability.lengthOf(logId)),
+    ...checker.durability.guaranteedLogs.map((logId) =>
+      checker.durability.maxCommittedLength(logId),
+    ),
   );
   if (machine.isIncomplete && length > 0 && length < maxCommitted)
-    world.reached('half-refilled-restarts');
+    world.reached('restart-during-catch-up');
   if (node.isHandingOver) world.reached('crash-in-handover');
   machine.crash(isWiped);
   if (world.machines.filter(({ generation }) => generation > 0).length >= profile.nodes - 1) {
@@ -139,13 +141,14 @@ function partition(world: World, a: Machine, b: Machine): void {
   const directions = Math.floor(world.random() * 3);
   if (directions !== 0) world.block(a, b, ms);
   if (directions !== 1) world.block(b, a, ms);
-  world.reached(directions === 2 ? 'cut' : 'asymmetric-cut');
+  world.reached(directions === 2 ? 'partition' : 'one-way-partition');
 }
 
 /** Routes the address of one peer to another peer. */
 function misroute(world: World, machine: Machine): void {
   const peers = world.cluster.peersOf(machine);
-  const [named, other] = [world.pick(peers), world.pick(peers)];
+  const named = world.pick(peers);
+  const other = world.pick(peers);
   if (named !== other) world.misroute(machine, named, other, world.random() * 6000);
 }
 

@@ -33,7 +33,7 @@ export function trimSometimes(world: World, seed: number): void {
     const { master } = world;
     if (master !== undefined && random() < 0.3) {
       const before = 1 + Math.floor(random() * (master.node.length + 3));
-      master.now(() => trimAt(world, master, before));
+      master.now(() => requestTrim(world, master, before));
     }
     world.after(random() * 2000, step);
   };
@@ -42,10 +42,10 @@ export function trimSometimes(world: World, seed: number): void {
 
 /** Requests a trim of the whole log. */
 export function trimAll(world: World, master: Machine): void {
-  master.now(() => trimAt(world, master, master.node.length + 1));
+  master.now(() => requestTrim(world, master, master.node.length + 1));
 }
 
-function trimAt(world: World, machine: Machine, before: number): void {
+function requestTrim(world: World, machine: Machine, before: number): void {
   const { activeMaster: master, log, committed } = machine.node;
   if (master === null) return;
   const deadline = machine.clock + 1000;

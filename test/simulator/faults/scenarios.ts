@@ -33,7 +33,7 @@ const masterReceivesNothing: Scenario = (world, master, others) => {
 
 const partitionFromMaster: Scenario = (world, master, others) => {
   world.partition(master, world.pick(others), 7000);
-  world.reached('cut-from-master-alone');
+  world.reached('partitioned-from-master-only');
 };
 
 const memberReturns: Scenario = (world, _master, others) => {

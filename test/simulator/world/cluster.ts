@@ -35,7 +35,7 @@ export abstract class Cluster {
    * The peers of this machine when it is the master, in configuration order; empty if it never is.
    */
   abstract peersOf(machine: Machine): readonly Machine[];
-  abstract electionOf(machine: Machine): NodeConfig['election'];
+  abstract getElectionConfig(machine: Machine): NodeConfig['election'];
   /** The additional invariant checks for this kind of cluster. */
   abstract createObservers(checker: Checker): readonly Observer[];
   /** Whether this master counts the acks of this incarnation. */

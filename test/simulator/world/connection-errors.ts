@@ -2,12 +2,12 @@
 import { isDown } from '../../../src/lib/replication/unreachable.ts';
 
 /** Classifies this error code with the production code, wrapped as `fetch` would throw it. */
-function failureOf(code: string): { readonly reason: string; readonly isDown: boolean } {
+function connectionError(code: string): { readonly reason: string; readonly isDown: boolean } {
   const cause = Object.assign(new Error(code), { code });
   return { reason: code, isDown: isDown(new TypeError('fetch failed', { cause })) };
 }
 
 /** The peer is down. */
-export const REFUSED = failureOf('ECONNREFUSED');
+export const REFUSED = connectionError('ECONNREFUSED');
 /** The DNS lookup of the peer failed temporarily. */
-export const NO_NAME = failureOf('EAI_AGAIN');
+export const NO_NAME = connectionError('EAI_AGAIN');

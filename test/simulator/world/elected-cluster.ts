@@ -5,7 +5,7 @@ import { isVoter } from '../../../src/lib/core/member-list.ts';
 import type { NodeConfig } from '../../../src/lib/core/node-ports.ts';
 import type { Checker, Observer } from '../checks/checker.ts';
 import { ElectionChecks } from '../checks/election-checks.ts';
-import { diskOf, MemberLists } from '../checks/member-lists.ts';
+import { diskId, MemberLists } from '../checks/member-lists.ts';
 import { StickinessChecks } from '../checks/stickiness-checks.ts';
 import { disruptBootstrap } from '../faults/bootstrap-faults.ts';
 import { generateProfile, upTo } from '../faults/fault-profile.ts';
@@ -39,13 +39,13 @@ class ElectedCluster extends Cluster {
     return this.world.machines.filter((other) => other !== machine);
   }
 
-  electionOf({ id, digest }: Machine): NodeConfig['election'] {
+  getElectionConfig({ id, digest }: Machine): NodeConfig['election'] {
     const first = this.#lists.first.members.map((other) => other.id);
     return electionConfig(first.includes(id) ? first : [], digest);
   }
 
   override countsOnDisk(machine: Machine): boolean {
-    return isVoter(machine.disk.list ?? this.#lists.first, machine.id, diskOf(machine));
+    return isVoter(machine.disk.list ?? this.#lists.first, machine.id, diskId(machine));
   }
 
   createObservers(checker: Checker): readonly Observer[] {
@@ -70,16 +70,16 @@ class ElectedCluster extends Cluster {
   #probeMasters(): void {
     const { world } = this;
     for (const machine of world.running) {
-      const heard = machine.isPaused ? null : machine.node.followedMaster(machine.clock);
-      const master = world.machines.find(({ id }) => id === heard?.id);
-      if (heard === null || master === undefined) continue;
+      const followed = machine.isPaused ? null : machine.node.followedMaster(machine.clock);
+      const master = world.machines.find(({ id }) => id === followed?.id);
+      if (followed === null || master === undefined) continue;
       const isFound = world.resolves(machine, master);
       if (isFound) this.#failsSince.delete(machine);
       else if (!this.#failsSince.has(machine)) this.#failsSince.set(machine, world.now);
       const failsMs = world.now - (this.#failsSince.get(machine) ?? world.now);
       if (!isFound && failsMs < TIMES.electionTimeoutMs) continue;
       const problem = isFound ? null : NO_NAME.reason;
-      const called = { ...addressOf(heard.id), bootId: heard.bootId, problem };
+      const called = { ...addressOf(followed.id), bootId: followed.bootId, problem };
       machine.now(() => machine.node.recordMasterCall(called));
     }
     world.after(500, () => this.#probeMasters());
@@ -129,7 +129,7 @@ class ElectedCluster extends Cluster {
     if (this.hasEnoughCopies('', machine)) return true;
     const isOtherComplete = machines.some((other) => other !== machine && !other.isIncomplete);
     if (!profile.isReckless || !isOtherComplete || !states.has('elected')) return false;
-    this.world.reached('beyond-the-promise');
+    this.world.reached('loss-beyond-tolerance');
     return true;
   }
 
@@ -196,27 +196,27 @@ export const ELECTED: ClusterKind = {
     'one-member-across-restart',
     // The entry of a deposed master is lost, and the retry with the same key is appended.
     'lost-key-appended',
-    'half-refilled-restarts',
+    'restart-during-catch-up',
     'member-returns',
-    'no-quorum-but-heard',
-    'cut-from-master-alone',
+    'step-down-while-followed',
+    'partitioned-from-master-only',
     'old-master-wakes',
     'master-disk-hangs',
     'masters-write-nothing',
     // A master takes over with uncommitted entries from an older epoch.
     'older-epoch-uncommitted',
-    'handover-broke',
-    'asymmetric-cut',
+    'handover-disrupted',
+    'one-way-partition',
     'all-disks-but-one',
     // Other coverage goals.
     'became-complete',
     'cache-miss',
-    'beyond-the-promise',
-    'candidate-cut',
+    'loss-beyond-tolerance',
+    'candidate-truncates',
     'crash-in-handover',
     'disk-full',
     'duplicate',
-    'group-repeated',
+    'bulk-append-retried',
     'elected-on-full-disks',
     'handover-done',
     'linearizable-master',
@@ -225,20 +225,20 @@ export const ELECTED: ClusterKind = {
     'loss-accepted-by-master',
     'master-gone',
     'master-not-reachable',
-    'left-by-an-unreachable-master',
-    'members-more',
-    'members-less',
+    'unreachable-master-steps-down',
+    'member-added-to-list',
+    'member-removed-from-list',
     'reader-joined',
     'members-mismatch',
     'no-majority',
-    'no-name-server',
+    'dns-outage',
     'read-fenced',
     'stopped',
     'sync-failed',
     'tail-of-committed',
-    'there-is-a-master',
-    'twice',
+    'candidate-finds-master',
+    'late-duplicate',
     'waits-for-handover',
-    'wiped-at-birth',
+    'wiped-during-bootstrap',
   ],
 };

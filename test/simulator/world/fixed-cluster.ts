@@ -45,7 +45,7 @@ class FixedCluster extends Cluster {
     return this.#all.masters.includes(machine) ? this.#all.secondaries : [];
   }
 
-  electionOf(): null {
+  getElectionConfig(): null {
     return null;
   }
 
@@ -139,7 +139,7 @@ class FixedCluster extends Cluster {
   hasEnoughCopies(logId: string, also?: Machine): boolean {
     const { durability } = this.world.checker;
     const lacking = this.members.filter((other) => {
-      return other === also || durability.completeOf(other) !== logId;
+      return other === also || durability.completeLogId(other) !== logId;
     });
     return lacking.length < majorityOf(this.world.profile.nodes);
   }
@@ -150,7 +150,7 @@ class FixedCluster extends Cluster {
     return durability.guaranteedLogs.every((logId) => this.hasEnoughCopies(logId, machine));
   }
 
-  /** Leaves one master running: of two that have not fenced each other, the newer one. */
+  /** Leaves one master running. If two are running and neither is fenced, the newer one stays. */
   heal(): void {
     const { masters, secondaries } = this.#all;
     const [chosen = this.#last ?? (masters[0] as Machine)] = this.appendTargets
@@ -205,14 +205,14 @@ export const FIXED: ClusterKind = {
     'acked-by-others',
     'all-disks-full',
     'all-disks-but-one',
-    'asymmetric-cut',
+    'one-way-partition',
     'became-complete',
     'boot-mismatch',
     'cache-miss',
-    'cut',
+    'partition',
     'disk-full',
     'duplicate',
-    'group-repeated',
+    'bulk-append-retried',
     'epochs-missing',
     'epochs-skipped',
     'fault-after-apply',
@@ -226,12 +226,12 @@ export const FIXED: ClusterKind = {
     'log-cut',
     'log-mismatch',
     'key-reused',
-    'lost-within-the-promise',
-    'no-name-server',
+    'permitted-loss',
+    'dns-outage',
     'outbid',
     'pause',
-    'plugged-in-complete',
-    'promise-kept',
+    'foreign-node-complete',
+    'committed-entries-recovered',
     'read-only',
     'recovered-a-log',
     'recovered-nothing',
@@ -245,7 +245,7 @@ export const FIXED: ClusterKind = {
     'false-ack',
     'trimmed-by-client',
     'two-masters',
-    'two-names',
-    'waits-for-memory',
+    'misrouted',
+    'recovery-waits-for-node',
   ],
 };

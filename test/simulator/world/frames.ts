@@ -14,7 +14,12 @@ export function roundTrip(outgoing: OutgoingFrame): Frame {
 }
 
 /** A frame with the entries `from..to` of a master's log, without an epoch list. */
-export function frameOf({ log, keys }: Master, prepare: Prepare, from: number, to: number): Frame {
+export function buildFrame(
+  { log, keys }: Master,
+  prepare: Prepare,
+  from: number,
+  to: number,
+): Frame {
   const { logId, epoch, writer } = prepare;
   return roundTrip({ logId, epoch, writer, log, keys, from, to, epochs: null, part: WHOLE_LIST });
 }

@@ -75,7 +75,7 @@ export class Machine {
 
   /** Whether it may have lost acknowledged entries, or has never been complete. */
   get isIncomplete(): boolean {
-    return this.completeOf === null;
+    return this.completeLogId === null;
   }
 
   /** Whether it has a log, in memory or on disk. */
@@ -87,7 +87,7 @@ export class Machine {
    * The id of the log for which it is complete, in memory or on disk: '' if it has no log id yet,
    * and null if it is incomplete.
    */
-  get completeOf(): string | null {
+  get completeLogId(): string | null {
     const { cluster } = this.#world;
     const counts = this.isUp ? this.node.isComplete : cluster.countsOnDisk(this);
     if (!counts) return null;
@@ -194,7 +194,7 @@ export class Machine {
         return `${String.fromCharCode(97 + Math.floor(random() * 26))}-${bootId}-${candidacies}`;
       },
       master: peers.length === 0 ? null : master,
-      election: cluster.electionOf(this),
+      election: cluster.getElectionConfig(this),
     };
   }
 
@@ -207,8 +207,7 @@ export class Machine {
     this.start();
   }
 
-  // --- inputs
-  // --------------------------------------------------------------------------------------
+  // --- inputs ------------------------------------------------------------------------------------
 
   tick(): void {
     this.node.tick(this.clock, this.#world.random);
@@ -237,7 +236,7 @@ export class Machine {
   crash(isWiped: boolean): void {
     const { node } = this;
     const { disk } = this.#world.profile;
-    const shown = node.secondary.length;
+    const visible = node.secondary.length;
     const state = `length ${node.length}, epoch ${node.epoch}, ${node.role}`;
     this.#world.log(`${this.id}: crashes at ${state}${isWiped ? ', and its disk is lost' : ''}`);
     this.isUp = false;
@@ -246,8 +245,8 @@ export class Machine {
     else {
       this.disk.crash(this.#world.random, disk === 'always');
       const left = this.disk.load()?.log.length ?? 0;
-      this.#world.checker.emit('crashedWithDisk', this, shown, left);
-      if (left < shown) this.generation += 1;
+      this.#world.checker.emit('crashedWithDisk', this, visible, left);
+      if (left < visible) this.generation += 1;
     }
     this.#world.crashed(this);
   }

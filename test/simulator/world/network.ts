@@ -82,9 +82,11 @@ export class Network implements NodeEffects {
   }
 
   #call(index: number): Call {
-    const [world, machine, master] = [this.#world, this.#machine, this.#master];
+    const world = this.#world;
+    const machine = this.#machine;
+    const master = this.#master;
     world.calls += 1;
-    const incarnations = world.checker.masters.incarnationsOf(master, index);
+    const incarnations = world.checker.masters.countIncarnations(master, index);
     const peer = this.#peerAt(index);
     return { machine, peer, index, master, number: world.calls, at: machine.clock, incarnations };
   }
@@ -351,7 +353,9 @@ export class Network implements NodeEffects {
   }
 
   fetchTable(index: number, fetch: number): void {
-    const [world, machine, master] = [this.#world, this.#machine, this.#master];
+    const world = this.#world;
+    const machine = this.#machine;
+    const master = this.#master;
     const to = this.#peerAt(index);
     let isOver = false;
     const end = (outcome: TableSnapshot | string) => {

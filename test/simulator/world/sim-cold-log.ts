@@ -19,7 +19,7 @@ import { WHOLE_LIST } from '../../../src/lib/core/log/epochs.ts';
 import type { Log } from '../../../src/lib/core/log/log.ts';
 import { roundTrip } from './frames.ts';
 
-interface Run {
+interface KeyedAppend {
   readonly first: number;
   readonly last: number;
   readonly key: Buffer;
@@ -29,7 +29,7 @@ interface Block {
   readonly first: number;
   last: number;
   chunk: Chunk;
-  runs: Run[];
+  runs: KeyedAppend[];
   /** Corruption becomes known when the block is loaded. */
   state: 'intact' | 'corrupt' | 'known-corrupt';
 }
@@ -69,7 +69,7 @@ export class SimColdLog implements ColdLog {
       const { messages } = roundTrip({ ...ANY_ORIGIN, log, keys, from: first, to: last });
       const chunk = newChunk(first, messages.bytes.length, undefined, false);
       chunk.count = fill(chunk, messages, 0, log.newestTimeAt(first - 1));
-      const runs: Run[] = [];
+      const runs: KeyedAppend[] = [];
       keys.forEachWithin(first, last, (from, to, bytes, start, end) => {
         runs.push({ first: from, last: to, key: Buffer.from(bytes.subarray(start, end)) });
       });
@@ -132,7 +132,7 @@ export class SimColdLog implements ColdLog {
   }
 
   textBytesOf(from: number, to: number): number {
-    return this.#blocks.reduce((sum, block) => sum + textBytesIn(block, from, to), 0);
+    return this.#blocks.reduce((sum, block) => sum + blockTextBytes(block, from, to), 0);
   }
 
   newestTimeAt(seq: number): number {
@@ -148,11 +148,13 @@ export class SimColdLog implements ColdLog {
   }
 
   blockBeyond(bytes: number, overhead: number): { seq: number; rest: number } {
-    let [seq, rest] = [this.#start, bytes];
+    let seq = this.#start;
+    let rest = bytes;
     for (const block of this.#blocks) {
       const size = sizeFrom(block, seq) + overhead * (block.last + 1 - seq);
       if (size > rest) break;
-      [seq, rest] = [block.last + 1, rest - size];
+      seq = block.last + 1;
+      rest -= size;
     }
     return { seq, rest };
   }
@@ -200,7 +202,9 @@ export class SimColdLog implements ColdLog {
   }
 
   restart(start: number): void {
-    [this.#blocks, this.#start, this.length] = [[], start, start - 1];
+    this.#blocks = [];
+    this.#start = start;
+    this.length = start - 1;
   }
 }
 
@@ -210,7 +214,7 @@ function sizeFrom({ first, chunk }: Block, from: number): number {
 }
 
 /** The bytes of the texts and commas of the block's entries within `from..to`. */
-function textBytesIn({ first, last, chunk: { ends } }: Block, from: number, to: number): number {
+function blockTextBytes({ first, last, chunk: { ends } }: Block, from: number, to: number): number {
   if (from > last || to < first) return 0;
   const before = from > first ? (ends[from - first - 1] as number) : 0;
   return (ends[Math.min(to, last) - first] as number) - before;

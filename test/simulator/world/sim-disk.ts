@@ -211,7 +211,7 @@ interface Sync {
   readonly records: number;
   readonly length: number;
   readonly start: number;
-  readonly cuts: number;
+  readonly truncations: number;
 }
 
 /** The journal of one incarnation on a simulated disk. */
@@ -228,7 +228,7 @@ export class SimJournal implements Journal {
   #start: number;
   /** The sync in progress, and what it will make durable. */
   #syncing: Sync | null = null;
-  #cuts = 0;
+  #truncations = 0;
 
   /**
    * @param log the log that is on the disk
@@ -348,7 +348,7 @@ export class SimJournal implements Journal {
     if (this.#disk.isFullOfEntries && ['begin', 'cut'].includes(record.kind)) return false;
     this.#disk.records.push(record);
     this.#length = length;
-    this.#cuts += 1;
+    this.#truncations += 1;
     if (!this.isDurableAtOnce) {
       this.durableLength = length;
       this.durableStart = this.#start;
@@ -358,16 +358,23 @@ export class SimJournal implements Journal {
   }
 
   #sync(): void {
-    const [length, start, cuts] = [this.#length, this.#start, this.#cuts];
-    this.#syncing = { records: this.#disk.records.length, length, start, cuts };
+    this.#syncing = {
+      records: this.#disk.records.length,
+      length: this.#length,
+      start: this.#start,
+      truncations: this.#truncations,
+    };
     this.#syncSoon(() => this.#synced());
   }
 
   #synced(): void {
-    const { records, length, start, cuts } = this.#syncing as Sync;
+    const { records, length, start, truncations } = this.#syncing as Sync;
     this.#syncing = null;
     this.#disk.syncedRecords = Math.max(this.#disk.syncedRecords, records);
-    if (cuts === this.#cuts) [this.durableStart, this.durableLength] = [start, length];
+    if (truncations === this.#truncations) {
+      this.durableStart = start;
+      this.durableLength = length;
+    }
     if (this.durableLength < this.#length || this.durableStart < this.#start) this.#sync();
     this.#onSynced();
   }

@@ -170,7 +170,7 @@ export class World {
 
   /** Delivers a duplicate much later, to whichever incarnation is running then. */
   deliverLate(to: Machine, run: () => void): void {
-    this.reached('twice');
+    this.reached('late-duplicate');
     this.clock.after(this.random() * LATE_MS, () => {
       if (to.isUp) to.now(run);
     });
@@ -199,7 +199,7 @@ export class World {
   /** Routes requests from `from` for `named` to `to` for a while. */
   misroute(from: Machine, named: Machine, to: Machine, forMs: number): void {
     this.#misrouted.set(`${from.id}>${named.id}`, { to, until: this.now + forMs });
-    this.reached('two-names');
+    this.reached('misrouted');
     this.log(`requests from ${from.id} for ${named.id} go to ${to.id} for ${forMs.toFixed(0)} ms`);
   }
 

@@ -88,7 +88,7 @@ export class Cluster {
       ...views.flatMap((view, member) =>
         this.#choices(state, view).flatMap(([bound, event]) => {
           const after = { ...state, budget: spend(state.budget, bound) };
-          return this.#apply(after, member, this.events.numberOf(event));
+          return this.#apply(after, member, this.events.intern(event));
         }),
       ),
       ...this.#partitions(state),
@@ -115,13 +115,13 @@ export class Cluster {
         ? ([isSyncing && 'sync', wakesInMs <= 0 && 'tick'] as const)
         : ['start' as const];
       return kinds.flatMap((kind) => {
-        return kind ? this.#apply(state, member, this.events.numberOf({ kind })) : [];
+        return kind ? this.#apply(state, member, this.events.intern({ kind })) : [];
       });
     });
     const ms = Math.ceil(Math.min(...views.map(({ wakesInMs }) => wakesInMs)));
     // The branch ends here if a member is due to campaign but the bound is used up.
     if (due.length > 0 || ms === 0 || ms > budget.ms) return due;
-    const event = this.events.numberOf({ kind: 'pass', ms });
+    const event = this.events.intern({ kind: 'pass', ms });
     const members = this.members.map((states, i) => {
       return states.step(state.members[i] as number, event).next;
     });

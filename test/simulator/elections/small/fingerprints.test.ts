@@ -48,7 +48,8 @@ it('members whose states have the same fingerprint behave alike', (t) => {
       if (typeof transition === 'string') continue;
       const { id, event, after: view, outputs } = transition;
       const place = IDS.indexOf(id);
-      const [from, number] = [before.members[place] as number, cluster.events.numberOf(event)];
+      const from = before.members[place] as number;
+      const number = cluster.events.intern(event);
       const { sent } = (cluster.members[place] as MemberStates).step(from, number);
       const messages = sent.map((message) => cluster.events.at(message));
       const member = replayed[place] as Member;

@@ -97,12 +97,15 @@ export function checkInvariants(history: History, transition: Transition): Histo
  * entry.
  */
 function mustMatch(id: string, log: readonly string[], other: readonly string[]): void {
-  const last = log.findLastIndex((entry, i) => ballotOf(entry) === ballotOf(other[i] ?? ''));
-  const [ours, theirs] = [log.slice(0, last + 1), other.slice(0, last + 1)];
+  const last = log.findLastIndex(
+    (entry, i) => ballotSuffix(entry) === ballotSuffix(other[i] ?? ''),
+  );
+  const ours = log.slice(0, last + 1);
+  const theirs = other.slice(0, last + 1);
   mustEqual('total-order', ours, theirs, `${id} has ${ours}, but another member has ${theirs}`);
 }
 
-function ballotOf(entry: string): string {
+function ballotSuffix(entry: string): string {
   return entry.slice(entry.indexOf('@'));
 }
 

@@ -6,7 +6,7 @@
 import { Member } from './inspectable-core.ts';
 import type { View } from './member.ts';
 import type { Event, Output } from './messages.ts';
-import { restore, type Snapshot, snapshotOf } from './snapshot.ts';
+import { restore, type Snapshot, takeSnapshot } from './snapshot.ts';
 
 /** The result of an event in a state. */
 export interface Step {
@@ -21,7 +21,7 @@ export class Events {
   readonly #events: Event[] = [];
   readonly #numbers = new Map<string, number>();
 
-  numberOf(event: Event): number {
+  intern(event: Event): number {
     const text = JSON.stringify(event);
     let number = this.#numbers.get(text);
     if (number === undefined) {
@@ -77,14 +77,14 @@ export class MemberStates {
       done.push(this.#member.apply({ kind: 'sync' }));
     }
     const sent = done.flatMap((result) =>
-      result.sent.map((message) => this.#events.numberOf(message)),
+      result.sent.map((message) => this.#events.intern(message)),
     );
     return { next: this.#intern(), sent, outputs: done.flatMap(({ outputs }) => outputs) };
   }
 
   /** The id of the member's current state. */
   #intern(): number {
-    const snapshot = snapshotOf(this.#member);
+    const snapshot = takeSnapshot(this.#member);
     let number = this.#numbers.get(snapshot.fingerprint);
     if (number === undefined) {
       number = this.#snapshots.length;

@@ -16,12 +16,7 @@ import type { LogEvent } from '../../../../src/lib/core/rejection.ts';
 import type { FrameResponse } from '../../../../src/lib/core/secondary.ts';
 import { encodeFrame, parseFrame } from '../../../../src/lib/wire/frame.ts';
 import { idAt, textAt } from '../../checks/log-checks.ts';
-import {
-  electionConfig,
-  MEMBERS_DIGEST,
-  masterConfig,
-  TIMES as USUAL_TIMES,
-} from '../../world/config.ts';
+import { electionConfig, MEMBERS_DIGEST, masterConfig, TIMES } from '../../world/config.ts';
 import { exportLog } from '../../world/frames.ts';
 import { SimDisk, SimJournal } from '../../world/sim-disk.ts';
 import { type Event, IDS, type Message, type Outcome, type Output } from './messages.ts';
@@ -31,8 +26,8 @@ import { NOW } from './snapshot.ts';
  * Round numbers, because time advances in whole milliseconds, and short, because the time bound is
  * small.
  */
-const TIMES = {
-  ...USUAL_TIMES,
+const SHORT_TIMES = {
+  ...TIMES,
   electionTimeoutMs: 800,
   heartbeatIntervalMs: 500,
   heartbeatTimeoutMs: 250,
@@ -117,9 +112,11 @@ export class Member implements NodeEffects {
       this.#handle(this.#node, event);
       this.#node?.activeMaster?.flush(this.#now);
     }
-    const [sent, outputs] = [this.#sent, this.#outputs];
+    const sent = this.#sent;
+    const outputs = this.#outputs;
     // Clear both, so that they do not become part of the member's state.
-    [this.#sent, this.#outputs] = [[], []];
+    this.#sent = [];
+    this.#outputs = [];
     return { sent, outputs };
   }
 
@@ -130,7 +127,8 @@ export class Member implements NodeEffects {
 
   view(): View {
     const node = this.#node;
-    const { log, isComplete, ballot } = node === null ? (this.#disk.load() ?? EMPTY) : seenOf(node);
+    const { log, isComplete, ballot } =
+      node === null ? (this.#disk.load() ?? EMPTY) : observeNode(node);
     return {
       isUp: node !== null,
       role: node?.role ?? 'secondary',
@@ -152,8 +150,7 @@ export class Member implements NodeEffects {
     return Math.max(this.#now, Math.min(this.#node.nextWakeAt(), ...until));
   }
 
-  // --- events
-  // --------------------------------------------------------------------------------------
+  // --- events ------------------------------------------------------------------------------------
 
   #start(): void {
     this.#incarnation += 1;
@@ -178,8 +175,11 @@ export class Member implements NodeEffects {
         this.#outputs.push({ kind: 'campaigns' });
         return `${this.#bootId}.${this.#candidacies}`;
       },
-      master: { ...masterConfig(this.id, this.#bootId, this.#others, TIMES), commitNoticeMs: 0 },
-      election: electionConfig(IDS, MEMBERS_DIGEST, TIMES),
+      master: {
+        ...masterConfig(this.id, this.#bootId, this.#others, SHORT_TIMES),
+        commitNoticeMs: 0,
+      },
+      election: electionConfig(IDS, MEMBERS_DIGEST, SHORT_TIMES),
     };
     this.#node = new Node(config, this, new Replica(journal, restored));
     this.#node.tick(this.#now, random);
@@ -270,8 +270,7 @@ export class Member implements NodeEffects {
     activeMaster?.confirmRead(Number.POSITIVE_INFINITY, this.#now, callback);
   }
 
-  // --- requests
-  // ------------------------------------------------------------------------------------
+  // --- requests ----------------------------------------------------------------------------------
 
   #sendRequest(to: string, pending: PendingRequest, request: HeartbeatRequest | number): void {
     this.#requests += 1;
@@ -293,13 +292,13 @@ export class Member implements NodeEffects {
     const poll = { prepare: null, bootId: null, completeFrom: null, committed: 0 };
     this.#sendRequest(
       member,
-      { kind: 'probe', member, until: this.#now + TIMES.heartbeatTimeoutMs },
+      { kind: 'probe', member, until: this.#now + SHORT_TIMES.heartbeatTimeoutMs },
       poll,
     );
   }
 
   fetchLog(index: number, fetch: number, from: number): void {
-    const until = this.#now + TIMES.recoveryTimeoutMs;
+    const until = this.#now + SHORT_TIMES.recoveryTimeoutMs;
     const pending = { kind: 'fetch', master: this.#master, number: fetch, until } as const;
     this.#sendRequest(this.#others[index] as string, pending, from);
   }
@@ -322,7 +321,7 @@ export class Member implements NodeEffects {
   }
 
   #export(node: Node, { from, exchange, first }: Message & { kind: 'fetch' }): void {
-    const frames = exportLog(node.secondary, first).map(wireFormOf);
+    const frames = exportLog(node.secondary, first).map(toWireFormat);
     this.#sent.push({ kind: 'log', from: this.id, to: from, exchange, frames });
   }
 
@@ -360,7 +359,7 @@ export class Member implements NodeEffects {
       to,
       exchange,
       nr,
-      frame: wireFormOf(outgoing),
+      frame: toWireFormat(outgoing),
     });
   }
 
@@ -429,8 +428,7 @@ export class Member implements NodeEffects {
     }
   }
 
-  // --- state
-  // ---------------------------------------------------------------------------------------
+  // --- state -------------------------------------------------------------------------------------
 
   get #bootId(): string {
     return `${this.id}${this.#incarnation}`;
@@ -445,11 +443,11 @@ export class Member implements NodeEffects {
   }
 }
 
-function seenOf({ epoch, secondary, log, isComplete }: Node) {
+function observeNode({ epoch, secondary, log, isComplete }: Node) {
   return { ballot: { epoch, writer: secondary.writer }, log, isComplete };
 }
 
 /** The frame as JSON, as it is sent on the wire. */
-function wireFormOf(outgoing: OutgoingFrame): object {
+function toWireFormat(outgoing: OutgoingFrame): object {
   return JSON.parse(Buffer.concat(encodeFrame(outgoing)).toString());
 }

@@ -29,10 +29,10 @@ export interface Snapshot {
 }
 
 /** Snapshots everything reachable from `root`. */
-export function snapshotOf(root: object): Snapshot {
+export function takeSnapshot(root: object): Snapshot {
   const ids = new Map([[root, 0]]);
   const cells: Cell[] = [];
-  const tokenOf = (value: unknown) => {
+  const tokenize = (value: unknown) => {
     if (typeof value === 'string') return JSON.stringify(value);
     if (!isObject(value)) return String(value);
     const id = ids.get(value) ?? ids.size;
@@ -42,10 +42,10 @@ export function snapshotOf(root: object): Snapshot {
   const hash = createHash('sha1');
   // The iteration also visits the objects that are added during it.
   for (const target of ids.keys()) {
-    const cell = cellOf(target);
+    const cell = captureCell(target);
     cells.push(cell);
     const { names, values } = cell;
-    hash.update(`${target.constructor.name} ${names.map(tokenOf)}: ${values.map(tokenOf)}\n`);
+    hash.update(`${target.constructor.name} ${names.map(tokenize)}: ${values.map(tokenize)}\n`);
   }
   return { fingerprint: hash.digest('base64'), cells };
 }
@@ -66,7 +66,7 @@ function isTime(value: unknown): value is number {
   return typeof value === 'number' && Math.abs(value - NOW) < TIMES_MS;
 }
 
-function cellOf(target: object): Cell {
+function captureCell(target: object): Cell {
   if (target instanceof Map) {
     return { target, names: [...target.keys()], values: [...target.values()] };
   }
