@@ -73,9 +73,13 @@ export class HealthFeed {
       let commentAt = lastSent.at + HEALTH_COMMENT_MS;
       let pauseMs = HEALTH_POLL_MS;
       while ((await this.#pause(pauseMs)) && this.#subscribers.size > 0) {
-        const [body, now] = [this.#health(), this.#port.now()];
+        const body = this.#health();
+        const now = this.#port.now();
         const isChanged = hasChanged(lastSent.body, body, now - lastSent.at, this.#onTimeMs);
-        if (isChanged) [lastSent, this.#event] = [{ body, at: now }, encodeEvent(body)];
+        if (isChanged) {
+          lastSent = { body, at: now };
+          this.#event = encodeEvent(body);
+        }
         const isForAll = isChanged || now >= commentAt;
         if (isForAll) commentAt = now + HEALTH_COMMENT_MS;
         await this.#broadcast(isForAll);
@@ -143,7 +147,8 @@ export function hasChanged(
     const isPostponed =
       (now.nextAttemptInMs ?? 0) > Math.max(0, (previous.nextAttemptInMs ?? 0) - ms);
     if (now.lastSeenMsAgo === null || previous.lastSeenMsAgo === null) return isPostponed;
-    const [isLate, wasLate] = [now.lastSeenMsAgo > onTimeMs, previous.lastSeenMsAgo > onTimeMs];
+    const isLate = now.lastSeenMsAgo > onTimeMs;
+    const wasLate = previous.lastSeenMsAgo > onTimeMs;
     const wasSeen = wasLate && now.lastSeenMsAgo < previous.lastSeenMsAgo + ms;
     return isPostponed || wasSeen || (isLate && !wasLate);
   });

@@ -47,7 +47,8 @@ export async function* readInputLines(
   parts: AsyncIterable<Part>,
   isDeterministic: boolean,
 ): AsyncGenerator<Group> {
-  const [checked, lines] = [new InputLines(), new InputLines()];
+  const checked = new InputLines();
+  const lines = new InputLines();
   for await (const part of parts) {
     for await (const chunkLines of readPartLines(part, checked)) for (const _ of chunkLines);
     yield* readPartLines(part, lines);

@@ -7,7 +7,8 @@
 import { MESSAGE_BYTES_CEILING } from '../wire/limits.ts';
 import { CommandError, EXIT } from './errors.ts';
 
-const [NEWLINE, RETURN] = [0x0a, 0x0d];
+const NEWLINE = 0x0a; // \n
+const RETURN = 0x0d; // \r
 const TOO_LONG = `has more than ${MESSAGE_BYTES_CEILING} bytes, the maximum that a node can accept`;
 const HAS_NUL = 'starts or ends with a NUL; if the input is UTF-16, save it as UTF-8';
 

@@ -27,7 +27,8 @@ export function parseTagFlags(call: Call): Tags | undefined {
 
 /** The condition of `--unless` and `--after`. */
 export function parseUnlessFlags(call: Call): Unless | undefined {
-  const [tags, after] = [parseFilterFlag(call, 'unless'), call.text('after')];
+  const tags = parseFilterFlag(call, 'unless');
+  const after = call.text('after');
   if (after !== undefined && !isPosition(after))
     throw new UsageError(`--after must be a seq or the id of a tail entry; got '${after}'`);
   return tags === undefined && after === undefined ? undefined : { tags, after };

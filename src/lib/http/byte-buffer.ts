@@ -8,8 +8,10 @@ import { HttpProblem } from './problems.ts';
 
 const EMPTY = new Uint8Array(0);
 const INITIAL_CAPACITY_BYTES = 4096;
-/** Buffers in this size range are reused. */
-const [SPARE_BYTES_MIN, SPARE_BYTES_MAX] = [64 * 1024, 4 * 1024 * 1024];
+/** The smallest buffer that is kept for reuse. */
+const SPARE_BYTES_MIN = 64 * 1024;
+/** The largest buffer that is kept for reuse. */
+const SPARE_BYTES_MAX = 4 * 1024 * 1024;
 
 /**
  * A memory budget shared by several buffers. It also keeps one spare buffer for reuse, because

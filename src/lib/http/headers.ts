@@ -35,7 +35,10 @@ export function preferredType<Type extends string>(
   let bestQuality = 0;
   for (const type of types) {
     const quality = acceptQuality(accept, type);
-    if (quality > bestQuality) [best, bestQuality] = [type, quality];
+    if (quality > bestQuality) {
+      best = type;
+      bestQuality = quality;
+    }
   }
   return best;
 }

@@ -51,9 +51,12 @@ export async function exportRange(core: Role, { req, res, query }: RequestContex
 
 function parseRange(query: string): RepairRange {
   const parameters = parseQuery(query, ['logId', 'epoch', 'writer', 'from', 'to']);
-  const [logId, writer = ''] = [parameters.get('logId'), parameters.get('writer')];
+  const logId = parameters.get('logId');
+  const writer = parameters.get('writer') ?? '';
   const number = (name: string) => positiveParameter(parameters, name, 0);
-  const [epoch, from, to] = [number('epoch'), number('from'), number('to')];
+  const epoch = number('epoch');
+  const from = number('from');
+  const to = number('to');
   if (logId === undefined || epoch === 0 || from === 0 || to < from) {
     const detail =
       "'logId', 'epoch', 'from' and 'to' are required, and 'from' must not exceed 'to'";

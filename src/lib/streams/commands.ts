@@ -103,11 +103,14 @@ export type LoggedCommand = Write &
  */
 const KNOWN_PREFIX = /^streams\/[123][ <|>]/;
 const PREFIX_LENGTH = 'streams/2'.length;
-/**
- * The character after the prefix: a whole group, or the first, a middle or the last piece of a
- * split group.
- */
-const [WHOLE, FIRST, MIDDLE, LAST] = [' ', '<', '|', '>'];
+/** The marker after the prefix if the message is a whole group. */
+const WHOLE = ' ';
+/** The marker of the first piece of a split group. */
+const FIRST = '<';
+/** The marker of a piece between the first and the last. */
+const MIDDLE = '|';
+/** The marker of the last piece. */
+const LAST = '>';
 /**
  * The characters per piece. At up to three bytes each, a piece fits the default
  * `MAX_MESSAGE_BYTES`.
@@ -185,7 +188,8 @@ export class Decoder {
    * gateway wrote it.
    */
   read(message: string, seq: number): Group | 'foreign' | null {
-    const [marker, piece] = [message[PREFIX_LENGTH], message.slice(PREFIX_LENGTH + 1)];
+    const marker = message[PREFIX_LENGTH];
+    const piece = message.slice(PREFIX_LENGTH + 1);
     if (!KNOWN_PREFIX.test(message)) {
       const [later] = /^streams\/\d+(?=[ <|>]\[")/.exec(message) ?? [];
       if (later === undefined) return 'foreign';

@@ -23,8 +23,10 @@ export interface CompactionOptions extends SpaceOptions {
 
 /** The mean interval between checks. It is jittered, so that gateways rarely write the same command. */
 const CHECK_INTERVAL_MS = 100;
-/** The minimum time between two sweeps, and the delay after a failure. */
-const [SWEEP_INTERVAL_MS, FAILURE_DELAY_MS] = [500, 2000];
+/** The minimum time between two sweeps. */
+const SWEEP_INTERVAL_MS = 500;
+/** The delay after a sweep, snapshot or trim has failed. */
+const FAILURE_DELAY_MS = 2000;
 /** A trimmed snapshot is replaced no sooner than this multiple of the time that writing it took. */
 const REWRITE_PAUSE_FACTOR = 10;
 
@@ -94,7 +96,9 @@ export class Compactor {
   }
 
   async #step(): Promise<void> {
-    const [consumer, machine, { space }] = [this.#consumer, this.#machine, this];
+    const consumer = this.#consumer;
+    const machine = this.#machine;
+    const { space } = this;
     const { floor } = machine.metadata;
     // Every gateway requests the trim, because the one that wrote the snapshot may have died.
     if (floor > consumer.start && floor < this.#firstForeign) await consumer.trim(floor);
@@ -118,7 +122,8 @@ export class Compactor {
 
   /** Updates the warnings, and whether the log can be compacted. */
   #inspect(): void {
-    const [{ space }, { start, replay, limits }] = [this, this.#consumer];
+    const { space } = this;
+    const { start, replay, limits } = this.#consumer;
     replay?.onTrimmed(start);
     const seq = this.#firstForeign;
     const isIdle = this.#machine.canStartSnapshot(Date.now()) && this.#machine.untrimmedBytes === 0;
@@ -180,12 +185,16 @@ export class Compactor {
   }
 
   async #writeSnapshot(): Promise<void> {
-    const [consumer, machine, beganAt] = [this.#consumer, this.#machine, performance.now()];
-    let [of, index] = [0, 0];
+    const consumer = this.#consumer;
+    const machine = this.#machine;
+    const beganAt = performance.now();
+    let of = 0;
+    let index = 0;
     let parts: Iterable<Buffer> = [];
     let hasOwnOrigin: true | undefined;
     await consumer.write({ op: 'begin' }, undefined, (seq) => {
-      [of, parts] = [seq, takeSnapshot(machine)];
+      of = seq;
+      parts = takeSnapshot(machine);
       hasOwnOrigin = [...machine.streams.values()].some(({ inherited }) => inherited) || undefined;
     });
     for (const part of parts) {

@@ -8,8 +8,13 @@ import { NO_DATA } from './commands.ts';
 /** The overhead charged per append, in addition to its data. */
 export const APPEND_BYTES = 8;
 
-const [BACKSLASH, QUOTE, COMMA] = Buffer.from('\\",');
-const [OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT] = Buffer.from('[]{}');
+const BACKSLASH = 0x5c; // \
+const QUOTE = 0x22; // "
+const COMMA = 0x2c; // ,
+const OPEN_ARRAY = 0x5b; // [
+const CLOSE_ARRAY = 0x5d; // ]
+const OPEN_OBJECT = 0x7b; // {
+const CLOSE_OBJECT = 0x7d; // }
 
 export class Content {
   #bytes: Buffer;
@@ -67,7 +72,9 @@ export class Content {
     const end = this.endFrom(from, 0);
     if (!isJson || count === 0) return from + count <= end ? from + count : null;
     const bytes = this.#bytes;
-    let [depth, isInString, left] = [0, false, count];
+    let depth = 0;
+    let isInString = false;
+    let left = count;
     for (let at = from; at < end; at += 1) {
       const byte = bytes[at];
       if (byte === BACKSLASH) at += 1;

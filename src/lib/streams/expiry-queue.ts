@@ -45,7 +45,8 @@ export class ExpiryQueue {
   }
 
   #push(stream: Stream): void {
-    const [heap, at] = [this.#heap, expiryTime(stream)];
+    const heap = this.#heap;
+    const at = expiryTime(stream);
     if (at === Number.POSITIVE_INFINITY) return;
     let index = heap.length;
     while (index > 0) {

@@ -203,7 +203,8 @@ export class Gateway {
   }
 
   #commandOf({ req, path }: RequestContext, body: Buffer, space: LogSpace): Create | Append {
-    const [{ machine, limits }, headers] = [space, req.headers as Headers];
+    const { machine, limits } = space;
+    const headers = req.headers as Headers;
     const stored = machine.resolve(path);
     if (body.length > 0) requireUncompressed(headers);
     if (req.method === 'POST') return parseAppend(stored, headers, body.length > 0, limits);

@@ -73,7 +73,10 @@ export class LogConsumer {
   async run(onLoaded: (machine: StateMachine | null) => void): Promise<never> {
     const { start, length, logId, epoch } = await this.client.read(READ_INDEX);
     const replay = new Replay(start, this.#outbox.onApplied.bind(this.#outbox));
-    [this.replay, this.#logId, this.start, this.#epoch] = [replay, logId, start, epoch];
+    this.replay = replay;
+    this.#logId = logId;
+    this.start = start;
+    this.#epoch = epoch;
     // The first write must already respect the master's limits.
     await this.#masterFirst();
     for (const url of this.client.nodes) this.#poll(url);
@@ -172,7 +175,8 @@ export class LogConsumer {
     if (!this.#hasApplied(seq) && (this.#logId ?? logId) === logId) {
       let timer: NodeJS.Timeout | undefined;
       await new Promise<void>((go) => {
-        [this.#pendingCatchUp, timer] = [{ seq, go }, setTimeout(go, CLUSTER_TIMEOUT_MS)];
+        this.#pendingCatchUp = { seq, go };
+        timer = setTimeout(go, CLUSTER_TIMEOUT_MS);
       });
       clearTimeout(timer);
       this.#pendingCatchUp = null;

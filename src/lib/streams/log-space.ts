@@ -22,8 +22,10 @@ const BOUND_FACTOR = 3;
 const HEADROOM_BYTES = 16 * MIB;
 /** Pending writes count this many times, because other gateways have pending writes too. */
 const PENDING_WEIGHT = 4;
-/** The approximate log bytes of a command without its path and data, and of an empty snapshot. */
-const [COMMAND_BYTES, EMPTY_SNAPSHOT_BYTES] = [256, 4096];
+/** The approximate log bytes of a command without its path and data. */
+const COMMAND_BYTES = 256;
+/** The approximate log bytes of a snapshot without streams. */
+const EMPTY_SNAPSHOT_BYTES = 4096;
 
 type ClientCommand = Create | Append | Delete;
 

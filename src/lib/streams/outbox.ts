@@ -15,8 +15,10 @@ import { type Outcome, RequestError } from './outcome.ts';
  * old.
  */
 export const CLUSTER_TIMEOUT_MS = 10_000;
-/** The maximum number and total size of pending commands. */
-export const [WAITING_MAX, WAITING_BYTES_MAX] = [10_000, 256 * 1024 * 1024];
+/** The maximum number of pending commands. */
+export const WAITING_MAX = 10_000;
+/** The maximum total size of pending commands. */
+export const WAITING_BYTES_MAX = 256 * 1024 * 1024;
 /** The approximate overhead of a command, in addition to its data. */
 const COMMAND_BYTES = 1024;
 /** The maximum time that commands are coalesced while a group is in flight. */

@@ -11,10 +11,14 @@ import { isExpired, needsRenewal, type Stream } from './stream.ts';
 
 /** The maximum size of a long poll's response or of an event. A larger append is still sent whole. */
 const LIVE_BYTES = 1024 * 1024;
-/** The bounds of the interval at which a response in progress checks its stream, in ms. */
-const [ATTEND_MS_MIN, ATTEND_MS_MAX] = [100, 5000];
-/** How long an SSE response lasts, and its keep-alive interval. */
-const [SSE_DURATION_MS, KEEP_ALIVE_MS] = [60_000, 15_000];
+/** The shortest interval at which a response in progress checks its stream, in ms. */
+const ATTEND_MS_MIN = 100;
+/** The longest such interval, in ms. */
+const ATTEND_MS_MAX = 5000;
+/** How long an SSE response lasts. */
+const SSE_DURATION_MS = 60_000;
+/** The interval of keep-alive comments in an idle SSE response. */
+const KEEP_ALIVE_MS = 15_000;
 /**
  * All readers get the same cursor during this interval, so that a cache can collapse their long
  * polls into one request.
@@ -63,7 +67,8 @@ export class Reads {
 
   async get(context: RequestContext): Promise<void> {
     const query = new URLSearchParams(context.query);
-    const [live, [given, other]] = [query.get('live'), query.getAll('offset')];
+    const live = query.get('live');
+    const [given, other] = query.getAll('offset');
     if (other !== undefined) throw badRequest("'offset' must be given only once");
     if (live !== null && live !== 'sse' && live !== 'long-poll')
       throw badRequest("'live' must be long-poll or sse");
@@ -121,8 +126,10 @@ export class Reads {
    */
   async #find(requestPath: string, op: 'use' | 'look'): Promise<Stream | undefined> {
     const machine = await this.#consumer.current();
-    const [{ streams }, path] = [machine, machine.resolve(requestPath)];
-    const [seen, now] = [streams.get(path), Date.now()];
+    const { streams } = machine;
+    const path = machine.resolve(requestPath);
+    const seen = streams.get(path);
+    const now = Date.now();
     const isDue = seen && (isExpired(seen, now) || (op === 'use' && needsRenewal(seen, now)));
     if (isDue && seen.state !== 'gone') await this.#consumer.write({ op, path });
     return streams.get(path);
@@ -157,7 +164,8 @@ export class Reads {
     cursor: string | null,
     kind: 'now' | 'next' | 'all',
   ): Promise<void> {
-    const [{ req, res }, { type, content }] = [context, stream];
+    const { req, res } = context;
+    const { type, content } = stream;
     // The protocol's clients end a read that is not live after its first response.
     const to = cursor === null ? content.length : content.endFrom(from, LIVE_BYTES);
     const reachesEnd = to === content.length;
@@ -215,7 +223,8 @@ export class Reads {
       const control = controlEvent({ streamNextOffset, ...end, upToDate });
       if (to > from) await writeSlices(res, dataEvent(stream, from, to, control));
       else await writeSlices(res, [isFirst || streamClosed ? control : ':\n\n']);
-      [from, isFirst] = [to, false];
+      from = to;
+      isFirst = false;
       if (streamClosed || !shouldContinue() || performance.now() > until) break;
       if (from === stream.content.length && stream.state === 'open')
         await this.#waitForChange(context, stream, KEEP_ALIVE_MS);

@@ -45,7 +45,8 @@ export class Replay {
       this.#noteForeign(this.seq);
       return;
     }
-    const [seq, bytes] = [this.#decoder.seq, this.#bytes];
+    const seq = this.#decoder.seq;
+    const bytes = this.#bytes;
     this.#bytes = 0;
     const { id, known, writes } = group;
     for (const [index, { command, data }] of writes.entries())

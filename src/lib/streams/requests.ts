@@ -46,7 +46,9 @@ export function parseCreate(
     throw badRequest('Stream-Expires-At must be a valid time such as 2026-12-24T18:00:00Z');
   if (until !== undefined && ttl !== undefined)
     throw badRequest('Stream-TTL and Stream-Expires-At are mutually exclusive');
-  const [type, close, fork] = [parseContentType(headers), parseClose(headers), parseFork(headers)];
+  const type = parseContentType(headers);
+  const close = parseClose(headers);
+  const fork = parseFork(headers);
   const hasOwnOrigin = fork !== undefined || undefined;
   const settings = { type, ttl, expiresAt, lifetimeMs, fork, hasOwnOrigin, close };
   return { op: 'create', path, ...settings, limits, ...parsePreconditions(headers) };
@@ -71,11 +73,9 @@ export function parseAppend(
   hasBody: boolean,
   limits: Limits,
 ): Append {
-  const [close, producer, seq] = [
-    parseClose(headers),
-    parseProducer(headers),
-    headers['stream-seq'],
-  ];
+  const close = parseClose(headers);
+  const producer = parseProducer(headers);
+  const seq = headers['stream-seq'];
   const type = hasBody ? parseContentType(headers) : undefined;
   const { ifMatch, ifNoneMatch } = parsePreconditions(headers);
   return { op: 'append', path, type, seq, producer, close, limits, ifMatch, ifNoneMatch };
@@ -90,10 +90,8 @@ export function requireUncompressed({ 'content-encoding': coding }: Headers): vo
 
 function parseProducer(headers: Headers): Producer | undefined {
   const id = headers['producer-id'];
-  const [epoch, seq] = [
-    parseCountHeader(headers, 'Producer-Epoch'),
-    parseCountHeader(headers, 'Producer-Seq'),
-  ];
+  const epoch = parseCountHeader(headers, 'Producer-Epoch');
+  const seq = parseCountHeader(headers, 'Producer-Seq');
   if (id && epoch !== undefined && seq !== undefined) return [id, epoch, seq];
   if (id === undefined && epoch === undefined && seq === undefined) return undefined;
   throw badRequest(

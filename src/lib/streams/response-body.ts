@@ -9,8 +9,11 @@ import { isJson, normalizeMediaType, type Stream } from './stream.ts';
 
 /** A multiple of three, so that base64 needs no padding between slices. */
 const SLICE_BYTES = 48 * 1024;
-const [CR, LF, SPACE] = Buffer.from('\r\n ');
-const [OPEN_LIST, CLOSE_LIST] = [Buffer.from('['), Buffer.from(']')];
+const CR = 0x0d; // \r
+const LF = 0x0a; // \n
+const SPACE = 0x20; // ' '
+const OPEN_LIST = Buffer.from('[');
+const CLOSE_LIST = Buffer.from(']');
 
 /** A string holds one byte per character, so that a slice may end inside a UTF-8 sequence. */
 type Slice = Buffer | string;
@@ -58,7 +61,9 @@ export function* dataEvent(
   to: number,
   control: string,
 ): Generator<string> {
-  const [{ content }, isList, isPlain] = [stream, isJson(stream.type), isText(stream)];
+  const { content } = stream;
+  const isList = isJson(stream.type);
+  const isPlain = isText(stream);
   const end = isList ? to - 1 : to;
   // Clients strip one leading space from each line.
   const startsWithSpace = isPlain && content.view(from, end)[0] === SPACE;

@@ -34,14 +34,17 @@ function encodeLine(value: object): Buffer {
 }
 
 function* splitIntoParts(pieces: Iterable<Buffer>, partBytes: number): Generator<Buffer> {
-  let [part, used] = [Buffer.alloc(partBytes), 0];
+  let part = Buffer.alloc(partBytes);
+  let used = 0;
   for (const piece of pieces) {
     for (let at = 0; at < piece.length; ) {
       const copied = piece.copy(part, used, at);
-      [at, used] = [at + copied, used + copied];
+      at = at + copied;
+      used = used + copied;
       if (used < partBytes) continue;
       yield part;
-      [part, used] = [Buffer.alloc(partBytes), 0];
+      part = Buffer.alloc(partBytes);
+      used = 0;
     }
   }
   yield part.subarray(0, used);

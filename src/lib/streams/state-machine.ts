@@ -19,8 +19,10 @@ import { PathAliases } from './paths.ts';
 import { meetsPreconditions } from './preconditions.ts';
 import { isExpired, isJson, normalizeMediaType, type Stream } from './stream.ts';
 
-/** The overhead charged per stream and per producer, in addition to their strings. */
-export const [STREAM_BYTES, PRODUCER_BYTES] = [1024, 128];
+/** The overhead charged per stream, in addition to its strings. */
+export const STREAM_BYTES = 1024;
+/** The overhead charged per producer, in addition to its id. */
+export const PRODUCER_BYTES = 128;
 /**
  * A new snapshot may start after this long without a part, because the gateway writing the current
  * one may have died.
@@ -130,7 +132,8 @@ export class StateMachine {
       case 'begin':
         if (!this.canStartSnapshot(metadata.now)) return { result: 'repeated' };
         metadata.snapshot = { of: seq, at: metadata.now, logBytes: metadata.logBytes };
-        [this.snapshotSize, this.copiedBytes] = [this.size, 0];
+        this.snapshotSize = this.size;
+        this.copiedBytes = 0;
         return DONE;
       case 'part':
       case 'end':
@@ -165,7 +168,8 @@ export class StateMachine {
     if (snapshot?.of !== of) return { result: 'repeated' };
     metadata.snapshot = isEnd ? null : { ...snapshot, at: metadata.now };
     if (!isEnd) return DONE;
-    [metadata.floor, metadata.logBytes] = [of, metadata.logBytes - snapshot.logBytes];
+    metadata.floor = of;
+    metadata.logBytes = metadata.logBytes - snapshot.logBytes;
     this.untrimmedBytes += snapshot.logBytes;
     this.snapshotSize = 0;
     return DONE;
@@ -185,7 +189,8 @@ export class StateMachine {
    */
   #remove(first: Stream): void {
     this.#grow(first, -first.content.size);
-    [first.state, first.content] = ['gone', new Content()];
+    first.state = 'gone';
+    first.content = new Content();
     this.onChange(first.path);
     let stream: Stream | undefined = first;
     while (stream?.state === 'gone' && stream.forks === 0) {

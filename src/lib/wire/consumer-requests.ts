@@ -37,7 +37,9 @@ function parseInteger(value: unknown, name: string, min: number, max: number): n
 export function parseSettings(body: unknown): ConsumerSettings {
   const fields = requireObject(body, 'PUT /consumers/{name}');
   const value = (name: keyof ConsumerSettings) => fields[name] ?? DEFAULT_SETTINGS[name];
-  const [tags, from, holdRetention] = [value('tags'), value('from'), value('holdRetention')];
+  const tags = value('tags');
+  const from = value('from');
+  const holdRetention = value('holdRetention');
   if (from !== null && from !== 'end' && !isSeq(from))
     throw badRequest('\'from\' must be a seq from 1, or "end"');
   if (typeof holdRetention !== 'boolean')

@@ -5,8 +5,12 @@
  */
 import { endOfString } from './json-limits.ts';
 
-const [QUOTE, COMMA] = [0x22, 0x2c];
-const [OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d];
+const QUOTE = 0x22; // "
+const COMMA = 0x2c; // ,
+const OPEN_LIST = 0x5b; // [
+const CLOSE_LIST = 0x5d; // ]
+const OPEN_OBJECT = 0x7b; // {
+const CLOSE_OBJECT = 0x7d; // }
 
 /**
  * Whether the text has too few commas for more than `count` fields. This cheap test clears most

@@ -11,12 +11,22 @@ import { FRAME_MESSAGES_ACCEPTED_MAX } from './limits.ts';
 /** The end of the messages and the start of the keys. */
 export const KEYS_START = Buffer.from('],"keys":{');
 
-const [SPACE, NINE, CLOSE_OBJECT, TILDE] = [0x20, 0x39, 0x7d, 0x7e];
-const [QUOTE, COMMA, DASH, ZERO, COLON, BACKSLASH] = [0x22, 0x2c, 0x2d, 0x30, 0x3a, 0x5c];
+const SPACE = 0x20; // ' '
+const NINE = 0x39; // 9
+const CLOSE_OBJECT = 0x7d; // }
+const TILDE = 0x7e; // ~
+const QUOTE = 0x22; // "
+const COMMA = 0x2c; // ,
+const DASH = 0x2d; // -
+const ZERO = 0x30; // 0
+const COLON = 0x3a; // :
+const BACKSLASH = 0x5c; // \
 /** The maximum size of a JSON member without its key: two seqs of 16 digits, and `"-":"",`. */
 const MEMBER_BYTES_MAX = 39;
-/** The first buffer has room for a UUID at each entry, up to this many entries. */
-const [USUAL_MEMBER_BYTES, FIRST_MEMBERS_MAX] = [52, 1024];
+/** The room that the buffer reserves for each entry that is still to come; enough for a UUID. */
+const USUAL_MEMBER_BYTES = 52;
+/** The most entries for which room is reserved in advance. */
+const FIRST_MEMBERS_MAX = 1024;
 const EMPTY: Uint8Array = Buffer.alloc(0);
 
 /**

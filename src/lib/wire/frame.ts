@@ -33,7 +33,9 @@ import {
 } from './limits.ts';
 import { parseFrameTags } from './tags.ts';
 
-const [COMMA, OPEN_OBJECT, CLOSE_OBJECT] = [0x2c, 0x7b, 0x7d];
+const COMMA = 0x2c; // ,
+const OPEN_OBJECT = 0x7b; // {
+const CLOSE_OBJECT = 0x7d; // }
 const KEYS_RULE = "a frame's 'keys' must map seqs or seq ranges of the frame to idempotency keys";
 
 /**

@@ -162,7 +162,8 @@ const OPTIONAL = {
 export function heartbeatJson({ prepareReply, ...status }: HeartbeatResponse): string {
   if (prepareReply === null) return JSON.stringify(status);
   const { isLogMatched: agreed, isComplete: complete, ...rest } = prepareReply;
-  const [writer, lastWriter] = [rest.writer || null, rest.lastWriter || null];
+  const writer = rest.writer || null;
+  const lastWriter = rest.lastWriter || null;
   return JSON.stringify({ ...status, ...rest, writer, lastWriter, agreed, complete });
 }
 

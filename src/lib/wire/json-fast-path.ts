@@ -11,9 +11,19 @@ import type { Fields } from './fields.ts';
 import { isWithinJsonLimits } from './json-limits.ts';
 import { JSON_CONTAINERS_MAX } from './limits.ts';
 
-const [QUOTE, COMMA, COLON, SMALL_S, ZERO] = [0x22, 0x2c, 0x3a, 0x73, 0x30];
-const [OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d];
-const [SPACE, TAB, LINE_FEED, CARRIAGE_RETURN] = [0x20, 0x09, 0x0a, 0x0d];
+const QUOTE = 0x22; // "
+const COMMA = 0x2c; // ,
+const COLON = 0x3a; // :
+const SMALL_S = 0x73; // s
+const ZERO = 0x30; // 0
+const OPEN_LIST = 0x5b; // [
+const CLOSE_LIST = 0x5d; // ]
+const OPEN_OBJECT = 0x7b; // {
+const CLOSE_OBJECT = 0x7d; // }
+const SPACE = 0x20; // ' '
+const TAB = 0x09; // \t
+const LINE_FEED = 0x0a; // \n
+const CARRIAGE_RETURN = 0x0d; // \r
 const NAME = new TextEncoder().encode('"message');
 const W = new TextEncoder().encode('"w":');
 /** The messages must start within this many bytes. */

@@ -71,7 +71,8 @@ function ballotText({ epoch, writer }: Ballot): string {
 
 function parseBallotHeader(text: string | string[]): Ballot {
   const [epochText = '', writerText, ...rest] = String(text).split('/');
-  const [epoch, writer] = [parsePosition(epochText), decodeName(writerText)];
+  const epoch = parsePosition(epochText);
+  const writer = decodeName(writerText);
   if (isEpoch(epoch) && writer !== null && rest.length === 0) return { epoch, writer };
   throw badRequest('Log-Handover must be an epoch, a slash and a percent-encoded writer');
 }

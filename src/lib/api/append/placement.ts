@@ -190,7 +190,8 @@ export class Placement {
     const port = this.#port;
     const { messages, keys, expectedLength, conditions, hasPreconditions, context, origin } =
       this.#bulk;
-    const [w, deadline] = [this.#w, this.#deadline];
+    const w = this.#w;
+    const deadline = this.#deadline;
     if (keys !== null && keys.length > 1)
       return port.append({ messages, key: null, keys, conditions, w, deadline }, run, origin);
     // Only a batch with a key is atomic across a crash, and a condition relies on that.

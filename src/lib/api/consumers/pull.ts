@@ -62,7 +62,9 @@ export class Pull {
   }
 
   async run(wait: PullWait | null): Promise<void> {
-    const [port, consumer, request] = [this.#port, this.#consumer, this.#request];
+    const port = this.#port;
+    const consumer = this.#consumer;
+    const request = this.#request;
     const { res } = this.#context;
     const { ack, nack, extend, release } = request;
     // Even a report that changes nothing here needs a majority: a newer master may have made the delivery.
@@ -107,7 +109,8 @@ export class Pull {
 
   /** Takes messages. Waits until `deadline` if there is nothing to report. */
   async #collect(deadline: number): Promise<void> {
-    const [port, consumer] = [this.#port, this.#consumer];
+    const port = this.#port;
+    const consumer = this.#consumer;
     const { res } = this.#context;
     for (;;) {
       const hasMore = this.#take();
@@ -127,7 +130,8 @@ export class Pull {
   #take(): boolean {
     const { log, committed } = this.#master;
     const { state } = this.#consumer;
-    const [encode, prefix] = [deliveryEncoder(log, state), deliveryKeyPrefix(state)];
+    const encode = deliveryEncoder(log, state);
+    const prefix = deliveryKeyPrefix(state);
     try {
       return this.#consumer.take(committed, this.#port.now(), (seq, attempt, serial) => {
         this.#messages += (this.#ids.length > 0 ? ',' : '') + encode(seq, attempt, serial);

@@ -11,8 +11,11 @@ import { deliveryIdText } from '../../wire/consumer-requests.ts';
 import { SEARCH_SLICE_MS } from '../limits.ts';
 import { deliveryEncoder, STOPPED } from './encoding.ts';
 
-/** A count that takes longer is reused for `REUSE_FACTOR` times as long, which bounds its share of the CPU. */
-const [SLOW_COUNT_MS, REUSE_FACTOR] = [250, 10];
+/** The result of a count that takes longer than this is cached, in ms. */
+const SLOW_COUNT_MS = 250;
+/** A slow count is cached for this multiple of its duration, which bounds its share of the CPU. */
+const REUSE_FACTOR = 10;
+/** The list of dead letters is written in chunks of about this size. */
 const DEAD_CHUNK_BYTES = 16 * 1024;
 
 export type ConsumerView = Awaited<ReturnType<ConsumerViews['describe']>>;
@@ -58,7 +61,9 @@ export class ConsumerViews {
     if (slow !== undefined && began < slow.until)
       return { ...countOpen(state), backlog: slow.backlog, oldestTime: slow.oldestTime };
     const steps = countMessages(state, this.#core.log, this.#core.committed);
-    for (let [sliceAt, busyMs] = [began, 0]; ; ) {
+    let sliceAt = began;
+    let busyMs = 0;
+    for (;;) {
       const step = steps.next();
       const now = performance.now();
       if (step.done) {

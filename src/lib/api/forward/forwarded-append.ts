@@ -178,7 +178,8 @@ export class ForwardedAppend implements Forwardable {
       let body = bodyForOffset(result, offset);
       if (isNew && body.duplicate) {
         const { duplicate: _, ...receipt } = body;
-        [status, body] = [status === 200 ? 201 : status, receipt];
+        status = status === 200 ? 201 : status;
+        body = receipt;
       }
       if (body.requestId !== undefined) body = { ...body, requestId: this.#bulk.origin.requestId };
       this.#sink.add({ ...result, at, count, status, body });

@@ -19,8 +19,10 @@ export const FORWARDED = 'replicated-log-passed-on';
 /** Problems of a node that is not the master, or soon will not be. The next master may accept the request. */
 export const NOT_MASTER_PROBLEMS = ['not-master', 'no-master', 'fenced', 'shutting-down'];
 
-/** The backoff before the same master is tried again, in ms; it doubles. */
-const [BACKOFF_MS_MIN, BACKOFF_MS_MAX] = [25, 400];
+/** The first backoff before the same master is tried again, in ms. It doubles each time. */
+const BACKOFF_MS_MIN = 25;
+/** The longest backoff, in ms. */
+const BACKOFF_MS_MAX = 400;
 /** How much longer than the requested wait the master may take to respond, in ms. */
 const RESPONSE_MS = 2000;
 /** The longest poll of a wait without limit, in ms: `fetch` gives up after 300 s, some proxies after 60 s. */

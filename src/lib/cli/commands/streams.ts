@@ -53,10 +53,8 @@ Clients must send STREAMS_TOKEN if it is set, and otherwise API_TOKEN, which is 
 STREAMS_READ_TOKEN grants read-only access.`,
 
   async run(call) {
-    const [port, host] = [
-      call.nonNegativeInt('port') ?? 8090,
-      call.text('host') ?? envVar('HOST') ?? '127.0.0.1',
-    ];
+    const port = call.nonNegativeInt('port') ?? 8090;
+    const host = call.text('host') ?? envVar('HOST') ?? '127.0.0.1';
     if (port > 65_535) throw new UsageError(`--port must be at most 65535; got ${port}`);
     const isPretty =
       !call.isJson && (envVar('LOG_FORMAT') ?? (process.stdout.isTTY && 'pretty')) === 'pretty';

@@ -21,7 +21,8 @@ export const trim: Command = {
 
   async run(call) {
     call.requireAtMostOne('before', 'until');
-    const [before, until] = [call.positiveInt('before'), call.time('until')];
+    const before = call.positiveInt('before');
+    const until = call.time('until');
     const client = createClient(call);
     let start: number;
     if (before !== undefined) start = await client.trim(before);

@@ -223,14 +223,16 @@ export class BulkSender {
   ): Promise<void> {
     const stream = this.#stream as BulkStream;
     const cancels: (() => void)[] = [];
-    let [total, received] = [0, 0];
+    let total = 0;
+    let received = 0;
     const results = new Promise<void>((resolve, reject) => {
       const onError = (error: unknown) => {
         stream.close(true);
         reject(new FallbackError(error));
       };
       for (const bulk of bulks) {
-        const [offset, count] = [total, bulk.keys.length];
+        const offset = total;
+        const count = bulk.keys.length;
         total += count;
         const onResult = (result: AppendResult) => {
           try {

@@ -6,10 +6,14 @@
 
 /** The bytes of messages and keys in one bulk request. Many proxies accept 1 MiB. */
 const BULK_BYTES_MAX = 512 * 1024;
-/** How long `POST /appends` is avoided, in ms: if it has worked before, and if it never has. */
-const [AVOID_BRIEFLY_MS, AVOID_MS] = [1000, 60_000];
-/** The backoff before another bulk stream after one has failed, in ms; it doubles. */
-const [STREAM_BACKOFF_MS_MIN, STREAM_BACKOFF_MS_MAX] = [1000, 60_000];
+/** How long `POST /appends` is avoided after a failure if it has worked before, in ms. */
+const AVOID_BRIEFLY_MS = 1000;
+/** How long it is avoided if it has never worked, or was rejected with a 4xx, in ms. */
+const AVOID_MS = 60_000;
+/** The first backoff after a bulk stream has failed, in ms. It doubles with each failure. */
+const STREAM_BACKOFF_MS_MIN = 1000;
+/** The longest backoff between bulk streams, in ms. */
+const STREAM_BACKOFF_MS_MAX = 60_000;
 
 export class RouteHealth {
   /** The size limit of a bulk request; a 413 lowers it. */

@@ -25,7 +25,8 @@ export class Reports {
 
   constructor(name: string, { onError, onSkipped, onStopped, onExpired }: ConsumeOptions) {
     const warn = (text: string) => emitWarning(`consumer ${name}: ${text}`);
-    const [warnFailed, warnExpired] = [throttled(warn), throttled(warn)];
+    const warnFailed = throttled(warn);
+    const warnExpired = throttled(warn);
     this.failed = onError ?? ((error, entry) => warnFailed(failedText(error, entry)));
     this.#skipped = onSkipped ?? ((count) => warn(skippedText(count)));
     this.#stopped = onStopped ?? warn;

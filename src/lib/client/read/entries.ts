@@ -36,7 +36,8 @@ export function streamEvents(
   opened: OpenResponse,
   idleTimeoutMs: number,
 ): AsyncGenerator<LogEvent> {
-  let [id, type] = ['', 'message'];
+  let id = '';
+  let type = 'message';
   let isFirst = true;
   let isLone = false;
   const read = (line: string): LogEvent | null => {

@@ -91,7 +91,8 @@ export function hedge<Value>(
       if (isSettled) return;
       if (outer.isOver) return fail(error);
       attempt.scope.close();
-      [attempt.phase, attempt.error] = ['failed', error];
+      attempt.phase = 'failed';
+      attempt.error = error;
       const pending = attempts.find(({ phase }) => phase !== 'failed');
       if (pending !== undefined && !isRetryable(error) && isConclusive(error)) {
         reportResponse(attempt);

@@ -137,7 +137,8 @@ class MasterSearch {
 
   /** The members that follow the newest master, while that master has not responded and may be at a URL that has not. */
   get forwarders(): AssumedMaster[] {
-    const [master, healths] = [this.#newest, [...this.#healths]];
+    const master = this.#newest;
+    const healths = [...this.#healths];
     if (master === null || this.#validClaims.length > 0) return [];
     if (healths.some(([, { nodeId }]) => nodeId === master.id)) return [];
     if (this.#urls.every((url) => this.#healths.has(url))) return [];

@@ -211,7 +211,8 @@ export class MasterRouter {
 
   /** The check that is in progress or recent, or a new one. */
   #checkOf(url: string): RouteCheck {
-    const [last, now] = [this.#checks.get(url), performance.now()];
+    const last = this.#checks.get(url);
+    const now = performance.now();
     if (last && (!last.scope.isOver || now - last.startedAt < ROUTE_CHECK_MS / 2)) return last;
     const scope = new CancelScope([this.#signal]);
     const check = { scope, startedAt: now, isReplaced: this.#isReplaced(scope, url), waiters: 0 };

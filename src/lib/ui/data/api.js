@@ -88,7 +88,8 @@ export async function callApi(path, options = {}) {
   if (needsToken && token === null) {
     throw new ResponseError(401, 'The node requires a token; enter it above');
   }
-  const [url, replacementsBefore] = [endpointUrl, replacements];
+  const url = endpointUrl;
+  const replacementsBefore = replacements;
   // An open stream shows that the identified process still has the port. A tab that polls could
   // miss a restart, so it checks before each request, unless it is closing and cannot wait.
   const isWatched = url === identifiedUrl && (url === streamUrl || rest.keepalive === true);

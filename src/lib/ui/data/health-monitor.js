@@ -96,7 +96,8 @@ async function readHealth(cancelled) {
   const abort = () => request.abort();
   cancelled.addEventListener('abort', abort);
   let timer = setTimeout(abort, IDLE_TIMEOUT_MS);
-  const [url, isStream] = [endpointUrl, hasStream];
+  const url = endpointUrl;
+  const isStream = hasStream;
   try {
     const headers = { accept: isStream ? 'text/event-stream' : 'application/json' };
     const { signal } = request;

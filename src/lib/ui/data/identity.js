@@ -92,7 +92,8 @@ export function acceptReport(body, url) {
     reportedIds.clear();
     clusterNodeIds.clear();
   }
-  [clusterLogId, identifiedUrl] = [logId, url];
+  clusterLogId = logId;
+  identifiedUrl = url;
   clusterNodeIds.add(nodeId);
   reportedIds.set(url, nodeId);
   for (const node of [...members, ...secondaries, ...readers]) {
@@ -104,5 +105,6 @@ export function acceptReport(body, url) {
 
 /** Records a lost connection. The next responder must be identified again. */
 export function forgetResponder() {
-  [identifiedUrl, isFirstConnection] = ['', false];
+  identifiedUrl = '';
+  isFirstConnection = false;
 }

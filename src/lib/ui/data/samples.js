@@ -32,7 +32,8 @@ export function recordLatency(tookMs) {
 /** Takes a sample, unless the tab is hidden: browsers throttle the timers of hidden tabs. */
 export function takeSample() {
   if (health === null || document.hidden) return;
-  const [atMs, last] = [performance.now(), samples.at(-1)];
+  const atMs = performance.now();
+  const last = samples.at(-1);
   const isKnown = isConnected && isLengthKnown();
   const length = isKnown ? health.length : undefined;
   const appendsPerSecond =

@@ -54,7 +54,8 @@ export class LogSearch {
   /** Only the first outcome counts. @param {LogSearch['state']} state */
   #end(state, problem = '') {
     if (!this.isActive) return;
-    [this.state, this.problem] = [state, problem];
+    this.state = state;
+    this.problem = problem;
     this.#abort.abort();
   }
 }

@@ -91,7 +91,8 @@ export class FilteredLog {
 
   /** Updates the matches. Calls must not overlap. A failure is reported in `problem`. */
   async load() {
-    const [version, wanted] = [cacheVersion, this.#wanted];
+    const version = cacheVersion;
+    const wanted = this.#wanted;
     try {
       const from = this.#scannedTo + 1;
       const mayContinue = !this.needsReload && from >= logStart();

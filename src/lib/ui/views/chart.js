@@ -10,7 +10,10 @@ import { clock, duration, number } from './format.js';
 import { openPanel } from './panel.js';
 
 const SVG = 'http://www.w3.org/2000/svg';
-const [WIDTH, HEIGHT] = [300, 116];
+/** The width of the chart, in SVG units. */
+const WIDTH = 300;
+/** The height of the chart, in SVG units. */
+const HEIGHT = 116;
 /** The edges of the plot area. The tick labels are outside it. */
 const PLOT = { left: 38, right: 294, top: 8, bottom: 96 };
 const compact = new Intl.NumberFormat('en-US', { notation: 'compact' });
@@ -65,7 +68,8 @@ function drawAxes(scale) {
     ];
   });
   parts.push(svg('path', { class: 'axis', d: `M${PLOT.left} ${PLOT.top}V${PLOT.bottom}` }));
-  const [clockMs, stepMs] = [Date.now(), spanMs > 90_000 ? 60_000 : 20_000];
+  const clockMs = Date.now();
+  const stepMs = spanMs > 90_000 ? 60_000 : 20_000;
   for (let ageMs = clockMs % stepMs; ageMs <= spanMs; ageMs += stepMs) {
     const x = toX(scale, nowMs - ageMs);
     parts.push(svg('path', { class: 'axis', d: `M${x} ${PLOT.bottom}v4` }));

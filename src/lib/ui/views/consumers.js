@@ -129,7 +129,9 @@ class DeadLetterPanel {
 
   /** @param {number} dead */
   async #fetch(dead) {
-    [this.#fetchedCount, this.#fetchedFor, this.#isFetching] = [dead, consumerList, true];
+    this.#fetchedCount = dead;
+    this.#fetchedFor = consumerList;
+    this.#isFetching = true;
     try {
       const letters = dead === 0 ? [] : await fetchDeadLetters(this.#name, DEAD_LETTERS_SHOWN);
       this.#retryButtons = [];
@@ -214,7 +216,8 @@ async function pollConsumers() {
 }
 
 export function startConsumers() {
-  const [toggle, body] = [byId('consumers-toggle'), byId('consumers-body')];
+  const toggle = byId('consumers-toggle');
+  const body = byId('consumers-body');
   toggle.addEventListener('click', () => {
     body.hidden = !body.hidden;
     toggle.setAttribute('aria-expanded', String(!body.hidden));

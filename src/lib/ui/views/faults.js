@@ -137,7 +137,8 @@ export class FaultPanel {
 
   /** @param {typeof FAULT_SLIDERS[number]} slider */
   #slider({ name, label, max, step, presets, format }) {
-    const [id, full] = [`${name}-${this.#id}`, `${label}, ${this.#id}`];
+    const id = `${name}-${this.#id}`;
+    const full = `${label}, ${this.#id}`;
     const input = element('input', { type: 'range', min: 0, max, step, id, 'aria-label': full });
     const output = element('span', { class: 'fault-value', 'aria-hidden': 'true' });
     input.addEventListener('input', () => this.#change({ [name]: Number(input.value) }));
@@ -191,7 +192,8 @@ export class FaultPanel {
    * change that the node rejected.
    */
   async #flush() {
-    const [unsent, changes] = [this.#unsent, this.#changes];
+    const unsent = this.#unsent;
+    const changes = this.#changes;
     this.#unsent = {};
     await putFaults(this.#id, unsent).catch((error) => {
       this.#showNote(`Not applied: ${error.message}`, 'bad');

@@ -52,7 +52,9 @@ export class Row {
   show(nodes, text, term) {
     const placeholder = isDamaged(this.seq) ? 'damaged on this node; waiting for repair' : '…';
     if (text !== this.#text || term !== this.#term || placeholder !== this.#placeholder) {
-      [this.#text, this.#term, this.#placeholder] = [text, term, placeholder];
+      this.#text = text;
+      this.#term = term;
+      this.#placeholder = placeholder;
       setText(this.#time, text === undefined ? '' : formatTime(text.at));
       if (text === undefined) this.button.replaceChildren(element('span', 'muted', placeholder));
       else showExcerpt(this.button, text, PREVIEW_LENGTH, term);

@@ -36,7 +36,8 @@ function showSearchStatus(search) {
   const { state, share, isActive } = search;
   showResult(searchStatusText(search), state === 'failed' ? 'bad' : '', isActive);
   const bar = /** @type {HTMLProgressElement} */ (byId('progress'));
-  [bar.value, bar.hidden] = [share, state !== 'running'];
+  bar.value = share;
+  bar.hidden = state !== 'running';
   byId('found-again').hidden = state !== 'failed' && state !== 'stopped';
   byId('found-stop').hidden = false;
   setText(byId('found-stop'), isActive ? 'Stop' : 'Show all messages');

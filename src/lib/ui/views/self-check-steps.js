@@ -47,7 +47,8 @@ export class SelfCheck {
 
   /** @returns {Step[]} */
   steps() {
-    const [victim, all] = [this.victim, this.#nodes];
+    const victim = this.victim;
+    const all = this.#nodes;
     return [
       { title: 'All nodes are up', run: () => this.#allHealthy() },
       { title: `${victim} goes down (simulated)`, run: () => this.#takeDown() },

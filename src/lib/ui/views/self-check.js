@@ -96,7 +96,8 @@ function stepItem(title, state, details = []) {
 /** @param {SelfCheck | null} check */
 function setRunning(check) {
   running = check;
-  const [start, stop] = [byId('self-check-start'), byId('self-check-stop')];
+  const start = byId('self-check-start');
+  const stop = byId('self-check-stop');
   const [toHide, toShow] = check ? [start, stop] : [stop, start];
   const hadFocus = document.activeElement === toHide;
   toHide.hidden = true;

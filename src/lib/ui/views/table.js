@@ -79,7 +79,8 @@ function visibleRange() {
   const box = byId('scroll');
   const count = rowCount();
   const viewPx = box.clientHeight - byId('heads').offsetHeight;
-  const [fullPx, heightPx] = [count * ROW_PX, Math.min(count * ROW_PX, HEIGHT_MAX_PX)];
+  const fullPx = count * ROW_PX;
+  const heightPx = Math.min(count * ROW_PX, HEIGHT_MAX_PX);
   const scale = heightPx === fullPx ? 1 : (fullPx - viewPx) / (heightPx - viewPx);
   // The number of rows may have shrunk.
   const scrolledPx = Math.min(box.scrollTop, Math.max(0, heightPx - viewPx));
