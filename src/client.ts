@@ -219,10 +219,10 @@ export class ReplicatedLogClient {
   }
 
   #recordWrite(seq: number, logId: string | null): void {
-    const { seq: before, logId: last } = this.#written;
+    const last = this.#written;
     // Older masters do not send the log id.
-    const isSameLog = last === null || logId === null || last === logId;
-    this.#written = { seq: Math.max(isSameLog ? before : 0, seq), logId };
+    const isSameLog = last.logId === null || logId === null || last.logId === logId;
+    this.#written = { seq: Math.max(isSameLog ? last.seq : 0, seq), logId };
   }
 
   /**

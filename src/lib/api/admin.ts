@@ -66,8 +66,8 @@ async function handleHandover(port: NodePort, context: RequestContext, to: unkno
       ? currentMaster
       : await handOver(port, (to as string | undefined) ?? null);
   if (typeof outcome === 'string') throw new HttpProblem('handover-failed', outcome);
-  const { id: master, epoch } = outcome as { id: string; epoch: number };
-  sendJson(context.res, 200, JSON.stringify({ master, epoch }));
+  const { id, epoch } = outcome as { id: string; epoch: number };
+  sendJson(context.res, 200, JSON.stringify({ master: id, epoch }));
 }
 
 /** Transfers leadership to the member `to`, or to the best candidate if `to` is null. */

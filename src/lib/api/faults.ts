@@ -89,9 +89,10 @@ function findSecondary({ parameter }: RequestContext, port: NodePort): Member {
  * read replicas.
  */
 function listSecondaries(port: NodePort): readonly Member[] {
-  const { activeMaster: master, members } = port.core;
+  const { activeMaster, members } = port.core;
   const now = port.now();
-  return master === null ? (members ?? []) : [...master.secondaries(now), ...master.readers(now)];
+  if (activeMaster === null) return members ?? [];
+  return [...activeMaster.secondaries(now), ...activeMaster.readers(now)];
 }
 
 async function callSecondary(

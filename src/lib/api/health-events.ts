@@ -7,7 +7,7 @@
  * subscribers, and spends at most a quarter of its time sending it.
  */
 import type { ServerResponse } from 'node:http';
-import { setImmediate as turn } from 'node:timers/promises';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { RequestContext } from '../http/server/request-context.ts';
 import { HEALTH_COMMENT_MS, HEALTH_PAUSE_FACTOR, HEALTH_POLL_MS } from './limits.ts';
 import type { NodePort } from './ports.ts';
@@ -118,7 +118,7 @@ export class HealthFeed {
       res.write(sentEvent === this.#event ? COMMENT : this.#event);
       this.#subscribers.set(res, this.#event);
       count += 1;
-      if (count % BROADCAST_BATCH_SIZE === 0) await turn();
+      if (count % BROADCAST_BATCH_SIZE === 0) await nextTurn();
     }
   }
 }

@@ -68,29 +68,29 @@ function requireReady(port: NodePort, asMaster: boolean): void {
 /** The body of `GET /health`. */
 function buildHealth(port: NodePort, nodeId: string): object {
   const { core } = port;
-  const { epoch, logId, length, committed, isComplete: complete, discarded, members } = core;
+  const { epoch, logId, length, committed, isComplete, discarded, members } = core;
   const { start, damage } = core.log;
   const ranges = damage.map(({ from, to }) => ({ from: Math.max(from, start), to }));
   const damaged = ranges.length === 0 ? {} : { damaged: ranges };
-  const log = { epoch, logId, start, length, committed, complete, ...damaged };
+  const log = { epoch, logId, start, length, committed, complete: isComplete, ...damaged };
   const elected =
     members === null ? {} : { role: core.role, master: core.masterAt(port.now()), members };
   // A read replica of a fixed master has no member list.
   const role = core.role === 'reader' ? { role: 'reader' } : {};
-  const { activeMaster: master } = core;
+  const master = core.activeMaster;
   if (master !== null) {
     const boot = members === null ? {} : { bootId: core.bootId };
     const identity = { status: master.status(), nodeId, ...boot, ...elected };
     return { ...identity, ...log, ...masterPart(master, port.now()), discarded };
   }
-  const { bootId, bufferedCount: held } = core;
+  const { bootId, bufferedCount } = core;
   const noMasterReason = core.noMasterReason(port.now());
   const status = core.role === 'candidate' ? 'recovering' : 'ok';
   const reason = noMasterReason === null ? {} : { reason: noMasterReason };
   const identity = { status, nodeId, bootId, ...role, ...elected };
   const staleness = port.staleness();
   const stale = staleness && { stale: { reason: staleness.reason } };
-  return { ...identity, ...log, ...reason, ...stale, held, discarded };
+  return { ...identity, ...log, ...reason, ...stale, held: bufferedCount, discarded };
 }
 
 /** The `reason` when only this master can acknowledge entries, although other members respond. */
@@ -115,8 +115,12 @@ function masterPart(master: Master, now: number): object {
 
 /** `MAX_LOG_BYTES` and the retention settings, as far as they are set. */
 function limitsPart({ config: { logBytesMax, retention = KEEP_ALL } }: Master): object {
-  const { messages: retainMessages, bytes: retainBytes, ms: retainMs } = retention;
-  const all = { maxLogBytes: logBytesMax, retainMessages, retainBytes, retainMs };
+  const all = {
+    maxLogBytes: logBytesMax,
+    retainMessages: retention.messages,
+    retainBytes: retention.bytes,
+    retainMs: retention.ms,
+  };
   const set = Object.entries(all).filter(([, value]) => value > 0);
   return set.length === 0 ? {} : { limits: Object.fromEntries(set) };
 }

@@ -56,9 +56,10 @@ export function membersRoutes(port: NodePort, hasClusterToken: boolean): Route[]
 /** The body of `GET /members`: this node's view of the members, and the read replicas. */
 async function buildMembersBody(port: NodePort): Promise<object> {
   const readers = (await port.readers()).map(({ id, url }) => ({ id, url }));
-  const { memberList, members: listed, fixedMembers, epoch: nodeEpoch } = port.core;
-  if (memberList === null || listed === null) {
-    return { epoch: nodeEpoch, version: 0, members: fixedMembers, readers };
+  const { core } = port;
+  const { memberList } = core;
+  if (memberList === null || core.members === null) {
+    return { epoch: core.epoch, version: 0, members: core.fixedMembers, readers };
   }
   const { epoch, version, members } = memberList;
   return { epoch, version, members, readers };

@@ -146,11 +146,15 @@ export class Appender {
    * key, so the batch is stored once.
    */
   async #appendAndPoll(messages: readonly string[], signal: AbortSignal): Promise<Receipt> {
-    const { w, key: first, expectedLength: before, tags, unless: condition } = this.#options;
+    const options = this.#options;
+    const { w, tags } = options;
     const unless =
-      condition && this.last !== null ? { ...condition, after: this.lastSeq } : condition;
-    const expectedLength = before === undefined ? undefined : before + this.stored;
-    const key = this.#batches === 1 ? first : `${first}/${this.#batches}`;
+      options.unless && this.last !== null
+        ? { ...options.unless, after: this.lastSeq }
+        : options.unless;
+    const expectedLength =
+      options.expectedLength === undefined ? undefined : options.expectedLength + this.stored;
+    const key = this.#batches === 1 ? options.key : `${options.key}/${this.#batches}`;
     const content = messages.length === 1 ? (messages[0] as string) : messages;
     const beganAt = performance.now();
     const leftMs = () => Math.max(0, this.#deadline - performance.now());

@@ -79,7 +79,7 @@ function buildRow(
   master?: MasterHealth,
 ): NodeRow {
   if (health !== null) {
-    const { nodeId: node, role, epoch, length, damaged } = health;
+    const { nodeId, role, epoch, length, damaged } = health;
     // Computed from the lengths in this table, because the master's own figure was sampled at
     // another time.
     const isReplica = health === master || tracked !== undefined;
@@ -87,7 +87,7 @@ function buildRow(
     const status = tracked?.status ?? health.status;
     const stale = health.role !== 'master' && health.stale;
     const warnings = { ...(damaged && { damaged }), ...(stale && { stale }) };
-    return { node, role, status, epoch, length, lag, url, ...warnings };
+    return { node: nodeId, role, status, epoch, length, lag, url, ...warnings };
   }
   const { id = null, status = 'no answer' } = tracked ?? {};
   const role = tracked ? (master?.readers?.includes(tracked) ? 'reader' : 'secondary') : null;

@@ -52,7 +52,7 @@ export class InputLines {
     yield* this.#split(NEWLINE);
     if (this.#lineNumber === 1) yield* this.#split(RETURN);
     // Windows saves an empty file as a lone byte order mark.
-    const text = this.#textOf(Buffer.concat(this.#parts));
+    const text = this.#decodeLine(Buffer.concat(this.#parts));
     if (text !== '') yield text;
   }
 
@@ -65,14 +65,14 @@ export class InputLines {
       const end = at - low;
       // In UTF-16, this byte also occurs as half of other characters.
       if (width === 2 && (end % 2 !== 0 || bytes[end + 1 - low] !== 0)) continue;
-      yield this.#textOf(bytes.subarray(start, end));
+      yield this.#decodeLine(bytes.subarray(start, end));
       start = end + width;
     }
     this.#parts = [bytes.subarray(start)];
     this.#bytes = bytes.length - start;
   }
 
-  #textOf(bytes: Buffer): string {
+  #decodeLine(bytes: Buffer): string {
     const { decoder, width } = this.#encoding;
     // In UTF-16 without a byte order mark, the line terminator leaves a NUL at the start or end of
     // a line.

@@ -11,6 +11,8 @@ export function table<Row>(rows: readonly Row[], fields: readonly (keyof Row & s
     const isNumeric = rows.some((row) => typeof row[field] === 'number');
     return texts.map((text) => (isNumeric ? text.padStart(width) : text.padEnd(width)));
   });
-  const lineAt = (index: number) => columns.map((column) => column[index]).join('  ');
-  return Array.from({ length: 1 + rows.length }, (_, index) => lineAt(index).trimEnd()).join('\n');
+  const formatLine = (index: number) => columns.map((column) => column[index]).join('  ');
+  return Array.from({ length: 1 + rows.length }, (_, index) => formatLine(index).trimEnd()).join(
+    '\n',
+  );
 }

@@ -165,11 +165,11 @@ export function retryAfterMs(error: unknown): number {
  * request that another node could.
  */
 export function mostSpecificError(previous: unknown, current: unknown): unknown {
-  const weightOf = (error: unknown) => {
+  const rankError = (error: unknown) => {
     if (error instanceof ProblemError) return error.problem === 'bad-request' ? 0 : 3;
     return error instanceof OtherLogError ? 2 : 1;
   };
-  return previous !== undefined && weightOf(previous) > weightOf(current) ? previous : current;
+  return previous !== undefined && rankError(previous) > rankError(current) ? previous : current;
 }
 
 /** Builds the error for a non-2xx response with an arbitrary body. */

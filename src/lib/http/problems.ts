@@ -107,8 +107,8 @@ export class HttpProblem extends Error {
   body(requestId: string): string {
     const [status, title] = PROBLEMS[this.problem];
     const type = `/problems/${this.problem}`;
-    const { message: detail, fields } = this;
-    return `${JSON.stringify({ type, title, status, detail, ...fields, requestId })}\n`;
+    const { message, fields } = this;
+    return `${JSON.stringify({ type, title, status, detail: message, ...fields, requestId })}\n`;
   }
 
   /** The response headers. */

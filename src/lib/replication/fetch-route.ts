@@ -59,7 +59,7 @@ async function writeFrames(
   length: number,
 ): Promise<void> {
   const { log, keys } = core;
-  const { truncations: cuts } = log;
+  const { truncations } = log;
   const { bootId, epoch, writer } = core;
   const origin = { logId, epoch, writer, bootId, log, keys };
   // A copy, because the log may grow meanwhile. It has the epochs of all entries up to `length`.
@@ -75,12 +75,12 @@ async function writeFrames(
     const frame = { ...origin, from, to: from - 1, epochs: starts, part };
     for (const chunk of encodeFrame(frame)) res.write(chunk);
     await readyForMore(res);
-    if (log.truncations !== cuts) res.destroy();
+    if (log.truncations !== truncations) res.destroy();
   }
   const part = { offset: sentEpochs, hasMore: false };
   let seq = from;
   do {
-    const to = seq > length ? seq - 1 : await loadFrame(core, seq, length, cuts);
+    const to = seq > length ? seq - 1 : await loadFrame(core, seq, length, truncations);
     const starts = seq === from ? epochs.slice(sentEpochs) : null;
     const frame = { ...origin, from: seq, to, epochs: starts, part };
     for (const chunk of encodeFrame(frame)) res.write(chunk);
@@ -88,7 +88,7 @@ async function writeFrames(
     await readyForMore(res);
     // A promise to a newer ballot may lead to a truncation, and truncated entries must not be sent.
     const isSame = core.epoch === epoch && core.writer === writer && core.logId === logId;
-    if (!isSame || log.truncations !== cuts || seq < log.start) res.destroy();
+    if (!isSame || log.truncations !== truncations || seq < log.start) res.destroy();
   } while (seq <= length && !res.destroyed);
   if (!res.destroyed) res.end();
 }

@@ -56,7 +56,7 @@ export async function fetchPeer(url: string, options: RequestInit): Promise<Resp
 /** Why the name in `url` cannot be resolved now; null if it can. */
 export function findDnsError(url: string): NameError | null {
   const name = parseDnsName(url);
-  return name === null ? null : PEER_DNS_CACHE.errorOf(name);
+  return name === null ? null : PEER_DNS_CACHE.findError(name);
 }
 
 /** The DNS name in `http://name:port` or `https://name:port`; null for an IP address. */

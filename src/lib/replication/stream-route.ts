@@ -71,7 +71,7 @@ class IncomingStream {
 
   listen(): void {
     const { req, res } = this.#context;
-    const { stopping: signal } = this.#port;
+    const signal = this.#port.stopping;
     const onStop = () => this.#reject(stopping());
     signal.addEventListener('abort', onStop);
     res.once('close', () => {

@@ -6,8 +6,8 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PIECE_LENGTH } from './commands.ts';
-import type { LogConsumer } from './log-consumer.ts';
 import { LogSpace, type SpaceOptions } from './log-space.ts';
+import type { LogTailer } from './log-tailer.ts';
 import type { Replay } from './replay.ts';
 import { takeSnapshot } from './snapshot.ts';
 import { STREAM_BYTES, type StateMachine } from './state-machine.ts';
@@ -44,7 +44,7 @@ const WARNINGS = {
 
 export class Compactor {
   readonly space: LogSpace;
-  readonly #consumer: LogConsumer;
+  readonly #tailer: LogTailer;
   readonly #machine: StateMachine;
   readonly #options: CompactionOptions;
   readonly #warnings = new Set<keyof typeof WARNINGS>();
@@ -56,11 +56,11 @@ export class Compactor {
   #sweepAt = 0;
   #rewriteAt = 0;
 
-  constructor(consumer: LogConsumer, machine: StateMachine, options: CompactionOptions) {
-    this.#consumer = consumer;
+  constructor(tailer: LogTailer, machine: StateMachine, options: CompactionOptions) {
+    this.#tailer = tailer;
     this.#machine = machine;
     this.#options = options;
-    this.space = new LogSpace(consumer, machine, options);
+    this.space = new LogSpace(tailer, machine, options);
     this.#reportedLimit = options.limits[1];
   }
 
@@ -69,9 +69,9 @@ export class Compactor {
     return [...this.#warnings].map((event) => WARNINGS[event]);
   }
 
-  /** Sweeps, snapshots and trims until it is stopped or the consumer is closed. */
+  /** Sweeps, snapshots and trims until it is stopped or the tailer is closed. */
   async run(): Promise<void> {
-    while (!this.#consumer.isClosed && !this.#isStopped) {
+    while (!this.#tailer.isClosed && !this.#isStopped) {
       try {
         await this.#step();
       } catch (error) {
@@ -88,7 +88,7 @@ export class Compactor {
     try {
       await this.#writing;
       if (!this.#isRetentionSet && !this.#seemsTrimmedPastSnapshot) return;
-      await this.#consumer.current();
+      await this.#tailer.current();
       if (this.#seemsTrimmedPastSnapshot && this.#retainsSnapshot) await this.#writeSnapshot();
     } catch (error) {
       this.#logFailure(error);
@@ -96,20 +96,20 @@ export class Compactor {
   }
 
   async #step(): Promise<void> {
-    const consumer = this.#consumer;
+    const tailer = this.#tailer;
     const machine = this.#machine;
     const { space } = this;
     const { floor } = machine.metadata;
     // Every gateway requests the trim, because the one that wrote the snapshot may have died.
-    if (floor > consumer.start && floor < this.#firstForeign) await consumer.trim(floor);
+    if (floor > tailer.start && floor < this.#firstForeign) await tailer.trim(floor);
     this.#inspect();
     space.admitWaiters();
     if (performance.now() >= this.#sweepAt && machine.hasExpired(Date.now())) {
-      await consumer.write({ op: 'sweep' });
+      await tailer.write({ op: 'sweep' });
       this.#sweepAt = performance.now() + SWEEP_INTERVAL_MS;
     }
     const isTrimmed = await this.#isTrimmedPastSnapshot();
-    this.#setWarning('streams-snapshot-trimmed', isTrimmed, { start: consumer.start });
+    this.#setWarning('streams-snapshot-trimmed', isTrimmed, { start: tailer.start });
     if (this.#isStopped || !machine.canStartSnapshot(Date.now())) return;
     const isDue = isTrimmed
       ? this.#retainsSnapshot && performance.now() >= this.#rewriteAt
@@ -123,7 +123,7 @@ export class Compactor {
   /** Updates the warnings, and whether the log can be compacted. */
   #inspect(): void {
     const { space } = this;
-    const { start, replay, limits } = this.#consumer;
+    const { start, replay, limits } = this.#tailer;
     replay?.onTrimmed(start);
     const seq = this.#firstForeign;
     const isIdle = this.#machine.canStartSnapshot(Date.now()) && this.#machine.untrimmedBytes === 0;
@@ -155,22 +155,22 @@ export class Compactor {
   /** The seq of the first message that must not be trimmed; Infinity if there is none. */
   get #firstForeign(): number {
     if (this.#options.dropsForeign) return Number.POSITIVE_INFINITY;
-    return (this.#consumer.replay as Replay).firstForeign;
+    return (this.#tailer.replay as Replay).firstForeign;
   }
 
   get #isRetentionSet(): boolean {
-    const { retainMessages, retainBytes, retainMs } = this.#consumer.limits;
+    const { retainMessages, retainBytes, retainMs } = this.#tailer.limits;
     return (retainMessages ?? retainBytes ?? retainMs) !== undefined;
   }
 
   get #seemsTrimmedPastSnapshot(): boolean {
-    return this.#consumer.start > Math.max(1, this.#machine.metadata.floor);
+    return this.#tailer.start > Math.max(1, this.#machine.metadata.floor);
   }
 
   async #isTrimmedPastSnapshot(): Promise<boolean> {
     if (!this.#seemsTrimmedPastSnapshot) return false;
     // Another gateway may have trimmed to a snapshot that this one has not applied yet.
-    if (!this.#warnings.has('streams-snapshot-trimmed')) await this.#consumer.current();
+    if (!this.#warnings.has('streams-snapshot-trimmed')) await this.#tailer.current();
     return this.#seemsTrimmedPastSnapshot;
   }
 
@@ -180,30 +180,30 @@ export class Compactor {
    */
   get #retainsSnapshot(): boolean {
     const dataBytes = this.#machine.size - STREAM_BYTES * this.#machine.streams.size;
-    const { retainBytes = dataBytes, retainMessages = dataBytes } = this.#consumer.limits;
+    const { retainBytes = dataBytes, retainMessages = dataBytes } = this.#tailer.limits;
     return dataBytes <= Math.min(retainBytes, retainMessages * PIECE_LENGTH);
   }
 
   async #writeSnapshot(): Promise<void> {
-    const consumer = this.#consumer;
+    const tailer = this.#tailer;
     const machine = this.#machine;
     const beganAt = performance.now();
     let of = 0;
     let index = 0;
     let parts: Iterable<Buffer> = [];
     let hasOwnOrigin: true | undefined;
-    await consumer.write({ op: 'begin' }, undefined, (seq) => {
+    await tailer.write({ op: 'begin' }, undefined, (seq) => {
       of = seq;
       parts = takeSnapshot(machine);
       hasOwnOrigin = [...machine.streams.values()].some(({ inherited }) => inherited) || undefined;
     });
     for (const part of parts) {
-      if ((await consumer.write({ op: 'part', of, index }, part)).result !== 'done') return;
+      if ((await tailer.write({ op: 'part', of, index }, part)).result !== 'done') return;
       index += 1;
     }
     // Another gateway started a snapshot first.
     if (index === 0) return;
-    await consumer.write({ op: 'end', of, index, hasOwnOrigin });
+    await tailer.write({ op: 'end', of, index, hasOwnOrigin });
     const now = performance.now();
     this.#rewriteAt = now + REWRITE_PAUSE_FACTOR * (now - beganAt);
     const fields = { seq: of, parts: index, streams: machine.streams.size };

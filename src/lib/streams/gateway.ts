@@ -18,8 +18,8 @@ import {
   UnsupportedFormatError,
 } from './commands.ts';
 import { type CompactionOptions, Compactor } from './compaction.ts';
-import { type Connect, LogConsumer, NO_SNAPSHOT } from './log-consumer.ts';
 import type { LogSpace } from './log-space.ts';
+import { type Connect, LogTailer, NO_SNAPSHOT } from './log-tailer.ts';
 import { type Outcome, RequestError, rejectionError } from './outcome.ts';
 import { isReserved } from './paths.ts';
 import { parsePreconditions } from './preconditions.ts';
@@ -63,7 +63,7 @@ export class Gateway {
   readonly http: NodeServer;
   readonly #options: StreamsOptions;
   readonly #connect: Connect;
-  #consumer!: LogConsumer;
+  #tailer!: LogTailer;
   #reads!: Reads;
   /** Null until the streams are loaded. */
   #compactor: Compactor | null = null;
@@ -72,17 +72,17 @@ export class Gateway {
   constructor(connect: Connect, options: StreamsOptions) {
     this.#options = options;
     this.#connect = connect;
-    this.#resetConsumer();
+    this.#resetTailer();
     const server = { routes: [], apiToken: null, clusterToken: null, logger: options.log };
     this.http = createServer(server, (context) =>
       this.#handle(context).catch((error: unknown) => this.#fail(context, error)),
     );
   }
 
-  #resetConsumer(): void {
-    this.#consumer = new LogConsumer(this.#connect);
+  #resetTailer(): void {
+    this.#tailer = new LogTailer(this.#connect);
     this.#compactor = null;
-    this.#reads = new Reads(this.#consumer, this.#options.longPollMs, this.#options.token !== null);
+    this.#reads = new Reads(this.#tailer, this.#options.longPollMs, this.#options.token !== null);
   }
 
   /**
@@ -92,20 +92,20 @@ export class Gateway {
   async run(): Promise<never> {
     const { log } = this.#options;
     for (;;) {
-      const consumer = this.#consumer;
-      const consuming = consumer.run((machine) => {
+      const tailer = this.#tailer;
+      const tailing = tailer.run((machine) => {
         if (machine === null) return log.error('streams-no-snapshot', { reason: NO_SNAPSHOT });
-        log.info('streams-loaded', { streams: machine.streams.size, seq: consumer.replay?.seq });
-        this.#compactor = new Compactor(consumer, machine, this.#options);
+        log.info('streams-loaded', { streams: machine.streams.size, seq: tailer.replay?.seq });
+        this.#compactor = new Compactor(tailer, machine, this.#options);
         this.#compactor.run();
       });
-      const error: Error = await consuming.catch((thrown) => thrown);
+      const error: Error = await tailing.catch((thrown) => thrown);
       const isUnauthorized = error instanceof ProblemError && error.status === 401;
       if (isUnauthorized || error instanceof UnsupportedFormatError || error instanceof RangeError)
         throw error;
       log.warn('streams-not-followed', { reason: error.message });
-      consumer.end(error);
-      this.#resetConsumer();
+      tailer.end(error);
+      this.#resetTailer();
       await sleep(RESTART_DELAY_MS);
     }
   }
@@ -116,7 +116,7 @@ export class Gateway {
    */
   async stop(): Promise<void> {
     this.#reads.isStopping = true;
-    this.#consumer.wakeAll();
+    this.#tailer.wakeAll();
     this.http.server.close();
     await this.http.connections.idle();
     await this.#compactor?.stop();
@@ -178,7 +178,7 @@ export class Gateway {
 
   async #probe({ path, res }: RequestContext, isRead: boolean): Promise<void> {
     if (!isRead) throw notAllowed('GET, HEAD');
-    const machine = path === '/readyz' ? await this.#consumer.current() : null;
+    const machine = path === '/readyz' ? await this.#tailer.current() : null;
     const warnings = (machine && this.#compactor?.warnings) ?? [];
     const status =
       warnings.length === 0
@@ -190,7 +190,7 @@ export class Gateway {
 
   /** Waits until the streams are loaded. Rejects with 503 if that takes too long. */
   async #spaceOnceLoaded(): Promise<LogSpace> {
-    while (this.#compactor === null) await this.#consumer.current();
+    while (this.#compactor === null) await this.#tailer.current();
     return this.#compactor.space;
   }
 
@@ -202,7 +202,7 @@ export class Gateway {
     });
   }
 
-  #commandOf({ req, path }: RequestContext, body: Buffer, space: LogSpace): Create | Append {
+  #parseCommand({ req, path }: RequestContext, body: Buffer, space: LogSpace): Create | Append {
     const { machine, limits } = space;
     const headers = req.headers as Headers;
     const stored = machine.resolve(path);
@@ -221,7 +221,7 @@ export class Gateway {
   async #writeBody(context: RequestContext, body: Buffer): Promise<void> {
     const { req, res, path } = context;
     const space = this.#compactor?.space ?? (await this.#spaceOnceLoaded());
-    const command = this.#commandOf(context, body, space);
+    const command = this.#parseCommand(context, body, space);
     const data = toStoredData(command, body);
     const outcome = await space.write(command, data);
     const { result, stream, producer: [epoch, seq = -1] = [] } = outcome;
@@ -248,14 +248,14 @@ export class Gateway {
       context.fail(error);
       return;
     }
-    const { status, problem, message: detail } = error;
+    const { status, problem, message } = error;
     const headers = [...SAFE_HEADERS, ...error.headers, 'Content-Type', 'application/problem+json'];
     if (status >= 500) headers.push('Retry-After', '1');
     if (status >= 500 && performance.now() >= this.#quietUntil) {
       this.#quietUntil = performance.now() + WARN_INTERVAL_MS;
-      this.#options.log.warn('streams-request-failed', { status, problem, reason: detail });
+      this.#options.log.warn('streams-request-failed', { status, problem, reason: message });
     }
-    const body = JSON.stringify({ type: `/problems/${problem}`, status, detail });
+    const body = JSON.stringify({ type: `/problems/${problem}`, status, detail: message });
     send(context.res, status, `${body}\n`, headers);
   }
 }

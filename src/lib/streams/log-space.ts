@@ -4,7 +4,7 @@
  * waits for the compaction.
  */
 import { type Append, type Create, type Delete, EXPANSION, type Limits } from './commands.ts';
-import type { LogConsumer } from './log-consumer.ts';
+import type { LogTailer } from './log-tailer.ts';
 import { CLUSTER_TIMEOUT_MS, WAITING_BYTES_MAX, WAITING_MAX } from './outbox.ts';
 import { type Outcome, RequestError } from './outcome.ts';
 import { STREAM_BYTES, type StateMachine } from './state-machine.ts';
@@ -40,7 +40,7 @@ export class LogSpace {
   readonly machine: StateMachine;
   /** False while no compaction is possible, so that waiting would not help. */
   isCompactable = true;
-  readonly #consumer: Pick<LogConsumer, 'limits' | 'write'>;
+  readonly #tailer: Pick<LogTailer, 'limits' | 'write'>;
   readonly #options: SpaceOptions;
   /** In order of arrival. */
   readonly #waiters = new Set<Waiter>();
@@ -49,11 +49,11 @@ export class LogSpace {
   #pendingBytes = 0;
 
   constructor(
-    consumer: Pick<LogConsumer, 'limits' | 'write'>,
+    tailer: Pick<LogTailer, 'limits' | 'write'>,
     machine: StateMachine,
     options: SpaceOptions,
   ) {
-    this.#consumer = consumer;
+    this.#tailer = tailer;
     this.machine = machine;
     this.#options = options;
   }
@@ -77,7 +77,7 @@ export class LogSpace {
   /** Whether the log has room for a snapshot. One that does not fit would fill it for good. */
   get fitsSnapshot(): boolean {
     const needed = this.#logBytes + snapshotBytes(this.machine.size);
-    return needed <= (this.#consumer.limits.maxLogBytes ?? needed);
+    return needed <= (this.#tailer.limits.maxLogBytes ?? needed);
   }
 
   /**
@@ -119,8 +119,8 @@ export class LogSpace {
   /** Returns null if the write must wait. */
   #tryWrite(command: ClientCommand, data: Buffer): Promise<Outcome> | null {
     // A full log must still accept a delete or a close.
-    if (command.op !== 'create' && data.length === 0) return this.#consumer.write(command, data);
-    const cost = this.#costOf(command, data);
+    if (command.op !== 'create' && data.length === 0) return this.#tailer.write(command, data);
+    const cost = this.#estimateCost(command, data);
     const mayShrink =
       this.isCompactable &&
       (this.#hasGarbage(this.#pendingBytes) || !this.machine.canStartSnapshot(Date.now()));
@@ -136,7 +136,7 @@ export class LogSpace {
   async #send(command: ClientCommand, data: Buffer, cost: number): Promise<Outcome> {
     this.#pendingBytes += cost;
     try {
-      return await this.#consumer.write(command, data);
+      return await this.#tailer.write(command, data);
     } finally {
       this.#pendingBytes -= cost;
       this.admitWaiters();
@@ -144,7 +144,7 @@ export class LogSpace {
   }
 
   /** The most that a write adds to the log and to the next snapshot, in bytes. */
-  #costOf(command: ClientCommand, data: Buffer): number {
+  #estimateCost(command: ClientCommand, data: Buffer): number {
     const { streams, size } = this.machine;
     let growth = data.length;
     if (command.op === 'create')
@@ -169,7 +169,7 @@ export class LogSpace {
 
   /** What writes and snapshots may use of `MAX_LOG_BYTES`; Infinity if it is not set. */
   get #usableBytes(): number {
-    const { maxLogBytes = Number.POSITIVE_INFINITY } = this.#consumer.limits;
+    const { maxLogBytes = Number.POSITIVE_INFINITY } = this.#tailer.limits;
     return maxLogBytes - Math.min(HEADROOM_BYTES, maxLogBytes / 8);
   }
 

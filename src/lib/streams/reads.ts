@@ -1,7 +1,7 @@
 /** `GET` and `HEAD` of a stream: catch-up reads, long polls and server-sent events. */
 import { matchesEtag } from '../http/headers.ts';
 import type { RequestContext } from '../http/server/request-context.ts';
-import type { LogConsumer } from './log-consumer.ts';
+import type { LogTailer } from './log-tailer.ts';
 import { badRequest, rejectionError } from './outcome.ts';
 import { buildEtag, meetsPreconditions, parsePreconditions } from './preconditions.ts';
 import { endHeaders, type Headers, offsetText, parseOffset } from './requests.ts';
@@ -12,9 +12,9 @@ import { isExpired, needsRenewal, type Stream } from './stream.ts';
 /** The maximum size of a long poll's response or of an event. A larger append is still sent whole. */
 const LIVE_BYTES = 1024 * 1024;
 /** The shortest interval at which a response in progress checks its stream, in ms. */
-const ATTEND_MS_MIN = 100;
+const STREAM_CHECK_MS_MIN = 100;
 /** The longest such interval, in ms. */
-const ATTEND_MS_MAX = 5000;
+const STREAM_CHECK_MS_MAX = 5000;
 /** How long an SSE response lasts. */
 const SSE_DURATION_MS = 60_000;
 /** The interval of keep-alive comments in an idle SSE response. */
@@ -37,22 +37,22 @@ export const SAFE_HEADERS = [
 export class Reads {
   /** True while the gateway is shutting down; reads then no longer wait. */
   isStopping = false;
-  readonly #consumer: LogConsumer;
+  readonly #tailer: LogTailer;
   readonly #longPollMs: number;
   readonly #isPrivate: boolean;
   /** The streams with a renewal in flight. */
   readonly #renewing = new Set<Stream>();
 
   /** @param isPrivate whether responses require a token */
-  constructor(consumer: LogConsumer, longPollMs: number, isPrivate: boolean) {
-    this.#consumer = consumer;
+  constructor(tailer: LogTailer, longPollMs: number, isPrivate: boolean) {
+    this.#tailer = tailer;
     this.#longPollMs = longPollMs;
     this.#isPrivate = isPrivate;
   }
 
   /** Only valid after `#find`. */
   get #machine(): StateMachine {
-    return this.#consumer.replay?.machine as StateMachine;
+    return this.#tailer.replay?.machine as StateMachine;
   }
 
   async head(context: RequestContext): Promise<void> {
@@ -82,12 +82,16 @@ export class Reads {
     const from = offset?.[1] ?? stream.content.length;
     const cursor = cursorAfter(query.get('cursor'));
     if (live === 'sse')
-      return this.#attend(context, stream, this.#sendEvents(context, stream, from, cursor));
+      return this.#keepAliveDuring(
+        context,
+        stream,
+        this.#sendEvents(context, stream, from, cursor),
+      );
     if (live !== null && from === stream.content.length && stream.state === 'open') {
       const waiting = this.#waitForChange(context, stream, this.#longPollMs);
       const isChanged = await (stream.ttl === null
         ? waiting
-        : this.#attend(context, stream, waiting));
+        : this.#keepAliveDuring(context, stream, waiting));
       if (context.res.destroyed) return;
       // An empty result is valid only if this gateway can still reach the cluster.
       const isCurrent = isChanged && (stream as Stream).state !== 'gone';
@@ -102,13 +106,17 @@ export class Reads {
    * Until `work` ends, keeps the stream from expiring under its reader (protocol, 5.1). If the stream
    * is deleted, disconnects a stalled reader, which would keep its data in memory.
    */
-  #attend<Result>({ res }: RequestContext, stream: Stream, work: Promise<Result>): Promise<Result> {
-    const intervalMs = Math.max(ATTEND_MS_MIN, stream.idleMs / 4 || ATTEND_MS_MAX);
+  #keepAliveDuring<Result>(
+    { res }: RequestContext,
+    stream: Stream,
+    work: Promise<Result>,
+  ): Promise<Result> {
+    const intervalMs = Math.max(STREAM_CHECK_MS_MIN, stream.idleMs / 4 || STREAM_CHECK_MS_MAX);
     const check = () => {
       if (stream.state !== 'gone') this.#renew(stream);
       else if (res.writableNeedDrain) res.destroy();
     };
-    const timer = setInterval(check, Math.min(intervalMs, ATTEND_MS_MAX));
+    const timer = setInterval(check, Math.min(intervalMs, STREAM_CHECK_MS_MAX));
     return work.finally(() => clearInterval(timer));
   }
 
@@ -116,7 +124,7 @@ export class Reads {
     if (this.#renewing.has(stream) || !needsRenewal(stream, Date.now())) return;
     this.#renewing.add(stream);
     // The next check retries.
-    await this.#consumer.write({ op: 'use', path: stream.path }).catch(() => {});
+    await this.#tailer.write({ op: 'use', path: stream.path }).catch(() => {});
     this.#renewing.delete(stream);
   }
 
@@ -125,13 +133,13 @@ export class Reads {
    * gateways agree.
    */
   async #find(requestPath: string, op: 'use' | 'look'): Promise<Stream | undefined> {
-    const machine = await this.#consumer.current();
+    const machine = await this.#tailer.current();
     const { streams } = machine;
     const path = machine.resolve(requestPath);
     const seen = streams.get(path);
     const now = Date.now();
     const isDue = seen && (isExpired(seen, now) || (op === 'use' && needsRenewal(seen, now)));
-    if (isDue && seen.state !== 'gone') await this.#consumer.write({ op, path });
+    if (isDue && seen.state !== 'gone') await this.#tailer.write({ op, path });
     return streams.get(path);
   }
 
@@ -148,7 +156,7 @@ export class Reads {
         resolve(isChanged);
       };
       const timer = setTimeout(end, this.isStopping ? 0 : ms);
-      const cancel = this.#consumer.watch(path, end);
+      const cancel = this.#tailer.watch(path, end);
       res.on('close', end);
     });
   }
@@ -187,7 +195,10 @@ export class Reads {
     const body = buildBody(stream, from, to);
     res.writeHead(200, [...headers, 'Content-Type', type, 'Content-Length', `${body.length}`]);
     if (body.whole !== null) res.end(body.whole);
-    else await this.#attend(context, stream, writeSlices(res, body.slices)).then(() => res.end());
+    else
+      await this.#keepAliveDuring(context, stream, writeSlices(res, body.slices)).then(() =>
+        res.end(),
+      );
   }
 
   /**
@@ -213,7 +224,7 @@ export class Reads {
     if (!isText(stream)) headers.push('Stream-SSE-Data-Encoding', 'base64');
     res.writeHead(200, [...SAFE_HEADERS, ...headers, 'Cache-Control', 'no-cache, no-transform']);
     const until = performance.now() + SSE_DURATION_MS;
-    const shouldContinue = () => !res.destroyed && !this.isStopping && !this.#consumer.isClosed;
+    const shouldContinue = () => !res.destroyed && !this.isStopping && !this.#tailer.isClosed;
     for (let from = start, isFirst = true; stream.state !== 'gone'; ) {
       const to = stream.content.endFrom(from, LIVE_BYTES);
       const upToDate = to === stream.content.length || undefined;

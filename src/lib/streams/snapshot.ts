@@ -39,8 +39,8 @@ function* splitIntoParts(pieces: Iterable<Buffer>, partBytes: number): Generator
   for (const piece of pieces) {
     for (let at = 0; at < piece.length; ) {
       const copied = piece.copy(part, used, at);
-      at = at + copied;
-      used = used + copied;
+      at += copied;
+      used += copied;
       if (used < partBytes) continue;
       yield part;
       part = Buffer.alloc(partBytes);

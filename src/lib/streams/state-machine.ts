@@ -89,7 +89,7 @@ export class StateMachine {
 
   /** The first half of the offset of byte position `at` in this stream. */
   originAt(stream: Stream, at: number): number {
-    return this.#ownerOf(stream, at).origin;
+    return this.#findOwner(stream, at).origin;
   }
 
   /** Why a stream cannot be read from this offset; null if it can. */
@@ -101,7 +101,7 @@ export class StateMachine {
   }
 
   /** The stream or ancestor whose offsets cover position `at`. Deleted ancestors remain as tombstones. */
-  #ownerOf(stream: Stream, at: number): Stream {
+  #findOwner(stream: Stream, at: number): Stream {
     let owner = stream;
     while (owner.inherited !== undefined && at <= owner.inherited[1])
       owner = this.streams.get(owner.inherited[0]) as Stream;
@@ -169,7 +169,7 @@ export class StateMachine {
     metadata.snapshot = isEnd ? null : { ...snapshot, at: metadata.now };
     if (!isEnd) return DONE;
     metadata.floor = of;
-    metadata.logBytes = metadata.logBytes - snapshot.logBytes;
+    metadata.logBytes -= snapshot.logBytes;
     this.untrimmedBytes += snapshot.logBytes;
     this.snapshotSize = 0;
     return DONE;
@@ -223,7 +223,7 @@ export class StateMachine {
     if (existing !== undefined) {
       const isSame = existing.terms === terms && existing.state === (close ? 'closed' : 'open');
       return isSame && isOfType(existing)
-        ? this.#outcomeOf('repeated', existing)
+        ? this.#buildOutcome('repeated', existing)
         : { result: 'stream-exists' };
     }
     const source = fork && this.#find(fork.path);
@@ -247,7 +247,7 @@ export class StateMachine {
     if (source) source.forks += 1;
     const sharedOrigin = command.hasOwnOrigin ? undefined : source?.origin;
     if (sharedOrigin === undefined) metadata.origin = Math.max(metadata.origin + 1, metadata.now);
-    const owner = source && command.hasOwnOrigin && this.#ownerOf(source, length);
+    const owner = source && command.hasOwnOrigin && this.#findOwner(source, length);
     const stream: Stream = {
       path,
       id,
@@ -271,7 +271,7 @@ export class StateMachine {
     this.#aliases.add(path);
     this.#expiries.add(stream);
     this.size += size;
-    return this.#outcomeOf('done', stream);
+    return this.#buildOutcome('done', stream);
   }
 
   /** The number of bytes that a fork inherits; null if the source has no such offset. */
@@ -288,14 +288,14 @@ export class StateMachine {
     const early =
       (producer && checkDuplicate(producer, last)) ?? checkAppend(stream, command, data, last);
     if (early === 'repeated') stream.usedAt = this.metadata.now;
-    if (early !== null) return this.#outcomeOf(early, stream, last);
+    if (early !== null) return this.#buildOutcome(early, stream, last);
     const producerBytes = producer && last === undefined ? PRODUCER_BYTES + producer[0].length : 0;
     const seqBytes = seq === undefined ? 0 : seq.length - (stream.seq?.length ?? 0);
     const addedBytes = producerBytes + seqBytes + chargedBytes(data);
     // A full stream can still be closed.
     const rejection =
       data.length > 0 ? this.#checkSize(stream.size, addedBytes, command.limits) : null;
-    if (rejection !== null) return this.#outcomeOf(rejection, stream);
+    if (rejection !== null) return this.#buildOutcome(rejection, stream);
     stream.content.append(data);
     this.#grow(stream, addedBytes);
     stream.usedAt = this.metadata.now;
@@ -303,10 +303,10 @@ export class StateMachine {
     if (close) stream.state = 'closed';
     if (producer) stream.producers.set(producer[0], [producer[1], producer[2]]);
     this.onChange(stream.path);
-    return this.#outcomeOf('done', stream, producer && stream.producers.get(producer[0]));
+    return this.#buildOutcome('done', stream, producer && stream.producers.get(producer[0]));
   }
 
-  #outcomeOf(result: Outcome['result'], stream: Stream, producer?: ProducerState): Outcome {
+  #buildOutcome(result: Outcome['result'], stream: Stream, producer?: ProducerState): Outcome {
     const { type, state, content } = stream;
     const origin = this.originAt(stream, content.length);
     return { result, stream: { origin, type, state, length: content.length }, producer };

@@ -3,8 +3,8 @@ import type { Ack } from '../core/protocol.ts';
 import { isCount, isEpochOrNone, isPeerName, tryParseObject } from './fields.ts';
 
 /** Encodes an ack as a line, including the newline. */
-export function encodeAck({ isLogMatched: agreed, ...ack }: Ack): string {
-  return `${JSON.stringify(agreed === false ? { ...ack, agreed } : ack)}\n`;
+export function encodeAck({ isLogMatched, ...ack }: Ack): string {
+  return `${JSON.stringify(isLogMatched === false ? { ...ack, agreed: false } : ack)}\n`;
 }
 
 /** Parses an ack; null if it is invalid. */

@@ -161,10 +161,17 @@ const OPTIONAL = {
 /** Encodes a heartbeat response as JSON. */
 export function heartbeatJson({ prepareReply, ...status }: HeartbeatResponse): string {
   if (prepareReply === null) return JSON.stringify(status);
-  const { isLogMatched: agreed, isComplete: complete, ...rest } = prepareReply;
+  const { isLogMatched, isComplete, ...rest } = prepareReply;
   const writer = rest.writer || null;
   const lastWriter = rest.lastWriter || null;
-  return JSON.stringify({ ...status, ...rest, writer, lastWriter, agreed, complete });
+  return JSON.stringify({
+    ...status,
+    ...rest,
+    writer,
+    lastWriter,
+    agreed: isLogMatched,
+    complete: isComplete,
+  });
 }
 
 /** Parses a heartbeat response; null if it is invalid. */

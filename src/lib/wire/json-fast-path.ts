@@ -67,16 +67,16 @@ export function findMessages(bytes: Uint8Array): FoundMessages | null {
   if (isList) at += 1;
   if (name < 0 || bytes[at] !== QUOTE || bytes[at + 1] !== COLON) return null;
   at = skipSpaces(bytes, at + 2);
-  const run = isList ? scanList(bytes, at) : scanString(bytes, at);
-  if (run === null || !isUtf8(bytes)) return null;
+  const span = isList ? scanList(bytes, at) : scanString(bytes, at);
+  if (span === null || !isUtf8(bytes)) return null;
   // The rest of a large body may have too many values to parse.
-  const restBytes = bytes.length - (run.end - run.start);
+  const restBytes = bytes.length - (span.end - span.start);
   if (restBytes > JSON_CONTAINERS_MAX && !isWithinJsonLimits(bytes)) return null;
-  const fields = fieldsAround(bytes, name, isList ? run.end + 1 : run.end);
+  const fields = fieldsAround(bytes, name, isList ? span.end + 1 : span.end);
   if (fields === null || Object.hasOwn(fields, 'message') || Object.hasOwn(fields, 'messages')) {
     return null;
   }
-  return { isList, fields, ends: run.ends, pack: () => pack(bytes, run) };
+  return { isList, fields, ends: span.ends, pack: () => pack(bytes, span) };
 }
 
 /** The offset of the first `"message`; -1 if it is not near the start. */

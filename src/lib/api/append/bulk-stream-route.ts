@@ -103,7 +103,7 @@ export class BulkStreamRequest {
   #onInvalidLine(error: unknown): void {
     const fields = { limit: APPEND_BODY_BYTES_MAX };
     const isTooLong = error instanceof LineTooLong;
-    const problem = this.#context.problemOf(
+    const problem = this.#context.logAsProblem(
       isTooLong ? new HttpProblem('content-too-large', error.message, fields) : error,
     );
     this.#isReading = false;
@@ -124,13 +124,13 @@ export class BulkStreamRequest {
     }
     const first = this.#nextIndex;
     this.#nextIndex += body.keys.length;
-    const origin = this.#originOf(body.headers ?? {});
+    const origin = this.#resolveOrigin(body.headers ?? {});
     try {
       this.#submit(first, body, origin, line.length);
     } catch (error) {
       this.#writeResult(
         first,
-        rejection(origin, 0, body.keys.length, this.#context.problemOf(error)),
+        rejection(origin, 0, body.keys.length, this.#context.logAsProblem(error)),
       );
     }
   }
@@ -172,7 +172,7 @@ export class BulkStreamRequest {
   }
 
   /** A line without its own request id or trace inherits the stream's. */
-  #originOf({ traceparent, 'x-request-id': id }: LineHeaders): Origin {
+  #resolveOrigin({ traceparent, 'x-request-id': id }: LineHeaders): Origin {
     if (traceparent === undefined && id === undefined) return this.#context;
     const requestId = isRequestId(id) ? id : this.#context.requestId;
     return { requestId, trace: parseTrace(traceparent) };

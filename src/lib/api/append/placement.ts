@@ -54,7 +54,7 @@ class PlacedAppends implements WaitListener {
   readonly at: number;
   count = 1;
   accepted!: Accepted;
-  /** Read when the run is placed, because its entries may be trimmed before the wait ends. */
+  /** Read when the placed is placed, because its entries may be trimmed before the wait ends. */
   epoch = 0;
 
   constructor(placement: Placement, at: number) {
@@ -62,7 +62,7 @@ class PlacedAppends implements WaitListener {
     this.at = at;
   }
 
-  /** Adds the single append of `next` if it continues this run; returns whether it does. */
+  /** Adds the single append of `next` if it continues this placed; returns whether it does. */
   extend({ at, epoch, accepted: { seq, isDuplicate, wait, w } }: PlacedAppends): boolean {
     const { accepted } = this;
     const isAdjacent = at === this.at + this.count && seq === accepted.seq + this.count;
@@ -114,16 +114,16 @@ export class Placement {
    */
   place(isConfirmed: boolean): boolean {
     if (this.#canPlaceAtOnce()) {
-      const run = new PlacedAppends(this, 0);
-      const outcome = this.#appendAll(run);
+      const placed = new PlacedAppends(this, 0);
+      const outcome = this.#appendAll(placed);
       if (outcome instanceof HttpProblem) {
         if (isConfirmed) throw outcome;
         return false;
       }
       if (outcome.kind === 'accepted') {
-        run.count = this.#remaining;
-        this.#recordAccepted(run, outcome);
-        this.#waitFor(run);
+        placed.count = this.#remaining;
+        this.#recordAccepted(placed, outcome);
+        this.#waitFor(placed);
         this.#flush();
         return true;
       }
@@ -147,8 +147,8 @@ export class Placement {
     for (const { accepted } of this.#waited) this.#master.cancel(accepted.wait as Waiter);
   }
 
-  waitEnded(run: PlacedAppends, end: WaitEnd): void {
-    this.#report(run, end);
+  waitEnded(placed: PlacedAppends, end: WaitEnd): void {
+    this.#report(placed, end);
     this.#flush();
   }
 
@@ -186,26 +186,26 @@ export class Placement {
     return !mayConflictWithin(conditions, messages.tags);
   }
 
-  #appendAll(run: PlacedAppends): Accepted | Rejection | HttpProblem {
+  #appendAll(placed: PlacedAppends): Accepted | Rejection | HttpProblem {
     const port = this.#port;
     const { messages, keys, expectedLength, conditions, hasPreconditions, context, origin } =
       this.#bulk;
     const w = this.#w;
     const deadline = this.#deadline;
     if (keys !== null && keys.length > 1)
-      return port.append({ messages, key: null, keys, conditions, w, deadline }, run, origin);
+      return port.append({ messages, key: null, keys, conditions, w, deadline }, placed, origin);
     // Only a batch with a key is atomic across a crash, and a condition relies on that.
     const key = keys?.[0] ?? (conditions && messages.ends.length > 1 ? newKey() : null);
     const request = { messages, key, expectedLength, conditions, w, deadline };
-    if (!hasPreconditions) return port.append(request, run, origin);
+    if (!hasPreconditions) return port.append(request, placed, origin);
     // A precondition becomes an expected length, so that a retry under its key succeeds whatever has changed since.
     const unmet = unmetCondition(context.req, logEtags(port.core));
     const { 'if-match': ifMatch, 'if-none-match': ifNoneMatch } = context.req.headers;
     // `If-Match: *` matches at any length.
     if (ifMatch?.trim() === '*' && ifNoneMatch === undefined)
-      return port.append(request, run, origin);
+      return port.append(request, placed, origin);
     const length = unmet === null ? (expectedLength ?? port.core.length) : IMPOSSIBLE_LENGTH;
-    const outcome = port.append({ ...request, expectedLength: length }, run, origin);
+    const outcome = port.append({ ...request, expectedLength: length }, placed, origin);
     const isLengthWrong = outcome.kind === 'rejected' && outcome.problem === 'length-differs';
     return isLengthWrong && unmet !== null ? unmet : outcome;
   }
@@ -214,22 +214,22 @@ export class Placement {
   #placeEach(isConfirmed: boolean): void {
     const port = this.#port;
     const { messages, keys, origin } = this.#bulk;
-    const runs: PlacedAppends[] = [];
+    const groups: PlacedAppends[] = [];
     const unconfirmed: [at: number, HttpProblem][] = [];
-    // The appends wait in runs, below. At the waiter limit each passes its deadline, so that the core rejects it before
+    // The appends wait in groups, below. At the waiter limit each passes its deadline, so that the core rejects it before
     // it is stored.
     const deadline = port.core.master?.isAtWaiterLimit ? this.#deadline : port.now();
     for (const [at, key] of (keys as readonly string[]).entries()) {
       const message = sliceMessages(messages, at, at + 1);
-      const run = new PlacedAppends(this, at);
+      const placed = new PlacedAppends(this, at);
       const condition = this.#bulk.conditions?.[at];
       const conditions = condition ? [condition] : undefined;
       const request = { messages: message, key, conditions, w: this.#w, deadline };
-      const outcome = this.#sizeProblem(message) ?? port.append(request, run, origin);
+      const outcome = this.#sizeProblem(message) ?? port.append(request, placed, origin);
       if (outcome instanceof HttpProblem) this.#reject(at, 1, outcome);
       else if (outcome.kind === 'accepted') {
-        this.#recordAccepted(run, outcome);
-        if (!runs.at(-1)?.extend(run)) runs.push(run);
+        this.#recordAccepted(placed, outcome);
+        if (!groups.at(-1)?.extend(placed)) groups.push(placed);
       } else if (this.#needsCommit(outcome)) this.#rejectOnceCommitted(at, outcome);
       else {
         const problem = toHttpProblem(outcome);
@@ -240,28 +240,28 @@ export class Placement {
         else unconfirmed.push([at, problem]);
       }
     }
-    for (const run of runs) this.#awaitRun(run);
+    for (const placed of groups) this.#startWait(placed);
     if (unconfirmed.length > 0) this.#rejectOnceConfirmed(unconfirmed);
     this.#flush();
   }
 
-  /** Starts one wait for a run whose appends were placed one by one. */
-  #awaitRun(run: PlacedAppends): void {
-    const { accepted, count } = run;
+  /** Starts one wait for a placed whose appends were placed one by one. */
+  #startWait(placed: PlacedAppends): void {
+    const { accepted, count } = placed;
     let { wait } = accepted;
     if (wait === 'timeout') {
       // A duplicate or a conditional append may need a majority, regardless of the requested write concern.
       const w = typeof this.#w === 'number' ? accepted.w : this.#w;
-      const outcome = this.#port.await(accepted.seq + count - 1, w, this.#deadline, run, count);
+      const outcome = this.#port.await(accepted.seq + count - 1, w, this.#deadline, placed, count);
       if (outcome.kind === 'accepted') wait = outcome.wait;
       // A new append is reported as pending instead: a 503 would invite a retry, perhaps without its key.
       else if (outcome.problem === 'overloaded' && accepted.isDuplicate) {
-        this.#reject(run.at, count, toHttpProblem({ ...outcome, appended: true }));
+        this.#reject(placed.at, count, toHttpProblem({ ...outcome, appended: true }));
         return;
       }
     }
-    run.accepted = { ...accepted, count, wait };
-    this.#waitFor(run);
+    placed.accepted = { ...accepted, count, wait };
+    this.#waitFor(placed);
   }
 
   /**
@@ -315,7 +315,7 @@ export class Placement {
   }
 
   #sizeProblem(messages: PackedMessages): HttpProblem | null {
-    const { messageBytesMax: limit } = this.#options;
+    const limit = this.#options.messageBytesMax;
     if (messages.bytes.length <= limit) return null;
     const { ends } = messages;
     for (let index = 0; index < ends.length; index += 1) {
@@ -328,16 +328,16 @@ export class Placement {
     return null;
   }
 
-  #recordAccepted(run: PlacedAppends, accepted: Accepted): void {
+  #recordAccepted(placed: PlacedAppends, accepted: Accepted): void {
     this.#master = this.#port.core.master as Master;
-    run.accepted = accepted;
-    run.epoch = this.#master.log.epochAt(accepted.seq);
+    placed.accepted = accepted;
+    placed.epoch = this.#master.log.epochAt(accepted.seq);
   }
 
-  #waitFor(run: PlacedAppends): void {
-    const { wait } = run.accepted;
-    if (typeof wait === 'string') this.#report(run, wait);
-    else this.#waited.push(run);
+  #waitFor(placed: PlacedAppends): void {
+    const { wait } = placed.accepted;
+    if (typeof wait === 'string') this.#report(placed, wait);
+    else this.#waited.push(placed);
   }
 
   #report({ at, count, accepted, epoch }: PlacedAppends, end: WaitEnd): void {

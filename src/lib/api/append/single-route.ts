@@ -71,8 +71,9 @@ class SingleResponse implements ResultSink {
     // This route has no way to report progress before the result.
   }
 
-  #sendReceipt({ status, body, headers: forwarded }: LocalResult): void {
-    const headers = forwarded?.slice() ?? this.#context.logHeaders();
+  #sendReceipt(result: LocalResult): void {
+    const { status, body } = result;
+    const headers = result.headers?.slice() ?? this.#context.logHeaders();
     if (this.#preference !== null) headers.push('Preference-Applied', this.#preference.applied);
     headers.push('Location', `/messages/${body.seq}`);
     sendJson(this.#context.res, status, JSON.stringify(body), headers);

@@ -143,6 +143,6 @@ export class AppendPipeline {
 }
 
 function rejectAll(bulk: BulkAppend, sink: ResultSink, error: unknown): void {
-  sink.add(rejection(bulk.origin, 0, countAppends(bulk), bulk.context.problemOf(error)));
+  sink.add(rejection(bulk.origin, 0, countAppends(bulk), bulk.context.logAsProblem(error)));
   sink.flush(true);
 }

@@ -87,7 +87,7 @@ class ConsumerApi {
   describe(context: RequestContext): Promise<void> {
     const name = consumerName(context);
     return this.#read(context, async () => {
-      respond(context, 200, await this.#views.describe(this.#stateOf(name)));
+      respond(context, 200, await this.#views.describe(this.#requireState(name)));
     });
   }
 
@@ -97,7 +97,7 @@ class ConsumerApi {
     const from = positiveParameter(parameters, 'from', 1);
     const limit = positiveParameter(parameters, 'limit', Number.MAX_SAFE_INTEGER);
     return this.#read(context, () =>
-      this.#views.sendDead(this.#stateOf(name), from, limit, context),
+      this.#views.sendDead(this.#requireState(name), from, limit, context),
     );
   }
 
@@ -108,7 +108,7 @@ class ConsumerApi {
       const id = randomBytes(ID_BYTES).toString('base64url');
       const outcome = master.putConsumer(name, settings, id, port.now());
       if (typeof outcome !== 'string') return rejectConfirmed(port, outcome);
-      const state = this.#stateOf(name);
+      const state = this.#requireState(name);
       await replicated(port, master);
       respond(context, outcome === 'created' ? 201 : 200, await this.#views.describe(state));
     });
@@ -124,7 +124,7 @@ class ConsumerApi {
         await replicated(this.#port, master);
         respond(context, 200, { name, deleted: true });
       });
-    return this.#atMaster(context, null, serve);
+    return this.#serveAtMaster(context, null, serve);
   }
 
   pull(context: RequestContext): void {
@@ -149,7 +149,7 @@ class ConsumerApi {
     );
   }
 
-  #stateOf(name: string): ConsumerState {
+  #requireState(name: string): ConsumerState {
     const state = this.#port.core.consumerTable.consumers.get(name);
     if (state === undefined) throw toHttpProblem(noSuchConsumer(name));
     return state;
@@ -161,7 +161,7 @@ class ConsumerApi {
 
   #read(context: RequestContext, serve: Serve): Promise<void> {
     const port = this.#port;
-    return this.#atMaster(context, null, async () => {
+    return this.#serveAtMaster(context, null, async () => {
       if (this.#usesElections) {
         await confirmUnlessReplaced(port);
         requireMaster(port);
@@ -186,7 +186,7 @@ class ConsumerApi {
       const body = parse(parseJson(bytes));
       // The buffer is reused after this call.
       const copy = this.#usesElections ? Buffer.from(bytes) : null;
-      return this.#atMaster(context, copy, () => serve(name, body), wait);
+      return this.#serveAtMaster(context, copy, () => serve(name, body), wait);
     };
     const { 'content-length': length = '0', 'transfer-encoding': encoding } = context.req.headers;
     // A web page can send a POST without a body to any site, but not one with this content type.
@@ -204,7 +204,7 @@ class ConsumerApi {
   }
 
   /** Serves the request here if this node is the master, and otherwise, or if it steps down, forwards it. */
-  async #atMaster(
+  async #serveAtMaster(
     context: RequestContext,
     body: Uint8Array | null,
     serve: Serve,
@@ -224,7 +224,7 @@ class ConsumerApi {
     const retry = new MasterRetry(port, context, left, this.#electionWaitMs as number, false);
     context.res.once('close', () => retry.cancel());
     // If this node is elected meanwhile, it may also step down again before the response.
-    const serveHere = () => this.#atMaster(context, body, serve, wait);
+    const serveHere = () => this.#serveAtMaster(context, body, serve, wait);
     const serveIfFixed = () => {
       if (!['GET', 'HEAD'].includes(context.req.method as string)) this.#requireWritesHere(context);
       return serve();

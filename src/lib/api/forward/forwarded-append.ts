@@ -93,7 +93,7 @@ export class ForwardedAppend implements Forwardable {
       if (this.#needsRetry(result, attempt)) hasFailed = true;
       else if (result.status === 202 && attempt.isEndOfPoll()) this.#notePending(indices, result);
       else {
-        this.#deliver(indices, this.#explained(result));
+        this.#deliver(indices, this.#explainRejection(result));
         this.#sink.flush(this.#remaining.size === 0);
       }
     };
@@ -107,7 +107,7 @@ export class ForwardedAppend implements Forwardable {
       await this.#coalescer.send({
         url: attempt.master.url,
         authorization: context.req.headers.authorization,
-        request: this.#requestOf(this.#subset(indices), attempt.waitMs),
+        request: this.#buildRequest(this.#subset(indices), attempt.waitMs),
         origin,
         scope: attempt.scope,
         onResult,
@@ -125,7 +125,7 @@ export class ForwardedAppend implements Forwardable {
   rejectRemaining(error: unknown): void {
     const { context, origin } = this.#bulk;
     const indices = [...this.#remaining];
-    this.#deliver(indices, rejection(origin, 0, indices.length, context.problemOf(error)));
+    this.#deliver(indices, rejection(origin, 0, indices.length, context.logAsProblem(error)));
     this.#sink.flush(true);
   }
 
@@ -140,7 +140,7 @@ export class ForwardedAppend implements Forwardable {
   }
 
   /** This node has validated the request, so a master that finds it invalid does not know its fields. */
-  #explained(result: LocalResult): LocalResult {
+  #explainRejection(result: LocalResult): LocalResult {
     const isUnknown = this.#usesTags && parseProblemName(result.body) === 'bad-request';
     return isUnknown ? this.#oldMember(result.at, result.count) : result;
   }
@@ -178,7 +178,7 @@ export class ForwardedAppend implements Forwardable {
       let body = bodyForOffset(result, offset);
       if (isNew && body.duplicate) {
         const { duplicate: _, ...receipt } = body;
-        status = status === 200 ? 201 : status;
+        if (status === 200) status = 201;
         body = receipt;
       }
       if (body.requestId !== undefined) body = { ...body, requestId: this.#bulk.origin.requestId };
@@ -198,7 +198,7 @@ export class ForwardedAppend implements Forwardable {
     return { ...bulk, messages, keys, conditions };
   }
 
-  #requestOf(bulk: BulkAppend, waitMs: number | null): BulkRequest {
+  #buildRequest(bulk: BulkAppend, waitMs: number | null): BulkRequest {
     const { messages, keys, isBatch, w, expectedLength, hasPreconditions, origin } = bulk;
     const { raw, afterKey, preference } = bulk.headers;
     const headers: Record<string, string> = {};

@@ -69,7 +69,7 @@ async function change(call: Call, id: string, isMember: boolean): Promise<boolea
 
 /** Joins the member list with the health of each node. */
 function buildRows({ members, readers }: MemberList, { nodes }: ClusterView) {
-  const rowOf = ({ id, url, disk }: ListedMember, role: string) => {
+  const buildRow = ({ id, url, disk }: ListedMember, role: string) => {
     const row = nodes.find(({ node }) => node === id);
     return {
       node: id,
@@ -80,7 +80,7 @@ function buildRows({ members, readers }: MemberList, { nodes }: ClusterView) {
     };
   };
   return [
-    ...members.map((member) => rowOf(member, 'member')),
-    ...readers.map((member) => rowOf(member, 'reader')),
+    ...members.map((member) => buildRow(member, 'member')),
+    ...readers.map((member) => buildRow(member, 'reader')),
   ];
 }

@@ -9,7 +9,7 @@ import { Logger } from '../../runtime/logging/logger.ts';
 import { disablePretenuring } from '../../runtime/process/gc-tuning.ts';
 import { handleSignals, supportNohup } from '../../runtime/process/signals.ts';
 import type { StreamsOptions } from '../../streams/gateway.ts';
-import type { Connect } from '../../streams/log-consumer.ts';
+import type { Connect } from '../../streams/log-tailer.ts';
 import { createClient, envVar, NODES } from '../cluster.ts';
 import type { Call, Command } from '../command.ts';
 import { CommandError, EXIT, UsageError } from '../errors.ts';

@@ -139,10 +139,10 @@ export class AppendQueue implements AppendOwner, AttemptOwner {
 
   /** Cancels the requests for all appends from this index on, and queues those appends again. */
   #rewind(index: number): void {
-    const lastOf = ({ plan }: Attempt) => (plan.appends.at(-1) as PendingAppend).index;
+    const lastIndex = ({ plan }: Attempt) => (plan.appends.at(-1) as PendingAppend).index;
     let from = index;
-    for (const attempt of [...this.#attempts].sort((a, b) => lastOf(b) - lastOf(a))) {
-      if (lastOf(attempt) < from) break;
+    for (const attempt of [...this.#attempts].sort((a, b) => lastIndex(b) - lastIndex(a))) {
+      if (lastIndex(attempt) < from) break;
       from = Math.min(from, (attempt.plan.appends[0] as PendingAppend).index);
       attempt.cancel();
     }

@@ -67,7 +67,7 @@ export class Attempt implements Carrier {
   readonly sentAt = performance.now();
   readonly #owner: AttemptOwner;
   readonly #scope = new CancelScope([]);
-  readonly #runs: readonly AppendGroup[];
+  readonly #groups: readonly AppendGroup[];
   /** The longest wait that the master is asked for, in ms. */
   readonly #waitMsMax: number;
   /** Appends that are stored and still wait, with their receipts. */
@@ -94,9 +94,16 @@ export class Attempt implements Carrier {
     );
     const appendsMax = this.encoding === 'stream' ? LINE_APPENDS_MAX : Number.POSITIVE_INFINITY;
     const pollMs = computePollMs(owner.transport, polled === undefined);
-    const runs = splitIntoGroups(appends, { pollMs, stepMs: chooseWaitStepMs(sender) }, appendsMax);
-    this.#waitMsMax = this.#shortWaitMs(runs) ?? pollMs;
-    this.#runs = runs.map((run) => ({ ...run, waitMs: Math.min(run.waitMs, this.#waitMsMax) }));
+    const groups = splitIntoGroups(
+      appends,
+      { pollMs, stepMs: chooseWaitStepMs(sender) },
+      appendsMax,
+    );
+    this.#waitMsMax = this.#shortWaitMs(groups) ?? pollMs;
+    this.#groups = groups.map((group) => ({
+      ...group,
+      waitMs: Math.min(group.waitMs, this.#waitMsMax),
+    }));
     this.#stall = plan.isRetry
       ? null
       : owner.transport.stallWarning(owner.nodes.urls, this.#scope, polled && first.calledAt);
@@ -116,16 +123,16 @@ export class Attempt implements Carrier {
       onResult: (result: AppendResult) => this.#onResult(result),
       onPlaced: () => this.#owner.onPlaced(this),
     };
-    const waitMs = this.#runs.reduce((max, run) => Math.max(max, run.waitMs), 0);
+    const waitMs = this.#groups.reduce((max, group) => Math.max(max, group.waitMs), 0);
     const request = new CancelScope([this.#scope]);
     // Older nodes round the wait up to whole seconds.
     request.expireIn(waitMs + 1000 + this.#owner.transport.timeoutMs);
     try {
       await abortOnNewMaster(this.#owner.nodes, request, master, (scope) =>
-        sender.send(this.#requestsOf(this.#runs), this.encoding, listener, scope),
+        sender.send(this.#buildRequests(this.#groups), this.encoding, listener, scope),
       );
       if (this.#deferred.length > 0) await Promise.all(this.#deferred);
-      if (!this.#scope.isOver) this.#end(this.#polls());
+      if (!this.#scope.isOver) this.#end(this.#createPolls());
     } catch (error) {
       if (error instanceof FallbackError && this.#isolateTagged(error.rejection))
         sender.health.forgetRejection();
@@ -150,13 +157,13 @@ export class Attempt implements Carrier {
       if (result.status >= 300)
         hasVerdicts &&= !isRetryableFailure(master, toProblemError(result, 0));
       else
-        this.#eachStored(appends, result, true, (append, receipt) =>
+        this.#forEachStored(appends, result, true, (append, receipt) =>
           this.#waiting.set(append, receipt),
         );
     };
     const scope = new CancelScope([this.#scope]);
     scope.expireIn(this.#owner.transport.timeoutMs);
-    const requests = this.#requestsOf(
+    const requests = this.#buildRequests(
       splitIntoGroups(appends, { pollMs: 0, stepMs: 1000 }, Number.POSITIVE_INFINITY),
     );
     this.#probe = sender
@@ -191,14 +198,14 @@ export class Attempt implements Carrier {
    * A proxy may deliver a response only when it is complete. So a request must not wait for a write concern if later appends
    * need its response, or if its appends wait for different things. Returns the wait to use instead, or null.
    */
-  #shortWaitMs(runs: readonly AppendGroup[]): number | null {
+  #shortWaitMs(groups: readonly AppendGroup[]): number | null {
     const { hasSuccessors, afterKey, polled, sender } = this.plan;
     const shortMs = sender.health.isNode ? SHORT_WAIT_MS : 0;
     if (this.encoding === 'stream' || polled !== undefined) return null;
-    const [first] = runs as [AppendGroup];
-    const isMixed = runs.some(
-      (run) =>
-        groupingKey(run.appends[0], run.waitMs) !== groupingKey(first.appends[0], first.waitMs),
+    const [first] = groups as [AppendGroup];
+    const isMixed = groups.some(
+      (group) =>
+        groupingKey(group.appends[0], group.waitMs) !== groupingKey(first.appends[0], first.waitMs),
     );
     if (isMixed) return shortMs;
     if (this.encoding === 'bulk' || !hasSuccessors) return null;
@@ -207,11 +214,12 @@ export class Attempt implements Carrier {
   }
 
   /** Each request names the append before it. A poll names its own, so that it never stores what a failover has lost. */
-  #requestsOf(runs: readonly AppendGroup[]): BulkRequest[] {
+  #buildRequests(groups: readonly AppendGroup[]): BulkRequest[] {
     const { afterKey, polled } = this.plan;
-    return runs.map((run, index) => {
-      const before = polled === undefined ? runs[index - 1]?.appends.at(-1) : run.appends.at(-1);
-      return buildRequest(run, before?.key ?? afterKey);
+    return groups.map((group, index) => {
+      const before =
+        polled === undefined ? groups[index - 1]?.appends.at(-1) : group.appends.at(-1);
+      return buildRequest(group, before?.key ?? afterKey);
     });
   }
 
@@ -220,7 +228,7 @@ export class Attempt implements Carrier {
     const { appends, master } = this.plan;
     const isResent = result.status >= 300 && this.#isolateTagged(result);
     if (result.status < 300)
-      this.#eachStored(appends, result, !this.mayBlock, (append, receipt) =>
+      this.#forEachStored(appends, result, !this.mayBlock, (append, receipt) =>
         this.#onReceipt(append, receipt),
       );
     else if (isRetryableFailure(master, toProblemError(result, 0)) || isResent) {
@@ -236,9 +244,9 @@ export class Attempt implements Carrier {
       this.#deferred.push(this.#probe.then(reject));
     }
     // Lines are placed in order, and all appends of a line at once.
-    const lastRun = this.#runs.at(-1) as AppendGroup;
-    const isInLastRun = result.at >= appends.length - lastRun.appends.length;
-    if (isInLastRun && !this.#hasFailed) this.#owner.onPlaced(this);
+    const lastGroup = this.#groups.at(-1) as AppendGroup;
+    const isInLastGroup = result.at >= appends.length - lastGroup.appends.length;
+    if (isInLastGroup && !this.#hasFailed) this.#owner.onPlaced(this);
   }
 
   /**
@@ -259,7 +267,7 @@ export class Attempt implements Carrier {
   }
 
   /** @param isForOrder whether the request's wait was cut short to keep the order, so that another copy follows */
-  #eachStored(
+  #forEachStored(
     appends: readonly PendingAppend[],
     result: AppendResult,
     isForOrder: boolean,
@@ -314,7 +322,7 @@ export class Attempt implements Carrier {
   }
 
   /** One poll for each write concern and deadline, so that no append waits for the acknowledgement of another. */
-  #polls(): Attempt[] {
+  #createPolls(): Attempt[] {
     const groups = new Map<string, PendingAppend[]>();
     const now = performance.now();
     const limits = {

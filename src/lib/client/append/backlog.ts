@@ -1,5 +1,5 @@
 /** The unsettled appends of a client, in call order: first those that were sent, then those that are queued. */
-import { canShareRun } from './bulk-builder.ts';
+import { canShareGroup } from './bulk-builder.ts';
 import { LINE_OVERHEAD_BYTES, type PendingAppend } from './pending-append.ts';
 
 /** Settled appends are removed lazily, once they number half the unsettled ones plus this slack. */
@@ -45,7 +45,8 @@ export class Backlog {
     ) {
       const last = taken.at(-1);
       bytes +=
-        append.bytes + (last !== undefined && canShareRun(last, append) ? 0 : LINE_OVERHEAD_BYTES);
+        append.bytes +
+        (last !== undefined && canShareGroup(last, append) ? 0 : LINE_OVERHEAD_BYTES);
       if (last !== undefined && (bytes > bytesMax || last.isSingleOnly || append.isSingleOnly))
         break;
       taken.push(append);

@@ -26,8 +26,8 @@ export function computeWaitMs(
   return Math.min(pollMs, Math.max(0, Math.ceil((deadline - now) / stepMs - 1e-6) * stepMs));
 }
 
-/** Whether two appends can be in the same run if they are consecutive and wait equally long. */
-export function canShareRun(previous: PendingAppend, next: PendingAppend): boolean {
+/** Whether two appends can be in the same group if they are consecutive and wait equally long. */
+export function canShareGroup(previous: PendingAppend, next: PendingAppend): boolean {
   // An older node rejects a whole line with tags, and later lines would overtake its plain appends.
   if (usesTags(previous) !== usesTags(next)) return false;
   return previous.w === next.w && !previous.isBatch && !next.isBatch;
@@ -43,18 +43,19 @@ export function splitIntoGroups(
   appendsMax: number,
 ): AppendGroup[] {
   const now = performance.now();
-  const runs: AppendGroup[] = [];
-  let run: AppendGroup | undefined;
+  const groups: AppendGroup[] = [];
+  let group: AppendGroup | undefined;
   for (const append of appends) {
     const waitMs = computeWaitMs(append, now, limits);
-    const fits = run?.waitMs === waitMs && run.appends.length < appendsMax;
-    if (fits && canShareRun(run?.appends[0] as PendingAppend, append)) run?.appends.push(append);
+    const fits = group?.waitMs === waitMs && group.appends.length < appendsMax;
+    if (fits && canShareGroup(group?.appends[0] as PendingAppend, append))
+      group?.appends.push(append);
     else {
-      run = { appends: [append], waitMs };
-      runs.push(run);
+      group = { appends: [append], waitMs };
+      groups.push(group);
     }
   }
-  return runs;
+  return groups;
 }
 
 /** @param afterKey the key that the log must have; null for none */

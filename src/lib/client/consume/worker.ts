@@ -39,7 +39,7 @@ const FATAL_STATUSES = [401, 403, 405, 421, 507];
 const nextTurn: (run: () => void) => unknown = globalThis.setImmediate ?? setTimeout;
 
 /** The messages of one pull; those before `next` have started. */
-interface Batch {
+interface Fetched {
   readonly messages: readonly Delivery[];
   readonly receivedAt: number;
   next: number;
@@ -103,8 +103,8 @@ class Worker {
   readonly #running: CancelScope;
   #info: ConsumerInfo;
   readonly #outbox = new Outbox();
-  readonly #batches: Batch[] = [];
-  /** The messages in `#batches` that have not started. */
+  readonly #fetched: Fetched[] = [];
+  /** The messages in `#fetched` that have not started. */
   #queued = 0;
   readonly #slots = new Set<Slot>();
   /** The slots whose handler has returned, and whose result is being appended. */
@@ -167,7 +167,7 @@ class Worker {
     this.#fillSlots();
     if (this.#running.isOver) this.#releaseQueued();
     else if (this.#fetch === null) {
-      const max = this.#room();
+      const max = this.#computeFetchSize();
       if (max > 0) void this.#runFetch(max);
     }
     const mayLinger =
@@ -182,7 +182,7 @@ class Worker {
   }
 
   /** How many messages to fetch now. None while more than half of the prefetched ones remain. */
-  #room(): number {
+  #computeFetchSize(): number {
     const { concurrency } = this.#parts;
     const limit = Math.floor(this.#info.maxInFlight * PREFETCH_SHARE);
     const prefetch = Math.min(limit, Math.floor((concurrency * PREFETCH_MS) / this.#meanMs));
@@ -200,7 +200,7 @@ class Worker {
       slot.extendedAt = now;
       this.#outbox.extend.add(slot.id);
     }
-    const waitedMs = now - (this.#batches[0]?.receivedAt ?? now);
+    const waitedMs = now - (this.#fetched[0]?.receivedAt ?? now);
     if (waitedMs > Math.min(PREFETCH_AGE_MS_MAX, extendAfterMs)) {
       this.#releaseQueued();
       this.#meanMs = Number.POSITIVE_INFINITY;
@@ -221,7 +221,7 @@ class Worker {
   }
 
   #releaseQueued(): void {
-    for (const { messages, next } of this.#batches.splice(0))
+    for (const { messages, next } of this.#fetched.splice(0))
       for (const { id } of messages.slice(next)) this.#outbox.release.push(id);
     this.#queued = 0;
   }
@@ -261,12 +261,12 @@ class Worker {
   }
 
   #dequeue(slot: Slot): Delivery {
-    const batch = this.#batches[0] as Batch;
-    const entry = batch.messages[batch.next++] as Delivery;
-    if (batch.next === batch.messages.length) this.#batches.shift();
+    const oldest = this.#fetched[0] as Fetched;
+    const entry = oldest.messages[oldest.next++] as Delivery;
+    if (oldest.next === oldest.messages.length) this.#fetched.shift();
     this.#queued -= 1;
     slot.id = entry.id;
-    slot.extendedAt = batch.receivedAt;
+    slot.extendedAt = oldest.receivedAt;
     return entry;
   }
 
@@ -343,7 +343,7 @@ class Worker {
     } catch (error) {
       if (!scope.isOver) this.#fail(error);
     }
-    if (messages.length > 0) this.#batches.push({ messages, receivedAt, next: 0 });
+    if (messages.length > 0) this.#fetched.push({ messages, receivedAt, next: 0 });
     this.#queued += messages.length;
   }
 

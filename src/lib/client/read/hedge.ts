@@ -14,7 +14,7 @@ export const HEDGE_MS = 500;
 const CONCLUSIVE = ['not-found', 'trimmed', 'bad-range'];
 
 /** The request to one node. */
-export interface Attempt {
+export interface ReadAttempt {
   readonly url: string;
   /** Ends when another attempt wins. */
   readonly scope: CancelScope;
@@ -26,7 +26,7 @@ export interface Attempt {
 
 export interface HedgeOptions<Value> {
   readonly urls: readonly string[];
-  send(attempt: Attempt): Promise<Value>;
+  send(attempt: ReadAttempt): Promise<Value>;
   /** Whether another node is tried after this error. */
   isRetryable(error: unknown): boolean;
   /** Whether a failure is returned at once unless a hedge is pending, for a caller with its own retry loop. */
@@ -34,7 +34,7 @@ export interface HedgeOptions<Value> {
   /** Called with the node whose response decides the call, and the earlier nodes that have not responded. */
   onResponse(url: string, overtaken: readonly string[]): void;
   /** The error of the call, from the retryable errors of its attempts in the order of `urls`. */
-  errorOf(errors: readonly unknown[]): unknown;
+  combineErrors(errors: readonly unknown[]): unknown;
 }
 
 export interface Winner<Value> {
@@ -53,7 +53,7 @@ interface AttemptState {
 
 /**
  * Sends a hedged request.
- * @throws the first error in the order of `urls` that is not retryable, otherwise `errorOf`; the reason of an abort
+ * @throws the first error in the order of `urls` that is not retryable, otherwise `combineErrors`; the reason of an abort
  */
 export function hedge<Value>(
   outer: CancelScope,
@@ -103,7 +103,7 @@ export function hedge<Value>(
       if (decisive?.phase === 'failed') return fail(decisive.error);
       const isLast = options.failsFast || attempts.length === urls.length;
       if (pending === undefined && isLast) {
-        return fail(options.errorOf(attempts.map((state) => state.error)));
+        return fail(options.combineErrors(attempts.map((state) => state.error)));
       }
       startNext();
     };

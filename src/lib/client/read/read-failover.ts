@@ -19,7 +19,7 @@ import type { NodePool } from '../routing/node-pool.ts';
 import { addFilter } from '../tags.ts';
 import type { NodeRequest, OpenResponse, Transport } from '../transport.ts';
 import { streamEntries } from './entries.ts';
-import { type Attempt, hedge, type Winner } from './hedge.ts';
+import { hedge, type ReadAttempt, type Winner } from './hedge.ts';
 import { type Position, parsePosition } from './position.ts';
 import { reportLength, reportUnresponsive } from './unresponsive.ts';
 
@@ -56,7 +56,7 @@ export interface Page {
 export function readFromAny<Result>(
   nodes: NodePool,
   scope: CancelScope,
-  send: (attempt: Attempt) => Promise<Result>,
+  send: (attempt: ReadAttempt) => Promise<Result>,
 ): Promise<Result> {
   return awaitResult(hedgeRead(nodes, scope, send));
 }
@@ -68,7 +68,7 @@ export function readFromAny<Result>(
 async function hedgeRead<Result>(
   nodes: NodePool,
   scope: CancelScope,
-  send: (attempt: Attempt) => Promise<Result>,
+  send: (attempt: ReadAttempt) => Promise<Result>,
   triesNextNode: (error: unknown) => boolean = isRetryable,
 ): Promise<Winner<Result>> {
   try {
@@ -80,7 +80,7 @@ async function hedgeRead<Result>(
         nodes.readFrom(url);
         for (const slow of overtaken) reportUnresponsive(slow);
       },
-      errorOf: (errors) => combineReadErrors(nodes.urls, errors),
+      combineErrors: (errors) => combineReadErrors(nodes.urls, errors),
     });
   } catch (error) {
     scope.throwIfOver();
@@ -119,7 +119,7 @@ class WaitBudget {
   }
 
   /** How long the node of an attempt that starts now may wait, in ms. */
-  msFor({ isHedge }: Attempt): number {
+  msFor({ isHedge }: ReadAttempt): number {
     if (this.#shareMs === null) return this.leftMs;
     return isHedge ? Math.max(this.#shareMs, this.leftMs) : this.#shareMs;
   }
@@ -177,7 +177,7 @@ async function readWithConcern<Result>(
   nodes: NodePool,
   scope: CancelScope,
   { wait, concern, isFiltered }: ReadTerms,
-  send: (attempt: Attempt) => Promise<Result>,
+  send: (attempt: ReadAttempt) => Promise<Result>,
 ): Promise<Winner<Result>> {
   const triesNextNode = (error: unknown) => isRetryable(error) || isBadRequest(error);
   if (concern !== 'linearizable')
@@ -208,7 +208,7 @@ export function readOne(
 ): Promise<Entry> {
   const path = `/messages/${seq}${concern === 'local' ? '' : `?readConcern=${concern}`}`;
   if (concern !== 'linearizable') {
-    const send = ({ scope, url, onHeaders }: Attempt) =>
+    const send = ({ scope, url, onHeaders }: ReadAttempt) =>
       transport.requestJson(scope, url, { path, logId, onHeaders }, readEntry);
     // After a 404, another node may already have the entry.
     return awaitResult(
@@ -216,7 +216,7 @@ export function readOne(
     );
   }
   const wait = new WaitBudget(nodes, waitMs, true);
-  const send = (attempt: Attempt) => {
+  const send = (attempt: ReadAttempt) => {
     const ms = wait.msFor(attempt);
     const request = { path, headers: preferWait(ms), logId, onHeaders: attempt.onHeaders };
     return transport.requestJson(attempt.scope, attempt.url, request, readEntry, ms + 1000);
@@ -245,7 +245,7 @@ export async function readPage(
     const end = headers.get('log-position');
     return end === null ? page : { ...page, position: end };
   };
-  const send = (attempt: Attempt) => {
+  const send = (attempt: ReadAttempt) => {
     const ms = wait.msFor(attempt);
     const request = { ...rangeRequest.build('application/json', ms), onHeaders: attempt.onHeaders };
     return transport.requestJson(attempt.scope, attempt.url, request, read, ms + 1000);
@@ -283,7 +283,8 @@ async function* readConsecutive(
   scope: CancelScope,
   range: Range,
 ): AsyncGenerator<Entry> {
-  let { from: next, minSeq, readConcern, logId } = range;
+  let next = range.from;
+  let { minSeq, readConcern, logId } = range;
   const { last, since } = range;
   let remaining = range.limit ?? Number.MAX_SAFE_INTEGER;
   let end: number | null = null;

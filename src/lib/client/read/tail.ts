@@ -115,7 +115,7 @@ function connect(
     onResponse: (url, overtaken) => {
       if (overtaken.length > 0) nodes.readFrom(url);
     },
-    errorOf: (errors) => errors.at(-1),
+    combineErrors: (errors) => errors.at(-1),
   });
 }
 

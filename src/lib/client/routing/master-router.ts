@@ -199,7 +199,7 @@ export class MasterRouter {
   }
 
   async #joinCheck(scope: CancelScope, url: string): Promise<boolean> {
-    const check = this.#checkOf(url);
+    const check = this.#getOrStartCheck(url);
     check.waiters += 1;
     try {
       return await scope.within(check.isReplaced);
@@ -210,7 +210,7 @@ export class MasterRouter {
   }
 
   /** The check that is in progress or recent, or a new one. */
-  #checkOf(url: string): RouteCheck {
+  #getOrStartCheck(url: string): RouteCheck {
     const last = this.#checks.get(url);
     const now = performance.now();
     if (last && (!last.scope.isOver || now - last.startedAt < ROUTE_CHECK_MS / 2)) return last;

@@ -59,7 +59,7 @@ export class DnsCache {
    * `NameError` if there is no address when the wait ends or the signal aborts.
    */
   async resolve(name: string, signal?: AbortSignal): Promise<readonly LookupAddress[]> {
-    const entry = this.#entryOf(name);
+    const entry = this.#getOrCreateEntry(name);
     if (entry.addresses.length > 0) {
       if (this.#now() - entry.endedAt > LOOKUP_REFRESH_MS) this.#startLookup(name, entry);
       return entry.addresses;
@@ -69,7 +69,7 @@ export class DnsCache {
     // request in turn.
     const leftMs = entry.beganAt + LOOKUP_MS_MAX - this.#now();
     if (leftMs > 0) await waitAtMost(entry.pending, leftMs, signal);
-    const problem = this.errorOf(name);
+    const problem = this.findError(name);
     if (problem !== null) throw problem;
     return entry.addresses;
   }
@@ -78,7 +78,7 @@ export class DnsCache {
    * Why the name does not resolve now; null if an address is cached, or the name was never looked
    * up.
    */
-  errorOf(name: string): NameError | null {
+  findError(name: string): NameError | null {
     const entry = this.#entries.get(name);
     if (entry === undefined || entry.addresses.length > 0) return null;
     const timedOut = () => new NameError('EAI_AGAIN', `the name ${name} did not resolve in time`);
@@ -92,19 +92,19 @@ export class DnsCache {
 
   /** Records a successful request to the name. */
   reportSuccess(name: string): void {
-    this.#entryOf(name).isFailing = false;
+    this.#getOrCreateEntry(name).isFailing = false;
   }
 
   /** Records a failed request to the name: rotates to the next address, and starts a lookup. */
   reportFailure(name: string): void {
-    const entry = this.#entryOf(name);
+    const entry = this.#getOrCreateEntry(name);
     entry.isFailing = true;
     const [first, ...others] = entry.addresses;
     if (first !== undefined) entry.addresses = [...others, first];
     if (this.#now() - entry.endedAt > LOOKUP_INTERVAL_MS_MIN) this.#startLookup(name, entry);
   }
 
-  #entryOf(name: string): CacheEntry {
+  #getOrCreateEntry(name: string): CacheEntry {
     let entry = this.#entries.get(name);
     if (entry === undefined) {
       const never = Number.NEGATIVE_INFINITY;

@@ -94,15 +94,16 @@ export class RequestContext implements Origin {
   }
 
   fail(error: unknown): void {
-    this.sendProblem(this.problemOf(error));
+    this.sendProblem(this.logAsProblem(error));
   }
 
   /**
    * Logs the error, and returns it if it is an `HttpProblem`. Damage on disk becomes a 503. Any
    * other error is a bug, and becomes a 500.
    */
-  problemOf(error: unknown): HttpProblem {
-    if (error instanceof DamagedError) return this.problemOf(toHttpProblem(damageRejection(error)));
+  logAsProblem(error: unknown): HttpProblem {
+    if (error instanceof DamagedError)
+      return this.logAsProblem(toHttpProblem(damageRejection(error)));
     const { method } = this.req;
     const origin = originFields(this);
     if (error instanceof HttpProblem) {

@@ -215,12 +215,7 @@ export function nodeViews() {
   const peers = new Map(listPeers(health).map((peer) => [peer.id, peer]));
   const ids = new Set([...members.map(({ id }) => id), ...knownNodes.keys()]);
   return [...ids].map((id) => {
-    const {
-      url,
-      progress,
-      lastSeenAt: at,
-      isDown,
-    } = /** @type {NodeSnapshot} */ (knownNodes.get(id));
+    const { url, progress, lastSeenAt, isDown } = /** @type {NodeSnapshot} */ (knownNodes.get(id));
     const peer = peers.get(id) ?? null;
     const isEndpoint = id === nodeId;
     const roleOfPeer = readers.some((reader) => reader.id === id) ? 'reader' : 'secondary';
@@ -231,7 +226,7 @@ export function nodeViews() {
     const isUnreachable = status === 'Unhealthy' || status === 'unknown';
     // A node that was seen to go down has received nothing since.
     const isUnreported = !isEndpoint && (peer === null || peer.lastSeenMsAgo === null);
-    const isLowerBound = at === null || status === 'unknown' || (isUnreported && !isDown);
+    const isLowerBound = lastSeenAt === null || status === 'unknown' || (isUnreported && !isDown);
     return {
       id,
       url,
@@ -239,7 +234,7 @@ export function nodeViews() {
       status,
       progress: { ...progress, isLowerBound },
       isUnreachable,
-      lastSeenAt: at,
+      lastSeenAt,
       peer,
     };
   });

@@ -133,7 +133,7 @@ function chart(title, unit, getLines) {
 
 /** @returns {Line[]} */
 function rateLines() {
-  const points = samples.map(({ atMs, appendsPerSecond: value }) => ({ atMs, value }));
+  const points = samples.map(({ atMs, appendsPerSecond }) => ({ atMs, value: appendsPerSecond }));
   const latest = points.at(-1)?.value;
   const label = latest === undefined ? 'unknown' : `${number(Math.round(latest))} by all clients`;
   return [{ points, label }];

@@ -70,7 +70,7 @@ function seqAt(index) {
 }
 
 /** @param {number} seq */
-function indexOf(seq) {
+function findRowIndex(seq) {
   return listedRows()?.findIndex((match) => match.seq === seq) ?? seq - logStart();
 }
 
@@ -165,7 +165,7 @@ async function readRows(first, end) {
 /** Scrolls a message, or the nearest one, to the middle of the table. @param {number} seq */
 function goToSeq(seq) {
   if (rowCount() === 0) return undefined;
-  const index = Math.min(Math.max(0, indexOf(seq)), rowCount() - 1);
+  const index = Math.min(Math.max(0, findRowIndex(seq)), rowCount() - 1);
   isFollowing = false;
   const { scale, viewPx, heightPx } = visibleRange();
   // The table may have had fewer rows until now.
@@ -225,7 +225,7 @@ function moveFocus(event) {
   const row = [...rows.values()].find(({ button }) => button === document.activeElement);
   if (step === undefined || row === undefined) return;
   event.preventDefault();
-  const seq = seqAt(Math.min(Math.max(0, indexOf(row.seq) + step), rowCount() - 1));
+  const seq = seqAt(Math.min(Math.max(0, findRowIndex(row.seq) + step), rowCount() - 1));
   const target = rows.get(seq) ?? goToSeq(seq);
   target?.button.focus();
 }

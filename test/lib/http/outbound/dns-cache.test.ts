@@ -81,7 +81,7 @@ describe('DnsCache', () => {
       assert.deepEqual(found, [at('10.0.0.2'), at('fd00::2')]);
     }
     assert.deepEqual(cache.cached('s3'), []);
-    assert.equal(cache.errorOf('s3'), null);
+    assert.equal(cache.findError('s3'), null);
   });
 
   it('times out a hanging lookup once, and then fails immediately', async (t) => {
@@ -98,10 +98,10 @@ describe('DnsCache', () => {
       'fails without waiting',
     );
     assert.equal(lookups.length, 1, 'the same lookup is still in flight');
-    assert.match(cache.errorOf('s2')?.message ?? '', timedOut);
+    assert.match(cache.findError('s2')?.message ?? '', timedOut);
     await resolver.end('s2', ['10.0.0.2']);
     await resolver.assertResolvesTo('10.0.0.2');
-    assert.equal(cache.errorOf('s2'), null);
+    assert.equal(cache.findError('s2'), null);
   });
 
   it('stops waiting when the signal aborts', async () => {
@@ -171,14 +171,14 @@ describe('DnsCache', () => {
       await resolver.end('s2', code);
     };
     await fails('EAI_AGAIN');
-    assert.equal(cache.errorOf('s2'), null, 'a name server failure does not evict');
+    assert.equal(cache.findError('s2'), null, 'a name server failure does not evict');
     cache.reportSuccess('s2');
     resolver.nowMs += LOOKUP_REFRESH_MS + 1;
     await cache.resolve('s2');
     await resolver.end('s2', 'ENOTFOUND');
-    assert.equal(cache.errorOf('s2'), null, 'the last request succeeded');
+    assert.equal(cache.findError('s2'), null, 'the last request succeeded');
     await fails('ENOTFOUND');
-    assert.match(cache.errorOf('s2')?.message ?? '', /has no address \(ENOTFOUND\)/);
+    assert.match(cache.findError('s2')?.message ?? '', /has no address \(ENOTFOUND\)/);
     await resolver.prime('s2', '10.0.0.2');
   });
 

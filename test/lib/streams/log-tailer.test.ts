@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { it, type TestContext } from 'node:test';
 import type { ReplicatedLogClient, TailOptions } from '../../../src/client.ts';
-import { LogConsumer } from '../../../src/lib/streams/log-consumer.ts';
+import { LogTailer } from '../../../src/lib/streams/log-tailer.ts';
 import { waitFor } from '../../support/wait.ts';
 
-/** Runs a consumer on a fake cluster with an empty log. */
+/** Runs a tailer on a fake cluster with an empty log. */
 async function consumerOn(t: TestContext, log: { logId: string; epoch: number }) {
   const [tails, trims]: [AbortSignal[], unknown[]] = [[], []];
   const client = {
@@ -18,26 +18,26 @@ async function consumerOn(t: TestContext, log: { logId: string; epoch: number })
       return { [Symbol.asyncIterator]: () => ({ next }) };
     },
   };
-  const consumer = new LogConsumer(() => client as unknown as ReplicatedLogClient);
-  t.after(() => consumer.end(new Error('the test is over')));
-  consumer.run(() => {});
+  const tailer = new LogTailer(() => client as unknown as ReplicatedLogClient);
+  t.after(() => tailer.end(new Error('the test is over')));
+  tailer.run(() => {});
   await waitFor('the tail', () => tails.length === 1);
-  return { consumer, tails, trims };
+  return { tailer, tails, trims };
 }
 
 it('reconnects its tail when the first response after the start has a newer epoch', async (t) => {
   const log = { logId: 'one', epoch: 1 };
-  const { consumer, tails } = await consumerOn(t, log);
+  const { tailer, tails } = await consumerOn(t, log);
   log.epoch = 2;
-  await consumer.current();
+  await tailer.current();
   assert.equal(tails[0]?.aborted, true);
 });
 
 it('names its log in a trim, and sends none once the cluster has another log', async (t) => {
   const log = { logId: 'one', epoch: 1 };
-  const { consumer, trims } = await consumerOn(t, log);
-  await consumer.trim(5);
+  const { tailer, trims } = await consumerOn(t, log);
+  await tailer.trim(5);
   log.logId = 'two';
-  await assert.rejects(consumer.trim(6), { status: 503 });
+  await assert.rejects(tailer.trim(6), { status: 503 });
   assert.deepEqual(trims, [[5, { logId: 'one' }]]);
 });

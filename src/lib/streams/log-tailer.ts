@@ -27,7 +27,7 @@ export const NO_SNAPSHOT =
  */
 export type Connect = (signal: AbortSignal, nodes?: readonly string[]) => ReplicatedLogClient;
 
-export class LogConsumer {
+export class LogTailer {
   readonly client: ReplicatedLogClient;
   /** Null until the first read has identified the log. */
   replay: Replay | null = null;
@@ -143,7 +143,7 @@ export class LogConsumer {
     this.start = Math.max(this.start, start);
   }
 
-  /** Stops the consumer, and ends all pending reads and writes. */
+  /** Stops the tailer, and ends all pending reads and writes. */
   end(reason: Error): void {
     this.#end.abort(reason);
     this.#outbox.fail(reason);
@@ -169,13 +169,13 @@ export class LogConsumer {
   }
 
   async #catchUp(): Promise<StateMachine> {
-    const { start, length: seq, logId, epoch } = await this.client.read(READ_INDEX);
+    const { start, length, logId, epoch } = await this.client.read(READ_INDEX);
     this.#observeEpoch(epoch);
     if (logId === this.#logId) this.start = Math.max(this.start, start);
-    if (!this.#hasApplied(seq) && (this.#logId ?? logId) === logId) {
+    if (!this.#hasApplied(length) && (this.#logId ?? logId) === logId) {
       let timer: NodeJS.Timeout | undefined;
       await new Promise<void>((go) => {
-        this.#pendingCatchUp = { seq, go };
+        this.#pendingCatchUp = { seq: length, go };
         timer = setTimeout(go, CLUSTER_TIMEOUT_MS);
       });
       clearTimeout(timer);
@@ -183,7 +183,7 @@ export class LogConsumer {
     }
     if ((this.#logId ?? logId) !== logId)
       this.end(new Error('the cluster now has a different log'));
-    if (!this.#hasApplied(seq) || this.isClosed)
+    if (!this.#hasApplied(length) || this.isClosed)
       throw new Error('this gateway is still catching up with the log');
     if (this.replay?.machine) return this.replay.machine;
     throw new Error(NO_SNAPSHOT);
