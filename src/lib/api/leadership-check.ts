@@ -17,8 +17,8 @@ export function mayHaveElectedMaster({ core }: NodePort): boolean {
 }
 
 /**
- * Whether this node forwards requests and checks its leadership. That needs both elections in its
- * own configuration and a master that may be elected, since a read replica can join either kind of
+ * Whether this node forwards requests and checks its leadership. Its configuration must enable
+ * elections, and the master must not be known to be fixed: a read replica can join either kind of
  * cluster.
  * @param electionWaitMs null if the node is configured without elections
  */

@@ -64,7 +64,7 @@ export class Compactor {
     this.#reportedLimit = options.limits[1];
   }
 
-  /** What currently needs an operator. */
+  /** The messages of the warnings that currently apply. */
   get warnings(): string[] {
     return [...this.#warnings].map((event) => WARNINGS[event]);
   }
@@ -175,8 +175,9 @@ export class Compactor {
   }
 
   /**
-   * False if retention would trim a snapshot before its end. Writing it would be useless, and could
-   * trim the log past this gateway, which may have the last copy of the streams.
+   * Whether a whole snapshot fits within the retention limits. If not, retention would trim its
+   * start before its end is written. It could also trim the log past this gateway, which may have
+   * the last copy of the streams.
    */
   get #retainsSnapshot(): boolean {
     const dataBytes = this.#machine.size - STREAM_BYTES * this.#machine.streams.size;

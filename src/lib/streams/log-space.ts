@@ -20,7 +20,10 @@ const MIB = 1024 * 1024;
 const BOUND_FACTOR = 3;
 /** The most of `MAX_LOG_BYTES` that is kept free for commands that never wait, such as deletes. */
 const HEADROOM_BYTES = 16 * MIB;
-/** Pending writes count this many times, because other gateways have pending writes too. */
+/**
+ * The cost of pending writes is multiplied by this factor, because other gateways have pending
+ * writes too.
+ */
 const PENDING_WEIGHT = 4;
 /** The approximate log bytes of a command without its path and data. */
 const COMMAND_BYTES = 256;
@@ -74,7 +77,10 @@ export class LogSpace {
     return this.#waiters.size > 0 || this.#usedBytes + size / 4 > this.#boundBytes;
   }
 
-  /** Whether the log has room for a snapshot. One that does not fit would fill it for good. */
+  /**
+   * Whether the log has room for a snapshot. A snapshot that does not fit would leave the log
+   * permanently full.
+   */
   get fitsSnapshot(): boolean {
     const needed = this.#logBytes + snapshotBytes(this.machine.size);
     return needed <= (this.#tailer.limits.maxLogBytes ?? needed);
@@ -167,15 +173,15 @@ export class LogSpace {
     return this.#logBytes + this.#reservedBytes;
   }
 
-  /** What writes and snapshots may use of `MAX_LOG_BYTES`; Infinity if it is not set. */
+  /** The bytes of `MAX_LOG_BYTES` that writes and snapshots may use; Infinity if it is not set. */
   get #usableBytes(): number {
     const { maxLogBytes = Number.POSITIVE_INFINITY } = this.#tailer.limits;
     return maxLogBytes - Math.min(HEADROOM_BYTES, maxLogBytes / 8);
   }
 
   /**
-   * The size at which writes wait for the compaction. Below `MAX_LOG_BYTES` it leaves room for a
-   * second snapshot, in case a gateway dies during the first.
+   * The log size at which writes wait for a compaction. It leaves room for a second snapshot within
+   * `MAX_LOG_BYTES`, in case a gateway dies while it writes the first.
    */
   get #boundBytes(): number {
     const { limits, garbageBytes } = this.#options;

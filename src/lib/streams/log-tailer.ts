@@ -46,10 +46,9 @@ export class LogTailer {
     const messages = encode({ id, known: (this.replay as Replay).seq, writes });
     this.#observeEpoch((await this.client.append(messages, { w: 'majority', key: id })).epoch);
   });
-  /**
-   * Readers waiting for a stream to change, by path, and the read waiting for a seq to be applied.
-   */
+  /** The callbacks of the readers that wait for a stream to change, by path. */
   readonly #watchers = new Map<string, Set<(isChanged: boolean) => void>>();
+  /** The linearizable read that waits for `seq` to be applied. */
   #pendingCatchUp: { readonly seq: number; readonly go: () => void } | null = null;
   /** The read-index request in flight, and the next one, which later callers share. */
   #inFlightRead: Promise<unknown> = Promise.resolve();

@@ -103,8 +103,9 @@ export class Reads {
   }
 
   /**
-   * Until `work` ends, keeps the stream from expiring under its reader (protocol, 5.1). If the stream
-   * is deleted, disconnects a stalled reader, which would keep its data in memory.
+   * Renews the stream until `work` ends, so that it does not expire while it is being read
+   * (protocol, 5.1). If the stream is deleted, it disconnects a stalled reader, which would
+   * otherwise keep the stream's data in memory.
    */
   #keepAliveDuring<Result>(
     { res }: RequestContext,

@@ -81,7 +81,10 @@ export function* dataEvent(
   yield `${text}${isList ? ']' : ''}\n\n${control}`;
 }
 
-/** Keeps a line break in one slice with the rest of its CRLF, and with a space that follows it. */
+/**
+ * The length of the next slice of text. A slice never ends inside a CRLF, or between a line break
+ * and a space that follows it.
+ */
 function textSliceLength(bytes: Buffer): number {
   let length = SLICE_BYTES;
   if (bytes[length - 1] === CR && bytes[length] === LF) length += 1;

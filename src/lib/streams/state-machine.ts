@@ -60,7 +60,10 @@ export class StateMachine {
   snapshotSize = 0;
   /** The size of the log before `floor`. The gateway resets it when that part has been trimmed. */
   untrimmedBytes = 0;
-  /** What forks have copied since the last snapshot began. A starting gateway copies it again. */
+  /**
+   * The bytes that forks have copied since the last snapshot began. A starting gateway has to copy
+   * them again.
+   */
   copiedBytes = 0;
   /** Called when a stream is appended to, closed or removed. */
   onChange: (path: string) => void = () => {};

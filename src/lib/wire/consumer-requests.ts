@@ -55,7 +55,7 @@ export function parseSettings(body: unknown): ConsumerSettings {
   };
 }
 
-/** One form for all ways to write a filter, so that settings can be compared. */
+/** Normalizes a filter, so that settings can be compared however the filter was written. */
 function sorted(alternatives: readonly (readonly string[])[]): string[][] {
   const texts = new Set(alternatives.map((tags) => tags.toSorted().join()));
   return [...texts].sort().map((text) => text.split(','));

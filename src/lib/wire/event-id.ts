@@ -5,7 +5,7 @@
  *
  *     <seq>-<log>.<epoch>.<writer>.<first seq>.<previous epoch>.<previous writer>
  *
- * A consumer sends the last id that it received as `Last-Event-ID`. A bare seq is a valid position
+ * A client sends the last id that it received as `Last-Event-ID`. A bare seq is a valid position
  * in any log.
  */
 import { createHash } from 'node:crypto';

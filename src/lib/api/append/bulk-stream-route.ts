@@ -52,7 +52,10 @@ export class BulkStreamRequest {
   #output = '';
   /** False after the end of the body, or an invalid line. */
   #isReading = true;
-  /** How long the current line has been arriving. It uses the memory budget of request bodies, so it has their time limit. */
+  /**
+   * How long the current line has been incomplete, in ms. A partial line uses the memory budget of
+   * request bodies, so it has the same time limit.
+   */
   #lineMs = 0;
 
   constructor(pipeline: AppendPipeline, context: RequestContext) {
@@ -99,7 +102,10 @@ export class BulkStreamRequest {
     if (res.writableNeedDrain) req.pause();
   }
 
-  /** Later lines cannot be numbered, so they are ignored. Earlier ones may be appended, and still get their results. */
+  /**
+   * Stops reading, because the appends of later lines cannot be numbered. Earlier lines may have
+   * been appended, and still get their results.
+   */
   #onInvalidLine(error: unknown): void {
     const fields = { limit: APPEND_BODY_BYTES_MAX };
     const isTooLong = error instanceof LineTooLong;

@@ -1,6 +1,7 @@
 /**
- * Places a bulk append in the master's log and waits for its write concern. All appends get their positions in one
- * synchronous step, so later requests cannot overtake them. Each gets the result that it would have had alone.
+ * Places a bulk append in the master's log and waits for its write concern. All appends get their
+ * positions in one synchronous step, so later requests cannot overtake them. Each append gets the
+ * same result as if it had been sent alone.
  */
 
 import { newKey } from '../../client/append/idempotency-key.ts';
@@ -50,11 +51,14 @@ const utf8 = new TextDecoder();
 /** Consecutive appends at consecutive positions, which share one wait and one result. */
 class PlacedAppends implements WaitListener {
   readonly #placement: Placement;
-  /** The index of its first append in the request. */
+  /** The index of the first of these appends in the request. */
   readonly at: number;
   count = 1;
   accepted!: Accepted;
-  /** Read when the placed is placed, because its entries may be trimmed before the wait ends. */
+  /**
+   * Recorded when the appends are placed, because their entries may be trimmed before the wait
+   * ends.
+   */
   epoch = 0;
 
   constructor(placement: Placement, at: number) {
@@ -62,7 +66,10 @@ class PlacedAppends implements WaitListener {
     this.at = at;
   }
 
-  /** Adds the single append of `next` if it continues this placed; returns whether it does. */
+  /**
+   * Adds one more append if it has the next index, the next seq and the same outcome. Returns
+   * whether it was added.
+   */
   extend({ at, epoch, accepted: { seq, isDuplicate, wait, w } }: PlacedAppends): boolean {
     const { accepted } = this;
     const isAdjacent = at === this.at + this.count && seq === accepted.seq + this.count;
@@ -85,10 +92,11 @@ export class Placement {
   readonly #bulk: BulkAppend;
   readonly #sink: ResultSink;
   readonly #deadline: number;
-  /** Runs that have had to wait, and how many appends have no result yet. */
+  /** The groups of appends that have had to wait for their write concern. */
   readonly #waited: PlacedAppends[] = [];
+  /** The number of appends that have no result yet. */
   #remaining: number;
-  /** The master that placed them; it may have stepped down by the time a wait ends. */
+  /** The master that placed the appends. It may have stepped down by the time a wait ends. */
   #master!: Master;
 
   /** @param deadline when the wait for the write concern ends, on the core's clock */
@@ -108,8 +116,8 @@ export class Placement {
   }
 
   /**
-   * Throws a problem that rejects the whole request. Returns false instead, having appended nothing, if that problem
-   * needs a leadership check.
+   * Places the appends, or throws a problem that rejects the whole request. If that problem needs a
+   * leadership check first, it returns false instead, and nothing was appended.
    * @param isConfirmed whether the master is fixed, or a majority has just confirmed it
    */
   place(isConfirmed: boolean): boolean {
@@ -198,7 +206,8 @@ export class Placement {
     const key = keys?.[0] ?? (conditions && messages.ends.length > 1 ? newKey() : null);
     const request = { messages, key, expectedLength, conditions, w, deadline };
     if (!hasPreconditions) return port.append(request, placed, origin);
-    // A precondition becomes an expected length, so that a retry under its key succeeds whatever has changed since.
+    // A precondition is passed to the core as an expected length. The core checks the key first, so
+    // a retry of a stored append succeeds even if the log has changed since.
     const unmet = unmetCondition(context.req, logEtags(port.core));
     const { 'if-match': ifMatch, 'if-none-match': ifNoneMatch } = context.req.headers;
     // `If-Match: *` matches at any length.
@@ -210,14 +219,18 @@ export class Placement {
     return isLengthWrong && unmet !== null ? unmet : outcome;
   }
 
-  /** For a request with duplicates, or with appends that are rejected while others are not. */
+  /**
+   * Places the appends one by one. This is the slow path, for a request in which some appends may
+   * be duplicates or be rejected.
+   */
   #placeEach(isConfirmed: boolean): void {
     const port = this.#port;
     const { messages, keys, origin } = this.#bulk;
     const groups: PlacedAppends[] = [];
     const unconfirmed: [at: number, HttpProblem][] = [];
-    // The appends wait in groups, below. At the waiter limit each passes its deadline, so that the core rejects it before
-    // it is stored.
+    // Each append is placed with an expired deadline, and `#startWait` then starts one wait per
+    // group. At the waiter limit the real deadline is passed instead, so that the core rejects the
+    // append before it is stored.
     const deadline = port.core.master?.isAtWaiterLimit ? this.#deadline : port.now();
     for (const [at, key] of (keys as readonly string[]).entries()) {
       const message = sliceMessages(messages, at, at + 1);
@@ -245,7 +258,7 @@ export class Placement {
     this.#flush();
   }
 
-  /** Starts one wait for a placed whose appends were placed one by one. */
+  /** Starts one wait for a group of appends that were placed one by one. */
   #startWait(placed: PlacedAppends): void {
     const { accepted, count } = placed;
     let { wait } = accepted;
@@ -254,7 +267,8 @@ export class Placement {
       const w = typeof this.#w === 'number' ? accepted.w : this.#w;
       const outcome = this.#port.await(accepted.seq + count - 1, w, this.#deadline, placed, count);
       if (outcome.kind === 'accepted') wait = outcome.wait;
-      // A new append is reported as pending instead: a 503 would invite a retry, perhaps without its key.
+      // Only a duplicate gets the 503. A new append is reported as pending, because a client might
+      // retry a 503 without a key and store the message twice.
       else if (outcome.problem === 'overloaded' && accepted.isDuplicate) {
         this.#reject(placed.at, count, toHttpProblem({ ...outcome, appended: true }));
         return;
@@ -265,8 +279,10 @@ export class Placement {
   }
 
   /**
-   * Whether a rejection must wait until the entry that causes it is committed, so that no failover
-   * makes it untrue: "this name is taken", or to a worker, "an earlier attempt has stored its result".
+   * Whether a rejection must wait until the entry that causes it is committed. Otherwise a failover
+   * could lose that entry after the client has acted on the rejection. For example, a client
+   * concludes from a conflict that a name is taken, and a worker concludes from a reused key that
+   * its result is stored.
    */
   #needsCommit(outcome: Rejection): outcome is Collision {
     const { members, committed } = this.#port.core;

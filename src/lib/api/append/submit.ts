@@ -35,7 +35,10 @@ export class AppendPipeline {
   readonly port: NodePort;
   readonly options: AppendOptions;
   readonly #coalescer = new ForwardCoalescer();
-  /** For a request with a search in progress: when its latest line will have been placed. */
+  /**
+   * For each request with a search in progress, a promise that resolves when its latest line has
+   * been submitted.
+   */
   readonly #searches = new WeakMap<RequestContext, Promise<void>>();
 
   constructor(port: NodePort, options: AppendOptions) {

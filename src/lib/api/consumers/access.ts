@@ -1,4 +1,7 @@
-/** What all consumer requests at the master share: finding the consumer, and waiting for a majority. */
+/**
+ * Helpers for all consumer requests at the master: finding the consumer, and waiting for a
+ * majority.
+ */
 import type { Consumer } from '../../core/consumers/consumer.ts';
 import type { ReplicatedEnd } from '../../core/consumers/coordinator.ts';
 import type { Master } from '../../core/master.ts';
@@ -20,7 +23,10 @@ export function noSuchConsumer(name: string): Rejection {
   return { kind: 'rejected', problem: 'no-such-consumer', name };
 }
 
-/** Throws a rejection that depends on the table, after an elected master has checked that it still leads. */
+/**
+ * Throws a rejection that depends on the consumer table. An elected master first checks its
+ * leadership, because a deposed master may have an outdated table.
+ */
 export async function rejectConfirmed(port: NodePort, rejection: Rejection): Promise<never> {
   const isConfirmed = port.core.members === null || (await confirmLeadership(port));
   throw toHttpProblem(isConfirmed ? rejection : port.core.notMasterRejection(port.now()));
@@ -35,11 +41,15 @@ export function withConsumer<Result>(
   const master = requireWritable(port);
   const consumer = master.consumers.get(name);
   if (consumer !== undefined) return use(consumer, master);
-  // A client that retries a `DELETE` takes the 404 for success, so a majority must have the deletion.
+  // A client that retries a `DELETE` treats a 404 as success. So the 404 is sent only after a
+  // majority has stored the deletion.
   return replicated(port, master).then(() => rejectConfirmed(port, noSuchConsumer(name)));
 }
 
-/** Resolves when a majority has all changes so far. Rejects with a 503 if that cannot be confirmed. */
+/**
+ * Resolves when a majority has stored all changes to the consumer table so far. Rejects with a 503
+ * if that cannot be confirmed.
+ */
 export async function replicated(port: NodePort, master: Master): Promise<void> {
   const end = await new Promise<ReplicatedEnd>((resolve) => {
     if (master.fencedBy !== null) resolve('fenced');

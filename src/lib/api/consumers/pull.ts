@@ -1,6 +1,7 @@
 /**
- * `POST /consumers/{name}/pull` at the master: settles deliveries, waits for messages if asked to,
- * and responds once a majority has the resulting state. A deposed master therefore delivers nothing.
+ * `POST /consumers/{name}/pull` at the master. It settles deliveries, takes messages, and waits for
+ * them in a long poll. It responds only when a majority has stored the consumer's new state, so a
+ * deposed master delivers nothing.
  */
 import type { ServerResponse } from 'node:http';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -43,7 +44,10 @@ export class Pull {
   readonly #context: RequestContext;
   readonly #request: PullRequest;
   readonly #ids: DeliveryId[] = [];
-  /** Encoded when they are taken, because retention may remove them before the response. */
+  /**
+   * The JSON of the delivered messages. They are encoded as soon as they are taken, because
+   * retention may remove them before the response is sent.
+   */
   #messages = '';
   #skipped = 0;
 
@@ -67,7 +71,8 @@ export class Pull {
     const request = this.#request;
     const { res } = this.#context;
     const { ack, nack, extend, release } = request;
-    // Even a report that changes nothing here needs a majority: a newer master may have made the delivery.
+    // Even a settlement that changes nothing here must reach a majority. The delivery may come from
+    // a newer master that this node does not know about.
     if (ack.length + nack.length + extend.length + release.length > 0)
       this.#master.consumers.changed(consumer);
     try {
@@ -98,7 +103,10 @@ export class Pull {
     return fencedBy === null && consumers.get(this.#consumer.state.name) === this.#consumer;
   }
 
-  /** Returns what no worker will get: messages need not wait for their timeout, and the next pull reports the skipped ones. */
+  /**
+   * Undoes a pull whose response will not reach the worker. Its messages are released, so that they
+   * need not wait for their ack timeout, and the next pull reports the skipped messages again.
+   */
   #release(): void {
     if (!this.#isActive) return;
     this.#consumer.state.reported -= this.#skipped;
@@ -107,7 +115,7 @@ export class Pull {
     this.#port.flushSoon();
   }
 
-  /** Takes messages. Waits until `deadline` if there is nothing to report. */
+  /** Takes messages. If none is available and none was skipped, waits for one until `deadline`. */
   async #collect(deadline: number): Promise<void> {
     const port = this.#port;
     const consumer = this.#consumer;
@@ -126,7 +134,10 @@ export class Pull {
     }
   }
 
-  /** Returns whether it has stopped only to let other requests run. */
+  /**
+   * Takes the available messages. Returns true if it has paused to let other requests run, and must
+   * be called again.
+   */
   #take(): boolean {
     const { log, committed } = this.#master;
     const { state } = this.#consumer;

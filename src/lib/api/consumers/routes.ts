@@ -189,7 +189,8 @@ class ConsumerApi {
       return this.#serveAtMaster(context, copy, () => serve(name, body), wait);
     };
     const { 'content-length': length = '0', 'transfer-encoding': encoding } = context.req.headers;
-    // A web page can send a POST without a body to any site, but not one with this content type.
+    // CSRF protection: a web page can send a POST without a body to any site, but not a POST with a
+    // JSON content type. So a POST with an `Origin` must have a body.
     const mayBeEmpty = context.req.method === 'PUT' || context.req.headers.origin === undefined;
     if (length === '0' && encoding === undefined && mayBeEmpty)
       onBody(NO_BODY).catch((error: unknown) => context.fail(error));
@@ -203,7 +204,10 @@ class ConsumerApi {
     throw new HttpProblem('method-not-allowed', detail, {}, headers);
   }
 
-  /** Serves the request here if this node is the master, and otherwise, or if it steps down, forwards it. */
+  /**
+   * Serves the request here if this node is the master. Forwards it if this node is not the master,
+   * or steps down while serving it.
+   */
   async #serveAtMaster(
     context: RequestContext,
     body: Uint8Array | null,
@@ -218,7 +222,8 @@ class ConsumerApi {
       const isDeposed = error instanceof HttpProblem && NOT_MASTER_PROBLEMS.includes(error.problem);
       if (!isDeposed || port.core.activeMaster !== null) throw error;
     }
-    // A pull with no wait left is an ordinary request, which may wait for a master.
+    // A pull whose wait has run out is forwarded like any other request, so it may still wait for
+    // an election.
     const waitMs = wait === null ? 0 : Math.ceil(wait.deadline - port.now());
     const left = wait !== null && waitMs > 0 ? { ...wait.preference, waitMs } : null;
     const retry = new MasterRetry(port, context, left, this.#electionWaitMs as number, false);

@@ -131,7 +131,8 @@ async function sendCoalesced(all: readonly Queued[], onTaken: () => void): Promi
     if (rejection === null) for (const { reject } of open) reject(error);
     // The route or the size was rejected, and nothing was appended. Each append is sent by itself.
     else if (queued.length > 1) for (const item of open) sendCoalesced([item], onTaken);
-    // A client's own bulk request is split by that client.
+    // The request is one client's own bulk request. That client gets the rejection, and splits the
+    // request itself.
     else {
       first.forwarding.onResult(rejection);
       first.resolve();

@@ -1,6 +1,7 @@
 /**
- * A bulk append that a member forwards. Each attempt carries the appends that have no final result yet. An append without
- * a key gets one first, so that retries store it once.
+ * A bulk append that a member forwards. Each attempt carries the appends that have no final result
+ * yet. An append without an idempotency key is given one first, so that retries do not store it
+ * twice.
  */
 
 import { newKey } from '../../client/append/idempotency-key.ts';
@@ -48,7 +49,10 @@ export class ForwardedAppend implements Forwardable {
   readonly #place: Place;
   /** The indices of the appends without a final result, ascending. */
   readonly #remaining: Set<number>;
-  /** Appends that the client has sent for the first time, even if the master reports a retry of this node as a duplicate. */
+  /**
+   * The indices of the appends that are known to be new. If the master reports one of them as a
+   * duplicate, this node's own retry is the cause, and the client gets the receipt of a new append.
+   */
   readonly #knownNew = new Set<number>();
   #mayBeAppended = false;
 
@@ -98,7 +102,8 @@ export class ForwardedAppend implements Forwardable {
       }
     };
     const { context, origin } = this.#bulk;
-    // An older master would reject these fields, and end the bulk stream that other appends share.
+    // A master without tag support would reject `tags` and `unless`, and end the bulk stream that
+    // other appends share.
     if (this.#usesTags && attempt.master.epoch === this.#port.epochWithoutTags) {
       onResult(this.#oldMember(0, indices.length));
       return hasFailed ? 'failed' : 'done';
@@ -134,12 +139,16 @@ export class ForwardedAppend implements Forwardable {
     const problem = parseProblemName(body);
     if (problem !== null && !NOT_MASTER_PROBLEMS.includes(problem)) return this.isInDoubt(status);
     discardConnection(master.url);
-    // A proxy may have delivered the request before it failed, and the next master may have what this one stored.
+    // The appends may be stored in two cases. A proxy may have delivered the request before it
+    // failed. Or the old master has stored them, and its successor may have them too.
     this.#mayBeAppended ||= problem === null || body.appended !== undefined;
     return true;
   }
 
-  /** This node has validated the request, so a master that finds it invalid does not know its fields. */
+  /**
+   * Turns a `bad-request` for tags or conditions into `old-member`. This node has validated the
+   * request, so a master that rejects it must be too old to know those fields.
+   */
   #explainRejection(result: LocalResult): LocalResult {
     const isUnknown = this.#usesTags && parseProblemName(result.body) === 'bad-request';
     return isUnknown ? this.#oldMember(result.at, result.count) : result;
@@ -160,7 +169,10 @@ export class ForwardedAppend implements Forwardable {
       for (const index of indices.slice(at, at + count)) this.#knownNew.add(index);
   }
 
-  /** Delivers a result for a subset, split into runs that are consecutive in the client's request. */
+  /**
+   * Passes a result to the sink. The result refers to positions in `indices`, so it is split into
+   * ranges that are consecutive in the client's request.
+   */
   #deliver(indices: readonly number[], result: LocalResult): void {
     for (let offset = 0; offset < result.count; ) {
       const at = indices[result.at + offset] as number;

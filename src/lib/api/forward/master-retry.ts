@@ -84,7 +84,10 @@ export class MasterRetry {
   readonly #hasDeadline: boolean;
   /** How long the request may go without a master, or without a response, in ms. */
   readonly #timeoutMs: number;
-  /** A wait without limit is a series of polls of this length, or it would look like a lost connection. Null otherwise. */
+  /**
+   * The length of each poll if the wait has no limit; otherwise null. One endless request could not
+   * be distinguished from a lost connection.
+   */
   readonly #pollMs: number | null;
   #giveUpAt = 0;
 
@@ -173,7 +176,8 @@ export class MasterRetry {
     const outcome = await request.forward(attempt).catch(() => 'failed' as const);
     timeout.close();
     if (this.#hasDeadline) return outcome;
-    // Only time without a master counts against the timeout, and half of it for each attempt without a response.
+    // Time spent in an attempt does not count against the timeout, which limits the time without a
+    // master. But each attempt that times out costs half of the timeout.
     if (outcome === 'pending') this.#giveUpAt = port.now() + this.#timeoutMs;
     else this.#giveUpAt += port.now() - startedAt - (timeout.hasExpired ? this.#timeoutMs / 2 : 0);
     return outcome;

@@ -40,11 +40,11 @@ interface Failure {
   readonly error: unknown;
 }
 
-/** Failures in a row. */
+/** The retry state of a series of consecutive failures. */
 interface Outage {
   readonly scope: CancelScope;
   readonly retry: CallRetries;
-  /** Appends with a smaller index were pending when it began. */
+  /** Appends with a smaller index were called before the outage began. */
   readonly endIndex: number;
 }
 
@@ -58,7 +58,7 @@ export class AppendQueue implements AppendOwner, AttemptOwner {
   readonly #window = new SendWindow(() => this.#wake());
   readonly #attempts = new Set<Attempt>();
   readonly #senders = new Map<string, BulkSender>();
-  /** Lasts while there are unsettled appends. */
+  /** Open while there are unsettled appends; null otherwise. */
   #scope: CancelScope | null = null;
   #nextIndex = 0;
   #isSending = false;
@@ -158,7 +158,10 @@ export class AppendQueue implements AppendOwner, AttemptOwner {
     return scope;
   }
 
-  /** Sends after the current microtasks, so that the calls of one moment share a request. Fake timers leave promises alone. */
+  /**
+   * Starts sending in a microtask, so that appends from the same synchronous code share a request.
+   * It uses a promise, because fake timers do not affect promises.
+   */
   #wake(): void {
     if (this.#isSending) return;
     this.#isSending = true;
@@ -184,7 +187,10 @@ export class AppendQueue implements AppendOwner, AttemptOwner {
     this.#isSending = false;
   }
 
-  /** Returns false if there is nothing that may be sent there now. */
+  /**
+   * Sends the next request to this master. Returns false if no append is queued, or the send window
+   * is closed.
+   */
   #sendTo(master: AssumedMaster): boolean {
     const backlog = this.#backlog;
     const sender = this.#senderFor(master.url);
@@ -220,14 +226,17 @@ export class AppendQueue implements AppendOwner, AttemptOwner {
     if (sender === undefined) {
       const { headers, timeoutMs } = this.transport;
       const times = { idleMs: STREAM_IDLE_MS, silenceMs: timeoutMs + 1000 };
-      // Looked up for each request, because tests replace it.
+      // The global `fetch` is looked up for each request, because tests replace it.
       sender = new BulkSender({ url, headers, fetch: (...request) => fetch(...request), ...times });
       this.#senders.set(url, sender);
     }
     return sender;
   }
 
-  /** Waits before the next attempt. If retrying is pointless or `onRetry` throws, rejects the appends that saw every failure. */
+  /**
+   * Waits before the next attempt. If the error is not retryable or `onRetry` throws, it rejects
+   * the oldest queued append and the later appends that were called before the outage began.
+   */
   async #backOff({ master, error }: Failure, outer: CancelScope): Promise<void> {
     const oldest = this.#backlog.next as PendingAppend;
     if (this.#outage === null) {

@@ -1,6 +1,7 @@
 /**
- * One request of the append queue, and what its results mean for each append. A first attempt places its appends in the
- * log. Those that are still short of their write concern when it ends are polled: sent again under their keys, to wait on.
+ * One request of the append queue, and the handling of its results. A first attempt places its
+ * appends in the log. If an append has not met its write concern when the attempt ends, a poll
+ * follows: the append is sent again under the same key, and the master resumes the wait.
  */
 import {
   type AppendResult,
@@ -29,10 +30,13 @@ import type { Carrier, PendingAppend } from './pending-append.ts';
 
 /** Appends in one line of a bulk stream. With short lines, the node works on one while the client encodes the next. */
 const LINE_APPENDS_MAX = 250;
-/** The wait of a request whose response others need, in ms. In a healthy cluster it is enough for the write concern. */
+/**
+ * How long the master waits for the write concern if other appends depend on the response, in ms.
+ * In a healthy cluster that is long enough to meet it.
+ */
 const SHORT_WAIT_MS = 50;
 
-/** What an attempt needs of the queue. */
+/** The part of the append queue that an attempt uses. */
 export interface AttemptOwner {
   readonly transport: Transport;
   readonly nodes: NodePool;
@@ -40,9 +44,11 @@ export interface AttemptOwner {
   onPlaced(attempt: Attempt): void;
   /** The log has appends of this attempt up to `lastSeq`. */
   onStored(attempt: Attempt, receipt: Receipt, lastSeq: number, logId: string | null): void;
-  /** Its unsettled appends have to be sent again. */
+  /** The attempt has failed, and its unsettled appends have to be sent again. */
   onFailed(attempt: Attempt, error: unknown): void;
-  /** It is over; `polls` continue with the appends that still wait. */
+  /**
+   * The attempt has ended. `polls` take over the appends that still wait for their write concern.
+   */
   onEnded(attempt: Attempt, polls: readonly Attempt[]): void;
 }
 
@@ -70,11 +76,14 @@ export class Attempt implements Carrier {
   readonly #groups: readonly AppendGroup[];
   /** The longest wait that the master is asked for, in ms. */
   readonly #waitMsMax: number;
-  /** Appends that are stored and still wait, with their receipts. */
+  /** The appends that are stored but have not met their write concern, with their receipts. */
   readonly #waiting = new Map<PendingAppend, Receipt>();
   /** Warns if the call waits for long. */
   readonly #stall: StallWarning | null;
-  /** Resolves with whether the probe got a verdict for every append; null if none was sent. */
+  /**
+   * Resolves with whether the probe got a receipt or a permanent rejection for every append; null
+   * if no probe was sent.
+   */
   #probe: Promise<boolean> | null = null;
   /** Rejections that are handled later, but before the attempt ends. */
   readonly #deferred: Promise<void>[] = [];
@@ -111,12 +120,12 @@ export class Attempt implements Carrier {
     for (const append of appends) append.carrier = this;
   }
 
-  /** Whether the response may not come before the write concern is met. */
+  /** Whether the master may delay the response for long, until the write concern is met. */
   get mayBlock(): boolean {
     return this.#waitMsMax > SHORT_WAIT_MS;
   }
 
-  /** Sends the request. Never rejects: the owner learns the outcome. */
+  /** Sends the request. Never rejects: the outcome is reported to the owner. */
   async run(): Promise<void> {
     const { master, sender } = this.plan;
     const listener = {
@@ -143,8 +152,9 @@ export class Attempt implements Carrier {
   }
 
   /**
-   * Finds out whether the appends have their positions, for a response that does not show it: sends them again without
-   * waiting for the write concern. Whichever copy arrives first stores them.
+   * Checks whether the appends have their positions, when the response has not shown that in time.
+   * It sends them again under the same keys, without waiting for the write concern. The copy that
+   * arrives first stores them, and the other is a duplicate.
    */
   probe(): void {
     const appends = this.plan.appends.filter(({ isSettled }) => !isSettled);
@@ -178,7 +188,7 @@ export class Attempt implements Carrier {
       .finally(() => scope.close());
   }
 
-  /** Ends the request, and gives up its unsettled appends. */
+  /** Cancels the request, and detaches its appends so that they can be queued again. */
   cancel(mayHaveArrived = true): void {
     if (this.#scope.isOver) return;
     this.#end([]);
@@ -190,13 +200,16 @@ export class Attempt implements Carrier {
   }
 
   onAbandoned(): void {
-    // Appends that share a signal are aborted first to last, so the search ends at once until the last of them.
+    // Appends that share a signal are aborted from first to last. Searching from the end therefore
+    // finds an unsettled append at once, until the last one is aborted.
     if (this.plan.appends.findLast(({ isSettled }) => !isSettled) === undefined) this.cancel();
   }
 
   /**
-   * A proxy may deliver a response only when it is complete. So a request must not wait for a write concern if later appends
-   * need its response, or if its appends wait for different things. Returns the wait to use instead, or null.
+   * Returns a short wait for the write concern, or null if the request may use the full wait. A
+   * proxy may deliver a response only when it is complete. So a long wait would hold up later
+   * appends that need this response, and appends in this request that have a different write
+   * concern or deadline.
    */
   #shortWaitMs(groups: readonly AppendGroup[]): number | null {
     const { hasSuccessors, afterKey, polled, sender } = this.plan;
@@ -209,11 +222,17 @@ export class Attempt implements Carrier {
     );
     if (isMixed) return shortMs;
     if (this.encoding === 'bulk' || !hasSuccessors) return null;
-    // An unsettled predecessor shows that acknowledgements are slow.
+    // If an earlier append is still unsettled, acknowledgements are slow, and even a short wait is
+    // wasted.
     return afterKey === null ? shortMs : 0;
   }
 
-  /** Each request names the append before it. A poll names its own, so that it never stores what a failover has lost. */
+  /**
+   * Builds one request per group. Each has the key of the preceding append in `Log-After-Key`, so a
+   * master that lacks that append rejects the request. A poll sends the key of its own last append
+   * instead. If a failover has lost the appends, the poll is therefore rejected, and does not store
+   * them again out of order.
+   */
   #buildRequests(groups: readonly AppendGroup[]): BulkRequest[] {
     const { afterKey, polled } = this.plan;
     return groups.map((group, index) => {
@@ -238,7 +257,8 @@ export class Attempt implements Carrier {
       this.#hasFailed = true;
     } else if (this.#probe === null) this.#onRejection(result);
     else {
-      // The probe may store what this request could not, such as a conditional append.
+      // The probe may store an append that this request could not, such as a conditional one. So
+      // the rejection is handled only after the probe has ended.
       const reject = (hasVerdicts: boolean) =>
         hasVerdicts ? this.#onRejection(result) : this.#fail(new FallbackError(null));
       this.#deferred.push(this.#probe.then(reject));
@@ -250,9 +270,10 @@ export class Attempt implements Carrier {
   }
 
   /**
-   * An older node rejects a whole request or line with `bad-request` if it has `tags` or `unless`, and a member that forwards
-   * to it reports `old-member`. Marks such appends to be sent alone, so that only they are rejected. Returns whether the
-   * request has to be resent.
+   * An older node rejects a whole request or line with `bad-request` if any append in it has `tags`
+   * or `unless`. A member that forwards to such a node reports `old-member`. This marks those
+   * appends to be sent alone, so that the other appends can succeed. Returns whether the request
+   * has to be resent.
    */
   #isolateTagged(rejection: AppendResult | null): boolean {
     if (rejection === null || this.encoding === 'single') return false;
@@ -266,7 +287,11 @@ export class Attempt implements Carrier {
     return tagged.length > 0;
   }
 
-  /** @param isForOrder whether the request's wait was cut short to keep the order, so that another copy follows */
+  /**
+   * Calls `onReceipt` for each append of a successful result.
+   * @param isForOrder whether the request had a short wait only to keep the order. The client then
+   *   sends the appends again, and does not report that as a duplicate
+   */
   #forEachStored(
     appends: readonly PendingAppend[],
     result: AppendResult,
@@ -316,12 +341,16 @@ export class Attempt implements Carrier {
       .slice(result.at, result.at + result.count)
       .entries()) {
       append.notifySent();
-      // If the probe has stored it, a poll finds out the rest.
+      // If the probe has stored the append, this rejection is ignored, and a poll waits for the
+      // write concern.
       if (!this.#waiting.has(append)) append.reject(toProblemError(result, offset));
     }
   }
 
-  /** One poll for each write concern and deadline, so that no append waits for the acknowledgement of another. */
+  /**
+   * Creates one poll for each combination of write concern and deadline, so that no append waits
+   * for the write concern of another.
+   */
   #createPolls(): Attempt[] {
     const groups = new Map<string, PendingAppend[]>();
     const now = performance.now();
@@ -362,7 +391,10 @@ export class Attempt implements Carrier {
   }
 }
 
-/** RFC 7240 has only whole seconds, so only nodes are asked for fractions; a mock may not read them. */
+/**
+ * The granularity of `Prefer: wait`, in ms. RFC 7240 allows only whole seconds. Nodes also accept
+ * fractions, but a mock may not.
+ */
 function chooseWaitStepMs({ health }: BulkSender): number {
   return health.isNode ? 100 : 1000;
 }

@@ -12,7 +12,7 @@ export class Backlog {
   /** Queued appends begin at `#head`. */
   #queued: PendingAppend[] = [];
   #head = 0;
-  /** Calls of `drain`, the one with the highest limit last. */
+  /** The pending calls of `drain`, in ascending order of `max`. */
   readonly #drains: { readonly max: number; readonly resolve: () => void }[] = [];
 
   /** The oldest queued append. */
@@ -60,7 +60,7 @@ export class Backlog {
     return taken;
   }
 
-  /** Queues the sent appends from this index on again. */
+  /** Moves the sent appends with an index of at least `from` back to the front of the queue. */
   requeue(from: number): void {
     const again = this.#sent.splice(this.#sent.findLastIndex(({ index }) => index < from) + 1);
     this.#queued = again.concat(this.#queued.slice(this.#head));

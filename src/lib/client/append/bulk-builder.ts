@@ -3,7 +3,9 @@ import { quote } from '../../http/quoted-string.ts';
 import { AFTER_KEY, type BulkRequest } from '../../wire/bulk-request.ts';
 import type { PendingAppend } from './pending-append.ts';
 
-/** Appends with the same write concern and wait; they are consecutive, or it is one batch. */
+/**
+ * Consecutive appends with the same write concern and wait. A batch is always a group of its own.
+ */
 export interface AppendGroup {
   readonly appends: PendingAppend[];
   /** How long the master is to wait for the write concern, in ms. */
@@ -26,9 +28,13 @@ export function computeWaitMs(
   return Math.min(pollMs, Math.max(0, Math.ceil((deadline - now) / stepMs - 1e-6) * stepMs));
 }
 
-/** Whether two appends can be in the same group if they are consecutive and wait equally long. */
+/**
+ * Whether two appends can be in the same group, provided that they are consecutive and have the
+ * same wait.
+ */
 export function canShareGroup(previous: PendingAppend, next: PendingAppend): boolean {
-  // An older node rejects a whole line with tags, and later lines would overtake its plain appends.
+  // An older node rejects a whole line if any append in it has tags. The untagged appends of that
+  // line would then be overtaken by later lines.
   if (usesTags(previous) !== usesTags(next)) return false;
   return previous.w === next.w && !previous.isBatch && !next.isBatch;
 }
@@ -80,7 +86,10 @@ export function buildRequest(
   };
 }
 
-/** A node uses the first `wait` that it can read, and the first release reads only whole seconds. */
+/**
+ * Formats `Prefer`. A node uses the first `wait` that it can parse, and the first release parses
+ * only whole seconds, so a fraction is followed by a rounded value.
+ */
 function formatPrefer(waitMs: number): string {
   const seconds = waitMs / 1000;
   if (Number.isInteger(seconds)) return `wait=${seconds}`;

@@ -1,6 +1,7 @@
 /**
- * Sends bulk requests to one node, for the client and for members that forward. It chooses the cheapest encoding that works
- * on the way to that node, and reports the same results for all of them. It makes one attempt; its callers retry.
+ * Sends bulk requests to one node, for the client and for members that forward. It chooses the
+ * cheapest encoding that the node and any proxies support, and reports results in the same form for
+ * every encoding. It makes one attempt; its callers retry.
  */
 
 import { sendWithToken } from '../../http/outbound/bearer-token.ts';
@@ -36,7 +37,10 @@ export type Encoding = 'single' | 'bulk' | 'stream';
  * stream a request body.
  */
 const BUSY_REQUESTS = IS_BROWSER ? Number.POSITIVE_INFINITY : 10;
-/** The proof of a bulk stream may take a fixed time plus so many round trips, up to a limit; in ms. */
+/**
+ * How long a new bulk stream may take to prove that it is faster than plain requests: `fixedMs`
+ * plus `roundTrips` round trips, but at most `msMax`.
+ */
 const PROOF = { fixedMs: 100, roundTrips: 8, msMax: 2000 };
 
 /** Response headers that are part of a result. */
@@ -86,8 +90,8 @@ export class BulkSender {
   /** `starting` until the timer that opens it fires. */
   #stream: BulkStream | 'starting' | null = null;
   /**
-   * Plain requests in flight, when the last one ended, and how many were sent since the last idle
-   * period.
+   * For requests outside the bulk stream: how many are in flight, when the last one ended, and how
+   * many were sent since the last idle period.
    */
   #inFlight = 0;
   #lastEndedAt = 0;
@@ -176,7 +180,7 @@ export class BulkSender {
     // Some mocks and proxies respond to every path.
     if (!response.headers.get('content-type')?.startsWith(NDJSON))
       throw new TypeError('the response does not have the results of appends');
-    // With several lines, the headers only show that the first has arrived.
+    // With several lines, the response headers only show that the node has received the first line.
     if (bulks.length === 1) listener.onPlaced();
     const headers = resultHeaders(response);
     let remaining = count;
@@ -197,7 +201,10 @@ export class BulkSender {
     this.health.bulkWorked();
   }
 
-  /** Throws unless this rejection of a whole `POST /appends` is a node's verdict on its appends. */
+  /**
+   * Handles the rejection of a whole `POST /appends`. Throws a FallbackError if a simpler encoding
+   * or a smaller request should be tried. Otherwise the rejection is the result of all appends.
+   */
   #checkForFallback(rejection: AppendResult, request: EncodedRequest): void {
     const { status, body } = rejection;
     const problem = parseProblemName(body);
@@ -208,7 +215,7 @@ export class BulkSender {
     }
     if (status === 413) this.health.tooLarge(utf8Length(request.body));
     else if (status < 500) this.health.bulkRejected();
-    // A proxy's 5xx may be about the route or about the node.
+    // A 5xx from a proxy may mean that it does not support the route, or that the node is down.
     else if (!this.health.bulkFailed()) return;
     throw new FallbackError(
       new Error(`POST /appends was rejected with ${status}`),
@@ -285,7 +292,8 @@ export class BulkSender {
       PROOF.fixedMs + PROOF.roundTrips * this.health.roundTripMs,
       PROOF.msMax,
     );
-    // Only timers end an idle stream. If this one never fires, no stream is left open.
+    // Only a timer closes an idle stream. So a timer also opens it: if timers never fire, no stream
+    // is left open.
     afterRealMs(0, () => {
       this.#stream = new BulkStream(this.#post, this.#options, proofMs, (hasFailed) => {
         this.#stream = null;

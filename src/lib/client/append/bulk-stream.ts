@@ -1,7 +1,8 @@
 /**
- * A bulk stream: one long `POST /appends` whose request and response bodies both stay open. A line costs much less than a
- * `fetch`, but proxies may buffer or delay the lines, and the stream may occupy the only connection of a pool. So no append
- * uses it until a ping on it has proved faster than the same ping in a request of its own.
+ * A bulk stream: one long `POST /appends` whose request and response bodies both stay open. A line
+ * costs much less than a `fetch`. But proxies may buffer or delay the lines, and the stream may
+ * occupy the only connection of a pool. So a new stream has to prove itself: appends use it only
+ * after a ping on the stream was faster than the same ping in a separate request.
  */
 import { readLines } from '../../http/outbound/chunks.ts';
 import { type AppendResult, readResultLine } from '../../wire/append-result.ts';
@@ -67,7 +68,10 @@ export class BulkStream {
   /** Lines with outstanding results, in order. */
   readonly #lines: OpenLine[] = [];
   #nextIndex = 0;
-  /** The time since a byte arrived, or a line was sent on an idle stream. Counted by checks, since tests may fake the clock. */
+  /**
+   * The time since a byte arrived, or since a line was sent on an idle stream. It is the sum of the
+   * check intervals, because tests may fake the clock.
+   */
   #quietMs = 0;
   #onPong: (() => void) | null = null;
 
@@ -125,7 +129,8 @@ export class BulkStream {
   }
 
   async #prove(): Promise<void> {
-    // The first ping travels with the request headers, which even a proxy that delays lines sends at once.
+    // The first ping is not measured. It is sent with the request headers, which even a proxy that
+    // delays lines forwards at once.
     await this.#ping();
     if (this.#state !== 'proving') return;
     const startedAt = performance.now();

@@ -1,6 +1,7 @@
 /**
- * Coalesces the writes that a member forwards, and those of the streams gateway. The first is sent at once, with all that
- * arrive in the same turn; more are collected while those are in flight. Order is preserved within a lane.
+ * Coalesces the writes that a member forwards, and the writes of the streams gateway. The first
+ * write is sent without lingering, together with the others from the same turn of the event loop.
+ * Later writes are collected while that group is in flight. Order is preserved within a lane.
  */
 import { BATCH_MESSAGES_MAX } from '../../wire/limits.ts';
 

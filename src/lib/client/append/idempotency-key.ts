@@ -6,7 +6,10 @@
  * that append fail or count as a duplicate.
  */
 
-/** Leaves 90 random bits: among a billion prefixes, two are equal with a probability of 4e-10. */
+/**
+ * This leaves 90 random bits for the prefix. Among a billion prefixes, the probability of a
+ * collision is 4e-10.
+ */
 const COUNTER_DIGITS = 8;
 
 /**

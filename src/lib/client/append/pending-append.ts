@@ -1,6 +1,7 @@
 /**
- * One call of `append`, until it is settled. It copies everything that it reads later, because the caller may reuse its
- * options and its array. A program may have a million of these, so they have fields and no closures.
+ * The state of one call of `append`, until it is settled. It copies the messages and options,
+ * because the caller may reuse them. A program may have a million pending appends, so the class
+ * uses fields instead of closures to save memory.
  */
 import type { AsyncResource } from 'node:async_hooks';
 import { BATCH_MESSAGES_MAX } from '../../wire/limits.ts';
@@ -16,19 +17,19 @@ const ASYNC_HOOKS = globalThis.process?.getBuiltinModule?.('node:async_hooks');
 
 /** The bytes of JSON around a message and its key. */
 const OVERHEAD_BYTES = 4;
-/** The bytes of a line of its own: field names and headers. */
+/** The extra bytes of an append that starts a new line: field names and headers. */
 export const LINE_OVERHEAD_BYTES = 150;
 
-/** What a pending append needs of the queue. */
+/** The part of the append queue that a pending append uses. */
 export interface AppendOwner {
   /** Whether the client has an `onRetry`, which runs in the async context of a call. */
   readonly needsContext: boolean;
   onSettled(append: PendingAppend): void;
 }
 
-/** What it needs of the request that carries it. */
+/** The request that carries a pending append. */
 export interface Carrier {
-  /** The append was settled by its signal or its callback. */
+  /** The append was aborted, or its `onSent` has thrown. */
   onAbandoned(): void;
 }
 
@@ -45,17 +46,24 @@ export class PendingAppend {
   readonly tags: TagLists | undefined;
   readonly unless: Unless | undefined;
   /**
-   * Whether a node would reject a whole bulk request for it: it has `expectedLength`, is invalid, or has tags that an older
+   * Whether the append must be sent alone, because a node would reject a whole bulk request that
+   * contains it. That applies if it has `expectedLength`, is invalid, or has tags that an older
    * node has rejected.
    */
   isSingleOnly: boolean;
   readonly bytes: number;
   readonly calledAt = performance.now();
-  /** When it resolves as `pending`; Infinity for never. */
+  /**
+   * The time at which the call stops waiting for the write concern and resolves as `pending`;
+   * Infinity for never.
+   */
   readonly deadline: number;
   /** The request that carries it now; null while it is queued. */
   carrier: Carrier | null = null;
-  /** Whether it is sent twice only to keep the order. `isDuplicate` of its receipt reports retries, and not that. */
+  /**
+   * Whether the client sends the append twice only to keep the order. The receipt then has
+   * `isDuplicate: false`, because that field is meant to report retries.
+   */
   hidesDuplicate = false;
   isSettled = false;
   readonly #owner: AppendOwner;
@@ -87,7 +95,8 @@ export class PendingAppend {
     this.json = this.isBatch ? JSON.stringify(messages).slice(1, -1) : JSON.stringify(messages);
     this.key = key ?? newKey();
     this.isSingleOnly = expectedLength !== undefined || !isValid(messages, w);
-    // What cannot be encoded, such as a BigInt, must fail this call instead of every request behind it.
+    // A value that JSON cannot encode, such as a BigInt, must throw here. Otherwise it would fail
+    // every request behind this append.
     if (this.isSingleOnly)
       ({ w, expectedLength } = JSON.parse(JSON.stringify({ w, expectedLength })));
     this.w = w;
@@ -117,7 +126,10 @@ export class PendingAppend {
     return this.#context === undefined ? work() : this.#context.runInAsyncScope(work);
   }
 
-  /** A node may have received it. What `onSent` throws rejects this append and no other. */
+  /**
+   * Calls `onSent`, because a node may have received the append. If `onSent` throws, only this
+   * append is rejected.
+   */
   notifySent(): void {
     if (this.#onSent === undefined || this.isSettled) return;
     try {
@@ -135,13 +147,13 @@ export class PendingAppend {
     if (this.#settle()) this.#reject(reason);
   }
 
-  /** Rejects it, perhaps while a request carries it. */
+  /** Rejects the append, even if it is in a request in flight. */
   abort(reason: unknown): void {
     if (this.carrier !== null) this.notifySent();
     this.#abandon(reason);
   }
 
-  /** Its signal has aborted. */
+  /** The listener for the `abort` event of the call's signal. */
   handleEvent(): void {
     this.abort(this.#signal?.reason);
   }

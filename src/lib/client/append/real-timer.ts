@@ -1,6 +1,7 @@
 /**
- * A timer for the client's housekeeping, which has to run even while a program's tests fake the timers. Jest does not
- * replace `AbortSignal.timeout`, and `node:test` replaces it only after this module has taken it.
+ * A timer for the client's housekeeping, which has to run even while a program's tests fake the
+ * timers. It uses `AbortSignal.timeout`. Jest does not replace that function, and `node:test`
+ * replaces it only after this module has captured the original.
  */
 const timeout = globalThis.AbortSignal?.timeout?.bind(AbortSignal);
 

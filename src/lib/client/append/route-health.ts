@@ -1,7 +1,8 @@
 /**
- * What a sender has learned about the way to one node. Old nodes, proxies and mocks may not support `POST /appends`, and
- * fail it in any manner. When it fails without a clear reason, the next request is a single append: if that works, the
- * route was at fault, and otherwise the node.
+ * Tracks which encodings work on the route to one node. Old nodes, proxies and mocks may not
+ * support `POST /appends`, and may fail it in any manner. After a failure without a clear reason,
+ * the next request is a single append. If that succeeds, `POST /appends` is avoided for a while; if
+ * it fails too, the node is assumed to be at fault.
  */
 
 /** The bytes of messages and keys in one bulk request. Many proxies accept 1 MiB. */
@@ -20,7 +21,10 @@ export class RouteHealth {
   bytesMax = BULK_BYTES_MAX;
   /** The time of the fastest response from a node, in ms. Infinite until one has come, as with a mock. */
   roundTripMs = Number.POSITIVE_INFINITY;
-  /** `suspect`: it has failed, and the next single append decides why. */
+  /**
+   * The state of `POST /appends`. `suspect` means that it has failed, and the next single append
+   * will show whether the route or the node is the cause.
+   */
   #bulk: 'unproven' | 'working' | 'suspect' = 'unproven';
   #hasBulkEverWorked = false;
   #avoidBulkUntil = 0;

@@ -7,7 +7,10 @@ import type { BulkSender } from './bulk-sender.ts';
 import type { PendingAppend } from './pending-append.ts';
 import { afterRealMs } from './real-timer.ts';
 
-/** The unplaced bytes on the bulk stream. More would only queue in the client, while their time-outs run. */
+/**
+ * The limit of unplaced bytes on the bulk stream. Any more would only queue in the client while
+ * their timeouts run.
+ */
 const PIPELINED_BYTES_MAX = 1024 * 1024;
 /**
  * After a line with fewer appends than this, new appends linger until it has a result, but for at
@@ -15,8 +18,9 @@ const PIPELINED_BYTES_MAX = 1024 * 1024;
  */
 const LINGER = { belowAppends: 100, ms: 5 };
 /**
- * How long a response may take to show that a request is placed, before a probe is sent, in ms. `POST /appends` shows it
- * after 5 ms unless a proxy buffers the response. `POST /messages` never does, so its probe is due after two round trips.
+ * How long the client waits for a sign that a request is placed before it sends a probe, in ms.
+ * `POST /appends` sends its response headers after 5 ms, unless a proxy buffers them. `POST
+ * /messages` sends nothing before the result, so its probe is due after two round trips.
  */
 const PROBE = { msMin: 10, msMax: 100, bytesPerMs: 2000 };
 
@@ -26,7 +30,9 @@ export class SendWindow {
   /** In the order in which they were sent. */
   readonly #unplaced: Attempt[] = [];
   readonly #onOpen: () => void;
-  /** The delay that is being timed for an attempt. A flag marks its end, because tests may freeze the clock. */
+  /**
+   * The running timer of `#isOlderThan`. It sets `hasFired`, because tests may freeze the clock.
+   */
   #timer: { readonly attempt: Attempt; readonly ms: number; hasFired: boolean } | null = null;
 
   /** @param onOpen called when `admits` may have become true */
@@ -55,16 +61,18 @@ export class SendWindow {
   }
 
   /**
-   * Sends one append next, then twice as many each time. An append that is rejected makes the lines behind it fail as out
-   * of order; without this, each such append would cause the whole backlog to be resent.
+   * Limits the next request to one append, and doubles the limit with each request that is placed.
+   * When an append is rejected, the lines behind it fail with `out-of-order`. Without a slow start,
+   * every such append would cause the whole backlog to be resent.
    */
   slowStart(): void {
     this.appendsMax = 1;
   }
 
   /**
-   * Whether a request that begins with this append may be sent now. If not, it arranges for `onOpen` to be called.
-   * @param sender where it would go; by default where the last one went
+   * Whether a request that begins with this append may be sent now. If not, `onOpen` is called when
+   * that may have changed.
+   * @param sender the sender of that request; by default the sender of the previous one
    */
   admits(next: PendingAppend, sender?: BulkSender): boolean {
     const last = this.#unplaced.at(-1);
@@ -89,7 +97,10 @@ export class SendWindow {
     );
   }
 
-  /** If it is not, `onOpen` is called when it is. */
+  /**
+   * Whether the attempt was sent at least `ms` ago. If not, starts a timer that calls `onOpen` at
+   * that time.
+   */
   #isOlderThan(attempt: Attempt, ms: number): boolean {
     const leftMs = attempt.sentAt + ms - performance.now();
     if (leftMs <= 0) return true;

@@ -2,14 +2,17 @@
 import { ERROR_LENGTH_MAX, IN_FLIGHT_MAX } from '../../core/consumers/settings.ts';
 import type { Nack, Settlement } from './requests.ts';
 
-/** So many errors of the greatest length fit in the body of a pull, beside full lists of ids. */
+/**
+ * The most nacks in one pull. With errors of the maximum length, they still fit in its body
+ * together with full lists of ids.
+ */
 const NACKS_MAX = 250;
 const RETRY_MS_MAX = 24 * 60 * 60 * 1000;
 
 export class Outbox {
   readonly ack: string[] = [];
   readonly release: string[] = [];
-  /** A set, because extensions recur while the cluster is down. */
+  /** A set, because the same delivery is extended again and again while the cluster is down. */
   readonly extend = new Set<string>();
   readonly #nack: Nack[] = [];
 
@@ -26,7 +29,7 @@ export class Outbox {
     this.#nack.push({ id, error: text, retryMs });
   }
 
-  /** Removes as much as one pull may carry. */
+  /** Removes and returns as many settlements as one pull may carry. */
   take(): Settlement {
     const extend = [...this.extend].slice(0, IN_FLIGHT_MAX);
     this.extend.clear();
@@ -38,7 +41,10 @@ export class Outbox {
     };
   }
 
-  /** Takes back what a cancelled pull carried. Repeating any of it is harmless. */
+  /**
+   * Puts back the settlements of a pull that failed or was cancelled. Sending them twice is
+   * harmless.
+   */
   restore({ ack, nack, extend, release }: Settlement): void {
     this.ack.push(...ack);
     this.#nack.push(...nack);

@@ -33,14 +33,15 @@ export class Reports {
     this.#expired = onExpired ?? ((count) => warnExpired(expiredText(count)));
   }
 
-  /** Reports what the response to a pull with this settlement says. */
+  /** Reports the skipped messages, the stop and the expired acks in the response to a pull. */
   pulled({ expired, skipped, stopped }: Pulled, { ack }: Settlement): void {
     const wasStopped = this.#isStopped;
     this.#isStopped = stopped !== undefined;
     if (skipped) this.#skipped(skipped);
     if (stopped !== undefined && !wasStopped) this.#stopped(stopped);
     if (expired.length === 0) return;
-    // Other ids also count as expired if their request is retried, or is overtaken by their ack.
+    // Only acks are counted. The master also lists other ids as expired, if their request was
+    // retried or their ack arrived first.
     const ids = new Set(expired);
     const count = ack.filter((id) => ids.has(id)).length;
     if (count > 0) this.#expired(count);

@@ -22,7 +22,7 @@ import type {
 
 const JSON_BODY = { 'content-type': 'application/json' };
 
-/** What a worker reports about its deliveries. */
+/** The ids of the deliveries that a worker acknowledges, nacks, extends or releases. */
 export interface Settlement {
   readonly ack: readonly string[];
   readonly nack: readonly Nack[];
@@ -71,7 +71,7 @@ export class ConsumerRequests {
     const tags = options.tags === undefined ? undefined : copyFilter(options.tags);
     const settings = { tags, from, orderBy, ackTimeoutMs, maxAttempts, maxInFlight, holdRetention };
     for (const [setting, value] of Object.entries(settings)) {
-      // JSON would turn it into null, which selects the default.
+      // JSON would turn NaN or Infinity into null, which selects the default.
       if (typeof value === 'number' && !Number.isFinite(value))
         throw new RangeError(`${setting} must be an integer; got ${value}`);
     }
@@ -159,7 +159,8 @@ export class ConsumerRequests {
   ): Promise<Value> {
     const transport = this.#transport;
     const scope = new CancelScope([outer]);
-    // Created at the first failure, so that a long poll is not reported as a stall.
+    // Created only at the first failure, so that a long poll is not reported as a stall. Retries do
+    // not long-poll.
     let retry: CallRetries | undefined;
     const send = (attempt: CancelScope, url: string) => {
       const waitMs = waits && retry === undefined ? computePollMs(transport, false) : 0;
@@ -180,7 +181,10 @@ export class ConsumerRequests {
   }
 }
 
-/** The nodes validate names, but these would change the path. */
+/**
+ * The nodes validate names. Only an empty name, `.` and `..` are rejected here, because they would
+ * change the path.
+ */
 function consumerPath(name: string): string {
   if (typeof name === 'string' && !/^\.{0,2}$/.test(name))
     return `/consumers/${encodeURIComponent(name)}`;

@@ -3,12 +3,15 @@ import { type Decision, parseMessages } from '../decide.ts';
 import { ProblemError } from '../errors.ts';
 import type { AppendOptions } from '../options.ts';
 
-/** What a worker needs of the client. */
+/** The part of the client that a worker uses to append results. */
 export interface ResultLog {
   append(messages: string | readonly string[], options: AppendOptions): Promise<unknown>;
 }
 
-/** Other values are ignored, because a handler such as `(entry) => send(entry)` returns them by accident. */
+/**
+ * Whether a handler has returned a result to append. Other values are ignored, because a handler
+ * such as `(entry) => send(entry)` returns them by accident.
+ */
 export function isResult(value: unknown): value is Decision {
   return typeof value === 'object' && value !== null && ('message' in value || 'messages' in value);
 }
@@ -24,7 +27,8 @@ export async function appendResult(
   try {
     await log.append(messages, { tags: result.tags, key, w: 'majority', signal });
   } catch (error) {
-    // An earlier attempt has stored another result, and the master has waited for its commit.
+    // A 422 means that an earlier attempt has stored a different result under this key. The master
+    // sends it only once that result is committed, so the message is done.
     if (!(error instanceof ProblemError && error.status === 422)) throw error;
   }
 }

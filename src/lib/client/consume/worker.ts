@@ -1,9 +1,10 @@
 /**
  * One call of `consume`: pulls messages, runs their handlers and settles them.
  *
- * At most two pulls are open. The fetch asks for messages, may be a long poll, and carries the
- * settlements that are due when it is sent. The other pull only settles, so that acks and extensions
- * never wait behind a long poll. A request costs as much as a hundred messages, so both are coalesced.
+ * At most two pulls are in flight. The first, called the fetch, requests messages and carries the
+ * settlements that are due; it may be a long poll. The second only carries settlements, so that
+ * acks and extensions never wait behind a long poll. A request costs as much as a hundred messages,
+ * so each pull carries as many messages and settlements as it can.
  */
 import { IN_FLIGHT_MAX } from '../../core/consumers/settings.ts';
 import { CancelScope } from '../cancel-scope.ts';
@@ -28,17 +29,23 @@ const SLICE_MS = 20;
 /** The longest interval between checks of deadlines, in ms. */
 const TICK_MS = 50;
 /**
- * A stopping worker cancels a long poll only after this long, in ms. While messages flow, the response
- * may be under way, and its messages would wait for their timeout.
+ * A stopping worker cancels a long poll only when the poll is this old, in ms. The response to a
+ * newer poll may already be on its way, and its messages would be redelivered only after their ack
+ * timeout.
  */
 const POLL_GRACE_MS = 250;
-/** Rejections of a result that any other result would get too. They stop the worker, instead of failing every message. */
+/**
+ * The statuses with which every result would be rejected, whatever its content. They stop the
+ * worker, so that it does not fail one message after another.
+ */
 const FATAL_STATUSES = [401, 403, 405, 421, 507];
 
-/** Captured, because fake timers replace it. Browsers have none. */
+/**
+ * `setImmediate` is captured at load time, because fake timers replace it. Browsers do not have it.
+ */
 const nextTurn: (run: () => void) => unknown = globalThis.setImmediate ?? setTimeout;
 
-/** The messages of one pull; those before `next` have started. */
+/** The messages of one fetch. Those before the index `next` have been passed to a handler. */
 interface Fetched {
   readonly messages: readonly Delivery[];
   readonly receivedAt: number;
@@ -54,7 +61,7 @@ interface Slot {
 
 interface Fetch {
   readonly scope: CancelScope;
-  /** When a stopping worker cancels it. */
+  /** The time from which a stopping worker cancels this fetch. */
   cancelAt: number;
 }
 
@@ -97,9 +104,9 @@ interface Parts {
 
 class Worker {
   readonly #parts: Parts;
-  /** Its end cancels all requests. */
+  /** When this scope ends, all requests are cancelled. */
   readonly #scope: CancelScope;
-  /** Its end stops the worker gracefully. */
+  /** When this scope ends, the worker stops gracefully. */
   readonly #running: CancelScope;
   #info: ConsumerInfo;
   readonly #outbox = new Outbox();
@@ -112,7 +119,10 @@ class Worker {
   /** The moving average of the time that a message occupies a slot, in ms. */
   #meanMs = Number.POSITIVE_INFINITY;
   #fetch: Fetch | null = null;
-  /** Whether the last fetch got all that it asked for, so that the next need not wait. */
+  /**
+   * Whether the last fetch returned as many messages as it requested. If so, the next fetch is not
+   * a long poll.
+   */
   #hasBacklog = true;
   #isSettling = false;
   /** The part of delivery ids that identifies the consumer; null before the first delivery. */
@@ -181,7 +191,9 @@ class Worker {
     }
   }
 
-  /** How many messages to fetch now. None while more than half of the prefetched ones remain. */
+  /**
+   * How many messages to fetch now; 0 while the queue has more than half of the prefetch target.
+   */
   #computeFetchSize(): number {
     const { concurrency } = this.#parts;
     const limit = Math.floor(this.#info.maxInFlight * PREFETCH_SHARE);
@@ -243,7 +255,8 @@ class Worker {
       const entry = this.#dequeue(slot);
       const beganAt = now;
       try {
-        // Also awaits a synchronous throw, so that `#fillSlots` does not run through the whole queue.
+        // `call` turns a synchronous throw into a rejection, so that this loop always yields here.
+        // Otherwise one call of `#fillSlots` could fail the whole queue.
         const result = await call(handler, entry);
         if (!isResult(result) || (await this.#append(result, entry)))
           this.#outbox.ack.push(slot.id);
@@ -287,7 +300,7 @@ class Worker {
 
   #handlerFailed(error: unknown, entry: Delivery, id: string): void {
     const { signal, reports } = this.#parts;
-    // Node's own functions wrap the reason in an AbortError.
+    // Node's own functions wrap the reason of an abort in an AbortError, as its `cause`.
     const causes = [error, (error as Error | null | undefined)?.cause];
     if (this.#scope.isOver || (signal?.aborted && causes.includes(signal.reason))) {
       this.#outbox.release.push(id);
@@ -325,7 +338,8 @@ class Worker {
     }
     scope.close();
     this.#fetch = null;
-    // The handlers start first, so that the next fetch carries the acks of those that finish at once.
+    // Start the handlers before the next fetch, so that it carries the acks of handlers that finish
+    // at once.
     this.#fillSlots();
     this.#schedule();
   }
@@ -347,7 +361,10 @@ class Worker {
     this.#queued += messages.length;
   }
 
-  /** Adopts changed limits. Throws if the consumer was deleted and created again for other messages. */
+  /**
+   * Reloads the consumer's settings. Throws if the consumer was deleted and created again with
+   * other `tags`, `from` or `orderBy`.
+   */
   async #refreshInfo(scope: CancelScope): Promise<void> {
     this.#isInfoStale = false;
     const { name } = this.#info;

@@ -11,8 +11,7 @@ const NEWLINE = 0x0a;
 
 /**
  * Yields the entries of an NDJSON response.
- * @param idleTimeoutMs how long the node may send nothing; time spent in the consumer does not
- *   count
+ * @param idleTimeoutMs how long the node may send nothing; time spent in the caller does not count
  * @throws NoAnswerError if the response is interrupted or contains anything but entries
  */
 export function streamEntries(opened: OpenResponse, idleTimeoutMs: number): AsyncGenerator<Entry> {

@@ -20,7 +20,10 @@ export interface ReadAttempt {
   readonly scope: CancelScope;
   /** Whether a request to an earlier node was still pending when this one started. */
   readonly isHedge: boolean;
-  /** To be called if the attempt goes on after the response headers, so that a long download is not hedged. */
+  /**
+   * Call this at the response headers if the attempt then reads the body, so that a long download
+   * is not hedged.
+   */
   readonly onHeaders: () => void;
 }
 

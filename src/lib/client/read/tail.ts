@@ -134,7 +134,10 @@ class ResumePoint {
   id: string | null;
   readonly #isRelativeStart: boolean;
   readonly #isFiltered: boolean;
-  /** The last seq that the consumer may depend on: that of its last entry, or of its start. */
+  /**
+   * The last seq that the caller may depend on: that of the last yielded entry, or of the tail's
+   * start.
+   */
   #consumed: number;
 
   /** @throws TypeError if `after` is not an entry id */

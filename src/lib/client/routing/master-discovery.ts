@@ -135,7 +135,10 @@ class MasterSearch {
     return isEnough ? claim : null;
   }
 
-  /** The members that follow the newest master, while that master has not responded and may be at a URL that has not. */
+  /**
+   * The members that may forward to the newest master. Empty if that master has responded, or if
+   * every URL has responded.
+   */
   get forwarders(): AssumedMaster[] {
     const master = this.#newest;
     const healths = [...this.#healths];
@@ -162,7 +165,10 @@ class MasterSearch {
     throw new NoAnswerError(`no master responds${message === undefined ? '' : `; ${message}`}`);
   }
 
-  /** Retried quickly also while members still follow a master: if it has died, they are about to notice. */
+  /**
+   * An ElectionError gets a short backoff. It is also used while members still follow an
+   * unreachable master: if that master has died, an election is about to begin.
+   */
   #electionError(): ElectionError {
     if (this.forwarders.length === 0) return new ElectionError();
     return new ElectionError(

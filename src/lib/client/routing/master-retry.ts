@@ -138,8 +138,8 @@ export class CallRetries {
   /** The highest epoch of a master hint that was followed without a search. */
   #followedEpoch = -1;
   /**
-   * The master that rejections keep naming, which may not be among the client's nodes, and since
-   * when.
+   * The master that `not-master` rejections keep naming, and the time of the first such rejection.
+   * That master may not be among the client's nodes.
    */
   #unlistedMaster: { readonly master: KnownMaster; readonly since: number } | null = null;
 

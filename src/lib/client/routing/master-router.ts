@@ -17,7 +17,7 @@ const ROUTE_CHECK_MS = 1000;
 const PING_MS = 500;
 /** How often a client whose requests are forwarded tries to reach the master directly, in ms. */
 const DIRECT_RETRY_MS = 2000;
-/** The timeout of a forwarding probe, in ms. A member gives the master as long. */
+/** The timeout of a forwarding probe, in ms. A member waits as long for the master's response. */
 const PROBE_MS = 2000;
 /** Only the master serves `w`, so a member forwards this request. It changes nothing, and the master returns 404 at once. */
 const FORWARDING_PROBE = {
@@ -121,7 +121,8 @@ export class MasterRouter {
   }
 
   #cache(found: AssumedMaster): void {
-    // Neither the master nor a forwarding member: the node is only there to reject the request.
+    // Do not cache a node that is neither the master nor a forwarding member. It was chosen only so
+    // that its rejection explains the problem.
     if (!found.isKnown && found.epoch === null) return;
     // A concurrent search may have found a newer master.
     if (found.epoch !== null && found.epoch < (this.#route?.epoch ?? 0)) return;
