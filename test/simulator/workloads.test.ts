@@ -1,10 +1,9 @@
 /** Simulations with tags, conditions and consumers. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { workloadSeeds } from './clients/workloads.ts';
 import { play } from './kinds.ts';
+import { WORKLOAD_SEEDS } from './test-seeds.ts';
 
-const SEEDS = workloadSeeds(30);
 const STATES = [
   'acks-taken-over',
   'condition-held',
@@ -26,13 +25,13 @@ const KINDS = ['', 'elections'] as const;
 
 describe('simulated clusters of both kinds, with tags and consumers', () => {
   it('produce the same trace for the same seed', () => {
-    const seed = SEEDS[0] as number;
+    const seed = WORKLOAD_SEEDS[0] as number;
     for (const name of KINDS) assert.deepEqual(play(name, seed).trace, play(name, seed).trace);
   });
 
-  it(`keep every invariant for ${SEEDS.length} seeds each, and reach all required states`, () => {
+  it(`keep every invariant for ${WORKLOAD_SEEDS.length} seeds each, and reach all required states`, () => {
     const reached = new Set(
-      KINDS.flatMap((name) => SEEDS.flatMap((seed) => [...play(name, seed).states])),
+      KINDS.flatMap((name) => WORKLOAD_SEEDS.flatMap((seed) => [...play(name, seed).states])),
     );
     const missed = STATES.filter((state) => !reached.has(state));
     assert.deepEqual(missed, [], 'required states that no simulation reached');
