@@ -6,6 +6,7 @@ import { checkValue } from '../openapi/responses.ts';
 import { health } from '../support/http/client.ts';
 import { rawAppend } from '../support/http/raw.ts';
 import { type NodeProcess, startMaster, startSecondary } from '../support/nodes/cluster.ts';
+import { DEADLINE_MS } from '../support/wait.ts';
 import { mutated } from './arbitraries.ts';
 import type { Received } from './exchange.ts';
 import { type Property, processes } from './property.ts';
@@ -34,7 +35,7 @@ const SECONDARY_REQUESTS = [
 function sendRaw(port: number, bytes: Buffer): Promise<string> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
-    const socket = connect({ port, host: '127.0.0.1', timeout: 20_000 });
+    const socket = connect({ port, host: '127.0.0.1', timeout: DEADLINE_MS });
     socket.on('timeout', () =>
       reject(new Error('the node neither responded nor closed the connection')),
     );

@@ -7,10 +7,14 @@ import fc from 'fast-check';
 import { readMasterConfig, readSecondaryConfig } from '../../src/lib/runtime/config/config.ts';
 import { ConfigError } from '../../src/lib/runtime/config/env-parser.ts';
 import { SETTINGS } from '../../src/lib/runtime/config/settings.ts';
+import { withinDeadline } from '../support/time.ts';
 import { number, text, weighted } from './arbitraries.ts';
 import { type Property, pure } from './property.ts';
 
 const TOKEN = 'never-to-be-shown-anywhere';
+
+/** A pattern that backtracks would take far longer than the deadline to reject this. */
+const LONG_NUMBER = `${'1'.repeat(1_000_000)}x`;
 
 /** Valid and nearly valid values, by variable. */
 const VALUES: Readonly<Record<string, readonly string[]>> = {
@@ -35,7 +39,7 @@ const VALUES: Readonly<Record<string, readonly string[]>> = {
   QUORUM_APPEND: ['true', 'false', 'TRUE', "'true'", '1', 'yes'],
   CLUSTER_TOKEN: [TOKEN, `${TOKEN} `, `"${TOKEN}"`, `${TOKEN}\u0007`, 'short'],
   API_TOKEN: [TOKEN, `a ${TOKEN}`, 'x'],
-  FAULT_ERROR_RATE: ['0', '1', '0.5', '.5', '1.', '1e-3', '2', `${'1'.repeat(50_000)}x`],
+  FAULT_ERROR_RATE: ['0', '1', '0.5', '.5', '1.', '1e-3', '2', LONG_NUMBER],
   FAULT_ERROR_AFTER_APPLY_RATE: ['0', '1', '-0', '0.5'],
   MASTER_URL: ['http://m:8080', 'https://m/', 'ftp://m', 'http://m/"', 'http://m/log'],
 };
@@ -76,7 +80,6 @@ function problemsOf(read: () => object): readonly string[] {
 }
 
 function checkEnvironment(environment: Record<string, string>): void {
-  const begin = performance.now();
   for (const read of [readMasterConfig, readSecondaryConfig]) {
     const problems = problemsOf(() => read(environment, false));
     for (const problem of problems) {
@@ -95,9 +98,8 @@ function checkEnvironment(environment: Record<string, string>): void {
     });
     assert(!flat.includes('null,null'));
   }
-  assert(performance.now() - begin < 1000, 'parsing took 1 s or longer');
 }
 
 export const environmentProperties: readonly Property[] = [
-  pure('environments', 0.1, environment, checkEnvironment),
+  pure('environments', 0.1, environment, (value) => withinDeadline(() => checkEnvironment(value))),
 ];

@@ -5,6 +5,7 @@
 import { once } from 'node:events';
 import http from 'node:http';
 import { headersOf, responseValidator } from '../support/http/response-validation.ts';
+import { DEADLINE_MS } from '../support/wait.ts';
 
 export interface Sent {
   readonly method: string;
@@ -18,9 +19,6 @@ export interface Received {
   readonly headers: http.IncomingHttpHeaders;
   readonly body: string;
 }
-
-/** Generous, because test machines are sometimes slow. */
-const RESPONSE_TIMEOUT_MS = 20_000;
 
 /**
  * Sends a request with `node:http`, which, unlike `fetch`, allows any method, and a body with any
@@ -39,7 +37,7 @@ export async function exchange(agent: http.Agent, port: number, sent: Sent): Pro
     method,
     path,
     headers,
-    timeout: RESPONSE_TIMEOUT_MS,
+    timeout: DEADLINE_MS,
   };
   const req = http.request(options).end(body ?? undefined);
   req.on('timeout', () => req.destroy(new Error(`no response to ${method} ${path}`)));

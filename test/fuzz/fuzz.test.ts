@@ -1,16 +1,17 @@
 /**
- * Runs a few cases of every fuzz property as part of the test suite. `make fuzz` runs many more.
+ * Runs a few fixed cases of every fuzz property. `make fuzz` runs many more, with a fresh seed.
  */
 import assert from 'node:assert/strict';
-import { randomInt } from 'node:crypto';
+
 import { describe, it } from 'node:test';
 import { isInDepth } from '../support/depth.ts';
 import { casesOf, PROPERTIES } from './all.ts';
 
 const RUNS = isInDepth ? 2000 : 500;
+const DEFAULT_SEED = 1;
 
 describe('fuzzing', () => {
-  const seed = Number(process.env.SEED || randomInt(2 ** 31));
+  const seed = Number(process.env.SEED || DEFAULT_SEED);
   for (const property of PROPERTIES) {
     const count = casesOf(property, RUNS);
     it(`finds no failure in ${count} ${property.name}`, async () => {

@@ -16,7 +16,8 @@ if (chosen.length === 0) {
   );
 }
 
-let [cases, failed] = [0, 0];
+let cases = 0;
+let failed = 0;
 for (const property of chosen) {
   const count = casesOf(property, runs);
   const begin = performance.now();

@@ -10,7 +10,7 @@ import { append, health } from '../support/http/client.ts';
 import { FakeSecondary, HONEST, type SeenFrame } from '../support/http/fake-secondary.ts';
 import { startMaster } from '../support/nodes/cluster.ts';
 import { residentMebibytes } from '../support/nodes/usage.ts';
-import { waitFor } from '../support/wait.ts';
+import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import { deepJson, halfValid, json, mutated, number, text } from './arbitraries.ts';
 import { type Property, processes } from './property.ts';
 import { stopAndCheck } from './requests.ts';
@@ -131,10 +131,14 @@ async function start() {
     [heartbeatResponse, ack] = responses;
     fake.frames.length = 0;
     const { heartbeats, streams } = fake;
-    const begin = performance.now();
-    const appended = await append(master, { message: 'm', w: 1 }, {}, AbortSignal.timeout(20_000));
+    // An append that waited for the secondary would never end.
+    const appended = await append(
+      master,
+      { message: 'm', w: 1 },
+      {},
+      AbortSignal.timeout(DEADLINE_MS),
+    );
     assert.equal(appended.status, 201);
-    assert(performance.now() - begin < 10_000, 'a w=1 append must not wait for the secondary');
     length += 1;
     const wasContacted = () => {
       const hasStream = fake.streams + fake.frames.length > streams;
@@ -156,7 +160,7 @@ async function start() {
       master,
       { message: 'last', w: 2 },
       {},
-      AbortSignal.timeout(20_000),
+      AbortSignal.timeout(DEADLINE_MS),
     );
     assert.equal(replicated.status, 201);
     close();

@@ -19,9 +19,11 @@ const PATHS = [
 const FAULTS_OF = '/secondaries/{}/faults';
 export const MASTER_PATHS = [...PATHS, FAULTS_OF];
 export const SECONDARY_PATHS = [...PATHS, '/heartbeat', '/faults', '/replicate'];
-const [JSON_TYPE, LINES] = ['application/json', 'application/x-ndjson'];
+const JSON_TYPE = 'application/json';
+const LINES = 'application/x-ndjson';
 export const EVENTS = 'text/event-stream';
-const [HTML, TEXT] = ['text/html', 'text/plain'];
+const HTML = 'text/html';
+const TEXT = 'text/plain';
 /** The media types of each route, the preferred type first. Other routes return JSON. */
 export const TYPES: Readonly<Record<string, readonly string[]>> = {
   'GET /messages': [JSON_TYPE, LINES, EVENTS],

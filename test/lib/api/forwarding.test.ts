@@ -38,7 +38,8 @@ async function memberWaiting(t: TestContext, waitMs: number, ...responses: Handl
 /** A member whose master is at this URL; null for no master. */
 async function memberUnder(t: TestContext, url: string | null, waitMs: number) {
   const master = { id: 'b', url, epoch: 2 };
-  const clock = { aheadMs: 0 };
+  // A virtual clock. Each round of the retry loop looks up the master, which takes 10 ms.
+  const clock = { nowMs: 0 };
   const stop = new AbortController();
   const whenChanged = new Set<() => void>();
   const core = {
@@ -46,13 +47,16 @@ async function memberUnder(t: TestContext, url: string | null, waitMs: number) {
     activeMaster: null as object | null,
     members: [],
     ...{ logId: null, committed: 0, log: { start: 1 } },
-    masterAt: () => (url === null ? null : master),
+    masterAt: () => {
+      clock.nowMs += 10;
+      return url === null ? null : master;
+    },
     noMasterReason: () => 'an election is in progress',
     notMasterRejection: () => ({ kind: 'rejected', problem: 'not-master', master }),
   };
   const port = {
     core,
-    now: () => performance.now() + clock.aheadMs,
+    now: () => clock.nowMs,
     stopping: stop.signal,
     whenHandedOver: () => false,
     whenMasterChanges: (_: unknown, onChange: () => void) => {
@@ -77,7 +81,7 @@ async function memberUnder(t: TestContext, url: string | null, waitMs: number) {
     stop.abort();
     for (const onChange of whenChanged) onChange();
   };
-  return { append, ask: call, clock, core, port, stops: shutDown };
+  return { append, call, clock, core, port, shutDown };
 }
 
 const dropConnection = (res: ServerResponse) => void res.destroy();
@@ -136,7 +140,7 @@ describe('a forwarded append', () => {
 
   it('does not count time spent waiting at a master against the election timeout', async (t) => {
     const delayed = (res: ServerResponse) => {
-      clock.aheadMs += 0.9 * DEADLINE_MS;
+      clock.nowMs += 0.9 * DEADLINE_MS;
       dropConnection(res);
     };
     const { append, clock } = await memberOf(t, delayed, delayed, respondWith(201, RECEIPT));
@@ -145,7 +149,7 @@ describe('a forwarded append', () => {
 
   it('does not overtake an earlier pipelined request', async (t) => {
     const parked: ServerResponse[] = [];
-    const { ask: call, seen } = await memberOf(t, (res) => parked.push(res));
+    const { call, seen } = await memberOf(t, (res) => parked.push(res));
     const raw = openRaw(t, call).send(rawAppend({ message: 'a' }).repeat(2));
     for (const count of [1, 2]) {
       await waitFor(`${count} appends at the master`, () => parked.length === count);
@@ -161,22 +165,20 @@ describe('a forwarded append', () => {
   });
 
   it('keeps polling while the master responds with 202', async (t) => {
-    const waitMs = 40;
     const polls = 12;
-    const receipts = [RECEIPT, ...Array(polls - 1).fill(duplicateReceipt)];
-    const delayed = receipts.map(
-      (receipt) =>
-        (res: ServerResponse, { headers }: RecordedRequest) => {
-          assert.equal(headers.prefer, 'wait=0.08');
-          setTimeout(() => json(res, 202, receipt, { 'preference-applied': 'wait=0.08' }), 80);
-        },
-    );
-    const { append, seen } = await memberWaiting(
-      t,
-      waitMs,
-      ...delayed,
-      respondWith(200, duplicateReceipt),
-    );
+    /** A member whose master ends each of its first polls with 202, after the requested 30 s. */
+    const polling = async (last: Handler) => {
+      const pending: Handler = (res, { headers }, index) => {
+        assert.equal(headers.prefer, 'wait=30');
+        member.clock.nowMs += 30_000;
+        json(res, 202, index === 0 ? RECEIPT : duplicateReceipt, {
+          'preference-applied': 'wait=30',
+        });
+      };
+      const member = await memberOf(t, ...Array<Handler>(polls).fill(pending), last);
+      return member;
+    };
+    const { append, seen } = await polling(respondWith(200, duplicateReceipt));
     const large = { message: 'a'.repeat(5000) };
     const response = await append(large, { 'idempotency-key': 'k' });
     assert.deepEqual(
@@ -186,10 +188,10 @@ describe('a forwarded append', () => {
     );
     assert.equal(response.headers.get('preference-applied'), null);
     assert.equal(seen.length, polls + 1);
-    const other = await memberWaiting(t, waitMs, ...delayed, respondWith(200, { seq: 3 }));
-    assert.equal((await other.ask('/messages/3?w=3')).status, 200);
+    const other = await polling(respondWith(200, { seq: 3 }));
+    assert.equal((await other.call('/messages/3?w=3')).status, 200);
     assert.equal(other.seen.length, polls + 1);
-    const fewer = await memberWaiting(t, DEADLINE_MS, respondWith(202, RECEIPT));
+    const fewer = await memberOf(t, respondWith(202, RECEIPT));
     assert.equal((await fewer.append(large)).status, 202, 'an early 202 ends the wait');
   });
 
@@ -283,7 +285,7 @@ describe('a forwarded append', () => {
 
   it('still gets its response during shutdown, while new appends get 503', async (t) => {
     const parked: ServerResponse[] = [];
-    const { append, stops: shutDown, seen } = await memberOf(t, (res) => parked.push(res));
+    const { append, shutDown, seen } = await memberOf(t, (res) => parked.push(res));
     const responses = [append({ message: 'a' }), append({ message: 'b' })];
     await waitFor('both appends to reach the master', () => parked.length === 2);
     shutDown();
@@ -382,7 +384,7 @@ describe('appends forwarded on a bulk stream', () => {
       seen.alone = alone;
     };
     await untilStreamOpen();
-    return { ...member, seen, called: untilStreamOpen };
+    return { ...member, seen, untilStreamOpen };
   }
 
   it('share one stream, and each gets its own receipt', async (t) => {
@@ -427,7 +429,7 @@ describe('appends forwarded on a bulk stream', () => {
 
   it('are retried when the master steps down, however long they have waited', async (t) => {
     const { append, seen, clock } = await memberWithBulkStream(t, ({ at }, respond) => {
-      clock.aheadMs += DEADLINE_MS;
+      clock.nowMs += DEADLINE_MS;
       if (at === 1) respond(503, problem(503, 'fenced', { appended: true }));
       else respond(200, duplicateReceipt);
     });
@@ -441,11 +443,10 @@ describe('appends forwarded on a bulk stream', () => {
   };
   for (const [what, fail] of Object.entries(failures)) {
     it(`are retried singly after a stream that ${what}, and later appends open a new stream`, async (t) => {
-      const {
-        append,
-        seen,
-        called: untilStreamOpen,
-      } = await memberWithBulkStream(t, (_line, _respond, res) => fail(res));
+      const { append, seen, untilStreamOpen } = await memberWithBulkStream(
+        t,
+        (_line, _respond, res) => fail(res),
+      );
       assert.deepEqual((await append({ message: 'a' })).body, RECEIPT);
       await untilStreamOpen();
       assert.deepEqual([seen.calls, seen.alone], [2, 1]);
@@ -493,7 +494,7 @@ describe('a forwarded bulk request', () => {
       const lines = responses[bodies.push(await readJson(req)) - 1] ?? [];
       res.writeHead(200, NDJSON).end(lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
     });
-    const { body } = await postBulk((await memberUnder(t, url, DEADLINE_MS)).ask);
+    const { body } = await postBulk((await memberUnder(t, url, DEADLINE_MS)).call);
     assert.deepEqual(bodies, [bulk, { messages: ['a', 'c'], keys: ['a', 'c'] }]);
     assert.deepEqual(
       resultsIn(body).map(({ at, count, status, body }) => [at, count, status, body.seq]),
@@ -506,12 +507,12 @@ describe('a forwarded bulk request', () => {
   });
 
   it('gets the 404 of a master without that route, so that its client falls back', async (t) => {
-    const { status, body } = await postBulk((await memberOf(t, respondWith(201, RECEIPT))).ask);
+    const { status, body } = await postBulk((await memberOf(t, respondWith(201, RECEIPT))).call);
     assert.deepEqual([status, body.type], [404, '/problems/not-found']);
   });
 
   it('is rejected with 503 when too many lines of its stream wait for a master', async (t) => {
-    const { ask: call } = await memberOf(t);
+    const { call } = await memberOf(t);
     const line = `${JSON.stringify({ messages: ['x'.repeat(DEFERRED_LINES_BYTES_MAX / 8)], key: 'k' })}\n`;
     const abort = new AbortController();
     t.after(() => abort.abort());
@@ -565,9 +566,9 @@ describe('a master that may have been deposed', () => {
       ['DELETE', '/messages?before=5'],
       ['GET', '/messages/3?w=2'],
     ] as const) {
-      const { ask: call } = await deposed(t, respondWith(200, { seq: 3 }));
+      const { call } = await deposed(t, respondWith(200, { seq: 3 }));
       assert.deepEqual((await call(path, { method })).body, { seq: 3 });
-      const { status } = await (await deposed(t)).ask(path, {
+      const { status } = await (await deposed(t)).call(path, {
         method,
         headers: { [FORWARDED]: '1' },
       });
@@ -576,7 +577,7 @@ describe('a master that may have been deposed', () => {
   });
 
   it('returns 503 for /readyz?role=master once it is deposed', async (t) => {
-    const { ask: call, core, port } = await deposed(t);
+    const { call, core, port } = await deposed(t);
     core.role = 'master';
     const { confirmMaster } = port;
     port.confirmMaster = (_, onEnd) => {
@@ -588,13 +589,11 @@ describe('a master that may have been deposed', () => {
   });
 
   it('returns 503 if no majority confirms it, and does not forward to itself', async (t) => {
-    const {
-      append,
-      ask: call,
-      core,
-      port,
-      seen,
-    } = await memberWaiting(t, 50, respondWith(201, RECEIPT));
+    const { append, call, core, port, seen } = await memberWaiting(
+      t,
+      50,
+      respondWith(201, RECEIPT),
+    );
     core.activeMaster = {};
     port.confirmMaster = (_, onEnd) => {
       onEnd('timeout');
@@ -609,7 +608,7 @@ describe('a master that may have been deposed', () => {
   });
 
   it('returns the reason why the leadership check cannot run', async (t) => {
-    const { ask: call, core, port } = await memberOf(t);
+    const { call, core, port } = await memberOf(t);
     core.activeMaster = {};
     port.confirmMaster = () => ({ kind: 'rejected', problem: 'overloaded', limit: 1 });
     const before5 = () => call('/messages?before=5', { method: 'DELETE' });
@@ -624,7 +623,7 @@ describe('a master that may have been deposed', () => {
 
 describe('other requests for the master', () => {
   it('are forwarded with their method, path and query', async (t) => {
-    const { ask: call, seen } = await memberOf(t, respondWith(200, { start: 5 }));
+    const { call, seen } = await memberOf(t, respondWith(200, { start: 5 }));
     for (const [method, path] of [
       ['DELETE', '/messages?before=5'],
       ['GET', '/messages/3?w=2'],
@@ -636,7 +635,7 @@ describe('other requests for the master', () => {
   });
 
   it('are forwarded with a percent-encoded query or an absolute target', async (t) => {
-    const { ask: call, seen } = await memberOf(t, respondWith(200, { seq: 3 }));
+    const { call, seen } = await memberOf(t, respondWith(200, { seq: 3 }));
     assert.equal((await call('/messages/3?%77=2')).status, 200);
     const raw = openRaw(t, call);
     raw.send('GET http://a/messages/3?w=2 HTTP/1.1\r\nhost: a\r\n\r\n');
@@ -649,9 +648,7 @@ describe('other requests for the master', () => {
 
   it("return the master's headers, also for HEAD", async (t) => {
     const headers = { 'content-length': '10', 'cache-control': 'no-cache' };
-    const { ask: call } = await memberOf(t, (res) =>
-      res.writeHead(200, headers).end('{"seq":3}\n'),
-    );
+    const { call } = await memberOf(t, (res) => res.writeHead(200, headers).end('{"seq":3}\n'));
     for (const method of ['GET', 'HEAD']) {
       const response = await call('/messages/3?w=2', { method });
       const actual = Object.keys(headers).map((name) => response.headers.get(name));
@@ -660,7 +657,7 @@ describe('other requests for the master', () => {
   });
 
   it('get 421 instead of being forwarded twice', async (t) => {
-    const { seen, ask: call } = await memberOf(t, respondWith(200, {}));
+    const { seen, call } = await memberOf(t, respondWith(200, {}));
     const response = await call('/messages?before=5', {
       method: 'DELETE',
       headers: { [FORWARDED]: '1' },

@@ -31,7 +31,9 @@ const rowsOf = (responses: Parameters<typeof buildClusterView>[0]) =>
     [node, status, length, lag].join(' '),
   );
 
-const [M, A, B] = ['http://m:8080', 'http://a:8081', 'http://b:8082'] as const;
+const M = 'http://m:8080';
+const A = 'http://a:8081';
+const B = 'http://b:8082';
 
 describe('the cluster view', () => {
   it('omits the length and lag of an Unhealthy node', () => {

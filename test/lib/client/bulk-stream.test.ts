@@ -11,25 +11,32 @@ import { oneShotBody } from '../../../src/lib/replication/one-shot-body.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
 import { serve } from '../replication/serve.ts';
 
-/** A node that delays each pong: by `streamMs` on the first request, which is the stream, and by `plainMs` on others. */
+/** The client's `performance.now()`, which only pongs advance. */
+let nowMs = 0;
+
+/** A node whose pongs take `streamMs` on the first request, which is the stream, and `plainMs` on others. */
 function ponging(streamMs: number, plainMs: number | 'never'): RequestListener {
   let requests = 0;
   return (req, res) => {
     requests += 1;
     const lines = createInterface({ input: req }).on('error', () => {});
     if (requests > 1) {
-      if (plainMs !== 'never') setTimeout(() => res.end('\n'), plainMs);
+      if (plainMs === 'never') return;
+      nowMs += plainMs;
+      res.end('\n');
       return;
     }
-    lines.on(
-      'line',
-      (line) => line.includes('left') && setTimeout(() => res.write('\n'), streamMs),
-    );
+    lines.on('line', (line) => {
+      if (!line.includes('left')) return;
+      nowMs += streamMs;
+      res.write('\n');
+    });
     lines.on('close', () => res.end());
   };
 }
 
 async function streamTo(t: TestContext, node: RequestListener, times = {}) {
+  const clock = t.mock.method(performance, 'now', () => nowMs);
   const url = await serve(t, node);
   const post: Post = ({ path, headers }, body, signal) =>
     fetch(url + path, { method: 'POST', headers, signal, ...oneShotBody(body) });
@@ -37,6 +44,7 @@ async function streamTo(t: TestContext, node: RequestListener, times = {}) {
   const closes: boolean[] = [];
   const stream = new BulkStream(post, all, all.proofMs, (hasFailed) => closes.push(hasFailed));
   await waitFor('the end of the proof', () => stream.isOpen || closes.length > 0);
+  clock.mock.restore();
   return { stream, closes };
 }
 
@@ -45,7 +53,7 @@ describe('a bulk stream', () => {
     'it is rejected': [(_, res) => res.writeHead(404).end('\n')],
     'the response is not from a node': [(_, res) => res.end('{"seq":1}\n')],
     'a proxy buffers the request': [() => {}, { proofMs: 200 }],
-    'a proxy delays its lines': [ponging(500, 0), { proofMs: 2000 }],
+    'a proxy delays its lines': [ponging(500, 0)],
     'it occupies the only connection': [ponging(0, 'never'), { proofMs: 200 }],
   };
   for (const [why, [node, times]] of Object.entries(unusable)) {

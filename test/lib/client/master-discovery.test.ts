@@ -1,11 +1,12 @@
 /** Master discovery: which node is chosen for each combination of health responses. */
 import assert from 'node:assert/strict';
-import { describe, it } from 'node:test';
+import { describe, it, type TestContext } from 'node:test';
 import { type Health, readHealth } from '../../../src/lib/client/admin/health.ts';
 import { CancelScope } from '../../../src/lib/client/cancel-scope.ts';
 import { NoAnswerError } from '../../../src/lib/client/errors.ts';
 import { findMaster } from '../../../src/lib/client/routing/master-discovery.ts';
 import { range } from '../../support/range.ts';
+import { DEADLINE_MS } from '../../support/wait.ts';
 
 type ReportedMaster = readonly [id: string, epoch: number] | null;
 
@@ -31,7 +32,8 @@ const fixed = {
  * Runs discovery on nodes that respond with these healths, in order. Null is a failed request, and
  * `never` hangs.
  */
-async function discover(healths: readonly (Health | null | 'never')[]) {
+async function discover(t: TestContext, healths: readonly (Health | null | 'never')[]) {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
   const scope = new CancelScope([]);
   const urls = healths.map((_, index) => `http://node-${index}`);
   const fetchHealth = async (url: string): Promise<Health> => {
@@ -42,6 +44,12 @@ async function discover(healths: readonly (Health | null | 'never')[]) {
     if (health === null) throw new NoAnswerError('away');
     return health;
   };
+  // The grace period ends only after every node that responds has done so.
+  const endGracePeriod = async () => {
+    for (const _ of range(0, urls.length + 1)) await new Promise(setImmediate);
+    t.mock.timers.tick(DEADLINE_MS);
+  };
+  const ticking = endGracePeriod();
   try {
     const { url, isKnown, epoch } = await findMaster(urls, fetchHealth, scope);
     return [urls.indexOf(url), isKnown, epoch];
@@ -50,6 +58,7 @@ async function discover(healths: readonly (Health | null | 'never')[]) {
     return null;
   } finally {
     scope.close();
+    await ticking;
   }
 }
 
@@ -114,6 +123,6 @@ const TABLE: Record<string, [(Health | null | 'never')[], Awaited<ReturnType<typ
 
 describe('master discovery finds', () => {
   for (const [name, [healths, expected]] of Object.entries(TABLE)) {
-    it(name, async () => assert.deepEqual(await discover(healths), expected));
+    it(name, async (t) => assert.deepEqual(await discover(t, healths), expected));
   }
 });

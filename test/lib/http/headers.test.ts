@@ -54,7 +54,9 @@ describe('requireContentType', () => {
 });
 
 describe('preferredType', () => {
-  const [json, lines, events] = ['application/json', 'application/x-ndjson', 'text/event-stream'];
+  const json = 'application/json';
+  const lines = 'application/x-ndjson';
+  const events = 'text/event-stream';
   const table: [accept: string | undefined, type: string | null][] = [
     [undefined, json],
     ['', json],

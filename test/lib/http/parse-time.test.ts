@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseTime } from '../../../src/lib/http/parse-time.ts';
+import { withinDeadline } from '../../support/time.ts';
 
 const NOW = Date.parse('2026-12-24T18:00:00Z');
 
@@ -52,10 +53,12 @@ describe('parseTime', () => {
     it(`returns null for '${text}'`, () => assert.equal(parseTime(text, 'Z', NOW), null));
   }
 
-  it('returns null quickly for a very long input', () => {
-    const begin = process.cpuUsage().user;
-    assert.equal(parseTime('1'.repeat(1_000_000), 'Z', NOW), null);
-    assert(process.cpuUsage().user - begin < 1_000_000, 'less than a second of CPU time');
+  it('returns null for a very long input, without backtracking', () => {
+    const digits = '1'.repeat(10_000_000);
+    assert.equal(
+      withinDeadline(() => parseTime(digits, 'Z', NOW)),
+      null,
+    );
   });
 
   it('uses local time if no zone is given', () => {

@@ -1,14 +1,15 @@
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
-import { describe, it } from 'node:test';
+import { describe, it, type TestContext } from 'node:test';
 import type { Frame } from '../../../src/lib/core/protocol.ts';
 import { fetchLog } from '../../../src/lib/replication/fetch-client.ts';
 import { freePort } from '../../support/nodes/port.ts';
+import { NEVER_MS } from '../../support/time.ts';
 import { waitFor } from '../../support/wait.ts';
 import { serve } from './serve.ts';
 
-/** Long enough for a busy machine, but short enough for a test to wait out. */
-const IDLE_MS = 1500;
+/** The idle timeout that `mockIdleTimer` takes over. No other timer has this delay. */
+const IDLE_MS = 54_321;
 const TIMED_OUT = /^timed out waiting for data$/;
 const line = (from: number, ...messages: string[]) =>
   `${JSON.stringify({ logId: 'L', epoch: 1, from, messages })}\n`;
@@ -16,10 +17,55 @@ const line = (from: number, ...messages: string[]) =>
 type Fetch = (res: ServerResponse) => void;
 
 /** Fetches the log; returns the outcome and the first seqs of the frames. */
-async function fetchAll(url: string, from = 1, idleMs = 10_000) {
+async function fetchAll(url: string, from = 1, idleMs = NEVER_MS) {
   const froms: number[] = [];
   const onFrame = (frame: Frame) => froms.push(frame.from) > 0;
   return [await fetchLog(url, null, from, idleMs, onFrame), froms] as const;
+}
+
+/** Puts the idle timer on a virtual clock. The mock timers of Node 20 ignore `refresh()`. */
+function mockIdleTimer(t: TestContext) {
+  const { setTimeout: realSetTimeout } = globalThis;
+  let idleMs = 0;
+  let expire = () => {};
+  t.mock.method(globalThis, 'setTimeout', (work: () => void, ms: number, ...args: []) => {
+    if (ms !== IDLE_MS) return realSetTimeout(work, ms, ...args);
+    expire = work;
+    return {
+      refresh: () => {
+        idleMs = 0;
+      },
+    };
+  });
+  return {
+    /** Advances the clock. As with a real timer, it can fire only in a later turn of the event loop. */
+    advance(ms: number): void {
+      idleMs += ms;
+      setImmediate(() => idleMs >= IDLE_MS && expire());
+    },
+  };
+}
+
+/**
+ * Fetches from a node that sends each frame in a separate packet, after the previous one was handled.
+ * It sends `count` frames, and then ends the response unless it `stalls`.
+ */
+async function fetchOneByOne(t: TestContext, count: number, onFrame: () => void, stalls = false) {
+  let response: ServerResponse;
+  const url = await serve(t, (_, res) => {
+    response = res;
+    res.write(line(1, 'a'));
+  });
+  const froms: number[] = [];
+  const outcome = await fetchLog(url, null, 1, IDLE_MS, ({ from }) => {
+    onFrame();
+    setImmediate(() => {
+      if (from < count) response.write(line(from + 1, 'a'));
+      else if (!stalls) response.end();
+    });
+    return froms.push(from) > 0;
+  });
+  return [outcome, froms];
 }
 
 describe('fetchLog', () => {
@@ -36,18 +82,8 @@ describe('fetchLog', () => {
   });
 
   it('does not count the time spent in onFrame as idle time', async (t) => {
-    const url = await serve(t, (_, res) => {
-      res.write(line(1, 'a'));
-      // A separate packet, which is queued while the first is processed.
-      setTimeout(() => res.end(line(2, 'b')), 20);
-    });
-    const froms: number[] = [];
-    const outcome = await fetchLog(url, null, 1, IDLE_MS, ({ from }) => {
-      const until = performance.now() + (from === 1 ? IDLE_MS + 100 : 0);
-      while (performance.now() < until);
-      return froms.push(from) > 0;
-    });
-    assert.deepEqual([outcome, froms], [null, [1, 2]]);
+    const clock = mockIdleTimer(t);
+    assert.deepEqual(await fetchOneByOne(t, 2, () => clock.advance(2 * IDLE_MS)), [null, [1, 2]]);
   });
 
   it('stops and closes the connection when onFrame returns false', async (t) => {
@@ -59,7 +95,7 @@ describe('fetchLog', () => {
       });
     });
     const froms: number[] = [];
-    const outcome = await fetchLog(url, null, 1, 60_000, ({ from }) => froms.push(from) < 1);
+    const outcome = await fetchLog(url, null, 1, NEVER_MS, ({ from }) => froms.push(from) < 1);
     assert.deepEqual([outcome, froms], [null, [1]]);
     await waitFor('the connection to be closed', () => isClosed);
   });
@@ -79,12 +115,11 @@ describe('fetchLog', () => {
     ['a redirect', /./, 0, (res) => res.writeHead(307, { location }).end()],
     ['silence', TIMED_OUT, 0, () => {}],
     ['a stall after the headers', TIMED_OUT, 0, (res) => res.writeHead(200).flushHeaders()],
-    ['a stall after a frame', TIMED_OUT, 1, (res) => res.write(line(1, 'a'))],
     ['an error response that stalls', TIMED_OUT, 0, (res) => res.writeHead(500).write('{')],
   ];
   for (const [what, reason, count, fetch] of broken) {
     it(`reports ${what} as a failure`, async (t) => {
-      const idleMs = reason === TIMED_OUT ? IDLE_MS : 10_000;
+      const idleMs = reason === TIMED_OUT ? 300 : NEVER_MS;
       const [outcome, froms] = await fetchAll(await serve(t, (_, res) => fetch(res)), 1, idleMs);
       assert.match(outcome as string, reason);
       assert.equal(froms.length, count);
@@ -97,16 +132,14 @@ describe('fetchLog', () => {
   });
 
   it('does not time out on a slow log while data keeps arriving', async (t) => {
-    const url = await serve(t, (_, res) => {
-      let seq = 0;
-      const timer = setInterval(() => {
-        seq += 1;
-        res.write(line(seq, 'a'));
-        if (seq < 8) return;
-        clearInterval(timer);
-        res.end();
-      }, IDLE_MS / 6);
-    });
-    assert.deepEqual(await fetchAll(url, 1, IDLE_MS), [null, [1, 2, 3, 4, 5, 6, 7, 8]]);
+    const clock = mockIdleTimer(t);
+    const pause = () => setImmediate(() => clock.advance(IDLE_MS - 1));
+    assert.deepEqual(await fetchOneByOne(t, 4, pause), [null, [1, 2, 3, 4]]);
+  });
+
+  it('reports a stall after a frame as a failure', async (t) => {
+    const clock = mockIdleTimer(t);
+    const pause = () => setImmediate(() => clock.advance(IDLE_MS));
+    assert.deepEqual(await fetchOneByOne(t, 1, pause, true), ['timed out waiting for data', [1]]);
   });
 });

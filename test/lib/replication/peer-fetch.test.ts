@@ -2,10 +2,8 @@ import assert from 'node:assert/strict';
 import dns from 'node:dns';
 import http from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import type { StreamFailure } from '../../../src/lib/core/replication/cluster.ts';
-import { LOOKUP_INTERVAL_MS_MIN } from '../../../src/lib/http/limits.ts';
 import { isBrowser } from '../../../src/lib/http/server/csrf.ts';
 import { fetchLog } from '../../../src/lib/replication/fetch-client.ts';
 import { sendHeartbeat } from '../../../src/lib/replication/heartbeat-client.ts';
@@ -16,7 +14,7 @@ import {
   PEER_DNS_CACHE,
 } from '../../../src/lib/replication/peer-fetch.ts';
 import { ReplicationStream } from '../../../src/lib/replication/stream-client.ts';
-import { DEADLINE_MS } from '../../support/wait.ts';
+import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
 import { listen } from '../http/listen.ts';
 
 const HEARTBEAT = { nodeId: 'n', bootId: 'b', logId: null, epoch: 0, length: 0 };
@@ -147,8 +145,11 @@ describe('a request to a peer by name', () => {
     assert(connections.size > 1, `${nodeIds}`);
     assert.equal(nodeIds.at(-1), 'n');
     const before = lookups.length;
-    await sleep(LOOKUP_INTERVAL_MS_MIN + 1);
-    discardConnection(url + port);
+    // A lookup that would follow the last one too closely is skipped.
+    await waitFor('another lookup', () => {
+      discardConnection(url + port);
+      return lookups.length > before;
+    });
     assert.equal(lookups.length, before + 1);
   });
 

@@ -6,10 +6,10 @@ import { readProblem } from '../../../src/lib/replication/peer-rpc.ts';
 import { ReplicationStream } from '../../../src/lib/replication/stream-client.ts';
 import { isDown } from '../../../src/lib/replication/unreachable.ts';
 import { freePort } from '../../support/nodes/port.ts';
+import { DEADLINE_MS } from '../../support/wait.ts';
 import { serve } from './serve.ts';
 
 const POLL = { prepare: null, bootId: null, completeFrom: null, committed: 0 };
-const LONG_MS = 10_000;
 
 function coded(code: string, cause?: unknown): Error {
   return Object.assign(new Error(code, { cause }), { code });
@@ -81,7 +81,7 @@ describe('readProblem', () => {
 });
 
 describe('sendHeartbeat', () => {
-  const outcomeOf = async (url: string, timeoutMs = LONG_MS) => {
+  const outcomeOf = async (url: string, timeoutMs = DEADLINE_MS) => {
     const response = await sendHeartbeat(url, null, POLL, timeoutMs);
     return 'reason' in response ? response : { reason: 'a valid response', isDown: false };
   };
@@ -98,7 +98,7 @@ describe('sendHeartbeat', () => {
       seen.push(`${req.url} ${req.headers.authorization}`);
       res.writeHead(req.headers.authorization === `Bearer "${token}"` ? 503 : 401).end();
     });
-    const response = await sendHeartbeat(url, token, POLL, LONG_MS);
+    const response = await sendHeartbeat(url, token, POLL, DEADLINE_MS);
     assert.equal('reason' in response && response.reason, 'HTTP 503');
     const reason = await new Promise((resolve) => {
       const onFailed = (failure: { reason: string }) => resolve(failure.reason);

@@ -3,6 +3,7 @@ import type http from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import { fetchReadIndex } from '../../../src/lib/replication/read-index-client.ts';
 import { freePort } from '../../support/nodes/port.ts';
+import { DEADLINE_MS } from '../../support/wait.ts';
 import { serve } from './serve.ts';
 
 /** A fake master that responds with `respond`, and records its requests. */
@@ -26,12 +27,12 @@ const notLinearizable = (message: RegExp) => ({ problem: 'not-linearizable', mes
 describe('fetchReadIndex', () => {
   it("returns the master's length, and clamps waitMs to the timer limit", async (t) => {
     const { requests, finder } = await master(t, (res) => res.end('{"length":42,"epoch":3}'));
-    for (const timeoutMs of [4000.7, 2 ** 31, 1e18]) {
+    for (const timeoutMs of [60_000.7, 2 ** 31, 1e18]) {
       assert.equal(await fetchReadIndex(finder, 'sesame', timeoutMs), 42);
     }
     const longest = '/read-index?waitMs=2147483647';
     const urls = requests.map(({ url }) => url);
-    assert.deepEqual(urls, ['/read-index?waitMs=4000', longest, longest]);
+    assert.deepEqual(urls, ['/read-index?waitMs=60000', longest, longest]);
     assert.equal(requests[0]?.headers.authorization, 'Bearer sesame');
   });
 
@@ -56,7 +57,7 @@ describe('fetchReadIndex', () => {
     it(`rejects if the master returns ${text || 'an empty body'}`, async (t) => {
       const { finder } = await master(t, (res) => res.end(text));
       const expected = notLinearizable(/^the master, a, sent an invalid response$/);
-      await assert.rejects(fetchReadIndex(finder, null, 10_000), expected);
+      await assert.rejects(fetchReadIndex(finder, null, DEADLINE_MS), expected);
     });
   }
 
@@ -65,11 +66,11 @@ describe('fetchReadIndex', () => {
     const table: [url: string, timeoutMs: number, why: string][] = [
       [
         await serve(t, (_, res) => res.writeHead(421).end(problem)),
-        10_000,
+        DEADLINE_MS,
         'HTTP 421 not-master: appends go',
       ],
       [await serve(t, () => {}), 20, 'request timed out$'],
-      [`http://127.0.0.1:${await freePort()}`, 10_000, '.*ECONNREFUSED'],
+      [`http://127.0.0.1:${await freePort()}`, DEADLINE_MS, '.*ECONNREFUSED'],
     ];
     for (const [url, timeoutMs, reason] of table) {
       const expected = notLinearizable(

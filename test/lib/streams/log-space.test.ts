@@ -10,7 +10,8 @@ const APPEND = { op: 'append', path: '/a', limits: LIMITS } as const;
 
 /** 8 MiB of streams in a log of 20 MiB, which leaves no room for a write and a snapshot within 31 MiB. */
 function crowdedSpace(limits = {}) {
-  const [machine, written] = [new StateMachine(), [] as string[]];
+  const machine = new StateMachine();
+  const written: string[] = [];
   [machine.size, machine.metadata.logBytes] = [8 * MIB, 20 * MIB];
   const write = async ({ op }: Command) => {
     written.push(op);

@@ -108,7 +108,9 @@ class World {
   #anyCommand(): [Command, Buffer?] {
     const dice = this.#dice;
     const maybe = <Value>(value: Value, chance = 0.2) => (dice.chance(chance) ? value : undefined);
-    const [path, type, close] = [dice.pick(PATHS), 'text/plain', maybe(true as const, 0.05)];
+    const path = dice.pick(PATHS);
+    const type = 'text/plain';
+    const close = maybe(true as const, 0.05);
     const bytes = Buffer.from(dice.list(dice.integer(1, 9), () => dice.integer(0, 255)));
     const long = () => Buffer.from(`${dice.pick(['', 'x'])}${'😀'.repeat(66_000)}`);
     const data = dice.chance(0.02) ? long() : dice.pick([bytes, Buffer.from(dice.text(9))]);

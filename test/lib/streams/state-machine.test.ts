@@ -49,7 +49,8 @@ describe('a sweep', () => {
 
   it('removes exactly the expired streams', () => {
     for (const seed of seeds(20)) {
-      const [dice, machine] = [new Dice(seed), new StateMachine()];
+      const dice = new Dice(seed);
+      const machine = new StateMachine();
       for (let time = 0; time < 300_000; time += 100) {
         const path = `/${dice.integer(1, 30)}`;
         const commands = [

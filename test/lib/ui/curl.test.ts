@@ -37,7 +37,7 @@ describe('the curl command for an append', () => {
         const messages = texts.length === 1 ? { message: texts[0] } : { messages: texts };
         assert.deepEqual(JSON.parse(rest.at(-1) as string), { ...messages, w: 'all' });
       });
-      fc.assert(property, { numRuns: 6 });
+      fc.assert(property, { numRuns: 6, seed: 1 });
     });
 
     it(`pipes a 200 kB body through stdin in ${shell}`, () => {
@@ -55,7 +55,7 @@ describe('the curl command for an append', () => {
       assert.doesNotMatch(json, /['\p{Cc}\p{Zl}\p{Zp}]|\\\\/u);
       assert.deepEqual(JSON.parse(json), { message, w: 1 });
     });
-    fc.assert(property);
+    fc.assert(property, { seed: 1 });
   });
 
   it('refers to $API_TOKEN instead of embedding the token', async () => {

@@ -13,7 +13,8 @@ import { Dice, seeds, textOf } from '../support.ts';
 
 /** A minimal frame with the first message of a log of these messages. */
 function frameOf(messages: readonly string[]) {
-  const [log, keys] = [new Log(), new KeyIndex()];
+  const log = new Log();
+  const keys = new KeyIndex();
   log.append(packMessages(messages), { epoch: 1, writer: '' });
   const origin = { logId: 'L', epoch: 1, writer: '' };
   return { ...origin, epochs: null, part: WHOLE_LIST, log, keys, from: 1, to: 1 };

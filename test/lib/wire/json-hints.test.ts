@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isUnquoted, jsonHintFor } from '../../../src/lib/wire/json-hints.ts';
+import { withinDeadline } from '../../support/time.ts';
 
 const table: [text: string, mistake: RegExp | null][] = [
   [' \r\n', /empty/],
@@ -47,10 +48,11 @@ describe('jsonHintFor', () => {
   }
 
   it('stays fast on input crafted for regex backtracking', () => {
-    const began = process.cpuUsage().user;
-    for (const part of ['"\\"', '\\', '"', "'", '{a', ' ', '{ a:', 'a.'])
-      jsonHintFor(part.repeat(4096));
-    assert(process.cpuUsage().user - began < 1_000_000);
+    for (const part of ['"\\"', '\\', '"', "'", '{a', ' ', '{ a:', 'a.']) {
+      const long = part.repeat(1_000_000);
+      // Only a body of up to 4,096 characters reaches every pattern.
+      for (const text of [long, long.slice(0, 4096)]) withinDeadline(() => jsonHintFor(text));
+    }
   });
 });
 

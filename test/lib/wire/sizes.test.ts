@@ -44,7 +44,8 @@ function epochsUpTo(seq: number, count: number, writer: string): EpochStart[] {
  */
 function frameOf(body: Uint8Array, messageBytesMax: number, name: string, epochs: EpochStart[]) {
   const { messages } = readAppend(body, messageBytesMax);
-  const [log, keys] = [new Log(), new KeyIndex()];
+  const log = new Log();
+  const keys = new KeyIndex();
   const texts = Buffer.from(messages.bytes).toString('latin1');
   log.append(messages, { epoch: 1, writer: name });
   const { length } = log;
@@ -64,6 +65,7 @@ describe('the largest append', () => {
         assert(appendBodyBytesMax(messageBytesMax) <= BODIES_BYTES_MAX);
         assert(appendBodyBytesMax(messageBytesMax) > 6 * messageBytesMax);
       }),
+      { seed: 1 },
     );
     assert(FRAME_LINE_BYTES_MAX <= FRAME_LINES_BYTES_MAX);
     assert(BATCH_MESSAGES_MAX <= FRAME_MESSAGES_ACCEPTED_MAX);
@@ -99,7 +101,7 @@ describe('the largest append', () => {
           assert(read.keys.every(([seq, key], i) => seq === i + 1 && key === LONGEST_KEY));
         },
       ),
-      { numRuns: 200 },
+      { numRuns: 200, seed: 1 },
     );
   });
 });

@@ -1,12 +1,17 @@
 import assert from 'node:assert/strict';
-import { connect } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
 import type { NodePort } from '../../../../src/lib/api/ports.ts';
 import { listRoute } from '../../../../src/lib/api/read/messages.ts';
 import { Log } from '../../../../src/lib/core/log/log.ts';
 import { packMessages } from '../../../../src/lib/core/log/messages.ts';
-import { BODIES_BYTES_MAX, BODY_TIMEOUT_MS, DISCARD_MS } from '../../../../src/lib/http/limits.ts';
+import {
+  BODIES_BYTES_MAX,
+  BODY_TIMEOUT_MS,
+  CLIENT_STALL_MS,
+  DISCARD_MS,
+} from '../../../../src/lib/http/limits.ts';
 import { readBody } from '../../../../src/lib/http/server/body.ts';
 import { type RequestContext, sendJson } from '../../../../src/lib/http/server/request-context.ts';
 import {
@@ -19,10 +24,11 @@ import { FRAME_LINE_STALL_MS } from '../../../../src/lib/replication/limits.ts';
 import { Logger } from '../../../../src/lib/runtime/logging/logger.ts';
 import { FRAME_LINE_BYTES_MAX } from '../../../../src/lib/wire/limits.ts';
 import { openRaw, type RawConnection } from '../../../support/http/raw.ts';
-import { waitFor } from '../../../support/wait.ts';
+import { DEADLINE_MS, waitFor } from '../../../support/wait.ts';
 import { serveSecondary } from '../../replication/secondary-server.ts';
 import { listen } from '../listen.ts';
 
+const realSetTimeout = setTimeout;
 const logger = new Logger('n', 'error', 'json', (line) => assert.fail(line));
 const BODY_BYTES_MAX = 60 * 1024 * 1024;
 
@@ -36,15 +42,14 @@ const ECHO = route('POST', '/length', 'open', JSON_ONLY, (context) => {
 /** Never responds. */
 const NEVER = route('GET', '/never', 'open', JSON_ONLY, () => {});
 
-async function serve(t: TestContext, routes: readonly Route[], readerStallMs?: number) {
+async function serve(t: TestContext, routes: readonly Route[]) {
   const options = { routes, apiToken: null, clusterToken: null, logger };
   const { server, connections } = createServer(options);
-  if (readerStallMs !== undefined) server.timeout = readerStallMs;
   const port = await listen(t, server);
   const open = (bytes: string, allowHalfOpen = false) =>
     openRaw(t, connect({ port, host: '127.0.0.1', allowHalfOpen })).send(bytes);
   const count = promisify(server.getConnections.bind(server));
-  return { open, count, connections };
+  return { server, open, count, connections };
 }
 
 const post = (length: number, path = '/length') =>
@@ -132,12 +137,20 @@ describe('the server', () => {
       log.append(packMessages(['x'.repeat(1_000_000)]), { epoch: 1, writer: '' });
     const core = { log, length: log.length, committed: 0, logId: 'L', logEpoch: 1 };
     const port = { core, now: () => 0, awaitVisible: () => null, cancelRead: () => {} };
-    const { open, count } = await serve(t, [listRoute(port as unknown as NodePort), NEVER], 300);
+    const { server, open, count } = await serve(t, [listRoute(port as unknown as NodePort), NEVER]);
+    const sockets: Socket[] = [];
+    server.on('request', ({ socket }) => sockets.push(socket));
     const get = (path: string) => `GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`;
     const waiting = open(get('/never'));
     const reader = open(get('/messages'));
     await reader.until('HTTP/1.1 200');
     reader.pause();
+    // The stall timeout is shortened only now, so that it cannot fire before a request has arrived.
+    await waitFor('both requests', () => sockets.length === 2);
+    for (const socket of sockets) {
+      assert.equal(socket.timeout, CLIENT_STALL_MS);
+      socket.setTimeout(50);
+    }
     await waitFor('only the waiting connection to be open', async () => (await count()) === 1);
     reader.resume();
     assert((await reader.closed()).length < 20_000_000);
@@ -216,11 +229,11 @@ describe('a replication stream', () => {
   });
 });
 
-/** Polls on every turn of the event loop, for tests that mock the timers. */
+/** Like `waitFor`, for tests that mock the timers. */
 async function realWait(what: string, probe: () => boolean | Promise<boolean>): Promise<void> {
-  const end = performance.now() + 20_000;
+  const end = performance.now() + DEADLINE_MS;
   while (!(await probe())) {
     if (performance.now() > end) throw new Error(`timed out waiting for ${what}`);
-    await new Promise((resolve) => setImmediate(resolve));
+    await new Promise((resolve) => realSetTimeout(resolve, 5));
   }
 }
