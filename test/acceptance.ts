@@ -12,8 +12,8 @@ import { randomBytes } from 'node:crypto';
 import { ReplicatedLogClient } from '../src/client.ts';
 import { compose } from './chaos/clusters/engine.ts';
 import { dockerIfAvailable } from './failover/check.ts';
-import { type NodeProcess, startMaster, startSecondary } from './support/nodes/cluster.ts';
-import { freePort } from './support/nodes/port.ts';
+import { PROCESSES } from './support/nodes/node-process.ts';
+import { TestCluster } from './support/nodes/test-cluster.ts';
 import { choiceIn } from './support/settings.ts';
 import { waitFor } from './support/wait.ts';
 
@@ -28,20 +28,13 @@ interface Cluster {
 
 /** Runs the nodes as local processes. */
 async function localCluster(): Promise<Cluster> {
-  const ports = { s1: await freePort(), s2: await freePort() };
-  const nodes: NodeProcess[] = [];
+  const environment = { CLUSTER_TOKEN: 'acceptance-token' };
+  const cluster = new TestCluster(null, { runtime: PROCESSES, environment });
+  await cluster.addAll(['master', 's1', 's2']);
   return {
     kind: `local processes, run by ${process.env.RUNTIME ?? `node ${process.version}`}`,
-    async start(name) {
-      const environment = { NODE_ID: name, CLUSTER_TOKEN: 'acceptance-token' };
-      const node =
-        name === 'master'
-          ? await startMaster(null, [ports.s1, ports.s2], environment)
-          : await startSecondary(null, { ...environment, PORT: ports[name] });
-      nodes.push(node);
-      return node.url;
-    },
-    cleanUp: () => Promise.all(nodes.map((node) => node.stop())),
+    start: async (name) => (await cluster.start(name)).url,
+    cleanUp: () => cluster.close(),
   };
 }
 

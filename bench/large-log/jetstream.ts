@@ -6,7 +6,7 @@
 import { freePort } from '../../test/support/nodes/port.ts';
 import { NatsConnection } from '../load/nats-connection.ts';
 import { temporaryDirectory } from '../measure/cleanup.ts';
-import { ServerProcess, until } from '../measure/processes.ts';
+import { MeasuredProcess, until } from '../measure/processes.ts';
 import { settings } from '../settings.ts';
 import { type CatchUp, type DiskLog, MESSAGE, SLOW_POLL } from './disk-log.ts';
 
@@ -26,7 +26,7 @@ interface Server {
   readonly port: number;
   readonly monitorPort: number;
   readonly args: readonly string[];
-  process: ServerProcess;
+  process: MeasuredProcess;
 }
 
 /** The fields that are read from responses of the JetStream API. */
@@ -65,7 +65,7 @@ export class JetStreamLog implements DiskLog {
     const leader = this.#leader;
     this.#connection.close();
     await leader.process.stop('SIGTERM');
-    leader.process = new ServerProcess('nats-server', leader.args);
+    leader.process = new MeasuredProcess('nats-server', leader.args);
     const isReady = async () =>
       (await callOnce(leader.port, 'STREAM.INFO.log', {})).cluster?.leader === leader.name;
     await until('the NATS stream to restart', isReady, SLOW_POLL);
@@ -125,7 +125,7 @@ async function startServers(): Promise<Server[]> {
       ...['--cluster_name', 'bench', '--cluster', `${routes[i]}`, '--routes', routes.join(',')],
       ...['-js', '-sd', temporaryDirectory(settings.diskDirectory)],
     ];
-    return { name, port, monitorPort, args, process: new ServerProcess('nats-server', args) };
+    return { name, port, monitorPort, args, process: new MeasuredProcess('nats-server', args) };
   });
 }
 

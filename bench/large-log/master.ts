@@ -5,10 +5,16 @@ import { get, type IncomingMessage } from 'node:http';
 import { fileURLToPath } from 'node:url';
 import { ReplicatedLogClient } from '../../src/client.ts';
 import { newKey } from '../../src/lib/client/append/idempotency-key.ts';
-import { freePort } from '../../test/support/nodes/port.ts';
+import type { Runtime } from '../../src/lib/launcher/node.ts';
+import { FIXED_MASTER } from '../../src/lib/launcher/topology.ts';
 import { temporaryDirectory } from '../measure/cleanup.ts';
-import { health } from '../measure/cluster.ts';
-import { type Environment, type ServerProcess, startScript, until } from '../measure/processes.ts';
+import { health, newLauncher, startMaster } from '../measure/cluster.ts';
+import {
+  type Environment,
+  type MeasuredProcess,
+  spawnScript,
+  until,
+} from '../measure/processes.ts';
 import { settings } from '../settings.ts';
 import { type CatchUp, type DiskLog, MESSAGE, SLOW_POLL } from './disk-log.ts';
 
@@ -31,17 +37,22 @@ export function buildPackage(): void {
   execFileSync(process.execPath, [script], { stdio: 'inherit' });
 }
 
+/** Runs the nodes from the output of `buildPackage`. */
+const PACKAGE: Runtime<MeasuredProcess> = {
+  spawn: (entry, env) => spawnScript(['dist/cli.js', entry], env),
+};
+
 export class MasterLog implements DiskLog {
   readonly #env: Environment;
-  #master: ServerProcess;
+  #master: MeasuredProcess;
   #client: ReplicatedLogClient;
-  #secondary: ServerProcess | null = null;
+  #secondary: MeasuredProcess | null = null;
 
   static async start(env: Environment): Promise<MasterLog> {
     return new MasterLog(env, await startReady(env));
   }
 
-  private constructor(env: Environment, master: ServerProcess) {
+  private constructor(env: Environment, master: MeasuredProcess) {
     this.#env = env;
     this.#master = master;
     this.#client = clientOf(master);
@@ -57,7 +68,7 @@ export class MasterLog implements DiskLog {
 
   async stop(): Promise<void> {
     await this.#master.stop('SIGTERM');
-    await this.#secondary?.stop();
+    await this.#secondary?.kill();
   }
 
   async restart(): Promise<void> {
@@ -90,12 +101,11 @@ export class MasterLog implements DiskLog {
 
   async prepareSecondary(): Promise<CatchUp> {
     await this.stop();
-    const port = await freePort();
-    const SECONDARIES = `s1=http://127.0.0.1:${port}`;
-    this.#master = await startNode('master', { ...this.#env, SECONDARIES, HEARTBEAT_INTERVAL_MS });
+    const launcher = await newLauncher({ runtime: PACKAGE }).addAll([FIXED_MASTER, 's1']);
+    this.#master = await launcher.node(FIXED_MASTER).start({ ...this.#env, HEARTBEAT_INTERVAL_MS });
     this.#client = clientOf(this.#master);
     const run = async (count: number) => {
-      const secondary = await startNode('secondary', { ...onDisk(), NODE_ID: 's1', PORT: port });
+      const secondary = await launcher.node('s1').start(onDisk());
       this.#secondary = secondary;
       const isComplete = async () => (await health(secondary)).length >= count;
       await until('the secondary to catch up', isComplete, SLOW_POLL);
@@ -126,16 +136,12 @@ export class MasterLog implements DiskLog {
   }
 }
 
-function startNode(role: 'master' | 'secondary', env: Environment): Promise<ServerProcess> {
-  return startScript(['dist/cli.js', role], { PORT: 0, ...env });
-}
-
-async function startReady(env: Environment): Promise<ServerProcess> {
-  const master = await startNode('master', { ...env, SECONDARIES: '' });
+async function startReady(env: Environment): Promise<MeasuredProcess> {
+  const master = await startMaster([], { runtime: PACKAGE, environment: env });
   await until('a ready master', async () => (await health(master)).status === 'ok', SLOW_POLL);
   return master;
 }
 
-function clientOf({ port }: ServerProcess): ReplicatedLogClient {
+function clientOf({ port }: MeasuredProcess): ReplicatedLogClient {
   return new ReplicatedLogClient({ nodes: [`http://127.0.0.1:${port}`], timeoutMs: 60_000 });
 }

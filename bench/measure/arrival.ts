@@ -1,7 +1,7 @@
 /** Times a joining secondary: until the master detects it, and until it has caught up. */
 import type { Cell, Table } from '../report/table.ts';
 import { health } from './cluster.ts';
-import { type ServerProcess, until } from './processes.ts';
+import { type MeasuredProcess, until } from './processes.ts';
 import { spreadOf } from './statistics.ts';
 
 export interface Arrival {
@@ -16,9 +16,9 @@ export interface Arrival {
 
 /** Waits until the secondary has `length` messages. Times are measured from `since`. */
 export async function arrival(
-  master: ServerProcess,
+  master: MeasuredProcess,
   id: string,
-  secondary: ServerProcess,
+  secondary: MeasuredProcess,
   since: number,
   length: number,
 ): Promise<Arrival> {

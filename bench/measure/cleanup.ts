@@ -3,17 +3,19 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { killAllServers } from '../../src/lib/launcher/server-process.ts';
 
 const running = new Set<ChildProcess>();
 const directories = new Set<string>();
 
+// The launcher's exit handler, which was registered first, has killed the servers.
 process.on('exit', () => {
   for (const child of running) child.kill('SIGKILL');
   removeDirectories();
 });
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => process.exit(1));
 
-/** Ensures that the child is killed when this process exits. */
+/** Ensures that a child that is not a server is killed when this process exits. */
 export function killOnExit(child: ChildProcess): void {
   running.add(child);
   child.once('exit', () => running.delete(child));
@@ -31,7 +33,7 @@ export function temporaryDirectory(parent: string): string {
 export async function endAll(): Promise<void> {
   const exits = [...running].map((child) => once(child, 'exit'));
   for (const child of running) child.kill('SIGKILL');
-  await Promise.all(exits);
+  await Promise.all([...exits, killAllServers()]);
   removeDirectories();
 }
 

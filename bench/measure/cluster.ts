@@ -1,65 +1,91 @@
-/** Starts masters with their secondaries, and fills their logs. */
+/** Starts the measured clusters, with the default settings of a node, and fills their logs. */
 import { type Health, type MasterHealth, ReplicatedLogClient } from '../../src/client.ts';
+import { Launcher, type LauncherOptions } from '../../src/lib/launcher/launcher.ts';
+import type { ClusterNode } from '../../src/lib/launcher/node.ts';
+import { FIXED_MASTER } from '../../src/lib/launcher/topology.ts';
 import { protocolOf } from '../load/protocols.ts';
 import { sendOnce } from '../load/send-once.ts';
-import { type Environment, type ServerProcess, startScript, until } from './processes.ts';
+import { settings } from '../settings.ts';
+import { temporaryDirectory } from './cleanup.ts';
+import { type Environment, type MeasuredProcess, spawnScript, until } from './processes.ts';
 import { appendRequest } from './requests.ts';
 
-/** The environment of a new node, by its name: `master`, `s1`, `s2` ... */
-type EnvironmentOf = (node: string) => Environment;
+export type Member = ClusterNode<MeasuredProcess>;
+export type Members = Launcher<MeasuredProcess>;
 
+/** A fixed master and its secondaries. */
 export interface Cluster {
-  readonly master: ServerProcess;
-  readonly secondaries: readonly ServerProcess[];
+  readonly master: MeasuredProcess;
+  readonly secondaries: readonly MeasuredProcess[];
   /** For `Target.pids`. */
   readonly pids: Readonly<Record<string, number>>;
 }
 
-const emptyEnvironment: EnvironmentOf = () => ({});
+interface Options extends Partial<LauncherOptions<MeasuredProcess>> {
+  /** Options for Node or Bun. */
+  readonly execArgv?: readonly string[];
+}
 
-export function startSecondary(
+/** A cluster without nodes. By default they run the sources. */
+export function newLauncher({
+  execArgv = [],
+  ...options
+}: Options = {}): Launcher<MeasuredProcess> {
+  return new Launcher({
+    runtime: { spawn: (entry, env) => spawnScript(`src/${entry}.ts`, env, execArgv) },
+    ...options,
+  });
+}
+
+export async function startSecondary(
   number: number,
   env: Environment = {},
-  options: readonly string[] = [],
-): Promise<ServerProcess> {
-  return startScript('src/secondary.ts', { PORT: 0, NODE_ID: `s${number}`, ...env }, options);
+): Promise<MeasuredProcess> {
+  return (await newLauncher().add(`s${number}`)).start(env);
 }
 
 /** Starts a master for the secondaries on these ports. It may not be ready yet. */
-export function startMaster(
+export async function startMaster(
   ports: readonly number[],
-  env: Environment = {},
-  options: readonly string[] = [],
-): Promise<ServerProcess> {
-  const secondaries = ports.map((port, i) => `s${i + 1}=http://127.0.0.1:${port}`).join(',');
-  return startScript('src/master.ts', { PORT: 0, SECONDARIES: secondaries, ...env }, options);
+  options: Options = {},
+): Promise<MeasuredProcess> {
+  const launcher = newLauncher(options);
+  for (const [index, port] of ports.entries()) await launcher.add(`s${index + 1}`, { port });
+  return (await launcher.add(FIXED_MASTER)).start();
 }
 
-/**
- * Starts a master and `count` secondaries, and waits until all are Healthy.
- *
- * @param options runtime options for each node
- */
-export async function startCluster(
-  count: number,
-  envOf = emptyEnvironment,
-  options: readonly string[] = [],
-): Promise<Cluster> {
-  const secondaries = await Promise.all(
-    Array.from({ length: count }, (_, i) => startSecondary(i + 1, envOf(`s${i + 1}`), options)),
-  );
-  const ports = secondaries.map(({ port }) => port);
-  const master = await startMaster(ports, envOf('master'), options);
-  await until('a healthy cluster', async () => (await health(master)).status === 'ok');
-  const names = secondaries.map(({ pid }, i) => [`s${i + 1}`, pid]);
-  return { master, secondaries, pids: { master: master.pid, ...Object.fromEntries(names) } };
+/** Starts a master and `count` secondaries, and waits until all are Healthy. */
+export async function startCluster(count: number, options: Options = {}): Promise<Cluster> {
+  const launcher = await newLauncher(options).launch(1 + count);
+  await launcher.waitUntilHealthy();
+  return listProcesses(launcher);
 }
 
-export function health({ port }: ServerProcess): Promise<Health> {
-  return new ReplicatedLogClient({ nodes: [`http://127.0.0.1:${port}`] }).health();
+/** Starts members a, b, c and so on, with disks, and waits until all are Healthy. */
+export async function startMembers(count: number, environment: Environment = {}): Promise<Members> {
+  const disks = temporaryDirectory(settings.diskDirectory);
+  const members = await newLauncher({ elections: true, disks, environment }).launch(count);
+  await members.waitUntilHealthy();
+  return members;
 }
 
-export async function masterHealth(master: ServerProcess): Promise<MasterHealth> {
+/** The current processes of a cluster with a fixed master. */
+export function listProcesses(launcher: Launcher<MeasuredProcess>): Cluster {
+  const master = launcher.node(FIXED_MASTER);
+  const secondaries = launcher.others(master).map((node) => node.process);
+  return { master: master.process, secondaries, pids: listPids(launcher) };
+}
+
+/** For `Target.pids`. */
+export function listPids({ nodes }: Launcher<MeasuredProcess>): Record<string, number> {
+  return Object.fromEntries(nodes.map((node) => [node.id, node.process.pid]));
+}
+
+export function health({ url }: MeasuredProcess): Promise<Health> {
+  return new ReplicatedLogClient({ nodes: [url] }).health();
+}
+
+export async function masterHealth(master: MeasuredProcess): Promise<MasterHealth> {
   const report = await health(master);
   if (report.role === 'master') return report;
   throw new Error(`${report.nodeId} is not the master`);
@@ -70,7 +96,7 @@ export async function masterHealth(master: ServerProcess): Promise<MasterHealth>
  * client, which gives each append an idempotency key that takes memory and is replicated with the
  * entry.
  */
-export async function fill({ port }: ServerProcess, messages: number, w: number): Promise<void> {
+export async function fill({ port }: MeasuredProcess, messages: number, w: number): Promise<void> {
   const BATCH = 1000;
   const batch = protocolOf(appendRequest(100, BATCH, w));
   let left = messages / BATCH;
@@ -85,7 +111,7 @@ export async function fill({ port }: ServerProcess, messages: number, w: number)
 
 /** Waits until the secondary has one of these statuses. */
 export async function untilStatus(
-  master: ServerProcess,
+  master: MeasuredProcess,
   id: string,
   statuses: string[],
 ): Promise<void> {

@@ -1,6 +1,6 @@
 /** The longest event loop pauses of a node, measured inside its process. Works only on Node.js. */
 import { settings } from '../settings.ts';
-import { type ServerProcess, until } from './processes.ts';
+import { type MeasuredProcess, until } from './processes.ts';
 
 const isMeasured = settings.runtime[0]?.endsWith('node') ?? false;
 
@@ -20,16 +20,16 @@ export interface LongestPause {
 }
 
 /** Stops a node and returns the longest pauses since its start. */
-export async function longestPauseOf(node: ServerProcess): Promise<LongestPause> {
+export async function longestPauseOf(node: MeasuredProcess): Promise<LongestPause> {
   await node.stop('SIGTERM');
   if (!isMeasured) return { total: null, onCpu: null };
-  const { maxMs, ownMaxMs } = await node.event('event-loop');
+  const { maxMs, ownMaxMs } = await node.waitForEvent('event-loop');
   return { total: maxMs as number, onCpu: ownMaxMs as number };
 }
 
 /** The longest pauses during `work`, in ms. The node must have been started with the monitor. */
 export async function longestPauseDuring(
-  node: ServerProcess,
+  node: MeasuredProcess,
   work: () => Promise<unknown>,
 ): Promise<Record<keyof LongestPause, number>> {
   const endPeriod = () => {

@@ -1,104 +1,64 @@
 /** Starts the measured processes on free ports and reads their logs. */
-import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { createInterface, type Interface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { type LogLine, ServerProcess } from '../../src/lib/launcher/server-process.ts';
+import type { Environment } from '../../src/lib/launcher/topology.ts';
 import { settings } from '../settings.ts';
-import { killOnExit } from './cleanup.ts';
+
+export type { Environment };
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 /** The same setting as in the Dockerfile. It also applies to the baseline server. */
 const HUGE_PAGES = { GLIBC_TUNABLES: process.env.GLIBC_TUNABLES ?? 'glibc.malloc.hugetlb=1' };
 
-export type Environment = Readonly<Record<string, string | number | boolean>>;
-
 /** One line of a process's log, and when it was read. */
-export interface LogLine {
-  readonly event: string;
+export interface TimedLine extends LogLine {
   readonly at: number;
-  readonly [field: string]: unknown;
 }
 
-export class ServerProcess {
-  readonly #child: ChildProcess;
-  readonly #lines: Interface;
-  readonly #log: LogLine[] = [];
-  readonly #ended: Promise<unknown>;
-  #errors = '';
-  #hasEnded = false;
-  port = 0;
-
+/** A node, a baseline server or a peer such as Redis. */
+export class MeasuredProcess extends ServerProcess<TimedLine> {
   constructor(command: string, args: readonly string[], env: Environment = {}) {
-    this.#child = spawn(command, args, {
-      cwd: ROOT,
-      env: {
-        PATH: settings.path,
-        ...HUGE_PAGES,
-        ...Object.fromEntries(Object.entries(env).map(([name, value]) => [name, String(value)])),
-      },
-      stdio: ['ignore', 'pipe', 'pipe'],
-    });
-    killOnExit(this.#child);
-    this.#ended = new Promise((resolve) => {
-      const onEnd = (how: unknown) => {
-        this.#hasEnded = true;
-        resolve(how);
-      };
-      this.#child.once('close', onEnd).once('error', onEnd);
-    });
-    this.#child.stderr?.on('data', (chunk) => {
-      this.#errors = (this.#errors + chunk).slice(-2000);
-    });
-    this.#lines = createInterface({ input: this.#child.stdout as NodeJS.ReadableStream });
-    this.#lines.on('line', (line) => {
-      if (line.startsWith('{"') && line.includes('"event":')) {
-        this.#log.push({ ...JSON.parse(line), at: performance.now() });
-      }
-    });
-  }
-
-  get pid(): number {
-    return this.#child.pid as number;
+    const environment = { PATH: settings.path, ...HUGE_PAGES, ...env };
+    super({ command: [command, ...args], environment, cwd: ROOT });
   }
 
   /** The first log line so far that has this event and satisfies `matches`. */
-  logged(name: string, matches: (line: LogLine) => boolean = () => true): LogLine | undefined {
-    return this.#log.find((line) => line.event === name && matches(line));
+  logged(event: string, matches: (line: TimedLine) => boolean): TimedLine | undefined {
+    return this.events(event).find(matches);
   }
 
-  /** Waits for the first line with this event. */
-  async event(name: string): Promise<LogLine> {
+  /** Does not poll, because the delay would be part of the measured times. */
+  override async waitForEvent(event: string): Promise<TimedLine> {
     for (;;) {
-      const line = this.logged(name);
+      const line = this.findEvent(event);
       if (line !== undefined) return line;
-      if (this.#hasEnded) throw new Error(`a server has exited: ${this.#errors}`);
-      await Promise.race([once(this.#lines, 'line'), this.#ended]);
+      await Promise.race([once(this.lines, 'line'), this.exited()]);
     }
   }
 
-  signal(signal: NodeJS.Signals): void {
-    this.#child.kill(signal);
-  }
-
-  /** Sends the signal and waits for the process to exit. */
-  async stop(signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
-    this.signal(signal);
-    await this.#ended;
+  protected override parseLine(text: string): TimedLine {
+    return { ...super.parseLine(text), at: performance.now() };
   }
 }
 
-/** Starts a file of this project, with optional arguments, and waits until it listens. */
-export async function startScript(
+/**
+ * Spawns a file of this project, with optional arguments.
+ * @param options options for Node or Bun
+ */
+export function spawnScript(
   script: string | readonly string[],
   env: Environment = {},
   options: readonly string[] = [],
-): Promise<ServerProcess> {
+): MeasuredProcess {
   const [command, ...args] = settings.runtime as [string, ...string[]];
-  const started = new ServerProcess(command, [...args, ...options, ...[script].flat()], env);
-  const { port } = await started.event('listening');
-  started.port = port as number;
-  return started;
+  return new MeasuredProcess(command, [...args, ...options, ...[script].flat()], env);
+}
+
+/** Like `spawnScript`, but waits until the server listens. */
+export function startScript(...args: Parameters<typeof spawnScript>): Promise<MeasuredProcess> {
+  return spawnScript(...args).listening();
 }
 
 /** Polls until `condition` returns a value; rejects after the deadline. */

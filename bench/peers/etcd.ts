@@ -2,7 +2,7 @@
 
 import { freePort } from '../../test/support/nodes/port.ts';
 import { temporaryDirectory } from '../measure/cleanup.ts';
-import { ServerProcess, until } from '../measure/processes.ts';
+import { MeasuredProcess, until } from '../measure/processes.ts';
 import { post } from '../measure/requests.ts';
 import type { Target } from '../measure/targets.ts';
 import { MEMORY_DIRECTORY } from './peers.ts';
@@ -24,7 +24,7 @@ export async function startEtcd(): Promise<Target> {
     const urls = ['--listen-client-urls', client, '--advertise-client-urls', client];
     const peerUrls = ['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer];
     const where = ['--name', name, '--data-dir', temporaryDirectory(MEMORY_DIRECTORY)];
-    return new ServerProcess('etcd', [
+    return new MeasuredProcess('etcd', [
       ...where,
       ...urls,
       ...peerUrls,

@@ -6,7 +6,7 @@ import { freePort } from '../../test/support/nodes/port.ts';
 import { NatsProtocol } from '../load/nats.ts';
 import { sendOnce } from '../load/send-once.ts';
 import { temporaryDirectory } from '../measure/cleanup.ts';
-import { ServerProcess, until } from '../measure/processes.ts';
+import { MeasuredProcess, until } from '../measure/processes.ts';
 import type { Target } from '../measure/targets.ts';
 import { MEMORY_DIRECTORY } from './peers.ts';
 
@@ -22,7 +22,13 @@ export async function startNats(): Promise<Target> {
     const server = ['-n', name, '-a', '127.0.0.1', '-p', `${ports[i]}`];
     const cluster = ['--cluster_name', 'bench', '--cluster', `nats://127.0.0.1:${routePorts[i]}`];
     const store = ['-js', '-sd', temporaryDirectory(MEMORY_DIRECTORY)];
-    return new ServerProcess('nats-server', [...server, ...cluster, '--routes', routes, ...store]);
+    return new MeasuredProcess('nats-server', [
+      ...server,
+      ...cluster,
+      '--routes',
+      routes,
+      ...store,
+    ]);
   });
   const leader = await until('a NATS stream', () => createStream(ports[0] as number));
   return {

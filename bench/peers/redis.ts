@@ -3,26 +3,26 @@ import { freePort } from '../../test/support/nodes/port.ts';
 import { RedisProtocol, redisCommand } from '../load/redis.ts';
 import { sendOnce } from '../load/send-once.ts';
 import { temporaryDirectory } from '../measure/cleanup.ts';
-import { ServerProcess, until } from '../measure/processes.ts';
+import { MeasuredProcess, until } from '../measure/processes.ts';
 import type { Target } from '../measure/targets.ts';
 import { MEMORY_DIRECTORY } from './peers.ts';
 
 const STREAM = 'log';
 
 export interface Redis {
-  readonly primary: ServerProcess;
+  readonly primary: MeasuredProcess;
   readonly port: number;
   readonly pids: Readonly<Record<string, number>>;
 }
 
 /** Starts an empty server that stores in memory only. */
-export async function startRedisServer(): Promise<ServerProcess> {
+export async function startRedisServer(): Promise<MeasuredProcess> {
   const port = await freePort();
   const options = ['--port', `${port}`, '--bind', '127.0.0.1', '--daemonize', 'no'];
   const memoryOnly = ['--save', '', '--appendonly', 'no', '--repl-diskless-sync-delay', '0'];
   // A replica always writes its first synchronisation to a file.
   const directory = ['--dir', temporaryDirectory(MEMORY_DIRECTORY)];
-  const started = new ServerProcess('redis-server', [...options, ...memoryOnly, ...directory]);
+  const started = new MeasuredProcess('redis-server', [...options, ...memoryOnly, ...directory]);
   started.port = port;
   await until('redis', () => redis(port, 'PING'));
   return started;
@@ -38,7 +38,7 @@ export async function startRedis(replicaCount: number): Promise<Redis> {
 }
 
 /** Makes an empty server a replica and waits until it is in sync. */
-export async function follow(replica: ServerProcess, primaryPort: number): Promise<void> {
+export async function follow(replica: MeasuredProcess, primaryPort: number): Promise<void> {
   await redis(replica.port, 'REPLICAOF', '127.0.0.1', `${primaryPort}`);
   const isLinked = async () =>
     (await redis(replica.port, 'INFO', 'replication')).includes('master_link_status:up');
@@ -46,7 +46,7 @@ export async function follow(replica: ServerProcess, primaryPort: number): Promi
 }
 
 /** Adds entries to a stream, one for each message. */
-export async function fillRedis({ port }: ServerProcess, messages: number): Promise<void> {
+export async function fillRedis({ port }: MeasuredProcess, messages: number): Promise<void> {
   const BATCH = 1000;
   const batch = new RedisProtocol(addition(100).repeat(BATCH), BATCH);
   for (let added = 0; added < messages; added += BATCH) await sendOnce(port, batch);

@@ -1,8 +1,7 @@
 /** The cost of forwarding: clients append to any member, which forwards to the master. */
 
-import { temporaryDirectory } from '../measure/cleanup.ts';
+import { listPids, startMembers } from '../measure/cluster.ts';
 import { loadTable, variantOf } from '../measure/load-table.ts';
-import { Members } from '../measure/members.ts';
 import { alternate, appending, type Target } from '../measure/targets.ts';
 import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
@@ -14,17 +13,17 @@ export const anywhere: Scenario = {
   shows:
     '100-byte appends, w=2, three members on disk: sent to the master, or forwarded by other members',
   async run({ load }) {
-    const members = await Members.start(3, temporaryDirectory(settings.diskDirectory));
-    const { pids } = members;
-    const master = await members.untilHealthy();
-    const ports = members.list.map(({ process }) => process.port);
-    const other = ports.find((port) => port !== master.process.port) as number;
+    const members = await startMembers(3);
+    const pids = listPids(members);
+    const master = await members.waitUntilHealthy();
+    const ports = members.nodes.map(({ port }) => port);
+    const other = ports.find((port) => port !== master.port) as number;
     const at = (port: number, variant: string, connections: number): Target =>
       appending(`${connections} connections`, { port, pids }, { w: 2, variant, connections });
     const targets = [
-      at(master.process.port, AT_MASTER, 1),
+      at(master.port, AT_MASTER, 1),
       at(other, 'at another member', 1),
-      at(master.process.port, AT_MASTER, 64),
+      at(master.port, AT_MASTER, 64),
       at(other, 'at another member', 64),
       { ...at(other, 'at all members', 64), ports },
     ];

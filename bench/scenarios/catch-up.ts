@@ -4,7 +4,7 @@ import { type Arrival, arrival, arrivalRow, arrivalTable } from '../measure/arri
 import { fill, health, startMaster, startSecondary, untilStatus } from '../measure/cluster.ts';
 import type { Slice } from '../measure/load.ts';
 import { loadTable } from '../measure/load-table.ts';
-import { type ServerProcess, until } from '../measure/processes.ts';
+import { type MeasuredProcess, until } from '../measure/processes.ts';
 import { spreadOf } from '../measure/statistics.ts';
 import { appending } from '../measure/targets.ts';
 import { fillRedis, follow, startRedisServer } from '../peers/redis.ts';
@@ -21,7 +21,7 @@ export const catchUp: Scenario = {
   async run({ load, peers }) {
     const { port } = await startSecondary(1);
     const newPort = await freePort();
-    const master = await startMaster([port, newPort], { HEARTBEAT_INTERVAL_MS });
+    const master = await startMaster([port, newPort], { environment: { HEARTBEAT_INTERVAL_MS } });
     await until('a quorum', async () => (await health(master)).status === 'degraded');
     await fill(master, messages, 2);
     const redis = peers.has('redis') ? await startRedisServer() : null;
@@ -58,26 +58,26 @@ export const catchUp: Scenario = {
 
 /** Starts the second secondary, waits until it has caught up, and kills it. */
 async function join(
-  master: ServerProcess,
+  master: MeasuredProcess,
   port: number,
   append?: () => ReturnType<Context['load']['begin']>,
 ): Promise<{ arrived: Arrival; slice: Slice | null }> {
   const secondary = await startSecondary(2, { PORT: port });
-  const { at } = await secondary.event('listening');
+  const { at } = await secondary.waitForEvent('listening');
   const appends = await append?.();
   const arrived = await arrival(master, 's2', secondary, at, messages);
   const slice = (await appends?.end()) ?? null;
-  await secondary.stop();
+  await secondary.kill();
   await untilStatus(master, 's2', ['Suspected', 'Unhealthy']);
   return { arrived, slice };
 }
 
 /** The time of a full synchronisation of an empty replica, in ms. */
-async function syncRedis(primary: ServerProcess): Promise<number> {
+async function syncRedis(primary: MeasuredProcess): Promise<number> {
   const replica = await startRedisServer();
   const start = performance.now();
   await follow(replica, primary.port);
   const ms = performance.now() - start;
-  await replica.stop();
+  await replica.kill();
   return ms;
 }

@@ -23,10 +23,9 @@ export const disk: Scenario = {
     const fsync = await measureFsync(directory);
     const targets: Target[] = [];
     for (const variant of ['memory', 'FSYNC=never', 'FSYNC=always']) {
-      const { master, pids } = await startCluster(2, (node) => {
-        if (variant === 'memory') return {};
-        return { DATA_DIR: join(directory, variant, node), FSYNC: variant.slice('FSYNC='.length) };
-      });
+      const environment = { FSYNC: variant.slice('FSYNC='.length) };
+      const options = variant === 'memory' ? {} : { disks: join(directory, variant), environment };
+      const { master, pids } = await startCluster(2, options);
       targets.push(appending('w=3', { port: master.port, pids }, { w: 3, variant }));
     }
     const rounds = await alternate(load, targets, settings.times);

@@ -1,7 +1,6 @@
 /** Write downtime seen by a client when the master is killed, hangs or transfers leadership. */
 import { ReplicatedLogClient } from '../../src/client.ts';
-import { temporaryDirectory } from '../measure/cleanup.ts';
-import { type Member, Members } from '../measure/members.ts';
+import { type Member, type Members, startMembers } from '../measure/cluster.ts';
 import { median } from '../measure/statistics.ts';
 import type { Cell } from '../report/table.ts';
 import { settings } from '../settings.ts';
@@ -15,19 +14,19 @@ const APPENDS_AFTER = 10;
 interface Fault {
   readonly name: string;
   inject(master: Member): Promise<unknown>;
-  heal(members: Members, master: Member): Promise<unknown>;
+  heal(master: Member): Promise<unknown>;
 }
 
 const FAULTS: readonly Fault[] = [
   {
     name: 'killed (SIGKILL)',
-    inject: ({ process }) => process.stop('SIGKILL'),
-    heal: (members, master) => members.restart(master),
+    inject: (master) => master.kill(),
+    heal: (master) => master.start(),
   },
   {
     name: 'hung (SIGSTOP)',
-    inject: async ({ process }) => process.signal('SIGSTOP'),
-    heal: async (_, { process }) => process.signal('SIGCONT'),
+    inject: async (master) => master.pause(),
+    heal: async (master) => master.resume(),
   },
   {
     name: 'handed over',
@@ -40,8 +39,7 @@ export const failover: Scenario = {
   name: 'failover',
   shows: `the longest append at w=majority during a failover of three members, ${ROUNDS} rounds per fault`,
   async run() {
-    const directory = temporaryDirectory(settings.diskDirectory);
-    const members = await Members.start(3, directory);
+    const members = await startMembers(3);
     const rows: Cell[][] = [];
     for (const fault of FAULTS) {
       const times: number[] = [];
@@ -56,7 +54,7 @@ export const failover: Scenario = {
 
 /** Injects the fault while a client appends sequentially. Returns the longest append, in ms. */
 async function longestAppend(members: Members, { inject, heal }: Fault): Promise<number> {
-  const master = await members.untilHealthy();
+  const master = await members.waitUntilHealthy();
   const client = new ReplicatedLogClient({ nodes: members.urls });
   const append = () => client.append('x'.repeat(100), { w: 'majority' });
   await append();
@@ -73,6 +71,6 @@ async function longestAppend(members: Members, { inject, heal }: Fault): Promise
     isInjected = true;
   });
   await Promise.all([injecting, keepAppending()]);
-  await heal(members, master);
+  await heal(master);
   return longestMs;
 }

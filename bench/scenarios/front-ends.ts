@@ -3,10 +3,8 @@
  * own CPU.
  */
 
-import { temporaryDirectory } from '../measure/cleanup.ts';
-import { startSecondary } from '../measure/cluster.ts';
+import { startMembers, startSecondary } from '../measure/cluster.ts';
 import { loadTable, variantOf } from '../measure/load-table.ts';
-import { Members } from '../measure/members.ts';
 import { limitCpu } from '../measure/quota.ts';
 import { alternate, appending } from '../measure/targets.ts';
 import { settings } from '../settings.ts';
@@ -24,10 +22,9 @@ export const frontEnds: Scenario = {
   timeoutFactor: settings.isQuick ? 3 : 1,
   async run({ load }) {
     if (process.getuid?.() !== 0) return { tables: [] };
-    const directory = temporaryDirectory(settings.diskDirectory);
-    const members = await Members.start(MEMBERS, directory, LONG_TIMEOUTS);
-    const { process: master, url } = await members.untilHealthy();
-    const nodes = members.list.map(({ process }) => process);
+    const members = await startMembers(MEMBERS, LONG_TIMEOUTS);
+    const { process: master, url } = await members.waitUntilHealthy();
+    const nodes = members.nodes.map(({ process }) => process);
     for (let number = 1; number <= READERS; number += 1) {
       nodes.push(await startSecondary(number, { NODE_ID: `r${number}`, JOIN: url }));
     }

@@ -2,7 +2,7 @@
 import { startCluster, startMaster, startSecondary } from '../measure/cluster.ts';
 import { loadTable, versus } from '../measure/load-table.ts';
 import { restingBytes } from '../measure/memory.ts';
-import type { ServerProcess } from '../measure/processes.ts';
+import type { MeasuredProcess } from '../measure/processes.ts';
 import { alternate, appending } from '../measure/targets.ts';
 import { residentBytesOf } from '../measure/usage.ts';
 import type { Cell, Table } from '../report/table.ts';
@@ -22,9 +22,9 @@ export const keys: Scenario = {
   async run({ load }) {
     const { full, table } = await fillSecondaries();
     const { master: fresh, pids } = await startCluster(1);
-    const old = await startMaster([full.port], { RECOVERY_TIMEOUT_MS: 60_000 });
-    const { at: listening } = await old.event('listening');
-    const { at: recovered } = await old.event('recovered');
+    const old = await startMaster([full.port], { environment: { RECOVERY_TIMEOUT_MS: 60_000 } });
+    const { at: listening } = await old.waitForEvent('listening');
+    const { at: recovered } = await old.waitForEvent('recovered');
     const clusters = {
       'an empty log': { port: fresh.port, pids },
       [`${many} keys`]: { port: old.port, pids: { master: old.pid } },
@@ -49,9 +49,9 @@ export const keys: Scenario = {
 };
 
 /** Fills two secondaries with many short messages: one with a key for each, the other without. */
-async function fillSecondaries(): Promise<{ full: ServerProcess; table: Table }> {
+async function fillSecondaries(): Promise<{ full: MeasuredProcess; table: Table }> {
   const rows: Cell[][] = [];
-  let full: ServerProcess | null = null;
+  let full: MeasuredProcess | null = null;
   let bytesWithout = 0;
   for (const isKeyed of [false, true]) {
     const secondary = await startSecondary(1);
@@ -62,14 +62,14 @@ async function fillSecondaries(): Promise<{ full: ServerProcess; table: Table }>
     else bytesWithout = bytes;
     const name = isKeyed ? 'a key of 20 characters each' : 'no keys';
     rows.push([name, seconds, slowestMs, bytes, isKeyed ? bytes - bytesWithout : null]);
-    if (!isKeyed) await secondary.stop();
+    if (!isKeyed) await secondary.kill();
   }
   const columns = ['', 'filled in s', 'slowest frame ms', 'bytes a message', 'bytes a key'];
   const title = `${many} messages of ${MESSAGE.length} bytes on a secondary, ${FRAME_ENTRIES} per frame`;
-  return { full: full as ServerProcess, table: { title, columns, rows } };
+  return { full: full as MeasuredProcess, table: { title, columns, rows } };
 }
 
-async function push({ port }: ServerProcess, isKeyed: boolean) {
+async function push({ port }: MeasuredProcess, isKeyed: boolean) {
   const start = performance.now();
   let slowestMs = 0;
   for (let from = 1; from <= MANY; from += FRAME_ENTRIES) {

@@ -1,11 +1,9 @@
 /** The cost of elections: throughput compared with a fixed master, and idle CPU time. */
 
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { endAll, temporaryDirectory } from '../measure/cleanup.ts';
-import { startCluster } from '../measure/cluster.ts';
+import { listPids, startCluster, startMembers } from '../measure/cluster.ts';
 import { loadTable, variantOf } from '../measure/load-table.ts';
-import { Members } from '../measure/members.ts';
 import { alternate, appending, type Target } from '../measure/targets.ts';
 import { cpuMsOf } from '../measure/usage.ts';
 import type { Table } from '../report/table.ts';
@@ -18,14 +16,16 @@ export const members: Scenario = {
   name: 'members',
   shows: '100-byte appends, w=2, 64 connections, three nodes on disk: fixed or elected master',
   async run({ load }) {
-    const directory = temporaryDirectory(settings.diskDirectory);
-    const fixed = await startCluster(2, (node) => ({ DATA_DIR: join(directory, node) }));
-    const elected = await Members.start(3, directory);
-    const master = await elected.untilHealthy();
-    const [fixedPort, electedPort] = [fixed.master.port, master.process.port];
+    const fixed = await startCluster(2, { disks: temporaryDirectory(settings.diskDirectory) });
+    const elected = await startMembers(3);
+    const master = await elected.waitUntilHealthy();
     const targets: Target[] = [
-      appending('w=2', { port: fixedPort, pids: fixed.pids }, { w: 2, variant: 'fixed' }),
-      appending('w=2', { port: electedPort, pids: elected.pids }, { w: 2, variant: 'elected' }),
+      appending('w=2', { port: fixed.master.port, pids: fixed.pids }, { w: 2, variant: 'fixed' }),
+      appending(
+        'w=2',
+        { port: master.port, pids: listPids(elected) },
+        { w: 2, variant: 'elected' },
+      ),
     ];
     const rounds = await alternate(load, targets, settings.times);
     return {
@@ -37,9 +37,9 @@ export const members: Scenario = {
 /** CPU time of five idle members, which only exchange heartbeats. */
 async function idle(): Promise<Table> {
   await endAll();
-  const five = await Members.start(5, temporaryDirectory(settings.diskDirectory));
-  const { id } = await five.untilHealthy();
-  const used = () => Object.values(five.pids).map(cpuMsOf);
+  const five = await startMembers(5);
+  const { id } = await five.waitUntilHealthy();
+  const used = () => Object.values(listPids(five)).map(cpuMsOf);
   await sleep(IDLE_MS / 4); // let startup work finish
   const before = used();
   await sleep(IDLE_MS);
@@ -49,7 +49,7 @@ async function idle(): Promise<Table> {
   return {
     title: 'five idle members',
     columns: ['member', '% of a core'],
-    rows: five.list.map((member, i) => [
+    rows: five.nodes.map((member, i) => [
       member.id === id ? `${member.id}, the master` : member.id,
       percentOf(i),
     ]),

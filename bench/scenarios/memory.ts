@@ -39,7 +39,7 @@ async function bytesPerMessage(): Promise<Table> {
 
 /** The longest event loop pause and probe latency of a standalone master with the default heap. */
 async function manyMessages(): Promise<Table> {
-  const master = await startMaster([], {}, MEASURING_PAUSES);
+  const master = await startMaster([], { execArgv: MEASURING_PAUSES });
   const fresh = residentBytesOf(master.pid);
   const probe = new LoadGenerator();
   const livez = { port: master.port, request: getRequest('/livez'), connections: 1 };

@@ -7,7 +7,7 @@ import { readAll, requestAndStall } from '../load/large-read.ts';
 import { fill, startCluster } from '../measure/cluster.ts';
 import { loadTable } from '../measure/load-table.ts';
 import { memoryDuring } from '../measure/memory.ts';
-import { type ServerProcess, startScript } from '../measure/processes.ts';
+import { type MeasuredProcess, startScript } from '../measure/processes.ts';
 import { median, spreadOf } from '../measure/statistics.ts';
 import { alternate, appending, type Target } from '../measure/targets.ts';
 import type { Table } from '../report/table.ts';
@@ -37,7 +37,7 @@ export const reading: Scenario = {
   },
 };
 
-async function times(master: ServerProcess): Promise<Table> {
+async function times(master: MeasuredProcess): Promise<Table> {
   const prepared = await startScript('bench/targets/prepared.ts', { MESSAGES: messages });
   const ours: number[] = [];
   const theirs: number[] = [];
@@ -63,7 +63,7 @@ async function times(master: ServerProcess): Promise<Table> {
   };
 }
 
-async function memory({ pid, port }: ServerProcess): Promise<Table> {
+async function memory({ pid, port }: MeasuredProcess): Promise<Table> {
   const growth: number[] = [];
   for (let round = 0; round < settings.repeats; round += 1) {
     const { beforeBytes, mostBytes } = await memoryDuring(pid, () => readAll(port, PATH));

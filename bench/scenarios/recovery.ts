@@ -18,10 +18,10 @@ export const recovery: Scenario = {
     const times: number[] = [];
     let current = master;
     for (let round = 0; round < settings.repeats; round += 1) {
-      await current.stop();
+      await current.kill();
       current = await startMaster(ports);
-      const { at: listening } = await current.event('listening');
-      const { at: recovered } = await current.event('recovered');
+      const { at: listening } = await current.waitForEvent('listening');
+      const { at: recovered } = await current.waitForEvent('recovered');
       times.push(recovered - listening);
       const { length } = await health(current);
       if (length !== messages) throw new Error(`the new master has ${length} messages`);

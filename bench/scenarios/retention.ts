@@ -41,7 +41,7 @@ export const retention: Scenario = {
 /** Batches of 1000 with and without retention, in memory. */
 async function costOf(load: LoadGenerator): Promise<Table> {
   const all = await startCluster(2);
-  const some = await startCluster(2, () => ({ RETAIN_BYTES }));
+  const some = await startCluster(2, { environment: { RETAIN_BYTES } });
   const batch = { w: 3, messages: 1000, connections: 16 };
   const targets = [
     appending('w=3', { port: all.master.port, pids: all.pids }, { ...batch, variant: 'all' }),
@@ -54,8 +54,11 @@ async function costOf(load: LoadGenerator): Promise<Table> {
 
 async function manyMessages(): Promise<Outcome> {
   const directory = temporaryDirectory(settings.diskDirectory);
-  const envOf = (node: string) => ({ DATA_DIR: join(directory, node), RETAIN_BYTES });
-  const { master, secondaries, pids } = await startCluster(2, envOf, MEASURING_PAUSES);
+  const { master, secondaries, pids } = await startCluster(2, {
+    disks: directory,
+    environment: { RETAIN_BYTES },
+    execArgv: MEASURING_PAUSES,
+  });
   const nodes = Object.entries(pids);
   const rows: Cell[][] = [];
   let before = 0;

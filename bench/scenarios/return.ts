@@ -10,7 +10,7 @@ import {
   startSecondary,
   untilStatus,
 } from '../measure/cluster.ts';
-import type { ServerProcess } from '../measure/processes.ts';
+import type { MeasuredProcess } from '../measure/processes.ts';
 import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
 
@@ -28,7 +28,7 @@ export const comeBack: Scenario = {
       const { secondary, arrived } = await killAndStart(cluster);
       killed.push(arrived);
       stopped.push(await stopAndContinue(cluster, secondary));
-      await Promise.all([cluster.master, secondary].map((node) => node.stop()));
+      await Promise.all([cluster.master, secondary].map((node) => node.kill()));
     }
     const rows = [arrivalRow('killed, empty', killed), arrivalRow('stopped, Unhealthy', stopped)];
     return { tables: [arrivalTable(comeBack.shows, rows)] };
@@ -36,16 +36,16 @@ export const comeBack: Scenario = {
 };
 
 async function killAndStart({ master, secondaries }: Cluster) {
-  const victim = secondaries[1] as ServerProcess;
-  await victim.stop();
+  const victim = secondaries[1] as MeasuredProcess;
+  await victim.kill();
   await untilStatus(master, 's2', ['Suspected', 'Unhealthy']);
   await fill(master, MISSED, 2);
   const secondary = await startSecondary(2, { PORT: victim.port });
-  const { at } = await secondary.event('listening');
+  const { at } = await secondary.waitForEvent('listening');
   return { secondary, arrived: await arrival(master, 's2', secondary, at, MISSED) };
 }
 
-async function stopAndContinue({ master }: Cluster, secondary: ServerProcess): Promise<Arrival> {
+async function stopAndContinue({ master }: Cluster, secondary: MeasuredProcess): Promise<Arrival> {
   secondary.signal('SIGSTOP');
   await untilStatus(master, 's2', ['Unhealthy']);
   await fill(master, MISSED, 2);

@@ -2,7 +2,7 @@
 import { connect } from 'node:net';
 import { type Cluster, health, masterHealth, startCluster } from '../measure/cluster.ts';
 import { loadTable, variantOf } from '../measure/load-table.ts';
-import { type ServerProcess, until } from '../measure/processes.ts';
+import { type MeasuredProcess, until } from '../measure/processes.ts';
 import { appendRequest, getRequest } from '../measure/requests.ts';
 import { alternate, appending, type Target } from '../measure/targets.ts';
 import type { Table } from '../report/table.ts';
@@ -36,9 +36,9 @@ async function scaling({ load }: Context): Promise<Table> {
 async function degraded({ load }: Context): Promise<Table> {
   const healthy = await startCluster(2);
   const hung = await startCluster(2);
-  const slow = await startCluster(2, (node) =>
-    node === 's2' ? { FAULT_INJECTION: true, FAULT_DELAY_MS: DELAY_MS } : {},
-  );
+  const slow = await startCluster(2, {
+    environment: (id) => (id === 's2' ? { FAULT_INJECTION: true, FAULT_DELAY_MS: DELAY_MS } : {}),
+  });
   hung.secondaries[1]?.signal('SIGSTOP');
   const variants = { 'all well': healthy, 's2 hung': hung, [`s2 ${DELAY_MS} ms late`]: slow };
   const targets = Object.entries(variants).map(([variant, cluster]) => w2(cluster, variant));
@@ -63,7 +63,7 @@ async function waiting({ load }: Context): Promise<Table> {
 }
 
 /** Starts clients that wait for all nodes: half of them append, the others await the first message. */
-async function wait(master: ServerProcess, count: number): Promise<void> {
+async function wait(master: MeasuredProcess, count: number): Promise<void> {
   const append = appendRequest(100, 1, 3);
   const awaiting = getRequest('/messages/1?w=3');
   for (let i = 0; i < count; i += 1) {

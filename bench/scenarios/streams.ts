@@ -2,7 +2,7 @@
 import { startCluster } from '../measure/cluster.ts';
 import { loadTable, versus } from '../measure/load-table.ts';
 import { restingBytes } from '../measure/memory.ts';
-import { ServerProcess, startScript } from '../measure/processes.ts';
+import { spawnScript, startScript } from '../measure/processes.ts';
 import { post } from '../measure/requests.ts';
 import { alternate, appending, type Target } from '../measure/targets.ts';
 import type { Table } from '../report/table.ts';
@@ -48,11 +48,10 @@ export const streams: Scenario = {
 
 async function startGateway() {
   const { master, pids } = await startCluster(2);
-  const [command, ...args] = settings.runtime as [string, ...string[]];
   const options = ['--port', '0', '--nodes', `${master.port}`, ...LIMITS];
-  const started = new ServerProcess(command, [...args, 'src/cli.ts', 'streams', ...options]);
-  const { url, port } = await started.event('listening');
-  await started.event('streams-loaded');
+  const started = spawnScript(['src/cli.ts', 'streams', ...options]);
+  const { url, port } = await started.waitForEvent('listening');
+  await started.waitForEvent('streams-loaded');
   return {
     url: url as string,
     port: port as number,

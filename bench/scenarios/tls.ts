@@ -1,6 +1,6 @@
 /** The cost of TLS: HTTPS for clients and between nodes, compared with plain HTTP. */
 import { Authority } from '../../test/support/http/certificates.ts';
-import { type Cluster, startCluster, startMaster, startSecondary } from '../measure/cluster.ts';
+import { type Cluster, listProcesses, newLauncher, startCluster } from '../measure/cluster.ts';
 import { loadTable, variantOf } from '../measure/load-table.ts';
 import { alternate, appending } from '../measure/targets.ts';
 import { settings } from '../settings.ts';
@@ -28,15 +28,13 @@ export const tls: Scenario = {
 async function startSecureCluster(): Promise<Cluster> {
   const authority = new Authority({ after: (remove) => process.once('exit', remove) });
   const { certFile, keyFile } = authority.issue();
-  const env = {
+  const environment = {
     TLS_CERT_FILE: certFile,
     TLS_KEY_FILE: keyFile,
     NODE_EXTRA_CA_CERTS: authority.file,
   };
-  const secondaries = [await startSecondary(1, env), await startSecondary(2, env)];
-  const list = secondaries.map(({ port }, i) => `s${i + 1}=https://127.0.0.1:${port}`);
-  const master = await startMaster([], { ...env, SECONDARIES: list.join(',') });
-  await master.event('recovered');
-  const [s1, s2] = secondaries.map(({ pid }) => pid) as [number, number];
-  return { master, secondaries, pids: { master: master.pid, s1, s2 } };
+  const cluster = listProcesses(await newLauncher({ protocol: 'https', environment }).launch(3));
+  // This process cannot request `/health`, because it does not trust the certificate.
+  await cluster.master.waitForEvent('recovered');
+  return cluster;
 }

@@ -5,7 +5,7 @@ import { MESSAGE } from '../large-log/disk-log.ts';
 import { callOnce, DAY_NS, parse } from '../large-log/jetstream.ts';
 import { NatsConnection } from '../load/nats-connection.ts';
 import { temporaryDirectory } from '../measure/cleanup.ts';
-import { ServerProcess, until } from '../measure/processes.ts';
+import { MeasuredProcess, until } from '../measure/processes.ts';
 import { installedPeers, MEMORY_DIRECTORY } from '../peers/peers.ts';
 import { settings } from '../settings.ts';
 import { type Aim, Comparison, type Contender, type Part } from './compare.ts';
@@ -101,7 +101,7 @@ function contendersOf(master: Master, entityCount: number) {
 async function startNats(entityCount: number): Promise<Contender & { stop(): Promise<void> }> {
   const port = await freePort();
   const store = ['-js', '-sd', temporaryDirectory(MEMORY_DIRECTORY)];
-  const server = new ServerProcess('nats-server', ['-a', '127.0.0.1', '-p', `${port}`, ...store]);
+  const server = new MeasuredProcess('nats-server', ['-a', '127.0.0.1', '-p', `${port}`, ...store]);
   const stream = { name: 'log', subjects: ['order.*'], storage: 'memory' };
   await until('a NATS stream', () =>
     callOnce(port, 'STREAM.CREATE.log', { ...stream, duplicate_window: DAY_NS }),
@@ -121,7 +121,7 @@ async function startNats(entityCount: number): Promise<Contender & { stop(): Pro
     },
     stop() {
       connection.close();
-      return server.stop();
+      return server.kill();
     },
   };
 }

@@ -1,15 +1,20 @@
 /** A master without secondaries, and the HTTP requests that the `tags` scenario sends to it. */
 import { Agent, request } from 'node:http';
 import { MESSAGE, SLOW_POLL } from '../large-log/disk-log.ts';
-import { health } from '../measure/cluster.ts';
-import { type Environment, type ServerProcess, startScript, until } from '../measure/processes.ts';
+import { health, startMaster } from '../measure/cluster.ts';
+import {
+  type Environment,
+  type MeasuredProcess,
+  spawnScript,
+  until,
+} from '../measure/processes.ts';
 
 const BATCH = 1000;
 
 export type TagsOf = (seq: number) => readonly string[];
 
 export class Master {
-  readonly process: ServerProcess;
+  readonly process: MeasuredProcess;
   readonly #agent = new Agent({ keepAlive: true });
   #filled = 0;
 
@@ -19,12 +24,15 @@ export class Master {
     options: readonly string[] = [],
     script = 'src/master.ts',
   ): Promise<Master> {
-    const started = await startScript(script, { PORT: 0, SECONDARIES: '', ...env }, options);
+    const started = await startMaster([], {
+      runtime: { spawn: (_, environment) => spawnScript(script, environment, options) },
+      environment: env,
+    });
     await until('a ready master', async () => (await health(started)).status === 'ok', SLOW_POLL);
     return new Master(started);
   }
 
-  private constructor(started: ServerProcess) {
+  private constructor(started: MeasuredProcess) {
     this.process = started;
   }
 
@@ -32,9 +40,9 @@ export class Master {
     return this.process.pid;
   }
 
-  stop(): Promise<void> {
+  async stop(): Promise<void> {
     this.#agent.destroy();
-    return this.process.stop('SIGTERM');
+    await this.process.stop('SIGTERM');
   }
 
   /** Sends a GET, or a POST if there is a body. Rejects on an error response. */

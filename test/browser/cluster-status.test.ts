@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { mustAppend, put, request } from '../support/http/client.ts';
 import * as processes from '../support/nodes/cluster.ts';
 import { FAST, type RunningNode, startCluster, startRecovered } from '../support/nodes/local.ts';
+import { SHORT_HEARTBEAT_TIMEOUT } from '../support/nodes/timeouts.ts';
 import { waitFor } from '../support/wait.ts';
 import { browserTest, MOCKED, open, skip } from './browser.ts';
 
@@ -109,7 +110,7 @@ describe('the cluster status in the web UI', { skip, concurrency: 2 }, () => {
       t.after(() => {
         for (const node of stopped) node.resume();
       });
-      const { master, secondaries } = await startCluster(t);
+      const { master, secondaries } = await startCluster(t, { master: SHORT_HEARTBEAT_TIMEOUT });
       stopped.push(...secondaries);
       const page = await open(t, master, { mode: 'ok', tolerated: /503/ });
       await page.evaluate(`{

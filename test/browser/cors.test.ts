@@ -30,7 +30,7 @@ it('allows cross-origin requests between members via 127.0.0.1 and localhost', {
   const context = await (await launch()).newContext();
   t.after(() => context.close());
   const members = await startMembers(t, 2);
-  const [a, b] = members.list as [Member, Member];
+  const [a, b] = members.nodes as [Member, Member];
   const page = await context.newPage();
   for (const name of ['127.0.0.1', 'localhost']) {
     const [at, other] = [a, b].map(({ url }) => url.replace('127.0.0.1', name)) as [string, string];

@@ -96,7 +96,9 @@ describe('the web UI with elections', { skip, concurrency: 2 }, () => {
         });
       }
       await mustAppend(master, { message: 'm3', w: 1 });
-      const states = members.list.map((member) => (member === master ? 'uncommitted' : 'buffered'));
+      const states = members.nodes.map((member) =>
+        member === master ? 'uncommitted' : 'buffered',
+      );
       await page.untilStates('m3', ...states);
       await page.untilStates('m2', ...EVERYWHERE);
       await page.untilStatus('2 committed');

@@ -41,7 +41,7 @@ describe('the web UI during membership changes', { skip, concurrency: 2 }, () =>
       const members = await startMembers(t, 3, { ...LONG_TIMEOUTS, READER_GONE_MS: 3000 });
       const master = await members.waitUntilHealthy();
       const [, two] = members.others(master) as [Member, Member];
-      const listed = members.list.map(
+      const listed = members.nodes.map(
         ({ id }) => `${id} ${id === master.id ? 'master' : 'secondary'}`,
       );
       await mustAppend(master, { messages: ['m1', 'm2'], w: 'all' });

@@ -69,7 +69,7 @@ describe('a client that appends continuously', () => {
 
   it('follows the master through a leadership transfer', async (t) => {
     const members = await startMembers(t);
-    const client = clientOf(members.list);
+    const client = clientOf(members.nodes);
     for (const [index, message] of MESSAGES.entries()) {
       const appending = client.append(message);
       if (index === 100) await client.handOver();

@@ -103,7 +103,7 @@ async function checkLogs(
   const acknowledged = writers.flatMap((writer) => writer.acknowledged);
   const last = Math.max(...acknowledged.map(({ receipt }) => receipt.seq));
   const logs: string[][] = [];
-  for (const member of members.list) {
+  for (const member of members.nodes) {
     await waitFor(`${member.id} to catch up`, async () => (await messages(member)).length >= last);
     logs.push(await messages(member));
   }

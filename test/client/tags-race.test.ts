@@ -30,7 +30,7 @@ describe('twenty clients that race for one name through three members', () => {
     // Each client prefers another member.
     const clients = range(0, 19).map((index) => {
       const first = index % 3;
-      return clientOf([...members.list.slice(first), ...members.list.slice(0, first)], options);
+      return clientOf([...members.nodes.slice(first), ...members.nodes.slice(0, first)], options);
     });
     const reader = clientOf([master, ...members.others(master)], options);
     const tail = new RecordedTail(t, reader, { tags: ['names'], readConcern: 'majority' });

@@ -7,10 +7,11 @@ import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { basename, join, posix } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { ServerProcess } from '../../src/lib/launcher/server-process.ts';
 import { ROOT, textOf } from '../docs/pages.ts';
 import { missingHistory, RELEASES, releasedText } from '../releases/history.ts';
 import { newDirectory } from '../support/directory.ts';
-import { NodeProcess } from '../support/nodes/node-process.ts';
+import { inherited } from '../support/runtime.ts';
 import { assertCompatible } from './guard.ts';
 
 /** A typical Dockerfile of a Node application. */
@@ -49,9 +50,8 @@ async function buildAndStart(t: TestContext, dockerfile: string, ignored: string
   }
   // Node 20 needs a loader for the sources.
   const words = [process.execPath, '--import', import.meta.resolve('tsx'), ...command.slice(1)];
-  const script = `cd '${at('.')}' && exec ${words.map((word) => `'${word}'`).join(' ')}`;
-  const env = { PORT: 0, HOST: '127.0.0.1', NODE_V8_COVERAGE: '' };
-  const node = new NodeProcess('master', env, ['sh', '-c', script]);
+  const environment = { ...inherited(), PORT: 0, HOST: '127.0.0.1', NODE_V8_COVERAGE: '' };
+  const node = new ServerProcess({ command: words, environment, cwd: at('.') });
   t.after(() => node.stop());
   await node.listening();
 }

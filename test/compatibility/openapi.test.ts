@@ -7,6 +7,7 @@ import { missingHistory, RELEASES, releasedText } from '../releases/history.ts';
 import { type HasUrl, mustAppend } from '../support/http/client.ts';
 import { startCluster, startSecondary } from '../support/nodes/local.ts';
 import { type Member, startMembers } from '../support/nodes/members.ts';
+import { PROCESSES } from '../support/nodes/node-process.ts';
 import { OldRelease } from '../support/nodes/old-release.ts';
 import { DEADLINE_MS } from '../support/wait.ts';
 import { assertCompatible, type Broken } from './guard.ts';
@@ -54,9 +55,9 @@ async function nodesOf(
   const [{ master, s1 }, peer, members] = await Promise.all([
     start.startCluster(t, { master: settings }),
     start.startSecondary(t, settings),
-    startMembers(t, 2, { ELECTION_TIMEOUT_MS: 15_000 }, undefined, release),
+    startMembers(t, 2, { ELECTION_TIMEOUT_MS: 15_000 }, { runtime: release ?? PROCESSES }),
   ]);
-  const [member] = members.list as [Member];
+  const [member] = members.nodes as [Member];
   if ((await members.waitUntilHealthy()) !== member) await members.changeMaster(member);
   for (const node of [master, member]) await mustAppend(node, { messages: MESSAGES, w: 'all' });
   return { master, secondary: s1, peer, member };

@@ -5,10 +5,9 @@
  */
 import type { TestContext } from 'node:test';
 import { append, health, request } from '../support/http/client.ts';
-import { isClusterHealthy } from '../support/nodes/cluster.ts';
-import { DiskCluster } from '../support/nodes/disk-cluster.ts';
+import { isClusterHealthy, newDiskCluster } from '../support/nodes/cluster.ts';
 import { type Member, startMembers } from '../support/nodes/members.ts';
-import type { LogLine, NodeProcess } from '../support/nodes/node-process.ts';
+import { type LogLine, type NodeProcess, PROCESSES } from '../support/nodes/node-process.ts';
 import type { OldRelease } from '../support/nodes/old-release.ts';
 import { waitFor } from '../support/wait.ts';
 
@@ -31,12 +30,11 @@ export async function runScenario(t: TestContext, release: OldRelease | null): P
 }
 
 async function runFixedMaster(t: TestContext, release: OldRelease | null): Promise<Telemetry> {
-  const cluster = new DiskCluster(t, SETTINGS);
-  const exempt = (node: NodeProcess) => release?.skipValidation(node) ?? node;
-  const secondary = async (id: string) =>
-    exempt(await cluster.secondary(id, release?.wrapperFor('secondary')));
+  const cluster = newDiskCluster(t, SETTINGS);
+  const runtime = release ?? PROCESSES;
+  const secondary = (id: string) => cluster.start(id, {}, runtime);
   const [s1, lost] = [await secondary('s1'), await secondary('s2')];
-  const master = exempt(await cluster.master({}, release?.wrapperFor('master')));
+  const master = await cluster.startRecovered({}, runtime);
   await waitFor('the cluster to be healthy', () => isClusterHealthy(master));
   for (const w of [3, 3, 9]) await append(master, { message: 'a', w }, { 'idempotency-key': 'k' });
   await lost.stop('SIGKILL');
@@ -51,15 +49,15 @@ async function runFixedMaster(t: TestContext, release: OldRelease | null): Promi
 }
 
 async function runElectedMaster(t: TestContext, release: OldRelease | null): Promise<Telemetry> {
-  const members = await startMembers(t, 3, SETTINGS, undefined, release);
-  const [first, next] = members.list as [Member, Member];
+  const members = await startMembers(t, 3, SETTINGS, { runtime: release ?? PROCESSES });
+  const [first, next] = members.nodes as [Member, Member];
   const master = await members.waitUntilHealthy();
   await append(master, { message: 'a', w: 3 });
   // Metric labels name the peers, so every run must end with the same master.
   if (master !== first) await members.changeMaster(first);
   await members.changeMaster(next);
   await members.waitUntilHealthy();
-  return collect(members.list.map((member) => member.process));
+  return collect(members.nodes.map((member) => member.process));
 }
 
 async function collect(nodes: readonly NodeProcess[]): Promise<Telemetry> {

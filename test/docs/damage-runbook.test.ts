@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { mustAppend, request } from '../support/http/client.ts';
-import { DiskCluster, kill } from '../support/nodes/disk-cluster.ts';
+import { kill, newDiskCluster } from '../support/nodes/cluster.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
 
@@ -16,8 +16,8 @@ const textOf = (seq: number) => `message ${seq}:`.padEnd(1_000_000, '.');
 
 /** Starts a single node whose seq 3 is corrupt, and returns a backup of that segment. */
 async function startDamaged(t: TestContext) {
-  const cluster = new DiskCluster(t);
-  const first = await cluster.master();
+  const cluster = newDiskCluster(t);
+  const first = await cluster.startRecovered();
   for (const seq of range(1, 20)) await mustAppend(first, { message: textOf(seq) });
   await waitFor('the index', () => cluster.files('master').includes(INDEX));
   // The node writes the index synchronously, so it is whole once the node has responded again.
@@ -27,7 +27,7 @@ async function startDamaged(t: TestContext) {
   const backup = readFileSync(path);
   writeFileSync(path, backup.toString().replace('message 3:', 'massage 3:'));
 
-  const node = await cluster.master();
+  const node = await cluster.startRecovered();
   const { status, body } = await request(`${node.url}/messages/3`);
   assert.deepEqual([status, body.type, body.from, body.to], [503, '/problems/log-damaged', 3, 3]);
   return { cluster, node, path, backup };
@@ -54,7 +54,7 @@ describe('damage that no node can repair', () => {
     await kill(node);
     writeFileSync(path, backup);
     rmSync(cluster.file('master', INDEX));
-    const { url } = await cluster.master();
+    const { url } = await cluster.startRecovered();
     assert.equal((await request(`${url}/messages/3`)).body.message, textOf(3));
   });
 

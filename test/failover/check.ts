@@ -1,6 +1,7 @@
 /** Runs a scenario on a fresh cluster and exits, with 1 if a guarantee is violated. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { seededRandom } from '../../src/lib/runtime/random.ts';
 import { type ClusterKind, ELECTED } from '../chaos/clusters/cluster-kinds.ts';
 import { DockerCluster } from '../chaos/clusters/docker-cluster.ts';
 import { LocalCluster } from '../chaos/clusters/local-cluster.ts';
@@ -11,14 +12,10 @@ import { Harness } from './harness.ts';
 const CHECK_MS_MAX = 600_000;
 
 /** The cluster of `make chaos`, with default timeouts. Nodes d and e join when they are started. */
-const DEFAULT_TIMEOUTS: ClusterKind = {
-  ...ELECTED,
-  launch(node, members, urlOf) {
-    const { entry, environment } = ELECTED.launch(node, members, urlOf);
-    const { MEMBERS = '', JOIN = '', ADVERTISE_URL = '' } = environment;
-    return { entry, environment: { MEMBERS, JOIN, ADVERTISE_URL } };
-  },
-};
+const DEFAULT_TIMEOUTS: ClusterKind = { ...ELECTED, settings: () => ({}) };
+
+/** Seeds the proxies of a local cluster, so that every run is the same. */
+const SEED = 1;
 
 const PLACES = ['docker', 'local'] as const;
 type Place = (typeof PLACES)[number];
@@ -40,7 +37,7 @@ export async function check(
 ): Promise<never> {
   const where = choiceIn('WHERE', PLACES, defaultPlace);
   const Cluster = where === 'docker' ? DockerCluster : LocalCluster;
-  const cluster = await new Cluster(DEFAULT_TIMEOUTS, 'disk', 3).open(Math.random);
+  const cluster = await new Cluster(DEFAULT_TIMEOUTS, 'disk', 3).open(seededRandom(SEED));
   // Nodes and containers are removed by exit handlers, which do not run on an unhandled signal.
   for (const signal of ['SIGINT', 'SIGTERM'] as const)
     process.once(signal, () => process.exit(130));

@@ -200,7 +200,7 @@ describe('the query parameters of openapi.yaml', () => {
   it('are exactly those that nodes accept', async (t) => {
     const settings = { FAULT_INJECTION: true };
     const { master, secondaries } = await startCluster(t, { count: 1, master: settings });
-    const [member] = (await startMembers(t)).list;
+    const [member] = (await startMembers(t)).nodes;
     const byTag = { master, secondary: secondaries[0], member };
     let count = 0;
     for (const [path, item] of Object.entries(DOCUMENT.paths)) {

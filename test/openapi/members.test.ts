@@ -15,10 +15,11 @@ import {
 } from '../support/http/client.ts';
 import { startCluster, startSecondary } from '../support/nodes/cluster.ts';
 import { type Member, startMembers } from '../support/nodes/members.ts';
+import { SHORT_ELECTION_TIMEOUT } from '../support/nodes/timeouts.ts';
 import { waitFor } from '../support/wait.ts';
 
 /** A timeout long enough that no election starts spontaneously, even on a busy machine. */
-const NO_ELECTIONS = { ELECTION_TIMEOUT_MS: 15_000 };
+const NO_ELECTIONS = { ELECTION_TIMEOUT_MS: 15_000, HEARTBEAT_TIMEOUT_MS: 1000 };
 
 /** Requests a membership change. */
 function changeMember(method: 'PUT' | 'DELETE', { url }: HasUrl, id: string, prefer = '') {
@@ -83,7 +84,7 @@ describe('a member', () => {
   });
 
   it('returns the documented 503 problems while there is no master', async (t) => {
-    const members = await startMembers(t);
+    const members = await startMembers(t, 3, SHORT_ELECTION_TIMEOUT);
     const master = await members.waitUntilHealthy();
     const [left, other] = members.others(master) as [Member, Member];
     // Paused nodes do not respond, so each campaign lasts long enough to observe.

@@ -20,11 +20,11 @@ const KILLED_AT = '/fc-monotonic-';
 
 it(`passes ${TESTS} conformance tests while the master is killed`, async (t) => {
   const members = await startMembers(t, 3, { ELECTION_TIMEOUT_MS: 3000 });
-  const { url } = await startGateway(t, members.list);
+  const { url } = await startGateway(t, members.nodes);
   const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--reporter=json'];
   const line = [process.execPath, ...vitest, '--config', 'test/streams/vitest.config.mjs'];
   const suite = new CommandRun(t, line, { STREAMS_URL: url });
-  for await (const { message } of clientOf(members.list).tail({ signal: t.signal })) {
+  for await (const { message } of clientOf(members.nodes).tail({ signal: t.signal })) {
     if (message.includes(KILLED_AT)) break;
   }
   await (await members.master()).kill();

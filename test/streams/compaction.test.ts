@@ -19,10 +19,10 @@ describe('a trim that names its log', () => {
     const members = await startMembers(t);
     const master = await members.master();
     await mustAppend(master, { message: 'kept' });
-    const secondary = members.list.find((member) => member !== master) ?? master;
+    const secondary = members.nodes.find((member) => member !== master) ?? master;
     const request = { method: 'DELETE', headers: { 'log-id': 'other' } };
     assert.equal((await fetch(`${secondary.url}/messages?before=2`, request)).status, 412);
-    const client = clientOf(members.list);
+    const client = clientOf(members.nodes);
     await assert.rejects(client.trim(2, { logId: 'other' }), ProblemError);
     const { start, logId } = await client.read({ readConcern: 'linearizable' });
     assert.deepEqual([start, await client.trim(2, { logId })], [1, 2]);

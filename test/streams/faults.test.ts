@@ -28,7 +28,7 @@ async function writeGarbage(url: string): Promise<void> {
 describe('the official client', () => {
   it('writes and reads each message once, in order, while a master and a gateway are killed', async (t) => {
     const members = await startMembers(t);
-    const start = () => startGateway(t, members.list, ['--garbage-bytes', '0']);
+    const start = () => startGateway(t, members.nodes, ['--garbage-bytes', '0']);
     const [first, second] = await Promise.all([start(), start()]);
     // Acts as a load balancer that fails over to the other gateway.
     let origin = first.url;

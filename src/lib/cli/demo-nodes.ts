@@ -5,28 +5,25 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ReplicatedLogClient } from '../../client.ts';
+import { configureNode, FIXED_MASTER, type Topology } from '../launcher/topology.ts';
 import { handleSignals } from '../runtime/process/signals.ts';
 import { DemoLog } from './demo-log.ts';
 import { CommandError, EXIT, note } from './errors.ts';
 
-/** The delay before a node is restarted, and the interval of readiness polls at startup, in ms. */
-const [RESTART_DELAY_MS, READY_POLL_MS] = [3000, 50];
+/** The delay before a node is restarted, in ms. */
+const RESTART_DELAY_MS = 3000;
+/** The interval of readiness polls at startup, in ms. */
+const READY_POLL_MS = 50;
 /** After how long a slow startup is reported, in ms. */
 const SLOW_START_MS = 10_000;
 
-interface DemoNode {
-  readonly name: string;
-  readonly port: number;
-}
-
 /** The master is first. */
-const NAMES = ['master', 's1', 's2'];
+const NAMES = [FIXED_MASTER, 's1', 's2'];
 
 export class DemoNodes {
-  readonly #nodes: readonly DemoNode[];
+  readonly #topology: Topology;
   readonly #running = new Map<string, ChildProcess>();
   readonly #supervisors: Promise<void>[];
   readonly #log = new DemoLog(NAMES);
@@ -35,8 +32,13 @@ export class DemoNodes {
 
   /** Starts a master on this port and two secondaries on the next two. */
   constructor(port: number) {
-    this.#nodes = NAMES.map((name, index) => ({ name, port: port + index }));
-    this.#supervisors = this.#nodes.map((node) => this.#supervise(node));
+    this.#topology = {
+      hasElections: false,
+      members: NAMES,
+      directory: process.env.DATA_DIR?.trim() || null,
+      peerUrl: (name) => `http://127.0.0.1:${port + NAMES.indexOf(name)}`,
+    };
+    this.#supervisors = NAMES.map((name, index) => this.#supervise(name, port + index));
     // Ends the line on which the terminal has echoed ^C.
     process.once('SIGINT', () => process.stderr.isTTY && process.stderr.write('\n'));
     handleSignals({ stop: () => this.#stop(), forceExit: () => this.#stopAll() });
@@ -44,7 +46,7 @@ export class DemoNodes {
 
   /** The URLs of the nodes, the master first. */
   get urls(): string[] {
-    return this.#nodes.map(urlOf);
+    return NAMES.map(this.#topology.peerUrl);
   }
 
   /**
@@ -71,18 +73,18 @@ export class DemoNodes {
     await Promise.all(this.#supervisors);
   }
 
-  async #supervise(node: DemoNode): Promise<void> {
+  async #supervise(name: string, port: number): Promise<void> {
     while (!this.#isStopping) {
-      const child = this.#start(node);
-      this.#running.set(node.name, child);
+      const child = this.#start(name, port);
+      this.#running.set(name, child);
       // `close` fires after the last output, which explains the exit, has been read.
       const [code, signal] = await once(child, 'close');
-      this.#running.delete(node.name);
+      this.#running.delete(name);
       if (this.#isStopping) return;
-      const exitText = `${node.name} exited (${signal ?? code})`;
+      const exitText = `${name} exited (${signal ?? code})`;
       if (!this.#isReady) {
         this.#stop();
-        this.#log.begin([node.name]);
+        this.#log.begin([name]);
         throw new CommandError(`${exitText}, so the demo cannot start`, code || EXIT.unavailable);
       }
       note(`${exitText}; restarting it in ${RESTART_DELAY_MS / 1000} s`);
@@ -90,21 +92,18 @@ export class DemoNodes {
     }
   }
 
-  #start({ name, port }: DemoNode): ChildProcess {
+  #start(name: string, port: number): ChildProcess {
     const { FAULT_INJECTION, LOG_FORMAT, LOG_LEVEL } = process.env;
-    const folder = process.env.DATA_DIR?.trim();
-    const [, ...secondaries] = this.#nodes;
+    const { entry, environment } = configureNode(this.#topology, name, port);
     const env = {
       ...process.env,
       HOST: '127.0.0.1',
-      PORT: String(port),
-      NODE_ID: name,
       MEMBERS: '',
       TLS_CERT_FILE: '',
       TLS_KEY_FILE: '',
-      SECONDARIES: secondaries.map((node) => `${node.name}=${urlOf(node)}`).join(),
+      DATA_DIR: '',
+      ...environment,
       MASTER_URL: this.urls[0],
-      DATA_DIR: folder ? join(folder, name) : '',
       // Lets the web UI inject faults into the secondaries.
       FAULT_INJECTION: FAULT_INJECTION || 'true',
       LOG_FORMAT: LOG_FORMAT || (process.stderr.isTTY ? 'pretty' : 'json'),
@@ -112,8 +111,7 @@ export class DemoNodes {
       LOG_LEVEL: LOG_LEVEL || 'debug',
     };
     const [, script] = process.argv as [string, string];
-    const command = name === 'master' ? 'master' : 'secondary';
-    const child = spawn(process.execPath, [...process.execArgv, script, command], {
+    const child = spawn(process.execPath, [...process.execArgv, script, entry], {
       env,
       detached: true,
       stdio: ['ignore', 'pipe', 'inherit', 'ipc'],
@@ -125,7 +123,7 @@ export class DemoNodes {
   /** Stops the master first, so that it can finish replicating, and then the secondaries. */
   #stop(): void {
     this.#isStopping = true;
-    const master = this.#running.get('master');
+    const master = this.#running.get(FIXED_MASTER);
     if (master === undefined) this.#stopAll();
     else master.once('exit', () => this.#stopAll()).kill('SIGTERM');
   }
@@ -133,8 +131,4 @@ export class DemoNodes {
   #stopAll(): void {
     for (const child of this.#running.values()) child.kill('SIGTERM');
   }
-}
-
-function urlOf({ port }: DemoNode): string {
-  return `http://127.0.0.1:${port}`;
 }

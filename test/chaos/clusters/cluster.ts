@@ -1,9 +1,11 @@
 /** The operations that the nemesis performs on a cluster, whether local or in Docker. */
+
+import { nameNodes } from '../../../src/lib/launcher/launcher.ts';
+import type { LogLine } from '../../../src/lib/launcher/server-process.ts';
+import type { Environment } from '../../../src/lib/launcher/topology.ts';
 import type { Dice } from '../../lib/support.ts';
-import type { LogLine } from '../../support/nodes/cluster.ts';
-import { freePort } from '../../support/nodes/port.ts';
 import type { Finding } from '../history.ts';
-import type { ClusterKind, Mode } from './cluster-kinds.ts';
+import { type ClusterKind, type Mode, TOKEN } from './cluster-kinds.ts';
 
 /** The connections that one node opens to another, including their responses. */
 export interface Link {
@@ -25,24 +27,23 @@ export abstract class Cluster {
   readonly links: readonly Link[];
   /** The link faults that this implementation supports. */
   abstract readonly linkFaults: readonly string[];
-  /** The port of each node's current incarnation. */
-  protected readonly ports = new Map<string, number>();
   readonly #badExits: Finding[] = [];
 
   /** @param count the number of initial members */
   constructor(kind: ClusterKind, mode: Mode, count: number) {
     this.kind = kind;
     this.mode = mode;
-    this.nodes = kind.nodes(count + kind.readers);
+    this.nodes = nameNodes(count + kind.readers, this.hasElections);
     this.members = this.nodes.slice(0, count);
     this.links = kind.links(this.nodes);
   }
 
-  /** The client URL of the node's current incarnation. Link faults do not affect it. */
-  url(node: string): string {
-    return `http://127.0.0.1:${this.port(node)}`;
+  get hasElections(): boolean {
+    return this.kind.master === null;
   }
 
+  /** The client URL of the node's current incarnation. Link faults do not affect it. */
+  abstract url(node: string): string;
   /** The number of the node's current or last incarnation, starting at 1. */
   abstract incarnation(node: string): number;
   /** Starts the node, and waits until it listens. */
@@ -85,12 +86,9 @@ export abstract class Cluster {
     return lines.map((line) => JSON.stringify(line)).join('\n');
   }
 
-  protected async allocatePorts(): Promise<void> {
-    for (const node of this.nodes) this.ports.set(node, await freePort());
-  }
-
-  protected port(node: string): number {
-    return this.ports.get(node) as number;
+  /** A node's settings, apart from its identity and its peers. */
+  protected settings(node: string): Environment {
+    return { ...this.kind.settings(node), CLUSTER_TOKEN: TOKEN };
   }
 
   /** Records an unexpected exit or exit code. */

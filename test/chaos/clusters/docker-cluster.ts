@@ -7,12 +7,13 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freePort } from '../../../src/lib/launcher/ports.ts';
+import type { LogLine } from '../../../src/lib/launcher/server-process.ts';
+import { configureNode } from '../../../src/lib/launcher/topology.ts';
 import { ROOT } from '../../docs/pages.ts';
-import type { LogLine } from '../../support/nodes/cluster.ts';
 import { waitFor } from '../../support/wait.ts';
 import { call } from '../http.ts';
 import { Cluster, type Link } from './cluster.ts';
-import { TOKEN } from './cluster-kinds.ts';
 import { compose, docker, retryUntilEffective, run } from './engine.ts';
 
 const PORT = 8080;
@@ -24,12 +25,14 @@ export class DockerCluster extends Cluster {
   /** Contains the Compose file and the data directories. */
   readonly #directory = mkdtempSync(join(tmpdir(), 'replicated-log-chaos-'));
   readonly #file = join(this.#directory, 'compose.json');
+  /** The port that each node publishes on this machine. */
+  readonly #ports = new Map<string, number>();
   readonly #incarnations = new Map<string, number>();
   readonly #logs = new Map<string, LogLine[]>();
 
   /** Builds the image and creates the containers without starting them. */
   async open(): Promise<this> {
-    await this.allocatePorts();
+    for (const node of this.nodes) this.#ports.set(node, await freePort());
     const links = this.links.map(({ from, to }) => [networkOf(from, to), { internal: true }]);
     const services = Object.fromEntries(this.nodes.map((node) => [node, this.#serviceOf(node)]));
     const networks = { clients: {}, ...Object.fromEntries(links) };
@@ -39,6 +42,10 @@ export class DockerCluster extends Cluster {
     await run(...this.#compose('build', this.nodes[0] as string), { maxBuffer: 2 ** 30 });
     await run(...this.#compose('up', '--no-start'));
     return this;
+  }
+
+  url(node: string): string {
+    return `http://127.0.0.1:${this.#ports.get(node)}`;
   }
 
   incarnation(node: string): number {
@@ -117,8 +124,10 @@ export class DockerCluster extends Cluster {
 
   /** The Compose service definition of a node. */
   #serviceOf(node: string): object {
-    const urlOf = (other: string) => `http://${aliasOf(other)}:${PORT}`;
-    const { entry, environment } = this.kind.launch(node, this.members, urlOf);
+    const peerUrl = (other: string) => `http://${aliasOf(other)}:${PORT}`;
+    const { hasElections, members } = this;
+    const topology = { hasElections, members, directory: null, peerUrl };
+    const { entry, environment } = configureNode(topology, node, PORT);
     const links = this.links.filter(({ from, to }) => from === node || to === node);
     return {
       build: ROOT,
@@ -129,7 +138,7 @@ export class DockerCluster extends Cluster {
       environment: {
         ...environment,
         ...(this.mode === 'disk' ? { DATA_DIR: '/data' } : {}),
-        ...{ NODE_ID: node, PORT, CLUSTER_TOKEN: TOKEN },
+        ...this.settings(node),
       },
       user: `${process.getuid?.() ?? 1000}:${process.getgid?.() ?? 1000}`,
       networks: Object.fromEntries([
@@ -137,7 +146,7 @@ export class DockerCluster extends Cluster {
         ...links.map(({ from, to }) => [networkOf(from, to), { aliases: [aliasOf(node)] }]),
       ]),
       container_name: containerOf(node),
-      ports: [`127.0.0.1:${this.port(node)}:${PORT}`],
+      ports: [`127.0.0.1:${this.#ports.get(node)}:${PORT}`],
       volumes: [`${join(this.#directory, node)}:/data`],
     };
   }

@@ -1,16 +1,15 @@
 /**
- * A cluster of local processes, tracked across restarts. Each link between two nodes has its own
+ * A cluster of local processes. Each link between two nodes has its own
  * fault-injecting proxy; clients connect to the nodes directly. Segments are small, so that a
  * short run seals some.
  */
-import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Launcher } from '../../../src/lib/launcher/launcher.ts';
+import { freePort } from '../../../src/lib/launcher/ports.ts';
 import type { Dice } from '../../lib/support.ts';
 import { SMALL_DISK_URL } from '../../support/disk/segment-files.ts';
-import { type LogLine, NodeProcess } from '../../support/nodes/cluster.ts';
-import { freePort } from '../../support/nodes/port.ts';
+import { type LogLine, type NodeProcess, PROCESSES } from '../../support/nodes/node-process.ts';
 import { Cluster, type Link, linkName } from './cluster.ts';
-import { TOKEN } from './cluster-kinds.ts';
 import { Machines } from './machines.ts';
 import { FaultyProxy, LINK_FAULTS, type LinkFault, randomStrength } from './proxy.ts';
 
@@ -23,7 +22,7 @@ const SYNC_MS = 1000;
 export class LocalCluster extends Cluster {
   readonly linkFaults = LINK_FAULTS;
   readonly machines = new Machines();
-  readonly #incarnations = new Map<string, NodeProcess[]>();
+  readonly #launcher = this.#newLauncher(this.mode === 'disk' && this.machines.path);
   /** Processes that were stopped on purpose. Any other exit is a defect. */
   readonly #expectedExits = new Set<NodeProcess>();
   readonly #proxies = new Map<string, FaultyProxy>();
@@ -32,16 +31,22 @@ export class LocalCluster extends Cluster {
    * Allocates ports and starts the proxies, but no nodes. `random` decides where data is corrupted.
    */
   async open(random: () => number): Promise<this> {
-    await this.allocatePorts();
+    for (const node of this.nodes) {
+      await this.#launcher.add(node, { isReadReplica: !this.members.includes(node) });
+    }
     for (const link of this.links) {
-      const proxy = new FaultyProxy(this.port(link.to), random);
+      const proxy = new FaultyProxy(this.#launcher.node(link.to).port, random);
       this.#proxies.set(linkName(link), await proxy.listen());
     }
     return this;
   }
 
+  url(node: string): string {
+    return this.#launcher.node(node).url;
+  }
+
   incarnation(node: string): number {
-    return this.#incarnations.get(node)?.length ?? 0;
+    return this.#launcher.node(node).incarnations.length;
   }
 
   async start(node: string): Promise<void> {
@@ -49,18 +54,13 @@ export class LocalCluster extends Cluster {
     machines.losePower(node);
     for (const proxy of this.#proxiesTo(node)) await proxy.listen();
     const outbound = this.links.filter(({ from }) => from === node);
-    const redirects = outbound.map((link) => [this.port(link.to), this.#proxy(link).port]);
-    const { entry, environment } = this.kind.launch(node, this.members, (to) => this.url(to));
+    const redirects = outbound.map((link) => [
+      this.#launcher.node(link.to).port,
+      this.#proxy(link).port,
+    ]);
     const preloads = [machines.preloadUrl(node, Object.fromEntries(redirects)), SMALL_DISK_URL];
-    const child = new NodeProcess(entry, {
-      ...environment,
-      NODE_ID: node,
-      PORT: this.port(node),
-      CLUSTER_TOKEN: TOKEN,
-      ...(this.mode === 'disk' ? { DATA_DIR: machines.directory(node) } : {}),
-      NODE_OPTIONS: preloads.map((url) => `--import=${url}`).join(' '),
-    });
-    this.#incarnations.set(node, [...(this.#incarnations.get(node) ?? []), child]);
+    const NODE_OPTIONS = preloads.map((url) => `--import=${url}`).join(' ');
+    const child = this.#launcher.node(node).spawn({ NODE_OPTIONS });
     child.exited().then((code) => {
       const how = `exited on its own with ${code}: ${child.stderr.slice(-2000)}`;
       if (!this.#expectedExits.has(child)) this.recordBadExit(node, how);
@@ -90,7 +90,7 @@ export class LocalCluster extends Cluster {
   }
 
   async wipe(node: string): Promise<void> {
-    rmSync(this.machines.directory(node), { recursive: true, force: true });
+    if (this.mode === 'disk') this.#launcher.node(node).wipe();
   }
 
   /** Fails the node's next sync, which makes it exit. False if it did not sync in time. */
@@ -116,7 +116,7 @@ export class LocalCluster extends Cluster {
     const deposed = this.#current(node);
     const url = this.url(node);
     deposed.pause();
-    this.ports.set(node, await freePort());
+    this.#launcher.node(node).port = await freePort();
     await this.start(node);
     return { url, thaw: () => deposed.resume(), kill: () => this.#stopProcess(deposed, 'SIGKILL') };
   }
@@ -126,16 +126,10 @@ export class LocalCluster extends Cluster {
    * that stops it.
    */
   async copy(node: string): Promise<() => Promise<unknown>> {
-    const ports = new Map<string, number>();
-    for (const member of this.members) ports.set(member, await freePort());
-    const urlOf = (to: string) => `http://127.0.0.1:${ports.get(to) ?? this.port(to)}`;
-    const children = this.members.map((member) => {
-      const { entry, environment } = this.kind.launch(member, this.members, urlOf);
-      const identity = { NODE_ID: member, PORT: ports.get(member) as number, CLUSTER_TOKEN: TOKEN };
-      const DATA_DIR = this.machines.copy(node, member);
-      return new NodeProcess(entry, { ...environment, ...identity, DATA_DIR });
-    });
-    return () => Promise.all(children.map((child) => child.stop('SIGKILL')));
+    const copy = this.#newLauncher(this.machines.copy(node, this.members));
+    await copy.addAll(this.members);
+    for (const member of copy.nodes) member.spawn();
+    return () => Promise.all(copy.nodes.map((member) => member.kill()));
   }
 
   async breakLinks(links: readonly Link[], fault: string, dice: Dice): Promise<void> {
@@ -148,22 +142,27 @@ export class LocalCluster extends Cluster {
   }
 
   async close(): Promise<void> {
-    for (const node of this.#incarnations.keys()) {
-      const child = this.#current(node);
-      const isServing = child.events('listening').length > 0;
-      if (child.isRunning) await this.stop(node, isServing ? 'SIGTERM' : 'SIGKILL');
+    for (const node of this.#launcher.nodes) {
+      if (!node.isRunning) continue;
+      const isServing = node.process.events('listening').length > 0;
+      await this.stop(node.id, isServing ? 'SIGTERM' : 'SIGKILL');
     }
     this.machines.remove();
     for (const proxy of this.#proxies.values()) await proxy.close();
   }
 
   logOf(node: string): readonly LogLine[] {
-    return (this.#incarnations.get(node) ?? []).flatMap(({ log }) => log);
+    return this.#launcher.node(node).incarnations.flatMap(({ log }) => log);
+  }
+
+  #newLauncher(disks: string | false): Launcher<NodeProcess> {
+    const environment = (node: string) => this.settings(node);
+    return new Launcher({ runtime: PROCESSES, elections: this.hasElections, disks, environment });
   }
 
   /** The process of the node's current or last incarnation. */
   #current(node: string): NodeProcess {
-    return this.#incarnations.get(node)?.at(-1) as NodeProcess;
+    return this.#launcher.node(node).process;
   }
 
   #stopProcess(child: NodeProcess, signal: 'SIGKILL' | 'SIGTERM'): Promise<number | null> {

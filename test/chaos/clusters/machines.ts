@@ -7,7 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 export class Machines {
-  readonly #path = fs.mkdtempSync(join(tmpdir(), 'replicated-log-chaos-'));
+  /** The parent of the data directories. */
+  readonly path = fs.mkdtempSync(join(tmpdir(), 'replicated-log-chaos-'));
 
   constructor() {
     process.once('exit', this.remove);
@@ -15,24 +16,19 @@ export class Machines {
 
   /** The node's data directory. */
   directory(node: string): string {
-    const directory = join(this.#path, node);
+    const directory = join(this.path, node);
     fs.mkdirSync(directory, { recursive: true });
     return directory;
   }
 
-  /** Copies a node's data directory for another cluster and returns the copy's path. */
-  copy(node: string, to: string): string {
-    const copy = fs.mkdtempSync(join(this.#path, `copy-${to}-`));
-    const directory = this.directory(node);
-    for (const file of fs.readdirSync(directory, { withFileTypes: true })) {
-      try {
-        if (file.isFile()) fs.copyFileSync(join(directory, file.name), join(copy, file.name));
-      } catch (error) {
-        // The running node renames and deletes segments.
-        if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
-      }
-    }
-    return copy;
+  /**
+   * Copies a node's data directory for each of these nodes of another cluster. Returns the parent
+   * of the copies.
+   */
+  copy(node: string, targets: readonly string[]): string {
+    const parent = fs.mkdtempSync(join(this.path, 'copy-'));
+    for (const target of targets) copyFiles(this.directory(node), join(parent, target));
+    return parent;
   }
 
   /** The module to preload into a node. `redirects` maps each peer's port to a proxy port. */
@@ -76,9 +72,21 @@ export class Machines {
   }
 
   /** Removes all files of all nodes. */
-  readonly remove = () => fs.rmSync(this.#path, { recursive: true, force: true });
+  readonly remove = () => fs.rmSync(this.path, { recursive: true, force: true });
 
   #stateOf(node: string, name: string): string {
     return join(this.directory(`${node}.machine`), name);
+  }
+}
+
+function copyFiles(from: string, to: string): void {
+  fs.mkdirSync(to);
+  for (const file of fs.readdirSync(from, { withFileTypes: true })) {
+    try {
+      if (file.isFile()) fs.copyFileSync(join(from, file.name), join(to, file.name));
+    } catch (error) {
+      // The running node renames and deletes segments.
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+    }
   }
 }

@@ -223,7 +223,7 @@ describe('pipelined append() calls', () => {
 
   it('keep their order under load, with batches, large messages and rejected appends', async (t) => {
     const members = await startMembers(t);
-    const client = clientOf(members.list);
+    const client = clientOf(members.nodes);
     await client.append('used', { key: 'used' });
     const expected = ['used'];
     for (const round of range(1, 6)) {

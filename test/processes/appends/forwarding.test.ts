@@ -2,8 +2,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { clientOf } from '../../client/support.ts';
-import { append, assertStatus, messages, mustAppend, request } from '../../support/http/client.ts';
-import { waitForLength } from '../../support/nodes/disk-cluster.ts';
+import {
+  append,
+  assertStatus,
+  messages,
+  mustAppend,
+  request,
+  waitForLength,
+} from '../../support/http/client.ts';
 import { type Member, startMembers } from '../../support/nodes/members.ts';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';

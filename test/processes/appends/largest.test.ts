@@ -10,8 +10,8 @@ import {
   BATCH_MESSAGES_MAX,
   MESSAGE_BYTES_CEILING,
 } from '../../../src/lib/wire/limits.ts';
-import { health } from '../../support/http/client.ts';
-import { DiskCluster, kill, waitForLength } from '../../support/nodes/disk-cluster.ts';
+import { health, waitForLength } from '../../support/http/client.ts';
+import { kill, newDiskCluster } from '../../support/nodes/cluster.ts';
 
 /** The SHA-256 of the log as JSON, computed without buffering it. */
 async function digestOf(node: { readonly url: string }): Promise<string> {
@@ -23,9 +23,9 @@ async function digestOf(node: { readonly url: string }): Promise<string> {
 
 describe('a batch of 10,000 messages and 63 MB, under a key of 255 double quotes', () => {
   it('is replicated, read, read from disk, and recovered from a secondary', async (t) => {
-    const cluster = new DiskCluster(t, { MAX_MESSAGE_BYTES: MESSAGE_BYTES_CEILING });
-    const s1 = await cluster.secondary('s1');
-    const master = await cluster.master();
+    const cluster = newDiskCluster(t, { MAX_MESSAGE_BYTES: MESSAGE_BYTES_CEILING });
+    const s1 = await cluster.start('s1');
+    const master = await cluster.startRecovered();
     const around = '{"messages":[],"w":2}'.length + 3 * BATCH_MESSAGES_MAX;
     const each = Math.floor(
       (appendBodyBytesMax(MESSAGE_BYTES_CEILING) - around) / BATCH_MESSAGES_MAX,
@@ -43,9 +43,9 @@ describe('a batch of 10,000 messages and 63 MB, under a key of 255 double quotes
     assert.deepEqual([await digestOf(master), await digestOf(s1)], [expected, expected]);
     await kill(master, s1);
     // A master that lost its disk fetches the log from one secondary and replicates it to another.
-    const again = await cluster.secondary('s1');
-    const s2 = await cluster.secondary('s2');
-    const next = await cluster.master({ DATA_DIR: cluster.directory('another') });
+    const again = await cluster.start('s1');
+    const s2 = await cluster.start('s2');
+    const next = await cluster.startRecovered({ DATA_DIR: cluster.directory('another') });
     await waitForLength([s2], BATCH_MESSAGES_MAX);
     for (const node of [again, next, s2]) assert.equal(await digestOf(node), expected);
     assert.equal((await health(next)).status, 'ok');

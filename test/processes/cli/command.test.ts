@@ -6,8 +6,8 @@ import { describe, it, type TestContext } from 'node:test';
 import { serveSecondary } from '../../lib/replication/secondary-server.ts';
 import { serve } from '../../lib/replication/serve.ts';
 import { CommandRun, runCommand } from '../../support/command.ts';
+import { newDirectory } from '../../support/directory.ts';
 import { messages, request } from '../../support/http/client.ts';
-import { DiskCluster } from '../../support/nodes/disk-cluster.ts';
 import {
   startCluster,
   startDegraded,
@@ -62,7 +62,7 @@ describe('the command', () => {
     const { master, secondaries } = await startCluster(suite);
     const run = (args: readonly string[], input?: string | Buffer) =>
       runCommand(suite, [master, ...secondaries], args, input);
-    const file = join(new DiskCluster(suite).path, 'lines.txt');
+    const file = join(newDirectory(suite), 'lines.txt');
     const shell = (line: string) =>
       inShell(suite, { REPLICATED_LOG_NODES: master.url, FILE: file }, line);
 
@@ -344,7 +344,7 @@ describe('the command', () => {
     const shared = { CLUSTER_TOKEN, ELECTION_TIMEOUT_MS: 30_000 };
     const members = await startStableMembers(t, shared);
     const [other] = members.others(await members.waitUntilHealthy()) as [Member];
-    const identity = { NODE_ID: 'd', DATA_DIR: new DiskCluster(t).directory('d'), ...shared };
+    const identity = { NODE_ID: 'd', DATA_DIR: newDirectory(t), ...shared };
     const reader = await startSecondary(t, { JOIN: other.url, ...identity });
     const variables = { REPLICATED_LOG_NODES: members.urls.join(), CLUSTER_TOKEN };
     const run = (...args: string[]) => runWith(t, variables, 'members', ...args);

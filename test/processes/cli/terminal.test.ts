@@ -5,9 +5,9 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { CommandRun } from '../../support/command.ts';
+import { newDirectory } from '../../support/directory.ts';
 import { Authority } from '../../support/http/certificates.ts';
 import { append, health, request } from '../../support/http/client.ts';
-import { DiskCluster } from '../../support/nodes/disk-cluster.ts';
 import { freePort } from '../../support/nodes/port.ts';
 import { TRANSPORT, urlAt } from '../../support/nodes/transport.ts';
 import { programOf } from '../../support/runtime.ts';
@@ -68,13 +68,13 @@ async function responseAtStop(node: TerminalNode, stop: () => Promise<unknown>) 
 
 describe('a node on a terminal', () => {
   it('starts with a new directory and exits with 0 on Ctrl-C', async (t) => {
-    const disks = new DiskCluster(t);
+    const disks = newDirectory(t);
     const port = await freePort();
     for (const [id, environment] of Object.entries({
       alone: {},
       member: { MEMBERS: `member=${urlAt(port)}`, NODE_ID: 'member' },
     })) {
-      const DATA_DIR = disks.directory(id);
+      const DATA_DIR = join(disks, id);
       const node = await new TerminalNode(t, port, { DATA_DIR, ...environment }).ready();
       assert.equal((await append(node, { message: 'm' })).status, 201);
       node.type(CTRL_C);
@@ -127,11 +127,11 @@ describe('a node on a terminal', () => {
   });
 
   it('shuts down gracefully when the terminal closes, with and without TLS', async (t) => {
-    const disks = new DiskCluster(t);
+    const disks = newDirectory(t);
     const { certFile, keyFile } = new Authority(t).issue();
     const tls = { TLS_CERT_FILE: certFile, TLS_KEY_FILE: keyFile };
     for (const [id, environment] of Object.entries({ plain: {}, tls })) {
-      const DATA_DIR = disks.directory(id);
+      const DATA_DIR = join(disks, id);
       const node = await start(t, { DATA_DIR, ...environment });
       assert.equal(locksIn(DATA_DIR).length, 1);
       node.run.child.kill('SIGKILL');
@@ -141,7 +141,7 @@ describe('a node on a terminal', () => {
   });
 
   it('survives the loss of its terminal under nohup', async (t) => {
-    const [port, file] = [await freePort(), join(new DiskCluster(t).path, 'log')];
+    const [port, file] = [await freePort(), join(newDirectory(t), 'log')];
     const before = `exec 3>&1 >${file} 2>&1; echo pid $$. >&3; exec 3>&- nohup`;
     const node = new TerminalNode(t, port, {}, before);
     const [, pid] = await waitFor('its pid', () => /pid (\d+)\./.exec(node.run.output));

@@ -17,8 +17,13 @@ import {
   untilHealth,
 } from '../../support/http/client.ts';
 import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../support/http/consumers.ts';
-import { startCluster, startMaster, startSecondary } from '../../support/nodes/cluster.ts';
-import { DiskCluster, kill } from '../../support/nodes/disk-cluster.ts';
+import {
+  kill,
+  newDiskCluster,
+  startCluster,
+  startMaster,
+  startSecondary,
+} from '../../support/nodes/cluster.ts';
 import { type Member, newMembers } from '../../support/nodes/members.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
 import { freePort } from '../../support/nodes/port.ts';
@@ -128,10 +133,10 @@ describe('consumers with a fixed master', () => {
   });
 
   it('survive a crash of all nodes, and the loss of the disk of the master', async (t) => {
-    const cluster = new DiskCluster(t);
+    const cluster = newDiskCluster(t);
     const startAll = async () => {
-      const secondary = await cluster.secondary('s1');
-      const master = await cluster.master(STABLE);
+      const secondary = await cluster.start('s1');
+      const master = await cluster.startRecovered(STABLE);
       await untilHealth(master, { status: 'ok' });
       return { master, secondary, mailer: new ConsumerAt(master) };
     };
@@ -160,15 +165,15 @@ describe('consumers with a fixed master', () => {
   });
 
   it('deliver sealed segments from the start, in order per key', async (t) => {
-    const cluster = new DiskCluster(t, SMALL_SEGMENTS);
-    const first = await cluster.master();
+    const cluster = newDiskCluster(t, SMALL_SEGMENTS);
+    const first = await cluster.startRecovered();
     const messages = numbered(100).map((text) => text.padEnd(1000));
     const tags = messages.map((_, i) => [`key:${i % 50}`, i % 2 === 0 ? 'even' : 'odd']);
     for (let i = 0; i < 10; i += 1) await mustAppend(first, { messages, tags });
     await indexedSegments(cluster.directory('master'), 2);
     await first.stop();
 
-    const mailer = await new ConsumerAt(await cluster.master()).create({
+    const mailer = await new ConsumerAt(await cluster.startRecovered()).create({
       tags: ['odd'],
       orderBy: 'key:',
     });
@@ -188,8 +193,8 @@ describe('consumers with a fixed master', () => {
   });
 
   it('deliver up to a damaged range, then return 503 until it is trimmed', async (t) => {
-    const cluster = new DiskCluster(t, SMALL_SEGMENTS);
-    const first = await cluster.master();
+    const cluster = newDiskCluster(t, SMALL_SEGMENTS);
+    const first = await cluster.startRecovered();
     const messages = numbered(100).map((text) => text.padEnd(1000));
     for (let i = 0; i < 10; i += 1) await mustAppend(first, { messages });
     const [, segment] = (await indexedSegments(cluster.directory('master'), 2)) as [
@@ -199,7 +204,7 @@ describe('consumers with a fixed master', () => {
     await first.stop();
     damageEntry(segment, segment.from + 1);
 
-    const master = await cluster.master();
+    const master = await cluster.startRecovered();
     const mailer = await new ConsumerAt(master).create();
     const taken = await mailer.take({ max: 1000 });
     const { from } = await assertStatus('503 log-damaged', mailer.pull({ ack: idsOf(taken) }));
@@ -224,8 +229,7 @@ describe('PUT /consumers/{name}', { skip: missingHistory }, () => {
     await startSecondary(t, { NODE_ID: 's1', PORT: old.port });
     await waitFor('the consumer to be created', async () => (await mailer.put()).status < 300);
 
-    const [elected] = (await newMembers(t, ['a'])) as [Member];
-    elected.release = release;
+    const [elected] = (await newMembers(t, ['a'], {}, { runtime: release })) as [Member];
     await elected.start();
     const forwarded = new ConsumerAt(await startSecondary(t, { NODE_ID: 'r', JOIN: elected.url }));
     await forwarded.until({ status: 409, feature: 'consumers' });

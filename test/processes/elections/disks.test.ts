@@ -12,11 +12,11 @@ import {
   post,
   request,
   setFaults,
+  waitForLength,
   waitForMessages,
 } from '../../support/http/client.ts';
-import { NodeProcess } from '../../support/nodes/cluster.ts';
-import { DiskCluster, kill, waitForLength } from '../../support/nodes/disk-cluster.ts';
-import { ELECTION, type Member } from '../../support/nodes/members.ts';
+import { kill, newDiskCluster } from '../../support/nodes/cluster.ts';
+import type { Member } from '../../support/nodes/members.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
 import { freePort } from '../../support/nodes/port.ts';
 import { urlAt } from '../../support/nodes/transport.ts';
@@ -91,34 +91,29 @@ describe('POST /recovery', () => {
   it('recovers a log that no member knows to be complete', {
     skip: missingHistory,
   }, async (t) => {
-    const cluster = new DiskCluster(t);
+    const cluster = newDiskCluster(t);
     const release = await OldRelease.of(t, 'ffd9321');
-    const secondary = release.skipValidation(
-      await cluster.secondary('s1', release.wrapperFor('secondary')),
-    );
-    const environment = { DATA_DIR: cluster.directory('master') };
-    const before = release.skipValidation(
-      await cluster.master(environment, release.wrapperFor('master')),
-    );
+    const secondary = await cluster.start('s1', {}, release);
+    const before = await cluster.startRecovered({}, release);
     assert.equal((await append(before, { messages: ['one', 'two'], w: 2 })).status, 201);
     await kill(before, secondary);
 
     const members = await startStableMembers(t, { CLUSTER_TOKEN: TOKEN });
-    await Promise.all(members.list.map((member) => member.kill()));
-    for (const member of members.list) member.wipe();
+    await Promise.all(members.nodes.map((member) => member.kill()));
+    for (const member of members.nodes) member.wipe();
     for (const [index, id] of ['master', 's1'].entries()) {
-      const { directory } = members.list[index] as Member;
+      const { directory } = members.nodes[index] as Member;
       renameSync(cluster.directory(id), directory);
     }
-    await Promise.all(members.list.map((member) => member.start()));
-    const [first] = members.list as [Member];
+    await Promise.all(members.nodes.map((member) => member.start()));
+    const [first] = members.nodes as [Member];
     await waitFor('/health to report the reason', async () => {
       return (await health(first)).reason?.includes('may lack acknowledged messages');
     });
     assert.equal((await recover(first, { acceptLoss: true })).status, 200);
     const master = await members.waitUntilHealthy();
     assert.equal((await append(master, { message: 'three', w: 2 })).body.seq, 3);
-    await waitForMessages(members.list, ['one', 'two', 'three']);
+    await waitForMessages(members.nodes, ['one', 'two', 'three']);
   });
 
   it('elects a master from the responding members when two of three disks are lost', async (t) => {
@@ -126,8 +121,8 @@ describe('POST /recovery', () => {
     await mustAppend(master, { message: 'one', w: 3 });
     await assertStatus('503 not-recovered', recover(master, { acceptLoss: true }));
 
-    const [kept, ...lost] = members.list as [Member, Member, Member];
-    await Promise.all(members.list.map((member) => member.kill()));
+    const [kept, ...lost] = members.nodes as [Member, Member, Member];
+    await Promise.all(members.nodes.map((member) => member.kill()));
     for (const member of lost) member.wipe();
     // They catch up slowly but keep responding, so the master must not step down.
     const slow = { FAULT_DELAY_MS: 5000 };
@@ -152,7 +147,7 @@ describe('POST /recovery', () => {
     await Promise.all(lost.map((member) => setFaults(member, { delayMs: 0 })));
     const after = await append(kept, { message: 'two', w: 3 });
     assert.deepEqual([after.status, after.body.epoch], [201, body.epoch]);
-    for (const member of members.list) {
+    for (const member of members.nodes) {
       assert.deepEqual(await messages(member), ['one', 'two'], member.id);
     }
     await kept.kill();
@@ -166,9 +161,9 @@ describe('MEMBERS', () => {
 
   it('only supplies addresses when it differs from the stored member list', async (t) => {
     const members = await startStableMembers(t);
-    const [a, b] = members.list as [Member, Member, Member];
+    const [a, b] = members.nodes as [Member, Member, Member];
     await mustAppend(await members.waitUntilHealthy(), { message: 'one', w: 3 });
-    const longer = `${listOf(members.list)},d=${urlAt(await freePort())}`;
+    const longer = `${listOf(members.nodes)},d=${urlAt(await freePort())}`;
     for (const [list, isWiped] of [
       [longer, false],
       [listOf([a, b]), false],
@@ -182,8 +177,7 @@ describe('MEMBERS', () => {
       assert.deepEqual(ids, ['a', 'b', 'c'], list);
     }
     await a.kill();
-    const identity = { NODE_ID: a.id, PORT: a.port, DATA_DIR: a.directory };
-    const node = new NodeProcess('master', { ...ELECTION, ...identity, MEMBERS: '' });
+    const node = a.spawn({ MEMBERS: '' });
     assert.equal(await node.exited(), 78);
     assert.match(node.stderr, /^configuration: MEMBERS is not set, but the log /);
   });

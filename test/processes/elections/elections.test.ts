@@ -8,9 +8,9 @@ import {
   messages,
   mustAppend,
   request,
+  waitForLength,
   waitForMessages,
 } from '../../support/http/client.ts';
-import { waitForLength } from '../../support/nodes/disk-cluster.ts';
 import type { Member } from '../../support/nodes/members.ts';
 import { waitFor } from '../../support/wait.ts';
 import { startElected, startStableMembers } from './support.ts';
@@ -21,10 +21,10 @@ const NO_WAIT = { prefer: 'wait=0' };
 describe('the first start of members', () => {
   it('creates a log only once all members have responded', async (t) => {
     const members = await startStableMembers(t);
-    const { list } = members;
-    await Promise.all(list.map((member) => member.kill()));
-    for (const member of list) member.wipe();
-    const [a, b, c] = list as [Member, Member, Member];
+    const { nodes } = members;
+    await Promise.all(nodes.map((member) => member.kill()));
+    for (const member of nodes) member.wipe();
+    const [a, b, c] = nodes as [Member, Member, Member];
     await Promise.all([a.start(), b.start()]);
     const isReported = async () => {
       const rejected = await append(a, { message: 'too early' }, NO_WAIT);
@@ -42,14 +42,14 @@ describe('the first start of members', () => {
     await c.start();
     const master = await members.waitUntilHealthy();
     assert.equal(master, a, 'only the first member may create the log');
-    for (const member of list) {
+    for (const member of nodes) {
       const { role, nodeId, master: known, members: all, epoch, length } = await health(member);
       assert.equal(role, member === a ? 'master' : 'secondary');
       assert.deepEqual([nodeId, epoch, length], [member.id, 1, 0]);
       assert.deepEqual(known, { id: 'a', url: a.url, epoch: 1 });
       assert.deepEqual(
         all,
-        list.map(({ id, url }) => ({ id, url })),
+        nodes.map(({ id, url }) => ({ id, url })),
       );
       assert.equal((await request(`${member.url}/readyz`)).status, 200);
       const forAppends = await request(`${member.url}/readyz?role=master`);
@@ -79,7 +79,7 @@ describe('a master that is killed', () => {
     assert.equal(await members.waitUntilHealthy(), next, 'a rejoining member causes no election');
     const { role, epoch } = await health(old);
     assert.deepEqual([role, epoch], ['secondary', second.body.epoch]);
-    await waitForMessages(members.list, ['one', 'two']);
+    await waitForMessages(members.nodes, ['one', 'two']);
   });
 
   it('leaves a lone member that returns 503 no-master for appends and still serves reads', async (t) => {

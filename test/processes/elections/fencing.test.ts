@@ -12,9 +12,9 @@ import {
   request,
   setFaults,
   untilHealth,
+  waitForLength,
   waitForMessages,
 } from '../../support/http/client.ts';
-import { waitForLength } from '../../support/nodes/disk-cluster.ts';
 import type { Member } from '../../support/nodes/members.ts';
 import { waitFor } from '../../support/wait.ts';
 import { startElected } from './support.ts';
@@ -60,8 +60,8 @@ describe('a master that hangs and resumes', () => {
     const again = await append(next, { message: 'late', w: 2 }, KEY);
     assert.deepEqual([again.status, again.body.seq, again.body.duplicate], [200, 2, true]);
     await members.waitUntilHealthy();
-    await waitForMessages(members.list, ['first', 'late']);
-    for (const member of members.list) assert.equal((await health(member)).discarded, 0);
+    await waitForMessages(members.nodes, ['first', 'late']);
+    for (const member of members.nodes) assert.equal((await health(member)).discarded, 0);
   });
 
   it('returns 503 fenced; the new master does not have the entry and appends it once', async (t) => {
@@ -80,6 +80,6 @@ describe('a master that hangs and resumes', () => {
     assert(again.body.epoch > 1);
     await members.waitUntilHealthy();
     await untilHealth(old, { discarded: 1 });
-    await waitForMessages(members.list, ['first', 'late']);
+    await waitForMessages(members.nodes, ['first', 'late']);
   });
 });

@@ -7,9 +7,9 @@ import {
   health,
   messages,
   mustAppend,
+  waitForLength,
   waitForMessages,
 } from '../../support/http/client.ts';
-import { waitForLength } from '../../support/nodes/disk-cluster.ts';
 import { startSecondary } from '../../support/nodes/local.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
 import { startElected } from './support.ts';
@@ -53,8 +53,8 @@ describe('POST /handover', () => {
     assert.notEqual(third, target);
     const same = await members.handOver(third, third);
     assert.deepEqual([same.status, same.body], [200, again.body]);
-    await waitForLength(members.list, 22);
-    for (const member of members.list) {
+    await waitForLength(members.nodes, 22);
+    for (const member of members.nodes) {
       assert.deepEqual(await messages(member), await messages(third), member.id);
       assert.equal((await health(member)).discarded, 0);
     }
@@ -69,7 +69,7 @@ describe('POST /handover', () => {
     assert.equal((await members.handOver(old)).status, 200);
     const { status, body } = await append(reader, { message: 'one' });
     assert.deepEqual([status, body.epoch > 1], [201, true]);
-    await waitForLength([...members.list, reader], 1);
+    await waitForLength([...members.nodes, reader], 1);
   });
 
   it('returns 503 if the target hangs; appends wait meanwhile and then succeed', async (t) => {
@@ -97,7 +97,7 @@ describe('POST /handover', () => {
     target.resume();
     assert.equal(await members.waitUntilHealthy(), master);
     assert.equal((await health(master)).epoch, 1);
-    await waitForMessages(members.list, ['meanwhile']);
+    await waitForMessages(members.nodes, ['meanwhile']);
   });
 });
 

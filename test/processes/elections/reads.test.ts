@@ -22,13 +22,13 @@ describe('a linearizable read', () => {
       for (let at = 0; at < 10; at += 1) {
         written.push(`${round}.${at}`);
         assert.equal((await append(master, { message: written.at(-1) })).status, 201);
-        const reads = await Promise.all(members.list.map((member) => read(member)));
+        const reads = await Promise.all(members.nodes.map((member) => read(member)));
         for (const { status, body } of reads) assert.deepEqual([status, body], [200, written]);
       }
       await members.handOver(master);
       master = await members.master();
     }
-    for (const member of members.list) {
+    for (const member of members.nodes) {
       const { headers } = await read(member, { prefer: 'wait=3' });
       assert.equal(headers.get('preference-applied'), 'wait=3');
     }

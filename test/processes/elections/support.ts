@@ -3,7 +3,7 @@ import type { TestContext } from 'node:test';
 import type { Environment } from '../../support/nodes/cluster.ts';
 import { type Member, type Members, startMembers } from '../../support/nodes/members.ts';
 
-/** A busy machine may stall a process for this long without causing an election. */
+/** Shorter than the default, because many of these tests wait for it to expire. */
 const STABLE = { ELECTION_TIMEOUT_MS: 3000 };
 
 /**
@@ -15,7 +15,7 @@ export async function startStableMembers(
   environment: Environment = {},
 ): Promise<Members> {
   let members: Members | null = null;
-  t.after(() => Promise.all((members?.list ?? []).map((member) => member.kill())));
+  t.after(() => Promise.all((members?.nodes ?? []).map((member) => member.kill())));
   members = await startMembers(t, 3, { ...STABLE, ...environment });
   return members;
 }

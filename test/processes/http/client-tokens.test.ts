@@ -33,7 +33,7 @@ it('returns 403 for a known token without the right, and 401 for an unknown one,
     ELECTION_TIMEOUT_MS: 3000,
   });
   const master = await members.waitUntilHealthy();
-  const { url } = members.list.find((member) => member !== master) ?? master;
+  const { url } = members.nodes.find((member) => member !== master) ?? master;
   for (const [line, body, weakest] of REQUESTS) {
     const [method, path] = line.split(' ') as [string, string];
     const statusWith = async (token: string) => {

@@ -118,11 +118,11 @@ describe('GET /metrics', () => {
   it('reports the role of a member, whether it knows a master, and its elections', async (t) => {
     const [members, old, target, other] = await startElected(t);
     const all = [...METRIC_NAMES.all, ...METRIC_NAMES.ofMembers, ...METRIC_NAMES.ofDisks].sort();
-    assert.deepEqual(await namesAt(...members.list), all);
+    assert.deepEqual(await namesAt(...members.nodes), all);
     assert.equal(await seriesOf(old, 'replicated_log_role{role="master"}'), 1);
     assert.equal(await seriesOf(other, 'replicated_log_role{role="master"}'), 0);
     assert.equal(await seriesOf(other, 'replicated_log_role{role="secondary"}'), 1);
-    for (const member of members.list) {
+    for (const member of members.nodes) {
       assert.equal(await seriesOf(member, 'replicated_log_master_known'), 1);
     }
     const won = 'replicated_log_elections_total{result="won"}';

@@ -87,7 +87,7 @@ describe('last=N with elected masters', () => {
     it(`is served by the ${survivor} after the two other members crash`, async (t) => {
       const [members, master, secondary] = await startElected(t);
       await mustAppend(master, { messages: LOG, w: 3 });
-      await waitForMessages(members.list, LOG);
+      await waitForMessages(members.nodes, LOG);
       const node = survivor === 'master' ? master : secondary;
       await Promise.all(members.others(node).map((member) => member.kill()));
       await waitFor('the loss of the master', async () => {

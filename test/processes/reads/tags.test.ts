@@ -16,7 +16,7 @@ import {
   untilHealth,
 } from '../../support/http/client.ts';
 import { follow } from '../../support/http/events.ts';
-import { DiskCluster, kill } from '../../support/nodes/disk-cluster.ts';
+import { kill, newDiskCluster } from '../../support/nodes/cluster.ts';
 import { startCluster, startRecovered } from '../../support/nodes/local.ts';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';
@@ -132,8 +132,8 @@ describe('unless', () => {
   });
 
   it('gives a batch a key, which makes it atomic across a crash', async (t) => {
-    const cluster = new DiskCluster(t);
-    await mustAppend(await cluster.master(), { messages: ['a', 'b'], unless: {} });
+    const cluster = newDiskCluster(t);
+    await mustAppend(await cluster.startRecovered(), { messages: ['a', 'b'], unless: {} });
     const records = linesOf(readFileSync(cluster.file('master'), 'utf8').replaceAll('\0', ''));
     const [first, second] = records.filter((record) => 'message' in record);
     assert.deepEqual([typeof first.key, first.more, second.key], ['string', true, first.key]);
@@ -178,17 +178,17 @@ describe('unless', () => {
 
 describe('a log in sealed segments', () => {
   it('serves filtered pages, tails, conditions and retries after a crash', async (t) => {
-    const cluster = new DiskCluster(t, SMALL_SEGMENTS);
+    const cluster = newDiskCluster(t, SMALL_SEGMENTS);
     const batchAt = (first: number) => {
       const seqs = range(first, first + 49);
       const tags = seqs.map((seq) => [`id:${seq}`, `group:${seq % 400}`]);
       const batch = { messages: seqs.map((seq) => `${seq} ${'x'.repeat(1000)}`), tags };
       return [batch, { 'idempotency-key': `batch-${first}` }] as const;
     };
-    const crashed = await cluster.master();
+    const crashed = await cluster.startRecovered();
     for (let first = 1; first <= 1000; first += 50) await mustAppend(crashed, ...batchAt(first));
     await kill(crashed);
-    const master = await cluster.master();
+    const master = await cluster.startRecovered();
     const seqsOf = async (query: string) =>
       (await read(master, query)).body.map((text: string) => Number.parseInt(text, 10));
     assert.deepEqual(await seqsOf('tags=group:7&tags=id:1000'), [7, 407, 807, 1000]);
@@ -205,7 +205,7 @@ describe('a log in sealed segments', () => {
 describe('members', () => {
   it('forward tags and conditions, choose one winner, and keep both after a restart', async (t) => {
     const [members, , first, second] = await startElected(t);
-    const racers = range(0, 20).map((n) => append(members.list[n % 3] as HasUrl, claim('ann')));
+    const racers = range(0, 20).map((n) => append(members.nodes[n % 3] as HasUrl, claim('ann')));
     const plain = range(1, 5).map(() => mustAppend(first, { message: 'plain' }));
     const statuses = (await Promise.all(racers)).map(({ status }) => status);
     await Promise.all(plain);
@@ -216,9 +216,9 @@ describe('members', () => {
     const bulk = bulkOf('k', ['x', { tags: ['x'] }], ['v', null], ['w', { tags: ['w'] }]);
     const { body } = await post(`${second.url}/appends`, bulk);
     assert.deepEqual(resultsOf(body), ['412 match 8', '201 12', '201 13']);
-    await Promise.all(members.list.map((member) => member.restart()));
+    await Promise.all(members.nodes.map((member) => member.restart()));
     await members.waitUntilHealthy();
-    for (const member of members.list) {
+    for (const member of members.nodes) {
       assert.deepEqual(await tagsAt(member, 'from=7&minSeq=13'), [
         'x',
         'x',

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { makeManyEpochs } from '../../support/disk/many-epochs.ts';
 import { append, health, messages, replicate, request } from '../../support/http/client.ts';
-import { DiskCluster } from '../../support/nodes/disk-cluster.ts';
+import { newDiskCluster } from '../../support/nodes/cluster.ts';
 import { FAST, startRecovered, startSecondary } from '../../support/nodes/local.ts';
 
 const LAST = 2 ** 48;
@@ -11,10 +11,10 @@ const LAST = 2 ** 48;
 describe('a log of 20,000 epochs', () => {
   it('is replicated, recovered from disk and from a secondary, and accepts appends', async (t) => {
     const epochs = 20_000;
-    const cluster = new DiskCluster(t, FAST);
+    const cluster = newDiskCluster(t, FAST);
     makeManyEpochs(cluster.directory('master'), epochs);
     makeManyEpochs(cluster.directory('s1'), epochs);
-    const onDisk = await cluster.secondary('s1');
+    const onDisk = await cluster.start('s1');
     const empty = await startSecondary(t, { NODE_ID: 's2' });
     const ports = [onDisk.port, empty.port];
     const expected = Array.from({ length: epochs }, (_, i) => String(i + 1));

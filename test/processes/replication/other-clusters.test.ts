@@ -9,12 +9,12 @@ import { newDirectory } from '../../support/directory.ts';
 import { append, health, messages, request } from '../../support/http/client.ts';
 import { startSecondary } from '../../support/nodes/cluster.ts';
 import {
-  ELECTION,
   type Member,
   type Members,
   newMembers,
   startMembers,
 } from '../../support/nodes/members.ts';
+import { ELECTION } from '../../support/nodes/timeouts.ts';
 import { urlAt } from '../../support/nodes/transport.ts';
 import { waitFor } from '../../support/wait.ts';
 
@@ -24,7 +24,7 @@ import { waitFor } from '../../support/wait.ts';
 async function assertUntouched(members: Members, master: Member, texts: readonly string[]) {
   const before = await request(`${master.url}/members`);
   assert.equal((await append(master, { message: 'next', w: 'all' })).status, 201);
-  for (const member of members.list) {
+  for (const member of members.nodes) {
     assert.deepEqual(await messages(member), [...texts, 'next']);
     assert.equal((await health(member)).discarded, 0);
   }
@@ -46,9 +46,9 @@ describe('a new cluster with one wrong address in MEMBERS', () => {
       const members = await startMembers(t);
       const master = await members.waitUntilHealthy();
       await append(master, { message: 'kept', w: 'all' });
-      const foreign = members.member(name);
-      const urlOf = (port: number, id: string) => (ids.endsWith(id) ? foreign.url : urlAt(port));
-      const [a, b] = (await newMembers(t, ids.split(' '), {}, urlOf)) as [Member, Member];
+      const foreign = members.node(name);
+      const peerUrl = (port: number, id: string) => (ids.endsWith(id) ? foreign.url : urlAt(port));
+      const [a, b] = (await newMembers(t, ids.split(' '), {}, { peerUrl })) as [Member, Member];
       await Promise.all([a.start(), b.start()]);
       const { reason } = await waitFor(
         'the first member to report why it creates no log',

@@ -6,6 +6,7 @@ import { Authority } from '../../support/http/certificates.ts';
 import { append, health, post, request } from '../../support/http/client.ts';
 import { type Member, newMembers, startMembers } from '../../support/nodes/members.ts';
 import { freePorts } from '../../support/nodes/port.ts';
+import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { isTls } from '../../support/nodes/transport.ts';
 import { isBun } from '../../support/runtime.ts';
 import { waitFor } from '../../support/wait.ts';
@@ -61,9 +62,10 @@ describe('a master whose certificate has expired', () => {
     const authority = new Authority(t);
     const pair = authority.issue();
     // Only a uses https, so that the test can still query b and c.
-    const urlOf = (port: number, id: string) => `http${id === 'a' ? 's' : ''}://127.0.0.1:${port}`;
-    const trust = { NODE_EXTRA_CA_CERTS: authority.file };
-    const [a, b, c] = (await newMembers(t, ['a', 'b', 'c'], trust, urlOf)) as [
+    const peerUrl = (port: number, id: string) =>
+      `http${id === 'a' ? 's' : ''}://127.0.0.1:${port}`;
+    const environment = { ...SHORT_ELECTION_TIMEOUT, NODE_EXTRA_CA_CERTS: authority.file };
+    const [a, b, c] = (await newMembers(t, ['a', 'b', 'c'], environment, { peerUrl })) as [
       Member,
       Member,
       Member,

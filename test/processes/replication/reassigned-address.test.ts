@@ -8,6 +8,7 @@ import { ReplicatedLogClient } from '../../../src/client.ts';
 import { FaultyProxy } from '../../chaos/clusters/proxy.ts';
 import { append, health } from '../../support/http/client.ts';
 import { type Member, startMembers } from '../../support/nodes/members.ts';
+import { urlAt } from '../../support/nodes/transport.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
 
 /** How long an append may wait for all nodes before it returns 202. */
@@ -30,11 +31,12 @@ describe('an address that is reassigned to another node and back', () => {
   for (const to of ['another member', 'the master itself']) {
     it(`via ${to}: the master finds the member again`, async (t) => {
       const addresses = new Map<number, FaultyProxy>();
-      const members = await startMembers(t, 3, { ELECTION_TIMEOUT_MS: 3000 }, async (port) => {
+      const peerUrl = async (port: number) => {
         const proxy = await address(t, port);
         addresses.set(port, proxy);
-        return proxy.port;
-      });
+        return urlAt(proxy.port);
+      };
+      const members = await startMembers(t, 3, {}, { peerUrl });
       const master = await members.waitUntilHealthy();
       const [lost, other] = members.others(master) as [Member, Member];
       const taker = to === 'another member' ? other : master;
@@ -55,10 +57,10 @@ describe('an address that is reassigned to another node and back', () => {
   }
 
   it('via another member: a client finds the master', async (t) => {
-    const members = await startMembers(t, 3, { ELECTION_TIMEOUT_MS: 3000 });
+    const members = await startMembers(t);
     const master = await members.waitUntilHealthy();
-    const links = await Promise.all(members.list.map(({ port }) => address(t, port)));
-    const link = links[members.list.indexOf(master)] as FaultyProxy;
+    const links = await Promise.all(members.nodes.map(({ port }) => address(t, port)));
+    const link = links[members.nodes.indexOf(master)] as FaultyProxy;
     link.retarget((members.others(master)[0] as Member).port);
     const nodes = [...links.filter((item) => item !== link), link].map(
       ({ port }) => `http://127.0.0.1:${port}`,

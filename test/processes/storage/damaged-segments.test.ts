@@ -21,9 +21,7 @@ import {
   untilHealth,
 } from '../../support/http/client.ts';
 import { follow } from '../../support/http/events.ts';
-import type { NodeProcess } from '../../support/nodes/cluster.ts';
-import { DiskCluster, kill } from '../../support/nodes/disk-cluster.ts';
-import { freePort } from '../../support/nodes/port.ts';
+import { kill, type NodeProcess, newDiskCluster } from '../../support/nodes/cluster.ts';
 import { waitFor } from '../../support/wait.ts';
 import { startElected } from '../elections/support.ts';
 import {
@@ -49,10 +47,10 @@ async function segmentIn(directory: string): Promise<SealedSegment> {
 
 /** Fills a fixed master and these secondaries, kills them all, and returns their segments. */
 async function killedCluster<Id extends string = never>(t: TestContext, ...ids: Id[]) {
-  const cluster = new DiskCluster(t, { ...SMALL_SEGMENTS, ...PATIENT, CLUSTER_TOKEN });
-  const PORT = await freePort();
-  const startMaster = () => cluster.master({ PORT });
-  const secondaries = await Promise.all(ids.map((id) => cluster.secondary(id)));
+  const cluster = newDiskCluster(t, { ...SMALL_SEGMENTS, ...PATIENT, CLUSTER_TOKEN });
+  const startMaster = () => cluster.startRecovered();
+  await cluster.addAll(ids);
+  const secondaries = await Promise.all(ids.map((id) => cluster.start(id)));
   const master = await startMaster();
   const texts = await fill(master, COUNT);
   const lines = await ndjson(master);
@@ -160,7 +158,7 @@ describe('a damaged segment without a good copy', () => {
   it('stays unreadable on all nodes and accepts appends, until it is trimmed', async (t) => {
     const { cluster, startMaster, texts, segments } = await killedCluster(t, 's1');
     for (const segment of Object.values(segments)) damageEntry(segment, SEQ);
-    const nodes = [await cluster.secondary('s1'), await startMaster()] as const;
+    const nodes = [await cluster.start('s1'), await startMaster()] as const;
     const [, master] = nodes;
     for (const node of nodes) await damagedRange(node);
     for (const node of nodes)
@@ -181,7 +179,7 @@ describe('a damaged segment without a good copy', () => {
   it('stops the catch-up of an empty secondary before the range', async (t) => {
     const { cluster, startMaster, texts, segments } = await killedCluster(t);
     damageEntry(segments.master, SEQ);
-    const empty = await cluster.secondary('s1');
+    const empty = await cluster.start('s1');
     const master = await startMaster();
     await waitFor('the master to report the cause', async () => {
       return /damaged/.test(JSON.stringify((await health(master)).secondaries[0].lastError ?? ''));
@@ -197,7 +195,7 @@ describe('the typed client', () => {
     const { cluster, texts, segments } = await killedCluster(t, 's1', 's2');
     damageEntry(segments.s1, SEQ);
     // Without a master, s1 cannot find s2, so the damage stays.
-    const [s1, s2] = await Promise.all([cluster.secondary('s1'), cluster.secondary('s2')]);
+    const [s1, s2] = await Promise.all([cluster.start('s1'), cluster.start('s2')]);
     const client = () => new ReplicatedLogClient({ nodes: [s1.url, s2.url] });
     const read: string[] = [];
     for await (const { message } of client().readAll()) read.push(message);
@@ -217,7 +215,7 @@ describe('a repair', { concurrency: true }, () => {
   it('follows the scrub, without any read', async (t) => {
     const { cluster, startMaster, lines, segments } = await killedCluster(t, 's1');
     damageEntry(segments.master, SEQ);
-    await cluster.secondary('s1');
+    await cluster.start('s1');
     const master = await startMaster();
     await assertRepaired(master, segments.master, lines);
     assert.equal(master.events('segment-damaged')[0]?.file, segments.master.name);
@@ -225,8 +223,8 @@ describe('a repair', { concurrency: true }, () => {
   });
 
   it('replaces a damaged index without another node', async (t) => {
-    const cluster = new DiskCluster(t, SMALL_SEGMENTS);
-    const first = await cluster.master();
+    const cluster = newDiskCluster(t, SMALL_SEGMENTS);
+    const first = await cluster.startRecovered();
     const client = new ReplicatedLogClient({ nodes: [first.url] });
     const texts = textsFrom(1, 300);
     const [{ key }] = (await Promise.all(texts.map((text) => client.append(text)))) as [Receipt];
@@ -238,14 +236,14 @@ describe('a repair', { concurrency: true }, () => {
     const index = fs.readFileSync(segment.indexPath);
     fs.writeFileSync(segment.indexPath, index.fill(0xff, index.length - 4));
 
-    const master = await cluster.master();
+    const master = await cluster.startRecovered();
     await assertRepaired(master, segment, lines);
     assert.deepEqual(
       master.events('index-damaged').map(({ level, file }) => [level, file]),
       [['warn', basename(segment.indexPath)]],
     );
     await kill(master);
-    const restarted = await cluster.master();
+    const restarted = await cluster.startRecovered();
     await assertIntact(restarted, lines);
     const retry = await append(restarted, { message: texts[0] }, { 'idempotency-key': key });
     assert.deepEqual([retry.status, retry.body.seq], [200, 1]);
@@ -255,7 +253,7 @@ describe('a repair', { concurrency: true }, () => {
     const { cluster, startMaster, lines, segments } = await killedCluster(t, 's1', 's2');
     damageEntry(segments.master, SEQ);
     damageEntry(segments.s1, SEQ);
-    await Promise.all([cluster.secondary('s1'), cluster.secondary('s2')]);
+    await Promise.all([cluster.start('s1'), cluster.start('s2')]);
     const master = await startMaster();
     await request(`${master.url}/messages/${SEQ}`);
     await assertRepaired(master, segments.master, lines);
@@ -269,19 +267,19 @@ describe('a repair', { concurrency: true }, () => {
   it('on a secondary succeeds once its master is back', async (t) => {
     const { cluster, startMaster, lines, segments } = await killedCluster(t, 's1');
     damageEntry(segments.s1, SEQ);
-    const s1 = await cluster.secondary('s1');
+    const s1 = await cluster.start('s1');
     await damagedRange(s1);
     const master = await startMaster();
     await assertRepaired(s1, segments.s1, lines);
     await kill(master, s1);
-    await assertIntact(await cluster.secondary('s1'), lines);
+    await assertIntact(await cluster.start('s1'), lines);
   });
 
   it('succeeds if the index of the damaged segment is missing', async (t) => {
     const { cluster, startMaster, lines, segments } = await killedCluster(t, 's1');
     damageEntry(segments.master, SEQ);
     fs.rmSync(segments.master.indexPath);
-    await cluster.secondary('s1');
+    await cluster.start('s1');
     const master = await startMaster();
     await assertRepaired(master, segments.master, lines);
     assert.equal((await retryBatch(master, SEQ)).status, 200);

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { call } from '../../chaos/http.ts';
 import { messages } from '../../support/http/client.ts';
-import { DiskCluster, kill } from '../../support/nodes/disk-cluster.ts';
+import { kill, newDiskCluster } from '../../support/nodes/cluster.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
 
 const ROUNDS = 5;
@@ -15,11 +15,11 @@ const CONNECTIONS = 4;
 const MORE_MS_MAX = 60;
 
 it('a master that is killed at a random time keeps every acknowledged append', async (t) => {
-  const cluster = new DiskCluster(t);
+  const cluster = newDiskCluster(t);
   const acked = new Map<string, number>();
   let sent = 0;
   for (let round = 1; round <= ROUNDS; round += 1) {
-    const master = await cluster.master();
+    const master = await cluster.startRecovered();
     const before = acked.size;
     const client = async (name: number) => {
       for (let i = 1; ; i += 1) {
@@ -37,7 +37,7 @@ it('a master that is killed at a random time keeps every acknowledged append', a
     await kill(master);
     await Promise.all(clients);
   }
-  const master = await cluster.master();
+  const master = await cluster.startRecovered();
   const shown = await messages(master);
   t.diagnostic(`${acked.size} of ${sent} acknowledged, ${shown.length} in the log`);
   for (const [text, seq] of acked) assert.equal(shown[seq - 1], text, `seq ${seq}`);

@@ -8,8 +8,10 @@ import {
   mustAppend,
   replicate,
   request,
+  waitForLength,
 } from '../../support/http/client.ts';
-import { DiskCluster, kill, SMALL_DISK, waitForLength } from '../../support/nodes/disk-cluster.ts';
+import { kill, newDiskCluster } from '../../support/nodes/cluster.ts';
+import { SMALL_DISK } from '../../support/nodes/node-process.ts';
 import { waitFor } from '../../support/wait.ts';
 
 const keyed = { 'idempotency-key': '"one"' };
@@ -18,9 +20,9 @@ const batched = { 'idempotency-key': '"batch"' };
 describe('nodes with DATA_DIR', () => {
   for (const FSYNC of ['always', 'never'] as const) {
     it(`keep every acknowledged append after SIGKILL of all nodes, FSYNC=${FSYNC}`, async (t) => {
-      const cluster = new DiskCluster(t, { FSYNC });
-      const first = [await cluster.secondary('s1'), await cluster.secondary('s2')];
-      const old = await cluster.master();
+      const cluster = newDiskCluster(t, { FSYNC });
+      const first = [await cluster.start('s1'), await cluster.start('s2')];
+      const old = await cluster.startRecovered();
       await waitFor('all nodes to be up', async () => (await health(old)).status === 'ok');
       assert.equal((await append(old, { message: 'a', w: 3 }, keyed)).status, 201);
       const batch = { messages: ['b', 'c', 'd'] };
@@ -29,8 +31,8 @@ describe('nodes with DATA_DIR', () => {
       const before = await health(old);
       await kill(old, ...first);
 
-      const nodes = [await cluster.secondary('s1'), await cluster.secondary('s2')];
-      const master = await cluster.master();
+      const nodes = [await cluster.start('s1'), await cluster.start('s2')];
+      const master = await cluster.startRecovered();
       const all = ['a', 'b', 'c', 'd', 'e "\n" їжак'];
       assert.deepEqual(await messages(master), all);
       const { logId, epoch, discarded } = await health(master);
@@ -53,10 +55,10 @@ describe('nodes with DATA_DIR', () => {
   }
 
   it('recover a lone master from its own disk, in the next epoch', async (t) => {
-    const cluster = new DiskCluster(t);
+    const cluster = newDiskCluster(t);
     let epoch = 0;
     for (const round of [1, 2, 3]) {
-      const master = await cluster.master();
+      const master = await cluster.startRecovered();
       assert.equal((await health(master)).length, round - 1);
       const { body } = await append(master, { message: `m${round}` });
       assert.deepEqual([body.seq, body.acked], [round, ['master']]);
@@ -64,22 +66,22 @@ describe('nodes with DATA_DIR', () => {
       epoch = body.epoch;
       await kill(master);
     }
-    assert.deepEqual(await messages(await cluster.master()), ['m1', 'm2', 'm3']);
+    assert.deepEqual(await messages(await cluster.startRecovered()), ['m1', 'm2', 'm3']);
   });
 
   it('save truncated entries in a side file and log the truncation', async (t) => {
-    const cluster = new DiskCluster(t);
-    const alone = await cluster.master();
+    const cluster = newDiskCluster(t);
+    const alone = await cluster.startRecovered();
     await mustAppend(alone, { messages: ['a', 'x'] });
     const { logId, epoch } = await health(alone);
     await alone.stop();
-    const s1 = await cluster.secondary('s1');
-    const s2 = await cluster.secondary('s2');
+    const s1 = await cluster.start('s1');
+    const s2 = await cluster.start('s2');
     await replicate(s1, [{ logId, epoch, from: 1, messages: ['a', 'y', 'z'] }]);
     const run = { logId, epoch, from: 1, messages: ['a'] };
     await replicate(s2, [run, { logId, epoch: epoch + 1, from: 2, messages: ['b'] }]);
 
-    const master = await cluster.master();
+    const master = await cluster.startRecovered();
     assert.deepEqual(await messages(master), ['a', 'b']);
     assert.equal(master.events('recovered')[0]?.adoptedFrom, 's2');
     await mustAppend(master, { message: 'c', w: 3 });
@@ -105,39 +107,39 @@ describe('nodes with DATA_DIR', () => {
       }
     }
     await kill(master, s1);
-    assert.deepEqual(await messages(await cluster.secondary('s1')), ['a', 'b', 'c']);
-    assert.deepEqual(await messages(await cluster.master()), ['a', 'b', 'c']);
+    assert.deepEqual(await messages(await cluster.start('s1')), ['a', 'b', 'c']);
+    assert.deepEqual(await messages(await cluster.startRecovered()), ['a', 'b', 'c']);
   });
 });
 
 describe('a data directory at startup', () => {
   it('has its torn tail dropped, with a warning', async (t) => {
-    const cluster = new DiskCluster(t);
-    const old = await cluster.master();
+    const cluster = newDiskCluster(t);
+    const old = await cluster.startRecovered();
     await mustAppend(old, { messages: ['a', 'b'] });
     await kill(old);
     fs.appendFileSync(cluster.file('master'), '{"seq":3,"epoch":1,"mess');
-    const master = await cluster.master();
+    const master = await cluster.startRecovered();
     const [line] = master.events('torn-tail-dropped');
     assert.deepEqual([line?.level, line?.bytes, line?.fromSeq], ['warn', 24, 3]);
     assert.deepEqual(await messages(master), ['a', 'b']);
     assert.equal((await append(master, { message: 'c' })).body.seq, 3);
     await kill(master);
-    const next = await cluster.master();
+    const next = await cluster.startRecovered();
     assert.deepEqual(next.events('torn-tail-dropped'), []);
     assert.deepEqual(await messages(next), ['a', 'b', 'c']);
   });
 
   it('with a corrupt record causes exit code 65; a secondary catches up once the file is moved', async (t) => {
-    const cluster = new DiskCluster(t);
-    const s1 = await cluster.secondary('s1');
-    const master = await cluster.master();
+    const cluster = newDiskCluster(t);
+    const s1 = await cluster.start('s1');
+    const master = await cluster.startRecovered();
     await mustAppend(master, { messages: ['a', 'b', 'c'], w: 2 });
     await kill(s1);
     const path = cluster.file('s1');
     const damaged = fs.readFileSync(path, 'utf8').replace('"message":"b"', '"message":"B"');
     fs.writeFileSync(path, damaged);
-    const broken = await cluster.spawnSecondary('s1');
+    const broken = cluster.node('s1').spawn();
     assert.equal(await broken.exited(), 65);
     assert.deepEqual(broken.events('listening'), [], 'the corrupt log is never served');
     assert.match(
@@ -152,30 +154,30 @@ describe('a data directory at startup', () => {
     assert.equal(fs.readFileSync(path, 'utf8'), damaged, 'the file is not modified');
 
     fs.renameSync(path, `${path}.damaged`);
-    const refilled = await cluster.secondary('s1');
+    const refilled = await cluster.start('s1');
     await waitForLength([refilled], 3);
     assert.deepEqual(await messages(refilled), ['a', 'b', 'c']);
     assert.equal((await append(master, { message: 'd', w: 2 })).status, 201);
   });
 
   it('that another process uses causes exit code 75 and does not disturb that process', async (t) => {
-    const cluster = new DiskCluster(t);
-    const master = await cluster.master();
+    const cluster = newDiskCluster(t);
+    const master = await cluster.startRecovered();
     await mustAppend(master, { message: 'a' });
-    const second = cluster.spawnMaster();
+    const second = cluster.node('master').spawn({ PORT: 0 });
     assert.equal(await second.exited(), 75);
     assert.match(second.stderr, /^storage: .*master: is in use by another process\n$/);
     assert.equal((await append(master, { message: 'b' })).body.seq, 2);
     await kill(master);
-    assert.deepEqual(await messages(await cluster.master()), ['a', 'b']);
+    assert.deepEqual(await messages(await cluster.startRecovered()), ['a', 'b']);
   });
 });
 
 describe('a data directory that is removed under a running node', () => {
   it('causes exit code 74 before any further acknowledgement', async (t) => {
-    const cluster = new DiskCluster(t, { FSYNC: 'always' });
-    const s1 = await cluster.secondary('s1');
-    const master = await cluster.master();
+    const cluster = newDiskCluster(t, { FSYNC: 'always' });
+    const s1 = await cluster.start('s1');
+    const master = await cluster.startRecovered();
     assert.equal((await append(master, { message: 'a', w: 2 })).status, 201);
     fs.rmSync(cluster.directory('s1'), { recursive: true });
     const waiting = append(master, { message: 'b', w: 2 });
@@ -183,7 +185,7 @@ describe('a data directory that is removed under a running node', () => {
     assert.equal(await s1.exited(), 74);
     assert.match(reported.reason as string, /s1\/log-\S+: was removed or moved away \(ENOENT\)/);
     // It acknowledges again once the master has replicated the log to it.
-    const refilled = await cluster.secondary('s1');
+    const refilled = await cluster.start('s1');
     assert.deepEqual((await waiting).body.acked, ['master', 's1']);
     assert.deepEqual(await messages(refilled), ['a', 'b']);
     await waitFor('all nodes to be up', async () => (await health(master)).status === 'ok');
@@ -193,7 +195,7 @@ describe('a data directory that is removed under a running node', () => {
     assert.equal(await master.exited(), 74);
     assert.match(master.events('disk-failed')[0]?.reason as string, /master\/log-\S+: was removed/);
     fs.renameSync(cluster.directory('moved'), cluster.directory('master'));
-    const texts = await messages(await cluster.master());
+    const texts = await messages(await cluster.startRecovered());
     assert.deepEqual(texts.slice(0, 2), ['a', 'b'], 'acknowledged messages survive');
   });
 });
@@ -202,8 +204,8 @@ describe('a full disk', { skip: process.platform === 'win32' }, () => {
   const large = 'x'.repeat(20_000);
 
   it('on the master returns 507, loses nothing, and accepts appends once there is space', async (t) => {
-    const cluster = new DiskCluster(t);
-    const small = await cluster.master({}, SMALL_DISK);
+    const cluster = newDiskCluster(t);
+    const small = await cluster.startRecovered({}, SMALL_DISK);
     let [acked, rejected] = [0, await append(small, { message: 'first' }, keyed)];
     while (rejected.status === 201 && acked < 100) {
       acked += 1;
@@ -222,7 +224,7 @@ describe('a full disk', { skip: process.platform === 'win32' }, () => {
     assert.deepEqual([again.status, again.body.seq], [200, 1]);
     await kill(small);
 
-    const master = await cluster.master();
+    const master = await cluster.startRecovered();
     assert.deepEqual(master.events('torn-tail-dropped'), [], 'no partial record was left behind');
     assert.equal((await messages(master)).length, acked);
     const headers = { 'idempotency-key': `"large-${acked}"` };
@@ -235,10 +237,10 @@ describe('a full disk', { skip: process.platform === 'win32' }, () => {
   });
 
   it('on a secondary blocks only appends that need it, and it catches up once there is space', async (t) => {
-    const cluster = new DiskCluster(t);
-    const small = await cluster.secondary('s1', SMALL_DISK);
-    const s2 = await cluster.secondary('s2');
-    const master = await cluster.master({ BACKOFF_MAX_MS: 200 });
+    const cluster = newDiskCluster(t);
+    const small = await cluster.start('s1', {}, SMALL_DISK);
+    const s2 = await cluster.start('s2');
+    const master = await cluster.startRecovered({ BACKOFF_MAX_MS: 200 });
     await waitFor('all nodes to be up', async () => (await health(master)).status === 'ok');
     assert.equal((await append(master, { message: 'first', w: 3 })).status, 201);
     const count = 40;
@@ -257,7 +259,7 @@ describe('a full disk', { skip: process.platform === 'win32' }, () => {
     const waiting = append(master, { message: 'last', w: 3 });
     await waitFor('the append to wait', async () => (await health(master)).waiting === 1);
     await kill(small);
-    const s1 = await cluster.secondary('s1');
+    const s1 = await cluster.start('s1');
     assert.deepEqual((await waiting).body.acked, ['master', 's1', 's2']);
     for (const node of [s1, s2]) assert.deepEqual(await messages(node), await messages(master));
   });

@@ -24,9 +24,10 @@ import {
   mustAppend,
   request,
   untilHealth,
+  waitForLength,
 } from '../../support/http/client.ts';
 import { follow } from '../../support/http/events.ts';
-import { DiskCluster, kill, waitForLength } from '../../support/nodes/disk-cluster.ts';
+import { kill, newDiskCluster } from '../../support/nodes/cluster.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
 import { waitFor } from '../../support/wait.ts';
 import {
@@ -43,8 +44,8 @@ const COUNT = 1500;
 
 /** Fills the log of a master without secondaries, and kills the master. */
 async function killedMaster(t: TestContext, environment = {}) {
-  const cluster = new DiskCluster(t, { ...SMALL_SEGMENTS, ...environment });
-  const master = await cluster.master();
+  const cluster = newDiskCluster(t, { ...SMALL_SEGMENTS, ...environment });
+  const master = await cluster.startRecovered();
   const texts = await fill(master, COUNT);
   const lines = await ndjson(master);
   const segments = await indexedSegments(cluster.directory('master'), 5);
@@ -55,7 +56,7 @@ async function killedMaster(t: TestContext, environment = {}) {
 describe('sealed entries after a SIGKILL', () => {
   it('are served by every kind of read', async (t) => {
     const { cluster, texts, lines, segments } = await killedMaster(t);
-    const master = await cluster.master();
+    const master = await cluster.startRecovered();
     const read = (query: string) => request(`${master.url}/messages${query}`);
     const entries = lines.split('\n', COUNT).map((line) => JSON.parse(line));
     const boundary = (segments[1] as SealedSegment).from;
@@ -121,15 +122,15 @@ describe('sealed entries after a SIGKILL', () => {
 
   it('fill an empty secondary, and from there a master that lost its disk', async (t) => {
     const { cluster, lines } = await killedMaster(t, PATIENT);
-    const empty = await cluster.secondary('s1');
-    const first = await cluster.master();
+    const empty = await cluster.start('s1');
+    const first = await cluster.startRecovered();
     await untilHealth(empty, { length: COUNT, complete: true });
     assertSame(await ndjson(empty), lines, 'the log of the secondary');
     await kill(first, empty);
 
     fs.rmSync(cluster.directory('master'), { recursive: true });
-    await cluster.secondary('s1');
-    const wiped = await cluster.master();
+    await cluster.start('s1');
+    const wiped = await cluster.startRecovered();
     assertSame(await ndjson(wiped), lines, 'the recovered log');
     const { status, body } = await retryBatch(wiped, 51);
     assert.deepEqual([status, body.seq], [200, 51]);
@@ -138,7 +139,7 @@ describe('sealed entries after a SIGKILL', () => {
   it('count for RETAIN_BYTES, and are deleted with their indexes and keys', async (t) => {
     const { cluster, texts, segments } = await killedMaster(t);
     const retained = 600_000;
-    const master = await cluster.master({ RETAIN_BYTES: retained });
+    const master = await cluster.startRecovered({ RETAIN_BYTES: retained });
     await mustAppend(master, { message: 'new' });
     const [oldest] = segments as [SealedSegment];
     await waitFor('the oldest segment and its index to be deleted', () => {
@@ -146,7 +147,7 @@ describe('sealed entries after a SIGKILL', () => {
     });
     await kill(master);
 
-    const restarted = await cluster.master();
+    const restarted = await cluster.startRecovered();
     const { start } = await health(restarted);
     const kept = await messages(restarted);
     assertSame(kept, [...texts.slice(start - 1), 'new'], 'the retained log');
@@ -159,7 +160,7 @@ describe('sealed entries after a SIGKILL', () => {
 
   it('count for MAX_LOG_BYTES', async (t) => {
     const { cluster } = await killedMaster(t);
-    const master = await cluster.master({ MAX_LOG_BYTES: 1_200_000 });
+    const master = await cluster.startRecovered({ MAX_LOG_BYTES: 1_200_000 });
     await assertStatus('507 log-full', append(master, { message: 'too much' }));
     await request(`${master.url}/messages?before=1000`, { method: 'DELETE' });
     assert.equal((await append(master, { message: 'fits' })).status, 201);
@@ -168,8 +169,8 @@ describe('sealed entries after a SIGKILL', () => {
 
 describe('idempotency keys in sealed segments', () => {
   it('return 200 for a retry, 422 for another message, and 201 for a new key', async (t) => {
-    const cluster = new DiskCluster(t, SMALL_SEGMENTS);
-    const first = await cluster.master();
+    const cluster = newDiskCluster(t, SMALL_SEGMENTS);
+    const first = await cluster.startRecovered();
     const writer = new ReplicatedLogClient({ nodes: [first.url] });
     const appended: { texts: string[]; key: string; seq: number }[] = [];
     for (let round = 0; round < 12; round += 1) {
@@ -186,7 +187,7 @@ describe('idempotency keys in sealed segments', () => {
     await indexedSegments(cluster.directory('master'), 4);
     await kill(first);
 
-    const master = await cluster.master();
+    const master = await cluster.startRecovered();
     const client = new ReplicatedLogClient({ nodes: [master.url] });
     const retries = appended.map(async ({ texts, key, seq }) => {
       const receipt = await client.append(texts, { key });
@@ -217,7 +218,7 @@ describe('indexes', () => {
       tearIndex(torn, 0.9);
       tearIndex(empty, 0);
 
-      const master = await cluster.master();
+      const master = await cluster.startRecovered();
       const broken = [missing, stale, torn, empty];
       for (const { from } of broken) {
         const { status, body } = await retryBatch(master, from);
@@ -231,7 +232,7 @@ describe('indexes', () => {
       await indexedSegments(cluster.directory('master'));
       assert.equal(await master.stop(), 0);
 
-      const restarted = await cluster.master();
+      const restarted = await cluster.startRecovered();
       assertSame(await ndjson(restarted), lines, 'the log after another restart');
       assert.deepEqual(restarted.events('index-built'), []);
     });
@@ -242,7 +243,7 @@ describe('indexes', () => {
     for (const { indexPath } of theirs.segments) {
       fs.copyFileSync(indexPath, ours.cluster.file('master', basename(indexPath)));
     }
-    const master = await ours.cluster.master();
+    const master = await ours.cluster.startRecovered();
     assertSame(await ndjson(master), ours.lines, 'the log');
     assert.equal(master.events('index-built').length, ours.segments.length);
     assert.deepEqual(master.events('segment-damaged'), []);
@@ -262,10 +263,9 @@ describe('a directory with several segments of 16 MiB', { skip: missingHistory }
 
   for (const commit of RELEASES) {
     it(`written by ${commit} is served unchanged, and that release still opens it`, async (t) => {
-      const cluster = new DiskCluster(t);
+      const cluster = newDiskCluster(t);
       const release = await OldRelease.of(t, commit);
-      const startOld = async () =>
-        release.skipValidation(await cluster.master({}, release.wrapperFor('master')));
+      const startOld = () => cluster.startRecovered({}, release);
       const old = await startOld();
       for (const batch of batches.keys()) assert.equal((await send(old, batch)).status, 201);
       await mustAppend(old, { message: 'in the third segment' });
@@ -275,11 +275,11 @@ describe('a directory with several segments of 16 MiB', { skip: missingHistory }
       const { length: sealed } = sealedSegments(directory);
       assert(sealed >= 2, `${sealed} sealed segments`);
 
-      const upgraded = await cluster.master();
+      const upgraded = await cluster.startRecovered();
       assert.equal(upgraded.events('index-built').length, sealed);
       await indexedSegments(directory);
       await kill(upgraded);
-      const master = await cluster.master();
+      const master = await cluster.startRecovered();
       assert.deepEqual(master.events('index-built'), []);
       assert((await served(master)) === before, 'the log differs after the upgrade');
       for (const batch of [0, 10]) {

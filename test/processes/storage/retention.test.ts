@@ -13,7 +13,7 @@ import {
   untilHealth,
 } from '../../support/http/client.ts';
 import { follow } from '../../support/http/events.ts';
-import { DiskCluster, kill } from '../../support/nodes/disk-cluster.ts';
+import { kill, newDiskCluster } from '../../support/nodes/cluster.ts';
 import { type RunningNode, startCluster } from '../../support/nodes/local.ts';
 import { waitFor } from '../../support/wait.ts';
 
@@ -85,9 +85,9 @@ describe('DELETE /messages?before=N', () => {
 
 describe('RETAIN_MESSAGES', () => {
   it('returns 410 to a waiting bulk retry from an earlier epoch whose entries are trimmed', async (t) => {
-    const cluster = new DiskCluster(t);
-    const [s1, s2] = [await cluster.secondary('s1'), await cluster.secondary('s2')];
-    const first = await cluster.master();
+    const cluster = newDiskCluster(t);
+    const [s1, s2] = [await cluster.start('s1'), await cluster.start('s2')];
+    const first = await cluster.startRecovered();
     const bulkAppend = (node: RunningNode, w: number | 'all') => {
       return fetch(`${node.url}/appends`, {
         method: 'POST',
@@ -98,7 +98,7 @@ describe('RETAIN_MESSAGES', () => {
     await kill(s2);
     assert.equal((await bulkAppend(first, 2)).status, 200);
     await kill(first);
-    const master = await cluster.master({ RETAIN_MESSAGES: 5 });
+    const master = await cluster.startRecovered({ RETAIN_MESSAGES: 5 });
     await mustAppend(master, { message: 'c', w: 2 });
     const pending = bulkAppend(master, 'all');
     await untilHealth(master, { waiting: 1 });
@@ -111,10 +111,10 @@ describe('RETAIN_MESSAGES', () => {
   });
 
   it('retains that many messages on every node, and a late node starts at the first of them', async (t) => {
-    const cluster = new DiskCluster(t);
-    const s1 = await cluster.secondary('s1');
-    const s2 = await cluster.secondary('s2');
-    const master = await cluster.master({ RETAIN_MESSAGES: 5 });
+    const cluster = newDiskCluster(t);
+    const s1 = await cluster.start('s1');
+    const s2 = await cluster.start('s2');
+    const master = await cluster.startRecovered({ RETAIN_MESSAGES: 5 });
     const headers = { 'idempotency-key': '"kept"' };
     await mustAppend(master, { messages: TEN, w: 'all' });
     await kill(s2);
@@ -128,7 +128,7 @@ describe('RETAIN_MESSAGES', () => {
     assert.deepEqual([body.appended, body.seq], [true, 11]);
     assert.equal((await append(master, { message: 'keyed', w: 2 }, headers)).body.seq, 42);
     await waitForStart([master, s1], 38);
-    const again = await cluster.secondary('s2');
+    const again = await cluster.start('s2');
     await waitForStart([again], 38);
     const kept = [...TEN.slice(6), 'keyed'];
     await untilHealth(again, { length: 42 });
@@ -138,8 +138,8 @@ describe('RETAIN_MESSAGES', () => {
 
     // The retained messages and their keys survive a restart.
     await kill(master, s1, again);
-    const [r1, r2] = [await cluster.secondary('s1'), await cluster.secondary('s2')];
-    const next = await cluster.master();
+    const [r1, r2] = [await cluster.start('s1'), await cluster.start('s2')];
+    const next = await cluster.startRecovered();
     for (const node of [next, r1, r2]) assert.deepEqual(await messages(node), kept);
     const repeated = await append(next, { message: 'keyed' }, headers);
     assert.deepEqual([repeated.status, repeated.body.seq], [200, 42]);

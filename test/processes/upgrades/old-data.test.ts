@@ -2,9 +2,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { FORMATS, missingHistory, RELEASED } from '../../releases/history.ts';
-import { append, mustAppend, request, setFaults } from '../../support/http/client.ts';
-import type { NodeProcess } from '../../support/nodes/cluster.ts';
-import { DiskCluster, kill, waitForLength } from '../../support/nodes/disk-cluster.ts';
+import {
+  append,
+  mustAppend,
+  request,
+  setFaults,
+  waitForLength,
+} from '../../support/http/client.ts';
+import { kill, type NodeProcess, newDiskCluster } from '../../support/nodes/cluster.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
 import { waitFor } from '../../support/wait.ts';
 
@@ -28,7 +33,7 @@ async function servedBy(node: NodeProcess): Promise<{ logId: string; entries: st
 describe('data from earlier releases', { skip: missingHistory }, () => {
   for (const [format, commit] of Object.entries({ ...FORMATS, RELEASED })) {
     it(`is served unchanged: ${format}`, async (t) => {
-      const cluster = new DiskCluster(t, { FAULT_INJECTION: true });
+      const cluster = newDiskCluster(t, { FAULT_INJECTION: true });
       const release = await OldRelease.of(t, commit);
       const keyed: { texts: string[]; key: string; seq: number }[] = [];
       const appendTo = async (master: NodeProcess, texts: string[], key?: string) => {
@@ -37,14 +42,9 @@ describe('data from earlier releases', { skip: missingHistory }, () => {
         assert.equal(status, 201);
         if (key !== undefined) keyed.push({ texts, key, seq: body.seq });
       };
-      const oldMaster = async (directory: string) => {
-        const environment = { DATA_DIR: cluster.directory(directory) };
-        return release.skipValidation(
-          await cluster.master(environment, release.wrapperFor('master')),
-        );
-      };
-      const under = release.wrapperFor('secondary');
-      const oldSecondary = release.skipValidation(await cluster.secondary('s1', under));
+      const oldMaster = (directory: string) =>
+        cluster.startRecovered({ DATA_DIR: cluster.directory(directory) }, release);
+      const oldSecondary = await cluster.start('s1', {}, release);
       const first = await oldMaster('master');
       for (const [texts, key] of APPENDS) await appendTo(first, texts, key);
       // This entry exists only on the first master, which truncates it when it returns after
@@ -63,8 +63,8 @@ describe('data from earlier releases', { skip: missingHistory }, () => {
       await kill(third, oldSecondary);
 
       for (const start of ['first', 'second']) {
-        const secondary = await cluster.secondary('s1');
-        const master = await cluster.master();
+        const secondary = await cluster.start('s1');
+        const master = await cluster.startRecovered();
         for (const node of [master, secondary]) {
           const { logId, entries } = await servedBy(node);
           assert.equal(logId, before.logId);

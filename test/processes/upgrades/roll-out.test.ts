@@ -58,7 +58,7 @@ describe('a rolling restart of members that lose their disks', () => {
   it('keeps the log and the ability to elect a master', async (t) => {
     const members = await startMembers(t);
     await mustAppend(await members.master(), { messages: ['a', 'b', 'c'], w: 'all' });
-    for (const member of members.list) {
+    for (const member of members.nodes) {
       await member.stop();
       member.wipe();
       await member.start();

@@ -12,6 +12,7 @@ import {
 } from '../../support/http/client.ts';
 import { FAST, startMaster } from '../../support/nodes/cluster.ts';
 import { type Member, startMembers } from '../../support/nodes/members.ts';
+import { PROCESSES } from '../../support/nodes/node-process.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
 import { isClusterHealthy } from '../../support/nodes/starters.ts';
 import { range } from '../../support/range.ts';
@@ -34,9 +35,9 @@ describe('a node of a release without tags', { skip: missingHistory }, () => {
 
   it('as the master makes forwarded tags fail with 409, but not the appends beside them', async (t) => {
     const release = await OldRelease.of(t, WITHOUT_TAGS);
-    const members = await startMembers(t, 3, { ELECTION_TIMEOUT_MS: 3000 }, undefined, release);
+    const members = await startMembers(t, 3, {}, { runtime: release });
     const [upgraded] = members.others(await members.master()) as [Member];
-    upgraded.release = null;
+    upgraded.runtime = PROCESSES;
     await upgraded.restart();
     await members.waitUntilHealthy();
     // Plain appends make the member open a bulk stream, which the first tags then arrive on.
@@ -50,7 +51,7 @@ describe('a node of a release without tags', { skip: missingHistory }, () => {
         bodies.map((body) => (body === TAGGED ? 409 : 201)),
       );
     }
-    await Promise.all(members.list.map((member) => member.kill()));
+    await Promise.all(members.nodes.map((member) => member.kill()));
   });
 
   it('as a member that returns stores no tagged entry, and blocks no election', async (t) => {
@@ -59,7 +60,7 @@ describe('a node of a release without tags', { skip: missingHistory }, () => {
     const [old] = members.others(await members.master()) as [Member];
     await old.kill();
     await mustAppend(await members.master(), { ...TAGGED, w: 'majority' });
-    old.release = release;
+    old.runtime = release;
     await old.start();
     const master = await waitFor('lastError to name the cause', async () => {
       const current = await members.master();
@@ -71,10 +72,10 @@ describe('a node of a release without tags', { skip: missingHistory }, () => {
     await master.kill();
     await waitFor('a new master', async () => (await health(other)).role === 'master');
     assert.deepEqual(await messages(old), []);
-    old.release = null;
+    old.runtime = PROCESSES;
     await old.restart();
     await waitForMessages([old], ['ann']);
     await assertStatus('412 conflict', append(old, { ...TAGGED, unless: { tags: TAGGED.tags } }));
-    await Promise.all(members.list.map((member) => member.kill()));
+    await Promise.all(members.nodes.map((member) => member.kill()));
   });
 });

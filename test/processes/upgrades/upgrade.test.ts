@@ -11,9 +11,9 @@ import { ReplicatedLogClient } from '../../../src/client.ts';
 import { RecordedTail } from '../../client/support.ts';
 import { missingHistory, RELEASED } from '../../releases/history.ts';
 import { type HasUrl, health, messages, mustAppend, request } from '../../support/http/client.ts';
-import { startSecondary } from '../../support/nodes/cluster.ts';
-import { DiskCluster, kill } from '../../support/nodes/disk-cluster.ts';
+import { kill, newDiskCluster, startSecondary } from '../../support/nodes/cluster.ts';
 import { type Member, startMembers } from '../../support/nodes/members.ts';
+import { PROCESSES } from '../../support/nodes/node-process.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
 import { waitFor } from '../../support/wait.ts';
 
@@ -79,7 +79,7 @@ const ready = ({ url }: HasUrl) =>
 
 async function upgrade(member: Member): Promise<void> {
   await member.stop();
-  member.release = null;
+  member.runtime = PROCESSES;
   await member.start();
   await ready(member);
 }
@@ -94,7 +94,7 @@ function downgradeData(directory: string): void {
 describe('a rolling upgrade from an earlier release', { skip: missingHistory }, () => {
   it('of members loses nothing, even if the master is killed while releases are mixed', async (t) => {
     const release = await OldRelease.of(t, RELEASED);
-    const members = await startMembers(t, 3, {}, undefined, release);
+    const members = await startMembers(t, 3, {}, { runtime: release });
     const load = new Load(t, members.urls);
     await load.waitForProgress();
     const master = await members.waitUntilHealthy();
@@ -114,26 +114,24 @@ describe('a rolling upgrade from an earlier release', { skip: missingHistory }, 
   });
 
   it('of a fixed master between its secondaries loses nothing', async (t) => {
-    const cluster = new DiskCluster(t);
+    const cluster = newDiskCluster(t);
     const release = await OldRelease.of(t, RELEASED);
-    const under = release.wrapperFor('secondary');
-    let s1 = release.skipValidation(await cluster.secondary('s1', under));
-    let s2 = release.skipValidation(await cluster.secondary('s2', under));
-    let master = release.skipValidation(await cluster.master({}, release.wrapperFor('master')));
-    const PORT = master.port;
+    let s1 = await cluster.start('s1', {}, release);
+    let s2 = await cluster.start('s2', {}, release);
+    let master = await cluster.startRecovered({}, release);
     const load = new Load(t, [master.url]);
     const steps = [
       async () => {
         await kill(s1);
-        s1 = await cluster.secondary('s1');
+        s1 = await cluster.start('s1');
       },
       async () => {
         await kill(master);
-        master = await cluster.master({ PORT });
+        master = await cluster.startRecovered();
       },
       async () => {
         await kill(s2);
-        s2 = await cluster.secondary('s2');
+        s2 = await cluster.start('s2');
       },
     ];
     for (const step of steps) {
@@ -153,7 +151,7 @@ describe('a rolling upgrade from an earlier release', { skip: missingHistory }, 
     // Leadership changes only on request.
     const stable = { ELECTION_TIMEOUT_MS: 15_000 };
     const release = await OldRelease.of(t, RELEASED);
-    const members = await startMembers(t, 3, stable, undefined, release);
+    const members = await startMembers(t, 3, stable, { runtime: release });
     const load = new Load(t, members.urls);
     const last = await members.waitUntilHealthy();
     const [master, wiped] = members.others(last) as [Member, Member];
@@ -204,22 +202,19 @@ describe('a rolling upgrade from an earlier release', { skip: missingHistory }, 
 
   it('can be reverted: directly before the first append, later by removing the message times', async (t) => {
     const release = await OldRelease.of(t, RELEASED);
-    const cluster = new DiskCluster(t);
-    const oldSecondary = () => cluster.spawnSecondary('s1', release.wrapperFor('secondary'));
-    await kill(await cluster.secondary('s1'), await cluster.master());
-    const idle = release.skipValidation(await (await oldSecondary()).listening());
+    const cluster = newDiskCluster(t);
+    await kill(await cluster.start('s1'), await cluster.startRecovered());
+    const idle = await cluster.start('s1', {}, release);
     await kill(idle);
 
-    const secondary = await cluster.secondary('s1');
-    const master = await cluster.master();
+    const secondary = await cluster.start('s1');
+    const master = await cluster.startRecovered();
     await mustAppend(master, { message: 'Hello', w: 2 });
     await kill(secondary, master);
-    assert.equal(await (await oldSecondary()).exited(), 65);
+    assert.equal(await cluster.node('s1').spawn({}, release).exited(), 65);
     for (const id of ['s1', 'master']) downgradeData(cluster.directory(id));
-    const old = release.skipValidation(await (await oldSecondary()).listening());
-    const oldMaster = release.skipValidation(
-      await cluster.master({}, release.wrapperFor('master')),
-    );
+    const old = await cluster.start('s1', {}, release);
+    const oldMaster = await cluster.startRecovered({}, release);
     await mustAppend(oldMaster, { message: 'again', w: 2 });
     assert.deepEqual(await messages(old), ['Hello', 'again']);
   });
@@ -228,11 +223,11 @@ describe('a rolling upgrade from an earlier release', { skip: missingHistory }, 
     const release = await OldRelease.of(t, RELEASED);
     const members = await startMembers(t);
     const load = new Load(t, members.urls);
-    for (const member of members.list) {
+    for (const member of members.nodes) {
       await load.waitForProgress();
       await member.stop();
       downgradeData(member.directory);
-      member.release = release;
+      member.runtime = release;
       await member.start();
       await members.waitUntilHealthy();
     }

@@ -1,7 +1,7 @@
 /** Finds the sealed segments in a node's data directory, and damages them or their indexes. */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import type { Environment } from '../nodes/node-process.ts';
+import type { Environment } from '../../../src/lib/launcher/topology.ts';
 import { waitFor } from '../wait.ts';
 
 /** The module that gives a node segments of `SMALL_SEGMENT_BYTES`. */

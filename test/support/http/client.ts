@@ -109,6 +109,11 @@ export async function untilHealth(node: HasUrl, fields: object): Promise<void> {
   });
 }
 
+/** Waits until each node has this many messages. */
+export async function waitForLength(nodes: readonly HasUrl[], length: number): Promise<void> {
+  for (const node of nodes) await untilHealth(node, { length });
+}
+
 /** Waits until each node has as many messages as `texts`, then asserts that they are equal. */
 export async function waitForMessages(
   nodes: readonly HasUrl[],

@@ -8,23 +8,25 @@ import type { AddressInfo, Socket } from 'node:net';
 import { MEMORY } from '../../../src/lib/core/log/journal.ts';
 import { Replica } from '../../../src/lib/core/log/replica.ts';
 import { createServer, type NodeServer } from '../../../src/lib/http/server/server.ts';
+import type { Incarnation } from '../../../src/lib/launcher/node.ts';
+import type { LogLine } from '../../../src/lib/launcher/server-process.ts';
+import type { Entry, Environment } from '../../../src/lib/launcher/topology.ts';
 import type { NodeDriver } from '../../../src/lib/runtime/driver.ts';
 import { Logger } from '../../../src/lib/runtime/logging/logger.ts';
 import { randomHashKey } from '../../../src/lib/runtime/random.ts';
 import { describe } from '../../../src/lib/runtime/start.ts';
 import { realPorts } from '../http/response-validation.ts';
-import type { Environment, LogLine, RunningNode } from './node-process.ts';
 import { urlAt } from './transport.ts';
 
 /**
  * The libuv handle of a socket. The HTTP server reads from it directly, so `socket.pause()` has no
  * effect.
  */
-function handleOf(socket: Socket): { readStop(): void; readStart(): void } | null {
-  return (socket as unknown as { _handle: ReturnType<typeof handleOf> })._handle;
+function libuvHandle(socket: Socket): { readStop(): void; readStart(): void } | null {
+  return (socket as unknown as { _handle: ReturnType<typeof libuvHandle> })._handle;
 }
 
-export class LocalNode implements RunningNode {
+export class LocalNode implements Incarnation {
   readonly log: LogLine[] = [];
   readonly #logger: Logger;
   readonly #facts: object;
@@ -35,7 +37,7 @@ export class LocalNode implements RunningNode {
   #isPaused = false;
   #port = 0;
 
-  constructor(entry: 'master' | 'secondary', environment: Environment) {
+  constructor(entry: Entry, environment: Environment) {
     const env = Object.fromEntries(Object.entries(environment).map(([k, v]) => [k, String(v)]));
     const { config, begin } = describe(entry, env);
     const logger = new Logger(config.nodeId, config.logLevel, 'json', (line, onWritten) => {
@@ -51,7 +53,7 @@ export class LocalNode implements RunningNode {
     this.#server.server.on('connection', (socket) => {
       this.#sockets.add(socket);
       socket.on('close', () => this.#sockets.delete(socket));
-      if (this.#isPaused) handleOf(socket)?.readStop();
+      if (this.#isPaused) libuvHandle(socket)?.readStop();
     });
   }
 
@@ -61,6 +63,10 @@ export class LocalNode implements RunningNode {
 
   get url(): string {
     return urlAt(this.#port);
+  }
+
+  get isRunning(): boolean {
+    return this.#server.server.listening;
   }
 
   events(event: string): LogLine[] {
@@ -87,17 +93,17 @@ export class LocalNode implements RunningNode {
       'only a master in a child process can be paused',
     );
     this.#isPaused = true;
-    for (const socket of this.#sockets) handleOf(socket)?.readStop();
+    for (const socket of this.#sockets) libuvHandle(socket)?.readStop();
   }
 
   resume(): void {
     this.#isPaused = false;
-    for (const socket of this.#sockets) handleOf(socket)?.readStart();
+    for (const socket of this.#sockets) libuvHandle(socket)?.readStart();
   }
 
   /** Stops the node like a crash: its connections break and its state is lost. */
   async stop(): Promise<void> {
-    if (!this.#server.server.listening) return;
+    if (!this.isRunning) return;
     realPorts.delete(this.#port);
     this.#driver.close();
     const closed = once(this.#server.server, 'close');

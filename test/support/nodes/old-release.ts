@@ -1,10 +1,13 @@
 /** Runs nodes of earlier releases, built from this repository's history. */
 import { existsSync } from 'node:fs';
 import type { TestContext } from 'node:test';
+import type { Runtime } from '../../../src/lib/launcher/node.ts';
+import type { Entry, Environment } from '../../../src/lib/launcher/topology.ts';
 import { releasedFolder } from '../../releases/history.ts';
 import { realPorts } from '../http/response-validation.ts';
+import { inherited } from '../runtime.ts';
 import { NodeProcess } from './node-process.ts';
-import { Starters } from './starters.ts';
+import { createStarters } from './starters.ts';
 
 const { bundlePrograms } = await import(new URL('../../runner/bundle.mjs', import.meta.url).href);
 
@@ -17,10 +20,10 @@ class OldNode extends NodeProcess {
   }
 }
 
-/**
- * A build of an earlier release, removed after the test. `wrapperFor` makes a `NodeProcess` run it.
- */
-export class OldRelease {
+/** A build of an earlier release, removed after the test. As a runtime, it runs that release. */
+export class OldRelease implements Runtime<NodeProcess> {
+  /** Start in-memory clusters of this release. */
+  readonly starters = createStarters<NodeProcess>(this);
   readonly #path: string;
 
   private constructor(path: string) {
@@ -37,27 +40,14 @@ export class OldRelease {
     return new OldRelease(path);
   }
 
-  wrapperFor(entry: 'master' | 'secondary'): readonly string[] {
-    // The wrapper ignores the current node's command that follows it, and turns coverage off.
-    const program = `exec "${process.execPath}" "${this.program(entry)}"`;
-    return ['sh', '-c', `unset NODE_V8_COVERAGE; ${program}`];
+  spawn(entry: Entry, environment: Environment): NodeProcess {
+    const command = [process.execPath, this.program(entry)];
+    const env = { ...inherited(), NODE_V8_COVERAGE: undefined };
+    return new OldNode({ command, env }, environment);
   }
 
   /** The path of the bundle for a node or the command. */
-  program(entry: 'master' | 'secondary' | 'cli'): string {
+  program(entry: Entry | 'cli'): string {
     return `${this.#path}/whole/${entry}.js`;
-  }
-
-  /** Starts in-memory clusters of this release. */
-  get starters(): Starters<NodeProcess> {
-    return new Starters((entry, environment) => {
-      return new OldNode(entry, environment, this.wrapperFor(entry));
-    });
-  }
-
-  /** Exempts a node from validation against the current openapi.yaml. */
-  skipValidation<Node extends { readonly port: number }>(node: Node): Node {
-    realPorts.delete(node.port);
-    return node;
   }
 }

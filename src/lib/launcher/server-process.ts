@@ -1,0 +1,141 @@
+/** A server as a child process, with its log parsed into lines. It never outlives this process. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { createInterface, type Interface } from 'node:readline';
+import type { Environment } from './topology.ts';
+import { waitFor } from './wait.ts';
+
+/** How many characters of the end of stderr are kept. */
+const STDERR_LENGTH_MAX = 65_536;
+
+/** One line of a server's log. */
+export interface LogLine {
+  readonly level: string;
+  readonly event: string;
+  readonly [field: string]: unknown;
+}
+
+export interface SpawnOptions {
+  /** The program and its arguments. */
+  readonly command: readonly string[];
+  /** The whole environment: the server inherits nothing. An undefined variable is not set. */
+  readonly environment: Readonly<Record<string, Environment[string] | undefined>>;
+  readonly cwd?: string;
+}
+
+const running = new Set<ServerProcess>();
+process.on('exit', killAllServers);
+
+/** Sends SIGKILL to all servers at once, and resolves when they have exited. */
+export async function killAllServers(): Promise<void> {
+  await Promise.all([...running].map((server) => server.kill()));
+}
+
+export class ServerProcess<Line extends LogLine = LogLine> {
+  readonly log: Line[] = [];
+  stderr = '';
+  /** 0 until the server listens. */
+  port = 0;
+  protected readonly lines: Interface;
+  readonly #child: ChildProcess;
+  readonly #exit: Promise<number | null>;
+
+  constructor({ command, environment, cwd }: SpawnOptions) {
+    const [program, ...args] = command as [string, ...string[]];
+    const variables = Object.entries(environment).map(([name, value]) => [name, value?.toString()]);
+    const env = Object.fromEntries(variables);
+    const child = spawn(program, args, { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] });
+    this.#child = child;
+    running.add(this);
+    // `close` follows the last output, and also follows the error of a failed spawn.
+    this.#exit = new Promise((resolve) => {
+      child.once('close', (code) => {
+        running.delete(this);
+        resolve(code);
+      });
+    });
+    const addToStderr = (text: unknown) => {
+      this.stderr = `${this.stderr}${text}`.slice(-STDERR_LENGTH_MAX);
+    };
+    child.on('error', addToStderr);
+    child.stderr.on('data', addToStderr);
+    this.lines = createInterface({ input: child.stdout });
+    this.lines.on('line', (text) => this.log.push(this.parseLine(text)));
+  }
+
+  get pid(): number {
+    return this.#child.pid as number;
+  }
+
+  get url(): string {
+    return `http://127.0.0.1:${this.port}`;
+  }
+
+  /** False once the process has exited. */
+  get isRunning(): boolean {
+    return running.has(this);
+  }
+
+  /** The log lines so far that have this event. */
+  events(event: string): Line[] {
+    return this.log.filter((line) => line.event === event);
+  }
+
+  /** Resolves with the first line that has this event. Rejects if the process exits without one. */
+  waitForEvent(event: string): Promise<Line> {
+    return waitFor(`the server to log ${event}`, () => this.findEvent(event)) as Promise<Line>;
+  }
+
+  /** Resolves when the server listens. Rejects with its stderr if it exits first. */
+  async listening(): Promise<this> {
+    this.port = (await this.waitForEvent('listening')).port as number;
+    return this;
+  }
+
+  signal(signal: NodeJS.Signals): void {
+    this.#child.kill(signal);
+  }
+
+  /** Suspends the process: its connections stay open, but it does not respond. */
+  pause(): void {
+    this.signal('SIGSTOP');
+  }
+
+  resume(): void {
+    this.signal('SIGCONT');
+  }
+
+  /** Resolves with the exit code, or with null if a signal killed the process. */
+  exited(): Promise<number | null> {
+    return this.#exit;
+  }
+
+  /** Sends the signal and waits for the exit. */
+  stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<number | null> {
+    this.signal(signal);
+    // A suspended process could not handle the signal.
+    this.resume();
+    return this.#exit;
+  }
+
+  async kill(): Promise<void> {
+    await this.stop('SIGKILL');
+  }
+
+  /** The first line that has this event; undefined if it may still come. Throws if it cannot. */
+  protected findEvent(event: string): Line | undefined {
+    const [line] = this.events(event);
+    if (line !== undefined || this.isRunning) return line;
+    throw new Error(
+      `the server exited with ${this.#child.exitCode ?? this.#child.signalCode}: ${this.stderr}`,
+    );
+  }
+
+  /** A line may be invalid JSON, for example if SIGKILL has truncated it. */
+  protected parseLine(text: string): Line {
+    try {
+      return JSON.parse(text);
+    } catch {
+      return { level: 'error', event: 'not-json', line: text } as LogLine as Line;
+    }
+  }
+}
