@@ -12,16 +12,16 @@ const BATCH = 1000;
 /** The stuck message must stay in flight for the whole run, and one nack must make a dead letter. */
 const LIMITS = { ackTimeoutMs: 3_600_000, maxAttempts: 1 } as const;
 
-export function keyTagOf(index: number): string {
+export function keyTag(index: number): string {
   return `${KEY_PREFIX}${index % KEYS}`;
 }
 
-export function clientAt(port: number): ReplicatedLogClient {
+export function createClient(port: number): ReplicatedLogClient {
   return new ReplicatedLogClient({ nodes: [`http://127.0.0.1:${port}`], timeoutMs: 60_000 });
 }
 
 /** Starts the workers of a consumer, each with a client of its own. */
-export function startWorkersAt(
+export function startLogWorkers(
   port: number,
   name: string,
   options: ConsumerOptions,
@@ -31,7 +31,7 @@ export function startWorkersAt(
   const all = { ...options, concurrency: CONCURRENCY, signal: stopping.signal };
   const running = Promise.all(
     Array.from({ length: WORKERS }, () =>
-      clientAt(port).consume(name, all, async ({ seq }) => onMessage(seq)),
+      createClient(port).consume(name, all, async ({ seq }) => onMessage(seq)),
     ),
   );
   const stop = async () => {
@@ -52,7 +52,7 @@ export class LogQueue implements Queue {
   static async start(orderBy?: string): Promise<LogQueue> {
     const { master, pids } = await startCluster(2);
     const options = { ...LIMITS, orderBy };
-    await clientAt(master.port).createConsumer(NAME, options);
+    await createClient(master.port).createConsumer(NAME, options);
     return new LogQueue(master.port, Object.values(pids), options);
   }
 
@@ -78,15 +78,15 @@ export class LogQueue implements Queue {
   }
 
   add(count: number): Promise<void> {
-    if (this.#left.inFlight === 0) return this.#append(count, keyTagOf);
-    return this.#append(2 * count, (index) => (index % 2 === 0 ? STUCK_TAG : keyTagOf(index >> 1)));
+    if (this.#left.inFlight === 0) return this.#append(count, keyTag);
+    return this.#append(2 * count, (index) => (index % 2 === 0 ? STUCK_TAG : keyTag(index >> 1)));
   }
 
   startWorkers(onMessage: OnMessage): Workers {
-    const workers = startWorkersAt(this.#port, NAME, this.#options, onMessage);
+    const workers = startLogWorkers(this.#port, NAME, this.#options, onMessage);
     const stop = async () => {
       await workers.stop();
-      const { inFlight, dead } = await clientAt(this.#port).consumer(NAME);
+      const { inFlight, dead } = await createClient(this.#port).consumer(NAME);
       if (inFlight === this.#left.inFlight && dead === this.#left.dead) return;
       throw new Error(`the workers left ${inFlight} messages in flight and ${dead} dead letters`);
     };

@@ -1,33 +1,33 @@
 /** The peak memory of a master while a consumer reads a large log on disk from its beginning. */
 import { onDisk } from '../large-log/master.ts';
 import { MEBIBYTE } from '../large-log/phases.ts';
-import { peakResidentBytesOf, preciseCpuMsOf, residentBytesOf } from '../measure/usage.ts';
+import { readPeakResidentBytes, readPreciseCpuMs, readResidentBytes } from '../measure/usage.ts';
 import { numberText } from '../report/table.ts';
 import type { Aim, Part } from '../tags/compare.ts';
 import { Master } from '../tags/master.ts';
-import { KEY_PREFIX, keyTagOf, startWorkersAt } from './log-queue.ts';
+import { KEY_PREFIX, keyTag, startLogWorkers } from './log-queue.ts';
 import { drain, type OnMessage } from './queue.ts';
 
 export async function measureOnDisk(messages: number): Promise<Part> {
   const env = onDisk();
   const writer = await Master.start(env);
-  await writer.fillTo(messages, (seq) => [keyTagOf(seq)]);
+  await writer.fillTo(messages, (seq) => [keyTag(seq)]);
   await writer.stop();
 
   /** The restart empties the node's cache and resets its peak memory. */
   const afterRestart = async (name: string, read: (port: number) => Promise<void>) => {
     const master = await Master.start(env);
-    const startMiB = residentBytesOf(master.pid) / MEBIBYTE;
-    const beforeMs = preciseCpuMsOf(master.pid);
+    const startMiB = readResidentBytes(master.pid) / MEBIBYTE;
+    const beforeMs = readPreciseCpuMs(master.pid);
     await read(master.process.port);
-    const cpuUs = (1000 * (preciseCpuMsOf(master.pid) - beforeMs)) / messages;
-    const peakMiB = peakResidentBytesOf(master.pid) / MEBIBYTE;
+    const cpuUs = (1000 * (readPreciseCpuMs(master.pid) - beforeMs)) / messages;
+    const peakMiB = readPeakResidentBytes(master.pid) / MEBIBYTE;
     await master.stop();
     return { name, startMiB, peakMiB, cpuUs };
   };
   const consuming = (name: string, orderBy?: string) => async (port: number) => {
     const startWorkers = (onMessage: OnMessage) =>
-      startWorkersAt(port, name, { orderBy }, onMessage);
+      startLogWorkers(port, name, { orderBy }, onMessage);
     const finish = await drain({ startWorkers }, messages);
     await finish();
   };

@@ -6,7 +6,8 @@ import { requireLibrary } from '../peers/peers.ts';
 import { startRedis } from '../peers/redis.ts';
 import { CONCURRENCY, type OnMessage, type Queue, WORKERS } from './queue.ts';
 
-const [STREAM, GROUP] = ['log', 'bench'];
+const STREAM = 'log';
+const GROUP = 'bench';
 const BATCH = 1000;
 
 // biome-ignore lint/suspicious/noExplicitAny: the libraries are not among the dependencies

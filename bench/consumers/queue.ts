@@ -1,7 +1,9 @@
 /** The operations of the `consumers` scenario that all compared systems implement, and one slice of them. */
 import type { Contender } from '../tags/compare.ts';
 
-export const [WORKERS, CONCURRENCY] = [4, 100];
+export const WORKERS = 4;
+/** How many messages each worker handles at a time. */
+export const CONCURRENCY = 100;
 
 /** The shared handler of all workers. `id` identifies the message. */
 export type OnMessage = (id: number | string) => void;

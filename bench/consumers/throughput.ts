@@ -1,5 +1,5 @@
 /** Consuming a backlog: beside Redis and NATS, with `orderBy`, with a stuck key and with dead letters. */
-import { spreadOf } from '../measure/statistics.ts';
+import { computeSpread } from '../measure/statistics.ts';
 import { installedPeers, isInstalled, type Peer } from '../peers/peers.ts';
 import { numberText } from '../report/table.ts';
 import { settings } from '../settings.ts';
@@ -60,8 +60,8 @@ export async function measureThroughput(peers: ReadonlySet<Peer>): Promise<Part>
     columns: ['', 'messages per second', 'CPU µs per message, three servers'],
     rows: contenders.map((contender) => [
       contender.name,
-      spreadOf(result.values(contender, 'elapsedUs').map((us) => 1e6 / us)),
-      spreadOf(result.values(contender, 'cpuUs')),
+      computeSpread(result.values(contender, 'elapsedUs').map((us) => 1e6 / us)),
+      computeSpread(result.values(contender, 'cpuUs')),
     ]),
   };
   return { aims, tables: [table] };

@@ -5,10 +5,10 @@ import type { ReplicatedLogClient } from '../../src/client.ts';
 import { CONSUMERS_MAX } from '../../src/lib/core/consumers/settings.ts';
 import { MESSAGE } from '../large-log/disk-log.ts';
 import { startCluster } from '../measure/cluster.ts';
-import { median, spreadOf } from '../measure/statistics.ts';
+import { computeSpread, median } from '../measure/statistics.ts';
 import { settings } from '../settings.ts';
 import { Comparison, type Contender, type Part, ROUNDS } from '../tags/compare.ts';
-import { clientAt, keyTagOf } from './log-queue.ts';
+import { createClient, keyTag } from './log-queue.ts';
 
 const [APPENDS, SAMPLES] = settings.isQuick ? [50, 10] : [250, 40];
 const WARM_UP_APPENDS = settings.isQuick ? 50 : 3000;
@@ -19,18 +19,19 @@ const PAUSE_MS = 12;
 
 export async function measureWaiting(): Promise<Part[]> {
   const { master, pids } = await startCluster(2);
-  const writer = clientAt(master.port);
+  const writer = createClient(master.port);
   for (let i = 0; i < WARM_UP_APPENDS; i += 1)
-    await writer.append(MESSAGE, { w: 'majority', tags: [keyTagOf(i)] });
+    await writer.append(MESSAGE, { w: 'majority', tags: [keyTag(i)] });
   return [await measureIdle(master.port, Object.values(pids)), await measureDelivery(master.port)];
 }
 
 async function measureIdle(port: number, pids: readonly number[]): Promise<Part> {
-  const [writer, log] = [clientAt(port), clientAt(port)];
+  const writer = createClient(port);
+  const log = createClient(port);
   const names = Array.from({ length: CONSUMERS_MAX }, (_, i) => `idle-${i}`);
   const optionsOf = (name: string) => ({ tags: [name], from: 'end' as const });
   let appends = 0;
-  const step = () => writer.append(MESSAGE, { w: 'majority', tags: [keyTagOf(appends++)] });
+  const step = () => writer.append(MESSAGE, { w: 'majority', tags: [keyTag(appends++)] });
   const beside = (name: string, hasWorkers: boolean): Contender => ({
     name,
     pid: pids,
@@ -97,13 +98,13 @@ async function measureDelivery(port: number): Promise<Part> {
       if (round > 0) (receiver === tail ? tailMs : workerMs).push(ms);
     }
   }
-  const ratio = spreadOf(workerMs.map((ms, round) => ms / (tailMs[round] as number)));
+  const ratio = computeSpread(workerMs.map((ms, round) => ms / (tailMs[round] as number)));
   const table = {
     title: 'the time from the call of append until another client has the message',
     columns: ['', 'median ms', 'ratio'],
     rows: [
-      ['a tail at majority', spreadOf(tailMs), 1],
-      ['the handler of a waiting worker', spreadOf(workerMs), ratio],
+      ['a tail at majority', computeSpread(tailMs), 1],
+      ['the handler of a waiting worker', computeSpread(workerMs), ratio],
     ],
   };
   return {
@@ -113,10 +114,11 @@ async function measureDelivery(port: number): Promise<Part> {
 }
 
 async function medianDelayMs(port: number, receiver: Receiver): Promise<number> {
-  const writer = clientAt(port);
+  const writer = createClient(port);
   const from = (await writer.health()).length + 1;
-  const [stopping, arrivals] = [new AbortController(), new EventEmitter()];
-  const running = receiver(clientAt(port), { from, signal: stopping.signal }, () => {
+  const stopping = new AbortController();
+  const arrivals = new EventEmitter();
+  const running = receiver(createClient(port), { from, signal: stopping.signal }, () => {
     arrivals.emit('message', performance.now());
   });
   const sample = async () => {

@@ -55,7 +55,7 @@ export class MasterLog implements DiskLog {
   private constructor(env: Environment, master: MeasuredProcess) {
     this.#env = env;
     this.#master = master;
-    this.#client = clientOf(master);
+    this.#client = createClient(master);
   }
 
   get pid(): number {
@@ -74,7 +74,7 @@ export class MasterLog implements DiskLog {
   async restart(): Promise<void> {
     await this.stop();
     this.#master = await startReady(this.#env);
-    this.#client = clientOf(this.#master);
+    this.#client = createClient(this.#master);
   }
 
   async append(key: string): Promise<boolean> {
@@ -103,7 +103,7 @@ export class MasterLog implements DiskLog {
     await this.stop();
     const launcher = await newLauncher({ runtime: PACKAGE }).addAll([FIXED_MASTER, 's1']);
     this.#master = await launcher.node(FIXED_MASTER).start({ ...this.#env, HEARTBEAT_INTERVAL_MS });
-    this.#client = clientOf(this.#master);
+    this.#client = createClient(this.#master);
     const run = async (count: number) => {
       const secondary = await launcher.node('s1').start(onDisk());
       this.#secondary = secondary;
@@ -142,6 +142,6 @@ async function startReady(env: Environment): Promise<MeasuredProcess> {
   return master;
 }
 
-function clientOf({ port }: MeasuredProcess): ReplicatedLogClient {
+function createClient({ port }: MeasuredProcess): ReplicatedLogClient {
   return new ReplicatedLogClient({ nodes: [`http://127.0.0.1:${port}`], timeoutMs: 60_000 });
 }

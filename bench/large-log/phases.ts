@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { newKey } from '../../src/lib/client/append/idempotency-key.ts';
 import { median } from '../measure/statistics.ts';
-import { cpuMsOf, peakResidentBytesOf, residentBytesOf } from '../measure/usage.ts';
+import { readCpuMs, readPeakResidentBytes, readResidentBytes } from '../measure/usage.ts';
 import { settings } from '../settings.ts';
 import { type DiskLog, MESSAGE } from './disk-log.ts';
 import { scatteredSeqs } from './plan.ts';
@@ -51,7 +51,7 @@ export async function measureLog(log: DiskLog, messages: number): Promise<Figure
     randomReads.push(await measureRandomReads(log, messages));
   }
   starts.push(await measureStart(log, firstKey));
-  const sequentialRead = await costOf(log, messages, () => log.read(messages));
+  const sequentialRead = await measureCost(log, messages, () => log.read(messages));
   return {
     firstKey,
     emptyStart,
@@ -78,7 +78,9 @@ export function measureAppends(log: DiskLog, count: number): Promise<Cost> {
       if (await log.append(newKey())) throw new Error('a new key was reported as a duplicate');
     }
   };
-  return costOf(log, count, () => Promise.all(Array.from({ length: CONCURRENT_APPENDS }, append)));
+  return measureCost(log, count, () =>
+    Promise.all(Array.from({ length: CONCURRENT_APPENDS }, append)),
+  );
 }
 
 /** Includes a retry of the oldest append, so a server gains nothing by loading its keys lazily. */
@@ -87,16 +89,16 @@ async function measureStart(log: DiskLog, firstKey: string | null): Promise<Star
   if (firstKey !== null && !(await log.append(firstKey))) {
     throw new Error('the oldest idempotency key was forgotten after a restart');
   }
-  const cpuMs = cpuMsOf(log.pid);
+  const cpuMs = readCpuMs(log.pid);
   await sleep(REST_MS);
-  return { cpuMs, residentMiB: residentBytesOf(log.pid) / MEBIBYTE };
+  return { cpuMs, residentMiB: readResidentBytes(log.pid) / MEBIBYTE };
 }
 
 async function measureRandomReads(log: DiskLog, length: number): Promise<Cost> {
   // The newest message warms up the code and the connection, but no old block.
   for (let i = 0; i < WARM_UP_READS; i += 1) await log.get(length);
   const seqs = scatteredSeqs(length);
-  return costOf(log, seqs.length, async () => {
+  return measureCost(log, seqs.length, async () => {
     for (const seq of seqs) {
       if ((await log.get(seq)) !== MESSAGE) throw new Error(`message ${seq} has the wrong text`);
     }
@@ -105,30 +107,30 @@ async function measureRandomReads(log: DiskLog, length: number): Promise<Cost> {
 
 async function measureCatchUp(log: DiskLog, length: number): Promise<Figures['catchUp']> {
   const { pids, run } = await log.prepareSecondary();
-  const before = new Map(pids.map((pid) => [pid, cpuMsOf(pid)]));
+  const before = new Map(pids.map((pid) => [pid, readCpuMs(pid)]));
   const start = performance.now();
   const secondary = await run(length);
-  const usedMs = (pid: number) => cpuMsOf(pid) - (before.get(pid) ?? 0);
+  const usedMs = (pid: number) => readCpuMs(pid) - (before.get(pid) ?? 0);
   return {
     elapsedMs: performance.now() - start,
     cpuMs: usedMs(log.pid) + usedMs(secondary),
-    peakMiB: peakResidentBytesOf(log.pid) / MEBIBYTE,
-    secondaryPeakMiB: peakResidentBytesOf(secondary) / MEBIBYTE,
+    peakMiB: readPeakResidentBytes(log.pid) / MEBIBYTE,
+    secondaryPeakMiB: readPeakResidentBytes(secondary) / MEBIBYTE,
   };
 }
 
-async function costOf(
+async function measureCost(
   { pid }: DiskLog,
   count: number,
   work: () => Promise<unknown>,
 ): Promise<Cost> {
-  const beforeMs = cpuMsOf(pid);
+  const beforeMs = readCpuMs(pid);
   const start = performance.now();
   await work();
   return {
     elapsedMs: (performance.now() - start) / count,
-    cpuMs: (cpuMsOf(pid) - beforeMs) / count,
-    peakMiB: peakResidentBytesOf(pid) / MEBIBYTE,
+    cpuMs: (readCpuMs(pid) - beforeMs) / count,
+    peakMiB: readPeakResidentBytes(pid) / MEBIBYTE,
   };
 }
 

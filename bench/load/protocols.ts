@@ -4,7 +4,7 @@ import { NatsProtocol } from './nats.ts';
 import { HttpProtocol, KeyedHttpProtocol, type Protocol, type RequestSpec } from './protocol.ts';
 import { RedisProtocol } from './redis.ts';
 
-export function protocolOf(spec: RequestSpec): Protocol {
+export function createProtocol(spec: RequestSpec): Protocol {
   switch (spec.protocol) {
     case 'http':
       return spec.isKeyed ? new KeyedHttpProtocol(spec.text) : new HttpProtocol(spec.text);

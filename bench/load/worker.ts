@@ -8,7 +8,7 @@ import { ClosedLoop } from './closed-loop.ts';
 import { Latencies, type Percentiles } from './latencies.ts';
 import { ProgramLoop, type ProgramSpec } from './programs.ts';
 import type { RequestSpec } from './protocol.ts';
-import { protocolOf } from './protocols.ts';
+import { createProtocol } from './protocols.ts';
 
 export interface SliceSpec {
   readonly port: number;
@@ -56,7 +56,7 @@ async function runSlice(spec: SliceSpec): Promise<SliceCount> {
   const loop =
     'library' in request
       ? new ProgramLoop(request, spec.port, spec.connections)
-      : new ClosedLoop({ ...options, newProtocol: () => protocolOf(request) });
+      : new ClosedLoop({ ...options, newProtocol: () => createProtocol(request) });
   await Promise.race([loop.finished, loop.started]);
   await Promise.race([loop.finished, sleep(warmUpMs)]);
   const latencies = new Latencies();

@@ -2,7 +2,7 @@
 import type { Cell, Table } from '../report/table.ts';
 import { health } from './cluster.ts';
 import { type MeasuredProcess, until } from './processes.ts';
-import { spreadOf } from './statistics.ts';
+import { computeSpread } from './statistics.ts';
 
 export interface Arrival {
   /**
@@ -38,9 +38,9 @@ export async function arrival(
 export function arrivalRow(name: string, arrivals: readonly Arrival[]): Cell[] {
   return [
     name,
-    spreadOf(arrivals.map(({ noticedMs }) => noticedMs)),
-    spreadOf(arrivals.map(({ completeMs }) => completeMs)),
-    spreadOf(arrivals.map(({ noticedMs, completeMs }) => completeMs - noticedMs)),
+    computeSpread(arrivals.map(({ noticedMs }) => noticedMs)),
+    computeSpread(arrivals.map(({ completeMs }) => completeMs)),
+    computeSpread(arrivals.map(({ noticedMs, completeMs }) => completeMs - noticedMs)),
   ];
 }
 

@@ -3,7 +3,7 @@ import { type Health, type MasterHealth, ReplicatedLogClient } from '../../src/c
 import { Launcher, type LauncherOptions } from '../../src/lib/launcher/launcher.ts';
 import type { ClusterNode } from '../../src/lib/launcher/node.ts';
 import { FIXED_MASTER } from '../../src/lib/launcher/topology.ts';
-import { protocolOf } from '../load/protocols.ts';
+import { createProtocol } from '../load/protocols.ts';
 import { sendOnce } from '../load/send-once.ts';
 import { settings } from '../settings.ts';
 import { temporaryDirectory } from './cleanup.ts';
@@ -98,7 +98,7 @@ export async function masterHealth(master: MeasuredProcess): Promise<MasterHealt
  */
 export async function fill({ port }: MeasuredProcess, messages: number, w: number): Promise<void> {
   const BATCH = 1000;
-  const batch = protocolOf(appendRequest(100, BATCH, w));
+  const batch = createProtocol(appendRequest(100, BATCH, w));
   let left = messages / BATCH;
   const append = async () => {
     while (left > 0) {

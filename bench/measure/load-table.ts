@@ -4,7 +4,7 @@
 import { cpus } from 'node:os';
 import type { Cell, Table } from '../report/table.ts';
 import type { Slice } from './load.ts';
-import { median, type Spread, spreadOf } from './statistics.ts';
+import { computeSpread, median, type Spread } from './statistics.ts';
 import type { Rounds, Target } from './targets.ts';
 
 /** A process is saturated at this share of a core, and the machine at this share of all cores. */
@@ -27,12 +27,12 @@ function messagesPerSecond(target: Target, { requests, elapsedMs }: Slice): numb
   return (1000 * requests * target.messages) / elapsedMs;
 }
 
-export function throughputOf(rounds: Rounds, target: Target): Spread {
-  return spreadOf(slicesOf(rounds, target).map((slice) => messagesPerSecond(target, slice)));
+export function computeThroughput(rounds: Rounds, target: Target): Spread {
+  return computeSpread(slicesOf(rounds, target).map((slice) => messagesPerSecond(target, slice)));
 }
 
 /** The median of the per-round ratios. Noise within a round affects both targets alike. */
-export function ratioOf(rounds: Rounds, target: Target, baseline: Baseline): Spread | null {
+export function computeRatio(rounds: Rounds, target: Target, baseline: Baseline): Spread | null {
   const reference = baseline(target);
   const other = [...rounds.keys()].find(
     ({ kind, variant }) => kind === reference?.kind && variant === reference.variant,
@@ -42,7 +42,7 @@ export function ratioOf(rounds: Rounds, target: Target, baseline: Baseline): Spr
   const ratios = slicesOf(rounds, target).map(
     (slice, i) => messagesPerSecond(target, slice) / messagesPerSecond(other, others[i] as Slice),
   );
-  return spreadOf(ratios);
+  return computeSpread(ratios);
 }
 
 /** CPU time per request in microseconds, by process. */
@@ -77,8 +77,8 @@ export function loadTable(
   const rows = [...rounds].map(([target, slices]): Cell[] => [
     target.kind,
     target.variant,
-    throughputOf(rounds, target).median,
-    ...Object.values(baselines).map((baseline) => ratioOf(rounds, target, baseline)),
+    computeThroughput(rounds, target).median,
+    ...Object.values(baselines).map((baseline) => computeRatio(rounds, target, baseline)),
     median(slices.map(({ p50 }) => p50)),
     median(slices.map(({ p99 }) => p99)),
     median(slices.map(({ p999 }) => p999)),

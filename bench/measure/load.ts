@@ -2,7 +2,7 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import type { SliceCount, SliceSpec, WorkerCommand, WorkerReport } from '../load/worker.ts';
 import { killOnExit } from './cleanup.ts';
-import { cpuMsOf, machineCpuMs } from './usage.ts';
+import { machineCpuMs, readCpuMs } from './usage.ts';
 
 /** The counts of a slice, with the CPU time of the servers and the load generator. */
 export interface Slice extends SliceCount {
@@ -41,7 +41,7 @@ export class LoadGenerator {
   begin(spec: SliceSpec, pids: Readonly<Record<string, number>>): Promise<RunningSlice> {
     const usage = () => ({
       machineMs: machineCpuMs(),
-      by: Object.entries(pids).map(([name, pid]) => [name, cpuMsOf(pid)] as const),
+      by: Object.entries(pids).map(([name, pid]) => [name, readCpuMs(pid)] as const),
     });
     let before = usage();
     let after = before;

@@ -1,6 +1,6 @@
 /** Measures the resident memory of a process. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { residentBytesOf } from './usage.ts';
+import { readResidentBytes } from './usage.ts';
 
 const EVERY_MS = 5;
 
@@ -9,10 +9,10 @@ export async function memoryDuring(
   pid: number,
   work: () => Promise<unknown>,
 ): Promise<{ readonly beforeBytes: number; readonly mostBytes: number }> {
-  const beforeBytes = residentBytesOf(pid);
+  const beforeBytes = readResidentBytes(pid);
   let mostBytes = beforeBytes;
   const sample = () => {
-    mostBytes = Math.max(mostBytes, residentBytesOf(pid));
+    mostBytes = Math.max(mostBytes, readResidentBytes(pid));
   };
   const timer = setInterval(sample, EVERY_MS);
   try {
@@ -26,10 +26,10 @@ export async function memoryDuring(
 
 /** The resident memory of an idle process: the minimum over `forMs`. */
 export async function restingBytes(pid: number, forMs: number): Promise<number> {
-  let least = residentBytesOf(pid);
+  let least = readResidentBytes(pid);
   for (let waited = 0; waited < forMs; waited += 100) {
     await sleep(100);
-    least = Math.min(least, residentBytesOf(pid));
+    least = Math.min(least, readResidentBytes(pid));
   }
   return least;
 }

@@ -20,7 +20,7 @@ export interface LongestPause {
 }
 
 /** Stops a node and returns the longest pauses since its start. */
-export async function longestPauseOf(node: MeasuredProcess): Promise<LongestPause> {
+export async function stopAndReadPauses(node: MeasuredProcess): Promise<LongestPause> {
   await node.stop('SIGTERM');
   if (!isMeasured) return { total: null, onCpu: null };
   const { maxMs, ownMaxMs } = await node.waitForEvent('event-loop');

@@ -5,7 +5,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 const TICK_MS = 10;
 
 /** User and system time of a process so far, in ms. */
-export function cpuMsOf(pid: number): number {
+export function readCpuMs(pid: number): number {
   const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
   // The command name in parentheses may contain spaces, so count the fields after it.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
@@ -13,11 +13,11 @@ export function cpuMsOf(pid: number): number {
 }
 
 /**
- * As `cpuMsOf`, but not rounded to ticks if the kernel has scheduler statistics. It omits threads
+ * As `readCpuMs`, but not rounded to ticks if the kernel has scheduler statistics. It omits threads
  * that have exited, so it suits differences over short periods.
  */
-export function preciseCpuMsOf(pid: number): number {
-  if (!existsSync(`/proc/${pid}/schedstat`)) return cpuMsOf(pid);
+export function readPreciseCpuMs(pid: number): number {
+  if (!existsSync(`/proc/${pid}/schedstat`)) return readCpuMs(pid);
   let ns = 0;
   for (const thread of readdirSync(`/proc/${pid}/task`)) {
     ns += Number.parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'latin1'), 10);
@@ -26,12 +26,12 @@ export function preciseCpuMsOf(pid: number): number {
 }
 
 /** Resident memory of a process now, in bytes. */
-export function residentBytesOf(pid: number): number {
+export function readResidentBytes(pid: number): number {
   return statusBytes(pid, 'VmRSS');
 }
 
 /** The peak resident memory of a process since its start, in bytes. */
-export function peakResidentBytesOf(pid: number): number {
+export function readPeakResidentBytes(pid: number): number {
   return statusBytes(pid, 'VmHWM');
 }
 

@@ -95,8 +95,10 @@ function barPanel(all: readonly Results[], top: number): { svg: string; bottom: 
     if (groups.length > 1) parts.push(text(MARGIN, y + 16, name, 'small'));
     if (groups.length > 1) y += ROW;
     for (const { label, value } of points) {
-      const [middle, end] = [y + ROW / 2, left + value.median * scale];
-      const [low, high] = [left + value.low * scale, left + value.high * scale];
+      const middle = y + ROW / 2;
+      const end = left + value.median * scale;
+      const low = left + value.low * scale;
+      const high = left + value.high * scale;
       const whisker = `M${round(low)} ${middle}H${round(high)}M${round(low)} ${middle - 4}v8M${round(high)} ${middle - 4}v8`;
       parts.push(
         text(left - 10, middle + 4, NAMES[label] ?? label, '', 'end'),
@@ -114,14 +116,13 @@ function barPanel(all: readonly Results[], top: number): { svg: string; bottom: 
 
 function linePanel(series: readonly Series[], title: string, x: number, y: number): string {
   const values = series.flatMap(({ points }) => points.map(({ value }) => value.median));
-  const [low, high] = [decade(Math.min(...values), 'floor'), decade(Math.max(...values), 'ceil')];
+  const low = decade(Math.min(...values), 'floor');
+  const high = decade(Math.max(...values), 'ceil');
   const labels = [...new Set(series.flatMap(({ points }) => points.map(({ label }) => label)))];
-  const [left, right, top, bottom] = [
-    x + PANEL.left,
-    x + PANEL.width,
-    y + PANEL.top,
-    y + PANEL.height - 20,
-  ];
+  const left = x + PANEL.left;
+  const right = x + PANEL.width;
+  const top = y + PANEL.top;
+  const bottom = y + PANEL.height - 20;
   const atX = (label: string) =>
     left + 16 + (labels.indexOf(label) / Math.max(1, labels.length - 1)) * (right - left - 32);
   const atY = (value: number) =>

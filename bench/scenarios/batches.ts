@@ -1,6 +1,6 @@
 /** Appends of many messages in one request. */
 import { startCluster } from '../measure/cluster.ts';
-import { loadTable, throughputOf, versus } from '../measure/load-table.ts';
+import { computeThroughput, loadTable, versus } from '../measure/load-table.ts';
 import { alternate, appending } from '../measure/targets.ts';
 import { redisAppending, startRedis } from '../peers/redis.ts';
 import { settings } from '../settings.ts';
@@ -39,7 +39,7 @@ export const batches: Scenario = {
     const baselines = { 'to the floor': versus('floor'), 'to Redis': versus('redis') };
     return {
       tables: [loadTable(batches.shows, rounds, baselines)],
-      series: seriesByKind('batches', targets, (target) => throughputOf(rounds, target)),
+      series: seriesByKind('batches', targets, (target) => computeThroughput(rounds, target)),
     };
   },
 };

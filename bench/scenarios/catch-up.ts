@@ -5,7 +5,7 @@ import { fill, health, startMaster, startSecondary, untilStatus } from '../measu
 import type { Slice } from '../measure/load.ts';
 import { loadTable } from '../measure/load-table.ts';
 import { type MeasuredProcess, until } from '../measure/processes.ts';
-import { spreadOf } from '../measure/statistics.ts';
+import { computeSpread } from '../measure/statistics.ts';
 import { appending } from '../measure/targets.ts';
 import { fillRedis, follow, startRedisServer } from '../peers/redis.ts';
 import { settings } from '../settings.ts';
@@ -46,7 +46,7 @@ export const catchUp: Scenario = {
       if (slice !== null) duringCatchUp.push(slice);
     }
     const rows = [arrivalRow('alone', alone), arrivalRow('beside appends', loaded)];
-    if (redis !== null) rows.push(['a replica of Redis', null, spreadOf(syncs), null]);
+    if (redis !== null) rows.push(['a replica of Redis', null, computeSpread(syncs), null]);
     const slices = new Map([
       [{ ...target, variant: 'without catch-up' }, undisturbed],
       [{ ...target, variant: 'one joins' }, duringCatchUp],

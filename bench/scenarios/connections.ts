@@ -1,7 +1,7 @@
 /** Latency and throughput from 1 to 1024 connections. */
 import { startCluster } from '../measure/cluster.ts';
 import { loadTable, variantOf, versus } from '../measure/load-table.ts';
-import { spreadOf } from '../measure/statistics.ts';
+import { computeSpread } from '../measure/statistics.ts';
 import { alternate, appending } from '../measure/targets.ts';
 import { redisAppending, startRedis } from '../peers/redis.ts';
 import { settings } from '../settings.ts';
@@ -38,7 +38,7 @@ export const connections: Scenario = {
     return {
       tables: [loadTable(connections.shows, rounds, baselines)],
       series: seriesByKind('connections', targets, (target) =>
-        spreadOf((rounds.get(target) ?? []).map(({ p50 }) => p50)),
+        computeSpread((rounds.get(target) ?? []).map(({ p50 }) => p50)),
       ),
     };
   },

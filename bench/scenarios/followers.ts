@@ -4,12 +4,12 @@
  */
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { protocolOf } from '../load/protocols.ts';
+import { createProtocol } from '../load/protocols.ts';
 import { sendOnce } from '../load/send-once.ts';
 import { startCluster } from '../measure/cluster.ts';
 import { LoadGenerator } from '../measure/load.ts';
 import { appendRequest, getRequest } from '../measure/requests.ts';
-import { cpuMsOf } from '../measure/usage.ts';
+import { readCpuMs } from '../measure/usage.ts';
 import type { Cell } from '../report/table.ts';
 import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
@@ -67,12 +67,13 @@ async function measure(port: number, pid: number, isBusy: boolean): Promise<Cell
     { port, request: getRequest('/livez'), connections: 1, ...paced },
     {},
   );
-  const [cpuBefore, begun] = [cpuMsOf(pid), performance.now()];
+  const cpuBefore = readCpuMs(pid);
+  const begun = performance.now();
   while (performance.now() - begun < MEASURE_MS) {
     await sleep(APPEND_EVERY_MS);
-    if (isBusy) await sendOnce(port, protocolOf(appendRequest(100, 1, 1)));
+    if (isBusy) await sendOnce(port, createProtocol(appendRequest(100, 1, 1)));
   }
-  const share = (cpuMsOf(pid) - cpuBefore) / (performance.now() - begun);
+  const share = (readCpuMs(pid) - cpuBefore) / (performance.now() - begun);
   const { p50, p99, max } = await probing.end();
   return [100 * share, p50, p99, max];
 }

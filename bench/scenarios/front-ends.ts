@@ -10,7 +10,10 @@ import { alternate, appending } from '../measure/targets.ts';
 import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
 
-const [MEMBERS, READERS, SHARE] = [5, 6, 0.1];
+const MEMBERS = 5;
+const READERS = 6;
+/** The share of a core that each node gets. */
+const SHARE = 0.1;
 const AT_MASTER = 'at the master';
 /** Slow nodes must not be treated as down. */
 const LONG_TIMEOUTS = { ELECTION_TIMEOUT_MS: 30_000, HEARTBEAT_TIMEOUT_MS: 10_000 };

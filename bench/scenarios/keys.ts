@@ -4,7 +4,7 @@ import { loadTable, versus } from '../measure/load-table.ts';
 import { restingBytes } from '../measure/memory.ts';
 import type { MeasuredProcess } from '../measure/processes.ts';
 import { alternate, appending } from '../measure/targets.ts';
-import { residentBytesOf } from '../measure/usage.ts';
+import { readResidentBytes } from '../measure/usage.ts';
 import type { Cell, Table } from '../report/table.ts';
 import { settings } from '../settings.ts';
 import { startFloor } from './floor.ts';
@@ -23,8 +23,8 @@ export const keys: Scenario = {
     const { full, table } = await fillSecondaries();
     const { master: fresh, pids } = await startCluster(1);
     const old = await startMaster([full.port], { environment: { RECOVERY_TIMEOUT_MS: 60_000 } });
-    const { at: listening } = await old.waitForEvent('listening');
-    const { at: recovered } = await old.waitForEvent('recovered');
+    const listening = await old.waitForEvent('listening');
+    const recovered = await old.waitForEvent('recovered');
     const clusters = {
       'an empty log': { port: fresh.port, pids },
       [`${many} keys`]: { port: old.port, pids: { master: old.pid } },
@@ -42,7 +42,7 @@ export const keys: Scenario = {
     const recovery: Table = {
       title: `a new master recovers a log with ${many} keys`,
       columns: ['', 's'],
-      rows: [['from listening to ready for appends', (recovered - listening) / 1000]],
+      rows: [['from listening to ready for appends', (recovered.at - listening.at) / 1000]],
     };
     return { tables: [table, recovery, loadTable(keys.shows, rounds, ratios)] };
   },
@@ -55,7 +55,7 @@ async function fillSecondaries(): Promise<{ full: MeasuredProcess; table: Table 
   let bytesWithout = 0;
   for (const isKeyed of [false, true]) {
     const secondary = await startSecondary(1);
-    const fresh = residentBytesOf(secondary.pid);
+    const fresh = readResidentBytes(secondary.pid);
     const { seconds, slowestMs } = await push(secondary, isKeyed);
     const bytes = ((await restingBytes(secondary.pid, REST_MS)) - fresh) / MANY;
     if (isKeyed) full = secondary;

@@ -12,8 +12,8 @@ import {
   measureStarts,
 } from '../large-log/phases.ts';
 import { requireDiskSpace } from '../large-log/plan.ts';
-import { spreadOf } from '../measure/statistics.ts';
-import { residentBytesOf } from '../measure/usage.ts';
+import { computeSpread } from '../measure/statistics.ts';
+import { readResidentBytes } from '../measure/usage.ts';
 import { installedPeers } from '../peers/peers.ts';
 import { type Cell, numberText, type Table } from '../report/table.ts';
 import { settings } from '../settings.ts';
@@ -94,8 +94,12 @@ async function appendLatency(load: Context['load'], log: MasterLog): Promise<Tab
     title: `${CONCURRENT_APPENDS} concurrent appends through the typed client, w=1`,
     columns: ['', 'p99 ms', 'to appends alone'],
     rows: [
-      ['alone', spreadOf(alone), 1],
-      ['while another client reads the whole cold log', spreadOf(withReader), spreadOf(ratios)],
+      ['alone', computeSpread(alone), 1],
+      [
+        'while another client reads the whole cold log',
+        computeSpread(withReader),
+        computeSpread(ratios),
+      ],
     ],
   };
 }
@@ -118,7 +122,7 @@ async function withoutDisk(): Promise<Table> {
   const count = MESSAGES / 5;
   const log = await MasterLog.start({});
   const { cpuMs } = await measureAppends(log, count);
-  const residentMiB = residentBytesOf(log.pid) / MEBIBYTE;
+  const residentMiB = readResidentBytes(log.pid) / MEBIBYTE;
   await log.stop();
   return {
     title: `a master without a disk, ${numberText(count)} of the same appends`,

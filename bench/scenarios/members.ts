@@ -5,7 +5,7 @@ import { endAll, temporaryDirectory } from '../measure/cleanup.ts';
 import { listPids, startCluster, startMembers } from '../measure/cluster.ts';
 import { loadTable, variantOf } from '../measure/load-table.ts';
 import { alternate, appending, type Target } from '../measure/targets.ts';
-import { cpuMsOf } from '../measure/usage.ts';
+import { readCpuMs } from '../measure/usage.ts';
 import type { Table } from '../report/table.ts';
 import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
@@ -39,7 +39,7 @@ async function idle(): Promise<Table> {
   await endAll();
   const five = await startMembers(5);
   const { id } = await five.waitUntilHealthy();
-  const used = () => Object.values(listPids(five)).map(cpuMsOf);
+  const used = () => Object.values(listPids(five)).map(readCpuMs);
   await sleep(IDLE_MS / 4); // let startup work finish
   const before = used();
   await sleep(IDLE_MS);

@@ -2,9 +2,9 @@
 import { fill, startCluster, startMaster } from '../measure/cluster.ts';
 import { LoadGenerator } from '../measure/load.ts';
 import { restingBytes } from '../measure/memory.ts';
-import { longestPauseOf, MEASURING_PAUSES } from '../measure/pauses.ts';
+import { MEASURING_PAUSES, stopAndReadPauses } from '../measure/pauses.ts';
 import { getRequest } from '../measure/requests.ts';
-import { residentBytesOf } from '../measure/usage.ts';
+import { readResidentBytes } from '../measure/usage.ts';
 import type { Cell, Table } from '../report/table.ts';
 import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
@@ -25,12 +25,13 @@ export const memory: Scenario = {
 
 async function bytesPerMessage(): Promise<Table> {
   const { master, pids } = await startCluster(2);
-  const fresh = Object.values(pids).map(residentBytesOf);
+  const fresh = Object.values(pids).map(readResidentBytes);
   await fill(master, messages, 3);
   const full = await Promise.all(Object.values(pids).map((pid) => restingBytes(pid, REST_MS)));
   const MEBIBYTE = 2 ** 20;
   const rows = Object.keys(pids).map((name, i): Cell[] => {
-    const [before = 0, after = 0] = [fresh[i], full[i]];
+    const before = fresh[i] ?? 0;
+    const after = full[i] ?? 0;
     return [name, before / MEBIBYTE, after / MEBIBYTE, (after - before) / messages];
   });
   const columns = ['node', 'fresh MiB', 'full MiB', 'bytes a message'];
@@ -40,7 +41,7 @@ async function bytesPerMessage(): Promise<Table> {
 /** The longest event loop pause and probe latency of a standalone master with the default heap. */
 async function manyMessages(): Promise<Table> {
   const master = await startMaster([], { execArgv: MEASURING_PAUSES });
-  const fresh = residentBytesOf(master.pid);
+  const fresh = readResidentBytes(master.pid);
   const probe = new LoadGenerator();
   const livez = { port: master.port, request: getRequest('/livez'), connections: 1 };
   const paced = { everyMs: PROBE_EVERY_MS, warmUpMs: 0, measureMs: null };
@@ -50,7 +51,7 @@ async function manyMessages(): Promise<Table> {
   const seconds = (performance.now() - start) / 1000;
   const { max, p999 } = await probing.end();
   const full = await restingBytes(master.pid, REST_MS);
-  const pause = await longestPauseOf(master);
+  const pause = await stopAndReadPauses(master);
   return {
     title: `a standalone master with the default heap, filled with ${MANY.toLocaleString('en-US')} messages in batches of 1000 and probed every ${PROBE_EVERY_MS} ms`,
     columns: ['filled in s', 'bytes a message', 'probe p99.9 ms', 'probe max ms', 'loop max ms'],

@@ -13,7 +13,8 @@ export const readers: Scenario = {
   name: 'readers',
   shows: `100-byte appends, w=2 of three nodes, 64 connections, with 0 or ${READERS} read replicas, one delayed by ${SLOW.FAULT_DELAY_MS} ms`,
   async run({ load }) {
-    const [alone, read] = [await startCluster(2), await startCluster(2)];
+    const alone = await startCluster(2);
+    const read = await startCluster(2);
     await join(read);
     const w2 = ({ master, pids }: Cluster, variant: string): Target =>
       appending('w=2', { port: master.port, pids }, { w: 2, variant });

@@ -8,7 +8,7 @@ import { fill, startCluster } from '../measure/cluster.ts';
 import { loadTable } from '../measure/load-table.ts';
 import { memoryDuring } from '../measure/memory.ts';
 import { type MeasuredProcess, startScript } from '../measure/processes.ts';
-import { median, spreadOf } from '../measure/statistics.ts';
+import { computeSpread, median } from '../measure/statistics.ts';
 import { alternate, appending, type Target } from '../measure/targets.ts';
 import type { Table } from '../report/table.ts';
 import { settings } from '../settings.ts';
@@ -57,8 +57,8 @@ async function times(master: MeasuredProcess): Promise<Table> {
     title: `${reading.shows}, compared with the same bytes from prepared buffers`,
     columns: ['server', 'ms', 'as fast as prepared'],
     rows: [
-      ['prepared', spreadOf(theirs), 1],
-      ['master', spreadOf(ours), spreadOf(ratios)],
+      ['prepared', computeSpread(theirs), 1],
+      ['master', computeSpread(ours), computeSpread(ratios)],
     ],
   };
 }

@@ -2,7 +2,7 @@
  * The time until a new master has recovered a large log from its secondaries and accepts appends.
  */
 import { fill, health, startCluster, startMaster } from '../measure/cluster.ts';
-import { spreadOf } from '../measure/statistics.ts';
+import { computeSpread } from '../measure/statistics.ts';
 import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
 
@@ -20,14 +20,14 @@ export const recovery: Scenario = {
     for (let round = 0; round < settings.repeats; round += 1) {
       await current.kill();
       current = await startMaster(ports);
-      const { at: listening } = await current.waitForEvent('listening');
-      const { at: recovered } = await current.waitForEvent('recovered');
-      times.push(recovered - listening);
+      const listening = await current.waitForEvent('listening');
+      const recovered = await current.waitForEvent('recovered');
+      times.push(recovered.at - listening.at);
       const { length } = await health(current);
       if (length !== messages) throw new Error(`the new master has ${length} messages`);
     }
     const columns = ['', 'ms'];
-    const rows = [['from listening to ready for appends', spreadOf(times)]];
+    const rows = [['from listening to ready for appends', computeSpread(times)]];
     return { tables: [{ title: recovery.shows, columns, rows }] };
   },
 };

@@ -8,11 +8,11 @@ import { endAll, temporaryDirectory } from '../measure/cleanup.ts';
 import { fill, startCluster, startMaster } from '../measure/cluster.ts';
 import { LoadGenerator } from '../measure/load.ts';
 import { loadTable, variantOf } from '../measure/load-table.ts';
-import { longestPauseOf, MEASURING_PAUSES } from '../measure/pauses.ts';
+import { MEASURING_PAUSES, stopAndReadPauses } from '../measure/pauses.ts';
 import { getRequest } from '../measure/requests.ts';
-import { spreadOf } from '../measure/statistics.ts';
+import { computeSpread } from '../measure/statistics.ts';
 import { alternate, appending } from '../measure/targets.ts';
-import { residentBytesOf } from '../measure/usage.ts';
+import { readResidentBytes } from '../measure/usage.ts';
 import type { Cell, Table } from '../report/table.ts';
 import { settings } from '../settings.ts';
 import type { Outcome, Scenario, Series } from './scenario.ts';
@@ -30,7 +30,7 @@ export const retention: Scenario = {
   name: 'retention',
   shows: `memory and disk usage of nodes that retain ${RETAIN_BYTES / MEBIBYTE} MiB, while 100-byte messages are appended in batches of 1000`,
   async run({ load }) {
-    const cost = await costOf(load);
+    const cost = await measureCost(load);
     await endAll();
     const flat = await manyMessages();
     await endAll();
@@ -39,7 +39,7 @@ export const retention: Scenario = {
 };
 
 /** Batches of 1000 with and without retention, in memory. */
-async function costOf(load: LoadGenerator): Promise<Table> {
+async function measureCost(load: LoadGenerator): Promise<Table> {
   const all = await startCluster(2);
   const some = await startCluster(2, { environment: { RETAIN_BYTES } });
   const batch = { w: 3, messages: 1000, connections: 16 };
@@ -67,8 +67,8 @@ async function manyMessages(): Promise<Outcome> {
     await fill(master, (millions - before) * MILLION, 2);
     const rate = ((millions - before) * MILLION * 1000) / (performance.now() - start);
     before = millions;
-    const memory = nodes.map(([, pid]) => residentBytesOf(pid) / MEBIBYTE);
-    const files = nodes.map(([name]) => bytesIn(join(directory, name)) / MEBIBYTE);
+    const memory = nodes.map(([, pid]) => readResidentBytes(pid) / MEBIBYTE);
+    const files = nodes.map(([name]) => sumFileSizes(join(directory, name)) / MEBIBYTE);
     rows.push([millions, rate, ...memory, ...files]);
   }
   const figures = PANELS.flatMap((panel) => nodes.map(([name]) => ({ panel, name })));
@@ -76,11 +76,11 @@ async function manyMessages(): Promise<Outcome> {
   const columns = ['million messages', 'messages/s', ...heads];
   const series = figures.map((figure, index): Series => {
     const points = rows.map((row) => {
-      return { label: `${row[0]}M`, value: spreadOf([row[index + 2] as number]) };
+      return { label: `${row[0]}M`, value: computeSpread([row[index + 2] as number]) };
     });
     return { ...figure, points };
   });
-  const pauses = await Promise.all([master, ...secondaries].map(longestPauseOf));
+  const pauses = await Promise.all([master, ...secondaries].map(stopAndReadPauses));
   const longest = {
     title: 'the longest event loop pause of each node during the load, in ms',
     columns: ['', ...Object.keys(pids)],
@@ -93,7 +93,7 @@ async function manyMessages(): Promise<Outcome> {
 }
 
 /** The bytes of all files in a directory. */
-function bytesIn(directory: string): number {
+function sumFileSizes(directory: string): number {
   const sizes = readdirSync(directory).map((name) => {
     return statSync(join(directory, name), { throwIfNoEntry: false })?.size ?? 0;
   });

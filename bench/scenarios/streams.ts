@@ -21,7 +21,8 @@ export const streams: Scenario = {
   async run({ load }) {
     // Use separate clusters. Otherwise the gateway would have to consume the appends of the other
     // targets.
-    const [gateway, other] = [await startGateway(), await startCluster(2)];
+    const gateway = await startGateway();
+    const other = await startCluster(2);
     await fetch(`${gateway.url}/s`, { method: 'PUT', headers: JSON_TYPE });
     const floor = await startScript('bench/targets/floor.ts');
     const all = { variant: '', connections: 64, messages: 1 };

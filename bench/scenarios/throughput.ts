@@ -3,7 +3,7 @@
  * peers.
  */
 import { startCluster } from '../measure/cluster.ts';
-import { loadTable, ratioOf, versus } from '../measure/load-table.ts';
+import { computeRatio, loadTable, versus } from '../measure/load-table.ts';
 import { alternate, appending, type Target } from '../measure/targets.ts';
 import { startEtcd } from '../peers/etcd.ts';
 import { startNats } from '../peers/nats.ts';
@@ -23,7 +23,7 @@ export const throughput: Scenario = {
     const rounds = await alternate(load, targets, settings.times);
     const baselines = { 'to the floor': versus('floor'), 'to Redis': versus('redis') };
     const points = targets.flatMap((target) => {
-      const value = ratioOf(rounds, target, versus('floor'));
+      const value = computeRatio(rounds, target, versus('floor'));
       return value === null ? [] : [{ label: target.kind, value }];
     });
     return {

@@ -10,7 +10,8 @@ export const tls: Scenario = {
   name: 'tls',
   shows: '100-byte appends from 64 connections, over HTTP and over HTTPS on every link',
   async run({ load }) {
-    const [plain, secure] = [await startCluster(2), await startSecureCluster()];
+    const plain = await startCluster(2);
+    const secure = await startSecureCluster();
     const targets = [1, 3].flatMap((w) => [
       appending(`w=${w}`, { port: plain.master.port, pids: plain.pids }, { w, variant: 'http' }),
       appending(

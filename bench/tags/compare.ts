@@ -1,6 +1,6 @@
 /** Compares the cost of operations in interleaved rounds, and the shape of the results. */
-import { type Spread, spreadOf } from '../measure/statistics.ts';
-import { preciseCpuMsOf } from '../measure/usage.ts';
+import { computeSpread, type Spread } from '../measure/statistics.ts';
+import { readPreciseCpuMs } from '../measure/usage.ts';
 import type { Cell, Table } from '../report/table.ts';
 import { settings } from '../settings.ts';
 
@@ -58,7 +58,7 @@ export class Comparison {
   /** The per-round ratios of a contender's cost to that of the baseline. */
   ratio(contender: Contender, baseline: Contender, field: keyof Cost = 'cpuUs'): Spread {
     const base = this.values(baseline, field);
-    return spreadOf(this.values(contender, field).map((us, i) => us / (base[i] as number)));
+    return computeSpread(this.values(contender, field).map((us, i) => us / (base[i] as number)));
   }
 
   /** The baseline of the ratios is the first contender. */
@@ -67,7 +67,7 @@ export class Comparison {
     const rows = contenders.map((contender): Cell[] => [
       contender.name,
       ...(['cpuUs', 'elapsedUs'] as const).flatMap((field) => [
-        spreadOf(this.values(contender, field)),
+        computeSpread(this.values(contender, field)),
         this.ratio(contender, contenders[0] as Contender, field),
       ]),
     ]);
@@ -80,16 +80,17 @@ export class Comparison {
   }
 }
 
-function serverCpuMsOf({ pid }: Contender): number {
-  return [pid].flat().reduce((sum, each) => sum + preciseCpuMsOf(each), 0);
+function readServerCpuMs({ pid }: Contender): number {
+  return [pid].flat().reduce((sum, each) => sum + readPreciseCpuMs(each), 0);
 }
 
 async function runSlice(contender: Contender, steps: number, operations: number): Promise<Cost> {
   const finish = await contender.prepare?.();
-  const [beforeMs, start] = [serverCpuMsOf(contender), performance.now()];
+  const beforeMs = readServerCpuMs(contender);
+  const start = performance.now();
   for (let step = 0; step < steps; step += 1) await contender.step();
   const elapsedMs = performance.now() - start;
-  const cpuMs = serverCpuMsOf(contender) - beforeMs;
+  const cpuMs = readServerCpuMs(contender) - beforeMs;
   await finish?.();
   const count = steps * operations;
   return { cpuUs: (1000 * cpuMs) / count, elapsedUs: (1000 * elapsedMs) / count };

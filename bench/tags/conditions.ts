@@ -42,7 +42,7 @@ export async function measureConditions(
   withNats: boolean,
 ): Promise<Part> {
   const master = await Master.start();
-  const { plain, tagged, recent, perEntity, unique } = contendersOf(master, entities);
+  const { plain, tagged, recent, perEntity, unique } = createContenders(master, entities);
   const nats = withNats ? await startNats(entities) : null;
   // Filling the logs with the measured requests also warms up the servers.
   const fill = async (contender: Contender) => {
@@ -62,7 +62,7 @@ export async function measureConditions(
   return { aims, tables: [result.table(`an append with an idempotency key, ${AT_ONCE} at once`)] };
 }
 
-function contendersOf(master: Master, entityCount: number) {
+function createContenders(master: Master, entityCount: number) {
   const entities = new Entities(entityCount);
   const messages: string[] = new Array(AT_ONCE).fill(MESSAGE);
   let length = 0;

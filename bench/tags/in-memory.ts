@@ -17,7 +17,9 @@ import { Master, type TagsOf } from './master.ts';
 
 const STEPS = settings.isQuick ? 200 : 2000;
 const REST_MS = settings.isQuick ? 200 : 2000;
-const [TAILS, CONNECTING_MAX] = [1000, 50];
+const TAILS = 1000;
+/** How many tails connect at a time. */
+const CONNECTING_MAX = 50;
 /** The time for a master to finish setting up or closing the tails. */
 const SETTLE_MS = 100;
 

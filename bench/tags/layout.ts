@@ -1,7 +1,9 @@
 /** Which messages have which tags in the `tags` scenario. Tag names are also valid NATS subjects. */
 
-/** The number of tags that reads filter by, and the number of messages with each of them. */
-export const [READ_TAGS, MATCHES] = [1000, 10];
+/** The number of tags that reads filter by. */
+export const READ_TAGS = 1000;
+/** The number of messages that have each of those tags. */
+export const MATCHES = 10;
 
 export function entityTag(entity: number): string {
   return `order.${entity}`;
@@ -49,7 +51,9 @@ const numbered = (prefix: string, count: number) =>
   Array.from({ length: count }, (_, i) => `${prefix}${i}`);
 const pairsOf = (tags: readonly string[]) =>
   tags.flatMap((first, i) => tags.slice(i + 1).map((second) => [first, second]));
-const [COMMON, EVEN, ODD] = [numbered('c', 12), numbered('e', 4), numbered('o', 4)];
+const COMMON = numbered('c', 12);
+const EVEN = numbered('e', 4);
+const ODD = numbered('o', 4);
 
 /** The 16 tags of a message in the log that `WORST_FILTER` searches. */
 export function frequentTagsOf(seq: number): string[] {

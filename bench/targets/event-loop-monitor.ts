@@ -12,7 +12,10 @@ const START_MS = 500;
 const SCHEDSTAT = '/proc/self/schedstat';
 const hasSchedstat = existsSync(SCHEDSTAT);
 
-let [last, lastWaited, maxMs, ownMaxMs] = [0, 0, 0, 0];
+let last = 0;
+let lastWaited = 0;
+let maxMs = 0;
+let ownMaxMs = 0;
 
 /** The total time that the main thread has been runnable without a core, in ms. */
 function waited(): number {
@@ -20,7 +23,8 @@ function waited(): number {
 }
 
 function sample(): void {
-  const [now, nowWaited] = [performance.now(), waited()];
+  const now = performance.now();
+  const nowWaited = waited();
   if (last > 0) {
     const pause = now - last - SAMPLE_MS;
     maxMs = Math.max(maxMs, pause);

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import type { Slice } from '../../bench/measure/load.ts';
 import {
+  computeRatio,
+  computeThroughput,
   cpuByProcess,
   loadTable,
-  ratioOf,
   saturated,
-  throughputOf,
   versus,
 } from '../../bench/measure/load-table.ts';
 import { appending, type Rounds, type Target } from '../../bench/measure/targets.ts';
@@ -29,9 +29,9 @@ test('a ratio is the median of the ratios of each round, not the ratio of the me
   const slow = [slice(100), slice(10), slice(1000)];
   const half = [slice(50), slice(5), slice(900)];
   const both = rounds([floor, slow], [ours, half]);
-  assert.deepEqual(ratioOf(both, ours, versus('floor')), { median: 0.5, low: 0.5, high: 0.7 });
-  assert.equal(ratioOf(both, floor, versus('floor'))?.median, 1);
-  assert.equal(ratioOf(both, ours, versus('redis')), null, 'no ratio without the baseline');
+  assert.deepEqual(computeRatio(both, ours, versus('floor')), { median: 0.5, low: 0.5, high: 0.7 });
+  assert.equal(computeRatio(both, floor, versus('floor'))?.median, 1);
+  assert.equal(computeRatio(both, ours, versus('redis')), null, 'no ratio without the baseline');
 });
 
 test('a ratio compares the same variant, and throughput counts each message of a batch', () => {
@@ -39,8 +39,8 @@ test('a ratio compares the same variant, and throughput counts each message of a
   const other = appending('floor', server);
   const ours = appending('w=3', server, { variant: 'x10', messages: 10 });
   const all = rounds([other, [slice(1)]], [floor, [slice(8)]], [ours, [slice(4)]]);
-  assert.equal(throughputOf(all, ours).median, 40);
-  assert.equal(ratioOf(all, ours, versus('floor'))?.median, 0.5);
+  assert.equal(computeThroughput(all, ours).median, 40);
+  assert.equal(computeRatio(all, ours, versus('floor'))?.median, 0.5);
 });
 
 test('reports CPU per request and the saturated processes', () => {

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { NatsProtocol } from '../../bench/load/nats.ts';
 import { HttpProtocol, type Protocol } from '../../bench/load/protocol.ts';
-import { protocolOf } from '../../bench/load/protocols.ts';
+import { createProtocol } from '../../bench/load/protocols.ts';
 import { RedisProtocol, redisCommand } from '../../bench/load/redis.ts';
 
 test('keyed requests get a unique 20-character key across connections', () => {
   const text = 'POST /messages HTTP/1.1\r\nHost: a\r\n\r\n{}';
-  const protocols = [0, 1].map(() => protocolOf({ protocol: 'http', text, isKeyed: true }));
+  const protocols = [0, 1].map(() => createProtocol({ protocol: 'http', text, isKeyed: true }));
   const keys = new Set<string>();
   for (let i = 0; i < 100; i += 1) {
     const sent = Buffer.from((protocols[i % 2] as Protocol).request).toString();
@@ -75,9 +75,12 @@ for (const [response, protocol, reason] of FAILURES) {
 test('encodes requests in the wire format of each protocol', () => {
   const text = (protocol: Protocol) => Buffer.from(protocol.request).toString();
   assert.equal(redisCommand('SET', 'ö', ''), '*3\r\n$3\r\nSET\r\n$2\r\nö\r\n$0\r\n\r\n');
-  assert.equal(text(protocolOf({ protocol: 'http', text: 'GET / ö' })), 'GET / ö');
-  assert.equal(text(protocolOf({ protocol: 'redis', text: 'PING\r\n', replies: 1 })), 'PING\r\n');
-  const nats = protocolOf({ protocol: 'nats', subject: 'log', text: 'ö' });
+  assert.equal(text(createProtocol({ protocol: 'http', text: 'GET / ö' })), 'GET / ö');
+  assert.equal(
+    text(createProtocol({ protocol: 'redis', text: 'PING\r\n', replies: 1 })),
+    'PING\r\n',
+  );
+  const nats = createProtocol({ protocol: 'nats', subject: 'log', text: 'ö' });
   assert.match(text(nats), /^PUB log _INBOX\.bench\.\S+ 2\r\nö\r\n$/);
   const [, inbox] = /SUB (\S+) 1/.exec(Buffer.from(nats.greeting).toString()) ?? [];
   assert.ok(

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { Latencies } from '../../bench/load/latencies.ts';
-import { median, spreadOf } from '../../bench/measure/statistics.ts';
+import { computeSpread, median } from '../../bench/measure/statistics.ts';
 
 test('the median is the middle value, or the mean of the two middle values', () => {
   assert.equal(median([3, 1, 2]), 2);
@@ -10,10 +10,10 @@ test('the median is the middle value, or the mean of the two middle values', () 
   assert.ok(Number.isNaN(median([])));
 });
 
-test('spreadOf returns the quartiles without modifying its input', () => {
+test('computeSpread returns the quartiles without modifying its input', () => {
   const values = [5, 1, 4, 2, 3];
-  assert.deepEqual(spreadOf(values), { median: 3, low: 2, high: 4 });
-  assert.deepEqual(spreadOf([1, 2]), { median: 1.5, low: 1.25, high: 1.75 });
+  assert.deepEqual(computeSpread(values), { median: 3, low: 2, high: 4 });
+  assert.deepEqual(computeSpread([1, 2]), { median: 1.5, low: 1.25, high: 1.75 });
   assert.deepEqual(values, [5, 1, 4, 2, 3]);
 });
 

@@ -264,7 +264,7 @@ export function emptyHistory(
 export const TRIMMED = '(trimmed)';
 
 /** The log in a response, padded with `TRIMMED` from seq 1 up to its `Log-Start`. */
-export function wholeLogOf({ headers, body }: JsonResponse): string[] {
+export function parseWholeLog({ headers, body }: JsonResponse): string[] {
   const trimmed = new Array<string>(Number(headers['log-start']) - 1).fill(TRIMMED);
   return [...trimmed, ...(body as string[])];
 }
@@ -273,7 +273,7 @@ export function wholeLogOf({ headers, body }: JsonResponse): string[] {
  * The first index at which `texts`, starting at seq `from`, differ from `log`, or -1. Trimmed
  * entries match anything.
  */
-export function differsAt(texts: readonly string[], log: readonly string[], from = 1): number {
+export function findDifference(texts: readonly string[], log: readonly string[], from = 1): number {
   return texts.findIndex((text, index) => {
     const inLog = log[from - 1 + index];
     return text !== inLog && text !== TRIMMED && inLog !== TRIMMED;

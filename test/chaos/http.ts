@@ -67,7 +67,7 @@ export { type Health, sleep };
  * `GET /health` through the project's client, which adds the role. Null if it fails or takes over a
  * second.
  */
-export function healthOf(url: string): Promise<Health | null> {
+export function fetchHealth(url: string): Promise<Health | null> {
   const client = new ReplicatedLogClient({ nodes: [url], timeoutMs: 1000 });
   return client.health().catch(() => null);
 }

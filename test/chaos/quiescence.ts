@@ -5,7 +5,7 @@
  */
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import type { NodeControl } from './faults/node-control.ts';
-import { call, type Health, healthOf } from './http.ts';
+import { call, fetchHealth, type Health } from './http.ts';
 
 /** Aborts the run because a deadline was missed. `name` becomes the name of the finding. */
 export class LivenessError extends Error {
@@ -63,7 +63,7 @@ export class Quiescence {
     const { cluster } = this.#control;
     let healths: (Health | null)[] = [];
     const isConverged = async () => {
-      healths = await Promise.all(cluster.nodes.map((node) => healthOf(cluster.url(node))));
+      healths = await Promise.all(cluster.nodes.map((node) => fetchHealth(cluster.url(node))));
       await this.#repair(healths);
       return hasConverged(healths) && !this.#control.isRecovering;
     };

@@ -3,7 +3,7 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Append, Finding, History } from './history.ts';
-import { coverage, epochsIn, finalLog } from './rules/checker.ts';
+import { collectEpochs, coverage, finalLog } from './rules/checker.ts';
 
 /** The maximum number of findings printed per name. */
 const PRINTED_MAX = 5;
@@ -31,13 +31,13 @@ export function progress(history: History, counts: ReadonlyMap<string, number>):
   const faults = [...counts.values()].reduce((sum, count) => sum + count, 0);
   console.log(
     `${String(seconds).padStart(4)} s  ${mode.padEnd(6)}  ${acknowledged} appends acknowledged by ` +
-      `${epochsIn(history).size} successive masters, ${reads.length} reads, ${faults} faults`,
+      `${collectEpochs(history).size} successive masters, ${reads.length} reads, ${faults} faults`,
   );
 }
 
 /** One column for each outcome. */
 export function table(outcomes: readonly Outcome[]): string {
-  const columns = outcomes.map((outcome) => new Map(figuresOf(outcome)));
+  const columns = outcomes.map((outcome) => new Map(collectFigures(outcome)));
   const names = new Set(columns.flatMap((column) => [...column.keys()]));
   const line = (name: string, values: unknown[]) =>
     name.padEnd(36) + values.map((value) => String(value).padStart(10)).join('');
@@ -55,7 +55,12 @@ export function table(outcomes: readonly Outcome[]): string {
   ].join('\n');
 }
 
-function figuresOf({ history, statusCounts, counts, ...outcome }: Outcome): [string, number][] {
+function collectFigures({
+  history,
+  statusCounts,
+  counts,
+  ...outcome
+}: Outcome): [string, number][] {
   const { reads, tails, trims, agreements, appends, filteredReads, consumers } = history;
   const conditional = appends.filter(({ unless }) => unless !== undefined);
   const deliveries = consumers.flatMap((consumer) => consumer.deliveries);
@@ -73,7 +78,7 @@ function figuresOf({ history, statusCounts, counts, ...outcome }: Outcome): [str
     ['conditional appends', conditional.length],
     ['  of them conflicts', conditional.filter(({ outcome }) => outcome === 'conflict').length],
     ['messages in the log', finalLog(history).length],
-    ['masters that acknowledged them', epochsIn(history).size],
+    ['masters that acknowledged them', collectEpochs(history).size],
     ['pages read', reads.length],
     ['  of them linearizable', reads.filter(({ concern }) => concern === 'linearizable').length],
     ['filtered pages verified', filteredReads.length],

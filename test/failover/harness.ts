@@ -110,7 +110,7 @@ export class Harness {
     );
     await this.writer.stop();
     const { acknowledged } = this.writer;
-    const logs = await Promise.all(this.members.map((id) => this.logOf(id)));
+    const logs = await Promise.all(this.members.map((id) => this.readLog(id)));
     const [first = []] = logs;
     assert.equal(new Set(first).size, first.length, 'a message is in the log twice');
     for (const [at, log] of logs.entries()) {
@@ -127,7 +127,7 @@ export class Harness {
       last = seq;
     }
     this.report(
-      `all ${acknowledged.length} acknowledged messages are on ${listOf(this.members)}, each once and in order`,
+      `all ${acknowledged.length} acknowledged messages are on ${formatIds(this.members)}, each once and in order`,
     );
   }
 
@@ -177,7 +177,7 @@ export class Harness {
     return response;
   }
 
-  async logOf(id: string): Promise<string[]> {
+  async readLog(id: string): Promise<string[]> {
     const client = new ReplicatedLogClient({ nodes: [this.cluster.url(id)] });
     const minSeq = this.writer.acknowledged.at(-1)?.seq ?? 0;
     await client.read({ minSeq, limit: 1, waitMs: DEADLINE_MS });
@@ -227,4 +227,4 @@ export class Harness {
 }
 
 /** Formats ids as `a, b and c`. */
-export const listOf = (ids: readonly string[]) => new Intl.ListFormat('en-GB').format(ids);
+export const formatIds = (ids: readonly string[]) => new Intl.ListFormat('en-GB').format(ids);

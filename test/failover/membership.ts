@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { waitFor } from '../support/wait.ts';
-import { type Harness, KILL_MS, listOf } from './harness.ts';
+import { formatIds, type Harness, KILL_MS } from './harness.ts';
 
 /** Runs the scenario. Rejects with the first violation. */
 export async function runMembership(harness: Harness): Promise<void> {
@@ -26,7 +26,7 @@ export async function runMembership(harness: Harness): Promise<void> {
   harness.step(`${spare} is stopped permanently`);
   await cluster.stop(spare, 'SIGTERM');
   await harness.waitUntilHealthy();
-  harness.report(`${listOf(harness.members)} are healthy without it`);
+  harness.report(`${formatIds(harness.members)} are healthy without it`);
 
   harness.step(`The master, ${harness.master.id}, is killed: two of the three members are left`);
   await harness.restartMaster();
@@ -69,6 +69,6 @@ async function changeMembership(harness: Harness, id: string, isMember: boolean)
   await writer.acknowledgedIn(master.epoch);
   assert.deepEqual(await harness.waitForMaster(0), master, 'the master changed');
   harness.report(
-    `the members are ${listOf(harness.members)}; the longest append took ${writer.longestMs} ms`,
+    `the members are ${formatIds(harness.members)}; the longest append took ${writer.longestMs} ms`,
   );
 }

@@ -127,6 +127,7 @@ export function randomTarget({ cluster, candidates }: Workload, dice: Dice) {
     ? { prefer: `wait=${dice.integer(0, 2)}` }
     : {};
   const timeoutMs = dice.integer(300, 3000);
-  const [url, incarnation] = [cluster.url(node), cluster.incarnation(node)];
+  const url = cluster.url(node);
+  const incarnation = cluster.incarnation(node);
   return { node, url, incarnation, headers, timeoutMs };
 }

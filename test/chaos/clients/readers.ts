@@ -1,7 +1,7 @@
 /** Clients that poll each node's log page by page, and start over when it may have changed. */
 import type { Dice } from '../../lib/support.ts';
 import type { Cluster } from '../clusters/cluster.ts';
-import { type Read, type ReadConcern, wholeLogOf } from '../history.ts';
+import { parseWholeLog, type Read, type ReadConcern } from '../history.ts';
 import { call, type JsonResponse, sleep } from '../http.ts';
 import type { Workload } from './workload.ts';
 
@@ -57,10 +57,10 @@ async function readPage(
     const response = await call(`${cluster.url(node)}/messages?${query}`, { headers });
     if (response.status === 410) return { start: response.body.start };
     if (response.status !== 200 || cluster.incarnation(node) !== incarnation) return null;
-    const read = from > 1 ? (response.body as string[]) : wholeLogOf(response);
+    const read = from > 1 ? (response.body as string[]) : parseWholeLog(response);
     const texts = read.map((text) => sent.get(text) ?? text);
     const length = Number(response.headers[concern === 'local' ? 'log-length' : 'log-committed']);
-    const where = { concern, node, incarnation, ...logOf(response) };
+    const where = { concern, node, incarnation, ...parseLogIdentity(response) };
     const page = { ...where, sentAt, at: now(), length, from, texts };
     history.reads.push(page);
     return page;
@@ -70,7 +70,9 @@ async function readPage(
 }
 
 /** The log id and epoch of a response. */
-export function logOf({ headers }: Pick<JsonResponse, 'headers'>): Pick<Read, 'logId' | 'epoch'> {
+export function parseLogIdentity({
+  headers,
+}: Pick<JsonResponse, 'headers'>): Pick<Read, 'logId' | 'epoch'> {
   const name = headers['log-id'] as string | undefined;
   return {
     logId: name === undefined ? null : decodeURIComponent(name),
@@ -84,5 +86,5 @@ export function logOf({ headers }: Pick<JsonResponse, 'headers'>): Pick<Read, 'l
  */
 export async function wholeLog(cluster: Cluster, node: string): Promise<string[]> {
   const read = () => call(`${cluster.url(node)}/messages`, { timeoutMs: 20_000 });
-  return wholeLogOf(await read().catch(read).catch(read));
+  return parseWholeLog(await read().catch(read).catch(read));
 }

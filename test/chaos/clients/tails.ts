@@ -6,9 +6,9 @@ import { type LogReset, ReplicatedLogClient } from '../../../src/client.ts';
 import type { Dice } from '../../lib/support.ts';
 import { EventReader } from '../../support/http/events.ts';
 import { waitFor } from '../../support/wait.ts';
-import { differsAt, type Tail, TRIMMED } from '../history.ts';
+import { findDifference, type Tail, TRIMMED } from '../history.ts';
 import { call, type JsonResponse, sleep } from '../http.ts';
-import { logOf } from './readers.ts';
+import { parseLogIdentity } from './readers.ts';
 import type { Workload } from './workload.ts';
 
 interface OpenTail extends Tail {
@@ -41,7 +41,8 @@ export async function follow(
 
 async function connect(run: Workload, node: string, tail: OpenTail, forMs: number) {
   const { cluster, history, now } = run;
-  const [incarnation, sentAt] = [cluster.incarnation(node), now()];
+  const incarnation = cluster.incarnation(node);
+  const sentAt = now();
   const url = `${cluster.url(node)}/messages`;
   const query = tail.isCommitted ? '?readConcern=majority' : '';
   const reader = new EventReader(url + query, { 'last-event-id': tail.lastId });
@@ -57,7 +58,7 @@ async function connect(run: Workload, node: string, tail: OpenTail, forMs: numbe
   }
   const next = tail.log.length;
   for (const event of reader.events) apply(run, tail, event.id, event.type, JSON.parse(event.data));
-  const { logId, epoch } = logOf(reader as Pick<JsonResponse, 'headers'>);
+  const { logId, epoch } = parseLogIdentity(reader as Pick<JsonResponse, 'headers'>);
   const isOneEpoch = Number(after?.headers['log-epoch'] ?? Number.NaN) === epoch;
   if (cluster.incarnation(node) !== incarnation || !isOneEpoch || reader.resets.length > 0) return;
   // The epoch has not changed, so the entries that existed at connect time belong to the epoch in
@@ -93,7 +94,8 @@ export async function followWithClient(run: Workload, names: readonly string[]):
 
 /** Waits until every tail has this log. A timeout is ignored: the checker reports lagging tails. */
 export async function caughtUp({ history }: Workload, log: readonly string[]): Promise<void> {
-  const isCaughtUp = (tail: Tail) => tail.log.length === log.length && differsAt(tail.log, log) < 0;
+  const isCaughtUp = (tail: Tail) =>
+    tail.log.length === log.length && findDifference(tail.log, log) < 0;
   await waitFor('every tail', () => history.tails.every(isCaughtUp)).catch(() => {});
 }
 

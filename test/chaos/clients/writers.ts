@@ -156,7 +156,7 @@ async function attempt(run: Workload, append: Append, dice: Dice): Promise<JsonR
     const response = await (isCoalesced
       ? run.coalescer.append(append, dice)
       : sendAlone(run, append, dice));
-    const receipt = receiptOf(response, run.now());
+    const receipt = parseReceipt(response, run.now());
     if (receipt !== null) append.receipts.push(receipt);
     run.countStatus(String(response.status));
     return response;
@@ -183,7 +183,7 @@ async function sendAlone(
   return { ...response, ...origin };
 }
 
-function receiptOf({ status, body, ...origin }: AttemptResult, at: number): Receipt | null {
+function parseReceipt({ status, body, ...origin }: AttemptResult, at: number): Receipt | null {
   if (typeof body?.seq !== 'number' || !Array.isArray(body.acked)) return null;
   const { seq, epoch, acked, pending, count = 1 } = body;
   const { incarnation, takenAt } = origin;

@@ -61,12 +61,12 @@ export abstract class Cluster {
   /** Stops the remaining nodes gracefully and releases all resources. */
   abstract close(): Promise<void>;
   /** The node's log lines. For containers they are available only after `close`. */
-  abstract logOf(node: string): readonly LogLine[];
+  abstract logLines(node: string): readonly LogLine[];
 
   /** Defects found in the nodes' logs and exit codes. */
   findings(): Finding[] {
     const defects = this.nodes
-      .flatMap((node) => this.logOf(node))
+      .flatMap((node) => this.logLines(node))
       .filter(({ event }) => event === 'defect' || event === 'handler-failed')
       .map((line) => ({ name: 'defect', detail: JSON.stringify(line) }));
     return [...this.#badExits, ...defects];
@@ -74,7 +74,7 @@ export abstract class Cluster {
 
   /** How often the nodes logged each of these events. */
   eventCounts(events: readonly string[]): Map<string, number> {
-    const lines = this.nodes.flatMap((node) => this.logOf(node));
+    const lines = this.nodes.flatMap((node) => this.logLines(node));
     return new Map(
       events.map((name) => [name, lines.filter(({ event }) => event === name).length]),
     );
@@ -82,7 +82,7 @@ export abstract class Cluster {
 
   /** The last lines of each node's log, for the failure report. */
   lastLines(count: number): string {
-    const lines = this.nodes.flatMap((node) => this.logOf(node).slice(-count));
+    const lines = this.nodes.flatMap((node) => this.logLines(node).slice(-count));
     return lines.map((line) => JSON.stringify(line)).join('\n');
   }
 

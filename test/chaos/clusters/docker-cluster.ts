@@ -33,8 +33,10 @@ export class DockerCluster extends Cluster {
   /** Builds the image and creates the containers without starting them. */
   async open(): Promise<this> {
     for (const node of this.nodes) this.#ports.set(node, await freePort());
-    const links = this.links.map(({ from, to }) => [networkOf(from, to), { internal: true }]);
-    const services = Object.fromEntries(this.nodes.map((node) => [node, this.#serviceOf(node)]));
+    const links = this.links.map(({ from, to }) => [networkName(from, to), { internal: true }]);
+    const services = Object.fromEntries(
+      this.nodes.map((node) => [node, this.#defineService(node)]),
+    );
     const networks = { clients: {}, ...Object.fromEntries(links) };
     writeFileSync(this.#file, JSON.stringify({ services, networks }));
     for (const node of this.nodes) await this.wipe(node);
@@ -64,7 +66,7 @@ export class DockerCluster extends Cluster {
       this.recordBadExit(node, `exited on its own with ${await inspect(node, 'State.ExitCode')}`);
     } else if (signal === 'SIGKILL') {
       await ensureState(node, 'Running', false, 'kill');
-      await docker('wait', containerOf(node));
+      await docker('wait', containerName(node));
     } else {
       await ensureState(node, 'Running', false, 'stop', '--time', '15');
       const code = await inspect(node, 'State.ExitCode');
@@ -98,21 +100,21 @@ export class DockerCluster extends Cluster {
     try {
       for (const node of this.nodes)
         if (this.incarnation(node) > 0) await this.stop(node, 'SIGTERM');
-      for (const node of this.nodes) this.#logs.set(node, await logsOf(node));
+      for (const node of this.nodes) this.#logs.set(node, await fetchContainerLog(node));
     } finally {
       process.off('exit', this.#remove);
       this.#remove();
     }
   }
 
-  logOf(node: string): readonly LogLine[] {
+  logLines(node: string): readonly LogLine[] {
     return this.#logs.get(node) ?? [];
   }
 
   /** Removes all containers, networks and files, however the run ends. */
   readonly #remove = () => {
     // A paused container cannot be stopped.
-    spawnSync('docker', ['unpause', ...this.nodes.map(containerOf)], { stdio: 'ignore' });
+    spawnSync('docker', ['unpause', ...this.nodes.map(containerName)], { stdio: 'ignore' });
     const down = this.#compose('down', '--volumes', '--remove-orphans', '--timeout', '1');
     spawnSync(...down, { stdio: 'ignore' });
     rmSync(this.#directory, { recursive: true, force: true });
@@ -123,8 +125,8 @@ export class DockerCluster extends Cluster {
   }
 
   /** The Compose service definition of a node. */
-  #serviceOf(node: string): object {
-    const peerUrl = (other: string) => `http://${aliasOf(other)}:${PORT}`;
+  #defineService(node: string): object {
+    const peerUrl = (other: string) => `http://${hostAlias(other)}:${PORT}`;
     const { hasElections, members } = this;
     const topology = { hasElections, members, directory: null, peerUrl };
     const { entry, environment } = configureNode(topology, node, PORT);
@@ -143,9 +145,9 @@ export class DockerCluster extends Cluster {
       user: `${process.getuid?.() ?? 1000}:${process.getgid?.() ?? 1000}`,
       networks: Object.fromEntries([
         ['clients', {}],
-        ...links.map(({ from, to }) => [networkOf(from, to), { aliases: [aliasOf(node)] }]),
+        ...links.map(({ from, to }) => [networkName(from, to), { aliases: [hostAlias(node)] }]),
       ]),
-      container_name: containerOf(node),
+      container_name: containerName(node),
       ports: [`127.0.0.1:${this.#ports.get(node)}:${PORT}`],
       volumes: [`${join(this.#directory, node)}:/data`],
     };
@@ -154,7 +156,7 @@ export class DockerCluster extends Cluster {
 
 /** One field of `docker inspect` for a node's container. */
 async function inspect(node: string, field: string) {
-  return JSON.parse(await docker('inspect', '--format', `{{json .${field}}}`, containerOf(node)));
+  return JSON.parse(await docker('inspect', '--format', `{{json .${field}}}`, containerName(node)));
 }
 
 /** Retries a Docker command until the node's container is in the wanted state. */
@@ -165,25 +167,25 @@ function ensureState(
   ...command: string[]
 ) {
   const isInState = async () => (await inspect(node, `State.${state}`)) === wanted;
-  return retryUntilEffective(() => docker(...command, containerOf(node)), isInState);
+  return retryUntilEffective(() => docker(...command, containerName(node)), isInState);
 }
 
 /** Connects the first node of each pair to the pair's network, or disconnects it. */
 async function connect(links: readonly Link[], wanted: boolean): Promise<void> {
   for (const pair of new Set(links.map(({ from, to }) => [from, to].sort().join()))) {
     const [node, other] = pair.split(',') as [string, string];
-    const network = `${PROJECT}_${networkOf(node, other)}`;
-    const command = wanted ? ['connect', '--alias', aliasOf(node)] : ['disconnect'];
+    const network = `${PROJECT}_${networkName(node, other)}`;
+    const command = wanted ? ['connect', '--alias', hostAlias(node)] : ['disconnect'];
     await retryUntilEffective(
-      () => docker('network', ...command, network, containerOf(node)),
+      () => docker('network', ...command, network, containerName(node)),
       async () =>
         Object.hasOwn(await inspect(node, 'NetworkSettings.Networks'), network) === wanted,
     );
   }
 }
 
-async function logsOf(node: string): Promise<LogLine[]> {
-  return (await docker('logs', containerOf(node))).split('\n').flatMap((line) => {
+async function fetchContainerLog(node: string): Promise<LogLine[]> {
+  return (await docker('logs', containerName(node))).split('\n').flatMap((line) => {
     try {
       return [JSON.parse(line)];
     } catch {
@@ -192,17 +194,17 @@ async function logsOf(node: string): Promise<LogLine[]> {
   });
 }
 
-function containerOf(node: string): string {
+function containerName(node: string): string {
   return `${PROJECT}-${node}`;
 }
 
-function networkOf(node: string, other: string): string {
+function networkName(node: string, other: string): string {
   return `link-${[node, other].sort().join('-')}`;
 }
 
 /**
  * The host name that peers use for a node. Its plain name would resolve on the clients' network.
  */
-function aliasOf(node: string): string {
+function hostAlias(node: string): string {
   return `${node}.nodes`;
 }

@@ -151,7 +151,7 @@ export class LocalCluster extends Cluster {
     for (const proxy of this.#proxies.values()) await proxy.close();
   }
 
-  logOf(node: string): readonly LogLine[] {
+  logLines(node: string): readonly LogLine[] {
     return this.#launcher.node(node).incarnations.flatMap(({ log }) => log);
   }
 

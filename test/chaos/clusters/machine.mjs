@@ -97,7 +97,8 @@ function beginSync(fd) {
 }
 
 for (const name of ['fdatasync', 'fsync']) {
-  const [later, now] = [fs[name], fs[`${name}Sync`]];
+  const later = fs[name];
+  const now = fs[`${name}Sync`];
   fs[`${name}Sync`] = function syncNow(fd) {
     const done = beginSync(fd);
     now(fd);

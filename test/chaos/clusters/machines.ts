@@ -42,13 +42,13 @@ export class Machines {
    * node exits. `nameless`: DNS lookups fail.
    */
   fail(node: string, fault: 'full' | 'sync' | 'nameless', bytes = 0): void {
-    fs.writeFileSync(this.#stateOf(node, fault), String(bytes));
+    fs.writeFileSync(this.#statePath(node, fault), String(bytes));
   }
 
   /** Ends a fault. False if a one-shot fault has already fired. */
   repair(node: string, fault: 'full' | 'sync' | 'nameless'): boolean {
     try {
-      fs.unlinkSync(this.#stateOf(node, fault));
+      fs.unlinkSync(this.#statePath(node, fault));
       return true;
     } catch {
       return false;
@@ -61,8 +61,8 @@ export class Machines {
    * unless it was rewritten.
    */
   losePower(node: string): void {
-    const unwritten = this.#stateOf(node, 'unwritten');
-    const cached = this.#stateOf(node, 'remembered');
+    const unwritten = this.#statePath(node, 'unwritten');
+    const cached = this.#statePath(node, 'remembered');
     if (fs.existsSync(cached)) {
       const { path, ino, size } = JSON.parse(fs.readFileSync(cached, 'utf8'));
       if (fs.existsSync(path) && fs.statSync(path).ino === ino) fs.truncateSync(path, size);
@@ -74,7 +74,7 @@ export class Machines {
   /** Removes all files of all nodes. */
   readonly remove = () => fs.rmSync(this.path, { recursive: true, force: true });
 
-  #stateOf(node: string, name: string): string {
+  #statePath(node: string, name: string): string {
     return join(this.directory(`${node}.machine`), name);
   }
 }

@@ -10,6 +10,7 @@
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { seededRandom } from '../../../src/lib/runtime/random.ts';
 import type { Dice } from '../../lib/support.ts';
 import { freePort } from '../../support/nodes/port.ts';
 
@@ -66,7 +67,7 @@ export class FaultyProxy {
   #strength = DEFAULT_STRENGTH;
 
   /** @param random decides which chunks are corrupted, and how */
-  constructor(targetPort: number, random: () => number = Math.random) {
+  constructor(targetPort: number, random: () => number = seededRandom(1)) {
     this.#targetPort = targetPort;
     this.#random = random;
     this.#server = createServer({ allowHalfOpen: true }, (socket) => this.#accept(socket));

@@ -5,7 +5,7 @@
  */
 
 import type { Workload } from '../clients/workload.ts';
-import { healthOf } from '../http.ts';
+import { fetchHealth } from '../http.ts';
 
 export class FaultBudget {
   readonly #run: Workload;
@@ -86,7 +86,7 @@ export class FaultBudget {
     const { cluster } = this.#run;
     const refresh = async (node: string) => {
       const incarnation = cluster.incarnation(node);
-      const health = await healthOf(cluster.url(node));
+      const health = await fetchHealth(cluster.url(node));
       const isSame = incarnation === cluster.incarnation(node);
       if (health?.complete && isSame) this.#completeIn.set(node, incarnation);
     };

@@ -8,7 +8,7 @@ import type { Dice } from '../../lib/support.ts';
 import { waitFor } from '../../support/wait.ts';
 import { type Cluster, linkName } from '../clusters/cluster.ts';
 import { LocalCluster } from '../clusters/local-cluster.ts';
-import { adminCall, call, type Health, healthOf, sleep } from '../http.ts';
+import { adminCall, call, fetchHealth, type Health, sleep } from '../http.ts';
 import type { NodeControl } from './node-control.ts';
 import { breakIndex, damageSegment, INDEX_FAULTS } from './segment-faults.ts';
 
@@ -219,10 +219,10 @@ async function expectFenced(
 ): Promise<void> {
   const seen: (Health | null)[] = [];
   const isFenced = async () => {
-    const health = await healthOf(url);
+    const health = await fetchHealth(url);
     seen.push(health);
     if (health?.role !== 'master' || health.status !== 'read-only') return false;
-    const current = await healthOf(cluster.url(master));
+    const current = await fetchHealth(cluster.url(master));
     const hasAnotherLog = (current?.logId ?? health.logId) !== health.logId;
     return health.fenced !== undefined || hasAnotherLog;
   };

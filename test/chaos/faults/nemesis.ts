@@ -13,8 +13,10 @@ import { FAULTS, type Fault, type FaultParams, type Nodes } from './faults.ts';
 import { NodeControl } from './node-control.ts';
 import { SEGMENT_FAULTS } from './segment-faults.ts';
 
-/** How many new appends to wait for between storms, and for at most how many ms. */
-const [NEW_APPENDS, NEW_APPENDS_MS] = [30, 5000];
+/** How many new appends to wait for between storms. */
+const NEW_APPENDS = 30;
+/** The longest wait for those appends, in ms. */
+const NEW_APPENDS_MS = 5000;
 
 /**
  * One fault of a storm. All random choices are made up front, so that they do not depend on timing.

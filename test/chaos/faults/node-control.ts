@@ -3,7 +3,7 @@
 import type { Workload } from '../clients/workload.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import type { Interval, Recovery } from '../history.ts';
-import { healthOf, sleep } from '../http.ts';
+import { fetchHealth, sleep } from '../http.ts';
 import { FaultBudget } from './fault-budget.ts';
 
 export class NodeControl {
@@ -34,7 +34,8 @@ export class NodeControl {
     const { run, cluster } = this;
     if (run.history.master !== null) return run.history.master;
     const masters = cluster.nodes.map(async (node) => {
-      if ((await healthOf(cluster.url(node)))?.role !== 'master') throw new Error('not the master');
+      if ((await fetchHealth(cluster.url(node)))?.role !== 'master')
+        throw new Error('not the master');
       return node;
     });
     return Promise.any(masters).catch(() => null);
@@ -82,7 +83,7 @@ export class NodeControl {
       this.cluster.incarnation(master) === recovery.incarnation &&
       recovery.to === Number.POSITIVE_INFINITY;
     while (isWaiting() && !this.run.isOver) {
-      const health = await healthOf(this.cluster.url(master));
+      const health = await fetchHealth(this.cluster.url(master));
       const isOver = health !== null && health.status !== 'recovering';
       if (isOver && isWaiting()) recovery.to = this.run.now();
       await sleep(20);

@@ -16,7 +16,7 @@ import type { Workload } from '../clients/workload.ts';
 import { appendLargeBatch } from '../clients/writers.ts';
 import type { LocalCluster } from '../clusters/local-cluster.ts';
 import type { Finding } from '../history.ts';
-import { healthOf } from '../http.ts';
+import { fetchHealth } from '../http.ts';
 import type { FaultParams, Heal, Nodes } from './faults.ts';
 import type { NodeControl } from './node-control.ts';
 
@@ -88,7 +88,7 @@ export async function damageSegment(
 export function unexpectedDamage({ cluster, everDamaged }: Workload): Finding[] {
   return cluster.nodes
     .filter((node) => !everDamaged.has(node))
-    .flatMap((node) => cluster.logOf(node))
+    .flatMap((node) => cluster.logLines(node))
     .filter(({ event }) => event === 'segment-damaged')
     .map((line) => ({ name: 'unexpected damage', detail: JSON.stringify(line) }));
 }
@@ -135,7 +135,7 @@ async function appendUntilSealed(control: NodeControl, node: string, count: numb
   let batch = appendLargeBatch(run, dice);
   const probe = async () => {
     const receipt = batch.receipts.find(({ status }) => status === 200 || status === 201);
-    const health = receipt && (await healthOf(cluster.url(node)));
+    const health = receipt && (await fetchHealth(cluster.url(node)));
     if (!receipt || !health) return null;
     // A read replica that lags may still have other entries at these seqs.
     const last = Math.min(receipt.seq + receipt.count - 1, health.committed);

@@ -73,7 +73,8 @@ class HistoryBuilder {
 
   /** A retry of an acknowledged append, whose response takes `ms`. */
   retry(what: string, ms: number): this {
-    const [since, sentAt] = [this.now, this.tick()];
+    const since = this.now;
+    const sentAt = this.tick();
     this.history.knowns.push({ what, since, sentAt, at: sentAt + ms });
     return this;
   }
@@ -150,7 +151,8 @@ class HistoryBuilder {
     if (this.history.master === null) this.#master = ALL[this.#epoch % ALL.length] as string;
     else {
       this.#incarnation += 1;
-      const [from, to] = [this.tick(), this.tick()];
+      const from = this.tick();
+      const to = this.tick();
       const recovery = { incarnation: this.#incarnation, from, to };
       this.history.recoveries.push(recovery);
     }

@@ -87,7 +87,7 @@ function withTrimmed(
 }
 
 /** The epochs in which appends were acknowledged. Each stands for one master. */
-export function epochsIn({ appends }: History): ReadonlySet<number> {
+export function collectEpochs({ appends }: History): ReadonlySet<number> {
   return new Set(appends.flatMap(({ receipts }) => receipts.map(({ epoch }) => epoch)));
 }
 
@@ -104,7 +104,7 @@ export function coverage(history: History): {
   const durability = new Durability(history);
   const log = withTrimmed(finalLog(history), history, durability);
   const known = new Set(log);
-  const newest = Math.max(...epochsIn(history));
+  const newest = Math.max(...collectEpochs(history));
   const acknowledged = history.appends.filter((append) => append.outcome === 'acknowledged');
   const strict = acknowledged.flatMap((append) => durability.strictReceipt(append) ?? []);
   return {

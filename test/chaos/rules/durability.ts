@@ -35,7 +35,7 @@ export class Durability {
     this.#history = history;
     const { recoveries, reads, master } = history;
     for (const recovery of recoveries) {
-      this.#watermarks.set(recovery.incarnation, this.#watermarkOf(recovery));
+      this.#watermarks.set(recovery.incarnation, this.#findWatermark(recovery));
     }
     for (const { node, incarnation, from, texts } of reads) {
       for (const [index, text] of node === master ? texts.entries() : []) {
@@ -104,7 +104,7 @@ export class Durability {
    * The last seq for which a receipt from an earlier incarnation lists a secondary that still
    * stored the entry during this recovery.
    */
-  #watermarkOf({ incarnation, to }: Recovery): number {
+  #findWatermark({ incarnation, to }: Recovery): number {
     const { nodes, master, recoveries, kills, outages, appends } = this.#history;
     const secondaries = nodes.filter((node) => node !== master);
     const memories = secondaries.map((node) => {
@@ -112,7 +112,8 @@ export class Durability {
         (recovery) =>
           recovery.incarnation <= incarnation &&
           outages.some(
-            ({ from, to, ...of }) => of.node === node && from <= recovery.to && to >= recovery.from,
+            (outage) =>
+              outage.node === node && outage.from <= recovery.to && outage.to >= recovery.from,
           ),
       );
       const deaths = kills.filter((kill) => kill.node === node && kill.from <= to);
@@ -135,9 +136,10 @@ export class Durability {
   }
 
   /**
-   * The latest time at which the listed nodes are known to have stored the entry. A node may have
-   * acknowledged and died while the client waited for other nodes. The master learns of that only
-   * from the node's next incarnation, which it has seen by the next convergence.
+   * The latest time at which the nodes in the receipt are known to have stored the entry. The time
+   * of the receipt is too late: a node may have acknowledged the entry and died while the client
+   * waited for other nodes. The master detects that loss only when the node's next incarnation
+   * responds, which happens before the cluster converges again.
    */
   #storedSince({ firstSentAt }: Append, { at }: Receipt): number {
     return Math.max(firstSentAt, this.#history.agreements.findLast((moment) => moment <= at) ?? 0);

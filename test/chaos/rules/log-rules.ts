@@ -3,8 +3,8 @@
 import {
   type Append,
   brief,
-  differsAt,
   type Finding,
+  findDifference,
   type History,
   requiredNodes,
   TRIMMED,
@@ -14,7 +14,7 @@ import type { Durability } from './durability.ts';
 /** All nodes end with the same log. */
 export function disagreements(final: History['final'], log: readonly string[]): Finding[] {
   return [...final].flatMap(([node, texts]) => {
-    const at = differsAt(texts, log);
+    const at = findDifference(texts, log);
     if (at < 0 && texts.length === log.length) return [];
     const where =
       at < 0 ? '' : `; at seq ${at + 1} it has ${brief(texts[at])}, not ${brief(log[at])}`;

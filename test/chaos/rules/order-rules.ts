@@ -37,7 +37,7 @@ function contradictions(name: string, facts: Point[], claims: Point[]): Finding[
 }
 
 /** The send time and final seq of every append that is in the log. */
-function sendsIn({ appends }: History, seqOf: ReadonlyMap<string, number>): Point[] {
+function collectSends({ appends }: History, seqOf: ReadonlyMap<string, number>): Point[] {
   return appends.flatMap(({ texts, firstSentAt }) => {
     const seq = seqOf.get(texts[0] as string);
     return seq === undefined ? [] : [{ at: firstSentAt, seq, what: `${brief(texts[0])} was sent` }];
@@ -55,7 +55,7 @@ export function reorders(history: History, seqOf: ReadonlyMap<string, number>): 
     const { takenAt = first.at } = first;
     return [{ seq: first.seq, at: takenAt, what: `${brief(texts[0])} got its seq` }];
   });
-  return contradictions('reorder', responses, sendsIn(history, seqOf));
+  return contradictions('reorder', responses, collectSends(history, seqOf));
 }
 
 /** The limit for a response that should be immediate, in ms. It allows for slow machines. */
@@ -167,6 +167,6 @@ export function earlyReads(
   durability: Durability,
   seqOf: ReadonlyMap<string, number>,
 ): Finding[] {
-  const sends = sendsIn(history, seqOf).map((send) => ({ ...send, seq: send.seq - 1 }));
+  const sends = collectSends(history, seqOf).map((send) => ({ ...send, seq: send.seq - 1 }));
   return contradictions('early read', durability.committedReads().map(endOf), sends);
 }

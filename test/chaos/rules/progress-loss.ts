@@ -1,17 +1,19 @@
 /**
  * Decides whether faults may have undone a consumer's progress.
  *
- * A majority has the progress in memory when a pull returns, and on disk about a second later. It
- * is lost only if a node that had it restarts without it, and the next master takes over with that
- * node while the others that had it are unreachable or have restarted too. A fixed master waits for
- * every reachable secondary. An election ends with the first majority, so there any other member may
- * have been too slow.
+ * A majority stores the progress in memory when a pull returns, and on disk about a second later.
+ * Losing it takes two faults. First, a node of that majority restarts before it has saved the
+ * progress. Second, the next master recovers from that node, while the rest of that majority is
+ * unreachable or has restarted too.
+ *
+ * A fixed master waits for every reachable secondary, so the history must show the second fault. An
+ * election ends with the first majority that responds, so a slow member is enough.
  */
 import type { Consumer, History, Interval } from '../history.ts';
 
 /** The time to write progress to disk, in ms: a second, and a margin for slow machines. */
 const SAVE_MS = 5000;
-/** How much later than the nodes the test may notice that a node is back, and vice versa, in ms. */
+/** The test and the nodes may notice a node's return this far apart, in ms. */
 const NOTICE_MS = 1500;
 
 /** A restart: the node lost its memory between `from` and `to`, and was listening at `backAt`. */
@@ -28,7 +30,7 @@ export function mayLoseProgress(
   at: number,
 ): boolean {
   const { master, outages, diskFaults } = history;
-  const restarts = restartsIn(history);
+  const restarts = collectRestarts(history);
   const hasOtherFault = (node: string) =>
     [...outages, ...diskFaults.filter(({ what }) => what !== 'full')].some(
       (fault) => fault.node !== node && overlaps(fault, from - NOTICE_MS, at),
@@ -61,7 +63,7 @@ function isSaved(
   );
 }
 
-function restartsIn({ kills, outages, diskFaults }: History): Restart[] {
+function collectRestarts({ kills, outages, diskFaults }: History): Restart[] {
   const backAt = ({ node, from, to }: Interval) =>
     outages.find((down) => down.node === node && down.what === 'down' && overlaps(down, from, from))
       ?.to ?? to;

@@ -2,8 +2,8 @@
 
 import {
   brief,
-  differsAt,
   type Finding,
+  findDifference,
   type History,
   type Read,
   type Tail,
@@ -50,7 +50,7 @@ export function changedTexts({ master }: History, durability: Durability): Findi
 /** Every entry that was read as committed is in the final log. */
 export function changedCommits(durability: Durability, log: readonly string[]): Finding[] {
   return durability.committedReads().flatMap(({ node, concern, from, texts }) => {
-    const index = differsAt(texts, log, from);
+    const index = findDifference(texts, log, from);
     if (index < 0) return [];
     const seq = from + index;
     const detail = `${node} returned ${brief(texts[index])} at seq ${seq} (${concern}), the log has ${brief(log[seq - 1])}`;
@@ -127,7 +127,7 @@ function receivedAt({ received }: Tail, seq: number): number | undefined {
  */
 export function divergedTails({ tails }: History, log: readonly string[]): Finding[] {
   return tails.flatMap(({ reader, log: received }) => {
-    const at = differsAt(received, log);
+    const at = findDifference(received, log);
     if (at < 0 && received.length === log.length) return [];
     if (at < 0) {
       const detail = `${reader} received ${received.length} of ${log.length} messages`;

@@ -36,7 +36,9 @@ export class Authority {
    */
   issue(name = 'node', names = 'DNS:localhost,IP:127.0.0.1', days = 2): CertificatePair {
     const path = `${this.folder}/${name}`;
-    const [certFile, keyFile, request] = [`${path}.pem`, `${path}.key`, `${path}.csr`];
+    const certFile = `${path}.pem`;
+    const keyFile = `${path}.key`;
+    const request = `${path}.csr`;
     openssl('req', ...KEY, '-keyout', keyFile, '-out', request, '-subj', `/CN=${name}`);
     writeFileSync(`${path}.ext`, `subjectAltName=${names}\nauthorityKeyIdentifier=keyid\n`);
     const by = ['-CA', this.file, '-CAkey', this.#keyFile, '-CAcreateserial'];

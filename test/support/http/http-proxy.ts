@@ -22,7 +22,8 @@ export async function startProxy(
 ) {
   const requests: IncomingMessage[] = [];
   const server = createServer((req, res) => {
-    const [index, { method, headers, url = '' }] = [requests.push(req) - 1, req];
+    const index = requests.push(req) - 1;
+    const { method, headers, url = '' } = req;
     const target = typeof to === 'function' ? to(url, res) : to.url + url;
     if (target === null) return;
     const upstream = request(target, { method, headers }, (response) => {

@@ -34,7 +34,7 @@ export async function waitForSameLog(first: HasUrl, ...others: HasUrl[]): Promis
 
 /** The shorthands for nodes of this runtime. */
 export function createStarters<Node extends Incarnation>(runtime: Runtime<Node>) {
-  async function withSecondariesAt(t: TestContext | null, ports: readonly number[]) {
+  async function newClusterWithPorts(t: TestContext | null, ports: readonly number[]) {
     const cluster = new TestCluster(t, { runtime });
     for (const [index, port] of ports.entries()) await cluster.add(`s${index + 1}`, { port });
     return cluster;
@@ -48,12 +48,12 @@ export function createStarters<Node extends Incarnation>(runtime: Runtime<Node>)
 
     /** Starts a master for secondaries at these ports, named s1, s2 and so on. */
     async startMaster(t: TestContext | null, ports: number[], environment: Environment = {}) {
-      return (await withSecondariesAt(t, ports)).start(FIXED_MASTER, environment);
+      return (await newClusterWithPorts(t, ports)).start(FIXED_MASTER, environment);
     },
 
     /** Like `startMaster`, but waits until it has recovered. Appends still need a quorum. */
     async startRecovered(t: TestContext | null, ports: number[], environment: Environment = {}) {
-      return (await withSecondariesAt(t, ports)).startRecovered(environment);
+      return (await newClusterWithPorts(t, ports)).startRecovered(environment);
     },
 
     /** Starts a master and `count` secondaries s1, s2 ..., and waits until all are Healthy. */
