@@ -17,7 +17,8 @@ it('the changelog or the upgrade guide mentions every difference that a user can
 });
 
 describe('an expected failure', () => {
-  const [release, check] = ['80aa89c', 'test/client/responses.test.ts'] as const;
+  const release = '80aa89c';
+  const check = 'test/client/responses.test.ts';
   const known = { what: 'an append > retries', how: 'line 12: expected 1, got 2' };
   const report = (found: Broken[], how: ExpectedFailure['how'] = known.how) =>
     mismatches(release, check, found, [{ release, check, what: known.what, how }]);
@@ -60,7 +61,7 @@ describe('an expected failure', () => {
     assert.equal(isReported('70c6cdc', 'types'), true);
   });
 
-  // Each run samples the test files of a release, so a misspelt entry could otherwise go unnoticed for long.
+  // Most files of the releases run only in `make promises`, which would be the first to notice a typo.
   it('of a test or an example names a file of its release', { skip: missingHistory }, () => {
     for (const release of RELEASES) {
       const paths = releasedPaths(release, '');

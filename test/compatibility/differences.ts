@@ -2,9 +2,7 @@
  * The intended differences from each release. Programs written against a release must keep working,
  * so any other failure of its tests, docs, types or openapi.yaml is a defect.
  */
-import type { RELEASES } from '../releases/history.ts';
-
-type Release = (typeof RELEASES)[number];
+import type { Release } from '../releases/history.ts';
 
 /** A check in this folder, an example in a release's docs, or one of the release's own test files. */
 export type Check =
@@ -360,5 +358,15 @@ export const DIFFERENCES: readonly Difference[] = [
     }),
     why: 'RFC 9110 requires ignoring it for a resource without a date, and programs for 80aa89c rely on that.',
     changelog: '`If-Unmodified-Since`',
+  },
+  {
+    failures: (['80aa89c', '6d1e352'] as const).flatMap((release) =>
+      failuresOf(release, 'settings', {
+        'ADVERTISE_URL, default the address that it calls from, with PORT':
+          "the node's source address, with PORT",
+      }),
+    ),
+    why: 'The help text describes the same default in other words.',
+    changelog: null,
   },
 ];

@@ -1,11 +1,21 @@
-/** Every example in the docs of a release still works, and prints the documented output. */
-import { describe, it } from 'node:test';
+/**
+ * Every example in the docs of the newest release still works, and prints the documented output.
+ * With `ALL_RELEASES=1`, those of all releases run.
+ */
+import { describe, it, type TestContext } from 'node:test';
 import { examplesOf } from '../docs/examples.ts';
 import { isRunnable, runPage } from '../docs/page-runner.ts';
 import { PAGES, textOf } from '../docs/pages.ts';
-import { missingHistory, RELEASES, releasedPaths, releasedText } from '../releases/history.ts';
+import {
+  isAllReleases,
+  missingHistory,
+  NEWEST,
+  RELEASES,
+  releasedPaths,
+  releasedText,
+} from '../releases/history.ts';
 import type { Check } from './differences.ts';
-import { assertCompatible } from './guard.ts';
+import { assertCompatible, reportFlaky } from './guard.ts';
 
 /** Fields that programs cannot rely on: ids, which differ in each run, and free text. */
 const LOOSE = /("(?:bootId|requestId|reason|detail)":)"[^"]*"/g;
@@ -21,28 +31,49 @@ const withWildcards = (text: string) =>
       .replaceAll(/(?=,"\w+":|\})/g, '...'),
   );
 
-/** Pages that have already been run. `test/docs/commands.test.ts` runs the current ones. */
-const alreadyRun = new Set(PAGES.map(textOf));
+/** The runnable examples of a page, without their line numbers. */
+function fingerprint(text: string): string {
+  const examples = examplesOf(text).filter(isRunnable);
+  return JSON.stringify(examples.map(({ line: _, ...example }) => example));
+}
 
-// Each page starts a cluster from the sources. More at once would starve the other test files.
-describe('the examples of', { concurrency: 3, skip: missingHistory }, () => {
-  for (const release of missingHistory ? [] : RELEASES) {
-    for (const page of releasedPaths(release, '.md')) {
-      const text = releasedText(release, page);
-      if (alreadyRun.has(text) || !examplesOf(text).some(isRunnable)) continue;
-      alreadyRun.add(text);
-      it(`${page} of ${release} work`, async (t) => {
-        const attempt = () =>
-          runPage(t, withWildcards(text), 'sh', async (example, type) => {
-            const broken = await type().then(
-              () => [],
-              ({ message }) => [{ what: 'the example', how: message }],
-            );
-            assertCompatible(release, `${page}: ${example.text}` as Check, broken);
-          });
-        // Some examples show a state that lasts five seconds, which a busy machine can miss.
-        await attempt().catch(attempt);
-      });
-    }
+/** The examples that need no further run. `test/docs/commands.test.ts` runs the current ones. */
+const covered = new Set(['', ...PAGES.map(textOf)].map(fingerprint));
+
+function uncoveredPages(release: string): string[] {
+  return releasedPaths(release, '.md').filter((page) => {
+    const examples = fingerprint(releasedText(release, page));
+    return !covered.has(examples) && covered.add(examples);
+  });
+}
+
+function checkPage(t: TestContext, release: string, page: string): Promise<void> {
+  return runPage(t, withWildcards(releasedText(release, page)), 'sh', async (example, type) => {
+    const broken = await type().then(
+      () => [],
+      ({ message }) => [{ what: 'the example', how: message }],
+    );
+    assertCompatible(release, `${page}: ${example.text}` as Check, broken);
+  });
+}
+
+describe('the examples of', { skip: missingHistory }, () => {
+  for (const release of isAllReleases ? RELEASES : [NEWEST]) {
+    // Each page starts a cluster. More at once would starve the other test files.
+    it(`${release} work`, { concurrency: 3 }, async (t) => {
+      const failures = new Map<string, string>();
+      const firstRuns = uncoveredPages(release).map((page) =>
+        t.test(page, async (t) => {
+          await checkPage(t, release, page).catch(({ message }) => failures.set(page, message));
+        }),
+      );
+      await Promise.all(firstRuns);
+      for (const [page, failure] of failures) {
+        await t.test(`${page}, rerun alone`, async (t) => {
+          await checkPage(t, release, page);
+          reportFlaky(t, release, page, failure);
+        });
+      }
+    });
   }
 });

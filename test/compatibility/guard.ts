@@ -1,5 +1,6 @@
 /** Compares the failures that a check finds with those that `differences.ts` expects. */
 import assert from 'node:assert/strict';
+import type { TestContext } from 'node:test';
 import { type Check, DIFFERENCES, type ExpectedFailure, HANGS } from './differences.ts';
 
 /** Something that worked in a release and fails with the current version. */
@@ -55,4 +56,10 @@ export function assertNoMismatches(lines: readonly string[]): void {
 /** Asserts that a check found exactly the expected failures. */
 export function assertCompatible(release: string, check: Check, found: readonly Broken[]): void {
   assertNoMismatches(mismatches(release, check, found));
+}
+
+/** Reports a file of a release that failed and then passed alone. The runner lists it in its summary. */
+export function reportFlaky(t: TestContext, release: string, file: string, failure: string): void {
+  t.diagnostic(`flaky: ${release}:${file}`);
+  t.diagnostic(failure);
 }

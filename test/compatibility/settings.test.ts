@@ -6,15 +6,16 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import { describe, it } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import { nodeHelp } from '../../src/lib/runtime/config/help/variables.ts';
-import { missingHistory, RELEASES } from '../releases/history.ts';
+import { missingHistory, RELEASES, releasedProgram } from '../releases/history.ts';
 import { request } from '../support/http/client.ts';
 import { startSecondary } from '../support/nodes/local.ts';
 import { OldRelease } from '../support/nodes/old-release.ts';
 import { configErrorsOf } from './config-errors.ts';
 import { assertCompatible, type Broken } from './guard.ts';
-import { phraseChangesSince } from './release-wording.ts';
-import { Wording } from './wording.ts';
+
+const START_REPEATEDLY = fileURLToPath(new URL('start-repeatedly.mjs', import.meta.url));
 
 /**
  * Values as users write them in shells and env files. No value is valid for all settings, so no
@@ -40,40 +41,43 @@ function defaultsIn(help: string): Map<string, string> {
   return new Map(rows.filter(([name]) => name !== ''));
 }
 
-/** The variables that a release's program rejects. */
-function rejectedBy(program: string, env: Record<string, string>): Set<string> {
-  const options = { cwd: tmpdir(), env, encoding: 'utf8' } as const;
-  const { status, stderr } = spawnSync(process.execPath, [program], options);
-  assert.equal(status, 78, stderr);
-  return new Set([...stderr.matchAll(/^configuration: (\w+)/gm)].map(([, name]) => name as string));
+/** The variables that a release's program rejects, for each of these environments. */
+function rejectedBy(program: string, environments: readonly object[]): Set<string>[] {
+  const input = JSON.stringify(environments);
+  const options = { cwd: tmpdir(), env: {}, input, encoding: 'utf8' } as const;
+  const { status, stderr } = spawnSync(process.execPath, [START_REPEATEDLY, program], options);
+  assert.equal(status, 0, stderr);
+  const outputs = stderr.split('exit 78\n').slice(0, -1);
+  assert.equal(outputs.length, environments.length, stderr);
+  return outputs.map((output) => new Set(output.match(/(?<=^configuration: )\w+/gm)));
 }
 
 describe('the settings of', { skip: missingHistory }, () => {
   for (const commit of RELEASES) {
-    it(`${commit} are accepted and have the same defaults`, async (t) => {
-      const release = await OldRelease.of(t, commit);
-      const args = [release.program('master'), '--help'];
+    it(`${commit} are accepted and have the same defaults`, async () => {
+      const args = [await releasedProgram(commit, 'master'), '--help'];
       const help = spawnSync(process.execPath, args, { env: {}, encoding: 'utf8' }).stdout;
       const now = defaultsIn(nodeHelp());
       const old = defaultsIn(help);
       assert(old.size > 30);
-      const wording = new Wording(phraseChangesSince(commit));
       const broken: Broken[] = [];
       for (const [name, fallback] of old) {
         const today = now.get(name) ?? 'unknown setting';
         // A later version may append a case to the default.
-        if (!today.startsWith(fallback) && !wording.isEquivalent(today, fallback))
+        if (!today.startsWith(fallback))
           broken.push({ what: `${name}, default ${fallback}`, how: today });
       }
       const names = [...old.keys()].filter((name) => name !== ELECTED);
-      for (const value of VALUES) {
-        const env = Object.fromEntries(names.map((name) => [name, value]));
-        for (const kind of ['master', 'secondary'] as const) {
-          const before = rejectedBy(release.program(kind), env);
+      const environments = VALUES.map((value) =>
+        Object.fromEntries(names.map((name) => [name, value])),
+      );
+      for (const kind of ['master', 'secondary'] as const) {
+        const before = rejectedBy(await releasedProgram(commit, kind), environments);
+        for (const [index, env] of environments.entries()) {
           for (const how of configErrorsOf(kind, env)) {
             const [name = ''] = how.split(' ');
-            if (!before.has(name))
-              broken.push({ what: `${name}=${value}`, how: `${kind}: ${how}` });
+            if (!before[index]?.has(name))
+              broken.push({ what: `${name}=${VALUES[index]}`, how: `${kind}: ${how}` });
           }
         }
       }

@@ -15,10 +15,17 @@ const CACHE = fileURLToPath(new URL('../../node_modules/.cache/releases', import
  * The commits that count as releases, oldest first; add each new release here. `test/compatibility/`
  * checks the current code against each.
  */
-export const RELEASES = ['70c6cdc', '80aa89c', '6d1e352'] as const;
+export const RELEASES = ['70c6cdc', '80aa89c', '6d1e352', 'f08605e8'] as const;
+
+export type Release = (typeof RELEASES)[number];
 
 /** The oldest release that all later ones interoperate with and whose data they open. */
 export const [RELEASED] = RELEASES;
+
+export const NEWEST = RELEASES.at(-1) as Release;
+
+/** Set by `make promises`. Without it, only the newest release's own tests and examples run. */
+export const isAllReleases = process.env.ALL_RELEASES === '1';
 
 /** A commit that wrote each on-disk format. All later commits support what it added. */
 export const FORMATS = {

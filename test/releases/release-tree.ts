@@ -9,36 +9,20 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { promisify } from 'node:util';
-import { phraseChangesSince } from '../compatibility/release-wording.ts';
 import { ROOT, textOf } from '../docs/pages.ts';
 import { inherited } from '../support/runtime.ts';
-import { releasedFolder, releasedText } from './history.ts';
+import { type Release, releasedFolder, releasedPaths, releasedText } from './history.ts';
 import { withLaterResponses } from './later-responses.ts';
+import { reword } from './rewordings.ts';
 
 const { bundlePrograms } = await import(new URL('../runner/bundle.mjs', import.meta.url).href);
 
 const RUNNER = join(ROOT, 'test/releases/run-files.mjs');
-/** The file in a tree that lists the reworded phrases, for `lenient-assert.ts`. */
-const PHRASE_CHANGES = 'phrase-changes.json';
+const PROGRAMS = ['master', 'secondary', 'cli'];
 /** The document against which the tests validate responses. */
 const OPENAPI = 'src/lib/api/openapi.json';
 /** Where a release compiles its tests to. */
 const COMPILED = 'node_modules/.cache/compiled';
-
-/**
- * Rewordings that `lenient-assert.ts` cannot recognize, because a test compares with `===` or another
- * message still contains the old phrase. They are replaced in the code of the tests.
- */
-const REWORDINGS = [
-  ['nothing came in time', 'timed out waiting for data'],
-  ['must be a number from 1', 'must be a positive integer'],
-  [
-    '--expected-length must be an integer from 0',
-    '--expected-length must be a non-negative integer',
-  ],
-  [': not yet s2', '; pending: s2'],
-  ['append\\(\\) waits .*; pending', 'append\\(\\) is waiting .*; pending'],
-] as const;
 
 /** The result of one test file. */
 export interface FileResult {
@@ -52,39 +36,52 @@ export interface FileResult {
   }[];
 }
 
-/** Creates the checkout in a folder that is removed after the test, and returns its path. */
-export async function treeOf(t: TestContext, commit: string): Promise<string> {
-  const path = releasedFolder(t, commit);
+/**
+ * Creates the checkout in a folder that is removed after the test, and returns its path.
+ * @param files the test files that will run
+ */
+export async function createTree(
+  t: TestContext,
+  release: Release,
+  files: readonly string[],
+): Promise<string> {
+  const path = releasedFolder(t, release);
   fs.mkdirSync(join(path, 'node_modules'));
   for (const name of fs.readdirSync(join(ROOT, 'node_modules'))) {
     if (name === '.cache') continue;
     fs.symlinkSync(join(ROOT, 'node_modules', name), join(path, 'node_modules', name));
   }
   fs.copyFileSync(join(ROOT, 'examples/log.py'), join(path, 'examples/log.py'));
-  const described = withLaterResponses(releasedText(commit, OPENAPI), textOf(OPENAPI));
+  const described = withLaterResponses(releasedText(release, OPENAPI), textOf(OPENAPI));
   fs.writeFileSync(join(path, OPENAPI), described);
-  await promisify(execFile)(process.execPath, ['test/support/compile.mjs'], { cwd: path });
+  for (const file of releasedPaths(release, '.test.ts')) {
+    // Compiling the other tests would take seconds.
+    if (files.includes(file)) patchTest(path, release, file);
+    else fs.rmSync(join(path, file));
+  }
+  const [compiler] = releasedPaths(release, '/compile.mjs') as [string];
+  await promisify(execFile)(process.execPath, [compiler], { cwd: path });
   const out = join(path, COMPILED);
-  fs.writeFileSync(join(path, PHRASE_CHANGES), JSON.stringify(phraseChangesSince(commit)));
-  await makeLenient(out);
-  useNodeProcesses(join(out, 'test/support/local.js'));
-  const programs = ['master', 'secondary', 'cli'];
-  await bundlePrograms(join(ROOT, 'src'), programs, join(out, 'whole'));
-  await bundlePrograms(join(ROOT, 'src'), [...programs, 'client'], join(out, 'src'));
+  await bundlePrograms(join(ROOT, 'test/releases'), ['lenient-assert'], out);
+  // 70c6cdc has no in-process nodes.
+  for (const helper of releasedPaths(release, '/local.ts'))
+    useNodeProcesses(compiledPath(path, helper));
+  await bundlePrograms(join(ROOT, 'src'), [...PROGRAMS, 'client'], join(out, 'src'));
+  for (const name of PROGRAMS)
+    fs.copyFileSync(join(out, 'src', `${name}.js`), join(out, 'whole', `${name}.js`));
   return path;
 }
 
-/** Makes the compiled tests of a release use `lenient-assert.ts` and the texts in `REWORDINGS`. */
-async function makeLenient(out: string): Promise<void> {
-  await bundlePrograms(join(ROOT, 'test/releases'), ['lenient-assert'], out);
-  for (const name of fs.readdirSync(join(out, 'test'), { recursive: true }) as string[]) {
-    if (!name.endsWith('.test.js')) continue;
-    const path = join(out, 'test', name);
-    let text = fs.readFileSync(path, 'utf8');
-    text = text.replace(/(?<=from ['"])node:assert\/strict/, join(out, 'lenient-assert.js'));
-    for (const [before, after] of REWORDINGS) text = text.replaceAll(before, after);
-    fs.writeFileSync(path, text);
-  }
+function compiledPath(tree: string, source: string): string {
+  return join(tree, COMPILED, source.replace(/ts$/, 'js'));
+}
+
+/** Makes a test file expect the current wording, and use `lenient-assert.ts`. */
+function patchTest(tree: string, release: Release, file: string): void {
+  const path = join(tree, file);
+  const lenientAssert = join(tree, COMPILED, 'lenient-assert.js');
+  const source = reword(release, file, fs.readFileSync(path, 'utf8'));
+  fs.writeFileSync(path, source.replace("'node:assert/strict'", JSON.stringify(lenientAssert)));
 }
 
 /**
@@ -92,15 +89,13 @@ async function makeLenient(out: string): Promise<void> {
  * makes `test/processes/` start processes instead. `test/client/` keeps them, and so tests today's client with old nodes.
  */
 function useNodeProcesses(helper: string): void {
-  // 70c6cdc has no in-process nodes.
-  if (!fs.existsSync(helper)) return;
   replaceOnce(helper, 'isLocal = ', `isLocal = !process.argv[1].includes('/test/processes/') && `);
 }
 
 /** Skips one test of a release, given by its file and by its title without the enclosing suites. */
 export function skipTest(tree: string, file: string, title: string): void {
   const call = `(${JSON.stringify(title)},`;
-  replaceOnce(join(tree, COMPILED, file.replace(/ts$/, 'js')), `it${call}`, `it.skip${call}`);
+  replaceOnce(compiledPath(tree, file), `it${call}`, `it.skip${call}`);
 }
 
 function replaceOnce(path: string, from: string, to: string): void {
@@ -109,29 +104,21 @@ function replaceOnce(path: string, from: string, to: string): void {
   fs.writeFileSync(path, parts.join(to));
 }
 
-/** Runs these files of a checkout in order, several at a time. No file starts after `seconds`. */
-export async function runFiles(
-  tree: string,
-  files: readonly string[],
-  seconds: number,
-): Promise<FileResult[]> {
-  const out = join(tree, COMPILED, '/');
-  const compiled = files.map((file) => out + file.replace(/ts$/, 'js'));
-  // Failures are identified by their lines in the release's sources.
-  const args = ['--enable-source-maps', RUNNER, ...compiled];
-  const { stdout } = await promisify(execFile)(process.execPath, args, {
+/** Runs these files of a checkout in order, several at a time. */
+export async function runFiles(tree: string, files: readonly string[]): Promise<FileResult[]> {
+  const compiled = files.map((file) => compiledPath(tree, file));
+  // Failures are identified by their lines in the release's sources. For the other flag, see
+  // `runtime.ts`.
+  const flags = ['--enable-source-maps', '--wasm-tiering-budget=1000000000'];
+  const { stdout } = await promisify(execFile)(process.execPath, [...flags, RUNNER, ...compiled], {
     cwd: tree,
-    env: {
-      ...inherited(),
-      NODE_V8_COVERAGE: '',
-      SECONDS: `${seconds}`,
-      PHRASE_CHANGES: join(tree, PHRASE_CHANGES),
-    },
+    env: { ...inherited(), NODE_V8_COVERAGE: '' },
     maxBuffer: 2 ** 28,
   });
   const lines = stdout.split('\n').filter((line) => line.startsWith('{"file"'));
+  assert.equal(lines.length, files.length, stdout);
   return lines.map((line): FileResult => {
     const { file, failures } = JSON.parse(line);
-    return { file: file.slice(out.length).replace(/js$/, 'ts'), failures };
+    return { file: files[compiled.indexOf(file)] as string, failures };
   });
 }

@@ -1,8 +1,8 @@
 /**
  * Runs compiled test files, each in its own process, and prints one JSON line per file with its
- * failures. No file starts after `SECONDS`.
+ * failures.
  *
- *     SECONDS=60 node run-files.mjs FILE...
+ *     node run-files.mjs FILE...
  */
 import { availableParallelism } from 'node:os';
 import { basename } from 'node:path';
@@ -12,8 +12,8 @@ import { endTogether } from '../runner/end-together.mjs';
 
 await endTogether();
 
-/** A file that hangs must leave time for the others. */
-const FILE_MS_MAX = 100_000;
+/** Ends a file that hangs. */
+const FILE_MS_MAX = 300_000;
 /** How many trailing characters of stderr are reported with a failure. */
 const STDERR_MAX = 1000;
 
@@ -51,10 +51,9 @@ async function runFile(file) {
 }
 
 const files = process.argv.slice(2);
-const end = performance.now() + 1000 * Number(process.env.SECONDS);
 
 async function lane() {
-  while (files.length > 0 && performance.now() < end) await runFile(files.shift());
+  while (files.length > 0) await runFile(files.shift());
 }
 
 // Tests wait more than they compute.

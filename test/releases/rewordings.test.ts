@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { missingHistory, releasedText } from './history.ts';
+import { REWORDINGS, type Rewording, reword } from './rewordings.ts';
+
+describe('a rewording', () => {
+  const file = 'test/client/retries.test.ts';
+  const list: Rewording[] = [
+    { file, releases: ['80aa89c'], texts: { 'no answer': 'no response' } },
+  ];
+
+  it('replaces every occurrence, but only in its file and its releases', () => {
+    const source = '/no answer/, /no answer/';
+    assert.equal(reword('80aa89c', file, source, list), '/no response/, /no response/');
+    assert.equal(reword('6d1e352', file, source, list), source);
+    assert.equal(reword('80aa89c', 'test/client/cluster.test.ts', source, list), source);
+  });
+
+  it('fails as stale if it matches nothing', () => {
+    assert.throws(() => reword('80aa89c', file, '/no reply/', list), /stale entry/);
+  });
+
+  // Most files run only in `make promises`.
+  it('in the list matches its file in each of its releases', { skip: missingHistory }, () => {
+    for (const { file, releases } of REWORDINGS)
+      for (const release of releases) reword(release, file, releasedText(release, file));
+  });
+});
