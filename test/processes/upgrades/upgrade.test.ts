@@ -1,5 +1,5 @@
 /**
- * Rolling upgrade from an earlier release while clients append and tail. Afterwards the membership
+ * Rolling upgrade from each release while clients append and tail. Afterwards the membership
  * can change; until it does, the cluster can be downgraded.
  */
 import assert from 'node:assert/strict';
@@ -7,9 +7,10 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { ReplicatedLogClient } from '../../../src/client.ts';
 import { RecordedTail } from '../../client/support.ts';
-import { missingHistory, RELEASED } from '../../releases/history.ts';
+import { contains, FORMATS, missingHistory, RELEASED, RELEASES } from '../../releases/history.ts';
 import { type HasUrl, health, messages, mustAppend, request } from '../../support/http/client.ts';
 import { kill, newDiskCluster, startSecondary } from '../../support/nodes/cluster.ts';
 import { type Member, startMembers } from '../../support/nodes/members.ts';
@@ -17,17 +18,27 @@ import { PROCESSES } from '../../support/nodes/node-process.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
 import { waitFor } from '../../support/wait.ts';
 
-/** A client that appends keyed batches one after the other, and a tail. */
+/** Keeps the load from using a whole core while a test waits for an election. */
+const PAUSE_MS = 10;
+
+/**
+ * A client that appends keyed batches one after the other, and a tail. If the release has tags and
+ * consumers, the batches are tagged and a worker consumes them.
+ */
 class Load {
   readonly acked: string[] = [];
   readonly tail: RecordedTail;
+  /** The messages that the worker has handled; null without a worker. */
+  readonly consumed: Set<string> | null;
   readonly #end = new AbortController();
   readonly #running: Promise<unknown>;
 
-  constructor(t: TestContext, nodes: readonly string[]) {
+  /** @param commit the oldest version in the cluster */
+  constructor(t: TestContext, nodes: readonly string[], commit: string) {
     const client = new ReplicatedLogClient({ nodes, timeoutMs: 1000, signal: this.#end.signal });
     this.tail = new RecordedTail(t, client, { readConcern: 'majority' });
-    this.#running = this.#append(client).catch((error) => {
+    this.consumed = contains(commit, FORMATS['replicated-log-consumers/1']) ? new Set() : null;
+    this.#running = Promise.all([this.#append(client), this.#consume(client)]).catch((error) => {
       if (!this.#end.signal.aborted) throw error;
     });
     t.after(() => this.stop());
@@ -36,15 +47,30 @@ class Load {
   async #append(client: ReplicatedLogClient): Promise<void> {
     for (let batch = 1; ; batch += 1) {
       const texts = [`${batch}.1`, `${batch}.2`, `${batch}.3`];
-      await client.append(texts, { w: 'majority', key: `batch ${batch}` });
+      const tags = this.consumed === null ? {} : { tags: [`order:${batch % 5}`] };
+      await client.append(texts, { w: 'majority', key: `batch ${batch}`, ...tags });
       this.acked.push(...texts);
+      await sleep(PAUSE_MS);
     }
   }
 
-  /** Waits until 30 more messages are acknowledged. */
+  async #consume(client: ReplicatedLogClient): Promise<void> {
+    const { consumed } = this;
+    if (consumed === null) return;
+    // A delivery that is lost with its master returns after the ack timeout.
+    const options = { ackTimeoutMs: 1000, maxAttempts: 1000, signal: this.#end.signal };
+    await client.consume('mailer', options, ({ message }) => {
+      consumed.add(message);
+    });
+  }
+
+  /** Waits until 30 more messages are acknowledged, and the worker has handled all of them. */
   async waitForProgress(): Promise<void> {
     const enough = this.acked.length + 30;
     await waitFor('more appends to be acknowledged', () => this.acked.length >= enough);
+    await waitFor('the worker to handle them', () =>
+      this.acked.slice(0, enough).every((text) => this.consumed?.has(text) ?? true),
+    );
   }
 
   async stop(): Promise<void> {
@@ -91,68 +117,72 @@ function downgradeData(directory: string): void {
   execFileSync('sh', ['-c', command.replace('data/s1', directory)]);
 }
 
-describe('a rolling upgrade from an earlier release', { skip: missingHistory }, () => {
-  it('of members loses nothing, even if the master is killed while releases are mixed', async (t) => {
-    const release = await OldRelease.of(t, RELEASED);
-    const members = await startMembers(t, 3, {}, { runtime: release });
-    const load = new Load(t, members.urls);
-    await load.waitForProgress();
-    const master = await members.waitUntilHealthy();
-    const [first, last] = members.others(master) as [Member, Member];
-    for (const member of [first, master, last]) {
-      if (member === master) {
-        await master.kill();
+for (const commit of RELEASES) {
+  describe(`a rolling upgrade from ${commit}`, { concurrency: 2, skip: missingHistory }, () => {
+    it('of members loses nothing, even if the master is killed while releases are mixed', async (t) => {
+      const release = await OldRelease.of(t, commit);
+      const members = await startMembers(t, 3, {}, { runtime: release });
+      const load = new Load(t, members.urls, commit);
+      await load.waitForProgress();
+      const master = await members.waitUntilHealthy();
+      const [first, last] = members.others(master) as [Member, Member];
+      for (const member of [first, master, last]) {
+        if (member === master) {
+          await master.kill();
+          await load.waitForProgress();
+        }
+        await upgrade(member);
         await load.waitForProgress();
+        await members.waitUntilHealthy();
       }
-      await upgrade(member);
+      await (await members.master()).kill();
       await load.waitForProgress();
-      await members.waitUntilHealthy();
-    }
-    await (await members.master()).kill();
-    await load.waitForProgress();
-    await checkAll(load, members.awake);
-  });
+      await checkAll(load, members.awake);
+    });
 
-  it('of a fixed master between its secondaries loses nothing', async (t) => {
-    const cluster = newDiskCluster(t);
-    const release = await OldRelease.of(t, RELEASED);
-    let s1 = await cluster.start('s1', {}, release);
-    let s2 = await cluster.start('s2', {}, release);
-    let master = await cluster.startRecovered({}, release);
-    const load = new Load(t, [master.url]);
-    const steps = [
-      async () => {
-        await kill(s1);
-        s1 = await cluster.start('s1');
-      },
-      async () => {
-        await kill(master);
-        master = await cluster.startRecovered();
-      },
-      async () => {
-        await kill(s2);
-        s2 = await cluster.start('s2');
-      },
-    ];
-    for (const step of steps) {
-      await load.waitForProgress();
-      await step();
-      await load.waitForProgress();
-      await waitFor(
-        'the cluster to be healthy',
-        async () => (await health(master)).status === 'ok',
-      );
-      for (const node of [s1, master, s2]) await ready(node);
-    }
-    await checkAll(load, [master, s1, s2]);
+    it('of a fixed master between its secondaries loses nothing', async (t) => {
+      const cluster = newDiskCluster(t);
+      const release = await OldRelease.of(t, commit);
+      let s1 = await cluster.start('s1', {}, release);
+      let s2 = await cluster.start('s2', {}, release);
+      let master = await cluster.startRecovered({}, release);
+      const load = new Load(t, [master.url], commit);
+      const steps = [
+        async () => {
+          await kill(s1);
+          s1 = await cluster.start('s1');
+        },
+        async () => {
+          await kill(master);
+          master = await cluster.startRecovered();
+        },
+        async () => {
+          await kill(s2);
+          s2 = await cluster.start('s2');
+        },
+      ];
+      for (const step of steps) {
+        await load.waitForProgress();
+        await step();
+        await load.waitForProgress();
+        await waitFor(
+          'the cluster to be healthy',
+          async () => (await health(master)).status === 'ok',
+        );
+        for (const node of [s1, master, s2]) await ready(node);
+      }
+      await checkAll(load, [master, s1, s2]);
+    });
   });
+}
 
+describe('a rolling upgrade from the oldest release', { skip: missingHistory }, () => {
   it('allows membership changes only once all members are upgraded', async (t) => {
     // Leadership changes only on request.
     const stable = { ELECTION_TIMEOUT_MS: 15_000 };
     const release = await OldRelease.of(t, RELEASED);
     const members = await startMembers(t, 3, stable, { runtime: release });
-    const load = new Load(t, members.urls);
+    const load = new Load(t, members.urls, RELEASED);
     const last = await members.waitUntilHealthy();
     const [master, wiped] = members.others(last) as [Member, Member];
     for (const member of [master, wiped]) {
@@ -222,7 +252,7 @@ describe('a rolling upgrade from an earlier release', { skip: missingHistory }, 
   it('of members can be reverted one by one while appends continue', async (t) => {
     const release = await OldRelease.of(t, RELEASED);
     const members = await startMembers(t);
-    const load = new Load(t, members.urls);
+    const load = new Load(t, members.urls, RELEASED);
     for (const member of members.nodes) {
       await load.waitForProgress();
       await member.stop();

@@ -1,0 +1,85 @@
+/** Leaves consumers in every state with an earlier version, and resumes them with current nodes. */
+import assert from 'node:assert/strict';
+import { dropAddedFields } from '../../releases/added-fields.ts';
+import { type HasUrl, request } from '../../support/http/client.ts';
+import { ConsumerAt, type Delivery } from '../../support/http/consumers.ts';
+import { waitFor } from '../../support/wait.ts';
+
+const HOUR_MS = 3_600_000;
+/** No setting has its default. The filter matches the events of `StoredLog`. */
+const SETTINGS = {
+  tags: [['paid'], ['größe:1', 'order:1']],
+  from: 1000,
+  orderBy: 'order:',
+  ackTimeoutMs: 2 * HOUR_MS,
+  maxAttempts: 2,
+  maxInFlight: 7,
+  holdRetention: true,
+};
+
+export interface StoredConsumers {
+  /** The result of `describeConsumers` at the earlier version. */
+  readonly described: object;
+  readonly inFlight: Delivery;
+  readonly dead: Delivery;
+}
+
+/** The settings, counts and dead letters. The lag is left out, because it grows with time. */
+async function describeConsumers(node: HasUrl) {
+  const { consumers } = (await request(`${node.url}/consumers`)).body;
+  return {
+    consumers: consumers.map(({ lagMs: _, ...fields }: Record<string, unknown>) => fields),
+    deadLetters: (await new ConsumerAt(node, 'billing').get('/dead')).body.messages,
+  };
+}
+
+function takeNext(consumer: ConsumerAt): Promise<Delivery[]> {
+  return waitFor('a delivery', async () => {
+    const deliveries = await consumer.take();
+    return deliveries.length > 0 && deliveries;
+  });
+}
+
+/** Leaves one message acknowledged, one in flight, one delayed and one dead. */
+export async function writeConsumers(master: HasUrl): Promise<StoredConsumers> {
+  const billing = await new ConsumerAt(master, 'billing').create(SETTINGS);
+  const deliveries = await billing.take({ max: 4 });
+  const [acked, inFlight, delayed, failed] = deliveries as [Delivery, Delivery, Delivery, Delivery];
+  await billing.take({ nack: [{ id: failed.id, retryMs: 0 }], max: 0 });
+  const [dead] = (await takeNext(billing)) as [Delivery];
+  assert.equal(dead.seq, failed.seq);
+  const nack = [
+    { id: delayed.id, retryMs: HOUR_MS },
+    { id: dead.id, error: 'card "declined" 🌍' },
+  ];
+  await billing.take({ ack: [acked.id], nack, max: 0 });
+  // It begins in the trimmed part, and so has skipped messages.
+  await new ConsumerAt(master, 'audit').create({ from: 1 });
+  // Creating a consumer also saves the progress of the others.
+  await new ConsumerAt(master, 'live').create({ from: 'end' });
+  const described = await describeConsumers(master);
+  assert.equal(described.deadLetters.length, 1);
+  return { described, inFlight, dead };
+}
+
+export async function assertSameConsumers(node: HasUrl, { described }: StoredConsumers) {
+  assert.deepEqual(dropAddedFields(await describeConsumers(node), described), described);
+}
+
+/** Asserts that an old delivery can be acknowledged, and that a dead letter keeps its key. */
+export async function assertConsumersResume(master: HasUrl, { inFlight, dead }: StoredConsumers) {
+  const billing = new ConsumerAt(master, 'billing');
+  assert.equal((await billing.retry()).body.retried, 1);
+  const deliveries = await billing.take({ ack: [inFlight.id], max: 7 });
+  // A new master restarts the delay of a nack with the default backoff.
+  while (deliveries.length < 4) deliveries.push(...(await takeNext(billing)));
+  // The delayed message, the dead letter, and the successors of the two acknowledged messages.
+  assert.deepEqual(deliveries.map(({ message, attempt }) => [message, attempt]).sort(), [
+    ['event 2', 2],
+    ['event 3', 1],
+    ['event 4', 1],
+    ['event 5', 1],
+  ]);
+  const retried = deliveries.find(({ seq }) => seq === dead.seq);
+  assert.equal(retried?.idempotencyKey, dead.idempotencyKey);
+}
