@@ -4,15 +4,19 @@
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
 import { basename, join, posix } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { ServerProcess } from '../../src/lib/launcher/server-process.ts';
 import { ROOT, textOf } from '../docs/pages.ts';
 import { missingHistory, RELEASES, releasedText } from '../releases/history.ts';
-import { newDirectory } from '../support/directory.ts';
 import { inherited } from '../support/runtime.ts';
 import { assertCompatible } from './guard.ts';
+
+/** The same folder for each image, because tsx caches compiled files by their path. */
+const IMAGE = join(tmpdir(), `image-${randomUUID()}`);
 
 /** A typical Dockerfile of a Node application. */
 const TYPICAL_DOCKERFILE = `
@@ -34,13 +38,13 @@ function isInContext(ignored: string, path: string): boolean {
 }
 
 /**
- * Emulates the COPY and npm steps of a Dockerfile in a folder, and starts a node from the result.
+ * Emulates the COPY and npm steps of a Dockerfile in `IMAGE`, and starts a node from the result.
  */
 async function buildAndStart(t: TestContext, dockerfile: string, ignored: string): Promise<void> {
-  const folder = newDirectory(t);
+  t.after(() => fs.rmSync(IMAGE, { recursive: true, force: true }));
   const command: string[] = [];
   let directory = '/';
-  const at = (path: string) => join(folder, posix.resolve(directory, path));
+  const at = (path: string) => join(IMAGE, posix.resolve(directory, path));
   for (const line of dockerfile.replaceAll('\\\n', '').split('\n')) {
     const [, instruction, text = ''] = /^([A-Z]+) (.*)$/.exec(line) ?? [];
     if (instruction === 'WORKDIR') directory = text;

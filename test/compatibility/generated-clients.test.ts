@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, describe, it } from 'node:test';
 import { pathToFileURL } from 'node:url';
@@ -81,16 +81,21 @@ describe('a client generated from openapi.yaml', () => {
   texts.set('today', textOf('openapi.yaml'));
 
   before(async () => {
-    const generated = [...texts].map(async ([release, text]) => {
+    const apis: Record<string, object> = {};
+    for (const [release, text] of texts) {
       const folder = join(OUT, release);
       mkdirSync(folder, { recursive: true });
       writeFileSync(join(folder, 'package.json'), '{"type":"module"}');
       writeFileSync(join(folder, 'openapi.yaml'), text);
       writeFileSync(join(folder, 'program.ts'), PROGRAM);
-      const args = [GENERATOR, join(folder, 'openapi.yaml'), '--output', join(folder, 'api.d.ts')];
-      await promisify(execFile)(process.execPath, args, { cwd: ROOT });
-    });
-    await Promise.all(generated);
+      const output = `${release}/api.d.ts`;
+      rmSync(join(OUT, output), { force: true });
+      apis[release] = { root: `${release}/openapi.yaml`, 'x-openapi-ts': { output } };
+    }
+    // One process generates all clients, because loading the generator takes most of its time.
+    const config = join(OUT, 'redocly.yaml');
+    writeFileSync(config, JSON.stringify({ apis }));
+    await promisify(execFile)(process.execPath, [GENERATOR, '--redocly', config], { cwd: ROOT });
   });
 
   for (const release of texts.keys()) {

@@ -1,10 +1,12 @@
 /** Current nodes respond as the openapi.yaml of each release describes. */
+import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { parse } from 'yaml';
 import { textOf } from '../docs/pages.ts';
 import { missingHistory, RELEASES, releasedText } from '../releases/history.ts';
 import { type HasUrl, mustAppend } from '../support/http/client.ts';
+import { ConsumerAt, type Delivery } from '../support/http/consumers.ts';
 import { startCluster, startSecondary } from '../support/nodes/local.ts';
 import { type Member, startMembers } from '../support/nodes/members.ts';
 import { PROCESSES } from '../support/nodes/node-process.ts';
@@ -16,9 +18,6 @@ import { type HttpResponse, StrictClient } from './strict-client.ts';
 
 /** Enough messages for every position that an example refers to. */
 const MESSAGES = Array.from({ length: 50 }, (_, index) => `${index}`);
-
-/** How long a node on a busy machine may return 503 for a valid request. */
-const RETRY_503_MS = 10_000;
 
 /** Sends a request. Of an event stream, only the first events are read. */
 async function send(
@@ -63,6 +62,16 @@ async function nodesOf(
   return { master, secondary: s1, peer, member };
 }
 
+/** Creates the consumer that the examples name, with a dead letter. Otherwise most would get 404. */
+async function createConsumer({ master, secondary, member }: Record<string, HasUrl>) {
+  for (const node of [master, member] as HasUrl[]) {
+    const mailer = await new ConsumerAt(node).create({ maxAttempts: 1 });
+    const [{ id }] = (await mailer.take()) as [Delivery];
+    await mailer.take({ nack: [{ id, error: 'declined' }], max: 0 });
+  }
+  await new ConsumerAt(secondary as HasUrl).until({ dead: 1 });
+}
+
 /**
  * Sends a request to an old and a current node. If only one returns 503, the machine is busy, and
  * that one is retried.
@@ -72,9 +81,10 @@ async function sendToBoth(
   now: HasUrl,
   request: GeneratedRequest,
 ): Promise<[HttpResponse, HttpResponse]> {
-  const deadline = performance.now() + RETRY_503_MS;
+  const deadline = performance.now() + DEADLINE_MS;
   let [before, after] = await Promise.all([send(old, request), send(now, request)]);
-  while (before.status !== after.status && performance.now() < deadline) {
+  while (before.status !== after.status) {
+    assert(performance.now() < deadline, `${request.method} ${request.target} keeps returning 503`);
     if (before.status === 503) before = await send(old, request);
     else if (after.status === 503) after = await send(now, request);
     else break;
@@ -90,6 +100,7 @@ const withExtraField = (response: HttpResponse): HttpResponse => ({
 });
 
 const TODAY = parse(textOf('openapi.yaml'));
+const currentClient = new StrictClient(TODAY);
 const OPERATIONS: OpenApiNode[] = Object.values<OpenApiNode>(TODAY.paths).flatMap(Object.values);
 
 describe('openapi.yaml of', { skip: missingHistory }, () => {
@@ -97,9 +108,9 @@ describe('openapi.yaml of', { skip: missingHistory }, () => {
     it(`${release} matches the status codes and responses of current nodes`, async (t) => {
       const document = parse(releasedText(release, 'openapi.yaml'));
       const client = new StrictClient(document);
-      const currentClient = new StrictClient(TODAY);
       const old = await nodesOf(t, await OldRelease.of(t, release));
       const now = await nodesOf(t, null);
+      if ('/consumers' in document.paths) await Promise.all([old, now].map(createConsumer));
       const broken: Broken[] = [];
       for (const request of requestsFor(document)) {
         const { node, method, target, headers, body = '', operation } = request;

@@ -24,12 +24,21 @@ const unknownFieldOf = ({ params }: ErrorObject): string =>
 export class StrictClient {
   readonly #document: OpenApiNode;
   readonly #fields: ReadonlySet<string>;
-  readonly #ajv = new Ajv2020({ strict: false, allErrors: true, validateFormats: false });
-  readonly #checks = new Map<OpenApiNode, ValidateFunction>();
+  readonly #ajv = new Ajv2020({
+    strict: false,
+    allErrors: true,
+    validateFormats: false,
+    // These three only save time.
+    validateSchema: false,
+    inlineRefs: false,
+    code: { optimize: false },
+  });
+  readonly #checks = new Map<string, ValidateFunction>();
 
   constructor(document: OpenApiNode) {
     this.#document = document;
     this.#fields = new Set(fieldsIn(document.components.schemas));
+    this.#ajv.addSchema({ components: document.components }, 'document');
   }
 
   /** The violations in a response: one per unknown field, and one for any other schema error. */
@@ -61,10 +70,16 @@ export class StrictClient {
     );
   }
 
+  /** All schemas share the compiled components of the document. */
+  #compile(schema: OpenApiNode = {}): ValidateFunction {
+    const text = JSON.stringify(schema).replaceAll('"$ref":"#/', '"$ref":"document#/');
+    const check = this.#checks.get(text) ?? this.#ajv.compile(JSON.parse(text) as object);
+    this.#checks.set(text, check);
+    return check;
+  }
+
   #jsonViolations(schema: OpenApiNode, text = ''): string[] {
-    const { components } = this.#document;
-    const check = this.#checks.get(schema) ?? this.#ajv.compile({ ...schema, components });
-    this.#checks.set(schema, check);
+    const check = this.#compile(schema);
     const unknownFields = new Set<string>();
     for (;;) {
       let value: unknown;

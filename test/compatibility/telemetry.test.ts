@@ -44,11 +44,13 @@ function alwaysIn(lines: readonly LogLine[]): string[] {
   return first.filter((fact) => others.every((one) => one.includes(fact)));
 }
 
+const SOURCES = readdirSync(`${ROOT}src/lib`, { recursive: true, encoding: 'utf8' })
+  .filter((name) => name.endsWith('.ts'))
+  .map((name) => textOf(`src/lib/${name}`));
+
 /** Whether the sources contain the event. Not every event occurs in every run. */
 function isKnown(event: string): boolean {
-  const names = readdirSync(`${ROOT}src/lib`, { recursive: true, encoding: 'utf8' });
-  const sources = names.filter((name) => name.endsWith('.ts'));
-  return sources.some((name) => textOf(`src/lib/${name}`).includes(`'${event}'`));
+  return SOURCES.some((source) => source.includes(`'${event}'`));
 }
 
 /** The metrics and log properties of a release that the current nodes did not emit. */

@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import { cpSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { describe, it } from 'node:test';
+import { it } from 'node:test';
 import { ROOT } from '../docs/pages.ts';
 import { missingHistory, RELEASES, releasedFolder } from '../releases/history.ts';
+import { newDirectory } from '../support/directory.ts';
 import { compile } from './compiler.ts';
 import { programsFor } from './declarations.ts';
 import { assertCompatible, type Broken } from './guard.ts';
@@ -27,11 +28,13 @@ function declare(client: string, folder: string): string {
 
 /**
  * Finds code that compiles with the types of the release in this folder, but not with the current
- * types.
+ * types, which `declare` has written to the folder `current`.
  */
-function brokenSince(folder: string): Broken[] {
+function brokenSince(folder: string, current: string): Broken[] {
   const old = declare(join(folder, 'src/client.ts'), join(folder, 'old'));
-  const now = declare(join(ROOT, 'src/client.ts'), join(folder, 'now'));
+  // A copy, because `programsFor` rewrites the declarations.
+  cpSync(current, join(folder, 'now'), { recursive: true });
+  const now = join(folder, 'now/src/client.d.ts');
   const generated = programsFor(old, now);
   const lines = generated.map(([, text], index) => `export const program${index} = ${text};`);
   const imports = `import type * as old from '${old}'; import type * as now from '${now}';`;
@@ -54,10 +57,12 @@ function brokenSince(folder: string): Broken[] {
   return broken;
 }
 
-describe('the current types compile programs written for', { skip: missingHistory }, () => {
+it('the current types compile programs written for', { skip: missingHistory }, async (t) => {
+  const current = newDirectory(t);
+  declare(join(ROOT, 'src/client.ts'), current);
   for (const release of RELEASES) {
-    it(release, (t) => {
-      assertCompatible(release, 'types', brokenSince(releasedFolder(t, release, 'src')));
+    await t.test(release, (t) => {
+      assertCompatible(release, 'types', brokenSince(releasedFolder(t, release, 'src'), current));
     });
   }
 });
