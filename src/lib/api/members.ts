@@ -26,7 +26,7 @@ import { readJsonBody } from './json-body.ts';
 import { confirmLeadership } from './leadership-check.ts';
 import { SMALL_BODY_BYTES_MAX } from './limits.ts';
 import { type NodePort, requireMaster } from './ports.ts';
-import { readWait } from './read/linearizable.ts';
+import { parseReadWait } from './read/linearizable.ts';
 
 /**
  * @param hasClusterToken whether nodes need a token; without one, read replicas on other machines
@@ -76,7 +76,7 @@ async function changeMembers(
   isMember: boolean,
 ): Promise<void> {
   const { core } = port;
-  const { waitMs, applied } = readWait(port, context);
+  const { waitMs, applied } = parseReadWait(port, context);
   // A read replica learns that the master is fixed when a master contacts it without a member list.
   const isFixed = core.memberList === null || (core.members === null && core.hasSeenMaster);
   if (isFixed) {

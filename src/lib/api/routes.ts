@@ -24,7 +24,8 @@ import { openapiRoute } from './openapi.ts';
 import type { NodePort } from './ports.ts';
 import { readEntry } from './read/entry.ts';
 import { type MasterLength, readIndexRoute } from './read/linearizable.ts';
-import { listRoute, trimRoute } from './read/messages.ts';
+import { listRoute } from './read/messages.ts';
+import { trimRoute } from './trim.ts';
 import { webUiRoute } from './web-ui.ts';
 
 export interface RoutesOptions {

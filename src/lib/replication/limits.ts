@@ -1,4 +1,4 @@
-/** The limits of replication streams, of responses from peers, and of prefetching. */
+/** The limits of replication streams, and of responses from peers. */
 
 /**
  * The bytes of a frame that are written to the connection at a time. Small, so that progress on a
@@ -20,7 +20,3 @@ export const FRAMES_PENDING_MAX = 64;
  * peer.
  */
 export const PEER_RESPONSE_BYTES_MAX = 16 * 1024;
-/** How much a response reads from disk at once. Decoding it blocks the process for about 0.5 ms. */
-export const PREFETCH_BYTES = 256 * 1024;
-/** The pause between two such reads while appends arrive, in ms. */
-export const PREFETCH_PAUSE_MS = 2;

@@ -17,7 +17,7 @@ import { tooLarge } from '../../wire/append-body.ts';
 import { READ_WAIT_MS } from '../../wire/limits.ts';
 import { confirmLeadership } from '../leadership-check.ts';
 import type { NodePort, WaitListener } from '../ports.ts';
-import { logEtags } from '../read/messages.ts';
+import { buildLogEtags } from '../read/etag.ts';
 import {
   type AppendOptions,
   type BulkAppend,
@@ -208,7 +208,7 @@ export class Placement {
     if (!hasPreconditions) return port.append(request, placed, origin);
     // A precondition is passed to the core as an expected length. The core checks the key first, so
     // a retry of a stored append succeeds even if the log has changed since.
-    const unmet = unmetCondition(context.req, logEtags(port.core));
+    const unmet = unmetCondition(context.req, buildLogEtags(port.core));
     const { 'if-match': ifMatch, 'if-none-match': ifNoneMatch } = context.req.headers;
     // `If-Match: *` matches at any length.
     if (ifMatch?.trim() === '*' && ifNoneMatch === undefined)

@@ -18,7 +18,7 @@ import { type RequestContext, sendJson } from '../../http/server/request-context
 import { deliveryIdText, type PullRequest } from '../../wire/consumer-requests.ts';
 import { PULL_BYTES_MAX, PULL_WAIT_MS_MAX } from '../limits.ts';
 import type { NodePort } from '../ports.ts';
-import { awaitVisible } from '../read/sse-tail.ts';
+import { awaitVisible } from '../read/visibility.ts';
 import { noSuchConsumer, replicated } from './access.ts';
 import { deliveryEncoder, STOPPED } from './encoding.ts';
 

@@ -1,16 +1,17 @@
 /** `GET /messages/{seq}`: one entry. A master also reports which nodes have acknowledged it. */
+import { type ReadConcern, visibleLengthFor } from '../../core/concerns/read-concern.ts';
 import type { WaitEnd, WriteConcern } from '../../core/concerns/write-concern.ts';
 import type { Master } from '../../core/master.ts';
 import { parsePrefer, type WaitPreference } from '../../http/headers.ts';
-import { toHttpProblem } from '../../http/problems.ts';
-import { parseQuery } from '../../http/server/query.ts';
+import { HttpProblem, toHttpProblem } from '../../http/problems.ts';
+import { parsePosition, parseQuery } from '../../http/server/query.ts';
 import { type RequestContext, sendJson } from '../../http/server/request-context.ts';
 import { parseWText } from '../../wire/append-body.ts';
 import { writeConcernError } from '../append/receipt.ts';
-import { computeDeadline, type NodePort, requireMaster } from '../ports.ts';
+import { computeDeadline, type LogView, type NodePort, requireMaster } from '../ports.ts';
+import { encodeEntry } from './entry-json.ts';
 import type { MasterLength } from './linearizable.ts';
-import { parseReadConcern, requireSeq, resolveReadConcern } from './messages.ts';
-import { entryJson } from './serializers.ts';
+import { parseReadConcern, requireNotTrimmed, resolveReadConcern } from './visibility.ts';
 
 /**
  * Responds with the entry. A master adds which nodes have acknowledged it; with `w` it waits until
@@ -38,14 +39,29 @@ export async function readEntry(
   if (w === null) {
     const { activeMaster: master, log } = core;
     const fields = master === null ? {} : { epoch: log.epochAt(seq), ...master.holders(seq) };
-    sendJson(context.res, 200, entryJson(log, seq, fields), context.logHeaders());
+    sendJson(context.res, 200, encodeEntry(log, seq, fields), context.logHeaders());
     return;
   }
   const preference = parsePrefer(context.req.headers.prefer);
   awaitEntry(port, context, seq, w, preference);
 }
 
-/** Responds when `w` nodes have the entry, or the client's wait ends. Throws a rejection. */
+/**
+ * Parses the seq in a path. Throws a 404 if the entry is not visible at this read concern, and a
+ * 410 if it is trimmed.
+ */
+function requireSeq(view: LogView, text: string, concern: ReadConcern): number {
+  const seq = parsePosition(text);
+  if (seq !== null) requireNotTrimmed(view, seq);
+  if (seq !== null && seq <= visibleLengthFor(view, concern)) return seq;
+  const { length, committed } = view;
+  const committedPart =
+    concern === 'local' ? '' : `, of which ${committed} are known to be committed`;
+  const detail = `no such message; the log's length is ${length}${committedPart}`;
+  throw new HttpProblem('not-found', detail, { length });
+}
+
+/** Responds when `w` nodes have acknowledged the entry, or when the client's wait ends. */
 function awaitEntry(
   port: NodePort,
   context: RequestContext,
@@ -67,7 +83,7 @@ function awaitEntry(
     sendJson(
       context.res,
       end === 'acked' ? 200 : 202,
-      entryJson(port.core.log, seq, fields),
+      encodeEntry(port.core.log, seq, fields),
       headers,
     );
   };
@@ -87,7 +103,8 @@ function awaitEntry(
     context.res.on('close', () => master.cancel(wait));
     return;
   }
-  // Read now: by the time the response is sent, a node that has the entry may turn out to have restarted.
+  // The acknowledgements are read now. A node may restart, and lose its acknowledgement, before the
+  // response is sent.
   const fields = holders();
   context.respondSoon(() => respond(wait, fields));
 }

@@ -3,59 +3,76 @@
  * runs before the response begins. The first matches are kept meanwhile, so that a page of usual
  * size is searched once, and sent with its length.
  */
-import type { ServerResponse } from 'node:http';
-import type { Log } from '../../core/log/log.ts';
 import type { TagFilter } from '../../core/tags/tags.ts';
-import type { HeaderList } from '../../http/server/request-context.ts';
-import { type Encode, MatchReader } from './filtered-read.ts';
-import { READ_CHUNK_BYTES } from './limits.ts';
-import { entryEncoder, type Range, textOf } from './serializers.ts';
+import { HttpProblem } from '../../http/problems.ts';
+import type { RequestContext } from '../../http/server/request-context.ts';
+import type { LogView } from '../ports.ts';
+import { createListFormat, LIST_END, LIST_START, MatchEncoder } from './encoders.ts';
+import { READ_CHUNK_BYTES, SEARCH_ATTEMPTS_MAX } from './limits.ts';
+import { formatLine } from './lines.ts';
+import { checkPageConditions, JSON_LIST, type ReadRequest, resolveRange } from './page.ts';
+import { DISCARD, findLastMatchesStart, Scan } from './scan.ts';
+import { requireNotTrimmed } from './visibility.ts';
 
-export interface FilteredPage {
-  /** The page has all matches in this range. */
-  readonly range: Range;
-  /** Sends the response. It is aborted if the log loses entries that it needs. */
-  send(headers: HeaderList): Promise<void>;
+/** Responds with the visible entries that match a filter. `limit` and `last` count matches. */
+export async function sendFilteredPage(
+  view: LogView,
+  context: RequestContext,
+  request: ReadRequest,
+  filter: TagFilter,
+): Promise<void> {
+  for (let attempt = 0; attempt < SEARCH_ATTEMPTS_MAX && !context.res.destroyed; attempt += 1) {
+    if (await trySendPage(view, context, request, filter)) return;
+  }
+  const detail =
+    'retention keeps removing messages before this search reaches them; use a later `from`';
+  throw new HttpProblem('overloaded', detail, { limit: SEARCH_ATTEMPTS_MAX });
 }
 
 /**
- * Searches for a page of at most `limit` matches. Returns null if the client has left, or the log
- * was truncated or trimmed meanwhile.
+ * Returns false if the search was interrupted before the response began. An interruption after that
+ * aborts the response.
  */
-export async function findPage(
-  res: ServerResponse,
-  log: Log,
+async function trySendPage(
+  view: LogView,
+  context: RequestContext,
+  request: ReadRequest,
   filter: TagFilter,
-  { from, to }: Range,
-  limit: number,
-  isList: boolean,
-): Promise<FilteredPage | null> {
-  const encode = isList ? listEncoder(log) : entryEncoder(log);
-  const [open, close] = isList ? ['[', ']\n'] : ['', ''];
-  const reader = new MatchReader(res, log, filter, { from, to }, limit);
-  const head = open + (await reader.read(encode, READ_CHUNK_BYTES));
-  const [isWhole, next] = [reader.isDone, reader.scannedTo + 1];
-  const mayReachLimit = reader.remaining <= to - reader.scannedTo;
-  if (mayReachLimit) await reader.read(null);
-  if (reader.isBroken) return null;
-  const range = { from, to: reader.remaining === 0 ? reader.lastMatch : to };
-  const send = async (headers: HeaderList) => {
-    const length = isWhole ? ['Content-Length', String(Buffer.byteLength(head + close))] : [];
-    res.writeHead(200, [...headers, ...length]);
-    if (isWhole || res.req.method === 'HEAD') {
-      res.end(head + close);
-      return;
-    }
-    res.write(head);
-    const rest = new MatchReader(res, log, filter, { from: next, to: range.to }, limit);
-    await rest.write(encode);
-    if (rest.isBroken) res.destroy();
-    else res.end(close);
-  };
-  return { range, send };
-}
+): Promise<boolean> {
+  const { req, res, mediaType } = context;
+  const { log } = view;
+  const { lastN, limit } = request;
+  const { first, end } = resolveRange(view, request);
+  const from = lastN === null ? first : await findLastMatchesStart(res, log, filter, end, lastN);
+  if (from === null) return false;
+  requireNotTrimmed(view, from);
 
-function listEncoder(log: Log): Encode {
-  let count = 0;
-  return (seq) => (count++ === 0 ? '' : ',') + textOf(log, seq);
+  const isList = mediaType === JSON_LIST;
+  const format = isList ? createListFormat(log) : (seq: number) => formatLine(log, seq);
+  const firstMatches = new MatchEncoder(format, READ_CHUNK_BYTES);
+  const scan = new Scan(res, log, { from, to: end }, { filter, limit });
+  await scan.fill(firstMatches);
+  const hasAllMatches = scan.isDone;
+  const next = scan.scannedTo + 1;
+  const mayReachLimit = scan.remaining <= end - scan.scannedTo;
+  if (mayReachLimit) await scan.fill(DISCARD);
+  if (scan.isInterrupted) return false;
+  const to = scan.remaining === 0 ? scan.lastYielded : end;
+
+  const headers = checkPageConditions(view, context, { from, to }, request, '.matches');
+  if (headers === null) return true;
+  const head = (isList ? LIST_START : '') + firstMatches.takeChunk().join('');
+  const closing = isList ? LIST_END : '';
+  if (hasAllMatches) headers.push('Content-Length', String(Buffer.byteLength(head + closing)));
+  res.writeHead(200, headers);
+  if (hasAllMatches || req.method === 'HEAD') {
+    res.end(head + closing);
+    return true;
+  }
+  res.write(head);
+  const rest = new Scan(res, log, { from: next, to }, { filter, limit });
+  await rest.write(new MatchEncoder(format));
+  if (rest.isInterrupted) res.destroy();
+  else res.end(closing);
+  return true;
 }

@@ -8,16 +8,16 @@ import { type ReadConcern, visibleLengthFor } from '../../core/concerns/read-con
 import type { ConfirmEnd } from '../../core/concerns/read-index.ts';
 import type { Master } from '../../core/master.ts';
 import type { Rejection } from '../../core/rejection.ts';
-import { toHttpProblem } from '../../http/problems.ts';
+import { HttpProblem, toHttpProblem } from '../../http/problems.ts';
 import type { RequestContext } from '../../http/server/request-context.ts';
 import { READ_WAIT_MS } from '../../wire/limits.ts';
 import type { NodePort } from '../ports.ts';
 import { LAST_N_POLL_MS } from './limits.ts';
-import { awaitVisible, type LastNStart, type LateStart } from './sse-tail.ts';
+import { awaitVisible } from './visibility.ts';
 
-/** How long the headers of a tail wait for its position, in ms. The typed client times out after 5 s. */
+/** How long a tail delays its headers to find its start, in ms. The client times out after 5 s. */
 const HEADERS_WAIT_MS = 3000;
-/** The same at a node without a complete log, whose master may not have been started yet. */
+/** That delay at a node without a complete log, whose master may not have been started yet. */
 const INCOMPLETE_HEADERS_WAIT_MS = 1000;
 
 /** After this long without a heartbeat or a frame, a node stops waiting for a master, in ms. */
@@ -25,12 +25,42 @@ const MASTER_SILENCE_MS = 3000;
 
 type Interruption = ReadEnd | 'gone';
 
+/** The first seq of a `last=N` tail. The entries before it need not be on this node yet. */
+export interface LastNStart {
+  readonly first: number;
+  /** The newest epoch known when `first` was chosen. Entries of later epochs were not counted. */
+  readonly epoch: number;
+}
+
+/** Resolves with the first seq or, after a few seconds, with the reason why it is still unknown. */
+export type LateStart = () => Promise<LastNStart | Interruption>;
+
+/**
+ * The last seq of the cluster's log. Throws 503 `not-caught-up` if this node cannot determine it in
+ * time.
+ */
+export async function requireClusterEnd(
+  port: NodePort,
+  context: RequestContext,
+  concern: ReadConcern,
+  deadline: number,
+): Promise<number> {
+  const seq = await awaitClusterEnd(port, context, concern, deadline);
+  if (typeof seq === 'number') return seq;
+  if (seq === 'gone') return 0;
+  if (seq === 'stopping') throw new HttpProblem('shutting-down', 'this node is stopping');
+  const { length } = port.core;
+  const detail =
+    'this node has not learned the end of the log from a master yet; retry, use another node, or read without `last`';
+  throw new HttpProblem('not-caught-up', detail, { length, minSeq: length + 1 });
+}
+
 /**
  * The seq that a `last=N` page must reach. Waits until that seq is visible on this node, or until
  * `deadline`. Returns 0 if the end of the local log applies. Rejects with 503 at a master that is
  * fenced, or recovering without a complete log.
  */
-export async function awaitClusterEnd(
+async function awaitClusterEnd(
   port: NodePort,
   context: RequestContext,
   concern: ReadConcern,
@@ -52,9 +82,9 @@ export async function awaitClusterEnd(
 }
 
 /**
- * Where a tail of the newest `count` entries starts. Call it before the headers are sent: no entry that is appended
- * after them precedes the result. If the node cannot find the position in time, the result is a function that finds it
- * later. Rejects with 503 at a fenced master.
+ * The start of a tail of the newest `count` entries. Call it before the headers are sent, so that
+ * the tail includes every entry that is appended after them. If the node cannot find the start in
+ * time, the result is a function that finds it later. Rejects with 503 at a fenced master.
  */
 export async function findLastNStart(
   port: NodePort,
@@ -64,18 +94,19 @@ export async function findLastNStart(
 ): Promise<LastNStart | LateStart> {
   const { core } = port;
   const requestTime = Date.now();
-  const startAt = (end: number) => ({
+  const buildStart = (end: number) => ({
     first: Math.max(core.log.start, end - count + 1),
     epoch: end > core.length ? core.epoch : core.logEpoch,
   });
   const deadline = port.now() + (core.isComplete ? HEADERS_WAIT_MS : INCOMPLETE_HEADERS_WAIT_MS);
   const end = await findClusterEnd(port, context, concern, deadline, deadline);
-  if (typeof end === 'number') return startAt(end);
+  if (typeof end === 'number') return buildStart(end);
   if (core.mayReadWithoutMaster) {
-    // A restarted node does not know what is committed: counting from there would replay its whole log.
+    // A restarted node does not know the commit index yet. Counting back from its own commit index
+    // would replay the whole log.
     const localEnd = core.notReadyReason === null ? visibleLengthFor(core, concern) : core.length;
     const needsLocalEntries = end === 'no-master' && count > 0;
-    return startAt(needsLocalEntries ? localEnd : Math.max(localEnd, core.announcedLength));
+    return buildStart(needsLocalEntries ? localEnd : Math.max(localEnd, core.announcedLength));
   }
   return async () => {
     const lateDeadline = port.now() + READ_WAIT_MS;
@@ -86,12 +117,13 @@ export async function findLastNStart(
       found === 'no-master' || (found === 'timeout' && core.notReadyReason === null);
     const lateEnd = usesLocalEnd ? visibleLengthFor(core, concern) : found;
     if (typeof lateEnd !== 'number') return lateEnd;
-    // This end may include entries that were appended after the headers. Only their timestamps identify them.
+    // `lateEnd` may include entries that were appended after the headers were sent. Only their
+    // timestamps identify them.
     const endAtRequest = await poll(port, context, lateDeadline, () => {
       const older = core.log.firstSince(requestTime) - 1;
       return older < core.log.length || older >= lateEnd ? Math.min(older, lateEnd) : null;
     });
-    return typeof endAtRequest === 'number' ? startAt(endAtRequest) : endAtRequest;
+    return typeof endAtRequest === 'number' ? buildStart(endAtRequest) : endAtRequest;
   };
 }
 
@@ -127,9 +159,10 @@ function isWithoutMaster(port: NodePort): boolean {
 }
 
 /**
- * Whether this master may count from the end of its own log. An elected master needs a majority to confirm its leadership,
- * unless too many disks are lost for any election. A fixed master is replaced only by an operator, so it just gives
- * available secondaries the time to fence it. Rejects with 503 once it is fenced.
+ * Whether this master may count from the end of its own log. An elected master needs a majority to
+ * confirm its leadership, unless too many disks are lost for any election. Only an operator replaces
+ * a fixed master, so that master just waits until the available secondaries could have fenced it.
+ * Rejects with 503 once the master is fenced.
  */
 async function mayCountAsMaster(
   port: NodePort,

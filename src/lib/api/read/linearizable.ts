@@ -31,7 +31,7 @@ interface PreferredWait {
 }
 
 /** The wait of a request that has just arrived: from its `Prefer` header, or `READ_WAIT_MS`. */
-export function readWait(port: NodePort, { req }: RequestContext): PreferredWait {
+export function parseReadWait(port: NodePort, { req }: RequestContext): PreferredWait {
   const preference = parsePrefer(req.headers.prefer);
   const waitMs = preference?.waitMs ?? READ_WAIT_MS;
   const applied = preference === null ? [] : ['Preference-Applied', preference.applied];
@@ -47,9 +47,9 @@ export async function getReadIndex(
   masterLength: MasterLength | null,
   context: RequestContext,
 ): Promise<PreferredWait & { readonly length: number }> {
-  const wait = readWait(port, context);
+  const wait = parseReadWait(port, context);
   if (port.core.role === 'master') {
-    return { length: await localReadIndex(port, wait.deadline, context), ...wait };
+    return { length: await confirmReadIndex(port, wait.deadline, context), ...wait };
   }
   if (masterLength === null) {
     const detail =
@@ -63,7 +63,7 @@ export async function getReadIndex(
  * The length of the log when the request arrived. Resolves once a majority has confirmed this
  * master.
  */
-async function localReadIndex(
+async function confirmReadIndex(
   port: NodePort,
   deadline: number,
   { res }: RequestContext,
@@ -93,7 +93,7 @@ async function localReadIndex(
 export function readIndexRoute(port: NodePort): Route {
   return route('GET', '/read-index', 'cluster', JSON_ONLY, async (context) => {
     const waitMs = positiveParameter(parseQuery(context.query, ['waitMs']), 'waitMs', READ_WAIT_MS);
-    const length = await localReadIndex(port, port.now() + waitMs, context);
+    const length = await confirmReadIndex(port, port.now() + waitMs, context);
     sendJson(context.res, 200, JSON.stringify({ length, epoch: port.core.epoch }));
   });
 }

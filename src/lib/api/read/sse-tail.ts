@@ -1,7 +1,7 @@
 /**
- * A tail: the log as server-sent events, from a given seq and then live. A consumer can disconnect
+ * A tail: the log as server-sent events, from a given seq and then live. A client can disconnect
  * and resume at any node with the last event id that it received. An idle tail costs the node one
- * waiter. A slow consumer delays only itself.
+ * waiter. A slow client delays only itself.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { ReadEnd } from '../../core/concerns/read-barrier.ts';
@@ -17,14 +17,17 @@ import {
 import { buildEventId, formatPosition, ID_DIGESTS, parseEventId } from '../../wire/event-id.ts';
 import { TAIL_COMMENT_MS } from '../../wire/limits.ts';
 import type { LogView, NodePort } from '../ports.ts';
-import { MatchReader, startOfLastMatches } from './filtered-read.ts';
-import { entryEncoder, writeEntries } from './serializers.ts';
+import { LineEncoder, MatchEncoder } from './encoders.ts';
+import type { LastNStart, LateStart } from './last-n.ts';
+import { formatLine } from './lines.ts';
+import { type Encoder, findLastMatchesStart, Scan } from './scan.ts';
+import { awaitVisible } from './visibility.ts';
 
 /**
  * The resume position from `Last-Event-ID`; null without the header. `EventSource` polyfills that
  * cannot set headers send it as a query parameter.
  */
-export function resumeAfter(
+export function parseResumePosition(
   { headers }: IncomingMessage,
   parameter: string | undefined,
 ): number | LogPosition | null {
@@ -32,18 +35,8 @@ export function resumeAfter(
   return text === '' ? null : parseEventId(text);
 }
 
-/** The first seq of a `last=N` tail. The entries before it need not be on this node yet. */
-export interface LastNStart {
-  readonly first: number;
-  /** The newest epoch known when `first` was chosen. Entries of later epochs were not counted. */
-  readonly epoch: number;
-}
-
-/** Resolves with the first seq or, after a few seconds, with the reason why it is still unknown. */
-export type LateStart = () => Promise<LastNStart | ReadEnd | 'gone'>;
-
 interface TailRequest {
-  /** The first seq, or the position of the last entry that the consumer received. */
+  /** The first seq, or the position of the last entry that the client received. */
   readonly start: number | LogPosition | LastNStart | LateStart;
   /** The maximum number of entries. */
   readonly limit: number;
@@ -54,18 +47,18 @@ interface TailRequest {
    */
   readonly since: number;
   /**
-   * Whether the same request may resolve to another position later (`last`, `since`). The consumer
+   * Whether the same request may resolve to another position later (`last`, `since`). The client
    * then needs an event id up front to resume.
    */
   readonly isRelativeStart: boolean;
   /** Null for all entries. With a filter, `limit` counts matches. */
   readonly filter: TagFilter | null;
-  /** How many matches before `start` are sent too. */
+  /** The number of matches before `start` that are sent first. */
   readonly lastMatches: number;
 }
 
-/** Streams events until `limit` entries were sent, the consumer disconnects, or the node stops. */
-export async function tail(
+/** Streams events until `limit` entries were sent, the client disconnects, or the node stops. */
+export async function sendTail(
   port: NodePort,
   context: RequestContext,
   { start, limit, concern, since, isRelativeStart, filter, lastMatches }: TailRequest,
@@ -79,36 +72,38 @@ export async function tail(
     core.log.requireReadable(first, first);
   }
   if (!startEventStream(context, headers)) return;
-  let found = typeof start === 'function' ? await lateStart(res, start) : start;
+  let found = typeof start === 'function' ? await awaitLateStart(res, start) : start;
   if (found !== null && filter !== null && lastMatches > 0) {
     const end = found as number | LastNStart;
-    found = await lastMatchesStart(port, res, { end, concern, filter, count: lastMatches });
+    found = await awaitLastMatchesStart(port, res, { end, concern, filter, count: lastMatches });
   }
   const begin = found;
   if (begin === null) return;
-  const cursorAt = (position: number | LogPosition) =>
+  const createCursor = (position: number | LogPosition) =>
     new TailCursor(core, () => visibleLengthFor(core, concern), position, ID_DIGESTS, concern);
   const isLastN = typeof begin === 'object' && 'first' in begin;
-  let cursor = cursorAt(isLastN ? begin.first : begin);
-  // The cursor detects the truncation of visible entries only. Until the log reaches the start, this loop does.
+  let cursor = createCursor(isLastN ? begin.first : begin);
+  // The cursor detects only the truncation of visible entries. Until the log reaches the start of
+  // the tail, the loop below checks for a later epoch instead.
   let unreached = isLastN && begin.first - 1 > visibleLengthFor(core, concern) ? begin : null;
   if (isRelativeStart) {
-    // Many consumers treat every blank line as the end of an entry. So if an entry follows
+    // Many SSE parsers treat every blank line as the end of an entry. So if an entry follows
     // immediately, this id joins its event. With a filter, the next entry may not match.
     const { next, last } = cursor;
     const isAlone = next > last || filter !== null;
     res.write(`id: ${formatPosition(core, next - 1)}\n${isAlone ? '\n' : ''}`);
   }
+  const encoder = createEventEncoder(core, filter);
   let remaining = limit;
   let commentAt = port.now() + TAIL_COMMENT_MS;
   while (remaining > 0 && !res.destroyed) {
     const reset = cursor.checkReset();
-    if (reset !== null) res.write(resetEvent(core, reset));
+    if (reset !== null) res.write(formatResetEvent(core, reset));
     if (unreached !== null) {
-      const from = firstSeqAfterEpoch(core, unreached.epoch);
+      const from = findFirstSeqAfterEpoch(core, unreached.epoch);
       if (from < cursor.next && from <= cursor.last) {
-        res.write(resetEvent(core, { from, reason: 'cut' }));
-        cursor = cursorAt(from);
+        res.write(formatResetEvent(core, { from, reason: 'cut' }));
+        cursor = createCursor(from);
       }
       if (cursor.last >= cursor.next - 1) {
         unreached = null;
@@ -118,16 +113,11 @@ export async function tail(
     const { next, last: visibleEnd } = cursor;
     const from = since === 0 ? next : Math.max(next, core.log.firstSince(since));
     if (next <= visibleEnd && from > visibleEnd) cursor.advanceTo(visibleEnd);
-    else if (from <= visibleEnd && filter !== null) {
-      const reader = new MatchReader(res, core.log, filter, { from, to: visibleEnd }, remaining);
-      await reader.write(entryEncoder(core.log, (seq) => buildEventId(core, seq)));
-      cursor.advanceTo(reader.scannedTo);
-      remaining = reader.remaining;
-    } else if (from <= visibleEnd) {
-      const range = { from, to: Math.min(visibleEnd, from + remaining - 1) };
-      const last = await writeEntries(res, core.log, range, (seq) => buildEventId(core, seq));
-      cursor.advanceTo(last);
-      remaining -= last - from + 1;
+    else if (from <= visibleEnd) {
+      const scan = new Scan(res, core.log, { from, to: visibleEnd }, { filter, limit: remaining });
+      await scan.write(encoder);
+      cursor.advanceTo(scan.scannedTo);
+      remaining = scan.remaining;
     } else if (filter !== null && cursor.isAtEnd && unreached === null) {
       const { end, scannedTo } = await awaitMatch(port, res, filter, commentAt, concern);
       cursor.advanceTo(scannedTo);
@@ -139,7 +129,7 @@ export async function tail(
     }
     if (port.now() < commentAt) continue;
     res.write(':\n\n');
-    // A consumer that resumes with this id scans nothing twice.
+    // If the client resumes with this id, the node does not search the same entries again.
     if (filter !== null && cursor.isInLog)
       res.write(`id: ${formatPosition(core, cursor.next - 1)}\n\n`);
     commentAt = port.now() + TAIL_COMMENT_MS;
@@ -147,11 +137,17 @@ export async function tail(
   if (!res.destroyed) res.end();
 }
 
+function createEventEncoder(view: LogView, filter: TagFilter | null): Encoder {
+  const ids = (seq: number) => buildEventId(view, seq);
+  if (filter === null) return new LineEncoder(view.log, ids);
+  return new MatchEncoder((seq) => formatLine(view.log, seq, ids));
+}
+
 /**
  * The seq of the oldest of the last `count` matches before `end`, once this node has the entries up
  * to there. Returns null if the response ends first.
  */
-async function lastMatchesStart(
+async function awaitLastMatchesStart(
   port: NodePort,
   res: ServerResponse,
   options: { end: number | LastNStart; concern: ReadConcern; filter: TagFilter; count: number },
@@ -161,9 +157,9 @@ async function lastMatchesStart(
   const { first, epoch } = typeof end === 'number' ? { first: end, epoch: core.logEpoch } : end;
   while (!res.destroyed) {
     // A failover may have replaced the entries that this node was waiting for.
-    const last = Math.min(first, firstSeqAfterEpoch(core, epoch)) - 1;
+    const last = Math.min(first, findFirstSeqAfterEpoch(core, epoch)) - 1;
     if (visibleLengthFor(core, concern) >= last) {
-      const start = await startOfLastMatches(res, core.log, filter, last, count);
+      const start = await findLastMatchesStart(res, core.log, filter, last, count);
       if (start !== null) return start;
       continue;
     }
@@ -178,7 +174,8 @@ async function lastMatchesStart(
 }
 
 /**
- * Waits as `awaitVisible` does, but for a new entry that matches. No entry up to `scannedTo` has.
+ * Waits as `awaitVisible` does, but for a new entry that matches. No new entry up to `scannedTo`
+ * matches.
  */
 async function awaitMatch(
   port: NodePort,
@@ -196,13 +193,13 @@ async function awaitMatch(
 }
 
 /** The first seq written in an epoch after `epoch`; Infinity if there is none. */
-function firstSeqAfterEpoch({ log }: LogView, epoch: number): number {
+function findFirstSeqAfterEpoch({ log }: LogView, epoch: number): number {
   const later = log.epochs.find((start) => start.epoch > epoch);
   return Math.max(log.start, later?.firstSeq ?? Number.POSITIVE_INFINITY);
 }
 
 /** Waits until the first seq is known. Returns null if the response ends first. */
-async function lateStart(res: ServerResponse, find: LateStart): Promise<LastNStart | null> {
+async function awaitLateStart(res: ServerResponse, find: LateStart): Promise<LastNStart | null> {
   for (;;) {
     const found = await find();
     if (typeof found === 'object') return found;
@@ -215,10 +212,10 @@ async function lateStart(res: ServerResponse, find: LateStart): Promise<LastNSta
 }
 
 /**
- * The `reset` event: the consumer's entries from `from` on may not be in this log. Its id is the id
+ * The `reset` event: the client's entries from `from` on may not be in this log. Its id is the id
  * of the preceding entry.
  */
-function resetEvent(view: LogView, { from, reason }: Reset): string {
+function formatResetEvent(view: LogView, { from, reason }: Reset): string {
   const data = JSON.stringify({ from, logId: view.logId, reason });
   return `id: ${formatPosition(view, from - 1)}\nevent: reset\ndata: ${data}\n\n`;
 }
@@ -233,37 +230,4 @@ export function startEventStream({ req, res }: RequestContext, headers: HeaderLi
   }
   res.flushHeaders();
   return true;
-}
-
-/**
- * Like `NodePort.awaitVisible`, but also resolves when the client disconnects.
- * @param wake receives a function that ends the wait early
- */
-export function awaitVisible(
-  port: NodePort,
-  res: ServerResponse,
-  seq: number,
-  deadline: number,
-  concern: ReadConcern,
-  wake?: { now: () => void },
-): Promise<ReadEnd | 'gone'> {
-  return new Promise((resolve) => {
-    const onClose = () => {
-      if (waiter !== null) port.cancelRead(waiter);
-      resolve('gone');
-    };
-    const onEnd = (end: ReadEnd) => {
-      res.removeListener('close', onClose);
-      resolve(end);
-    };
-    const waiter = port.awaitVisible(seq, deadline, onEnd, concern);
-    if (wake !== undefined && waiter !== null) {
-      wake.now = () => {
-        port.cancelRead(waiter);
-        onEnd('acked');
-      };
-    }
-    if (waiter === null) resolve('stopping');
-    else res.once('close', onClose);
-  });
 }

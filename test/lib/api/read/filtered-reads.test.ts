@@ -33,12 +33,12 @@ async function serveTagged(t: TestContext, tags: readonly string[] = TAGS, paddi
   return { ...node, add, replace, get };
 }
 
-const linesOf = (body: string) =>
+const parseLines = (body: string) =>
   body
     .split('\n')
     .slice(0, -1)
     .map((line) => JSON.parse(line));
-const seqOf = (id: string | null) => Number.parseInt(id ?? '', 10);
+const parseSeq = (id: string | null) => Number.parseInt(id ?? '', 10);
 const opened = (tail: EventReader) => waitFor('the tail to open', () => tail.status === 200);
 
 describe('a page', () => {
@@ -69,18 +69,18 @@ describe('a page', () => {
       const [list, lines] = [await node.get(query), await node.get(query, NDJSON)];
       assert.deepEqual(list.body, seqs.map(String));
       assert.deepEqual(
-        linesOf(lines.body).map(({ seq, tags = [] }) => [seq, tags.join()]),
+        parseLines(lines.body).map(({ seq, tags = [] }) => [seq, tags.join()]),
         seqs.map((seq) => [seq, TAGS[seq - 1]]),
       );
       for (const { headers } of [list, lines])
-        assert.equal(seqOf(headers.get('log-position')), position);
+        assert.equal(parseSeq(headers.get('log-position')), position);
     });
   }
 
   it('has the same lines with and without a filter, and no `tags` for an entry without any', async (t) => {
     const node = await serveTagged(t, ['é,a', '', 'a'], 'é'.repeat(70_000));
-    const [first, second, third] = linesOf((await node.get('', NDJSON)).body);
-    assert.deepEqual(linesOf((await node.get('tags=a', NDJSON)).body), [first, third]);
+    const [first, second, third] = parseLines((await node.get('', NDJSON)).body);
+    assert.deepEqual(parseLines((await node.get('tags=a', NDJSON)).body), [first, third]);
     assert.deepEqual([first.tags, 'tags' in second], [['é', 'a'], false]);
     assert.deepEqual((await request(`${node.url}/messages/1`)).body.tags, ['é', 'a']);
   });
@@ -95,10 +95,10 @@ describe('a page', () => {
     ] as const) {
       const { body, headers } = await node.get(`tags=a${query}`);
       assert.deepEqual(
-        body.map(seqOf),
+        body.map(parseSeq),
         range(first, last).map((n) => 3 * n),
       );
-      assert.equal(seqOf(headers.get('log-position')), 3 * last);
+      assert.equal(parseSeq(headers.get('log-position')), 3 * last);
       assert.equal(headers.get('content-length'), null);
     }
     const head = await request(`${node.url}/messages?tags=a`, { method: 'HEAD' });
@@ -147,7 +147,7 @@ describe('a filtered tail', () => {
     t.mock.method(node.driver, 'now', () => performance.now() + skippedMs);
     return async (tail: EventReader, seq: number) => {
       await waitFor(`the id ${seq}`, () => {
-        if (seqOf(tail.lastId) === seq) return true;
+        if (parseSeq(tail.lastId) === seq) return true;
         skippedMs += TAIL_COMMENT_MS;
         node.driver.tick();
         return false;
@@ -205,7 +205,7 @@ describe('a filtered tail', () => {
     // No keep-alive ever becomes due.
     t.mock.method(node.driver, 'now', () => 0);
     const tail = follow(t, node, '', '?tags=x&since=1970-01-01T00:00:02Z');
-    assert.equal(seqOf(await waitFor('an id', () => tail.lastId || null)), 1);
+    assert.equal(parseSeq(await waitFor('an id', () => tail.lastId || null)), 1);
   });
 
   it('at majority sends a match once it is committed', async (t) => {

@@ -59,7 +59,7 @@ const paging = fc.record({
 });
 
 /** The frames of the entries `from..to`, as lines. The first frames carry the epoch list. */
-function* linesOf(
+function* encodeFrames(
   { log, keys }: LogState,
   origin: Origin,
   from: number,
@@ -114,13 +114,13 @@ function openDisk(path: string): Promise<Storage> {
   });
 }
 
-function secondaryOn({ journal, restored }: Storage): Secondary {
+function createSecondary({ journal, restored }: Storage): Secondary {
   const faults = { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 };
   const config = { nodeId: 's', bootId: 'B', faults };
   return new Secondary(config, () => {}, new Replica(journal, restored));
 }
 
-function viewOf({ log }: LogState, logEpoch: number): LogView {
+function createView({ log }: LogState, logEpoch: number): LogView {
   const { length } = log;
   return { log, length, logId: 'L', logEpoch, committed: length } as LogView;
 }
@@ -139,7 +139,7 @@ describe('GET /messages on every node', () => {
         runs += 1;
         const path = join(directory, String(runs));
         const storage = await openDisk(path);
-        const secondary = secondaryOn(storage);
+        const secondary = createSecondary(storage);
         const master = new Replica();
         master.begin('L');
         let keys = 0;
@@ -159,21 +159,24 @@ describe('GET /messages on every node', () => {
           }
           const isLast = index === masters.length - 1;
           const to = isLast ? master.log.length : Math.floor(sent * master.log.length);
-          push(secondary, linesOf(master, origin, 1, master.keys.runStart(to + 1) - 1, frameBytes));
+          push(
+            secondary,
+            encodeFrames(master, origin, 1, master.keys.runStart(to + 1) - 1, frameBytes),
+          );
         }
         truncations += secondary.discarded > 0 ? 1 : 0;
         await storage.close();
         const opened = await openDisk(path);
-        const restarted = secondaryOn(opened);
+        const restarted = createSecondary(opened);
         const recovered = new Replica();
         const applier = new Applier(recovered, 'B', () => {});
         const origin = { logId: 'L', epoch: 99, writer: 'next' };
-        for (const line of linesOf(restarted, origin, 1, restarted.length, 50)) {
+        for (const line of encodeFrames(restarted, origin, 1, restarted.length, 50)) {
           assert.equal(applier.applyFrame(readFrame(line)), null);
         }
         for (const [index, node] of [master, secondary, restarted, recovered].entries()) {
           assert.deepEqual(node.keys.within(1, 1000), master.keys.within(1, 1000));
-          views[index] = viewOf(node, masters.length);
+          views[index] = createView(node, masters.length);
         }
         for (const page of requests) await assertSame(urls, page);
         await opened.close();

@@ -44,11 +44,12 @@ describe('readConcern=majority', () => {
 
   it('has different entity tags than a local read', async (t) => {
     const node = await serve(t);
-    const tagOf = async (path: string) => (await read(node, path)).headers.get('etag') as string;
-    const local = await tagOf('/messages?limit=2');
-    const majority = await tagOf('/messages?limit=2&readConcern=majority');
+    const fetchEtag = async (path: string) =>
+      (await read(node, path)).headers.get('etag') as string;
+    const local = await fetchEtag('/messages?limit=2');
+    const majority = await fetchEtag('/messages?limit=2&readConcern=majority');
     assert.notEqual(local, majority);
-    assert.equal(await tagOf('/messages?limit=2&readConcern=local'), local);
+    assert.equal(await fetchEtag('/messages?limit=2&readConcern=local'), local);
     const headers = { 'if-none-match': majority };
     const again = await read(node, '/messages?limit=2&readConcern=majority', headers);
     assert.deepEqual([again.status, again.headers.get('log-committed')], [304, '2']);
@@ -81,7 +82,7 @@ describe('readConcern=majority', () => {
     assert.deepEqual(all.resets, [{ from: 3, logId: 'L', reason: 'cut' }]);
   });
 
-  it('waits for a consumer that resumes from a node with a higher commit index', async (t) => {
+  it('waits for a client that resumes from a node with a higher commit index', async (t) => {
     const first = await serveSecondary(t);
     first.feed(2, 1, ['A', 'B', 'C', 'D', 'E'], { epochs: EPOCHS, committed: 5 });
     const { lastId } = await watch(t, first.url + MAJORITY).until(5);

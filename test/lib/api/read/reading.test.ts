@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { NodePort } from '../../../../src/lib/api/ports.ts';
+import { encodeLines } from '../../../../src/lib/api/read/lines.ts';
 import { listRoute } from '../../../../src/lib/api/read/messages.ts';
-import { encodeEntries } from '../../../../src/lib/api/read/serializers.ts';
 import type { ReadEnd } from '../../../../src/lib/core/concerns/read-barrier.ts';
 import { Log } from '../../../../src/lib/core/log/log.ts';
 import { packMessages } from '../../../../src/lib/core/log/messages.ts';
@@ -17,7 +17,7 @@ const LINES = { accept: 'application/x-ndjson' };
 
 const read = (url: string, headers = {}) => request(url, { headers });
 
-function linesOf(texts: readonly string[], from = 1): string {
+function formatLines(texts: readonly string[], from = 1): string {
   return texts.map((m, i) => `${JSON.stringify({ seq: from + i, message: m })}\n`).join('');
 }
 
@@ -32,15 +32,15 @@ describe('entries as lines and events', () => {
       const from = dice.integer(1, texts.length);
       const to = dice.integer(from, texts.length);
       const part = texts.slice(from - 1, to);
-      const written = (idOf?: Parameters<typeof encodeEntries>[2]) =>
-        Buffer.concat(encodeEntries(log, { from, to }, idOf)).toString();
-      assert.equal(written(), linesOf(part, from));
-      const idOf = (seq: number) => ({ rest: `-${seq >>> 2}`, last: seq | 3 });
+      const written = (ids?: Parameters<typeof encodeLines>[2]) =>
+        Buffer.concat(encodeLines(log, { from, to }, ids)).toString();
+      assert.equal(written(), formatLines(part, from));
+      const ids = (seq: number) => ({ rest: `-${seq >>> 2}`, last: seq | 3 });
       const expected = part.map((message, i) => {
         const seq = from + i;
         return `id: ${seq}-${seq >>> 2}\ndata: ${JSON.stringify({ seq, message })}\n\n`;
       });
-      assert.equal(written(idOf), expected.join(''));
+      assert.equal(written(ids), expected.join(''));
     }
   });
 });
@@ -52,12 +52,12 @@ describe('GET /messages as NDJSON', () => {
     assert.deepEqual([empty.body, empty.headers.get('log-id')], ['', null]);
     feed(1, 1, ['a', 'b"\n', 'c']);
     const { body, headers } = await read(`${url}/messages`, LINES);
-    assert.equal(body, linesOf(['a', 'b"\n', 'c']));
+    assert.equal(body, formatLines(['a', 'b"\n', 'c']));
     const named = ['content-type', 'log-length', 'log-id'].map((name) => headers.get(name));
     assert.deepEqual(named, ['application/x-ndjson', '3', 'L']);
     const path = `${url}/messages?from=2&limit=1`;
     const page = await read(path, LINES);
-    assert.equal(page.body, linesOf(['b"\n'], 2));
+    assert.equal(page.body, formatLines(['b"\n'], 2));
     const etag = page.headers.get('etag') as string;
     assert.equal((await read(path, { ...LINES, 'if-none-match': etag })).status, 304);
     assert.equal(

@@ -1,4 +1,4 @@
-/** Tails at a secondary: where they start, and how a truncation resets each consumer. */
+/** Tails at a secondary: where they start, and how a truncation resets each client. */
 import assert from 'node:assert/strict';
 import { get, type IncomingMessage } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
@@ -77,8 +77,8 @@ describe('the first events of a tail', () => {
     abort.abort();
     return text.split('\n\n').slice(0, count);
   };
-  /** Parses a block as naive consumers do, which take every blank line for the end of an entry. */
-  const messageIn = (block: string) => {
+  /** Parses a block as naive parsers do, which take every blank line for the end of an entry. */
+  const parseMessage = (block: string) => {
     const data = block.split('\n').filter((line) => line.startsWith('data: '));
     return JSON.parse(data.map((line) => line.slice('data: '.length)).join('\n')).message;
   };
@@ -106,7 +106,7 @@ describe('the first events of a tail', () => {
       const node = await serveTimed(t);
       const headers = resumed === '' ? {} : { 'last-event-id': resumed };
       const blocks = await firstBlocks(node, query, messages.length, headers);
-      assert.deepEqual(blocks.map(messageIn), messages);
+      assert.deepEqual(blocks.map(parseMessage), messages);
     });
   }
 
@@ -123,7 +123,7 @@ describe('the first events of a tail', () => {
       await waitFor('the headers', () => tail.status === 200);
       assert.equal(tail.lastId, '', 'no id is needed, because the same request starts here again');
       node.feed(1, 1, ['A'], { epochs: [FIRST], committed: 1 });
-      assert.deepEqual((await blocks).map(messageIn), ['A']);
+      assert.deepEqual((await blocks).map(parseMessage), ['A']);
     });
   }
 
@@ -204,7 +204,7 @@ describe('a tail', () => {
       await waitFor('the reset', () => tail.resets.length === 1);
       assert.deepEqual(tail.resets, TRUNCATION_RESET);
     }
-    // A consumer that disconnects now has the id of the last remaining entry.
+    // A client that disconnects now has the id of the last remaining entry.
     const later = follow(t, node, live.lastId);
     node.feed(2, 3, ['x', 'y']);
     await later.until(2);

@@ -10,7 +10,7 @@ import { serveSecondary } from '../../replication/secondary-server.ts';
 
 const FIRST = { epoch: 1, writer: '', firstSeq: 1 };
 const failoverAt = (firstSeq: number) => [FIRST, { epoch: 2, writer: '', firstSeq }];
-const headersOf = (tail: EventReader) => waitFor('the headers', () => tail.status === 200);
+const awaitHeaders = (tail: EventReader) => waitFor('the headers', () => tail.status === 200);
 
 /** Frame fields for messages with one timestamp. */
 function stamped(time: number, ...texts: string[]) {
@@ -30,7 +30,7 @@ describe('the start of a tail', () => {
       await append(master, { message: 'old', w: 3 });
       for (const node of secondaries) node.pause();
       const tail = follow(t, master, '', query);
-      await headersOf(tail);
+      await awaitHeaders(tail);
       await append(master, { message: 'new', w: 1 });
       for (const node of secondaries) node.resume();
       await untilHealth(master, { status: 'ok' });
@@ -45,7 +45,7 @@ describe('the start of a tail', () => {
     const old = stamped(Date.now() - 1000, 'A', 'B');
     const none = follow(t, node, '', '?last=0');
     const one = follow(t, node, '', '?last=1&readConcern=majority');
-    await Promise.all([none, one].map(headersOf));
+    await Promise.all([none, one].map(awaitHeaders));
     node.feed(1, 1, [], { ...old, epochs: [FIRST], committed: 4 });
     node.feed(1, 3, [], stamped(Date.now(), 'C', 'D'));
     node.feed(1, 5, [], { ...stamped(Date.now(), 'E'), committed: 5 });
@@ -83,7 +83,7 @@ describe('the start of a tail', () => {
     const node = await serveSecondary(t);
     node.feed(1, 1, [], { ...stamped(10, 'A', 'B', 'C'), epochs: [FIRST], committed: 1 });
     const tail = follow(t, node, '', '?since=1970-01-01T00:00:00.020Z&readConcern=majority');
-    await headersOf(tail);
+    await awaitHeaders(tail);
     node.feed(2, 2, [], { ...stamped(30, 'x', 'y', 'z'), epochs: failoverAt(2), committed: 4 });
     await waitFor('the last message', () => tail.messages.includes('z'));
     assert.deepEqual(tail.messages, ['x', 'y', 'z']);

@@ -1,0 +1,54 @@
+/**
+ * The JSON of an entry, for all responses to clients. The log stores each message as JSON already,
+ * so an entry is formatted as the text before and after its message, which need not be copied.
+ *
+ *     {"seq":3,"time":"2026-01-02T03:04:05.678Z","message":"Msg3","tags":["a","b"]}
+ */
+import type { Log } from '../../core/log/log.ts';
+import { tagsField } from '../../wire/tags.ts';
+
+/** The text before the message. It is ASCII, and its first comma follows the seq. */
+export function formatEntryStart(log: Log, seq: number): string {
+  return `{"seq":${seq}${formatTimeField(log.timeAt(seq))},"message":`;
+}
+
+/**
+ * The text after the message of an entry with this tag string.
+ * @param fields more JSON members, each with a leading comma
+ */
+export function formatEntryEnd(tags: string, fields = ''): string {
+  return `${tagsField(tags)}${fields}}`;
+}
+
+/** One entry with `fields` appended. Its message stays a view of the log. */
+export function encodeEntry(log: Log, seq: number, fields: object): Uint8Array[] {
+  const members = JSON.stringify(fields).slice(1, -1);
+  const end = formatEntryEnd(log.tagsAt(seq), members && `,${members}`);
+  return [Buffer.from(formatEntryStart(log, seq)), log.textAt(seq), Buffer.from(end)];
+}
+
+/** The members of an entry within a consumer's delivery, which has the tags before the message. */
+export function formatDeliveredEntry(log: Log, seq: number): string {
+  const time = formatTimeField(log.timeAt(seq));
+  return `"seq":${seq}${time}${tagsField(log.tagsAt(seq))},"message":${decodeMessage(log, seq)}`;
+}
+
+const utf8 = new TextDecoder();
+
+/** The JSON of the message at `seq`, as a string. */
+export function decodeMessage(log: Log, seq: number): string {
+  return utf8.decode(log.textAt(seq));
+}
+
+/** Formatting a date is slow, and neighbouring entries usually have the same timestamp. */
+let cachedTime = 0;
+let cachedTimeField = '';
+
+/** The RFC 3339 timestamp as a JSON member with a leading comma; empty for the time 0. */
+function formatTimeField(time: number): string {
+  if (time !== cachedTime) {
+    cachedTimeField = time === 0 ? '' : `,"time":"${new Date(time).toISOString()}"`;
+    cachedTime = time;
+  }
+  return cachedTimeField;
+}

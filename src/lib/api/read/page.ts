@@ -1,0 +1,134 @@
+/**
+ * A page of `GET /messages`, as a JSON list or as NDJSON: its range, its headers and, without a
+ * filter, its body. If the log loses entries of a page that is being sent, the connection is
+ * destroyed, so that the partial response does not look complete.
+ */
+import type { ServerResponse } from 'node:http';
+import { type ReadConcern, visibleLengthFor } from '../../core/concerns/read-concern.ts';
+import type { Log } from '../../core/log/log.ts';
+import { matchesEtag, requireConditions } from '../../http/headers.ts';
+import {
+  endWith,
+  type HeaderList,
+  type RequestContext,
+} from '../../http/server/request-context.ts';
+import { formatPosition } from '../../wire/event-id.ts';
+import type { LogView } from '../ports.ts';
+import { LIST_END, LIST_START, LineEncoder, ListEncoder } from './encoders.ts';
+import { buildEtag, formatEtagVariant } from './etag.ts';
+import { READ_CHUNK_BYTES } from './limits.ts';
+import { Scan, type SeqRange } from './scan.ts';
+import { requireNotTrimmed } from './visibility.ts';
+
+export const JSON_LIST = 'application/json';
+export const NDJSON = 'application/x-ndjson';
+
+const LIST_START_BYTES = Buffer.from(LIST_START);
+const LIST_END_BYTES = Buffer.from(LIST_END);
+
+/** The parameters of a read, once all waits are over. `from` is 0 if it is absent. */
+export interface ReadRequest {
+  readonly from: number;
+  readonly lastN: number | null;
+  readonly since: number | null;
+  readonly until: number | null;
+  readonly limit: number;
+  readonly concern: ReadConcern;
+  /** The `Preference-Applied` header, if there is one. */
+  readonly applied: HeaderList;
+}
+
+/**
+ * The first seq of a read, and the last visible seq before `until`. Both are valid only for a
+ * response that begins now.
+ */
+export function resolveRange(view: LogView, { from, lastN, since, until, concern }: ReadRequest) {
+  const { log } = view;
+  const visible = visibleLengthFor(view, concern);
+  const end = until === null ? visible : Math.min(visible, log.firstSince(until) - 1);
+  if (lastN !== null) return { first: Math.max(log.start, end - lastN + 1), end };
+  return { first: since === null ? from || log.start : log.firstSince(since), end };
+}
+
+/** The headers that pages and tails have in common. */
+export function buildReadHeaders(
+  view: LogView,
+  context: RequestContext,
+  applied: HeaderList,
+): HeaderList {
+  const position = ['Log-Length', String(view.length), 'Log-Epoch', String(view.logEpoch)];
+  return [...position, ...context.logHeaders(), ...applied];
+}
+
+/**
+ * Returns the headers of the page's 200 response. If the client has the page already, responds with
+ * 304 and returns null. Throws a 412 if another condition of the request is not met.
+ */
+export function checkPageConditions(
+  view: LogView,
+  context: RequestContext,
+  range: SeqRange,
+  { concern, applied }: ReadRequest,
+  etagSuffix = '',
+): HeaderList | null {
+  const { req, res, mediaType } = context;
+  const variant = formatEtagVariant(mediaType === JSON_LIST, concern) + etagSuffix;
+  const etag = buildEtag(view, range, variant);
+  const headers = buildReadHeaders(view, context, applied);
+  headers.push('Log-Position', formatPosition(view, range.to));
+  headers.push('ETag', etag, 'Cache-Control', 'no-cache');
+  requireConditions(req, [etag]);
+  if (!matchesEtag(req.headers['if-none-match'], etag))
+    return ['Content-Type', mediaType, ...headers];
+  res.writeHead(304, headers).end();
+  return null;
+}
+
+/** Responds with a page of the currently visible entries. */
+export async function sendPage(
+  view: LogView,
+  context: RequestContext,
+  request: ReadRequest,
+): Promise<void> {
+  const { req, res, mediaType } = context;
+  const { log } = view;
+  const isList = mediaType === JSON_LIST;
+  const { first, end } = resolveRange(view, request);
+  requireNotTrimmed(view, first);
+  const range = { from: first, to: Math.min(end, first + request.limit - 1) };
+  const headers = checkPageConditions(view, context, range, request);
+  if (headers === null) return;
+  log.requireReadable(range.from, range.to);
+  // The length of NDJSON is not known in advance. Chunked encoding still lets the client detect an
+  // incomplete response.
+  if (isList) {
+    const length = LIST_START.length + log.sliceBytes(range.from, range.to) + LIST_END.length;
+    headers.push('Content-Length', String(length));
+  }
+  res.writeHead(200, headers);
+  if (req.method === 'HEAD') res.end();
+  else if (isList) await sendList(res, log, range);
+  else await sendLines(res, log, range);
+}
+
+async function sendList(res: ServerResponse, log: Log, range: SeqRange): Promise<void> {
+  const { from, to } = range;
+  // One chunk that is in memory needs no pause, and goes out in one write with its brackets.
+  if (from > to || (from > log.coldLength && log.pageEnd(from, to, READ_CHUNK_BYTES) >= to)) {
+    endWith(res, [LIST_START_BYTES, ...log.slices(from, to), LIST_END_BYTES]);
+    return;
+  }
+  const scan = new Scan(res, log, range);
+  res.write(LIST_START_BYTES);
+  await scan.write(new ListEncoder(log, to));
+  if (scan.isInterrupted) res.destroy();
+  else res.end(LIST_END_BYTES);
+}
+
+async function sendLines(res: ServerResponse, log: Log, range: SeqRange): Promise<void> {
+  const scan = new Scan(res, log, range);
+  await scan.write(new LineEncoder(log));
+  // NDJSON has no closing bracket, so a truncation after its last line leaves it complete.
+  if (!scan.isDone) res.destroy();
+  else if (!res.destroyed) res.end();
+}

@@ -1,0 +1,75 @@
+/** `DELETE /messages`, with which the master trims old messages on all nodes. */
+import { requireConditions } from '../http/headers.ts';
+import { HttpProblem, toHttpProblem } from '../http/problems.ts';
+import { parseQuery, positiveParameter } from '../http/server/query.ts';
+import { type RequestContext, sendJson } from '../http/server/request-context.ts';
+import { JSON_ONLY, type Route, route } from '../http/server/server.ts';
+import { originFields } from '../http/trace.ts';
+import { type LogView, type NodePort, requireMaster } from './ports.ts';
+import { buildLogEtags } from './read/etag.ts';
+import { parseReadWait } from './read/linearizable.ts';
+
+/**
+ * `DELETE /messages?before=N`. Responds with the new start of the log: N, or less if not all
+ * earlier entries are committed. Responds 202 if an available secondary still needs some of the
+ * messages when the wait ends; they are trimmed later.
+ */
+export function trimRoute(port: NodePort): Route {
+  const trim = async (context: RequestContext) => {
+    context.log = port.core;
+    const before = positiveParameter(parseQuery(context.query, ['before']), 'before', 0);
+    if (before === 0) {
+      throw new HttpProblem(
+        'bad-range',
+        "'before' is missing: DELETE /messages?before=N trims the messages with a seq below N",
+      );
+    }
+    const { deadline, applied } = parseReadWait(port, context);
+    if (port.core.activeMaster !== null) {
+      requireLogId(context, port.core);
+      requireConditions(context.req, buildLogEtags(port.core));
+    }
+    const targetStart = await awaitTrim(port, context, before, deadline);
+    const { start } = port.core.log;
+    const headers = [...context.logHeaders(), ...applied];
+    sendJson(context.res, start < targetStart ? 202 : 200, JSON.stringify({ start }), headers);
+  };
+  return { ...route('DELETE', '/messages', 'client', JSON_ONLY, trim), isConditional: true };
+}
+
+/** Throws a 412 if the request's `Log-Id` names another log, whose seqs are other messages. */
+function requireLogId({ req }: RequestContext, { logId }: LogView): void {
+  const expected = req.headers['log-id'];
+  if (expected === undefined || logId === null || expected === encodeURIComponent(logId)) return;
+  const detail = "'Log-Id' is not met: the cluster now has a different log; nothing was changed";
+  throw new HttpProblem('precondition-failed', detail);
+}
+
+/**
+ * Resolves with the eventual start of the log, once the messages before `seq` are trimmed or at the
+ * deadline.
+ */
+function awaitTrim(
+  port: NodePort,
+  context: RequestContext,
+  seq: number,
+  deadline: number,
+): Promise<number> {
+  return new Promise((resolve, reject) => {
+    const outcome = requireMaster(port).requestTrim(seq, deadline, port.now(), () =>
+      resolve(outcome as number),
+    );
+    if (typeof outcome !== 'number') reject(toHttpProblem(outcome));
+    else if (outcome > port.core.log.start) {
+      const client = context.req.socket.remoteAddress;
+      const fields = {
+        from: port.core.log.start,
+        before: outcome,
+        client,
+        ...originFields(context),
+      };
+      port.logEvent({ level: 'info', event: 'trim-requested', fields });
+    }
+    port.tick();
+  });
+}
