@@ -16,7 +16,6 @@ import {
 } from '../../releases/history.ts';
 import { indexedSegments, SMALL_SEGMENTS } from '../../support/disk/segment-files.ts';
 import {
-  append,
   type HasUrl,
   health,
   messages,
@@ -36,6 +35,8 @@ import { assertConsumersResume, assertSameConsumers, writeConsumers } from './st
 import { StoredLog } from './stored-log.ts';
 import { assertSameStreams, STREAMS, writeStreams } from './stored-streams.ts';
 
+/** No test here waits for a heartbeat to time out. */
+const PATIENT = { HEARTBEAT_TIMEOUT_MS: 60_000 };
 /** The first commit whose membership can change. */
 const MEMBERSHIP_CHANGES = '628d6e2';
 /** The first commit that stores the id of a disk in `disk.json`, not in `members.json`. */
@@ -59,7 +60,7 @@ function assertNoDamage(node: NodeProcess, mayBuildIndexes: boolean): void {
 }
 
 async function checkFixedMaster(t: TestContext, commit: string): Promise<void> {
-  const cluster = newDiskCluster(t, { FAULT_INJECTION: true, ...SMALL_SEGMENTS });
+  const cluster = newDiskCluster(t, { FAULT_INJECTION: true, ...SMALL_SEGMENTS, ...PATIENT });
   const release = await OldRelease.of(t, commit);
   const oldMaster = (directory: string) =>
     cluster.startRecovered({ DATA_DIR: cluster.directory(directory) }, release);
@@ -98,8 +99,7 @@ async function checkFixedMaster(t: TestContext, commit: string): Promise<void> {
       if (isFirstStart) await assertSameConsumers(master, consumers);
       else await assertConsumersResume(master, consumers);
     }
-    const { body } = await append(master, { message: 'of the current version', w: 2 });
-    await waitForLength([master, secondary], body.seq);
+    await log.append(master, ['of the current version']);
     await kill(master, secondary);
     for (const node of [master, secondary]) assertNoDamage(node, isFirstStart && !hasIndexes);
     if (hasIndexes) assert.deepEqual(await listIndexes(cluster), indexes);

@@ -1,10 +1,18 @@
 /** Fills the log of an earlier version, and checks that current nodes serve it byte for byte. */
 import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { contains, FORMATS } from '../../releases/history.ts';
 import { SMALL_SEGMENT_BYTES } from '../../support/disk/segment-files.ts';
-import { append, assertStatus, type HasUrl, health, request } from '../../support/http/client.ts';
+import {
+  append,
+  assertStatus,
+  type HasUrl,
+  health,
+  request,
+  type TestResponse,
+} from '../../support/http/client.ts';
 import { range } from '../../support/range.ts';
-import { waitFor } from '../../support/wait.ts';
+import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
 
 const APPENDS: readonly (readonly [texts: string[], key?: string])[] = [
   [['']],
@@ -25,6 +33,18 @@ const START = FILLER.length + 2;
 const read = (node: HasUrl, query: string) =>
   request(`${node.url}/messages${query}`, { headers: { accept: 'application/x-ndjson' } });
 
+/** A master is read-only until its first heartbeat succeeds, and while a busy machine delays them. */
+async function appendWhenWritable(...args: Parameters<typeof append>): Promise<TestResponse> {
+  // Not `waitFor`, which would abandon a slow append and send it again.
+  const deadline = performance.now() + DEADLINE_MS;
+  for (;;) {
+    const response = await append(...args);
+    if (response.body.type !== '/problems/read-only' || performance.now() > deadline)
+      return response;
+    await sleep(100);
+  }
+}
+
 export class StoredLog {
   readonly #commit: string;
   readonly #keyed: { body: object; headers: object; seq: number }[] = [];
@@ -44,7 +64,7 @@ export class StoredLog {
   async append(master: HasUrl, messages: string[], key?: string, fields = {}): Promise<void> {
     const body = { messages, w: 2, ...fields };
     const headers = key === undefined ? {} : { 'idempotency-key': JSON.stringify(key) };
-    const { seq } = await assertStatus('201 ok', append(master, body, headers));
+    const { seq } = await assertStatus('201 ok', appendWhenWritable(master, body, headers));
     if (key !== undefined) this.#keyed.push({ body, headers, seq });
   }
 
@@ -99,11 +119,11 @@ export class StoredLog {
   /** Asserts that the stored keys deduplicate appends, and that the stored tags fail a condition. */
   async assertAppendsAreChecked(master: HasUrl): Promise<void> {
     for (const { body, headers, seq } of this.#keyed) {
-      const again = await append(master, body, headers);
+      const again = await appendWhenWritable(master, body, headers);
       assert.deepEqual([again.status, again.body.seq], [200, seq], JSON.stringify(headers));
     }
     if (!this.#supports('replicated-log-index/1 and tags')) return;
     const conditional = { message: 'again', unless: { tags: ['order:3'] } };
-    await assertStatus('412 conflict', append(master, conditional));
+    await assertStatus('412 conflict', appendWhenWritable(master, conditional));
   }
 }
