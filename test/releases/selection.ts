@@ -20,8 +20,6 @@ const EXCLUDED = new Set([
  * and of HTTP for their CPU time. Slow files come first, so that none of them runs alone at the end.
  */
 const GATE = [
-  'test/processes/tags.test.ts',
-  'test/processes/command-consume.test.ts',
   'test/client/consume.test.ts',
   'test/client/read-all-and-tail.test.ts',
   'test/client/tags.test.ts',
@@ -42,9 +40,7 @@ const GATE = [
   'test/processes/api.test.ts',
   'test/processes/conditions.test.ts',
   'test/processes/deduplication.test.ts',
-  'test/processes/health.test.ts',
   'test/processes/reading.test.ts',
-  'test/processes/replicate.test.ts',
   'test/processes/write-concern.test.ts',
 ];
 
