@@ -28,7 +28,8 @@ export async function assertAccessible(page: Page, state?: string): Promise<void
 
 /** The axe violations, as rule and element. */
 async function violations(page: Page): Promise<string[]> {
-  await page.addScriptTag({ content: axe.source });
+  if (await page.evaluate('globalThis.axe === undefined'))
+    await page.addScriptTag({ content: axe.source });
   const found = await page.evaluate(
     `axe.run(document, { runOnly: ${JSON.stringify(TAGS)} }).then(({ violations }) =>
       violations.flatMap(({ id, nodes }) => nodes.map(({ target }) => id + ' at ' + target)))`,

@@ -13,7 +13,7 @@ import { launch, skip } from './browser.ts';
 const SERVER = fileURLToPath(new URL('../../examples/serve-chat.mjs', import.meta.url));
 
 async function startChat(t: TestContext) {
-  const { master } = await startCluster(t, { master: { HEARTBEAT_TIMEOUT_MS: 30_000 } });
+  const { master } = await startCluster(t);
   const server = new CommandRun(t, [process.execPath, SERVER, '0'], {});
   const origin = await waitFor('the page server', () => /(http:\S+)\n/.exec(server.output)?.[1]);
   const args = ['--port', `${await freePort()}`];

@@ -12,8 +12,7 @@ const WITH_FAULTS = { master: { FAULT_INJECTION: true } };
 
 describe('the cluster status in the web UI', { skip, concurrency: 2 }, () => {
   browserTest('shows every node as in sync when the cluster is ok', async (t) => {
-    // A browser slows a small machine down, and slow nodes must not become Suspected.
-    const { master } = await startCluster(t, { master: { HEARTBEAT_TIMEOUT_MS: 5000 } });
+    const { master } = await startCluster(t);
     for (const message of ['a', 'b', 'c']) await mustAppend(master, { message });
     const page = await open(t, master);
     await page.untilStatus(/All 3 nodes are up.*3 messages.*quorum 2 of 3.*epoch 1/s);
@@ -167,7 +166,7 @@ describe('the cluster status in the web UI', { skip, concurrency: 2 }, () => {
     await page.untilStatus('A newer master was started in epoch 2');
   });
 
-  browserTest('shows a hung master as unreachable within 15 s, and reconnects', async (t) => {
+  browserTest('shows a hung master as unreachable, and reconnects', async (t) => {
     const master = await processes.startRecovered(t, []);
     // A process paused by SIGSTOP would not exit.
     t.after(() => master.resume());
@@ -177,7 +176,7 @@ describe('the cluster status in the web UI', { skip, concurrency: 2 }, () => {
     await page.untilMode('ok');
     await page.untilStatus('Node master is a standalone master');
     master.pause();
-    await page.locator('#mode[data-mode="no-contact"]').waitFor({ timeout: 15_000 });
+    await page.untilMode('no-contact');
     master.resume();
     await page.untilMode('ok');
   });

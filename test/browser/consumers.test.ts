@@ -13,8 +13,7 @@ const ERROR = '<b>550</b> no such mailbox';
 
 describe('consumers in the web UI', { skip }, () => {
   browserTest('are listed once expanded, and a dead letter can be retried', async (t) => {
-    // Slow heartbeats keep the master writable while the browser takes the CPU.
-    const { master } = await startCluster(t, { master: { HEARTBEAT_TIMEOUT_MS: 60_000 } });
+    const { master } = await startCluster(t);
     const url = `${master.url}/consumers/mailer`;
     const pull = async (body: object) =>
       (await assertStatus('200 ok', post(`${url}/pull`, body, { prefer: 'wait=30' }))).messages;

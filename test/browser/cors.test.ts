@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { type Member, startMembers } from '../support/nodes/members.ts';
+import { DEADLINE_MS } from '../support/wait.ts';
 import { launch, skip } from './browser.ts';
 
 /**
@@ -29,6 +30,7 @@ it('allows cross-origin requests between members via 127.0.0.1 and localhost', {
 }, async (t) => {
   const context = await (await launch()).newContext();
   t.after(() => context.close());
+  context.setDefaultTimeout(DEADLINE_MS);
   const members = await startMembers(t, 2);
   const [a, b] = members.nodes as [Member, Member];
   const page = await context.newPage();

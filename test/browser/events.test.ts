@@ -8,7 +8,8 @@ import { waitFor } from '../support/wait.ts';
 import { browserTest, open, skip } from './browser.ts';
 
 /** Values of `EventSource.readyState`. A closed source never reconnects. */
-const [CONNECTING, OPEN] = [0, 1];
+const CONNECTING = 0;
+const OPEN = 1;
 
 describe("a browser's EventSource", { skip }, () => {
   browserTest(

@@ -38,8 +38,7 @@ describe('JSON messages in the web UI', { skip }, () => {
     await page.until('#panel pre', '"id"');
     assert.equal(await panel.textContent(), INDENTED);
     assert.equal(await page.locator('main img').count(), 0);
-    await page.button('Copy message 1').click();
-    await page.getByText('Copied', { exact: true }).waitFor();
+    await page.untilShownBy(/Copied/, () => page.button('Copy message 1').click());
     assert.equal(await page.evaluate('navigator.clipboard.readText()'), STORED);
     await page.getByText('Copied', { exact: true }).waitFor({ state: 'detached' });
 

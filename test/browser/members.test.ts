@@ -4,8 +4,9 @@
  */
 import assert from 'node:assert/strict';
 import { describe, type TestContext } from 'node:test';
-import { health, mustAppend, request } from '../support/http/client.ts';
+import { health, mustAppend, put, request } from '../support/http/client.ts';
 import { type Member, startMembers } from '../support/nodes/members.ts';
+import { NEVER_MS } from '../support/time.ts';
 import { waitFor } from '../support/wait.ts';
 import { browserTest, open, skip } from './browser.ts';
 import type { LogPage } from './page.ts';
@@ -14,12 +15,6 @@ import type { LogPage } from './page.ts';
 const TOLERATED = { tolerated: /ERR_|Failed to load/ };
 const EVERYWHERE = ['visible', 'visible', 'visible'];
 
-/**
- * A browser slows a small machine down, and slow nodes must not be treated as down. A killed node
- * is detected much sooner, by its refused connections.
- */
-const LONG_TIMEOUTS = { ELECTION_TIMEOUT_MS: 10_000, HEARTBEAT_TIMEOUT_MS: 5000 };
-
 /** Waits until the web UI marks this node, and no other, as the master. */
 async function untilMaster(page: LogPage, id: string): Promise<void> {
   await page.locator(`th[data-role="master"][data-node="${id}"]`).waitFor();
@@ -27,7 +22,7 @@ async function untilMaster(page: LogPage, id: string): Promise<void> {
 }
 
 async function cluster(t: TestContext, environment = {}) {
-  const members = await startMembers(t, 3, { ...LONG_TIMEOUTS, ...environment });
+  const members = await startMembers(t, 3, environment);
   const master = await members.waitUntilHealthy();
   const [one, two] = members.others(master) as [Member, Member];
   await mustAppend(master, { messages: ['m1', 'm2'], w: 'all' });
@@ -94,6 +89,8 @@ describe('the web UI with elections', { skip, concurrency: 2 }, () => {
           const { body } = await request(`${master.url}/secondaries/${id}/faults`);
           return body.delayMs === 10_000;
         });
+        // The slider ends at a delay that a busy machine could outlast.
+        await put(`${master.url}/secondaries/${id}/faults`, { delayMs: NEVER_MS });
       }
       await mustAppend(master, { message: 'm3', w: 1 });
       const states = members.nodes.map((member) =>

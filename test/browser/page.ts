@@ -1,5 +1,6 @@
 /** Page object for the web UI: the actions and waits that tests use. */
 import type { Page } from 'playwright-core';
+import { waitFor } from '../support/wait.ts';
 
 export type LogPage = ReturnType<typeof logPage>;
 
@@ -41,6 +42,19 @@ export function logPage(page: Page) {
     async enter(field: string, text: string) {
       await page.fill(field, text);
       await page.press(field, 'Enter');
+    },
+    /**
+     * Runs `act`, and waits until the page has shown this text, even briefly. A locator polls, and on a
+     * busy machine misses a text that is shown for a second.
+     */
+    async untilShownBy(text: RegExp, act: () => Promise<void>) {
+      await page.evaluate(`{
+        globalThis.wasShown = false;
+        new MutationObserver(() => (wasShown ||= ${text}.test(document.body.innerText)))
+          .observe(document.body, { childList: true, characterData: true, subtree: true });
+      }`);
+      await act();
+      await waitFor(`the text ${text}`, () => page.evaluate('wasShown'));
     },
     /** Opens a node's panel and returns it. */
     async openNode(id: string) {

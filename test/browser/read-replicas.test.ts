@@ -12,7 +12,7 @@ import { waitFor } from '../support/wait.ts';
 import { assertAccessible } from './axe.ts';
 import { browserTest, open, skip } from './browser.ts';
 
-/** No election unless a node dies; see members.test.ts. */
+/** No election, however long the browser stalls the members. */
 const LONG_TIMEOUTS = { ELECTION_TIMEOUT_MS: 30_000 };
 /**
  * A fault request can hit a slow or removed node, and the browser logs every error status to the

@@ -7,13 +7,11 @@ import { waitFor } from '../support/wait.ts';
 import { assertAccessible } from './axe.ts';
 import { browserTest, open, skip } from './browser.ts';
 
-/** A browser slows a small machine down, and slow nodes must not become Suspected. */
-const LONG_TIMEOUTS = { master: { HEARTBEAT_TIMEOUT_MS: 5000 } };
 const PHONE = { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true };
 
 describe('retries in the web UI', { skip, concurrency: 2 }, () => {
   browserTest('shows failures and the backoff on a phone, and keeps the counter', async (t) => {
-    const { master, s2 } = await startCluster(t, LONG_TIMEOUTS);
+    const { master, s2 } = await startCluster(t);
     const page = await open(t, master, { ...PHONE, mode: 'ok', bypassCSP: true });
     const line = '[data-retries="s2"]';
     await setFaults(s2, { errorRate: 1 });
@@ -32,7 +30,7 @@ describe('retries in the web UI', { skip, concurrency: 2 }, () => {
   });
 
   browserTest('shows the duplicates that a lost ack causes', async (t) => {
-    const { master, s1 } = await startCluster(t, LONG_TIMEOUTS);
+    const { master, s1 } = await startCluster(t);
     const page = await open(t, master, { mode: 'ok' });
     await setFaults(s1, { errorAfterApplyRate: 1 });
     let seq = 0;

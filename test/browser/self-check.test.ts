@@ -6,27 +6,22 @@ import { waitFor } from '../support/wait.ts';
 import { browserTest, open, skip } from './browser.ts';
 
 const TEXTS = ['Msg1', 'Msg2', 'Msg3', 'Msg4'];
-const SELF_CHECK_MS = 40_000;
-/**
- * A browser slows a small machine down. If slow nodes became Suspected, appends would be rejected.
- */
-const LONG_TIMEOUTS = { HEARTBEAT_TIMEOUT_MS: 5000 };
-const WITH_FAULTS = { master: { FAULT_INJECTION: true, ...LONG_TIMEOUTS } };
+
+const WITH_FAULTS = { master: { FAULT_INJECTION: true } };
 
 describe('the self-check in the web UI', { skip, concurrency: 3 }, () => {
   browserTest('passes all 9 steps on one screen and restores the faults', async (t) => {
     const { master, s2 } = await startCluster(t, WITH_FAULTS);
     const faults = `${master.url}/secondaries/s2/faults`;
     const page = await open(t, master, { mode: 'ok', viewport: { width: 1280, height: 800 } });
-    await page.click('#self-check-start');
-    await page.row('Msg3').filter({ hasText: 'waits for s2' }).waitFor();
+    await page.untilShownBy(/Msg3\s+w=3 waits for s2/, () => page.click('#self-check-start'));
     await page.until('.step', /^✓Msg3, w=3: blocks/);
     const isSeen = `[...document.querySelectorAll('#mode, th, #rows tr, .step, #append')].every((one) => {
       const { top, bottom } = one.getBoundingClientRect();
       return top >= 0 && bottom <= innerHeight;
     })`;
     assert.equal(await page.evaluate(isSeen), true, 'everything fits on the screen');
-    await page.getByText('Passed: all 9 steps.').waitFor({ timeout: SELF_CHECK_MS });
+    await page.getByText('Passed: all 9 steps.').waitFor();
     assert.equal(await page.locator('.step[data-state="passed"]').count(), 9);
     assert.deepEqual(await messages(s2), TEXTS);
     assert.equal((await request(faults)).body.delayMs, 0);
@@ -53,7 +48,7 @@ describe('the self-check in the web UI', { skip, concurrency: 3 }, () => {
   });
 
   browserTest('is hidden, like all advice to stop a node, without fault injection', async (t) => {
-    const { master, s2 } = await startCluster(t, { master: LONG_TIMEOUTS });
+    const { master, s2 } = await startCluster(t);
     const page = await open(t, master, { mode: 'ok' });
     const panel = await page.openNode('s2');
     await panel.getByText('Start the nodes with FAULT_INJECTION=true').waitFor();

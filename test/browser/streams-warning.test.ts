@@ -8,8 +8,7 @@ import { browserTest, open, skip } from './browser.ts';
 import type { LogPage } from './page.ts';
 
 const WARNING = 'Streams gateways write this log.';
-/** A browser slows a small machine down, and Suspected nodes would reject appends. */
-const SLOW = { master: { HEARTBEAT_TIMEOUT_MS: 30_000, FAULT_INJECTION: true } };
+const WITH_FAULTS = { master: { FAULT_INJECTION: true } };
 const numbered = (count: number) => Array.from({ length: count }, (_, i) => `foreign ${i}`);
 
 async function append({ url }: { url: string }, texts: readonly string[]) {
@@ -25,7 +24,7 @@ async function untilWarned(page: LogPage) {
 
 describe('the web UI on a log of streams', { skip }, () => {
   browserTest('warns at the first write of a gateway, and appends only if allowed', async (t) => {
-    const { master } = await startCluster(t, SLOW);
+    const { master } = await startCluster(t, WITH_FAULTS);
     const gateway = await startGateway(t, [master]);
     const page = await open(t, master, { mode: 'ok' });
     await page.click('#more-open');
@@ -50,7 +49,7 @@ describe('the web UI on a log of streams', { skip }, () => {
   });
 
   browserTest('holds early clicks until it has sampled a log with foreign ends', async (t) => {
-    const { master } = await startCluster(t, SLOW);
+    const { master } = await startCluster(t, WITH_FAULTS);
     const pieces = ['<', '|', '>'].map((marker) => `streams/2${marker}${'x'.repeat(128 * 1024)}`);
     // Far from both ends, so that the table loads none of the pieces.
     await append(master, [...numbered(255), ...pieces, ...numbered(700)]);
@@ -75,7 +74,7 @@ describe('the web UI on a log of streams', { skip }, () => {
   });
 
   browserTest('does not warn on messages that only resemble those of a gateway', async (t) => {
-    const { master } = await startCluster(t, SLOW);
+    const { master } = await startCluster(t, WITH_FAULTS);
     await append(master, ['streams/2', 'streams/x y', 'see streams/2 ', '["streams/2 ']);
     const page = await open(t, master, { mode: 'ok' });
     await page.compose('Hello', '1', 'acked');

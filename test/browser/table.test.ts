@@ -125,8 +125,7 @@ describe('the message table', { skip, concurrency: 2 }, () => {
       await page.keyboard.press('Enter');
       await whole.filter({ hasText: 'and more' }).waitFor();
       await page.getByText('100,000 characters').waitFor();
-      await page.button('Copy message 5').click();
-      await page.getByText('Copied', { exact: true }).waitFor();
+      await page.untilShownBy(/Copied/, () => page.button('Copy message 5').click());
       assert.equal(await page.evaluate('navigator.clipboard.readText()'), LONG);
       await page.keyboard.press('Escape');
       await page.locator('#panel').waitFor({ state: 'hidden' });

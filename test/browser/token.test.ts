@@ -18,8 +18,6 @@ import type { LogPage } from './page.ts';
 const TOKENS = { API_TOKEN: 'all-rights', APPEND_TOKEN: 'may-append', READ_TOKEN: 'may-read' };
 const AUTH = { authorization: `Bearer ${TOKENS.API_TOKEN}` };
 const NODE_DOWN = { tolerated: /ERR_|Failed to load|CORS/, mode: 'ok' };
-/** A browser slows a small machine down, and slow nodes must not become Suspected. */
-const MASTER = { ...TOKENS, HEARTBEAT_TIMEOUT_MS: 5000 };
 
 async function enterToken(page: LogPage, token: string) {
   await page.enter('#token', token);
@@ -54,7 +52,7 @@ describe('the token in the web UI', { skip, concurrency: 2 }, () => {
   };
   for (const [name, bodyOf] of Object.entries(STRANGERS)) {
     browserTest(`is not sent to ${name} on the port of a stopped node`, async (t) => {
-      const { master, s1 } = await startCluster(t, { count: 1, master: MASTER, secondary: TOKENS });
+      const { master, s1 } = await startCluster(t, { count: 1, master: TOKENS, secondary: TOKENS });
       await mustAppend(master, { message: 'first', w: 'all' }, AUTH);
       const page = await open(t, master, NODE_DOWN);
       await enterToken(page, TOKENS.API_TOKEN);
@@ -98,7 +96,7 @@ describe('the token in the web UI', { skip, concurrency: 2 }, () => {
   browserTest('is kept across a failover and the restart of an in-memory master', async (t) => {
     // The master lists this secondary without its name.
     const secondary = await startSecondary(t, { NODE_ID: 'one', ...TOKENS });
-    const environment = { ...FAST, ...MASTER, SECONDARIES: secondary.url };
+    const environment = { ...FAST, ...TOKENS, SECONDARIES: secondary.url };
     const master = await startMaster(t, [], environment);
     const page = await open(t, master, NODE_DOWN);
     await enterToken(page, TOKENS.API_TOKEN);
@@ -127,7 +125,7 @@ describe('the token in the web UI', { skip, concurrency: 2 }, () => {
 
   browserTest('shows a 403 as a missing right, and keeps the token', async (t) => {
     const { master } = await startCluster(t, {
-      master: { ...MASTER, FAULT_INJECTION: true },
+      master: { ...TOKENS, FAULT_INJECTION: true },
       secondary: TOKENS,
     });
     await mustAppend(master, { message: 'readable', w: 'all' }, AUTH);

@@ -6,15 +6,13 @@ import { FAST, startCluster, startDegraded, startMaster } from '../support/nodes
 import { browserTest, open, skip } from './browser.ts';
 
 const NODE_DOWN = { tolerated: /ERR_|Failed to load|CORS/ };
-/** A browser slows a small machine down, and slow nodes must not become Suspected. */
-const LONG_TIMEOUTS = { HEARTBEAT_TIMEOUT_MS: 5000 };
 
 describe('unknown values in the web UI', { skip, concurrency: 2 }, () => {
   browserTest('shows the lengths that a recovering master has polled, and no lag', async (t) => {
     const { master, s1, s2 } = await startCluster(t);
     await mustAppend(master, { messages: ['a', 'b', 'c'], w: 3 });
     for (const node of [s2, master]) await node.stop('SIGKILL');
-    const restarted = await startMaster(t, [s1.port, s2.port], { ...FAST, ...LONG_TIMEOUTS });
+    const restarted = await startMaster(t, [s1.port, s2.port], FAST);
     const page = await open(t, restarted, { ...NODE_DOWN, mode: 'recovering' });
     await page.untilHeader('s1', 'has 3');
     await page.untilHeader('s2', 'lag ?');
@@ -27,7 +25,7 @@ describe('unknown values in the web UI', { skip, concurrency: 2 }, () => {
   });
 
   browserTest('shows no lag and no missing messages for a node never seen', async (t) => {
-    const { master, startSecond } = await startDegraded(t, LONG_TIMEOUTS);
+    const { master, startSecond } = await startDegraded(t);
     await mustAppend(master, { message: 'a', w: 2 });
     const page = await open(t, master, NODE_DOWN);
     await page.untilStates('a', 'visible', 'visible', 'unknown');
@@ -39,7 +37,7 @@ describe('unknown values in the web UI', { skip, concurrency: 2 }, () => {
   });
 
   browserTest('keeps the quorum after a fixed master is killed, and shows stale', async (t) => {
-    const { master, secondaries } = await startCluster(t, { master: LONG_TIMEOUTS });
+    const { master, secondaries } = await startCluster(t);
     await mustAppend(master, { message: 'a', w: 3 });
     const page = await open(t, master, { ...NODE_DOWN, mode: 'ok' });
     await page.click('#charts-open');

@@ -91,7 +91,8 @@ describe('onSent', () => {
       if (isDown) throw new TypeError('fetch failed', { cause: { code: 'ECONNREFUSED' } });
       return fetch(url, init);
     });
-    let [isRetrying, wasSent] = [false, false];
+    let isRetrying = false;
+    let wasSent = false;
     const onRetry = () => {
       isRetrying = true;
     };
@@ -186,7 +187,8 @@ describe('drain()', () => {
   it('bounds the appends of a loop that does not await them', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
     const client = clientOf([master]);
-    let [unsettled, peak] = [0, 0];
+    let unsettled = 0;
+    let peak = 0;
     const texts = range(1, 5000).map(String);
     for (const text of texts) {
       await client.drain(100);

@@ -124,7 +124,8 @@ async function drive(
   ws: readonly Call['w'][],
   disturb: (step: number) => Promise<void>,
 ) {
-  const [calls, options] = [[] as Call[], {}];
+  const calls: Call[] = [];
+  const options = {};
   for (const step of range(1, 60)) {
     const stepWs = dice.chance(0.5) ? [dice.pick(ws)] : ws;
     for (const _ of range(1, dice.pick([1, 1, 1, 3, 12])))
@@ -200,7 +201,8 @@ describe('random appends are stored once, in call order, with their own options'
     it(`at a fixed master, through outages (seed ${seed})`, async (t) => {
       const dice = new Dice(seed);
       const { master, s2 } = await startCluster(t, {
-        master: { MAX_MESSAGE_BYTES: MESSAGE_BYTES_MAX },
+        // A short backoff, so that s2 catches up soon after its faults end.
+        master: { MAX_MESSAGE_BYTES: MESSAGE_BYTES_MAX, BACKOFF_MAX_MS: 100 },
       });
       const { client, proxy, network } = await clientBehindProxy(t, seed, () => master);
       const calls = await drive(client, dice, [1, 2, 'majority', 'all'], async (step) => {

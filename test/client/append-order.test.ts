@@ -11,7 +11,7 @@ import { startCluster, startRecovered } from '../support/nodes/local.ts';
 import { range } from '../support/range.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import { type Fault, startLossyProxy } from './lossy-proxy.ts';
-import { clientOf, QUICK } from './support.ts';
+import { clientOf, disableStreamBackoff, QUICK } from './support.ts';
 
 const TEXTS = range(1, 20).map(String);
 
@@ -34,17 +34,13 @@ describe('an append does not wait for the write concern of another', () => {
         return fetch(url, { ...init, headers });
       });
       const client = clientOf([proxy], {
-        signal: AbortSignal.timeout(DEADLINE_MS / 2),
+        signal: AbortSignal.timeout(DEADLINE_MS),
         onRetry: () => {},
       });
       const blocked = [client.append('alone', { w: 2 })];
       await waitFor('the first append', async () => (await messages(master)).length === 1);
       blocked.push(...TEXTS.map((text) => client.append([text, text], { w: 2 })));
-      await waitFor(
-        'the batches',
-        async () => (await messages(master)).length === 41,
-        DEADLINE_MS / 2,
-      );
+      await waitFor('the batches', async () => (await messages(master)).length === 41);
       blocked.push(client.append('same moment', { w: 2 }));
       assert.equal((await client.append('quick', { w: 1 })).status, 'acknowledged');
       await setFaults(s1, { errorRate: 0 });
@@ -109,7 +105,11 @@ describe('unawaited appends keep their call order', () => {
     const texts = range(1, 600).map((index) => `${index}${'語'.repeat(1000)}`);
     await Promise.all(texts.map((text) => client.append(text)));
     assert.deepEqual(await messages(master), texts);
-    assert.deepEqual(new Set(proxy.requests.map(({ status }) => status)), new Set([200]));
+    // The attempt to open a bulk stream gets no response from this proxy.
+    assert.deepEqual(
+      proxy.requests.filter(({ status }) => status >= 300),
+      [],
+    );
   });
 
   it('when a 413 splits their request, and only an oversized append fails', async (t) => {
@@ -147,6 +147,7 @@ describe('Log-After-Key', () => {
 
 describe('the append queue', () => {
   it('waits for the bulk stream when the route to the master changes', async (t) => {
+    disableStreamBackoff(t);
     const { master, s1 } = await startCluster(t, { count: 1 });
     const [first, second] = [
       await startLossyProxy(t, { target: () => master.url }),
@@ -159,7 +160,8 @@ describe('the append queue', () => {
       onRetry: () => {},
     });
     const nodes = new NodePool([first.url], transport, undefined);
-    let [url, lookups] = [first.url, 0];
+    let { url } = first;
+    let lookups = 0;
     t.mock.method(nodes, 'master', async () => {
       lookups += 1;
       // A queue that spins would block the process; this ends its call instead.

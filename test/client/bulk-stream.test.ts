@@ -9,7 +9,7 @@ import { startCluster } from '../support/nodes/local.ts';
 import { startMembers } from '../support/nodes/members.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
-import { clientOf } from './support.ts';
+import { clientOf, disableStreamBackoff } from './support.ts';
 
 const MESSAGES = range(1, 200).map((n) => `m${n}`);
 
@@ -19,6 +19,7 @@ const haveEnded = (requests: readonly IncomingMessage[]) =>
 
 describe('a client that appends continuously', () => {
   it('switches to a bulk stream, and closes it when idle', async (t) => {
+    disableStreamBackoff(t);
     const { master } = await startCluster(t);
     const proxy = await startProxy(t, master);
     const client = clientOf([proxy]);

@@ -4,6 +4,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { ProblemError } from '../../src/client.ts';
 import { request } from '../support/http/client.ts';
 import { startMaster } from '../support/nodes/local.ts';
+import { NEVER_MS } from '../support/time.ts';
 import { waitFor } from '../support/wait.ts';
 import { clientOf, collected, fakeNode, rejectWith, seqsOf, validateResponses } from './support.ts';
 
@@ -104,7 +105,8 @@ describe('the time of a message', () => {
     const { client, master } = await startWith(t, []);
     const before = new Date();
     await client.append(['a', 'b']);
-    await waitFor('the clock to advance', () => Date.now() > before.getTime() + 1);
+    const stamped = Date.parse(`${(await client.get(1)).time}`);
+    await waitFor('the clock to advance', () => Date.now() > stamped + 5);
     await client.append('c');
     const entries = await collected(client.readAll());
     const [first = assert.fail(), second, third = assert.fail()] = entries.map(
@@ -115,7 +117,7 @@ describe('the time of a message', () => {
     const since = new Date(third);
     assert.deepEqual((await client.read({ since })).messages, ['c']);
     assert.equal((await collected(client.readAll({ since, limit: 5 })))[0]?.seq, 3);
-    assert.deepEqual((await client.read({ since: new Date(Date.now() + 60_000) })).messages, []);
+    assert.deepEqual((await client.read({ since: new Date(Date.now() + NEVER_MS) })).messages, []);
     const tail = client.tail({ since });
     const { value } = await tail.next();
     assert.deepEqual([value?.seq, value?.time], [3, third]);

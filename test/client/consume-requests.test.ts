@@ -39,7 +39,8 @@ interface Script {
 async function scriptedNode(t: TestContext, script: Script, options = {}) {
   const { info, fetches, settle = deliver([]), other } = script;
   const pulls: Record<string, unknown>[] = [];
-  let [fetched, others] = [0, 0];
+  let fetched = 0;
+  let others = 0;
   const respond: Handler = (res, seen, index) => {
     if (seen.method === 'PUT') return json(res, 201, { ...INFO, ...info });
     if (!seen.url.endsWith('/pull')) return other?.(res, seen, others++);
@@ -163,7 +164,8 @@ describe('a worker', () => {
   });
 
   it('gives up after an abort if no master confirms its acks', async (t) => {
-    const [down, finish] = [rejectWith(503, 'read-only'), gate()];
+    const down = rejectWith(503, 'read-only');
+    const finish = gate();
     const options = { timeoutMs: 500, onRetry: () => {} };
     // On a busy machine an attempt may time out, so every fetch gets the message.
     const fetches = range(1, 100).map(() => deliver([1]));

@@ -13,11 +13,6 @@ import { waitFor } from '../support/wait.ts';
 import { RecordedTail } from './support.ts';
 
 const BACKOFF = { backoffBaseMs: 10, backoffMaxMs: 200 };
-/**
- * For leadership transfers, which are slow on a busy machine. A slow node must not be taken for a
- * failed one.
- */
-const LONG_TIMEOUTS = { ELECTION_TIMEOUT_MS: 5000, HEARTBEAT_TIMEOUT_MS: 5000 };
 
 /** A client whose calls are aborted when the test ends, even if it fails. */
 function clientOf(t: TestContext, nodes: readonly string[]): ReplicatedLogClient {
@@ -147,7 +142,7 @@ describe('appends are stored exactly once across', () => {
   });
 
   it('leadership transfers and a graceful shutdown of the master', async (t) => {
-    await runAppends(t, LONG_TIMEOUTS, async (members, waitForProgress) => {
+    await runAppends(t, {}, async (members, waitForProgress) => {
       for (const _ of range(1, 3)) {
         await members.changeMaster();
         await waitForProgress();
@@ -162,7 +157,7 @@ describe('appends are stored exactly once across', () => {
 
 describe('a client of real members', () => {
   it('sends get() with w to the new master after a leadership transfer', async (t) => {
-    const members = await startMembers(t, 3, LONG_TIMEOUTS);
+    const members = await startMembers(t);
     const client = clientOf(t, members.urls);
     await client.append('one');
     const [other] = members.others(await members.master()) as [Member];

@@ -6,6 +6,7 @@ import type { ReplicatedLogClient } from '../../src/client.ts';
 import { HEDGE_MS } from '../../src/lib/client/read/hedge.ts';
 import { FaultyProxy } from '../chaos/clusters/proxy.ts';
 import { startRecovered } from '../support/nodes/local.ts';
+import { NEVER_MS } from '../support/time.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import {
   clientOf,
@@ -22,9 +23,8 @@ const readConcern = 'linearizable';
 
 /** No request times out and no periodic check runs before the client gives up, so only failover can complete a call. */
 function clientWithoutTimeouts(nodes: readonly { readonly url: string }[]) {
-  const never = 10 * DEADLINE_MS;
   const signal = AbortSignal.timeout(DEADLINE_MS);
-  return clientOf(nodes, { timeoutMs: never, tailCheckMs: never, signal });
+  return clientOf(nodes, { timeoutMs: NEVER_MS, tailCheckMs: NEVER_MS, signal });
 }
 
 /** A node that does not respond until the test ends its responses. */
@@ -73,8 +73,12 @@ describe('when the first node hangs', { concurrency: true }, () => {
       const client = clientWithoutTimeouts([hanging, await healthyNode(t)]);
       assert.deepEqual(await call(client), expected);
       await waitFor('the cancellation', () => hanging.seen.length === 1 && hanging.open.size === 0);
-      await client.read();
-      assert.equal(hanging.seen.length, 1);
+      // A read that the healthy node serves slowly is hedged, and so reaches the hanging node too.
+      await waitFor('a read that skips the hanging node', async () => {
+        const { length } = hanging.seen;
+        await client.read();
+        return hanging.seen.length === length;
+      });
     });
   }
 

@@ -3,9 +3,11 @@ import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import type { ReplicatedLogClient } from '../../src/client.ts';
+import { DEADLINE_MS } from '../support/wait.ts';
 import {
   clientOf,
   collected,
+  disableHedging,
   type FakeNode,
   fakeNode,
   type Handler,
@@ -70,23 +72,25 @@ describe('a linearizable read', () => {
       (res, _, index) => (index < 3 ? res.destroy() : json(res, 200, ['a', 'b'], LOG)),
       unsupported,
     );
-    assert.equal((await clientOf(nodes).read({ readConcern, waitMs: 20_000 })).length, 2);
+    assert.equal((await clientOf(nodes).read({ readConcern, waitMs: DEADLINE_MS })).length, 2);
   });
 
   for (const [name, { read, respond, path }] of Object.entries(READS)) {
     it(`of ${name} fails over, and gives each node an equal share of waitMs`, async (t) => {
+      disableHedging(t);
       const dead = (res: ServerResponse) => res.socket?.resetAndDestroy();
       const nodes = await nodesOf(t, unconfirmed, dead, respond);
-      await read(clientOf(nodes), 9000);
+      await read(clientOf(nodes), 90_000);
       assert.deepEqual(
         nodes.map(({ seen }) => seen.map(({ url, headers }) => [url, headers.prefer])),
-        Array(3).fill([[path, 'wait=3']]),
+        Array(3).fill([[path, 'wait=30']]),
       );
     });
 
     it(`of ${name} is retried until waitMs has passed`, async (t) => {
+      disableHedging(t);
       const nodes = await nodesOf(t, unconfirmed, inTurn(...Array(3).fill(unconfirmed), respond));
-      await read(clientOf(nodes), 20_000);
+      await read(clientOf(nodes), DEADLINE_MS);
       assert.equal(nodes[1]?.seen.length, 4);
       const never = await nodesOf(t, unconfirmed, unconfirmed);
       const begin = performance.now();
@@ -95,15 +99,17 @@ describe('a linearizable read', () => {
     });
 
     it(`of ${name} skips a secondary of a fixed master`, async (t) => {
+      disableHedging(t);
       const nodes = await nodesOf(t, unsupported, respond);
-      await read(clientOf(nodes), 20_000);
+      await read(clientOf(nodes), DEADLINE_MS);
       const none = await nodesOf(t, unsupported, unsupported);
-      await assert.rejects(read(clientOf(none), 20_000), { problem: 'bad-request' });
+      await assert.rejects(read(clientOf(none), DEADLINE_MS), { problem: 'bad-request' });
       assert.equal(none[1]?.seen.length, 1);
     });
   }
 
   it('resumes an interrupted response as a majority read up to the confirmed end', async (t) => {
+    disableHedging(t);
     const begin = (res: ServerResponse) => {
       res.writeHead(200, { 'content-type': 'application/x-ndjson', ...LOG });
       return res;

@@ -7,11 +7,19 @@ import { ReplicatedLogClient } from '../../src/client.ts';
 import { append, replicate } from '../support/http/client.ts';
 import { startRecovered, startSecondary } from '../support/nodes/local.ts';
 import { waitFor } from '../support/wait.ts';
-import { collected, fakeNode, json, RECEIPT, validateResponses } from './support.ts';
+import {
+  collected,
+  disableHedging,
+  fakeNode,
+  json,
+  RECEIPT,
+  validateResponses,
+} from './support.ts';
 
 validateResponses();
 
 it('reads its own writes only from nodes with the same log id', async (t) => {
+  disableHedging(t);
   const [old, master] = await Promise.all([startSecondary(t), startRecovered(t, [])]);
   const frame = { logId: 'before', epoch: 1, from: 1, messages: ['old 1', 'old 2'] };
   assert.equal((await replicate(old, [frame])).status, 200);

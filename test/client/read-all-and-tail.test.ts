@@ -8,10 +8,12 @@ import { describe, it, type TestContext } from 'node:test';
 import { LogResetError, NoAnswerError } from '../../src/client.ts';
 import { startCluster } from '../support/nodes/local.ts';
 import { range } from '../support/range.ts';
+import { holdTimers } from '../support/time.ts';
 import { waitFor } from '../support/wait.ts';
 import {
   clientOf,
   collected,
+  disableHedging,
   type FakeNode,
   fakeNode,
   json,
@@ -26,6 +28,9 @@ import {
 
 validateResponses();
 
+/** A client timeout that only the test fires. No other timer has this delay. */
+const HELD_MS = 54_321;
+
 const line = (seq: number) => `{"seq":${seq},"message":"m${seq}"}\n`;
 const event = (seq: number) => `id: ${seq}\ndata: ${line(seq)}\n`;
 
@@ -39,6 +44,7 @@ const events = (res: ServerResponse) => begin(res, 'text/event-stream');
 
 describe('readAll()', () => {
   it('resumes an interrupted response at a node that has reached the original end', async (t) => {
+    disableHedging(t);
     const first = await fakeNode(t, (res) => {
       lines(res, 4).write(line(1) + line(2) + line(3).slice(0, 9), () => res.destroy());
     });
@@ -55,6 +61,7 @@ describe('readAll()', () => {
   });
 
   it('resumes only in the same log, and throws if only a different log is left', async (t) => {
+    disableHedging(t);
     const nodeOf = (log: string, end: (res: ServerResponse) => void) =>
       fakeNode(t, (res) => end(lines(res.setHeader('log-id', log), 2)));
     const broken = (res: ServerResponse) => res.write(line(1), () => res.destroy());
@@ -80,23 +87,26 @@ describe('readAll()', () => {
   });
 
   it('fails over from a node that stalls mid-response', async (t) => {
+    disableHedging(t);
     const stalling = await fakeNode(t, (res) => lines(res, 2).write(line(1)));
     const good = await fakeNode(t, (res) => lines(res, 2).end(line(2)));
-    const client = clientOf([stalling, good], SHORT_TIMEOUT);
-    assert.deepEqual(seqsOf(await collected(client.readAll())), [1, 2]);
+    const timeOut = holdTimers(t, HELD_MS);
+    const entries = clientOf([stalling, good], { timeoutMs: HELD_MS }).readAll();
+    assert.equal((await entries.next()).value?.seq, 1);
+    const rest = collected(entries);
+    await waitFor('the timeout', () => timeOut() > 0);
+    assert.deepEqual(seqsOf(await rest), [2]);
   });
 
   it('does not time out on a slow consumer, and allows an early break', async (t) => {
     const { master } = await startCluster(t, { count: 1 });
-    const client = clientOf([master], SHORT_TIMEOUT);
+    const timeOut = holdTimers(t, HELD_MS);
+    const client = clientOf([master], { timeoutMs: HELD_MS });
     for (const _ of range(1, 4)) await client.append(Array(2000).fill('x'.repeat(500)), { w: 1 });
     const seqs: number[] = [];
     for await (const { seq } of client.readAll()) {
       seqs.push(seq);
-      if (seq > 1) continue;
-      const begin = performance.now();
-      const isLate = () => performance.now() - begin > SHORT_TIMEOUT.timeoutMs + 100;
-      await waitFor('more than timeoutMs to pass', isLate);
+      assert.equal(timeOut(), 0, 'no timeout runs while the consumer has the entry');
     }
     assert.deepEqual(seqs, range(1, 8000));
     for await (const { seq } of client.readAll()) if (seq === 10) break;
@@ -106,6 +116,7 @@ describe('readAll()', () => {
 
 describe('tail()', () => {
   it('drops duplicates, and fails over after a gap or a closed stream', async (t) => {
+    disableHedging(t);
     const first = await fakeNode(t, (res) => {
       events(res).write(`: hello\n\n${event(1)}${event(1)}`);
       res.end(event(3));
@@ -180,6 +191,7 @@ describe('a tail reset', () => {
   });
 
   it('calls onReset, and resumes at its seq with the ids of the new log', async (t) => {
+    disableHedging(t);
     const first = await fakeNode(t, (res) => {
       events(res).end(fullEvent(1) + fullEvent(2));
     });

@@ -10,6 +10,7 @@ import { waitFor } from '../support/wait.ts';
 import {
   accept,
   clientOf,
+  disableHedging,
   fakeNode,
   type Handler,
   inTurn,
@@ -34,17 +35,21 @@ const failures: Record<string, Handler> = {
   'JSON that is not a receipt': (res) => json(res, 201, {}),
   'a receipt without acked': (res) => json(res, 201, { seq: 1 }),
   'a redirect': (res) => res.writeHead(307, { location: '/elsewhere' }).end(),
+  'a connection reset': (res) => res.socket?.resetAndDestroy(),
+};
+
+/** Failures that only the client's timeout ends. */
+const stalls: Record<string, Handler> = {
   silence: () => {},
   'a partial response': (res) => {
     res.writeHead(201, { 'content-length': 100 }).write('{"seq":1');
   },
-  'a connection reset': (res) => res.socket?.resetAndDestroy(),
 };
 
 describe('append() retries with the same key after', () => {
   for (const [name, respond] of Object.entries(failures)) {
     it(name, async (t) => {
-      const { client, seen } = await fakeNode(t, inTurn(respond, accept), SHORT_TIMEOUT);
+      const { client, seen } = await fakeNode(t, inTurn(respond, accept));
       const receipt = await client.append('hello', { w: 1 });
       assert.deepEqual([receipt.seq, receipt.count, receipt.status], [1, 1, 'acknowledged']);
       const keys = seen.map(({ headers }) => headers['idempotency-key']);
@@ -53,6 +58,16 @@ describe('append() retries with the same key after', () => {
         seen.map(({ body }) => body),
         Array(2).fill('{"message":"hello","w":1}'),
       );
+    });
+  }
+
+  for (const [name, respond] of Object.entries(stalls)) {
+    it(name, async (t) => {
+      const { client, seen } = await fakeNode(t, inTurn(respond, accept), SHORT_TIMEOUT);
+      const { key } = await client.append('hello', { w: 1 });
+      // On a busy machine a retry may time out as well.
+      const sent = seen.map(({ headers, body }) => `${headers['idempotency-key']} ${body}`);
+      assert.deepEqual(new Set(sent), new Set([`"${key}" {"message":"hello","w":1}`]));
     });
   }
 });
@@ -108,7 +123,8 @@ describe('append()', () => {
     const node = await fakeNode(t, rejectWith(503, 'read-only'));
     const all = new AbortController();
     const client = clientOf([node], { signal: all.signal });
-    const [one, reason] = [new AbortController(), new Error('enough')];
+    const one = new AbortController();
+    const reason = new Error('enough');
     const appending = client.append('hello', { signal: one.signal });
     await waitFor('several attempts', () => node.seen.length > 3);
     one.abort(reason);
@@ -223,6 +239,7 @@ describe('read()', () => {
   });
 
   it('skips servers that are not nodes', async (t) => {
+    disableHedging(t);
     const html = await fakeNode(t, (res) => res.writeHead(200).end('<html></html>'));
     const list = await fakeNode(t, (res) => json(res, 200, ['not', 'ours']));
     const log = { 'log-length': '3', 'log-epoch': '3', 'log-committed': '2' };

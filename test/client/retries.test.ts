@@ -8,6 +8,7 @@ import { serve } from '../lib/replication/serve.ts';
 import {
   accept,
   clientOf,
+  disableHedging,
   fakeNode,
   type Handler,
   inTurn,
@@ -42,6 +43,7 @@ describe('onRetry', () => {
   });
 
   it('is called for a tail after all nodes have failed in turn', async (t) => {
+    disableHedging(t);
     const nodes = [
       await fakeNode(t, (res) => res.destroy()),
       await fakeNode(t, (res) => res.end()),

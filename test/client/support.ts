@@ -2,8 +2,11 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { TestContext } from 'node:test';
 import { ReplicatedLogClient, type TailEntry, type TailOptions } from '../../src/client.ts';
+import { RouteHealth } from '../../src/lib/client/append/route-health.ts';
+import { HEDGE_MS } from '../../src/lib/client/read/hedge.ts';
 import { listen } from '../lib/http/listen.ts';
 import { validatingFetch } from '../support/http/validating-fetch.ts';
+import { holdTimers } from '../support/time.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 
 const realFetch = globalThis.fetch;
@@ -27,6 +30,19 @@ export const QUICK = { timeoutMs: DEADLINE_MS, backoffBaseMs: 5, backoffMaxMs: 5
  * within it.
  */
 export const SHORT_TIMEOUT = { ...QUICK, timeoutMs: 1500 };
+
+/** Until the test ends, reads go to the next node only after a failure, however slow the machine is. */
+export function disableHedging(t: TestContext): void {
+  holdTimers(t, HEDGE_MS);
+}
+
+/**
+ * Until the test ends, clients open another bulk stream without a backoff. On a busy machine a stream
+ * often fails its proof, and the backoff grows to a minute.
+ */
+export function disableStreamBackoff(t: TestContext): void {
+  t.mock.method(RouteHealth.prototype, 'streamClosed', () => {});
+}
 
 /** A request that a fake node has received. */
 export interface RecordedRequest {

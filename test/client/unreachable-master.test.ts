@@ -6,12 +6,12 @@ import { FaultyProxy } from '../chaos/clusters/proxy.ts';
 import { messages } from '../support/http/client.ts';
 import { startMembers } from '../support/nodes/members.ts';
 import { freePort } from '../support/nodes/port.ts';
+import { NEVER_MS } from '../support/time.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import { accept, clientOf, fakeNode, type Handler, json, rejectWith } from './support.ts';
 
 /** No request times out during a test, so only a change of the route can complete a call. */
-const NO_TIMEOUT = { timeoutMs: 10 * DEADLINE_MS };
-const NO_ELECTION = { ELECTION_TIMEOUT_MS: 5000, HEARTBEAT_TIMEOUT_MS: 5000 };
+const NO_TIMEOUT = { timeoutMs: NEVER_MS };
 
 const FAULTS: Record<string, (link: FaultyProxy) => unknown> = {
   'refuses connections': (link) => link.close(),
@@ -20,7 +20,7 @@ const FAULTS: Record<string, (link: FaultyProxy) => unknown> = {
 
 /** Three members, and a client that reaches the master through `link`. */
 async function startWithLink(t: TestContext) {
-  const members = await startMembers(t, 3, NO_ELECTION);
+  const members = await startMembers(t);
   const master = await members.waitUntilHealthy();
   const link = await new FaultyProxy(master.port).listen();
   t.after(() => link.close());

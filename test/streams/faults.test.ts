@@ -69,7 +69,8 @@ describe('the official client', () => {
     const { master } = await startCluster(t, { count: 1 });
     const url = `${(await startGateway(t, [master])).url}/chat`;
     const chat = await DurableStream.create({ url, contentType: 'application/json' });
-    const [numbers, text] = [range(1, 2500), 'x'.repeat(1000)];
+    const numbers = range(1, 2500);
+    const text = 'x'.repeat(1000);
     await Promise.all(numbers.map((number) => chat.append(JSON.stringify({ number, text }))));
     await chat.append(JSON.stringify({ number: 0 }));
     const read = await (await stream<{ number: number }>({ url, live: false })).json();

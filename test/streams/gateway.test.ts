@@ -16,8 +16,10 @@ async function startAndConnect(t: TestContext, args: readonly string[] = [], var
 const producer = (epoch: number, seq: number) => {
   return { 'producer-id': 'p', 'producer-epoch': `${epoch}`, 'producer-seq': `${seq}` };
 };
-const [CLOSE, FORK] = [{ 'stream-closed': 'true' }, { 'stream-forked-from': '/a' }];
-const [JSON_TYPE, NO_TYPE] = [{ 'content-type': 'application/json' }, { 'content-type': '' }];
+const CLOSE = { 'stream-closed': 'true' };
+const FORK = { 'stream-forked-from': '/a' };
+const JSON_TYPE = { 'content-type': 'application/json' };
+const NO_TYPE = { 'content-type': '' };
 const FAR = '9999999999999999_0000000000000001';
 
 /**

@@ -83,7 +83,7 @@ for (const [name, { options, play }] of Object.entries(SHOTS)) {
   const path = `${folder ?? 'docs'}/${name}.png`;
   it(path, { skip }, async (t) => {
     const cluster = await startCluster(t, {
-      master: { FAULT_INJECTION: true, STARTED_BY: 'make', HEARTBEAT_TIMEOUT_MS: 5000 },
+      master: { FAULT_INJECTION: true, STARTED_BY: 'make' },
     });
     const viewport = { width: 1280, height: 720 };
     const page = logPage(

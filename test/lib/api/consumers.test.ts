@@ -27,15 +27,13 @@ import { freePort } from '../../support/nodes/port.ts';
 import { waitFor } from '../../support/wait.ts';
 import { TABLE } from '../consumer-table.ts';
 
-/** A busy machine must not make the master read-only. */
-const STABLE = { master: { HEARTBEAT_TIMEOUT_MS: 60_000 } };
 const JSON_TYPE = { 'content-type': 'application/json' };
 
 const numbered = (count: number) => Array.from({ length: count }, (_, i) => `m${i + 1}`);
 
 /** A cluster with the consumer `mailer` and this many messages. */
 async function start(t: TestContext, settings: object = {}, count = 0) {
-  const cluster = await startCluster(t, STABLE);
+  const cluster = await startCluster(t);
   if (count > 0) await mustAppend(cluster.master, { messages: numbered(count), w: 'all' });
   return { ...cluster, mailer: await new ConsumerAt(cluster.master).create(settings) };
 }
@@ -46,7 +44,7 @@ function trim(node: HasUrl, before: number, headers = {}) {
 
 describe('PUT /consumers/{name}', () => {
   it('returns 201 with the defaults, then 200, and resets omitted limits', async (t) => {
-    const { master } = await startCluster(t, STABLE);
+    const { master } = await startCluster(t);
     const mailer = new ConsumerAt(master);
     const limits = { ackTimeoutMs: 30_000, maxAttempts: 5, maxInFlight: 1000 };
     const counts = { backlog: 0, inFlight: 0, dead: 0, skipped: 0, lagMs: 0 };
@@ -453,7 +451,7 @@ describe('the consumers of a fixed master', () => {
     await new ConsumerAt(empty).until({ inFlight: 1, backlog: 1 });
 
     await master.stop();
-    const next = await startRecovered(t, [s1.port, s2.port], { ...FAST, ...STABLE.master });
+    const next = await startRecovered(t, [s1.port, s2.port], FAST);
     const recovered = new ConsumerAt(next);
     await untilHealth(next, { status: 'ok' });
     const { body } = await recovered.pull({ ack: idsOf(taken.slice(2)), max: 9 }, LONG_POLL);

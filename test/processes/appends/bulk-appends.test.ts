@@ -1,11 +1,11 @@
 /** Bulk requests: `POST /appends`, the client that coalesces appends into it, and members that forward them. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { describe, it, type TestContext } from 'node:test';
-import { promisify } from 'node:util';
+import { fileURLToPath } from 'node:url';
 import { ProblemError } from '../../../src/client.ts';
 import { FORWARDED } from '../../../src/lib/api/forward/master-retry.ts';
 import { clientOf } from '../../client/support.ts';
+import { CommandRun } from '../../support/command.ts';
 import {
   append,
   assertStatus,
@@ -20,7 +20,8 @@ import { startCluster } from '../../support/nodes/local.ts';
 import { startMembers } from '../../support/nodes/members.ts';
 import { freePort } from '../../support/nodes/port.ts';
 import { range } from '../../support/range.ts';
-import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
+import { commandOf } from '../../support/runtime.ts';
+import { waitFor } from '../../support/wait.ts';
 import { startElected } from '../elections/support.ts';
 
 /** Sends a bulk request and returns the response lines, sorted by append index. */
@@ -135,7 +136,8 @@ describe('POST /appends', () => {
 
 /** Records the paths of the client's POST requests. Each is sent once `beforeSend` has resolved. */
 function watchCalls(t: TestContext, beforeSend = (_path: string): unknown => null): string[] {
-  const [paths, { fetch }] = [[] as string[], globalThis];
+  const { fetch } = globalThis;
+  const paths: string[] = [];
   t.mock.method(globalThis, 'fetch', async (url: string, init: RequestInit) => {
     if (init?.method === 'POST')
       await beforeSend(paths[paths.push(new URL(url).pathname) - 1] as string);
@@ -274,14 +276,8 @@ describe('pipelined append() calls', () => {
   });
 
   it('let the process exit when all are cancelled', async (t) => {
-    const nodes = JSON.stringify([`${await freePort()}`]);
-    const program = `
-      const { ReplicatedLogClient } = await import('${new URL('../../../src/client.ts', import.meta.url)}');
-      const end = new AbortController();
-      const log = new ReplicatedLogClient({ nodes: ${nodes}, onRetry: () => end.abort() });
-      await Promise.allSettled(['a', 'b'].map((text) => log.append(text, { signal: end.signal })));`;
-    const args = ['--import', 'tsx', '--input-type=module', '-e', program];
-    await promisify(execFile)(process.execPath, args, { timeout: DEADLINE_MS, signal: t.signal });
+    const program = fileURLToPath(new URL('./cancel-appends.ts', import.meta.url));
+    await new CommandRun(t, [...commandOf(program), `${await freePort()}`], {}).succeeded();
   });
 });
 
@@ -301,17 +297,24 @@ describe('append() that the master rejects', () => {
   });
 });
 
-describe('members that forward appends', () => {
-  it('get one 421 for the whole bulk request from a node that is not the master', async (t) => {
-    const [, master, other] = await startElected(t);
-    await mustAppend(master, { message: 'a', w: 'all' }, { 'idempotency-key': 'a' });
-    // The member knows the first key, but must not handle the appends separately.
-    const body = { messages: ['a', 'b'], keys: ['a', 'b'] };
-    await assertStatus('421 not-master', post(`${other.url}/appends`, body, { [FORWARDED]: '1' }));
-  });
+it('members that forward appends', async (t) => {
+  const [, master, other] = await startElected(t);
 
-  it('forward an NDJSON line, even without a final newline', async (t) => {
-    const [, master, other] = await startElected(t);
+  await t.test(
+    'get one 421 for the whole bulk request from a node that is not the master',
+    async () => {
+      await mustAppend(master, { message: 'a', w: 'all' }, { 'idempotency-key': 'a' });
+      // The member knows the first key, but must not handle the appends separately.
+      const body = { messages: ['a', 'b'], keys: ['a', 'b'] };
+      await assertStatus(
+        '421 not-master',
+        post(`${other.url}/appends`, body, { [FORWARDED]: '1' }),
+      );
+    },
+  );
+
+  await t.test('forward an NDJSON line, even without a final newline', async () => {
+    const { length } = await health(master);
     const lines = [
       { messages: ['a', 'b'], key: 'batch' },
       { messages: ['c', 'd'], keys: ['c', 'd'], w: 1 },
@@ -323,19 +326,20 @@ describe('members that forward appends', () => {
         headers,
         body: JSON.stringify(line),
       });
-      assert.deepEqual(summarize([JSON.parse(body)]), [[0, index + 1, 201, 2 * index + 1]]);
+      assert.deepEqual(summarize([JSON.parse(body)]), [
+        [0, index + 1, 201, length + 2 * index + 1],
+      ]);
     }
-    assert.deepEqual(await messages(master), ['a', 'b', 'c', 'd']);
+    assert.deepEqual((await messages(master)).slice(length), ['a', 'b', 'c', 'd']);
   });
 
-  it('keep the write concern of an append with If-Match: *', async (t) => {
-    const [, , other] = await startElected(t);
+  await t.test('keep the write concern of an append with If-Match: *', async () => {
     const { status, body } = await append(other, { message: 'a', w: 1 }, { 'if-match': '*' });
     assert.deepEqual([status, body.w], [201, 1]);
   });
 
-  it('coalesce concurrent appends and respond to each client', async (t) => {
-    const [, master, other] = await startElected(t);
+  await t.test('coalesce concurrent appends and respond to each client', async () => {
+    const { length } = await health(master);
     const keyed = (i: number) => ({ 'idempotency-key': `key ${i}` });
     const appends = Array.from({ length: 100 }, (_, i) =>
       append(other, { message: `${i}` }, keyed(i)),
@@ -344,14 +348,14 @@ describe('members that forward appends', () => {
     const statuses = responses.map(({ status }) => status);
     assert.equal(statuses.filter((status) => status === 201).length, 100);
     assert.equal(statuses.filter((status) => status === 422).length, 1);
-    const log = await messages(master);
+    const log = (await messages(master)).slice(length);
     for (const { status, body, headers } of responses) {
       if (status !== 201) continue;
       assert.equal(headers.get('location'), `/messages/${body.seq}`);
       assert.equal(body.duplicate, undefined);
     }
     assert.equal(new Set(log).size, 100);
-    const lines = await linesOf(other, { messages: ['a', 'b'], keys: ['a', 'b'] });
-    assert.deepEqual(summarize(lines), [[0, 2, 201, 101]]);
+    const lines = await linesOf(other, { messages: ['y', 'z'], keys: ['y', 'z'] });
+    assert.deepEqual(summarize(lines), [[0, 2, 201, length + 101]]);
   });
 });

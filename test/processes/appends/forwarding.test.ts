@@ -11,6 +11,7 @@ import {
   waitForLength,
 } from '../../support/http/client.ts';
 import { type Member, startMembers } from '../../support/nodes/members.ts';
+import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';
 import { startElected } from '../elections/support.ts';
@@ -43,7 +44,7 @@ describe('a member that is not the master', () => {
   });
 
   it('does not use its stale log after it was paused as master and replaced', async (t) => {
-    const [members, old] = await startElected(t);
+    const [members, old] = await startElected(t, SHORT_ELECTION_TIMEOUT);
     await mustAppend(old, { message: 'a' }, { 'idempotency-key': 'a' });
     old.pause();
     const next = await members.master();
@@ -90,7 +91,7 @@ describe('a member that is not the master', () => {
   });
 
   it('returns 504 maybe-appended with a key to retry when the outcome is unknown', async (t) => {
-    const members = await startMembers(t);
+    const members = await startMembers(t, 3, SHORT_ELECTION_TIMEOUT);
     const master = await members.waitUntilHealthy();
     const [b, c] = members.others(master) as [Member, Member];
     await c.kill();

@@ -7,7 +7,7 @@ import { serveSecondary } from '../../lib/replication/secondary-server.ts';
 import { serve } from '../../lib/replication/serve.ts';
 import { CommandRun, runCommand } from '../../support/command.ts';
 import { newDirectory } from '../../support/directory.ts';
-import { messages, request } from '../../support/http/client.ts';
+import { type HasUrl, messages, request } from '../../support/http/client.ts';
 import {
   startCluster,
   startDegraded,
@@ -18,7 +18,7 @@ import type { Member } from '../../support/nodes/members.ts';
 import { freePort } from '../../support/nodes/port.ts';
 import { programOf } from '../../support/runtime.ts';
 import { waitFor } from '../../support/wait.ts';
-import { startStableMembers } from '../elections/support.ts';
+import { startElected } from '../elections/support.ts';
 
 const jsonLines = (output: string) =>
   output
@@ -38,6 +38,20 @@ function inShell(t: TestContext, variables: NodeJS.ProcessEnv, line: string) {
   return new CommandRun(t, ['sh', '-c', line, ...command], { ...env, ...variables }).ended;
 }
 
+/**
+ * Runs `health` until its output matches. The command gives each node only 1 s to respond, which a
+ * busy machine may exceed.
+ */
+function waitForHealth(t: TestContext, nodes: HasUrl[], expected: RegExp, ...args: string[]) {
+  return waitFor(`health to print ${expected}`, async () => {
+    const ended = await runCommand(t, nodes, ['health', ...args]).ended;
+    return expected.test(ended.output) && ended;
+  });
+}
+
+/** Removes the "still waiting" notices that a command prints on a busy machine. */
+const withoutNotices = (errors: string) => errors.replace(/^.*: still .*\n/gm, '');
+
 const CLUSTER_TOKEN = 'the-token-of-members';
 
 describe('the command', () => {
@@ -45,17 +59,19 @@ describe('the command', () => {
     const damaged = [{ from: 2, to: 3 }];
     const health = { nodeId: 's1', status: 'ok', epoch: 1, length: 7, damaged };
     const node = { url: await serve(t, (_, res) => res.end(JSON.stringify(health))) };
-    const { output } = await runCommand(t, [node], ['health']).ended;
-    assert.match(output, /\ndamaged: s1 cannot read seq 2 to 3 until it is repaired\nno-master: /);
-    const json = await runCommand(t, [node], ['health', '--json']).ended;
+    await waitForHealth(
+      t,
+      [node],
+      /\ndamaged: s1 cannot read seq 2 to 3 until it is repaired\nno-master: /,
+    );
+    const json = await waitForHealth(t, [node], /"s1"/, '--json');
     assert.deepEqual(JSON.parse(json.output).nodes[0].damaged, damaged);
   });
 
   it('warns of a stale node below the health table', async (t) => {
     const health = { nodeId: 's1', status: 'ok', epoch: 1, length: 7, stale: { reason: 'why' } };
     const node = { url: await serve(t, (_, res) => res.end(JSON.stringify(health))) };
-    const { output } = await runCommand(t, [node], ['health']).ended;
-    assert.match(output, /\nstale: reads from s1 may be out of date: why\n/);
+    await waitForHealth(t, [node], /\nstale: reads from s1 may be out of date: why\n/);
   });
 
   it('works on a healthy cluster', async (suite) => {
@@ -63,8 +79,10 @@ describe('the command', () => {
     const run = (args: readonly string[], input?: string | Buffer) =>
       runCommand(suite, [master, ...secondaries], args, input);
     const file = join(newDirectory(suite), 'lines.txt');
-    const shell = (line: string) =>
-      inShell(suite, { REPLICATED_LOG_NODES: master.url, FILE: file }, line);
+    const shell = async (line: string) => {
+      const ended = await inShell(suite, { REPLICATED_LOG_NODES: master.url, FILE: file }, line);
+      return { ...ended, errors: withoutNotices(ended.errors) };
+    };
 
     await suite.test('appends, reads and tails', async () => {
       assert.equal(await run(['append', 'Hello']).succeeded(), 'seq 1 on master, s1, s2\n');
@@ -160,8 +178,7 @@ describe('the command', () => {
       ];
       const checks = failures.map(async ([line, wanted, message]) => {
         const { code, errors } = await run(line.split(' '), Buffer.of(0xff, 0x0a)).ended;
-        // On a busy machine, stderr may also have "still waiting" notices.
-        const first = errors.split('\n').find((stderrLine) => !stderrLine.includes(': still '));
+        const [first] = withoutNotices(errors).split('\n');
         const prefix = line.endsWith('--json') ? '' : 'replicated-log: ';
         assert.deepEqual([code, first], [wanted, prefix + message], line);
       });
@@ -202,11 +219,9 @@ describe('the command', () => {
 
     await suite.test('reports the health of all nodes', async () => {
       const nodes = [master, s1, nowhere];
-      // A busy machine misses heartbeats, which makes the master read-only for a moment.
-      const view = await waitFor('the cluster to be writable', async () => {
-        const { code, output } = await runCommand(suite, nodes, ['health', '--json']).ended;
-        return code === 0 && JSON.parse(output);
-      });
+      const responded = await waitForHealth(suite, nodes, /"degraded"/, '--json');
+      assert.equal(responded.code, 0);
+      const view = JSON.parse(responded.output);
       assert.deepEqual(
         view.nodes.map(({ node, status }: { node: string; status: string }) => [node, status]),
         [
@@ -315,7 +330,7 @@ describe('the command', () => {
   });
 
   it('transfers leadership in a cluster with elections', async (t) => {
-    const members = await startStableMembers(t, { CLUSTER_TOKEN });
+    const [members] = await startElected(t, { CLUSTER_TOKEN });
     const old = await members.waitUntilHealthy();
     const [, target] = members.others(old) as [Member, Member];
     const REPLICATED_LOG_NODES = members.urls.join();
@@ -342,7 +357,7 @@ describe('the command', () => {
   it('lists, adds and removes members', async (t) => {
     // Keep the same master, however busy the machine is.
     const shared = { CLUSTER_TOKEN, ELECTION_TIMEOUT_MS: 30_000 };
-    const members = await startStableMembers(t, shared);
+    const [members] = await startElected(t, shared);
     const [other] = members.others(await members.waitUntilHealthy()) as [Member];
     const identity = { NODE_ID: 'd', DATA_DIR: newDirectory(t), ...shared };
     const reader = await startSecondary(t, { JOIN: other.url, ...identity });

@@ -13,7 +13,11 @@ import { TRANSPORT, urlAt } from '../../support/nodes/transport.ts';
 import { programOf } from '../../support/runtime.ts';
 import { waitFor } from '../../support/wait.ts';
 
-const [CTRL_C, CTRL_S, CTRL_Q] = ['\x03', '\x13', '\x11'];
+const CTRL_C = '\x03';
+/** Pauses the output of a terminal. */
+const CTRL_S = '\x13';
+/** Resumes it. */
+const CTRL_Q = '\x11';
 
 type Environment = Readonly<Record<string, string | number>>;
 

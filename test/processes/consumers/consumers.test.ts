@@ -33,8 +33,6 @@ import { startElected } from '../elections/support.ts';
 
 /** The last release without consumers. */
 const OLD_RELEASE = '6d1e352';
-/** A busy machine must not make a fixed master read-only. */
-const STABLE = { HEARTBEAT_TIMEOUT_MS: 60_000 };
 
 const numbered = (count: number) => Array.from({ length: count }, (_, i) => `m${i + 1}`);
 
@@ -106,7 +104,7 @@ describe('consumers with an elected master', () => {
 
 describe('consumers with a fixed master', () => {
   it('are listed by a read replica, and end their long polls when the master stops', async (t) => {
-    const { master } = await startCluster(t, { count: 1, master: STABLE });
+    const { master } = await startCluster(t, { count: 1 });
     await mustAppend(master, { message: 'm1', w: 'all' });
     const mailer = await new ConsumerAt(master).create();
     const ack = idsOf(await mailer.take());
@@ -136,7 +134,7 @@ describe('consumers with a fixed master', () => {
     const cluster = newDiskCluster(t);
     const startAll = async () => {
       const secondary = await cluster.start('s1');
-      const master = await cluster.startRecovered(STABLE);
+      const master = await cluster.startRecovered();
       await untilHealth(master, { status: 'ok' });
       return { master, secondary, mailer: new ConsumerAt(master) };
     };

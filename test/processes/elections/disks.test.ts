@@ -19,9 +19,10 @@ import { kill, newDiskCluster } from '../../support/nodes/cluster.ts';
 import type { Member } from '../../support/nodes/members.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
 import { freePort } from '../../support/nodes/port.ts';
+import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { urlAt } from '../../support/nodes/transport.ts';
 import { waitFor } from '../../support/wait.ts';
-import { startElected, startStableMembers } from './support.ts';
+import { startElected } from './support.ts';
 
 const TOKEN = 'the-token-of-members';
 
@@ -98,7 +99,7 @@ describe('POST /recovery', () => {
     assert.equal((await append(before, { messages: ['one', 'two'], w: 2 })).status, 201);
     await kill(before, secondary);
 
-    const members = await startStableMembers(t, { CLUSTER_TOKEN: TOKEN });
+    const [members] = await startElected(t, { CLUSTER_TOKEN: TOKEN });
     await Promise.all(members.nodes.map((member) => member.kill()));
     for (const member of members.nodes) member.wipe();
     for (const [index, id] of ['master', 's1'].entries()) {
@@ -117,7 +118,8 @@ describe('POST /recovery', () => {
   });
 
   it('elects a master from the responding members when two of three disks are lost', async (t) => {
-    const [members, master] = await startElected(t, { CLUSTER_TOKEN: TOKEN });
+    const environment = { ...SHORT_ELECTION_TIMEOUT, CLUSTER_TOKEN: TOKEN };
+    const [members, master] = await startElected(t, environment);
     await mustAppend(master, { message: 'one', w: 3 });
     await assertStatus('503 not-recovered', recover(master, { acceptLoss: true }));
 
@@ -132,7 +134,7 @@ describe('POST /recovery', () => {
       return role !== 'master' && /1 of 2 required complete members have responded/.test(reason);
     };
     await waitFor('the member with the log to report which members it needs', isBlocked);
-    assert.equal((await append(kept, { message: 'x' })).status, 503);
+    assert.equal((await append(kept, { message: 'x' }, { prefer: 'wait=0' })).status, 503);
 
     const { status, body } = await recover(kept, { acceptLoss: true });
     assert.deepEqual([status, body.master], [200, kept.id]);
@@ -160,7 +162,7 @@ describe('MEMBERS', () => {
     members.map(({ id, url }) => `${id}=${url}`).join(',');
 
   it('only supplies addresses when it differs from the stored member list', async (t) => {
-    const members = await startStableMembers(t);
+    const [members] = await startElected(t);
     const [a, b] = members.nodes as [Member, Member, Member];
     await mustAppend(await members.waitUntilHealthy(), { message: 'one', w: 3 });
     const longer = `${listOf(members.nodes)},d=${urlAt(await freePort())}`;

@@ -13,14 +13,14 @@ import {
 } from '../../support/http/client.ts';
 import type { Member } from '../../support/nodes/members.ts';
 import { waitFor } from '../../support/wait.ts';
-import { startElected, startStableMembers } from './support.ts';
+import { startElected } from './support.ts';
 
 /** Do not wait for a master. */
 const NO_WAIT = { prefer: 'wait=0' };
 
 describe('the first start of members', () => {
   it('creates a log only once all members have responded', async (t) => {
-    const members = await startStableMembers(t);
+    const [members] = await startElected(t);
     const { nodes } = members;
     await Promise.all(nodes.map((member) => member.kill()));
     for (const member of nodes) member.wipe();
@@ -64,10 +64,9 @@ describe('a master that is killed', () => {
     const first = await append(old, { message: 'one' });
     assert.deepEqual([first.status, first.body.w, first.body.epoch], [201, 2, 1]);
 
-    const killedAt = performance.now();
     await old.kill();
     const next = await members.master();
-    t.diagnostic(`another master after ${Math.round(performance.now() - killedAt)} ms`);
+
     assert.notEqual(next, old);
     const second = await append(next, { message: 'two' });
     assert.deepEqual([second.status, second.body.seq], [201, 2]);

@@ -16,6 +16,7 @@ import {
   waitForMessages,
 } from '../../support/http/client.ts';
 import type { Member } from '../../support/nodes/members.ts';
+import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { waitFor } from '../../support/wait.ts';
 import { startElected } from './support.ts';
 
@@ -23,7 +24,7 @@ const KEY = { 'idempotency-key': '"once"' };
 
 /** Three members that all store one message. */
 async function startWithMessage(t: TestContext) {
-  const elected = await startElected(t);
+  const elected = await startElected(t, SHORT_ELECTION_TIMEOUT);
   assert.equal((await append(elected[1], { message: 'first', w: 3 })).status, 201);
   return elected;
 }

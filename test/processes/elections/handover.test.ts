@@ -11,31 +11,25 @@ import {
   waitForMessages,
 } from '../../support/http/client.ts';
 import { startSecondary } from '../../support/nodes/local.ts';
-import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
+import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
+import { NEVER_MS } from '../../support/time.ts';
+import { waitFor } from '../../support/wait.ts';
 import { startElected } from './support.ts';
 
 const TOKEN = 'the-token-of-members';
 
-/**
- * A master does not transfer to a member that seems down, and gives up after the election timeout.
- */
-const LONG_TIMEOUTS = { ELECTION_TIMEOUT_MS: 15_000, HEARTBEAT_TIMEOUT_MS: 5000 };
-
 describe('POST /handover', () => {
   it('makes the requested member the master and loses nothing', async (t) => {
     const [members, old, , target] = await startElected(t, {
-      ...LONG_TIMEOUTS,
       CLUSTER_TOKEN: TOKEN,
     });
     const before = await Promise.all(
       Array.from({ length: 20 }, (_, at) => append(old, { message: `m${at}` })),
     );
     assert(before.every(({ status }) => status === 201));
-    const beganAt = performance.now();
     const handover = members.handOver(old, target);
     await waitFor('the handover to begin', () => old.process.events('handing-over')[0]);
     const late = await append(old, { message: 'late' });
-    t.diagnostic(`handed over in ${Math.round(performance.now() - beganAt)} ms`);
     assert.deepEqual([late.status, late.body.seq], [201, 21], 'the new master appended it');
     const { status, body } = await handover;
     assert.deepEqual([status, body.master], [200, target.id]);
@@ -61,9 +55,9 @@ describe('POST /handover', () => {
   });
 
   it('is noticed by read replicas as soon as the old master closes its stream', async (t) => {
-    const [members, old] = await startElected(t, LONG_TIMEOUTS);
+    const [members, old] = await startElected(t);
     // By timeout alone, the replica would look for a new master only after this test has ended.
-    const longTimeout = { ELECTION_TIMEOUT_MS: 10 * DEADLINE_MS };
+    const longTimeout = { ELECTION_TIMEOUT_MS: NEVER_MS };
     const reader = await startSecondary(t, { ...longTimeout, NODE_ID: 'r', JOIN: old.url });
     await waitFor('the read replica to have the log', async () => (await health(reader)).logId);
     assert.equal((await members.handOver(old)).status, 200);
@@ -73,18 +67,19 @@ describe('POST /handover', () => {
   });
 
   it('returns 503 if the target hangs; appends wait meanwhile and then succeed', async (t) => {
-    const [members, master, target] = await startElected(t);
+    const environment = { ...SHORT_ELECTION_TIMEOUT, LOG_LEVEL: 'debug' };
+    const [members, master, target] = await startElected(t, environment);
     target.pause();
-    let finishedAt = Number.POSITIVE_INFINITY;
-    const handover = members.handOver(master, target).finally(() => {
-      finishedAt = performance.now();
-    });
+    const handover = members.handOver(master, target);
     await waitFor('the handover to begin', () => master.process.events('handing-over')[0]);
     const response = await append(master, { message: 'meanwhile' });
-    const respondedAt = performance.now();
     const { status, body } = await handover;
-    // The responses use separate connections, so either may arrive first. An append takes a few ms.
-    assert(respondedAt > finishedAt - 500, 'the append returned before the handover had ended');
+    await waitFor('the append to be logged', () => master.process.events('append')[0]);
+    const events = master.process.log.map(({ event }) => event);
+    assert.deepEqual(
+      events.filter((event) => ['handover-over', 'append'].includes(event)),
+      ['handover-over', 'append'],
+    );
     assert.deepEqual([status, body.type], [503, '/problems/handover-failed']);
     assert.match(body.detail, new RegExp(`^${target.id} `));
     assert.deepEqual(
@@ -103,7 +98,7 @@ describe('POST /handover', () => {
 
 describe('a master that receives SIGTERM', () => {
   it('transfers leadership and exits with 0', async (t) => {
-    const [members, old] = await startElected(t, LONG_TIMEOUTS);
+    const [members, old] = await startElected(t);
     await mustAppend(old, { message: 'one' });
     assert.equal(await old.stop(), 0);
     const [over] = old.process.events('handover-over');
@@ -115,7 +110,7 @@ describe('a master that receives SIGTERM', () => {
   });
 
   it('responds to a pending POST /handover before it exits', async (t) => {
-    const [members, old, target] = await startElected(t);
+    const [members, old, target] = await startElected(t, SHORT_ELECTION_TIMEOUT);
     target.pause();
     const handover = members.handOver(old, target);
     await waitFor('the handover to begin', () => old.process.events('handing-over')[0]);
@@ -125,7 +120,7 @@ describe('a master that receives SIGTERM', () => {
   });
 
   it('exits with 0 even if no member can take over', async (t) => {
-    const [members, old] = await startElected(t);
+    const [members, old] = await startElected(t, SHORT_ELECTION_TIMEOUT);
     await Promise.all(members.others(old).map((other) => other.kill()));
     assert.equal(await old.stop(), 0);
   });

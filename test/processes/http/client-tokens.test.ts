@@ -30,7 +30,6 @@ it('returns 403 for a known token without the right, and 401 for an unknown one,
   const members = await startMembers(t, 3, {
     ...TOKENS,
     FAULT_INJECTION: 'true',
-    ELECTION_TIMEOUT_MS: 3000,
   });
   const master = await members.waitUntilHealthy();
   const { url } = members.nodes.find((member) => member !== master) ?? master;

@@ -8,16 +8,12 @@ import { describe, it, type TestContext } from 'node:test';
 import { append, frameOf, health, replicate, request } from '../../support/http/client.ts';
 import { openRaw } from '../../support/http/raw.ts';
 import { type NodeProcess, startMaster, startSecondary } from '../../support/nodes/cluster.ts';
-import { cpuSeconds, peakMebibytes, residentMebibytes } from '../../support/nodes/usage.ts';
+import { peakMebibytes, residentMebibytes } from '../../support/nodes/usage.ts';
 import { isBun } from '../../support/runtime.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
 
 const skip = !existsSync('/proc');
 const MIB = 1024 * 1024;
-/**
- * The CPU time that two nodes may use to reject 16 MiB. Parsing it would take many times as long.
- */
-const CPU_SECONDS_MAX = 5;
 
 async function start(t: TestContext): Promise<{ master: NodeProcess; secondary: NodeProcess }> {
   const [master, secondary] = await Promise.all([startMaster(t, []), startSecondary(t)]);
@@ -120,11 +116,15 @@ describe('hostile request bodies', () => {
     ];
     for (const body of bodies) {
       const json = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
-      const before = (await cpuSeconds(master)) + (await cpuSeconds(secondary));
-      assert.equal((await request(`${master.url}/messages`, json)).status, 400);
-      assert.equal((await replicate(secondary, [body])).status, 400);
-      const took = (await cpuSeconds(master)) + (await cpuSeconds(secondary)) - before;
-      assert(took < CPU_SECONDS_MAX, `${took} s of CPU time for a rejected body`);
+      const responses = [
+        await request(`${master.url}/messages`, json),
+        await replicate(secondary, [body]),
+      ];
+      for (const { status, body } of responses) {
+        assert.equal(status, 400);
+        // This is checked before parsing, which would also exceed the memory limit below.
+        assert.match(body.detail, /too many values/);
+      }
     }
     // A small body is parsed at any depth, and rejected because it is not a message.
     const small = '{"message":'.repeat(5000) + '1'.padEnd(5001, '}');

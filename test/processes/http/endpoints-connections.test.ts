@@ -148,7 +148,7 @@ describe('thousands of connections', () => {
     assert.equal(master.stderr, '');
   });
 
-  it('are closed with 408 when their headers trickle in', { timeout: 60_000 }, async (t) => {
+  it('are closed with 408 when their headers trickle in', async (t) => {
     const master = await startMaster(t, []);
     const slow = Array.from({ length: 100 }, () =>
       openRaw(t, master).send('POST /messages HTTP/1.1\r\nHost: x\r\n'),
@@ -158,11 +158,7 @@ describe('thousands of connections', () => {
     }, 300);
     t.after(() => clearInterval(trickle));
     const responded = () => slow.filter(({ received }) => received !== '');
-    await waitFor(
-      'a response on every connection',
-      () => responded().length === slow.length,
-      40_000,
-    );
+    await waitFor('a response on every connection', () => responded().length === slow.length);
     await appendMeanwhile(master);
     for (const { received } of slow) assert.match(received, /^HTTP\/1.1 408 .*request-timeout/s);
     await waitFor('all connections to close', () => slow.every(({ isClosed }) => isClosed));
@@ -208,9 +204,7 @@ describe('thousands of connections', () => {
 });
 
 describe('waiting clients', () => {
-  it('are limited to 10,000; the next gets 503 and nothing is appended', {
-    timeout: 90_000,
-  }, async (t) => {
+  it('are limited to 10,000; the next gets 503 and nothing is appended', async (t) => {
     const { master, startSecond } = await startDegraded(t);
     const clients = Array.from({ length: 100 }, () => openRaw(t, master));
     for (const client of clients) client.send(rawAppend({ message: 'a', w: 3 }).repeat(100));
@@ -227,11 +221,7 @@ describe('waiting clients', () => {
     assert.equal(noWait.status, 202);
     await startSecond();
     const responseCount = (client: RawConnection) => countOf(client.received, 'HTTP/1.1 201');
-    await waitFor(
-      'every response',
-      () => clients.every((client) => responseCount(client) === 100),
-      60_000,
-    );
+    await waitFor('every response', () => clients.every((client) => responseCount(client) === 100));
     const seqs = clients.flatMap(({ received }) => received.match(/"seq":\d+/g) ?? []);
     assert.equal(new Set(seqs).size, 10_000);
     assert.equal(master.stderr, '');

@@ -22,9 +22,8 @@ const untilStatuses = (master: HasUrl, statuses: string) =>
 
 describe('heartbeats and quorum, on real processes', () => {
   it('goes Healthy, Suspected, Unhealthy, Healthy; is read-only without a quorum, and serves reads', async (t) => {
-    // A long timeout, so that a node that is merely slow is not suspected.
     const { master, s1, s2 } = await startCluster(t, {
-      master: { HEARTBEAT_TIMEOUT_MS: 1500, UNHEALTHY_AFTER_MISSES: 2 },
+      master: { UNHEALTHY_AFTER_MISSES: 2 },
     });
     await mustAppend(master, { message: 'a' });
     const known = await health(master);

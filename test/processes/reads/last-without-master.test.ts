@@ -19,6 +19,7 @@ import {
   startMaster,
   startSecondary,
 } from '../../support/nodes/cluster.ts';
+import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { waitFor } from '../../support/wait.ts';
 import { startElected } from '../elections/support.ts';
 
@@ -85,7 +86,7 @@ describe('last=N with a fixed master', () => {
 describe('last=N with elected masters', () => {
   for (const survivor of ['master', 'secondary']) {
     it(`is served by the ${survivor} after the two other members crash`, async (t) => {
-      const [members, master, secondary] = await startElected(t);
+      const [members, master, secondary] = await startElected(t, SHORT_ELECTION_TIMEOUT);
       await mustAppend(master, { messages: LOG, w: 3 });
       await waitForMessages(members.nodes, LOG);
       const node = survivor === 'master' ? master : secondary;
@@ -98,7 +99,7 @@ describe('last=N with elected masters', () => {
   }
 
   it('returns 503 at a master that was paused and replaced, also if it finds no successor', async (t) => {
-    const [members, old] = await startElected(t);
+    const [members, old] = await startElected(t, SHORT_ELECTION_TIMEOUT);
     await mustAppend(old, { message: 'a', w: 3 });
     old.pause();
     await mustAppend(await members.master(), { messages: ['b', 'c'] });

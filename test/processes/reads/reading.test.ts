@@ -4,8 +4,8 @@ import { describe, it } from 'node:test';
 import { mustAppend, put, request } from '../../support/http/client.ts';
 import { follow, watch } from '../../support/http/events.ts';
 import * as processes from '../../support/nodes/cluster.ts';
+import { ENDLESS_DRAIN, stopWithoutDrain } from '../../support/nodes/drain.ts';
 import { startCluster } from '../../support/nodes/local.ts';
-import { stoppedWithoutDrain } from '../../support/nodes/log-times.ts';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';
 
@@ -40,14 +40,17 @@ describe('readConcern=majority', () => {
 
 describe('a node with tails', () => {
   it('closes every tail and health stream on shutdown', async (t) => {
-    const { master, secondaries } = await processes.startCluster(t, { count: 1 });
+    const { master, secondaries } = await processes.startCluster(t, {
+      count: 1,
+      master: ENDLESS_DRAIN,
+      secondary: ENDLESS_DRAIN,
+    });
     const nodes = [master, ...secondaries];
     const tails = nodes.map((node) => follow(t, node));
     const watched = watch(t, `${master.url}/health`);
     await mustAppend(master, { message: 'a' });
     for (const tail of [...tails, watched]) await tail.until(1);
-    assert.deepEqual(await Promise.all(nodes.map((node) => node.stop())), [0, 0]);
-    assert(nodes.every(stoppedWithoutDrain), 'no tail delays the shutdown');
+    await Promise.all(nodes.map(stopWithoutDrain));
     for (const tail of [...tails, watched]) await tail.closed();
   });
 
@@ -55,8 +58,9 @@ describe('a node with tails', () => {
     const { master } = await startCluster(t, { count: 1 });
     const tails = range(1, 200).map(() => follow(t, master));
     await waitFor('all tails to connect', () => tails.every(({ status }) => status === 200));
-    const texts = range(1, 500).map((i) => `m${i}`);
+    // Each batch exceeds what a response buffers, so every tail has to wait for its socket.
+    const texts = range(1, 50).map((i) => `m${i}`.padEnd(1500));
     for (const _ of range(1, 4)) await mustAppend(master, { messages: texts, w: 1 });
-    for (const tail of tails) assert.deepEqual((await tail.until(2000)).seqs, range(1, 2000));
+    for (const tail of tails) assert.deepEqual((await tail.until(200)).seqs, range(1, 200));
   });
 });

@@ -9,6 +9,7 @@ import {
   waitForMessages,
 } from '../../support/http/client.ts';
 import { FAST, startCluster, startRecovered, startSecondary } from '../../support/nodes/cluster.ts';
+import { SHORT_HEARTBEAT_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { waitFor } from '../../support/wait.ts';
 
 async function staleMetric(node: HasUrl): Promise<string | undefined> {
@@ -39,7 +40,11 @@ describe('`stale` in /health, and its metric', () => {
   });
 
   it('appear on a read replica that the master rejects, which is not ready', async (t) => {
-    const master = await startRecovered(t, [], { ...FAST, READER_GONE_MS: 1000 });
+    const master = await startRecovered(t, [], {
+      ...FAST,
+      ...SHORT_HEARTBEAT_TIMEOUT,
+      READER_GONE_MS: 1000,
+    });
     await mustAppend(master, { message: 'one' });
     const startReplica = async () => {
       const replica = await startSecondary(t, { NODE_ID: 'r', JOIN: master.url });

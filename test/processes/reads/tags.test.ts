@@ -18,6 +18,7 @@ import {
 import { follow } from '../../support/http/events.ts';
 import { kill, newDiskCluster } from '../../support/nodes/cluster.ts';
 import { startCluster, startRecovered } from '../../support/nodes/local.ts';
+import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';
 import { startElected } from '../elections/support.ts';
@@ -233,7 +234,7 @@ describe('members', () => {
   });
 
   it('respond to a conditional append only once it, or its match, is committed', async (t) => {
-    const [, master, ...others] = await startElected(t);
+    const [, master, ...others] = await startElected(t, SHORT_ELECTION_TIMEOUT);
     const setErrorRate = (errorRate: number) =>
       Promise.all(others.map((member) => setFaults(member, { errorRate })));
     await setErrorRate(1);

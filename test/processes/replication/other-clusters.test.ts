@@ -14,7 +14,7 @@ import {
   newMembers,
   startMembers,
 } from '../../support/nodes/members.ts';
-import { ELECTION } from '../../support/nodes/timeouts.ts';
+import { ELECTION, SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { urlAt } from '../../support/nodes/transport.ts';
 import { waitFor } from '../../support/wait.ts';
 
@@ -48,7 +48,8 @@ describe('a new cluster with one wrong address in MEMBERS', () => {
       await append(master, { message: 'kept', w: 'all' });
       const foreign = members.node(name);
       const peerUrl = (port: number, id: string) => (ids.endsWith(id) ? foreign.url : urlAt(port));
-      const [a, b] = (await newMembers(t, ids.split(' '), {}, { peerUrl })) as [Member, Member];
+      const strangers = await newMembers(t, ids.split(' '), SHORT_ELECTION_TIMEOUT, { peerUrl });
+      const [a, b] = strangers as [Member, Member];
       await Promise.all([a.start(), b.start()]);
       const { reason } = await waitFor(
         'the first member to report why it creates no log',
@@ -89,7 +90,7 @@ describe('a test cluster on copies of a disk', () => {
     }
     await removed.stop();
     await source.stop();
-    const copies = await newMembers(t, ['a', 'b', 'c']);
+    const copies = await newMembers(t, ['a', 'b', 'c'], SHORT_ELECTION_TIMEOUT);
     for (const copy of copies) cpSync(source.directory, copy.directory, { recursive: true });
     await source.start();
     assert.equal((await append(master, { message: 'kept', w: 'all' })).status, 201);

@@ -11,6 +11,12 @@ import { isTls } from '../../support/nodes/transport.ts';
 import { isBun } from '../../support/runtime.ts';
 import { waitFor } from '../../support/wait.ts';
 
+/**
+ * A member announces its address after five election timeouts without a master. An election that a
+ * stall causes does not change the outcome of these tests.
+ */
+const ANNOUNCE_SOON = { ELECTION_TIMEOUT_MS: 1000 };
+
 /** Whether an append at this node reaches the master. */
 const acceptsAppend = async (node: { readonly url: string }) =>
   (await append(node, { message: 'x' }, { prefer: 'wait=1' })).status === 201;
@@ -22,14 +28,14 @@ describe('a master whose PORT differs from MEMBERS', () => {
     const [other, last] = members.others(master) as [typeof master, typeof master];
     const port = await freePorts(1);
     await Promise.all([other.kill(), last.kill()]);
-    await master.restart({ PORT: port });
+    await master.restart({ ...ANNOUNCE_SOON, PORT: port });
     // The others cannot reach it, so one alone cannot win an election, while it needs only one
     // vote.
-    await other.start();
+    await other.start(ANNOUNCE_SOON);
     const url = `${new URL(master.url).protocol}//127.0.0.1:${port}`;
     await waitFor('an append at the other member', () => acceptsAppend(other));
     assert.equal((await health(other)).master.id, master.id);
-    await last.start();
+    await last.start(ANNOUNCE_SOON);
     await waitFor('all members to learn its address', async () => {
       const lists = await Promise.all(
         [other, last].map((member) => request(`${member.url}/members`)),
@@ -48,7 +54,7 @@ describe('a member whose PORT differs from MEMBERS', () => {
     const master = await members.waitUntilHealthy();
     const [other] = members.others(master) as [typeof master];
     const port = await freePorts(1);
-    await other.restart({ PORT: port });
+    await other.restart({ ...ANNOUNCE_SOON, PORT: port });
     const url = `${new URL(master.url).protocol}//127.0.0.1:${port}`;
     await waitFor('the member to accept appends', () => acceptsAppend({ url }));
     assert.equal((await health({ url })).master.id, master.id);

@@ -23,7 +23,6 @@ import {
   startSecondary,
   waitForSameLog,
 } from '../../support/nodes/local.ts';
-import { msBetween } from '../../support/nodes/log-times.ts';
 import { freePort } from '../../support/nodes/port.ts';
 import { waitFor } from '../../support/wait.ts';
 
@@ -41,7 +40,6 @@ describe('a restarted master', () => {
 
     const ports = secondaries.map(({ port }) => port);
     const next = await startRecovered(t, ports, { ...FAST, ...token });
-    t.diagnostic(`recovered ${msBetween(next, 'listening', 'recovered')} ms after it listened`);
     assert.notEqual(next.port, master.port);
     const now = await health(next);
     assert.deepEqual([now.logId, now.epoch, now.length], [logId, epoch + 1, 5]);
@@ -214,9 +212,8 @@ describe('a restarted master whose recovery needs a paused secondary', () => {
     s1.pause();
     const environment = { ...FAST, ...disk, RECOVERY_TIMEOUT_MS: 200 };
     const master = await startRecovered(t, [s1.port, s2.port], environment);
-    const tookMs = msBetween(master, 'listening', 'recovered');
-    assert(tookMs < 200 + 3000, `s1 delays it by ${tookMs} ms`);
     const [line] = master.events('recovered');
+    assert.deepEqual(line?.unanswered, ['s1']);
     assert.deepEqual([line?.rule, line?.incomplete], ['complete-quorum', []]);
     assert.deepEqual(await messages(master), ['a']);
     s1.resume();

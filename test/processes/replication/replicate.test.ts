@@ -3,8 +3,8 @@ import { describe, it, type TestContext } from 'node:test';
 import { acks, frameOf, health, messages, replicate, request } from '../../support/http/client.ts';
 import { openRaw } from '../../support/http/raw.ts';
 import * as processes from '../../support/nodes/cluster.ts';
+import { ENDLESS_DRAIN, stopWithoutDrain } from '../../support/nodes/drain.ts';
 import { startSecondary } from '../../support/nodes/local.ts';
-import { stoppedWithoutDrain } from '../../support/nodes/log-times.ts';
 import { waitFor } from '../../support/wait.ts';
 
 /** Opens a replication stream with one frame and these chunks, and waits for the first ack. */
@@ -120,10 +120,9 @@ describe('POST /replicate on a secondary', () => {
   });
 
   it('closes its streams immediately on shutdown', async (t) => {
-    const node = await processes.startSecondary(t);
+    const node = await processes.startSecondary(t, ENDLESS_DRAIN);
     const connection = await openStream(t, node);
-    assert.equal(await node.stop(), 0);
+    await stopWithoutDrain(node);
     await connection.closed();
-    assert(stoppedWithoutDrain(node), 'it does not wait for the master to disconnect');
   });
 });

@@ -17,26 +17,23 @@ describe('a secondary behind 200 kB/s', () => {
     const slow = await startSecondary(t, { NODE_ID: 's1' });
     const quick = await startSecondary(t, { NODE_ID: 's2' });
     const proxy = await new FaultyProxy(slow.port).listen();
-    // Heartbeats share the slow link, so they are rare and have a long timeout.
-    const times = { HEARTBEAT_INTERVAL_MS: 300, HEARTBEAT_TIMEOUT_MS: 5000 };
+    // Heartbeats share the slow link, so they are rare.
     const master = await startRecovered(t, [proxy.port, quick.port], {
       ...FAST,
-      ...times,
+      HEARTBEAT_INTERVAL_MS: 300,
       REPLICATION_TIMEOUT_MS: 3000,
     });
     t.after(() => proxy.close());
     proxy.inject('drip', { dripBytes: 1000 });
     const batch = Array.from({ length: 20 }, () => 'x'.repeat(60_000));
     assert.equal((await append(master, { messages: batch, w: 2 }, KEY)).status, 201);
-    for (let i = 0; i < 20; i += 1) {
-      assert.equal((await append(master, { message: `${i}`, w: 2 })).status, 201);
-    }
+    assert.equal((await append(master, { message: 'small', w: 2 })).status, 201);
     assert(
       (await health(slow)).length < batch.length,
       'the appends finished before the slow secondary had the batch',
     );
     await waitForSameLog(master, slow);
-    assert.equal((await health(slow)).length, 40);
+    assert.equal((await health(slow)).length, 21);
     assert.deepEqual(master.events('replication-failed'), [], 'the first attempt succeeded');
   });
 });

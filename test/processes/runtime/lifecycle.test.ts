@@ -16,7 +16,7 @@ import {
   startDegraded,
   startSecondary,
 } from '../../support/nodes/cluster.ts';
-import { stoppedWithoutDrain } from '../../support/nodes/log-times.ts';
+import { ENDLESS_DRAIN, stopWithoutDrain } from '../../support/nodes/drain.ts';
 import { isBun, programOf } from '../../support/runtime.ts';
 import { waitFor } from '../../support/wait.ts';
 
@@ -155,11 +155,10 @@ describe('shutdown', () => {
   });
 
   it('does not wait for idle connections', async (t) => {
-    const { master } = await startCluster(t);
+    const { master } = await startCluster(t, { count: 1, master: ENDLESS_DRAIN });
     const idle = openRaw(t, master).send('G');
     await health(master);
-    assert.equal(await master.stop(), 0);
-    assert(stoppedWithoutDrain(master));
+    await stopWithoutDrain(master);
     await idle.closed();
   });
 });

@@ -37,7 +37,7 @@ describe('a Node version that is too old', () => {
       ]);
       assert.deepEqual(
         imports.map(([, from]) => from),
-        ["'./lib/runtime/node-version.ts'", "'node:fs'"],
+        ["'./lib/runtime/process/node-version.ts'", "'node:fs'"],
       );
     });
   }

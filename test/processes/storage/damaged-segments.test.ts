@@ -24,15 +24,7 @@ import { follow } from '../../support/http/events.ts';
 import { kill, type NodeProcess, newDiskCluster } from '../../support/nodes/cluster.ts';
 import { waitFor } from '../../support/wait.ts';
 import { startElected } from '../elections/support.ts';
-import {
-  assertSame,
-  fill,
-  metric,
-  ndjson,
-  PATIENT,
-  retryBatch,
-  textsFrom,
-} from './large-log-support.ts';
+import { assertSame, fill, metric, ndjson, retryBatch, textsFrom } from './large-log-support.ts';
 
 const COUNT = 1000;
 /** The damaged entry. It is in the second of three sealed segments. */
@@ -47,7 +39,7 @@ async function segmentIn(directory: string): Promise<SealedSegment> {
 
 /** Fills a fixed master and these secondaries, kills them all, and returns their segments. */
 async function killedCluster<Id extends string = never>(t: TestContext, ...ids: Id[]) {
-  const cluster = newDiskCluster(t, { ...SMALL_SEGMENTS, ...PATIENT, CLUSTER_TOKEN });
+  const cluster = newDiskCluster(t, { ...SMALL_SEGMENTS, CLUSTER_TOKEN });
   const startMaster = () => cluster.startRecovered();
   await cluster.addAll(ids);
   const secondaries = await Promise.all(ids.map((id) => cluster.start(id)));

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { call } from '../../chaos/http.ts';
+import { Dice } from '../../lib/support.ts';
 import { messages } from '../../support/http/client.ts';
 import { kill, newDiskCluster } from '../../support/nodes/cluster.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
@@ -16,6 +17,7 @@ const MORE_MS_MAX = 60;
 
 it('a master that is killed at a random time keeps every acknowledged append', async (t) => {
   const cluster = newDiskCluster(t);
+  const dice = new Dice(1);
   const acked = new Map<string, number>();
   let sent = 0;
   for (let round = 1; round <= ROUNDS; round += 1) {
@@ -33,7 +35,7 @@ it('a master that is killed at a random time keeps every acknowledged append', a
     };
     const clients = Array.from({ length: CONNECTIONS }, (_, name) => client(name));
     await waitFor('some acks', () => acked.size >= before + 10 * round);
-    await new Promise((resolve) => setTimeout(resolve, Math.random() * MORE_MS_MAX));
+    await new Promise((resolve) => setTimeout(resolve, dice.integer(0, MORE_MS_MAX)));
     await kill(master);
     await Promise.all(clients);
   }

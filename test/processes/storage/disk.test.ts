@@ -206,7 +206,8 @@ describe('a full disk', { skip: process.platform === 'win32' }, () => {
   it('on the master returns 507, loses nothing, and accepts appends once there is space', async (t) => {
     const cluster = newDiskCluster(t);
     const small = await cluster.startRecovered({}, SMALL_DISK);
-    let [acked, rejected] = [0, await append(small, { message: 'first' }, keyed)];
+    let acked = 0;
+    let rejected = await append(small, { message: 'first' }, keyed);
     while (rejected.status === 201 && acked < 100) {
       acked += 1;
       const headers = { 'idempotency-key': `"large-${acked}"` };

@@ -2,9 +2,6 @@
 import assert from 'node:assert/strict';
 import { append, type HasUrl, mustAppend, request } from '../../support/http/client.ts';
 
-/** Few enough missed heartbeats that a busy machine does not make the master read-only. */
-export const PATIENT = { HEARTBEAT_TIMEOUT_MS: 10_000 };
-
 /** `count` distinct messages of about 1 KB and varying size, for the seqs from `from` onward. */
 export function textsFrom(from: number, count: number): string[] {
   return Array.from({ length: count }, (_, index) => {

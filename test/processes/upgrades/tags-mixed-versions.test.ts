@@ -17,7 +17,6 @@ import { OldRelease } from '../../support/nodes/old-release.ts';
 import { isClusterHealthy } from '../../support/nodes/starters.ts';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';
-import { PATIENT } from '../storage/large-log-support.ts';
 
 const WITHOUT_TAGS = '6d1e352';
 const TAGGED = { message: 'ann', tags: ['name:ann'] };
@@ -26,7 +25,7 @@ describe('a node of a release without tags', { skip: missingHistory }, () => {
   it('as a secondary gets plain appends, and makes the first tags fail with 409', async (t) => {
     const release = await OldRelease.of(t, WITHOUT_TAGS);
     const secondary = await release.starters.startSecondary(t, { NODE_ID: 's1' });
-    const master = await startMaster(t, [secondary.port], { ...FAST, ...PATIENT });
+    const master = await startMaster(t, [secondary.port], FAST);
     await waitFor('the cluster to be ok', () => isClusterHealthy(master));
     assert.equal((await assertStatus('409 old-member', append(master, TAGGED))).feature, 'tags');
     await mustAppend(master, { message: 'plain', tags: [], unless: { after: 0 }, w: 2 });

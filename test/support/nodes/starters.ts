@@ -5,7 +5,7 @@ import type { Incarnation, Runtime } from '../../../src/lib/launcher/node.ts';
 import { type Environment, FIXED_MASTER } from '../../../src/lib/launcher/topology.ts';
 import { type HasUrl, health, messages, untilHealth, waitForMessages } from '../http/client.ts';
 import { TestCluster } from './test-cluster.ts';
-import { FAST } from './timeouts.ts';
+import { FAST, LONG_TIMEOUTS } from './timeouts.ts';
 
 export interface Cluster<Node> {
   readonly master: Node;
@@ -35,7 +35,7 @@ export async function waitForSameLog(first: HasUrl, ...others: HasUrl[]): Promis
 /** The shorthands for nodes of this runtime. */
 export function createStarters<Node extends Incarnation>(runtime: Runtime<Node>) {
   async function newClusterWithPorts(t: TestContext | null, ports: readonly number[]) {
-    const cluster = new TestCluster(t, { runtime });
+    const cluster = new TestCluster(t, { runtime, environment: LONG_TIMEOUTS });
     for (const [index, port] of ports.entries()) await cluster.add(`s${index + 1}`, { port });
     return cluster;
   }

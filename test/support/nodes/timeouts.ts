@@ -6,14 +6,17 @@
  * a paused or partitioned node waits for a timeout.
  */
 
+/** The defaults of every master. They are shorter than `DEADLINE_MS`, since `fetch` can miss a reset. */
+export const LONG_TIMEOUTS = { HEARTBEAT_TIMEOUT_MS: 10_000, RECOVERY_TIMEOUT_MS: 10_000 };
+
 /** Frequent heartbeats, so that a killed or returning node is detected soon. */
-export const FAST = { HEARTBEAT_INTERVAL_MS: 100, HEARTBEAT_TIMEOUT_MS: 5000 };
+export const FAST = { ...LONG_TIMEOUTS, HEARTBEAT_INTERVAL_MS: 100 };
 
-/** The settings of members. They cap the heartbeat timeout at half of the election timeout. */
-export const ELECTION = { ...FAST, ELECTION_TIMEOUT_MS: 5000 };
+/** The settings of members. They cap the other timeouts at half of the election timeout. */
+export const ELECTION = { ...FAST, ELECTION_TIMEOUT_MS: 10_000 };
 
-/** For a test that waits until a paused secondary is Unhealthy, which then takes 1.5 s. */
-export const SHORT_HEARTBEAT_TIMEOUT = { HEARTBEAT_TIMEOUT_MS: 500 };
+/** For a test that waits until a paused secondary is Unhealthy, which then takes 6 s. */
+export const SHORT_HEARTBEAT_TIMEOUT = { HEARTBEAT_TIMEOUT_MS: 2000 };
 
 /** For a test that waits until a paused or partitioned master is replaced or steps down. */
-export const SHORT_ELECTION_TIMEOUT = { ELECTION_TIMEOUT_MS: 2000 };
+export const SHORT_ELECTION_TIMEOUT = { ELECTION_TIMEOUT_MS: 3000 };
