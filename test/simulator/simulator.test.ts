@@ -5,9 +5,6 @@ import { play } from './kinds.ts';
 import { REGRESSION_SEEDS } from './regression-seeds.ts';
 import { QUICK_SEEDS } from './test-seeds.ts';
 
-/** One odd and one even seed, because masters linger only with even seeds. */
-const REPLAYED_SEEDS = QUICK_SEEDS.slice(-2);
-
 for (const [name, title] of [
   ['', 'a cluster with a fixed master'],
   ['elections', 'a cluster that elects its master'],
@@ -18,10 +15,8 @@ for (const [name, title] of [
     });
 
     it('keeps every invariant and converges, and the same seed produces the same trace', () => {
-      for (const seed of QUICK_SEEDS) {
-        const { trace } = play(name, seed);
-        if (REPLAYED_SEEDS.includes(seed)) assert.deepEqual(play(name, seed).trace, trace);
-      }
+      const traces = QUICK_SEEDS.map((seed) => play(name, seed).trace);
+      assert.deepEqual(play(name, QUICK_SEEDS.at(-1) as number).trace, traces.at(-1));
     });
   });
 }

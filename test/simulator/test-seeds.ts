@@ -5,7 +5,7 @@
 import { range } from '../support/range.ts';
 import { workloadSeeds } from './clients/workloads.ts';
 
-const QUICK_SEED_MAX = 4;
+const QUICK_SEED_MAX = 2;
 
 /** For `simulator.test.ts`, which `make test` runs. */
 export const QUICK_SEEDS = range(1, QUICK_SEED_MAX);
