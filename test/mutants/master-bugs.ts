@@ -97,8 +97,8 @@ export const MASTER_BUGS: Bugs = {
   },
   'concerns/wait-queue.ts': {
     'a waiter completes only when the next entry is acknowledged': {
-      text: 'as Waiter) <= limit',
-      replacement: 'as Waiter) < limit',
+      text: 'as Waiter) > limit',
+      replacement: 'as Waiter) >= limit',
       breaks: ['waits-complete'],
     },
   },

@@ -3,6 +3,7 @@
  * snapshots can keep views of it. A JSON stream stores its values as they were sent, each followed
  * by a comma.
  */
+import { firstWhere } from '../core/binary-search.ts';
 import { NO_DATA } from './commands.ts';
 
 /** The overhead charged per append, in addition to its data. */
@@ -99,15 +100,9 @@ export class Content {
     return new Content(this.view(0, length), ends);
   }
 
-  /** The number of appends that end at or before `at`, by binary search. */
+  /** The number of appends that end at or before `at`. */
   #countUpTo(at: number): number {
-    let [low, high] = [0, this.ends.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.ends[middle] as number) <= at) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return firstWhere(0, this.ends.length, (i) => (this.ends[i] as number) > at);
   }
 }
 

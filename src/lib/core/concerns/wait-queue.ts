@@ -3,6 +3,7 @@
  * finished waiter keeps its slot until more than half of the slots are finished, so a disconnecting
  * client does not shift all the others.
  */
+import { firstWhere } from '../binary-search.ts';
 
 interface Waiting {
   readonly isOver?: true;
@@ -51,18 +52,13 @@ export class WaitQueue<Waiter extends Waiting> {
     while (this.last?.isOver) this.#slots.pop();
   }
 
-  /**
-   * Binary search for the first slot whose sort key exceeds `limit`. Tries the end first, where
-   * most waiters belong.
-   */
+  /** The first slot whose sort key exceeds `limit`. */
   #upperBound(limit: number): number {
-    let low = this.#start;
-    let high = this.#slots.length;
-    for (let middle = high - 1; low < high; middle = (low + high) >>> 1) {
-      if (this.#sortKey(this.#slots[middle] as Waiter) <= limit) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    const isBeyond = (index: number) => this.#sortKey(this.#slots[index] as Waiter) > limit;
+    const last = this.#slots.length - 1;
+    // Most waiters belong at the end.
+    if (last < 0 || !isBeyond(last)) return last + 1;
+    return firstWhere(this.#start, last, isBeyond);
   }
 }
 

@@ -15,6 +15,7 @@
  * a whole range of new keys. There is no state per client: keys in any order are exact, and cost
  * one run each at worst.
  */
+import { firstWhere } from '../binary-search.ts';
 import { type HashKey, halfSipHash } from './half-sip-hash.ts';
 import { BLOCK_RUNS, type Block, doubled, growKeys, newBlock } from './key-block.ts';
 import {
@@ -373,14 +374,7 @@ export class KeyIndex {
 
   /** The first run that ends at `seq` or later. */
   #firstRunEndingAt(seq: number): number {
-    let low = 0;
-    let high = this.#runs;
-    while (low < high) {
-      const middle = Math.floor((low + high) / 2);
-      if (this.#lastOf(middle) >= seq) high = middle;
-      else low = middle + 1;
-    }
-    return low;
+    return firstWhere(0, this.#runs, (run) => this.#lastOf(run) >= seq);
   }
 
   /** How many runs begin at `seq` or before. */

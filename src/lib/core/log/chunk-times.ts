@@ -3,6 +3,7 @@
  * timestamp stores the previous message's timestamp, negated. Absolute values never decrease, so a
  * lookup by time is a binary search.
  */
+import { firstWhere } from '../binary-search.ts';
 
 /** Capacity grows by this fraction, which keeps a run at 15 bytes or less. */
 const GROWTH = 0.25;
@@ -48,16 +49,10 @@ export class ChunkTimes {
 
   /** The run that covers `index`; -1 for none. */
   #runOf(index: number): number {
-    let low = -1;
-    let high = this.#count - 1;
+    const newest = this.#count - 1;
     // Most lookups are for the newest run.
-    if ((this.#from[high] as number) <= index) return high;
-    while (low < high) {
-      const middle = Math.ceil((low + high) / 2);
-      if ((this.#from[middle] as number) <= index) low = middle;
-      else high = middle - 1;
-    }
-    return low;
+    if ((this.#from[newest] as number) <= index) return newest;
+    return firstWhere(0, this.#count, (run) => (this.#from[run] as number) > index) - 1;
   }
 
   /** A copy that covers only the first `count` messages. */

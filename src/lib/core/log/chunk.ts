@@ -1,4 +1,5 @@
 /** Chunks: the large off-heap buffers in which a log stores its messages. */
+import { firstWhere } from '../binary-search.ts';
 import { ChunkTags } from '../tags/chunk-tags.ts';
 import { ChunkTimes } from './chunk-times.ts';
 import type { PackedMessages, TimeRun } from './messages.ts';
@@ -78,7 +79,8 @@ export function fill(
   const start = index === 0 ? 0 : (messages.ends[index - 1] as number);
   const used = chunk.count === 0 ? 0 : (chunk.ends[chunk.count - 1] as number);
   const room = chunk.bytes.length - used;
-  const fitting = lastWithin(messages.ends, index, messages.ends.length - 1, start + room);
+  const isBeyond = (i: number) => (messages.ends[i] as number) > start + room;
+  const fitting = firstWhere(index, messages.ends.length, isBeyond) - 1;
   const last = copyTags(chunk, messages, index, fitting);
   const taken = last - index + 1;
   if (taken === 0) return 0;
@@ -156,21 +158,4 @@ function reserveEnds(chunk: Chunk, more: number): void {
   const ends = new Uint32Array(Math.max(needed, 2 * chunk.ends.length));
   ends.set(chunk.ends);
   chunk.ends = ends;
-}
-
-/** The last index in `first..last` whose end is within `limit`; `first - 1` if none is. */
-export function lastWithin(
-  ends: ArrayLike<number>,
-  first: number,
-  last: number,
-  limit: number,
-): number {
-  let low = first - 1;
-  let high = last;
-  while (low < high) {
-    const middle = (low + high + 1) >> 1;
-    if ((ends[middle] as number) <= limit) low = middle;
-    else high = middle - 1;
-  }
-  return low;
 }

@@ -6,7 +6,8 @@
  * A log can have as many epochs as entries, so nothing here scans the list per entry: lookups are
  * binary searches, and two lists are compared in one pass.
  */
-import { type Ballot, ballotsCompatible, compareBallots } from '../ballot.ts';
+import { type Ballot, ballotsCompatible, compareBallots, isSameBallot } from '../ballot.ts';
+import { firstWhere } from '../binary-search.ts';
 
 /** An epoch start marker: the entries from `firstSeq` on were written under this ballot. */
 export interface EpochStart extends Ballot {
@@ -29,16 +30,10 @@ export const WHOLE_LIST: EpochsPart = { offset: 0, hasMore: false };
 
 /** How many epochs start at or before `seq`. */
 export function countStarts(starts: readonly EpochStart[], seq: number): number {
-  let low = 0;
-  let high = starts.length;
+  const { length } = starts;
   // Most lookups are for the newest epoch.
-  if (high > 0 && (starts[high - 1] as EpochStart).firstSeq <= seq) return high;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((starts[middle] as EpochStart).firstSeq <= seq) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  if (length > 0 && (starts[length - 1] as EpochStart).firstSeq <= seq) return length;
+  return firstWhere(0, length, (i) => (starts[i] as EpochStart).firstSeq > seq);
 }
 
 /** The start that covers the entry at `seq`; undefined if the list begins later. */
@@ -65,15 +60,10 @@ export function endOfStart(starts: readonly EpochStart[], seq: number): number {
  * wrote in turn.
  */
 export function startsOfEpoch(starts: readonly EpochStart[], epoch: number): readonly EpochStart[] {
-  let low = 0;
-  for (let high = starts.length; low < high; ) {
-    const middle = (low + high) >>> 1;
-    if ((starts[middle] as EpochStart).epoch < epoch) low = middle + 1;
-    else high = middle;
-  }
-  let end = low;
+  const first = firstWhere(0, starts.length, (i) => (starts[i] as EpochStart).epoch >= epoch);
+  let end = first;
   while (starts[end]?.epoch === epoch) end += 1;
-  return starts.slice(low, end);
+  return starts.slice(first, end);
 }
 
 /**
@@ -91,16 +81,9 @@ export function startsWithin(
 
 /** The index of this ballot in the list; -1 if it is absent. */
 export function indexOfEpoch(starts: readonly EpochStart[], ballot: Ballot): number {
-  let low = 0;
-  let high = starts.length - 1;
-  while (low <= high) {
-    const middle = (low + high) >>> 1;
-    const order = compareBallots(starts[middle] as EpochStart, ballot);
-    if (order === 0) return middle;
-    if (order < 0) low = middle + 1;
-    else high = middle - 1;
-  }
-  return -1;
+  const isReached = (i: number) => compareBallots(starts[i] as EpochStart, ballot) >= 0;
+  const index = firstWhere(0, starts.length, isReached);
+  return isSameBallot(starts[index], ballot) ? index : -1;
 }
 
 /**

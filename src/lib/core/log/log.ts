@@ -11,7 +11,9 @@
  * A log on disk keeps only its newest messages in memory, and gets the chunks of older ones from a
  * `ColdLog`. Reading those may throw a `DamagedError`; changing the log never does.
  */
+
 import { type Ballot, ballotMatches } from '../ballot.ts';
+import { firstWhere } from '../binary-search.ts';
 import type { HashKey } from '../keys/half-sip-hash.ts';
 import { haveSameTags, sizeOfTags, type TagFilter } from '../tags/tags.ts';
 import { type Chunk, fill, newChunk, newestTimestamp, shortened, sizeBefore } from './chunk.ts';
@@ -296,14 +298,8 @@ export class Log {
    * exist.
    */
   #firstBeyond(chunk: Chunk, from: number, bytes: number, overhead = END_BYTES): number {
-    let low = from;
-    let high = chunk.firstSeq + chunk.count - 1;
-    while (low < high) {
-      const middle = Math.floor((low + high) / 2);
-      if (this.#bytesTo(chunk, from, middle, overhead) > bytes) high = middle;
-      else low = middle + 1;
-    }
-    return low;
+    const last = chunk.firstSeq + chunk.count - 1;
+    return firstWhere(from, last, (seq) => this.#bytesTo(chunk, from, seq, overhead) > bytes);
   }
 
   /** Drops all messages after `length`. Slices returned earlier remain valid. */
@@ -407,13 +403,10 @@ export class Log {
       const { firstSeq, count } = this.chunkOf(low);
       high = firstSeq + count - 1;
     }
-    while (low < high) {
-      const middle = Math.floor((low + high) / 2);
-      const chunk = this.chunkOf(middle);
-      if (Math.abs(chunk.times.at(middle - chunk.firstSeq)) >= time) high = middle;
-      else low = middle + 1;
-    }
-    return low;
+    return firstWhere(low, high, (seq) => {
+      const chunk = this.chunkOf(seq);
+      return Math.abs(chunk.times.at(seq - chunk.firstSeq)) >= time;
+    });
   }
 
   /**
@@ -540,14 +533,11 @@ export class Log {
   }
 
   #indexOf(seq: number): number {
-    let low = 0;
-    let high = this.#chunks.length - 1;
-    while (low < high) {
-      const middle = (low + high + 1) >>> 1;
-      if ((this.#chunks[middle] as Chunk).firstSeq <= seq) low = middle;
-      else high = middle - 1;
-    }
-    return low;
+    const chunks = this.#chunks;
+    return Math.max(
+      0,
+      firstWhere(0, chunks.length, (i) => (chunks[i] as Chunk).firstSeq > seq) - 1,
+    );
   }
 
   #startIn(chunk: Chunk, seq: number): number {

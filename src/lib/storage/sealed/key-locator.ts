@@ -2,6 +2,7 @@
  * Finds the blocks of sealed segments that may have an idempotency key. A new key almost never has
  * a candidate, so an append reads nothing from disk.
  */
+import { firstWhere } from '../../core/binary-search.ts';
 import { type HashKey, halfSipHash } from '../../core/keys/half-sip-hash.ts';
 import { KEY_LENGTH_MAX } from '../../core/keys/idempotency.ts';
 import type { BlockReader } from './block-reader.ts';
@@ -15,7 +16,7 @@ import {
   parseCounter,
   RANGE_ROW,
 } from './key-parts.ts';
-import { firstWhere, type SealedSegment } from './sealed-segment.ts';
+import type { SealedSegment } from './sealed-segment.ts';
 import { asWords } from './typed-bytes.ts';
 
 export type Candidate = readonly [segment: SealedSegment, block: number];
@@ -89,6 +90,7 @@ export class KeyLocator {
     const hashed = this.#hashed;
     for (const id of this.#fingerprints.find(shard, hash)) {
       const after = firstWhere(
+        0,
         hashed.length,
         (i) => (hashed[i] as SealedSegment).firstBlockId > id,
       );
@@ -116,6 +118,7 @@ export class KeyLocator {
     if (part === null) return Array.from({ length: segment.blocks }, (_, block) => block);
     const rows = asWords(part);
     const first = firstWhere(
+      0,
       rows.length / RANGE_ROW,
       (row) => (rows[row * RANGE_ROW] as number) >= range,
     );

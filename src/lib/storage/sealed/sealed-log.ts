@@ -2,7 +2,9 @@
  * The entries of all sealed segments, as the core's `ColdLog`. Sizes and timestamps come from the
  * block tables in memory, so most questions about a range load at most the blocks at its two ends.
  */
+
 import { randomInt } from 'node:crypto';
+import { firstWhere } from '../../core/binary-search.ts';
 import type { HashKey } from '../../core/keys/half-sip-hash.ts';
 import { newestTimestamp } from '../../core/log/chunk.ts';
 import type { TagSpan } from '../../core/log/cold-log.ts';
@@ -14,7 +16,7 @@ import type { Segment } from '../segments.ts';
 import { BlockReader, buildDamagedError, type DamageListener } from './block-reader.ts';
 import type { DecodedBlock } from './decode-block.ts';
 import { KeyLocator } from './key-locator.ts';
-import { firstWhere, SealedSegment } from './sealed-segment.ts';
+import { SealedSegment } from './sealed-segment.ts';
 import { COLUMN, type SegmentIndex } from './segment-index.ts';
 import { TagLocator } from './tag-locator.ts';
 
@@ -147,7 +149,7 @@ export class SealedLog implements ColdLog, DamageListener {
 
   /** The index of the first segment that ends at `seq` or later. */
   #indexOf(seq: number): number {
-    return firstWhere(this.#segments.length, (i) => this.#segmentAt(i).lastSeq >= seq);
+    return firstWhere(0, this.#segments.length, (i) => this.#segmentAt(i).lastSeq >= seq);
   }
 
   #segmentAt(index: number): SealedSegment {
@@ -254,9 +256,13 @@ export class SealedLog implements ColdLog, DamageListener {
   }
 
   blockSince(time: number): number {
-    const index = firstWhere(this.#segments.length, (i) => this.#segmentAt(i).newestTime >= time);
+    const index = firstWhere(
+      0,
+      this.#segments.length,
+      (i) => this.#segmentAt(i).newestTime >= time,
+    );
     const segment = this.#segmentAt(index);
-    const block = firstWhere(segment.blocks, (i) => segment.timeAfter(i) >= time);
+    const block = firstWhere(0, segment.blocks, (i) => segment.timeAfter(i) >= time);
     return Math.max(this.#start, segment.at(block, COLUMN.firstSeq));
   }
 

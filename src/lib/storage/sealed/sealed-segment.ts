@@ -1,4 +1,5 @@
 /** What a node keeps in memory of a sealed segment: its table of blocks, and which are damaged. */
+import { firstWhere } from '../../core/binary-search.ts';
 import type { Segment } from '../segments.ts';
 import type { BlockStart } from './decode-block.ts';
 import type { PartExtents } from './index-file.ts';
@@ -83,17 +84,6 @@ export class SealedSegment {
 
   /** The block that has `seq`; the first block for an earlier seq. */
   blockAt(seq: number): number {
-    return firstWhere(this.blocks, (block) => this.lastSeqOf(block) >= seq);
+    return firstWhere(0, this.blocks, (block) => this.lastSeqOf(block) >= seq);
   }
-}
-
-/** Binary search: the first index below `count` from which `isReached` is true, or `count`. */
-export function firstWhere(count: number, isReached: (index: number) => boolean): number {
-  let [low, high] = [0, count];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (isReached(middle)) high = middle;
-    else low = middle + 1;
-  }
-  return low;
 }

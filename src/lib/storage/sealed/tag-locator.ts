@@ -1,10 +1,11 @@
 /** Finds the blocks of a sealed segment that may match a filter. */
 
+import { firstWhere } from '../../core/binary-search.ts';
 import type { HashKey } from '../../core/keys/half-sip-hash.ts';
 import type { TagSpan } from '../../core/log/cold-log.ts';
 import { placesMatching, type TagFilter } from '../../core/tags/tags.ts';
 import type { BlockReader } from './block-reader.ts';
-import { firstWhere, type SealedSegment } from './sealed-segment.ts';
+import type { SealedSegment } from './sealed-segment.ts';
 import { COLUMN } from './segment-index.ts';
 import { findBlocks, findBucketExtent } from './tag-parts.ts';
 
@@ -27,7 +28,7 @@ export class TagLocator {
     const candidates = known === segment ? blocks : this.#candidatesIn(segment, filter);
     if (known !== segment) this.#current.set(filter, [segment, candidates]);
     const block = segment.blockAt(seq);
-    const next = firstWhere(candidates.length, (i) => (candidates[i] as number) >= block);
+    const next = firstWhere(0, candidates.length, (i) => (candidates[i] as number) >= block);
     const mayMatch = candidates[next] === block;
     const first = mayMatch ? block : (candidates[next - 1] ?? -1) + 1;
     const last = mayMatch ? block : (candidates[next] ?? segment.blocks) - 1;
