@@ -1,22 +1,17 @@
 /**
  * Announces a read replica to the cluster: to its `JOIN` targets, to the master they point to, and
- * later to any known member. A member announces itself too if it was removed, restarted at a new
- * address, or receives no log. Announcements continue until a master sends heartbeats, and resume
- * when the replication stream ends or heartbeats stop.
+ * later to any known member. `core/election/join-schedule.ts` decides when.
  */
+import { JoinSchedule } from '../core/election/join-schedule.ts';
 import type { Node } from '../core/node.ts';
 import { type JoinOutcome, type JoinRequest, requestJoin } from '../replication/join-client.ts';
 import type { NodeDriver } from './driver.ts';
 import type { Logger } from './logging/logger.ts';
 
-/**
- * The delay between announcements. It starts short, because a new master is usually elected
- * quickly, and then doubles.
- */
-const [PAUSE_MS_MIN, PAUSE_MS_MAX] = [50, 500];
-
-/** A member also announces itself after this many election timeouts without a master. */
-const MASTERLESS_TIMEOUTS = 5;
+/** The delay between announcements doubles from this value. A new master is usually elected quickly. */
+const PAUSE_MS_MIN = 50;
+/** The longest delay between announcements, and between checks whether one is due. */
+const PAUSE_MS_MAX = 500;
 
 interface JoinConfig {
   /**
@@ -38,20 +33,10 @@ export async function keepJoined(
 ): Promise<void> {
   const { stopping, core } = driver;
   const announceToAll = announcer(core, config, logger);
-  const startedAt = driver.now();
-  let masterSeenAt = startedAt;
+  const schedule = new JoinSchedule(config.silenceMs, config.urls.length > 0, driver.now());
   let pauseMs = PAUSE_MS_MAX;
   while (!stopping.aborted) {
-    // A member that restarts with an empty disk may have been removed in the meantime; no master
-    // would then contact it.
-    const mayBeRemoved = core.logId === null && driver.now() - startedAt > config.silenceMs;
-    const hasMaster = core.activeMaster !== null || core.masterAt(driver.now()) !== null;
-    if (hasMaster) masterSeenAt = driver.now();
-    // The master may still be using this node's old address or port.
-    const isMasterless = driver.now() - masterSeenAt > MASTERLESS_TIMEOUTS * config.silenceMs;
-    const needsJoin = config.urls.length > 0 || core.role === 'reader' || mayBeRemoved;
-    const shouldAnnounce =
-      isMasterless || (needsJoin && !core.hasContactWithin(config.silenceMs, driver.now()));
+    const shouldAnnounce = schedule.poll(core, driver.now());
     driver.joinRejection = shouldAnnounce ? await announceToAll() : null;
     pauseMs = shouldAnnounce ? Math.min(2 * pauseMs, PAUSE_MS_MAX) : PAUSE_MS_MIN;
     const ended = driver.streamsEnded;

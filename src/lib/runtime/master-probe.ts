@@ -6,27 +6,21 @@
  */
 
 import type { MembersConfig } from '../core/election/membership.ts';
+import { ProbeSchedule } from '../core/election/probe-schedule.ts';
 import type { MasterCallResult } from '../core/node-ports.ts';
 import { discardConnection } from '../replication/peer-fetch.ts';
 import { isSameMaster, type NodeDriver } from './driver.ts';
 
 /** Probes the master periodically, until the node stops. */
-export async function keepProbingMaster(
-  driver: NodeDriver,
-  { timeoutMs, heartbeatIntervalMs }: MembersConfig,
-): Promise<void> {
-  /** When the current run of failed probes began, in ms; null if the last probe succeeded. */
-  let failingSince: number | null = null;
+export async function keepProbingMaster(driver: NodeDriver, config: MembersConfig): Promise<void> {
+  const schedule = new ProbeSchedule(config);
   while (!driver.stopping.aborted) {
-    // A brief stall is no reason to change an address or the master.
-    const isUnreachable = failingSince !== null && driver.now() - failingSince >= timeoutMs;
-    const result = await probeMaster(driver, isUnreachable);
-    const hasFailed = result !== null && result.problem !== null;
-    if (result !== null && (isUnreachable || !hasFailed)) driver.core.recordMasterCall(result);
-    failingSince = hasFailed ? (failingSince ?? driver.now()) : null;
+    const startedAt = driver.now();
+    const result = await probeMaster(driver, schedule.isUnreachable(startedAt));
+    const counted = schedule.record(result, startedAt, driver.now());
+    if (counted !== null) driver.core.recordMasterCall(counted);
     const known = driver.core.masterAt(driver.now());
-    const pauseMs = hasFailed ? heartbeatIntervalMs : timeoutMs;
-    await driver.until((master) => !isSameMaster(master, known), pauseMs);
+    await driver.until((master) => !isSameMaster(master, known), schedule.pauseMs);
   }
 }
 
