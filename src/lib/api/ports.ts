@@ -9,6 +9,7 @@ import type { Member } from '../core/member-list.ts';
 import type { Node } from '../core/node.ts';
 import type { MasterInfo } from '../core/node-ports.ts';
 import type { HeartbeatResponse } from '../core/protocol.ts';
+import type { Staleness } from '../core/readiness.ts';
 import type { LogEvent, Rejection } from '../core/rejection.ts';
 import type { Role } from '../core/role.ts';
 import type { TagWatch } from '../core/tags/tag-watch.ts';
@@ -24,13 +25,6 @@ export type LogView = Pick<Role, 'log' | 'logId' | 'logEpoch' | 'length' | 'comm
 /** Called once, asynchronously, when a wait for a write concern ends. */
 export interface WaitListener {
   onWaitEnd(end: WaitEnd): void;
-}
-
-/** Why a node's data may be out of date. */
-export interface Staleness {
-  readonly reason: string;
-  /** Whether a master is running, but rejects this node. */
-  readonly isRejected: boolean;
 }
 
 /**

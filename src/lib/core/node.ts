@@ -19,7 +19,8 @@ import { MasterReachability } from './election/master-reachability.ts';
 import { type MembersConfig, Membership } from './election/membership.ts';
 import { ElectionStats } from './election/stats.ts';
 import type { FaultRolls } from './faults.ts';
-import { lacksFeature } from './features.ts';
+import { FEATURES, lacksFeature } from './features.ts';
+import { FollowedMaster } from './followed-master.ts';
 import { Applier } from './log/apply.ts';
 import { Replica } from './log/replica.ts';
 import { Master } from './master.ts';
@@ -27,7 +28,7 @@ import { MasterContact } from './master-contact.ts';
 import type { Member, MemberList } from './member-list.ts';
 import type { MasterCallResult, MasterInfo, NodeConfig, NodeEffects, ROLES } from './node-ports.ts';
 import type { Frame, HeartbeatRequest, HeartbeatResponse, LiveMaster, Sender } from './protocol.ts';
-import { notReadyReason } from './readiness.ts';
+import { notReadyReason, type Staleness } from './readiness.ts';
 import { INCOMPLETE_REASON } from './recovery/completeness.ts';
 import type { LogEvent, Rejection } from './rejection.ts';
 import { Role } from './role.ts';
@@ -50,6 +51,7 @@ export class Node extends Role {
   readonly #abdication: Abdication | null;
   readonly #membership: Membership | null;
   readonly #contact = new MasterContact();
+  readonly #followed: FollowedMaster;
   readonly #reachability: MasterReachability;
   readonly #formerMaster = new FormerMaster();
   #master: Master | null = null;
@@ -67,6 +69,7 @@ export class Node extends Role {
     this.#effects = effects;
     this.#logEvent = effects.logEvent.bind(effects);
     this.stats = new ElectionStats(this.#logEvent);
+    this.#followed = new FollowedMaster(this.#logEvent);
     this.#reachability = new MasterReachability(this.#logEvent);
     this.#applier = new Applier(replica, config.bootId, this.#logEvent);
     this.secondary = new Secondary(config, this.#logEvent, replica, this.#applier);
@@ -198,6 +201,30 @@ export class Node extends Role {
     return this.isComplete || this.replica.isComplete || this.notReadyReason === null;
   }
 
+  /**
+   * Why this node's data may be out of date; null on a master, and on a node in contact with one.
+   * @param joinRejection why the master rejected this node's last announcement; null if it did not
+   */
+  staleness(now: number, joinRejection: string | null): Staleness | null {
+    const { liveMs } = this.#followed;
+    if (this.role === 'master' || this.masterSilenceMs(now) < liveMs) return null;
+    if (joinRejection !== null)
+      return { reason: `the master rejects this node: ${joinRejection}`, isRejected: true };
+    // A node without a log has never had a master, and is not ready for that reason.
+    if (this.logId === null) return null;
+    return { reason: `no contact with a master for more than ${liveMs} ms`, isRejected: false };
+  }
+
+  /** See `MasterContact.lastUrl`. */
+  get lastMasterUrl(): string | null {
+    return this.#contact.lastUrl;
+  }
+
+  /** See `MasterContact.epochWithoutTags`. */
+  get epochWithoutTags(): number | null {
+    return this.#contact.epochWithoutTags;
+  }
+
   /** How long this node has been without a heartbeat or frame from a master, in ms. */
   masterSilenceMs(now: number): number {
     return this.#contact.silenceMs(now);
@@ -283,19 +310,38 @@ export class Node extends Role {
 
   // --- requests from other nodes ---------------------------------------------------------------
 
-  /** Handles a heartbeat, poll or prepare. `request` is null if the caller is not a node. */
+  /**
+   * Handles a heartbeat, poll or prepare.
+   * @param request null if the caller is not a node
+   * @param senderUrl the request's source address with the sender's port; null if it has no port
+   */
   heartbeat(
     request: HeartbeatRequest | null,
     now: number,
     random: () => number,
+    senderUrl: string | null = null,
   ): HeartbeatResponse | Rejection {
     this.#setClock(now, random);
+    if (request === null) {
+      const members = this.#membership && { members: this.#membership.digest };
+      return { ...this.secondary.heartbeat(null), ...members };
+    }
+    const master = this.#followed.checkSender(request, this.replica.ballot, now);
+    if (master !== null) return { ...this.secondary.heartbeat(null), master };
+    this.#contact.recordSender(request, senderUrl);
+    const response = this.#handleHeartbeat(request);
+    this.#followed.record(request, this.replica.ballot, now);
+    // Only a sender that announces features receives this node's.
+    if ('kind' in response || !request.features?.length) return response;
+    return { ...response, features: FEATURES };
+  }
+
+  #handleHeartbeat(request: HeartbeatRequest): HeartbeatResponse | Rejection {
     const membership = this.#membership;
     if (membership === null) {
-      if (request !== null) this.#noteMasterContact(request);
+      this.#noteMasterContact(request);
       return this.secondary.heartbeat(request);
     }
-    if (request === null) return { ...this.secondary.heartbeat(null), members: membership.digest };
     this.#adoptMemberList(request.list);
     const rejection = membership.checkSender(request);
     if (rejection !== null) return rejection;

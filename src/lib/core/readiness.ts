@@ -16,6 +16,13 @@ export interface CatchUpState {
   readonly isDiskReplaced: boolean;
 }
 
+/** Why a node's data may be out of date. */
+export interface Staleness {
+  readonly reason: string;
+  /** Whether a master is running, but rejects this node. */
+  readonly isRejected: boolean;
+}
+
 /** Why the node is not ready, human-readable; null if it is. */
 export function notReadyReason(state: CatchUpState): string | null {
   const { hasSeenMaster, hasCaughtUp, catchUpLength, length, isDiskReplaced } = state;

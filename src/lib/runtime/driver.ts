@@ -1,12 +1,12 @@
 /**
- * The I/O shell around a node's core; it makes no decisions of its own. It feeds the core requests
- * and the current time, performs the I/O that the core requests, and reports the results back.
- * After each such step, `after` wakes the waiting clients.
+ * The I/O shell around a node's core, which has the protocol's rules. The driver feeds the core
+ * requests and the current time, performs the I/O that the core requests, and reports the results
+ * back. After each such step, `after` wakes the waiting clients.
  */
 import { performance } from 'node:perf_hooks';
 import { handOver } from '../api/admin.ts';
 import { ConsumerViews } from '../api/consumers/views.ts';
-import type { NodePort, Staleness, WaitListener } from '../api/ports.ts';
+import type { NodePort, WaitListener } from '../api/ports.ts';
 import type { Accepted, AppendRequest } from '../core/appends.ts';
 import { ReadBarrier, type ReadEnd } from '../core/concerns/read-barrier.ts';
 import { type ReadConcern, visibleLengthFor } from '../core/concerns/read-concern.ts';
@@ -17,7 +17,8 @@ import {
   type Waiter,
   type WriteConcern,
 } from '../core/concerns/write-concern.ts';
-import { FEATURES, lacksFeature } from '../core/features.ts';
+import { ClusterGuard, type Probing } from '../core/election/cluster-guard.ts';
+import { FEATURES } from '../core/features.ts';
 import type { Replica } from '../core/log/replica.ts';
 import type { Master } from '../core/master.ts';
 import type { Member, MemberList } from '../core/member-list.ts';
@@ -29,6 +30,7 @@ import type {
   HeartbeatResponse,
   OutgoingFrame,
 } from '../core/protocol.ts';
+import type { Staleness } from '../core/readiness.ts';
 import { type LogEvent, type Rejection, seqFields } from '../core/rejection.ts';
 import { FRAME_MESSAGE_BYTES_MAX } from '../core/replication/frame-end.ts';
 import type { FrameResponse } from '../core/secondary.ts';
@@ -44,9 +46,8 @@ import { ReplicationStream } from '../replication/stream-client.ts';
 import type { CallerIdentity } from '../replication/stream-route.ts';
 import { fetchTable } from '../replication/table-route.ts';
 import { encodeFrame } from '../wire/frame.ts';
-import { ClusterGuard } from './cluster-guard.ts';
 import type { Scrubber } from './disk/scrubber.ts';
-import { FollowedMaster, identifyFixedMaster } from './followed-master.ts';
+import { identifyFixedMaster } from './fixed-master-identity.ts';
 import { AppendLogger } from './logging/append-logging.ts';
 import type { Logger } from './logging/logger.ts';
 import { Traces } from './logging/traces.ts';
@@ -75,7 +76,6 @@ export class NodeDriver implements NodePort, NodeEffects {
   readonly #logger: Logger;
   readonly #config: DriverConfig;
   readonly #clusterGuard: ClusterGuard;
-  readonly #followed: FollowedMaster;
   /** What every heartbeat of this node reports about it as a master. */
   readonly #masterFacts: Pick<HeartbeatRequest, 'intervalMs' | 'fixedMaster'>;
   readonly #delay = new LoopDelay();
@@ -106,8 +106,6 @@ export class NodeDriver implements NodePort, NodeEffects {
 
   /** The port that this node listens on; 0 until it is listening. */
   port = 0;
-  lastMasterUrl: string | null = null;
-  epochWithoutTags: number | null = null;
   /** Null without a disk. */
   scrubber: Scrubber | null = null;
   /** The number of incoming replication streams that have ended. */
@@ -123,8 +121,7 @@ export class NodeDriver implements NodePort, NodeEffects {
     this.#config = config;
     this.#counts = new MasterCounts(master?.secondaries ?? []);
     this.responseTimeoutMs = master?.heartbeat.timeoutMs ?? 0;
-    this.#clusterGuard = new ClusterGuard(core.nodeId, (url) => this.identify(url), logger);
-    this.#followed = new FollowedMaster(logger);
+    this.#clusterGuard = new ClusterGuard(core.nodeId, (event) => this.logEvent(event));
     this.#masterFacts = {
       ...(master && { intervalMs: master.heartbeat.intervalMs }),
       ...(master &&
@@ -140,6 +137,14 @@ export class NodeDriver implements NodePort, NodeEffects {
   /** Aborted when the node stops. */
   get stopping(): AbortSignal {
     return this.#stop.signal;
+  }
+
+  get lastMasterUrl(): string | null {
+    return this.core.lastMasterUrl;
+  }
+
+  get epochWithoutTags(): number | null {
+    return this.core.epochWithoutTags;
   }
 
   now(): number {
@@ -231,15 +236,7 @@ export class NodeDriver implements NodePort, NodeEffects {
   }
 
   staleness(): Staleness | null {
-    const { liveMs } = this.#followed;
-    if (this.core.role === 'master' || this.core.masterSilenceMs(this.now()) < liveMs) return null;
-    const isRejected = this.joinRejection !== null;
-    // A node without a log has never had a master, and is not ready for that reason.
-    if (this.core.logId === null && !isRejected) return null;
-    const reason = isRejected
-      ? `the master rejects this node: ${this.joinRejection}`
-      : `no contact with a master for more than ${liveMs} ms`;
-    return { reason, isRejected };
+    return this.core.staleness(this.now(), this.joinRejection);
   }
 
   async metrics(): Promise<string> {
@@ -258,21 +255,10 @@ export class NodeDriver implements NodePort, NodeEffects {
   // --- other nodes -------------------------------------------------------------------------------
 
   heartbeat(request: HeartbeatRequest | null, from: string | null): HeartbeatResponse | Rejection {
-    const { secondary } = this.core;
-    const now = this.now();
-    const master = request && this.#followed.liveMasterAgainst(request, secondary, now);
-    if (master !== null) return { ...secondary.heartbeat(null), master };
-    if (request?.prepare && !request.isCandidate) {
-      this.lastMasterUrl = from;
-      if (lacksFeature(request.features ?? [], 'tags'))
-        this.epochWithoutTags = request.prepare.epoch;
-    }
-    const response = this.core.heartbeat(request && { features: [], ...request }, now, Math.random);
-    if (request !== null) this.#followed.record(request, secondary, now);
+    const received = request && { features: [], ...request };
+    const response = this.core.heartbeat(received, this.now(), Math.random, from);
     this.after();
-    return request?.features && !('kind' in response)
-      ? { ...response, features: FEATURES }
-      : response;
+    return response;
   }
 
   checkCluster(
@@ -282,7 +268,14 @@ export class NodeDriver implements NodePort, NodeEffects {
   ): Promise<Rejection | null> | null {
     const ours = this.core.memberList;
     if (caller === undefined || theirs === undefined || ours === null) return null;
-    return this.#clusterGuard.rejectionOf(caller, theirs, ours, isJoining);
+    const probes = this.#clusterGuard.checkCaller(caller, theirs, ours, isJoining);
+    return probes && this.#runProbes(probes);
+  }
+
+  async #runProbes<Result>(probes: Probing<Result>): Promise<Result> {
+    let step = probes.next();
+    while (!step.done) step = probes.next(await this.identify(step.value));
+    return step.value;
   }
 
   receive(frame: Frame, onResponse: (response: FrameResponse) => void): void {

@@ -6,28 +6,19 @@
  * test copy with a production address, and would fence production and overwrite its log. A master
  * with the same `SECONDARIES` is a replacement, and is accepted at once.
  */
-import { createHash } from 'node:crypto';
-import { type Ballot, isSameBallot } from '../core/ballot.ts';
-import type { Member } from '../core/member-list.ts';
-import type { FixedMaster, HeartbeatRequest, LiveMaster } from '../core/protocol.ts';
-import type { Logger } from './logging/logger.ts';
+import { type Ballot, isSameBallot } from './ballot.ts';
+import type { FixedMaster, HeartbeatRequest, LiveMaster } from './protocol.ts';
+import type { LogEvent } from './rejection.ts';
 
-/** A master is live until this many of its heartbeats are missing, but at least for `LIVE_MS_MIN`. */
+/** A master is live until this many of its heartbeats are missing. */
 const LIVE_HEARTBEATS = 3;
-export const LIVE_MS_MIN = 3000;
-const DIGEST_LENGTH = 16;
+/** A master is live for at least this long after a heartbeat, however short its interval. */
+const LIVE_MS_MIN = 3000;
 /** How many ignored masters are remembered. At this limit all are forgotten, and logged again. */
 const IGNORED_MAX = 100;
 
-/** The identity that a fixed master sends. The order of the secondaries and their scheme do not matter. */
-export function identifyFixedMaster(id: string, secondaries: readonly Member[]): FixedMaster {
-  const entries = secondaries.map(({ id, url }) => `${id}=${new URL(url).host}`).sort();
-  const digest = createHash('sha256').update(entries.join()).digest('hex');
-  return { id, secondaries: digest.slice(0, DIGEST_LENGTH) };
-}
-
 export class FollowedMaster {
-  readonly #logger: Logger;
+  readonly #logEvent: (event: LogEvent) => void;
   /** How long a master counts as live after a heartbeat, in ms. */
   liveMs = LIVE_MS_MIN;
   /** The last heartbeat of the followed master; null if that master is not a fixed one. */
@@ -35,8 +26,8 @@ export class FollowedMaster {
   /** When each ignored master was first seen, by its digest; Infinity once it has been logged. */
   readonly #ignoredSince = new Map<string, number>();
 
-  constructor(logger: Logger) {
-    this.#logger = logger;
+  constructor(logEvent: (event: LogEvent) => void) {
+    this.#logEvent = logEvent;
   }
 
   /** Records a handled heartbeat, if its sender has the ballot that this node has `promised`. */
@@ -47,8 +38,11 @@ export class FollowedMaster {
     this.#last = master === undefined ? null : { master, ballot: prepare, at: now };
   }
 
-  /** The live master in favour of which this request must be ignored; null if it may be handled. */
-  liveMasterAgainst(request: HeartbeatRequest, promised: Ballot, now: number): LiveMaster | null {
+  /**
+   * Checks whether a request comes from a second fixed master. If so, the request must be ignored,
+   * and the result is the live master. Returns null if the request may be handled.
+   */
+  checkSender(request: HeartbeatRequest, promised: Ballot, now: number): LiveMaster | null {
     const { fixedMaster: sender } = request;
     const last = this.#last;
     if (sender === undefined || last === null) return null;
@@ -72,6 +66,6 @@ export class FollowedMaster {
     this.#ignoredSince.set(sender.secondaries, areBothLive ? Number.POSITIVE_INFINITY : since);
     if (!areBothLive) return;
     const reason = `a second master lists other secondaries than the live master ${last.master.id}, and is ignored`;
-    this.#logger.warn('other-cluster', { asker: sender.id, reason });
+    this.#logEvent({ level: 'warn', event: 'other-cluster', fields: { asker: sender.id, reason } });
   }
 }

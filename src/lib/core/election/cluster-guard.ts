@@ -5,16 +5,17 @@
  * mean two clusters. A member that has moved, or a different spelling of the same address, does
  * not.
  */
-import type { Member, MemberList } from '../core/member-list.ts';
-import type { HeartbeatResponse, Sender } from '../core/protocol.ts';
-import type { Rejection } from '../core/rejection.ts';
-import type { Logger } from './logging/logger.ts';
+import type { Member, MemberList } from '../member-list.ts';
+import type { HeartbeatResponse, Sender } from '../protocol.ts';
+import type { LogEvent, Rejection } from '../rejection.ts';
 
 /** The number of incarnations to cache. A full cache is cleared, and callers are probed again. */
 const CACHE_SIZE_MAX = 100;
 
-/** Returns the heartbeat response of the node at an address, or the reason for the failure. */
-type Probe = (url: string) => Promise<HeartbeatResponse | { readonly reason: string }>;
+/** The heartbeat response of the node at an address, or the reason for the failure. */
+export type ProbeResponse = HeartbeatResponse | { readonly reason: string };
+/** A decision that needs probes. It yields each URL to probe, and is resumed with the response. */
+export type Probing<Result> = Generator<string, Result, ProbeResponse>;
 type Caller = Pick<Sender, 'id' | 'bootId'>;
 
 /** A member that has different addresses in the two lists. */
@@ -26,38 +27,36 @@ interface Moved {
 
 export class ClusterGuard {
   readonly #ownId: string;
-  readonly #probe: Probe;
-  readonly #logger: Logger;
+  readonly #logEvent: (event: LogEvent) => void;
   /** Incarnations verified to belong to this cluster, each keyed with the addresses it sent. */
   readonly #accepted = new Set<string>();
   /** Rejected incarnations that have already been logged. */
   readonly #warned = new Set<string>();
 
-  constructor(ownId: string, probe: Probe, logger: Logger) {
+  constructor(ownId: string, logEvent: (event: LogEvent) => void) {
     this.#ownId = ownId;
-    this.#probe = probe;
-    this.#logger = logger;
+    this.#logEvent = logEvent;
   }
 
   /**
    * Checks that `caller`, whose member list is `theirs`, belongs to this cluster. Returns null if
-   * that is clear without probing; otherwise a promise of the rejection, or of null if the caller
-   * is accepted.
+   * that is clear without probing; otherwise the probes, which end with the rejection, or with
+   * null if the caller is accepted.
    * @param isJoining whether the caller is announcing a new address to the master
    */
-  rejectionOf(
+  checkCaller(
     caller: Caller,
     theirs: MemberList,
     ours: MemberList,
     isJoining: boolean,
-  ): Promise<Rejection | null> | null {
+  ): Probing<Rejection | null> | null {
     // Before the first election the configured lists must be identical (`members-mismatch`). A new
     // read replica has an empty list.
     if (ours.epoch === 0 || theirs.members.length === 0) return null;
     const known = theirs.members.filter((member) =>
       ours.members.some((our) => isSameAddress(our, member)),
     );
-    const moved = theirs.members.flatMap((member) => this.#movedFrom(member, ours) ?? []);
+    const moved = theirs.members.flatMap((member) => this.#findMove(member, ours) ?? []);
     // A node without a log has only its configured list. Members may have changed since, but hardly
     // all of them.
     const isNew = theirs.epoch === 0;
@@ -70,46 +69,58 @@ export class ClusterGuard {
     // With three or more members, the others can elect a master without the moved node, which can
     // then announce itself.
     const mayMove = moved.length === 1 && (isJoining || ours.members.length < 3);
-    return this.#problemOf(caller, moved, isNew, mayMove).then((reason) => {
-      if (reason === null) remember(this.#accepted, incarnation);
-      else if (remember(this.#warned, incarnation)) {
-        this.#logger.warn('other-cluster', { asker: caller.id, reason });
-      }
-      return reason === null ? null : { kind: 'rejected', problem: 'other-cluster', reason };
-    });
+    return this.#decide(caller, incarnation, findConflict(caller, moved, isNew, mayMove));
   }
 
-  #movedFrom(their: Member, { members }: MemberList): Moved | null {
+  /** Runs the probes, caches an acceptance, and logs the first rejection of an incarnation. */
+  *#decide(
+    caller: Caller,
+    incarnation: string,
+    probes: Probing<string | null>,
+  ): Probing<Rejection | null> {
+    const reason = yield* probes;
+    if (reason === null) {
+      remember(this.#accepted, incarnation);
+      return null;
+    }
+    const fields = { asker: caller.id, reason };
+    if (remember(this.#warned, incarnation))
+      this.#logEvent({ level: 'warn', event: 'other-cluster', fields });
+    return { kind: 'rejected', problem: 'other-cluster', reason };
+  }
+
+  #findMove(their: Member, { members }: MemberList): Moved | null {
     const our = members.find(({ id }) => id === their.id);
     if (our === undefined || our.id === this.#ownId || isSameAddress(our, their)) return null;
     return { id: our.id, ours: our.url, theirs: their.url };
   }
+}
 
-  async #problemOf(
-    caller: Caller,
-    moved: readonly Moved[],
-    isNew: boolean,
-    mayMove: boolean,
-  ): Promise<string | null> {
-    const callerMoved = moved.filter(({ id }) => id === caller.id);
-    for (const { id, ours, theirs } of callerMoved.length > 0 ? callerMoved : moved) {
-      const bootIdAtOurs = await this.#bootIdAt(id, ours);
-      if (bootIdAtOurs === null) continue;
-      const incarnation = id === caller.id ? caller.bootId : await this.#bootIdAt(id, theirs);
-      if (incarnation === bootIdAtOurs) return null;
-      return `${caller.id} lists ${id} at ${theirs}, but in this cluster ${id} runs at ${ours}`;
-    }
-    if (isNew) return `${caller.id} has no log, and its MEMBERS are not those of this cluster`;
-    if (mayMove) return null;
-    const moves = moved.map(({ id, ours, theirs }) => `${id} from ${ours} to ${theirs}`);
-    return `${moves.join(', ')}: if these members have moved, update MEMBERS or JOIN on this node`;
+/** Why the caller belongs to another cluster; null if it belongs to this one. */
+function* findConflict(
+  caller: Caller,
+  moved: readonly Moved[],
+  isNew: boolean,
+  mayMove: boolean,
+): Probing<string | null> {
+  const callerMoved = moved.filter(({ id }) => id === caller.id);
+  for (const { id, ours, theirs } of callerMoved.length > 0 ? callerMoved : moved) {
+    const bootIdAtOurs = yield* probeBootId(id, ours);
+    if (bootIdAtOurs === null) continue;
+    const incarnation = id === caller.id ? caller.bootId : yield* probeBootId(id, theirs);
+    if (incarnation === bootIdAtOurs) return null;
+    return `${caller.id} lists ${id} at ${theirs}, but in this cluster ${id} runs at ${ours}`;
   }
+  if (isNew) return `${caller.id} has no log, and its MEMBERS are not those of this cluster`;
+  if (mayMove) return null;
+  const moves = moved.map(({ id, ours, theirs }) => `${id} from ${ours} to ${theirs}`);
+  return `${moves.join(', ')}: if these members have moved, update MEMBERS or JOIN on this node`;
+}
 
-  /** The boot id of member `id` at `url`; null if that member does not respond there. */
-  async #bootIdAt(id: string, url: string): Promise<string | null> {
-    const response = await this.#probe(url);
-    return 'nodeId' in response && response.nodeId === id ? response.bootId : null;
-  }
+/** The boot id of member `id` at `url`; null if that member does not respond there. */
+function* probeBootId(id: string, url: string): Probing<string | null> {
+  const response = yield url;
+  return 'nodeId' in response && response.nodeId === id ? response.bootId : null;
 }
 
 /** Adds an incarnation to a bounded cache. Returns false if it was already present. */
