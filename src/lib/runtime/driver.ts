@@ -243,7 +243,9 @@ export class NodeDriver implements NodePort, NodeEffects {
     const master = this.core.activeMaster;
     const isLeading = master !== null && master.leadership !== null && master.fencedBy === null;
     const consumers = isLeading ? await this.consumerViews.list() : [];
-    const [nodeId, delay, counts] = [this.#config.core.nodeId, this.#delay, this.#counts];
+    const { nodeId } = this.#config.core;
+    const delay = this.#delay;
+    const counts = this.#counts;
     const { core: node, scrubber } = this;
     const isStale = this.staleness() !== null;
     return (

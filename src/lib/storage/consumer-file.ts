@@ -88,7 +88,8 @@ export class ConsumerFile implements TableStore {
   /** A failure loses nothing but progress, and is retried. */
   async #writeUnsaved(): Promise<void> {
     const directory = this.#directory;
-    const [snapshot, saves] = [this.#unsaved as () => TableSnapshot, this.#saves];
+    const snapshot = this.#unsaved as () => TableSnapshot;
+    const saves = this.#saves;
     this.#unsaved = null;
     const file = directory.createFile(BACKGROUND_NAME, Buffer.from(`${encode(snapshot())}\n`));
     file?.close();

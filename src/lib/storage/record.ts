@@ -103,7 +103,9 @@ export const CRC_SUFFIX_LENGTH = 18;
 export const CRC_HEAD = ',"crc":"';
 export const CRC_TAIL = '"}';
 /**
- * An empty writer id on disk and in the core. Quotes inside strings are escaped, so neither can
- * occur in a string value.
+ * An empty writer id as it is stored. Quotes inside strings are escaped, so neither this text nor
+ * `EMPTY_WRITER` can occur in a string value.
  */
-export const [NO_WRITER, EMPTY_WRITER] = ['"writer":null', '"writer":""'];
+export const NO_WRITER = '"writer":null';
+/** An empty writer id as the core represents it. */
+export const EMPTY_WRITER = '"writer":""';

@@ -42,7 +42,8 @@ describe('Master: a linearizable read', () => {
 
   it('ends on its deadline, on shutdown or on cancellation', () => {
     const harness = elected();
-    const [late, cancelled] = [read(harness, 3100), read(harness)];
+    const late = read(harness, 3100);
+    const cancelled = read(harness);
     const rejected = read(harness);
     assert.deepEqual(rejected.wait, { kind: 'rejected', problem: 'overloaded', limit: 2 });
     assert.ok(!('kind' in cancelled.wait));

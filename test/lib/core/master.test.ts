@@ -272,7 +272,8 @@ describe('Master: a missing ack', () => {
     harness.wakesAt(late + 10_000).ack('s1', 1);
     harness.expectPeer('s1', { failures: 0 }).append('b').skip();
     harness.tick(late + 10_000).did('abort s1');
-    const [early, again] = [late - 1, 2 * late];
+    const early = late - 1;
+    const again = 2 * late;
     waiting().tick(early).did('abort s1');
     waiting().tick(late).tick(again).did('abort s1');
   });

@@ -67,7 +67,8 @@ class Comparison {
     const dice = new Dice(seed);
     this.#dice = dice;
     this.#path = path;
-    const [segmentBytes, blockBytes] = [dice.pick([600, 2500, 8000]), dice.pick([1, 300, 900])];
+    const segmentBytes = dice.pick([600, 2500, 8000]);
+    const blockBytes = dice.pick([1, 300, 900]);
     this.#options = { fsync, segmentBytes, blockBytes, disk: quickDisk() };
   }
 
@@ -129,7 +130,8 @@ class Comparison {
   /** Writes one or more appends at once, as a secondary does with a frame. */
   #append(): void {
     const dice = this.#dice;
-    const [first, writer] = [this.#twin.log.length + 1, this.#writer];
+    const first = this.#twin.log.length + 1;
+    const writer = this.#writer;
     const texts: string[] = [];
     const times: TimeRun[] = [];
     const keys: [number, string][] = [];
@@ -341,10 +343,12 @@ class Comparison {
     if (!this.#isDamaged) this.#same('bytes', ({ log }) => log.bytes);
     if (hasExactTimes) this.#same('times', ({ log }) => [log.trimmedTime, log.newestTime]);
     for (let sample = 0; sample < SAMPLES; sample += 1) {
-      const [key, other] = [dice.pick(this.#keys), `clientprefix${dice.integer(0, 999)}`];
+      const key = dice.pick(this.#keys);
+      const other = `clientprefix${dice.integer(0, 999)}`;
       this.#same(`find ${key}`, ({ keys }) => keys.find(key));
       this.#same(`areNew ${key} ${other}`, ({ keys }) => keys.areNew([other, key]));
-      const [time, size] = [dice.integer(995, this.#now + 2), dice.integer(0, bytes + 9)];
+      const time = dice.integer(995, this.#now + 2);
+      const size = dice.integer(0, bytes + 9);
       if (hasExactTimes) this.#same(`firstSince ${time}`, ({ log }) => log.firstSince(time));
       if (!this.#isDamaged) this.#same(`startKeeping ${size}`, ({ log }) => log.startKeeping(size));
       if (length >= start) this.#compareRange(dice.integer(start, length), size);

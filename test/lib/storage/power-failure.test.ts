@@ -129,7 +129,8 @@ class CrashSimulation {
 
   /** Removes, tears or swaps some indexes while the node is down. */
   #spoilIndexes(): void {
-    const [dice, disk] = [this.#dice, this.#crashDisk];
+    const dice = this.#dice;
+    const disk = this.#crashDisk;
     for (const name of disk.files.filter((file) => file.startsWith('index'))) {
       const bytes = disk.contentOf(name);
       if (!this.#oldIndexes.has(name)) this.#oldIndexes.set(name, bytes);
@@ -147,7 +148,8 @@ class CrashSimulation {
 
   /** Damages a block, and repairs it until no crash interrupts the repair. */
   async #damageAndRepair({ replica, repairer }: Running): Promise<void> {
-    const [dice, disk] = [this.#dice, this.#crashDisk];
+    const dice = this.#dice;
+    const disk = this.#crashDisk;
     const { start, length, coldLength } = replica.log;
     if (coldLength < start) return;
     const seq = dice.integer(start, coldLength);
@@ -160,7 +162,8 @@ class CrashSimulation {
     copy.begin('copy', { start, epochs: [] });
     for (const { messages, keys } of await fetchFrom(replica)(start, length))
       copy.append(messages, this.#writer, keys);
-    const [name, block] = [segmentFile(segment.name), segment.blockAt(seq)];
+    const name = segmentFile(segment.name);
+    const block = segment.blockAt(seq);
     const bytes = Buffer.from(disk.contentOf(name));
     const at = dice.integer(segment.at(block, COLUMN.offset), segment.at(block, COLUMN.end) - 1);
     disk.overwrite(name, bytes.fill(0, at, at + 1));

@@ -59,8 +59,10 @@ interface Key {
   lastSeq: number;
 }
 
-/** The work of one `take` or one retention pass, in messages. A step of a search counts as `STEP_WORK`. */
-export const [WORK_MAX, STEP_WORK] = [10_000, 250];
+/** The most work that one `take` or `skipBefore` does. Handling one message counts as 1. */
+export const WORK_MAX = 10_000;
+/** How much one step of a search counts towards `WORK_MAX`. */
+const STEP_WORK = 250;
 /** How many matches are found ahead of the position. */
 const LOOKAHEAD = 1024;
 /** Delayed messages are checked at most this often, in ms. */
@@ -323,7 +325,8 @@ export class Consumer {
   #search(to: number): boolean {
     const [step] = this.#selector.matches(null, this.state.next, to, LOOKAHEAD);
     if (step === undefined) return false;
-    [this.#found, this.#searchedTo] = [step[0].reverse(), step[1]];
+    this.#found = step[0].reverse();
+    this.#searchedTo = step[1];
     if (this.#found.length === 0) this.#moveTo(this.#searchedTo + 1);
     return true;
   }

@@ -103,7 +103,8 @@ export class Coordinator implements ConsumerHost {
     const next = settings.from === 'end' ? log.length + 1 : (settings.from ?? trimmedStart);
     const state = newState({ name, id, generation: 0, settings }, next);
     if (!this.#define((states) => states.set(name, state))) return DISK_FULL;
-    [this.#safeStart, this.#pendingStart] = [1, null];
+    this.#safeStart = 1;
+    this.#pendingStart = null;
     this.#start(state, now);
     return 'created';
   }
@@ -203,7 +204,8 @@ export class Coordinator implements ConsumerHost {
    */
   allowTrim(wanted: number): number {
     if (this.feed.version === NO_VERSION || wanted <= this.#replica.trimmedStart) return wanted;
-    let [start, work] = [wanted, 0];
+    let start = wanted;
+    let work = 0;
     const floors = Array.from(this.#consumers.values(), (one) => [one, one.floor] as const);
     // The furthest behind go first. In a fixed order, the last ones might never get any of the work.
     for (const [consumer] of floors.sort(([, a], [, b]) => a - b)) {
@@ -217,7 +219,8 @@ export class Coordinator implements ConsumerHost {
       this.#pendingStart = pending;
       if (pending === null) continue;
       if (pending.version > replicated) break;
-      [this.#safeStart, this.#pendingStart] = [pending.start, null];
+      this.#safeStart = pending.start;
+      this.#pendingStart = null;
     }
     return Math.min(this.#safeStart, wanted);
   }

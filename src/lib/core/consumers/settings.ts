@@ -29,12 +29,18 @@ export const IN_FLIGHT_MAX = 10_000;
 export const DEAD_MAX = 10_000;
 /** With this many open messages, a consumer takes no new ones from the log. */
 export const OPEN_MAX = 30_000;
-/** The same for all consumers together. Each may have `OPEN_GUARANTEED` regardless. */
-export const [TABLE_OPEN_MAX, OPEN_GUARANTEED] = [500_000, 1000];
-/** The length of a dead letter's error, and of all errors together, in characters. */
-export const [ERROR_LENGTH_MAX, TABLE_ERRORS_LENGTH_MAX] = [1000, 4_000_000];
-/** The delay after the first nack, and the longest delay, in ms. */
-export const [RETRY_BASE_MS, RETRY_MAX_MS] = [1000, 60 * 60 * 1000];
+/** With this many open messages in all consumers together, only `OPEN_GUARANTEED` applies. */
+export const TABLE_OPEN_MAX = 500_000;
+/** A consumer may always have this many open messages, even beyond `TABLE_OPEN_MAX`. */
+export const OPEN_GUARANTEED = 1000;
+/** A dead letter's error is shortened to this many characters. */
+export const ERROR_LENGTH_MAX = 1000;
+/** The limit for the errors of all dead letters together, in characters. Further errors are not kept. */
+export const TABLE_ERRORS_LENGTH_MAX = 4_000_000;
+/** The default delay after a nack of the first attempt. It doubles with each further attempt. */
+export const RETRY_BASE_MS = 1000;
+/** The longest default delay after a nack. */
+export const RETRY_MAX_MS = 60 * 60 * 1000;
 
 /** The first of the settings that cannot change in which the two differ; undefined if there is none. */
 export function differingSetting(a: ConsumerSettings, b: ConsumerSettings) {

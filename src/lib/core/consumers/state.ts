@@ -8,7 +8,16 @@ import { TagSearch } from '../tags/tag-search.ts';
 import { splitTags, TagFilter } from '../tags/tags.ts';
 import type { ConsumerSettings } from './settings.ts';
 
-export const [READY, IN_FLIGHT, DELAYED, DEAD] = [0, 1, 2, 3];
+// The statuses of an open message. The numbers are stored in `consumers.json` and sent in frames.
+
+/** The next pull may deliver the message. */
+export const READY = 0;
+/** A worker has received the message, and its ack timeout is running. */
+export const IN_FLIGHT = 1;
+/** The message was nacked, and becomes ready when its delay has passed. */
+export const DELAYED = 2;
+/** A dead letter: all attempts have failed. It is delivered again only after a `retry`. */
+export const DEAD = 3;
 
 export interface OpenMessage {
   readonly seq: number;
@@ -54,7 +63,8 @@ export const OPEN_ROW = 4;
 
 /** The change that brings the messages at `seqs` up to date. */
 export function buildChange(state: ConsumerState, seqs: Iterable<number>): ConsumerChange {
-  const [open, finished]: [number[], number[]] = [[], []];
+  const open: number[] = [];
+  const finished: number[] = [];
   const errors: [number, string][] = [];
   for (const seq of seqs) {
     const message = state.open.get(seq);
@@ -69,7 +79,9 @@ export function buildChange(state: ConsumerState, seqs: Iterable<number>): Consu
 export function applyChange(state: ConsumerState, change: ConsumerChange): void {
   const { open } = change;
   const errors = new Map(change.errors);
-  [state.next, state.skipped, state.reported] = [change.next, change.skipped, change.reported];
+  state.next = change.next;
+  state.skipped = change.skipped;
+  state.reported = change.reported;
   for (const seq of change.finished) state.open.delete(seq);
   for (let at = 0; at < open.length; at += OPEN_ROW) {
     const seq = open[at] as number;

@@ -51,8 +51,10 @@ export function* countMessages(
   }
   const first = Math.max(next, log.start);
   if (selector.filter !== null) yield* add(null, first, committed);
-  else if (first <= committed)
-    [backlog, oldest] = [backlog + committed - first + 1, oldest ?? first];
+  else if (first <= committed) {
+    backlog += committed - first + 1;
+    oldest ??= first;
+  }
   for (const seq of settings.orderBy === null ? [] : seqs) {
     if (backlog >= BACKLOG_MAX) break;
     const key = isReadable(seq) ? orElse(() => selector.keyAt(seq), null) : null;

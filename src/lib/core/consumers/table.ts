@@ -137,7 +137,8 @@ export class ConsumerTable {
   /** On the master: sets the consumers. Returns false, and changes nothing, if the disk is full. */
   define(head: TableHead, consumers: Map<string, ConsumerState>): boolean {
     if (this.#store?.save(buildSnapshot(head, consumers.values())) === false) return false;
-    [this.#head, this.#consumers] = [head, consumers];
+    this.#head = head;
+    this.#consumers = consumers;
     return true;
   }
 

@@ -220,7 +220,8 @@ export class MemberChanges {
    */
   #checkElectable(members: ListedMembers, after = -1): Rejection | null {
     const responsive = members.filter((slot) => this.#isResponsive(slot, after));
-    const [available, required] = [responsive.length, majorityOf(members.length)];
+    const available = responsive.length;
+    const required = majorityOf(members.length);
     if (available >= required) return null;
     return { kind: 'rejected', problem: 'too-few-members', available, required };
   }

@@ -164,7 +164,8 @@ export class Membership {
   write(list: MemberList): boolean {
     if (this.#store?.save(list) === false) return false;
     const before = formatMembers(this.#list);
-    const [isChanged, wasMember] = [formatMembers(list) !== before, this.isMember];
+    const isChanged = formatMembers(list) !== before;
+    const wasMember = this.isMember;
     this.#list = list;
     if (!isChanged) return true;
     const fields = { epoch: list.epoch, version: list.version, members: formatMembers(list) };

@@ -174,8 +174,11 @@ export class KeyIndex {
 
   /** Drops all entries. The next seq is `start` or later. */
   restart(start: number): void {
-    [this.#blocks, this.#tables] = [[], []];
-    [this.#runs, this.#keyBytes, this.#firstKept] = [0, 0, 0];
+    this.#blocks = [];
+    this.#tables = [];
+    this.#runs = 0;
+    this.#keyBytes = 0;
+    this.#firstKept = 0;
     this.#start = start;
     this.#tail = new KeyTail();
   }

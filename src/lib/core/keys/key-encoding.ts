@@ -13,7 +13,12 @@ export const NOT_UUID = -1;
 
 const ascii = new TextEncoder();
 const HEX_DIGITS = ascii.encode('0123456789abcdef');
-const [FIRST_PRINTABLE, DASH, FOUR] = [0x20, 0x2d, 0x34];
+/** The space, which is the lowest byte of a key. A stored UUID begins with a lower byte. */
+const FIRST_PRINTABLE = 0x20;
+const DASH = 0x2d;
+/** The character `4`, which is the version digit of a UUID. */
+const FOUR = 0x34;
+/** The position of the last digit in a UUID. */
 const LAST = UUID_LENGTH - 1;
 /** The positions of the digits of the stem in a UUID. */
 const STEM_POSITIONS = Uint8Array.from(

@@ -3,8 +3,10 @@
  * that key.
  */
 
-/** The minimum table size, and the size from which a full table is kept instead of rehashed. */
-const [SLOTS_MIN, REHASH_SLOTS_LIMIT] = [2 ** 5, 2 ** 13];
+/** The minimum table size. */
+const SLOTS_MIN = 2 ** 5;
+/** From this size on, a full table is kept instead of rehashed. */
+const REHASH_SLOTS_LIMIT = 2 ** 13;
 /** A table is full at this load factor. */
 const LOAD_FACTOR_MAX = 3 / 4;
 

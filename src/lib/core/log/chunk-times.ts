@@ -27,10 +27,12 @@ export class ChunkTimes {
 
   #grow(): void {
     const capacity = Math.ceil(this.#count * (1 + GROWTH));
-    const [from, times] = [new Uint32Array(capacity), new Float64Array(capacity)];
+    const from = new Uint32Array(capacity);
+    const times = new Float64Array(capacity);
     from.set(this.#from);
     times.set(this.#times);
-    [this.#from, this.#times] = [from, times];
+    this.#from = from;
+    this.#times = times;
   }
 
   /**

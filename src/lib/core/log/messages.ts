@@ -42,7 +42,8 @@ function runsWithin(times: readonly TimeRun[], start: number, end: number): Time
 
 /** The timestamp of each message; 0 for none. */
 export function expandTimes({ ends, times = [] }: PackedMessages): number[] {
-  let [run, time] = [0, 0];
+  let run = 0;
+  let time = 0;
   return ends.map((_, index) => {
     for (; (times[run]?.[0] ?? Number.POSITIVE_INFINITY) <= index; run += 1) {
       time = (times[run] as TimeRun)[1];

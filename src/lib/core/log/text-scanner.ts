@@ -4,7 +4,12 @@
  * bytes at a time (SWAR) until it meets a special character; most texts have none.
  */
 
-const [QUOTE, BACKSLASH, SMALL_U, ZERO] = [0x22, 0x5c, 0x75, 0x30];
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
+/** The `u` of an escape such as `\u001f`. */
+const SMALL_U = 0x75;
+/** The character `0`. */
+const ZERO = 0x30;
 /** Marks the bytes that may follow a backslash in the output of `JSON.stringify`, except `u`. */
 const IS_SHORT_ESCAPE = new Uint8Array(256);
 for (const letter of '"\\bfnrt') IS_SHORT_ESCAPE[letter.charCodeAt(0)] = 1;

@@ -155,10 +155,11 @@ export function mayBeElected(members: readonly PolledMember[], logId: string | n
  */
 export function mayForceTakeOver(members: readonly PolledMember[]): Verdict {
   const absent = nonResponders(members);
-  const [responded, required] = [members.length - absent.length, majorityOf(members.length)];
-  if (responded >= required) return { rule: 'whoever-answers' };
+  const responded = members.length - absent.length;
+  const majority = majorityOf(members.length);
+  if (responded >= majority) return { rule: 'whoever-answers' };
   const advice = `start nodes without data as ${formatList(absent)}, so that a majority responds`;
-  return { rule: null, reason: `${responded} of ${required} required members respond; ${advice}` };
+  return { rule: null, reason: `${responded} of ${majority} required members respond; ${advice}` };
 }
 
 /** The ids of the members that have not responded. */

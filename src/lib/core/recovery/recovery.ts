@@ -423,8 +423,10 @@ export class Recovery {
     let source: number | null = null;
     for (const [secondary, { logId, consumers }] of this.#responses) {
       if (consumers === undefined || logId !== this.#replica.logId) continue;
-      if (newest === null || compareVersions(consumers, newest) > 0)
-        [newest, source] = [consumers, secondary];
+      if (newest === null || compareVersions(consumers, newest) > 0) {
+        newest = consumers;
+        source = secondary;
+      }
     }
     this.#tableVersion = newest;
     return source;

@@ -6,8 +6,10 @@
 import { type HashKey, halfSipHash } from '../keys/half-sip-hash.ts';
 import { TAG_OVERHEAD_BYTES } from './tags.ts';
 
-/** A chunk in memory takes no more messages beyond these limits, which bound one step of a search. */
-export const [CHUNK_TAGS_MAX, CHUNK_TAG_BYTES_MAX] = [20_000, 512 * 1024];
+/** A chunk in memory with this many tags takes no more tagged messages. This bounds one step of a search. */
+export const CHUNK_TAGS_MAX = 20_000;
+/** Like `CHUNK_TAGS_MAX`, for the bytes of the tags. */
+export const CHUNK_TAG_BYTES_MAX = 512 * 1024;
 
 const COMMA = 0x2c;
 /** A link is the tag's hash, its message, and the previous link of its bucket plus one. */
@@ -144,9 +146,11 @@ export class ChunkTags {
     const needed = this.#tagsBefore(count);
     if (LINK * needed > this.#links.length) {
       const capacity = Math.max(needed, Math.min(2 * link, CHUNK_TAGS_MAX));
-      const [links, heads] = [new Uint32Array(LINK * capacity), new Uint32Array(capacity)];
+      const links = new Uint32Array(LINK * capacity);
+      const heads = new Uint32Array(capacity);
       links.set(this.#links);
-      [this.#links, this.#heads] = [links, heads];
+      this.#links = links;
+      this.#heads = heads;
       for (let old = 0; old < link; old += 1) this.#chain(old);
     }
     this.forEachHash(this.#indexed, count, key, (hash, index) => {
@@ -167,7 +171,8 @@ export class ChunkTags {
   /** Whether the index covers `count` messages, and shows that none of them has any of these hashes. */
   lacksAll(hashes: readonly number[], count: number): boolean {
     if (this.#indexed < count) return false;
-    const [links, heads] = [this.#links, this.#heads];
+    const links = this.#links;
+    const heads = this.#heads;
     for (const hash of hashes) {
       for (let next = heads[hash % heads.length] as number; next > 0; ) {
         if (links[LINK * (next - 1)] === hash) return false;

@@ -44,7 +44,9 @@ export class Condition {
    */
   searchStep(log: Log): boolean {
     if (this.#truncations !== log.truncations) {
-      [this.#searchedTo, this.#search, this.#match] = [this.#afterSeq, null, 0];
+      this.#searchedTo = this.#afterSeq;
+      this.#search = null;
+      this.#match = 0;
       this.#truncations = log.truncations;
     }
     if (this.filter === null) {

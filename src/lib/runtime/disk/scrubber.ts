@@ -16,10 +16,18 @@ import type { Logger } from '../logging/logger.ts';
 /** Lets a node that has just started catch up first. */
 const FIRST_SCRUB_MS = 5000;
 const SCRUB_BYTES_PER_MS = (8 * 1024 * 1024) / 1000;
-/** The scrub runs a tenth of the time, and at most once a minute. */
-const [PAUSE_PER_PASS, PAUSE_MIN_MS, PAUSE_MAX_MS] = [9, 60_000, 14 * 24 * 60 * 60 * 1000];
-/** How often the repair looks for damage, and its backoff. */
-const [REPAIR_POLL_MS, REPAIR_BACKOFF_BASE_MS, REPAIR_BACKOFF_MAX_MS] = [250, 1000, 30_000];
+/** The pause after a pass is this many times as long as the pass, so the scrub runs a tenth of the time. */
+const PAUSE_PER_PASS = 9;
+/** The shortest pause between passes, which applies to a small log. */
+const PAUSE_MIN_MS = 60_000;
+/** The longest pause between passes: two weeks. */
+const PAUSE_MAX_MS = 14 * 24 * 60 * 60 * 1000;
+/** How often the repair checks for damaged segments. */
+const REPAIR_POLL_MS = 250;
+/** The base of the exponential backoff after a failed repair of a segment. */
+const REPAIR_BACKOFF_BASE_MS = 1000;
+/** The longest backoff after a failed repair. */
+const REPAIR_BACKOFF_MAX_MS = 30_000;
 
 export interface ScrubberOptions {
   readonly core: Role;

@@ -31,7 +31,8 @@ export class LoopDelay {
    * window.
    */
   samples(now: number): Sample[] {
-    const [monitor, before] = [this.#monitor, this.#before];
+    const monitor = this.#monitor;
+    const before = this.#before;
     const quantiles = QUANTILES.map((q) => seconds(monitor.percentile(q * 100)));
     const sum = before.sum + seconds(monitor.mean) * monitor.count;
     const count = before.count + monitor.count;

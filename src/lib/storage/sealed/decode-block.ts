@@ -20,8 +20,27 @@ export interface BlockStart {
   readonly timeBefore: number;
 }
 
-const [NEWLINE, QUOTE, COMMA, ZERO, NINE, BACKSLASH] = [0x0a, 0x22, 0x2c, 0x30, 0x39, 0x5c];
-const [E, K, O, S, T] = [0x65, 0x6b, 0x6f, 0x73, 0x74];
+const NEWLINE = 0x0a;
+const QUOTE = 0x22;
+const COMMA = 0x2c;
+const BACKSLASH = 0x5c;
+/** The character `0`. */
+const ZERO = 0x30;
+/** The character `9`. */
+const NINE = 0x39;
+
+// One or two letters of a field's name are enough to recognize the field.
+
+/** The first letter of `seq` and `start`. */
+const S = 0x73;
+/** The second letter of `seq`. */
+const E = 0x65;
+/** The first letter of `key`. */
+const K = 0x6b;
+/** The second letter of `more`, which distinguishes it from `message` and `tags`. */
+const O = 0x6f;
+/** The first letter of `time` and `tags`. */
+const T = 0x74;
 
 /** Collects the keys of one block at a time. */
 let keyScratch = new Uint8Array(0);
@@ -35,14 +54,18 @@ export class DecodedBlock implements ColdBlock {
   /** Overwrites `raw`: moving the texts within it is faster than copying each of them out. */
   constructor(raw: Buffer, { firstSeq, lastSeq, time: firstTime, timeBefore }: BlockStart) {
     const count = lastSeq - firstSeq + 1;
-    const [ends, keyEnds] = [new Uint32Array(count), new Uint32Array(count)];
+    const ends = new Uint32Array(count);
+    const keyEnds = new Uint32Array(count);
     const times = new ChunkTimes();
     if (keyScratch.length < raw.length) keyScratch = new Uint8Array(raw.length);
     const keys = keyScratch;
     const rawWords = new DataView(raw.buffer, raw.byteOffset, raw.length);
     const keyWords = new DataView(keys.buffer);
     let tags: ChunkTags | null = null;
-    let [index, textEnd, keyEnd, newest] = [0, 0, 0, timeBefore];
+    let index = 0;
+    let textEnd = 0;
+    let keyEnd = 0;
+    let newest = timeBefore;
     /** The timestamp from the next entry on; null if it is unchanged. */
     let time: number | null = firstTime;
     for (let line = 0, end = 0; index < count; line = end + 1) {

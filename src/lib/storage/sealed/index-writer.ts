@@ -52,7 +52,8 @@ export class IndexWriter {
       if (!isSynced && !(this.#directory.isSynced && name.file === null)) continue;
       const extents = writeIndex(this.#directory, name, index);
       if (extents === null) continue;
-      [segment.extents, segment.index] = [extents, null];
+      segment.extents = extents;
+      segment.index = null;
       this.#pending.delete(segment);
     }
   }

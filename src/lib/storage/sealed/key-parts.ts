@@ -5,6 +5,7 @@
  */
 import { type HashKey, halfSipHash } from '../../core/keys/half-sip-hash.ts';
 import type { KeyVisitor } from '../../core/keys/idempotency.ts';
+import { UUID_LENGTH } from '../../core/keys/key-encoding.ts';
 
 /** The least and the greatest counter of the keys with this prefix. */
 export type KeyRange = readonly [prefix: string, least: number, greatest: number];
@@ -17,7 +18,11 @@ export interface KeyParts {
   readonly hashRows: Uint32Array;
 }
 
-export const [RANGE_ROW, HASH_ROW] = [4, 2];
+/** The number of words in a row of `rangeRows`. */
+export const RANGE_ROW = 4;
+/** The number of words in a row of `hashRows`. */
+export const HASH_ROW = 2;
+/** How many bits of the second word of a hash row have the block. The other bits have the shard. */
 export const BLOCK_BITS = 20;
 export const SHARDS = 2 ** (32 - BLOCK_BITS);
 /** Fewer keys take less memory as fingerprints. */
@@ -26,8 +31,12 @@ const RANGE_KEYS_MIN = 32;
 const RANGE_SPAN_PER_KEY_MAX = 64;
 
 export const NO_COUNTER = -1;
-/** A UUID ends with 8 hex digits. The keys of 6d1e352 have 12 characters, then a counter in base 36. */
-const [UUID_LENGTH, UUID_PREFIX, SHORT_PREFIX, SHORT_LENGTH_MAX] = [36, 28, 12, 18];
+/** The length of a UUID before its last 8 hex digits, which are its counter. */
+const UUID_PREFIX = 28;
+/** The client of version 0.1.0 generates keys with a prefix of this length and a counter in base 36. */
+const SHORT_PREFIX = 12;
+/** The longest such key. A counter of six digits is below 2^32. */
+const SHORT_LENGTH_MAX = 18;
 
 export function keyPrefixLength(keyLength: number): number {
   return keyLength === UUID_LENGTH ? UUID_PREFIX : SHORT_PREFIX;

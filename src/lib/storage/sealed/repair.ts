@@ -55,7 +55,8 @@ export class Repairer {
     // Find all the damage first. A read error may also have been temporary.
     for await (const _ of this.verify(segment));
     if (!log.damagedSegments().includes(segment)) return null;
-    const [start, lastSeq] = [log.start, segment.lastSeq];
+    const start = log.start;
+    const lastSeq = segment.lastSeq;
     const timeBefore =
       start > segment.firstSeq ? log.newestTimeAt(start - 1) : segment.at(0, COLUMN.timeBefore);
     const fetched = new Map<number, readonly Entries[]>();

@@ -233,7 +233,9 @@ export class SealedLog implements ColdLog, DamageListener {
 
   #counted(): Totals {
     if (this.#totals !== null) return this.#totals;
-    let [textBytes, tagBytes, keyBytes] = [0, 0, 0];
+    let textBytes = 0;
+    let tagBytes = 0;
+    let keyBytes = 0;
     for (const segment of this.#segments) {
       const { head, firstSeq, lastSeq } = segment;
       const retained = lastSeq + 1 - Math.max(firstSeq, this.#start);
@@ -267,7 +269,8 @@ export class SealedLog implements ColdLog, DamageListener {
   }
 
   blockBeyond(bytes: number, overhead: number): { seq: number; rest: number } {
-    let [seq, rest] = [this.#start, bytes];
+    let seq = this.#start;
+    let rest = bytes;
     for (const segment of this.#segments) {
       let before = this.#trimmedText(segment) + this.#trimmedTags(segment);
       for (let block = segment.blockAt(seq); block < segment.blocks; block += 1) {
@@ -275,7 +278,9 @@ export class SealedLog implements ColdLog, DamageListener {
         const after = segment.textAfter(block) + segment.tagsAfter(block);
         const size = after - before + overhead * (next - seq);
         if (size > rest) return { seq, rest };
-        [seq, rest, before] = [next, rest - size, after];
+        seq = next;
+        rest = rest - size;
+        before = after;
       }
     }
     return { seq, rest };

@@ -71,7 +71,8 @@ export function buildIndex(
 ): SegmentIndex {
   const rows: number[] = [];
   const firstSeqs: number[] = [];
-  let [textBytes, tagBytes] = [0, 0];
+  let textBytes = 0;
+  let tagBytes = 0;
   for (const [index, block] of layout.blocks.entries()) {
     const from = Math.max(block.firstSeq, log.start);
     const to = (layout.blocks[index + 1]?.firstSeq ?? log.length + 1) - 1;

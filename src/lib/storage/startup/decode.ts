@@ -27,7 +27,8 @@ export type Decoded =
   | { readonly kind: 'corrupt' | 'invalid'; readonly problem: string };
 
 const ascii = new TextEncoder();
-const [SEAL_HEAD_BYTES, SEAL_TAIL_BYTES] = [ascii.encode(CRC_HEAD), ascii.encode(CRC_TAIL)];
+const CRC_HEAD_BYTES = ascii.encode(CRC_HEAD);
+const CRC_TAIL_BYTES = ascii.encode(CRC_TAIL);
 const SEQ = ascii.encode('{"seq":');
 const EPOCH = ascii.encode(',"epoch":');
 const KEY = ascii.encode(',"key":');
@@ -48,11 +49,11 @@ export function decodeRecord(
   scanner = new TextScanner(bytes),
 ): Decoded {
   const bodyEnd = end - CRC_SUFFIX_LENGTH;
-  const digits = bodyEnd + SEAL_HEAD_BYTES.length;
+  const digits = bodyEnd + CRC_HEAD_BYTES.length;
   if (
     bodyEnd <= start ||
-    !matchesBytes(bytes, bodyEnd, SEAL_HEAD_BYTES) ||
-    !matchesBytes(bytes, digits + CRC_DIGITS, SEAL_TAIL_BYTES)
+    !matchesBytes(bytes, bodyEnd, CRC_HEAD_BYTES) ||
+    !matchesBytes(bytes, digits + CRC_DIGITS, CRC_TAIL_BYTES)
   ) {
     return { kind: 'corrupt', problem: 'the line does not end with a checksum' };
   }
@@ -164,7 +165,8 @@ function matchesShape(value: unknown, shape: Shape): boolean {
   if (typeof shape === 'function') return shape(value);
   if (Array.isArray(shape))
     return Array.isArray(value) && value.every((item) => matchesShape(item, shape[0]));
-  const [names, fields] = [Object.keys(shape), Object.entries(value ?? {})];
+  const names = Object.keys(shape);
+  const fields = Object.entries(value ?? {});
   return (
     names.length === fields.length &&
     fields.every(([name, item], i) => name === names[i] && matchesShape(item, shape[name] as Shape))

@@ -28,7 +28,11 @@ export function salvageIndex(
   hashKey: HashKey,
 ): SegmentIndex | null {
   const layout = new SegmentLayout();
-  let [nextSeq, epoch, newestTime, size, textBytes] = [firstSeq, 0, timeBefore, 0, 0];
+  let nextSeq = firstSeq;
+  let epoch = 0;
+  let newestTime = timeBefore;
+  let size = 0;
+  let textBytes = 0;
   for (const line of lines) {
     const decoded = decodeRecord(line.bytes, line.start, line.end);
     size += line.end - line.start + 1;
@@ -43,7 +47,8 @@ export function salvageIndex(
         // Lost entries may have had an epoch of their own, unless there is no number left for it.
         const mayHideEpoch = record.from > nextSeq && record.epoch > epoch + 1;
         if (mayHideEpoch || record.from < nextSeq) return null;
-        [epoch, nextSeq] = [record.epoch, record.from];
+        epoch = record.epoch;
+        nextSeq = record.from;
       }
       if ('time' in record) newestTime = Math.max(newestTime, record.time);
       if ('cut' in record) {
@@ -58,8 +63,8 @@ export function salvageIndex(
   const inherited = layout.records[1]?.[1];
   const before = inherited !== undefined && 'time' in inherited ? inherited.time : timeBefore;
   const rows = lastSeq < firstSeq ? [] : [firstSeq, 0, 0, UNKNOWN_CRC, 0, 0, before, 0];
-  const [start, trimmedTime, keyBytes, { records }] = [1, 0, 0, layout];
-  const sizes = { size, start, trimmedTime, lastSeq, textBytes, keyBytes, tagBytes: 0 };
+  const { records } = layout;
+  const sizes = { size, start: 1, trimmedTime: 0, lastSeq, textBytes, keyBytes: 0, tagBytes: 0 };
   return {
     head: { ...sizes, newestTime, hashKey, keyRanges: [], records },
     parts: { blocks: asBytes(Float64Array.from(rows)), 'key-hashes': new Uint8Array() },

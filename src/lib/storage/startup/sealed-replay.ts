@@ -79,7 +79,10 @@ export class SealedReplay {
     if (index === null || this.restored.addIndexed(index.head) !== null)
       return new Error('the index does not continue the log');
     const added = this.sealed.add(segment, index, stored === null);
-    if (stored !== null) [added.extents, added.index] = [stored.extents, null];
+    if (stored !== null) {
+      added.extents = stored.extents;
+      added.index = null;
+    }
     this.restored.evict();
     return true;
   }

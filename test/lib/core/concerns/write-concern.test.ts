@@ -85,7 +85,8 @@ function countNaively(dice: Dice): void {
     const act = dice.pick(['wait', 'wait', 'update', 'update', 'expire', 'remove'] as const);
     if (act === 'wait') {
       const deadline = dice.chance(0.5) ? step + dice.integer(1, 20) : NEVER;
-      const [seq, w] = [dice.integer(1, 20), dice.integer(1, nodes)];
+      const seq = dice.integer(1, 20);
+      const w = dice.integer(1, nodes);
       waiters.push({ name: `${step}`, waiter: harness.wait(`${step}`, seq, w, deadline, step) });
     } else if (act === 'update') {
       lengths[dice.integer(0, nodes - 1)] = dice.integer(0, 20);
@@ -99,7 +100,8 @@ function countNaively(dice: Dice): void {
       // Removal is idempotent.
       for (const _ of [1, 2]) harness.tracker.remove((removed as (typeof waiters)[0]).waiter);
     }
-    const [seq, w] = [dice.integer(1, 20), dice.integer(1, nodes + 1)];
+    const seq = dice.integer(1, 20);
+    const w = dice.integer(1, nodes + 1);
     assert.equal(harness.tracker.isAckedBy(seq, w), holders(seq) >= w);
     const { waiting, nextDeadline, oldestSince, firstAwaited, lastAwaited } = harness.tracker;
     const first = (of: 'deadline' | 'since' | 'seq') =>

@@ -194,7 +194,8 @@ describe('a nack', () => {
 describe('dead letters', () => {
   it('are retried by seq or all at once, with new attempts and new ids', () => {
     const harness = consumerOf(4, { maxAttempts: 1 }).delivers(1, 2, 3, 4).nack(1).nack(2).nack(3);
-    const [{ consumer }, old] = [harness, harness.id(2)];
+    const { consumer } = harness;
+    const old = harness.id(2);
     assert.ok(harness.wakes(() => assert.equal(consumer.retry([2, 2, 4, 9], 0), 1)));
     assert.equal(harness.delivers(2).id(2).attempt, 1);
     assert.deepEqual(harness.settle({ extend: [old] }), [2]);
@@ -220,7 +221,8 @@ describe('dead letters', () => {
   it('share a limit on error text, which a retry or a deletion frees', () => {
     const kept = TABLE_ERRORS_LENGTH_MAX / ERROR_LENGTH_MAX;
     const settings = { maxAttempts: 1, maxInFlight: IN_FLIGHT_MAX };
-    const [harness, error] = [consumerOf(kept + 1, settings), 'x'.repeat(ERROR_LENGTH_MAX)];
+    const harness = consumerOf(kept + 1, settings);
+    const error = 'x'.repeat(ERROR_LENGTH_MAX);
     const errorAt = (seq: number) => harness.consumer.state.open.get(seq)?.error ?? '';
     nackAll(harness, error);
     assert.equal(errorAt(kept), error);

@@ -141,7 +141,8 @@ class Comparison {
   }
 
   compareCounts(): void {
-    const [inFlight, dead] = [this.#count('in-flight'), this.#count('dead')];
+    const inFlight = this.#count('in-flight');
+    const dead = this.#count('dead');
     const backlog = this.#committed.length - inFlight - dead;
     this.#harness.has({ backlog, inFlight, dead, skipped: this.#skipped });
   }
@@ -170,7 +171,8 @@ it('a consumer behaves like a naive model through random failovers and trims', (
   const often = ['append', 'pull', 'settle', 'settle', 'wait'] as const;
   const rarely = ['retry', 'trim', 'replicate', 'failOver'] as const;
   for (const seed of seeds(200)) {
-    const [comparison, dice] = [new Comparison(seed), new Dice(seed + 1000)];
+    const comparison = new Comparison(seed);
+    const dice = new Dice(seed + 1000);
     for (let step = 0; step < 300; step += 1) {
       const action = dice.chance(0.8) ? dice.pick(often) : dice.pick(rarely);
       try {

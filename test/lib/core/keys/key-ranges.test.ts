@@ -48,7 +48,8 @@ class Clients {
   /** Changes one character of some or all keys, or their length. */
   #distortion(): (key: string) => string {
     const dice = this.#dice;
-    const [at, text] = [dice.pick([dice.integer(0, 36), 14, 35]), dice.pick(['', ...'01fgA:-'])];
+    const at = dice.pick([dice.integer(0, 36), 14, 35]);
+    const text = dice.pick(['', ...'01fgA:-']);
     const share = dice.pick([0.3, 1]);
     return (key) => (dice.chance(share) ? key.slice(0, at) + text + key.slice(at + 1) : key);
   }

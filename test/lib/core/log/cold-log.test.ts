@@ -87,7 +87,8 @@ describe('a replica with sealed segments', () => {
   });
 
   it('keeps the tags of cold entries, and counts them', () => {
-    const [tiered, plain] = [new Replica(new SealingDisk(4, 2)), new Replica()];
+    const tiered = new Replica(new SealingDisk(4, 2));
+    const plain = new Replica();
     for (const replica of [tiered, plain]) {
       for (const tag of ['', '', 'x', 'y', 'z']) {
         replica.append({ ...packMessages(['a']), tags: [tag] }, BALLOT, []);

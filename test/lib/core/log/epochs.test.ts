@@ -17,7 +17,8 @@ describe('an epoch list', () => {
     for (const seed of seeds(10_000)) {
       const dice = new Dice(seed);
       const list = randomList(dice, 12);
-      const [from, epoch] = [dice.integer(0, 15), dice.integer(0, 5)];
+      const from = dice.integer(0, 15);
+      const epoch = dice.integer(0, 5);
       const to = from + dice.integer(0, 5);
       const later = list.filter(({ firstSeq }) => firstSeq > from);
       const end = (later[0]?.firstSeq ?? Number.POSITIVE_INFINITY) - 1;
@@ -75,7 +76,8 @@ function randomList(dice: Dice, length: number): EpochStart[] {
   let ballot = 0;
   for (let firstSeq = dice.pick([1, 1, 1, 3]); firstSeq <= length; firstSeq += dice.integer(0, 5)) {
     ballot += dice.integer(1, 6);
-    const [epoch, writer] = [Math.floor(ballot / 3) + 1, WRITERS[ballot % 3] as string];
+    const epoch = Math.floor(ballot / 3) + 1;
+    const writer = WRITERS[ballot % 3] as string;
     list.push({ epoch, writer, firstSeq });
   }
   return list;

@@ -53,7 +53,8 @@ describe('Replica', () => {
 
   it('changes nothing when memory runs out', () => {
     const { replica, disk } = sampleReplica();
-    const [before, writes] = [stateOf(replica), [...disk.writes]];
+    const before = stateOf(replica);
+    const writes = [...disk.writes];
     // More keys than fit in the memory that the index already has.
     const keys = Array.from({ length: 300 }, (_, i) => [4 + i, `${i}`.padEnd(255, '-')] as const);
     const messages = packMessages(keys.map(([, key]) => key.padEnd(1000)));

@@ -10,7 +10,8 @@ import { FRAME_MESSAGES_MAX, frameEnd } from '../../../../src/lib/core/replicati
  * form one append.
  */
 function logOf(text: string): { log: Log; keys: KeyIndex } {
-  const [log, keys] = [new Log(), new KeyIndex()];
+  const log = new Log();
+  const keys = new KeyIndex();
   log.append(packMessages([...text]), { epoch: 1, writer: 'A' });
   for (const [index, letter] of [...text].entries()) {
     if (letter !== letter.toLowerCase()) keys.record(letter, index + 1);

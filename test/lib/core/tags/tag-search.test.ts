@@ -62,7 +62,8 @@ describe('a log with tags', () => {
           kept.map((_, index) => log.tagsAt(log.start + index)),
           kept,
         );
-        const [filter, from] = [randomFilter(), dice.integer(log.start, log.length + 1)];
+        const filter = randomFilter();
+        const from = dice.integer(log.start, log.length + 1);
         const to = dice.integer(from - 1, log.length);
         const options = { from, to, isBackward: dice.chance(0.5), perStep: dice.pick([1, 4, 999]) };
         assert.deepEqual(searchAll(log, filter, options), naiveMatches(tagsAt, filter, from, to));

@@ -105,7 +105,9 @@ describe('early garbage collection', () => {
       check = callback;
       return { unref() {} };
     };
-    let [rss, arrayBuffers, collections] = [0, 0, 0];
+    let rss = 0;
+    let arrayBuffers = 0;
+    let collections = 0;
     const heap = {
       usage() {
         if (rss < 0) throw new Error('EMFILE');

@@ -1,7 +1,9 @@
 /** Word wrapping and column layout for terminal help. */
 
-/** The maximum line length, and the maximum offset of the second column. */
-const [LINE_LENGTH, COLUMN_MAX] = [80, 34];
+/** The maximum line length. */
+const LINE_LENGTH = 80;
+/** The maximum offset of the second column. */
+const COLUMN_MAX = 34;
 
 /** Formats rows as two columns. Long text wraps within the second column. */
 export function formatColumns(rows: readonly (readonly [name: string, text: string])[]): string {
