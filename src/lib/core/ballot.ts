@@ -22,7 +22,10 @@ export const EPOCH_MAX = 2 ** 48;
 /** The ballot of a node that has not seen any master. */
 export const NO_BALLOT: Ballot = { epoch: 0, writer: '' };
 
-/** Negative if `a` is older than `b`, positive if it is newer. A ballot without a writer is the oldest of its epoch. */
+/**
+ * Negative if `a` is older than `b`, positive if it is newer. A ballot without a writer is the
+ * oldest of its epoch.
+ */
 export function compareBallots(a: Ballot, b: Ballot): number {
   if (a.epoch !== b.epoch) return a.epoch - b.epoch;
   if (a.writer === b.writer) return 0;

@@ -2,8 +2,8 @@
 
 /**
  * The first integer in `from..end - 1` for which `isReached` is true; `end` if there is none. Once
- * true, `isReached` must be true for all greater integers. Requires `from <= end`. The bounds may be
- * seqs, which can exceed 32 bits.
+ * true, `isReached` must be true for all greater integers. Requires `from <= end`. The bounds may
+ * be seqs, which can exceed 32 bits.
  */
 export function firstWhere(
   from: number,

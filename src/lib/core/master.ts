@@ -65,7 +65,9 @@ const READER_EXPIRY_MS = 24 * 60 * 60 * 1000;
 const FIXED_MEMBERS: Rejection = { kind: 'rejected', problem: 'fixed-members' };
 
 export class Master extends Role {
-  /** To be used only while `writeRejection` is null. The caller must call `flush` after a change. */
+  /**
+   * To be used only while `writeRejection` is null. The caller must call `flush` after a change.
+   */
   readonly consumers: Coordinator;
   readonly config: MasterConfig;
   readonly #effects: MasterEffects;
@@ -293,7 +295,10 @@ export class Master extends Role {
     return this.#appends.accept(placement, request.deadline, now, onEnd);
   }
 
-  /** An older member could never again catch up with a log that has tags. */
+  /**
+   * Rejects the log's first tags while a member runs a version without tags, which could never
+   * catch up again.
+   */
   #checkFirstTags({ messages }: AppendRequest): Rejection | null {
     const isFirst = hasTags(messages) && this.log.tagBytes === 0;
     const isBlocked = isFirst && this.#cluster.members.some((peer) => peer.lacks('tags'));
@@ -459,7 +464,9 @@ export class Master extends Role {
     if (this.fencedBy === null) this.#recovery.fetchEnded(fetch, reason, now);
   }
 
-  /** Handles the end of a fetch of the consumer table: the table, or the reason why there is none. */
+  /**
+   * Handles the end of a fetch of the consumer table: the table, or the reason why there is none.
+   */
   tableFetched(fetch: number, outcome: TableSnapshot | string, now: number): void {
     if (this.fencedBy === null) this.#recovery.tableFetched(fetch, outcome, now);
   }

@@ -130,7 +130,10 @@ export interface HeartbeatRequest {
   readonly port?: number;
   /** The sender's features; see `features.ts`. */
   readonly features?: readonly string[];
-  /** The sender's heartbeat interval in ms, from which the receiver derives when it has lost its master. */
+  /**
+   * The sender's heartbeat interval in ms, from which the receiver derives when it has lost its
+   * master.
+   */
   readonly intervalMs?: number;
   /** The sender's identity, if it is a fixed master. */
   readonly fixedMaster?: FixedMaster;

@@ -8,7 +8,9 @@ import { type JoinOutcome, type JoinRequest, requestJoin } from '../replication/
 import type { NodeDriver } from './driver.ts';
 import type { Logger } from './logging/logger.ts';
 
-/** The delay between announcements doubles from this value. A new master is usually elected quickly. */
+/**
+ * The delay between announcements doubles from this value. A new master is usually elected quickly.
+ */
 const PAUSE_MS_MIN = 50;
 /** The longest delay between announcements, and between checks whether one is due. */
 const PAUSE_MS_MAX = 500;

@@ -160,7 +160,8 @@ function begin(config: Config, logger: Logger, replica: Replica): NodeRole {
     const urls = join?.urls ?? [];
     keepJoined(driver, { urls, reader, clusterToken, silenceMs: election.timeoutMs }, logger);
   };
-  // MASTER_URL is meant for browsers. Only a certificate proves that it is the master from here too.
+  // MASTER_URL is meant for browsers. Only a certificate proves that it is the master from here
+  // too.
   const masterUrls =
     join?.urls ?? (config.masterUrl?.startsWith('https:') ? [config.masterUrl] : []);
   const sources = () => repairSources(driver, nodeId, masterUrls);

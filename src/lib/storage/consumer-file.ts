@@ -52,7 +52,9 @@ export class ConsumerFile implements TableStore {
     throw new StorageError(EXIT_DAMAGED, `${directory.pathOf(NAME)}: ${problem}. ${advice}.`);
   }
 
-  /** May use the reserved space: a consumer that holds retention must be deletable on a full disk. */
+  /**
+   * May use the reserved space: a consumer that holds retention must be deletable on a full disk.
+   */
   save(snapshot: TableSnapshot): boolean {
     const text = encode(snapshot);
     try {

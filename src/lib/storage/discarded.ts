@@ -16,8 +16,8 @@ const CHUNK_BYTES = 1024 * 1024;
 const CHUNK_ENTRIES = 1000;
 
 /**
- * Writes the entries from seq `from` onward to a new file, except damaged ones. Returns its name, or null if the disk is
- * full.
+ * Writes the entries from seq `from` onward to a new file, except damaged ones. Returns its name,
+ * or null if the disk is full.
  */
 export function saveDiscarded(
   directory: Directory,

@@ -86,7 +86,8 @@ export class GroupCommit {
   /** Marks `extent` as durable and removes the segments before its start. */
   #settled(extent: Extent): void {
     this.durable = extent;
-    // Also if the start is unchanged: a fully trimmed file can be removed only after a new file follows it.
+    // Also if the start is unchanged: a fully trimmed file can be removed only after a new file
+    // follows it.
     this.#segments.trim(extent.start);
   }
 

@@ -38,7 +38,8 @@ export class LogFile {
   assertAt(path: string): void {
     const found = statIdentity(this.#disk, path);
     if (isSameFile(found, this.#identity)) return;
-    // Some file systems change the inode number of an open file; then both calls return the new one.
+    // Some file systems change the inode number of an open file; then both calls return the new
+    // one.
     this.#identity = this.#disk.fstatSync(this.#fd);
     if (!isSameFile(found, this.#identity))
       throw new Error(`${path}: was replaced by another file`);

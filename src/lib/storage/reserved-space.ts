@@ -1,7 +1,9 @@
 /**
- * Reserves disk space for the records that free space or elect a master that can: trims, promises
- * and epoch start markers. The reservation is a file, which is deleted when such a record does not
- * fit. Appends are then rejected until the file can be recreated.
+ * Reserves disk space for the records that a full disk must still accept. Trims free space, and
+ * promises and epoch start markers are needed to elect a master that can trim.
+ *
+ * The reservation is a file, which is deleted when such a record does not fit. Appends are then
+ * rejected until the file can be recreated.
  */
 import { randomBytes } from 'node:crypto';
 import type { Directory } from './directory.ts';

@@ -23,7 +23,9 @@ export class Segments {
   #names = { changed: 0, synced: 0 };
   /** The log's start on disk and in memory. A file is obsolete once both have passed it. */
   #starts = { durable: 1, read: 1 };
-  /** The log's start and last file at the last `trim` that left no obsolete file; null before. */
+  /**
+   * The log's start and last file when it last had no obsolete file; null before the first check.
+   */
   #trimmed: { readonly start: number; readonly last: Segment | undefined } | null = null;
 
   constructor(directory: Directory, segments: readonly Segment[]) {

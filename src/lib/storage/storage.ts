@@ -1,6 +1,6 @@
 /**
- * Opens a node's `DATA_DIR`: locks it, replays the open segment, and loads the indexes of the sealed
- * ones. A torn tail left by a crash is truncated.
+ * Opens a node's `DATA_DIR`: locks it, replays the open segment, and loads the indexes of the
+ * sealed ones. A torn tail left by a crash is truncated.
  */
 import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';

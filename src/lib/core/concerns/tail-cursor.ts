@@ -1,6 +1,6 @@
 /**
  * The position of a live tail in the log. Entries are never skipped silently: if entries that the
- * consumer has received, from this node or another, are no longer in the log, the cursor resets to
+ * client has received, from this node or another, are no longer in the log, the cursor resets to
  * the first seq that may differ.
  */
 import { countStarts } from '../log/epochs.ts';
@@ -27,19 +27,19 @@ export class TailCursor {
   readonly #concern: ReadConcern;
   #next: number;
   /**
-   * The position that the consumer resumes from; null once this log was long enough to verify it.
+   * The position that the client resumes from; null once this log was long enough to verify it.
    */
   #resumeFrom: LogPosition | null;
   /**
-   * The consumer's entries matched this log up to this seq, as of truncation number `#truncations`.
+   * The client's entries matched this log up to this seq, as of truncation number `#truncations`.
    */
   #matched = 0;
   #truncations: number;
   #logId: string | null;
 
   /**
-   * @param visibleLength returns how many entries the consumer may see now
-   * @param start the first seq to send, or the last entry that the consumer has received
+   * @param visibleLength returns how many entries the client may see now
+   * @param start the first seq to send, or the last entry that the client has received
    * @param concern with `majority`, that entry is compared with the committed prefix only, so the
    *   uncommitted entries of a deposed master cause no reset
    */
@@ -70,14 +70,14 @@ export class TailCursor {
     return this.#resumeFrom === null ? this.#visibleLength() : 0;
   }
 
-  /** Whether the consumer's entries, up to `next - 1`, are known to be visible in this log. */
+  /** Whether the client's entries, up to `next - 1`, are known to be visible in this log. */
   get isInLog(): boolean {
     const isVerified =
       this.#resumeFrom === null && this.#view.log.truncations === this.#truncations;
     return isVerified && this.#next - 1 <= this.last && this.#next >= this.#view.log.start;
   }
 
-  /** Whether the consumer has exactly the visible entries. */
+  /** Whether the client has exactly the visible entries. */
   get isAtEnd(): boolean {
     return this.isInLog && this.#next > this.last;
   }

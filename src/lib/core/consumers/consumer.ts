@@ -1,9 +1,11 @@
 /**
  * One consumer on the master: which messages a pull gets, and what acks, nacks and timeouts do. It
- * changes the replicated state in place and notes what has changed. Deadlines and keys are not
- * replicated; a new master restarts the first and reads the second from the log.
+ * changes the replicated state in place, and records the changed seqs for the next version of the
+ * table. Deadlines and keys are not replicated. A new master restarts the deadlines, and reads the
+ * keys from the log.
  *
- * A method that reads the log may throw a `DamagedError`, and leaves the state consistent if it does.
+ * A method that reads the log may throw a `DamagedError`, and leaves the state consistent if it
+ * does.
  */
 import type { Log } from '../log/log.ts';
 import { DEAD_MAX, ERROR_LENGTH_MAX, OPEN_MAX, RETRY_BASE_MS, RETRY_MAX_MS } from './settings.ts';
@@ -27,7 +29,7 @@ export interface DeliveryId {
 export interface Nack {
   readonly id: DeliveryId;
   readonly error: string;
-  /** Null for the usual delay. */
+  /** The delay before the next delivery; null for the default backoff. */
   readonly retryMs: number | null;
 }
 
@@ -36,26 +38,35 @@ export interface Settlement {
   readonly ack: readonly DeliveryId[];
   readonly nack: readonly Nack[];
   readonly extend: readonly DeliveryId[];
-  /** Not begun: deliver them again at once, without counting an attempt. */
+  /**
+   * Deliveries that the worker has not begun. They become ready at once, and count as no attempt.
+   */
   readonly release: readonly DeliveryId[];
 }
 
-/** What a consumer needs from the table that it is in. */
+/** The coordinator, as a consumer sees it. It applies the limits that all consumers share. */
 export interface ConsumerHost {
   /** Called before each change of the replicated state. */
   changed(consumer: Consumer): void;
   /** Whether a consumer with this many open messages may open another. */
   mayOpen(open: number): boolean;
-  /** Counts open messages and the length of errors. Returns whether there was room for the error. */
+  /**
+   * Counts open messages and the length of errors. Returns whether there was room for the error.
+   */
   account(open: number, errorLength: number): boolean;
-  /** A timer is due at this time. */
+  /** Requests a call of `expire` at this time or earlier, in ms. */
   dueAt(at: number): void;
 }
 
-/** A key with an open message. */
+/**
+ * A key (of `orderBy`) that has an open message. Its later messages wait until that is finished.
+ */
 interface Key {
   readonly tag: string;
-  /** No later message of the key has been passed over; Infinity if unknown. */
+  /**
+   * The key's last message before the consumer's position, where a search for its waiting messages
+   * can stop. Infinity if that is unknown, as after a failover.
+   */
   lastSeq: number;
 }
 
@@ -78,12 +89,16 @@ export class Consumer {
   readonly state: ConsumerState;
   /** The seqs of the open messages that have changed since the last version. */
   readonly changedSeqs = new Set<number>();
-  /** Called, once each, when a pull that found nothing should try again. */
+  /**
+   * The callbacks of the pulls that found no message. `wake` calls each once, and the pull retries.
+   */
   readonly listeners = new Set<() => void>();
   readonly #selector: Selector;
   readonly #host: ConsumerHost;
   readonly #ready = new Set<OpenMessage>();
-  /** Ack deadlines, ascending, because all have the same timeout. */
+  /**
+   * The ack deadlines. All messages have the same timeout, so insertion order is deadline order.
+   */
   readonly #inFlight = new Map<OpenMessage, number>();
   readonly #delayed = new Map<OpenMessage, number>();
   #delayedDueAt = Number.POSITIVE_INFINITY;
@@ -113,7 +128,9 @@ export class Consumer {
     return this.#dead >= DEAD_MAX;
   }
 
-  /** Whether only a change of the consumer, not a new message, can lead to a delivery. */
+  /**
+   * Whether the consumer has reached a limit, so that a new message in the log cannot be delivered.
+   */
   get isBlocked(): boolean {
     return !this.#mayDeliver || !this.#mayOpen;
   }
@@ -162,9 +179,9 @@ export class Consumer {
   }
 
   /**
-   * Delivers messages up to `committed`, until `deliver` returns false. It gets each message before
-   * the message is in flight, with the attempt and serial that it will have.
-   * @returns whether more work might yield more messages
+   * Delivers messages up to `committed`, until `deliver` returns false. `deliver` is called just
+   * before each message becomes in flight, with the attempt and serial of that delivery.
+   * @returns whether it stopped at `WORK_MAX`, so that another call may deliver more messages
    */
   take(
     committed: number,
@@ -203,7 +220,10 @@ export class Consumer {
     return count;
   }
 
-  /** The number of skipped matches that no pull has reported yet. They count as reported afterwards. */
+  /**
+   * Returns the number of skipped matches that no pull has reported yet, and marks them as
+   * reported.
+   */
   reportSkipped(): number {
     const count = this.state.skipped - this.state.reported;
     if (count > 0) this.#host.changed(this);
@@ -254,8 +274,9 @@ export class Consumer {
   }
 
   /**
-   * Moves towards `start`, because retention is about to remove the messages before it. Their matches
-   * count as skipped; with `holdRetention` it stops at the first match instead. Returns the work done.
+   * Advances the consumer towards `start`, because retention is about to trim the messages before
+   * it. Unfinished matches among them count as skipped. With `holdRetention` nothing is skipped,
+   * and the consumer stops at the first match. Returns the work done; see `WORK_MAX`.
    */
   skipBefore(start: number): number {
     const { state } = this;
@@ -292,7 +313,9 @@ export class Consumer {
     return work;
   }
 
-  /** How many later messages of its key, before `end`, an open message stands for. */
+  /**
+   * Counts the messages before `end` that wait for this open message, because they have its key.
+   */
   #countBlocked({ seq }: OpenMessage, end: number): number {
     const key = this.#loadKeys().bySeq.get(seq);
     if (key === undefined) return 0;
@@ -304,9 +327,11 @@ export class Consumer {
   }
 
   /**
-   * Gives up the messages before `start`, which can no longer be read. All unexamined ones count as
-   * skipped. An open one may have stood for later messages of its unknown key, so with `orderBy` the
-   * consumer then begins again at `start`.
+   * Drops the messages before `start`, which can no longer be read. The open ones count as skipped,
+   * and so do all that were not examined yet, whether they match or not.
+   *
+   * With `orderBy`, later messages may be waiting for a dropped open message. Its key can no longer
+   * be read, so the consumer closes all open messages and restarts at `start` to find them again.
    */
   dropBefore(start: number): void {
     const { state } = this;
@@ -321,7 +346,10 @@ export class Consumer {
 
   // --- internals -------------------------------------------------------------------------------
 
-  /** Does one step of the search for matches up to `to`. Returns false if there is nothing to search. */
+  /**
+   * Does one step of the search for matches up to `to`. Returns false if there is nothing to
+   * search.
+   */
   #search(to: number): boolean {
     const [step] = this.#selector.matches(null, this.state.next, to, LOOKAHEAD);
     if (step === undefined) return false;
@@ -342,7 +370,9 @@ export class Consumer {
     this.#found = [];
   }
 
-  /** Opens the next match, or passes over it if its key has an open message. */
+  /**
+   * Advances past the next match and opens it. If its key has an open message, it waits instead.
+   */
   #openNext(): void {
     const seq = this.#found.at(-1) as number;
     const tag = this.#selector.keyAt(seq);
@@ -364,7 +394,7 @@ export class Consumer {
     this.#keys?.bySeq.set(seq, key);
   }
 
-  /** Closes a message, and opens the next one of its key from `from` on. */
+  /** Closes a message. Opens the first message at or after `from` that waits for the same key. */
   #finish(message: OpenMessage, from: number): void {
     const key = this.#loadKeys().bySeq.get(message.seq);
     const successor = key && this.#firstOfKey(key, from);
@@ -410,7 +440,8 @@ export class Consumer {
       return;
     }
     this.#move(message, DEAD, now);
-    // A dead letter has an id of its own, so that a late ack of its delivery is reported as expired.
+    // A dead letter has an id of its own, so that a late ack of its delivery is reported as
+    // expired.
     message.serial += 1;
     const text = error.slice(0, ERROR_LENGTH_MAX).toWellFormed();
     const isKept = this.#host.account(0, text.length);

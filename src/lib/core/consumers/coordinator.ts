@@ -1,6 +1,7 @@
 /**
- * The consumers on a master: it takes over their table, creates and deletes them, runs their timers,
- * and completes requests once a majority has their version. See `table.ts` for what is replicated, and
+ * Manages the consumers on a master. The coordinator takes over the consumer table, creates and
+ * deletes consumers, and runs their timers. It completes a request once a majority has the version
+ * of the table with that request's changes. See `table.ts` for the replicated state, and
  * `consumer.ts` for one consumer.
  */
 import { unlessDamaged } from '../log/cold-log.ts';
@@ -47,8 +48,12 @@ export class Coordinator implements ConsumerHost {
   #errorsLength = 0;
   /** When `tick` is next due, in ms. It may be early. */
   nextAt = Number.POSITIVE_INFINITY;
-  /** The log may be trimmed up to here: no consumer needs less in any table that a majority has. */
+  /**
+   * Retention may trim the entries before this seq. A majority has a version of the table in which
+   * no consumer needs them.
+   */
   #safeStart = 1;
+  /** The next `#safeStart`. It takes effect once a majority has this version of the table. */
   #pendingStart: { readonly start: number; readonly version: number } | null = null;
 
   constructor(replica: Replica, replicated: (own: number) => number) {
@@ -65,7 +70,8 @@ export class Coordinator implements ConsumerHost {
     if (head === null) return;
     const from = Math.max(log.start, head.epochs[0]?.firstSeq ?? 1);
     const shared = sharedLength(log.epochs, log.length, head.epochs, from);
-    // If the logs differ before the recorded epochs begin, it is unknown where.
+    // The table has only the newest epochs of the previous master's log. If the two logs already
+    // differ at the first of those, they may have diverged at any retained entry.
     const isUnknown = from > log.start && shared < from;
     table.advance({ ...leadership, count: 0, epochs: log.epochs.slice(-EPOCHS_KEPT) });
     for (const state of table.consumers.values()) {
@@ -155,7 +161,10 @@ export class Coordinator implements ConsumerHost {
 
   // --- replication -----------------------------------------------------------------------------
 
-  /** Calls `onEnd` once, possibly synchronously: when a majority has all changes so far, or never will. */
+  /**
+   * Waits until a majority has all changes so far. Calls `onEnd` once, possibly synchronously. The
+   * wait also ends at `deadline`, and when this master is fenced or stops.
+   */
   awaitReplicated(deadline: number, onEnd: VersionWait['onEnd']): void {
     this.#waits.push({ version: this.feed.version, deadline, onEnd });
     this.dueAt(deadline);
@@ -171,7 +180,8 @@ export class Coordinator implements ConsumerHost {
   settle(): void {
     if (this.#waits.length === 0) return;
     const replicated = this.#replicated(this.feed.version);
-    // Without a secondary, no stream ends the version, and its changes would never be saved.
+    // A version normally ends when a stream sends it. A master without secondaries has no stream,
+    // so it must end the version here, or the changes would never be saved.
     if (replicated === this.feed.version) this.feed.seal();
     this.#endWaits('acked', ({ version }) => version <= replicated);
   }
@@ -199,15 +209,17 @@ export class Coordinator implements ConsumerHost {
   // --- retention -------------------------------------------------------------------------------
 
   /**
-   * How far retention may trim now, at most to `wanted`. The consumers count what they will miss
-   * first, and a majority must have the result, because no later master could count it.
+   * Returns the start to which retention may trim the log now, at most `wanted`. Each consumer
+   * first counts the matches that the trim makes it skip. The trim waits until a majority has those
+   * counts, because a later master could not count messages that are already trimmed.
    */
   allowTrim(wanted: number): number {
     if (this.feed.version === NO_VERSION || wanted <= this.#replica.trimmedStart) return wanted;
     let start = wanted;
     let work = 0;
     const floors = Array.from(this.#consumers.values(), (one) => [one, one.floor] as const);
-    // The furthest behind go first. In a fixed order, the last ones might never get any of the work.
+    // The work of a pass is limited, so the consumers that are furthest behind go first. In a fixed
+    // order, the last consumers might never advance.
     for (const [consumer] of floors.sort(([, a], [, b]) => a - b)) {
       if (work < PASS_WORK_MAX) work += this.#skip(consumer, wanted);
       start = Math.min(start, consumer.floor);
@@ -229,7 +241,8 @@ export class Coordinator implements ConsumerHost {
     return unlessDamaged(
       () => consumer.skipBefore(start),
       ({ to }) => {
-        // Trimming is the way out of damage that no node can repair.
+        // The consumer must not block this trim: it is the only remedy if no node can repair the
+        // damage.
         if (to < start && !consumer.state.settings.holdRetention) consumer.dropBefore(to + 1);
         return WORK_MAX;
       },
@@ -258,8 +271,9 @@ export class Coordinator implements ConsumerHost {
 }
 
 /**
- * Moves a consumer back to where the log diverges from the one that it has read. Committed entries
- * differ only after an accepted loss.
+ * Moves a consumer back to the first seq at which this log differs from the log that the consumer
+ * has read. The logs are equal up to `shared`. Consumers read only committed entries, and those
+ * differ only after a forced takeover has lost data.
  */
 function rewind(state: ConsumerState, shared: number): void {
   const { from } = state.settings;

@@ -1,4 +1,6 @@
-/** The settings of a consumer, and the limits that keep the table of all consumers within one frame. */
+/**
+ * The settings of a consumer, and the limits that keep the table of all consumers within one frame.
+ */
 
 export interface ConsumerSettings {
   /** A filter, with its tags and alternatives sorted; null for all messages. */
@@ -35,14 +37,19 @@ export const TABLE_OPEN_MAX = 500_000;
 export const OPEN_GUARANTEED = 1000;
 /** A dead letter's error is shortened to this many characters. */
 export const ERROR_LENGTH_MAX = 1000;
-/** The limit for the errors of all dead letters together, in characters. Further errors are not kept. */
+/**
+ * The limit for the errors of all dead letters together, in characters. Further errors are not
+ * kept.
+ */
 export const TABLE_ERRORS_LENGTH_MAX = 4_000_000;
 /** The default delay after a nack of the first attempt. It doubles with each further attempt. */
 export const RETRY_BASE_MS = 1000;
 /** The longest default delay after a nack. */
 export const RETRY_MAX_MS = 60 * 60 * 1000;
 
-/** The first of the settings that cannot change in which the two differ; undefined if there is none. */
+/**
+ * Three settings are fixed at creation. Returns the first that differs, or undefined if none does.
+ */
 export function differingSetting(a: ConsumerSettings, b: ConsumerSettings) {
   const fixed = ['tags', 'from', 'orderBy'] as const;
   return fixed.find((name) => JSON.stringify(a[name]) !== JSON.stringify(b[name]));

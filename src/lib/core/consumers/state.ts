@@ -1,7 +1,10 @@
 /**
- * The replicated state of one consumer: a position, and the open messages before it. Every other
- * match before the position is finished, except that with `orderBy` an open message also stands for
- * all later messages of its key. The state therefore stays small however much is blocked.
+ * The replicated state of one consumer: a position, and the open (unfinished) messages before it.
+ * Without `orderBy`, all other matches before the position are finished.
+ *
+ * With `orderBy`, only the first unfinished message of each key is open. The later messages of that
+ * key wait for it, and are found again in the log when it is finished. The state therefore stays
+ * small however many messages wait.
  */
 import type { Log } from '../log/log.ts';
 import { TagSearch } from '../tags/tag-search.ts';
@@ -16,14 +19,14 @@ export const READY = 0;
 export const IN_FLIGHT = 1;
 /** The message was nacked, and becomes ready when its delay has passed. */
 export const DELAYED = 2;
-/** A dead letter: all attempts have failed. It is delivered again only after a `retry`. */
+/** A dead letter: all attempts have failed. Pulls skip it until it is retried. */
 export const DEAD = 3;
 
 export interface OpenMessage {
   readonly seq: number;
   status: number;
   attempts: number;
-  /** Distinguishes its deliveries, which `attempts` cannot after a retry or a release. */
+  /** Numbers the deliveries. Unlike `attempts`, it does not decrease after a retry or a release. */
   serial: number;
   /** Why a dead letter has failed; empty for any other message. */
   error: string;
@@ -31,9 +34,14 @@ export interface OpenMessage {
 
 export interface Definition {
   readonly name: string;
-  /** Random, so that a deleted consumer and its successor share no delivery id or idempotency key. */
+  /**
+   * Random, so that a deleted consumer and its successor share no delivery id or idempotency key.
+   */
   readonly id: string;
-  /** Incremented when the log has lost entries that the consumer had passed. Part of each delivery id. */
+  /**
+   * Incremented when the log has lost entries that the consumer had passed. Part of each delivery
+   * id.
+   */
   generation: number;
   settings: ConsumerSettings;
 }
@@ -41,8 +49,9 @@ export interface Definition {
 export interface ConsumerState extends Definition {
   /** The first seq that has not been examined. */
   next: number;
-  /** The matches that retention removed first, and how many of them a pull has reported. */
+  /** How many matches were trimmed before they were finished. */
   skipped: number;
+  /** How many of the skipped matches pulls have reported. */
   reported: number;
   readonly open: Map<number, OpenMessage>;
 }
@@ -116,8 +125,8 @@ export class Selector {
   }
 
   /**
-   * Yields the matches at `from..to` that have this key, or any key for null. Each list is one step
-   * of the search, with at most `limit` seqs, and comes with the last seq that was searched.
+   * Yields the matches at `from..to` that have this key; all matches if `key` is null. Each step of
+   * the search yields at most `limit` seqs, together with the last seq that was searched.
    */
   *matches(
     key: string | null,
@@ -125,7 +134,8 @@ export class Selector {
     to: number,
     limit: number,
   ): Generator<[seqs: number[], searchedTo: number]> {
-    // One key is rare, so its index entry is the shortest way to its messages.
+    // Few messages have any one key, so search for its tag and apply the consumer's filter
+    // afterwards.
     const filter = key === null ? this.filter : new TagFilter([[key]]);
     const isOfKey = (seq: number) =>
       this.keyAt(seq) === key && (this.filter?.matches(this.#log.tagsAt(seq)) ?? true);

@@ -24,8 +24,9 @@ export function countOpen({ open, skipped }: ConsumerState) {
 }
 
 /**
- * Counts the messages up to `committed`, as of the first step. Yields between steps, during which the
- * log may change. Matches behind a damaged range are not counted.
+ * Counts a consumer's messages up to `committed`, from the state that it has at the first step.
+ * Yields between steps, and the log may change meanwhile. Matches after a damaged range are not
+ * counted.
  */
 export function* countMessages(
   state: ConsumerState,

@@ -1,12 +1,14 @@
 /**
- * Turns the master's changes of the consumer table into versions and updates for its streams. Changes
- * accumulate until a stream can send them, so one version covers many pulls.
+ * Turns the master's changes of the consumer table into versions and updates for its streams.
+ * Changes accumulate until a stream can send them, so one version covers many pulls.
  */
 import type { Consumer } from './consumer.ts';
 import { buildChange, type ConsumerChange } from './state.ts';
 import type { ConsumerTable, TableUpdate } from './table.ts';
 
-/** A stream that is more versions behind gets the whole table. */
+/**
+ * How many versions are kept as changes. A secondary that is further behind gets the whole table.
+ */
 const HISTORY_MAX = 32;
 /** The version of a table that a node does not have. */
 export const NO_VERSION = -1;
@@ -48,7 +50,10 @@ export class TableFeed {
     this.#table.advance({ count });
   }
 
-  /** Call after a definition has changed, which only a whole table can express. */
+  /**
+   * Call after a definition has changed. Changes have no definitions, so the whole table must be
+   * sent.
+   */
   reset(): void {
     this.#history = [];
   }

@@ -1,9 +1,12 @@
 /**
- * The consumers of a log as every node keeps them: a versioned table beside the log. Consumers get
- * only committed messages, so every state that a master ever had stays valid, and an older one only
- * repeats work. The table therefore needs no order relative to the entries.
+ * The consumer table: the state of all consumers, which every node keeps beside its log.
  *
- * Definitions are written to disk before they are acknowledged. Progress is written in the background.
+ * Consumers receive only committed messages. Every version of the table therefore stays valid, and
+ * falling back to an older version only delivers some messages again. For that reason, updates of
+ * the table need not be ordered with the entries of the log.
+ *
+ * Definitions are written to disk before they are acknowledged. Progress is written in the
+ * background.
  */
 import { type Ballot, compareBallots, isSameBallot } from '../ballot.ts';
 import type { EpochStart } from '../log/epochs.ts';
@@ -97,8 +100,8 @@ export class ConsumerTable {
   }
 
   /**
-   * Applies an update from the master with this ballot. One that is outdated, or does not continue
-   * the table, is ignored. Returns false if the disk is full.
+   * Applies an update from the master with this ballot. Ignores an outdated update, and a delta
+   * whose base this node does not have yet. Returns false if the disk is full.
    */
   apply(update: TableUpdate, ballot: Ballot): boolean {
     const count = this.countUnder(ballot) ?? -1;
@@ -126,9 +129,12 @@ export class ConsumerTable {
   }
 
   /**
-   * Saves the table at once, because its ballot has changed. Under the old ballot, its definitions
-   * could lose against an unacknowledged table of a ballot in between. A full disk only delays the
-   * write: workers must be able to continue, since retention may be waiting for them.
+   * Saves the table at once, because its ballot has changed. If the file kept the old ballot, a
+   * takeover after a restart could replace these definitions with an unacknowledged table whose
+   * ballot lies between the two.
+   *
+   * A full disk only delays the write. Workers must be able to continue, because retention may be
+   * waiting for their acks.
    */
   saveBallot(): void {
     this.#store?.save(this.snapshot());

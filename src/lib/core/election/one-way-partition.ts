@@ -10,7 +10,9 @@ import type { Peer } from '../replication/peer.ts';
 
 type Members = Pick<Cluster, 'members' | 'nodes'>;
 
-/** Whether the nodes that can connect to the master, including itself, are fewer than a majority. */
+/**
+ * Whether the nodes that can connect to the master, including itself, are fewer than a majority.
+ */
 export function isUnreachableByMajority(cluster: Members): boolean {
   return cluster.nodes - partitionedMembers(cluster).length < majorityOf(cluster.nodes);
 }

@@ -1,6 +1,6 @@
 /**
- * Decides how often a member checks that it can reach the master, and when a failure counts. A brief
- * stall is no reason to change an address or the master, so the probes must fail for a whole
+ * Decides how often a member checks that it can reach the master, and when a failure counts. A
+ * brief stall is no reason to change an address or the master, so the probes must fail for a whole
  * election timeout. All times are in ms.
  */
 import type { MasterCallResult } from '../node-ports.ts';

@@ -67,7 +67,10 @@ export interface KeyedRun {
   readonly count: number;
 }
 
-/** Receives the seqs of one append, and its key as ASCII at `start..end - 1` of bytes that are valid only during the call. */
+/**
+ * Receives the seqs of one append, and its key as ASCII at `start..end - 1` of bytes that are valid
+ * only during the call.
+ */
 export type KeyVisitor = (
   first: number,
   last: number,
@@ -243,13 +246,17 @@ export class KeyIndex {
     return true;
   }
 
-  /** The first seq of the keyed append that the entry at `seq` belongs to; `seq` if it has no key. */
+  /**
+   * The first seq of the keyed append that the entry at `seq` belongs to; `seq` if it has no key.
+   */
   runStart(seq: number): number {
     const run = this.#firstRunEndingAt(seq);
     return run === this.#runs || this.#isRange(run) ? seq : Math.min(seq, this.#firstOf(run));
   }
 
-  /** The last seq of the keyed append that the entry at `seq` belongs to; `seq` if it has no key. */
+  /**
+   * The last seq of the keyed append that the entry at `seq` belongs to; `seq` if it has no key.
+   */
   runEnd(seq: number): number {
     const run = this.#firstRunEndingAt(seq);
     return run === this.#runs || this.#firstOf(run) > seq || this.#isRange(run)

@@ -1,7 +1,9 @@
 /**
- * How an idempotency key is stored in memory. A lower-case version 4 UUID takes 16 bytes: its last hex digit, then its
- * stem, which is all other digits but the version. Any other key is stored as its ASCII bytes. Those are printable, so the
- * first byte shows which encoding it is.
+ * How an idempotency key is stored in memory. A lower-case version 4 UUID takes 16 bytes. The first
+ * byte has its last hex digit, and the others have its *stem*: all other digits except the version.
+ *
+ * Any other key is stored as its ASCII bytes. Those are printable and a UUID's first byte is not,
+ * so the first byte shows the encoding.
  */
 
 export const UUID_LENGTH = 36;
@@ -52,19 +54,28 @@ export function isRangeStart(bytes: Uint8Array, start: number): boolean {
   return ((bytes[start] as number) & ~0x0f) === RANGE_FLAG;
 }
 
-/** Marks the stored key at `start` as the first of a range, or removes that mark. Only a UUID can have the mark. */
+/**
+ * Marks the stored key at `start` as the first of a range, or removes that mark. Only a UUID can
+ * have the mark.
+ */
 export function markRangeStart(bytes: Uint8Array, start: number, isRange: boolean): void {
   const digit = readLastDigit(bytes, start);
   if (digit !== NOT_UUID) bytes[start] = isRange ? digit | RANGE_FLAG : digit;
 }
 
-/** Whether both keys are as long as a UUID, and the last digit of `key` is one more than that of `previous`. */
+/**
+ * Whether both keys are as long as a UUID, and the last digit of `key` is one more than that of
+ * `previous`.
+ */
 export function hasNextDigit(previous: string, key: string): boolean {
   if (previous.length !== UUID_LENGTH || key.length !== UUID_LENGTH) return false;
   return parseHexDigit(key, LAST) === parseHexDigit(previous, LAST) + 1;
 }
 
-/** A string that sorts directly after the 16 UUIDs with the stem of this key; the empty string if the key is not a UUID. */
+/**
+ * A string that sorts directly after the 16 UUIDs with the stem of this key; the empty string if
+ * the key is not a UUID.
+ */
 export function stemBound(key: string): string {
   return packUuid(key, scratch) ? `${key.slice(0, LAST)}g` : '';
 }

@@ -2,8 +2,8 @@
 import { hasNextDigit, stemBound } from './key-encoding.ts';
 
 /**
- * How an entry is linked to the previous entry: by the same key (a batch), by the next UUID (a range), or not at all. The
- * entries of a run all have the same link.
+ * How an entry is linked to the previous entry: by the same key (a batch), by the next UUID (a
+ * range), or not at all. The entries of a run all have the same link.
  */
 export type Link = 'batch' | 'range' | 'none';
 
@@ -33,12 +33,16 @@ export class KeyTail {
     if (seq !== this.#seq + 1) return 'none';
     if (!hasNextDigit(this.#key, key)) return key === this.#key ? 'batch' : 'none';
     if (this.#link === 'batch') return 'none';
-    // A string between two strings has their common prefix. Two comparisons take half the time of comparing slices.
+    // A key that sorts between the previous key and its `stemBound` has the same stem. These two
+    // comparisons take half the time of comparing the stems as slices.
     this.#bound ??= stemBound(this.#key);
     return this.#key < key && key < this.#bound ? 'range' : 'none';
   }
 
-  /** Whether an entry with this link needs a new run. A batch takes its first entry out of a range. */
+  /**
+   * Whether an entry with this link needs a new run. That includes an entry that repeats the last
+   * key of a range: both entries then form a batch, and the range ends before them.
+   */
   needsRun(link: Link): boolean {
     return link === 'none' || (link === 'batch' && this.#link === 'range');
   }

@@ -1,6 +1,7 @@
 /**
  * The idempotency keys of a whole log. The keys of the entries in memory are in a `KeyIndex`. For
- * older entries the cold log names candidate blocks, and the key stored in the block decides.
+ * older entries, the cold log returns the blocks that may have a key. Those blocks are loaded, and
+ * their keys are compared with it.
  */
 import type { ColdLog } from '../log/cold-log.ts';
 import type { Log } from '../log/log.ts';

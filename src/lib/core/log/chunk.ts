@@ -96,7 +96,9 @@ export function fill(
   return taken;
 }
 
-/** Copies the tags of the messages `index..last` as far as they fit, and returns the last that does. */
+/**
+ * Copies the tags of the messages `index..last` as far as they fit, and returns the last that does.
+ */
 function copyTags(chunk: Chunk, { tags }: PackedMessages, index: number, last: number): number {
   chunk.tags?.dropFrom(chunk.count);
   for (let i = index; tags !== undefined && i <= last; i += 1) {

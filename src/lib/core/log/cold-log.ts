@@ -55,7 +55,9 @@ export interface ColdLog {
   blocksWithKey(key: string): readonly number[];
   /** The block at `seq` if it may match; otherwise a range around `seq` that has no match. */
   tagSpanAt(seq: number, filter: TagFilter): TagSpan;
-  /** The ranges that are known to be damaged, in order. The first may begin with trimmed entries. */
+  /**
+   * The ranges that are known to be damaged, in order. The first may begin with trimmed entries.
+   */
   damage(): readonly DamagedError[];
   /**
    * Loads about `bytesMax` bytes of entries from `from` on in the background. Calls `onLoaded`

@@ -44,7 +44,7 @@ export function findEpochStart(starts: readonly EpochStart[], seq: number): Epoc
 /**
  * The part of the list that a log trimmed to `start` still needs: the epoch of the entry at
  * `start - 1`, which is used to compare logs (Raft's `lastIncludedTerm`); the epoch before that,
- * which is part of a consumer's position (`log-position.ts`); and all later epochs.
+ * which is part of a client's position (`log-position.ts`); and all later epochs.
  */
 export function startsAfterTrim(starts: readonly EpochStart[], start: number): EpochStart[] {
   return starts.slice(Math.max(0, countStarts(starts, start - 1) - 2));

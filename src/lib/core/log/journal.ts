@@ -57,7 +57,8 @@ export interface Journal {
   ): boolean;
   /**
    * Removes the entries after `length`, which `log` and `keys` still contain, and saves a copy for
-   * operators. Seals the open segment. Durable when it returns true; returns false if the disk is full.
+   * operators. Seals the open segment. Durable when it returns true; returns false if the disk is
+   * full.
    */
   truncate(length: number, log: Log, keys: LogKeys): boolean;
   /**

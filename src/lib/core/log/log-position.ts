@@ -1,14 +1,14 @@
 /**
- * Decides whether a consumer can resume on another node: its last entry is in this node's log, this
- * node is behind, or the logs have diverged. Two logs that agree on the ballot of an entry agree on
- * all earlier entries (`epochs.ts`), so a position carries the ballot of the consumer's last entry
- * and the ballot before that.
+ * Decides whether a client can resume a read on another node: its last entry is in this node's log,
+ * this node is behind, or the logs have diverged. Two logs that agree on the ballot of an entry
+ * agree on all earlier entries (`epochs.ts`), so a position carries the ballot of the client's last
+ * entry and the ballot before that.
  */
 import { type Ballot, ballotsCompatible } from '../ballot.ts';
 import { type EpochStart, endOfStart, findEpochStart, startsOfEpoch } from './epochs.ts';
 
 /**
- * The last entry that a consumer received, with its ballot. Writers are identified by a short
+ * The last entry that a client received, with its ballot. Writers are identified by a short
  * digest.
  */
 export interface LogPosition extends Ballot {
@@ -35,13 +35,13 @@ export interface ComparedLog {
   readonly start: number;
   readonly starts: readonly EpochStart[];
   readonly length: number;
-  /** How many entries the consumer may see. */
+  /** How many entries the client may see. */
   readonly visibleLength: number;
 }
 
 /**
- * The first seq at which the log may differ from the consumer's copy. With `trimmed`, earlier
- * entries are no longer retained, so the consumer may have missed some of them or have different
+ * The first seq at which the log may differ from the client's copy. With `trimmed`, earlier
+ * entries are no longer retained, so the client may have missed some of them or have different
  * ones.
  */
 export interface Reset {
@@ -66,7 +66,7 @@ export function comparePosition(
   const start = findBallotStart(log, position, digests);
   const end = start === undefined ? 0 : lastSeqInEpoch(log, start);
   if (end >= position.seq) return 'same';
-  // Unless this node knows a newer ballot, the consumer's entries may still arrive.
+  // Unless this node knows a newer ballot, the client's entries may still arrive.
   if (start !== undefined) return start === newest ? 'behind' : divergenceReset(log, end + 1);
   const before = findBallotStart(log, position.previous, digests);
   const matched =
@@ -76,13 +76,13 @@ export function comparePosition(
   return divergenceReset(log, matched + 1);
 }
 
-/** The reset for a consumer whose entries match this log before `from`. */
+/** The reset for a client whose entries match this log before `from`. */
 export function divergenceReset({ start }: { readonly start: number }, from: number): Reset {
   return from < start ? { from: start, reason: 'trimmed' } : { from, reason: 'cut' };
 }
 
 /**
- * Whether this log has entries that cannot be in any log in which the consumer's entry follows the
+ * Whether this log has entries that cannot be in any log in which the client's entry follows the
  * ballot `before`. This node is then not behind: its log has diverged, possibly under older
  * ballots.
  */

@@ -5,7 +5,7 @@
  * has trimmed.
  *
  * Each message is stored once, as its JSON text followed by a comma, in large off-heap chunks.
- * Consumers and peers get slices of those bytes without copying. A message never spans two chunks,
+ * Clients and peers get slices of those bytes without copying. A message never spans two chunks,
  * so slices always begin and end at message boundaries.
  *
  * A log on disk keeps only its newest messages in memory, and gets the chunks of older ones from a
@@ -96,7 +96,9 @@ export class Log {
     return Math.max(this.#start, this.coldLength + 1);
   }
 
-  /** Frees the messages in memory, which the cold log has taken over, and continues after its end. */
+  /**
+   * Frees the messages in memory, which the cold log has taken over, and continues after its end.
+   */
   evict(): void {
     this.#chunks = [];
     this.#textBytes = 0;
@@ -105,8 +107,8 @@ export class Log {
   }
 
   /**
-   * Counts the entries before `seq` as appended, while the records of a sealed segment are replayed.
-   * `evict` must follow before the log is read.
+   * Counts the entries before `seq` as appended, while the records of a sealed segment are
+   * replayed. `evict` must follow before the log is read.
    */
   skipTo(seq: number): void {
     this.#length = seq - 1;
@@ -122,7 +124,9 @@ export class Log {
     return this.#start;
   }
 
-  /** The size of the retained messages, in memory or not, in bytes, as counted by `measureMessages`. */
+  /**
+   * The size of the retained messages, in memory or not, in bytes, as counted by `measureMessages`.
+   */
   get bytes(): number {
     const textBytes = this.#textBytes + (this.cold === null ? 0 : this.cold.textBytes);
     return textBytes + this.tagBytes + END_BYTES * (this.#length + 1 - this.#start);
@@ -185,7 +189,9 @@ export class Log {
     this.#revision += 1;
   }
 
-  /** Appends messages of one ballot at the next positions, in order. Returns the seq of the first. */
+  /**
+   * Appends messages of one ballot at the next positions, in order. Returns the seq of the first.
+   */
   append(messages: PackedMessages, ballot: Ballot): number {
     const first = this.#length + 1;
     this.commit(this.prepare(messages), ballot);
@@ -335,7 +341,7 @@ export class Log {
 
   /** Drops all messages and epochs, to hold another log or the same log from a later start. */
   restart({ start, epochs, trimmedTime = 0 }: LogBase = UNTRIMMED_BASE): void {
-    // Counts as a truncation to 0: it invalidates every entry that consumers have received, even
+    // Counts as a truncation to 0: it invalidates every entry that clients have received, even
     // trimmed ones.
     if (this.#length > 0) this.#truncations = [...this.#truncations, 0];
     this.#revision += 1;
@@ -355,8 +361,8 @@ export class Log {
   }
 
   /**
-   * Throws a `DamagedError` if a part of `from..to` is known to be damaged, or its first block turns
-   * out to be. A response can then fail before it has begun.
+   * Throws a `DamagedError` if a part of `from..to` is known to be damaged, or its first block
+   * turns out to be. A response can then fail before it has begun.
    */
   requireReadable(from: number, to: number): void {
     if (from > to || from < this.#start || from > this.coldLength) return;
@@ -425,8 +431,8 @@ export class Log {
   }
 
   /**
-   * The entries around the retained `seq` that a search for `filter` handles in one step. In memory,
-   * that is one chunk, or the chunks towards `end` that their indexes rule out.
+   * The entries around the retained `seq` that a search for `filter` handles in one step. In
+   * memory, that is one chunk, or the chunks towards `end` that their indexes rule out.
    */
   tagSpanAt(seq: number, filter: TagFilter, end = seq): TagSpan {
     if (seq <= this.coldLength) return (this.cold as ColdLog).tagSpanAt(seq, filter);
@@ -481,8 +487,8 @@ export class Log {
   }
 
   /**
-   * The last seq of a page that starts at `from` and has at most `bytesMax` bytes with its tags. It always
-   * includes `from`, however large, and ends at `to` at the latest.
+   * The last seq of a page that starts at `from` and has at most `bytesMax` bytes with its tags. It
+   * always includes `from`, however large, and ends at `to` at the latest.
    */
   pageEnd(from: number, to: number, bytesMax: number): number {
     let seq = from;

@@ -417,7 +417,10 @@ export class Recovery {
     this.#candidate.effects.fetchTable(source, this.#fetch);
   }
 
-  /** The responder with the newest consumer table of this log; null if none is newer than the local one. */
+  /**
+   * The responder with the newest consumer table of this log; null if none is newer than the local
+   * one.
+   */
   #newestTableSource(): number | null {
     let newest: TableVersion | null = this.#replica.consumers.head;
     let source: number | null = null;
@@ -432,7 +435,9 @@ export class Recovery {
     return source;
   }
 
-  /** Handles the end of a fetch of the consumer table: the table, or the reason why there is none. */
+  /**
+   * Handles the end of a fetch of the consumer table: the table, or the reason why there is none.
+   */
   tableFetched(fetch: number, outcome: TableSnapshot | string, now: number): void {
     if (fetch !== this.#fetch) return;
     this.#now = now;

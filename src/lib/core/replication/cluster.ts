@@ -55,8 +55,8 @@ export interface StreamFailure {
   /** Whether the stream was rejected because it was addressed to an earlier incarnation. */
   readonly isRestarted: boolean;
   /**
-   * Whether the secondary reported an error: a 5xx status, or the end of the response, which replaces the status after the
-   * first ack. False for a network error.
+   * Whether the secondary reported an error: a 5xx status, or the end of the response, which
+   * replaces the status after the first ack. False for a network error.
    */
   readonly isServerError: boolean;
 }

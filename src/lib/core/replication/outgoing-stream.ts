@@ -70,7 +70,10 @@ export interface StreamContext extends PeerContext {
   readonly readers: () => number;
   /** The length at which the secondary becomes complete; null if none is sent. */
   readonly completeFrom: number | null;
-  /** The first seq of a failed frame that this stream retries, even if it is acknowledged by now; null for none. */
+  /**
+   * The first seq of a failed frame that this stream retries, even if it is acknowledged by now;
+   * null for none.
+   */
   readonly retryFrom: number | null;
   readonly sendFrame: (frame: OutgoingFrame) => void;
 }
@@ -205,7 +208,10 @@ export class OutgoingStream {
     return updates.length < TABLE_FRAMES_MAX;
   }
 
-  /** Records the ack of the oldest frame in flight, and the version of the consumer table in that ack. */
+  /**
+   * Records the ack of the oldest frame in flight, and the version of the consumer table in that
+   * ack.
+   */
   acked(now: number, tableVersion = -1): void {
     const { progress } = this.#context;
     const { tableVersion: sent = -1 } = this.inFlight.shift() as SentFrame;

@@ -72,7 +72,10 @@ export class Peer {
   #duplicates = 0;
   /** The length to report while nothing is replicated, and so nothing is acknowledged. */
   #reportedLength = 0;
-  /** The first seq of a frame that failed with a server error and has not been retried yet; null if there is none. */
+  /**
+   * The first seq of a frame that failed with a server error and has not been retried yet; null if
+   * there is none.
+   */
   #failedFrom: number | null = null;
 
   constructor(number: number, id: string, url: string, context: PeerContext) {
@@ -300,15 +303,17 @@ export class Peer {
   }
 
   /**
-   * As `fail`, for an error that the secondary reported. The failed frame is retried even if a heartbeat acknowledges its
-   * entries first: delivery is at least once, and the secondary drops the duplicates. A heartbeat nearly always wins
-   * against the backoff, so `errorAfterApplyRate` would not exercise de-duplication otherwise.
+   * As `fail`, for an error that the secondary reported. The failed frame is retried even if a
+   * heartbeat acknowledges its entries first: delivery is at least once, and the secondary drops
+   * the duplicates. A heartbeat nearly always wins against the backoff, so `errorAfterApplyRate`
+   * would not exercise de-duplication otherwise.
    */
   failWithServerError(reason: string, now: number, random: number): void {
     const stream = this.#stream as OutgoingStream;
     const frame = stream.inFlight.find(({ from, to }) => from <= to);
     if (frame !== undefined && stream.isRetrying && frame.to <= this.progress.acked) {
-      // The secondary has stored the whole retry. Another attempt, or a backoff, would only delay later appends.
+      // The secondary has stored the whole retry. Another attempt, or a backoff, would only delay
+      // later appends.
       this.#abort();
       this.#retry.reset();
       return;
@@ -318,7 +323,10 @@ export class Peer {
     this.fail(reason, now, random);
   }
 
-  /** Where the next stream starts if it retries a failed frame; null if no retry is pending or the frame is trimmed. */
+  /**
+   * Where the next stream starts if it retries a failed frame; null if no retry is pending or the
+   * frame is trimmed.
+   */
   get #retryFrom(): number | null {
     const from = this.#failedFrom;
     if (from === null || from < this.#replica.log.start) return null;

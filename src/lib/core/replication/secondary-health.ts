@@ -20,8 +20,8 @@ export interface SecondaryHealth {
   readonly url: string;
   readonly status: Status;
   /**
-   * The acknowledged length. While the master is recovering or fenced: the length that the node last
-   * reported. Unknown, and 0, while `lastSeenMsAgo` is null.
+   * The acknowledged length. While the master is recovering or fenced: the length that the node
+   * last reported. Unknown, and 0, while `lastSeenMsAgo` is null.
    */
   readonly length: number;
   /**

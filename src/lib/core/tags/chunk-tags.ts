@@ -1,18 +1,24 @@
 /**
- * The tags of a chunk's messages, and their index: a hash table of chains that lead from the newest
- * message to the oldest. The index is extended when it is read, so an append only copies bytes. It
- * lives and dies with its chunk, so there is no dictionary of tags to trim or truncate.
+ * The tags of a chunk's messages, and their index. The index is a hash table whose chains lead from
+ * the newest message to the oldest. It is extended only when a search needs it, so an append only
+ * copies bytes. It is freed with its chunk, so there is no dictionary of tags to trim or truncate.
  */
 import { type HashKey, halfSipHash } from '../keys/half-sip-hash.ts';
 import { TAG_OVERHEAD_BYTES } from './tags.ts';
 
-/** A chunk in memory with this many tags takes no more tagged messages. This bounds one step of a search. */
+/**
+ * A chunk in memory with this many tags takes no more tagged messages. This bounds one step of a
+ * search.
+ */
 export const CHUNK_TAGS_MAX = 20_000;
 /** Like `CHUNK_TAGS_MAX`, for the bytes of the tags. */
 export const CHUNK_TAG_BYTES_MAX = 512 * 1024;
 
 const COMMA = 0x2c;
-/** A link is the tag's hash, its message, and the previous link of its bucket plus one. */
+/**
+ * The words in a link of a chain: the tag's hash, the index of its message, and the number of the
+ * bucket's previous link plus one. 0 in the third word ends the chain.
+ */
 const LINK = 3;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
@@ -21,7 +27,7 @@ export class ChunkTags {
   #bytes: Uint8Array;
   /** For each message, the bytes and the number of tags up to and including it. */
   #totals: Uint32Array;
-  /** Later messages have no tags. */
+  /** How many messages `#totals` covers. Later messages have no tags. */
   #count = 0;
   #links = new Uint32Array(0);
   /** For each bucket, its newest link plus one. */
@@ -68,7 +74,10 @@ export class ChunkTags {
     this.#count = Math.min(this.#count, index);
   }
 
-  /** Sets the non-empty tag string of a message after all that have tags. */
+  /**
+   * Sets the tag string of the message at `index`. It must not be empty, and no later message may
+   * have tags.
+   */
   add(index: number, tags: string): void {
     const start = this.#reserve(index, tags.length);
     const bytes = this.#bytes;
@@ -168,7 +177,9 @@ export class ChunkTags {
     this.#heads[bucket] = link + 1;
   }
 
-  /** Whether the index covers `count` messages, and shows that none of them has any of these hashes. */
+  /**
+   * Whether the index covers `count` messages, and shows that none of them has any of these hashes.
+   */
   lacksAll(hashes: readonly number[], count: number): boolean {
     if (this.#indexed < count) return false;
     const links = this.#links;
@@ -202,7 +213,10 @@ export class ChunkTags {
   }
 }
 
-/** A copy with at least `length` items. Growing by a quarter wastes little of a full chunk. */
+/**
+ * A copy with at least `length` items. It grows by only a quarter, so a full chunk wastes little
+ * memory.
+ */
 function grown<List extends Uint8Array | Uint32Array>(
   list: List,
   length: number,

@@ -39,8 +39,9 @@ export class Condition {
   }
 
   /**
-   * Does one step of the search, which runs from the end of the log backwards. Returns whether it
-   * has covered the entries that the log had when it began; the next call then begins with the newer ones.
+   * Does one step of the search, which runs backwards from the end of the log. Returns true once
+   * the search has found a match, or has covered the entries that the log had when it began. The
+   * next call then starts a search of the entries that were appended meanwhile.
    */
   searchStep(log: Log): boolean {
     if (this.#truncations !== log.truncations) {
@@ -89,7 +90,7 @@ export class Condition {
     }
     const log = { logId, start, starts: epochs, length, visibleLength: length };
     const result = comparePosition(log, after.position, after.digests);
-    // No other node is ahead of the master's log.
+    // The master has the whole log, so a position beyond its end refers to truncated entries.
     if (result === 'behind') return 'cut';
     return result === 'same' ? null : result.reason;
   }

@@ -1,7 +1,7 @@
 /**
- * Finds the entries that match a filter, forwards or backwards, in small steps. One step covers a
- * chunk in memory, a block on disk, or a run of either that the index rules out. A caller that must
- * not stall the process yields between steps.
+ * Finds the entries that match a filter, forwards or backwards, in small steps. One step covers one
+ * chunk in memory or one block on disk, or several consecutive ones if the index shows that they
+ * have no match. A caller that must not stall the process yields between steps.
  */
 import type { TagSpan } from '../log/cold-log.ts';
 import type { Log } from '../log/log.ts';

@@ -1,18 +1,19 @@
 /**
- * Wakes idle filtered readers when a match becomes visible. Each new entry's tags are looked up once,
- * so an append costs nothing for the readers that it does not concern.
+ * Wakes idle filtered reads when a match becomes visible. The watchers are indexed by tag, and each
+ * new entry's tags are looked up once. A watcher that waits for other tags adds no cost to an
+ * append.
  */
 import { unlessDamaged } from '../log/cold-log.ts';
 import type { Log } from '../log/log.ts';
 import { splitTags, type TagFilter } from './tags.ts';
 
-/** With more new entries than this, the readers search for themselves, in steps. */
+/** If more entries become visible at once, all watchers are woken and search the log in steps. */
 const ENTRIES_MAX = 20_000;
 
 export interface Watcher {
   readonly filter: TagFilter;
   readonly onWake: () => void;
-  /** Once the watcher has ended: no entry that became visible, up to this seq, has matched. */
+  /** Set when the watcher ends. The entries that it has watched up to this seq do not match. */
   scannedTo: number;
 }
 
@@ -31,8 +32,9 @@ export class TagWatch {
   }
 
   /**
-   * Watches the entries after those that are visible now. Calls `onWake` at most once: at a match,
-   * or when the reader must look at the log itself.
+   * Watches the entries after those that are visible now. Calls `onWake` at most once: when an
+   * entry matches, or when the new entries cannot be scanned here and the caller must search the
+   * log.
    */
   watch(filter: TagFilter, onWake: () => void): Watcher {
     this.update();

@@ -1,7 +1,7 @@
 /**
- * Tags and filters. The tags of a message are one string, joined by commas and empty for none, in
- * memory, in frames and on disk. A tag has no character that JSON escapes, so that string is also
- * its own JSON text.
+ * Tags and filters. The tags of a message are joined by commas into one *tag string*, which is
+ * empty if there are none. Memory, frames and the disk all use that form. A tag has no character
+ * that JSON escapes, so a tag string needs no escaping.
  */
 import { type HashKey, halfSipHash } from '../keys/half-sip-hash.ts';
 
@@ -12,7 +12,7 @@ export const ALTERNATIVES_MAX = 32;
 export const TAG_OVERHEAD_BYTES = 20;
 
 const FORBIDDEN = /[\p{White_Space}\p{Cc}\ufeff,"\\*]/u;
-/** Nearly all tags are valid by this one test. */
+/** The fast path: a tag that matches is valid, and nearly all tags match. */
 const PLAIN = /^[\w:./-]{1,255}$/;
 const utf8 = new TextEncoder();
 const scratch = new Uint8Array(TAG_BYTES_MAX);
@@ -85,8 +85,9 @@ export class TagFilter {
 }
 
 /**
- * Evaluates a filter on an index: the places that have all hashes of some alternative, ascending.
- * @param placesOf the places that have a hash, ascending and distinct
+ * Evaluates a filter on an index. Returns the places that have all hashes of some alternative, in
+ * ascending order. A place is a message of a chunk, or a block of a segment.
+ * @param placesOf returns the places that have a hash, ascending and distinct
  */
 export function placesMatching(
   alternatives: readonly (readonly number[])[],

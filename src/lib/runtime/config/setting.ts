@@ -68,7 +68,10 @@ export const duration = quantity(
 /** A number of bytes, or a size with a unit. */
 export const size = quantity(SIZE_UNITS, 'in bytes or with a unit such as 500KB, 4GB or 64MiB');
 
-/** Returns a constructor like `integer`, whose settings also accept a number with one of these units. */
+/**
+ * Returns a constructor like `integer`, whose settings also accept a number with one of these
+ * units.
+ */
 function quantity(units: Units, hint: string) {
   return (nodes: Nodes, fallback: number, range: readonly [number, number], texts: Texts) => {
     const plain: Setting<number> = integer(nodes, fallback, range, texts);

@@ -16,7 +16,10 @@ import type { Logger } from '../logging/logger.ts';
 /** Lets a node that has just started catch up first. */
 const FIRST_SCRUB_MS = 5000;
 const SCRUB_BYTES_PER_MS = (8 * 1024 * 1024) / 1000;
-/** The pause after a pass is this many times as long as the pass, so the scrub runs a tenth of the time. */
+/**
+ * The pause after a pass is this many times as long as the pass, so the scrub runs a tenth of the
+ * time.
+ */
 const PAUSE_PER_PASS = 9;
 /** The shortest pause between passes, which applies to a small log. */
 const PAUSE_MIN_MS = 60_000;

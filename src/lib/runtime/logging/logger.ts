@@ -1,7 +1,7 @@
 /**
  * Structured logging: one line per event on stdout, never containing message text or tokens.
- * Logging never blocks, so a slow consumer of stdout cannot stall the node. Unread lines are
- * buffered up to a limit; further lines are dropped and counted.
+ * Logging never blocks, so a process that reads stdout slowly cannot stall the node. Unread lines
+ * are buffered up to a limit; further lines are dropped and counted.
  */
 import { inspect } from 'node:util';
 import type { LogEvent } from '../../core/rejection.ts';

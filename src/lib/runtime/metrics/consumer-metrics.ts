@@ -1,4 +1,6 @@
-/** The metrics of consumers. Only the master exports samples, so that no consumer is counted twice. */
+/**
+ * The metrics of consumers. Only the master exports samples, so that no consumer is counted twice.
+ */
 import type { ConsumerView } from '../../api/consumers/views.ts';
 import { formatMetric, type Sample } from '../../wire/exposition.ts';
 

@@ -273,7 +273,10 @@ function perSecondary(value: (health: SecondaryHealth, view: MasterView) => numb
     });
 }
 
-/** All metric names: those of any master or secondary, and those that need elections, a disk or consumers. */
+/**
+ * All metric names: those of any master or secondary, and those that need elections, a disk or
+ * consumers.
+ */
 export const METRIC_NAMES = {
   all: [NODE_METRICS, MASTER_METRICS, SECONDARY_METRICS].flatMap(Object.keys),
   ofMembers: Object.keys(MEMBER_METRICS),

@@ -15,7 +15,10 @@ import { COLUMN, type PartName } from './segment-index.ts';
 const BLOCK_CACHE_BYTES = 8 * 1024 * 1024;
 const PART_CACHE_BYTES = 16 * 1024 * 1024;
 const PRELOAD_BUFFER_BYTES = 1024 * 1024;
-/** These errors describe the process, not the file. */
+/**
+ * These errors are temporary conditions of the process or the OS, so they do not mark a block as
+ * damaged.
+ */
 const TRANSIENT_ERRORS = ['EMFILE', 'ENFILE', 'ENOMEM', 'EAGAIN', 'EINTR'];
 
 export interface DamageListener {
@@ -87,7 +90,10 @@ export class BlockReader {
     return decoded;
   }
 
-  /** Caches the blocks `first..last` without blocking; one call at a time. `load` deals with any that fail. */
+  /**
+   * Caches the blocks `first..last` without blocking. Calls share one buffer, so they must not
+   * overlap. A block that cannot be read is skipped, and `load` reports it later.
+   */
   async preload(segment: SealedSegment, first: number, last: number): Promise<void> {
     this.#preloadBuffer ??= Buffer.allocUnsafeSlow(PRELOAD_BUFFER_BYTES);
     const raws = await this.#readIntact(segment, first, last, this.#preloadBuffer);
@@ -137,13 +143,13 @@ export class BlockReader {
     });
   }
 
-  /** Returns as many of the bytes as one read yields; none after an error. */
+  /** Reads once, and so may return fewer than `length` bytes. Returns no bytes after an error. */
   async #readAsync(name: string, offset: number, length: number, into?: Buffer): Promise<Buffer> {
     const { disk } = this.#directory;
     const bytes = into && length <= into.length ? into : Buffer.allocUnsafeSlow(length);
     let fd: number;
     try {
-      // A trip through the thread pool would cost more than this call.
+      // Opening synchronously costs less than passing the call to the thread pool.
       fd = disk.openSync(this.#directory.pathOf(name), 'r');
     } catch {
       return bytes.subarray(0, 0);
@@ -155,7 +161,10 @@ export class BlockReader {
     return bytes.subarray(0, count);
   }
 
-  /** A part of a segment's index; null if it is damaged, so that every block is a candidate. */
+  /**
+   * A part of a segment's index. Null if it is missing or damaged; the caller must then search
+   * every block.
+   */
   part(segment: SealedSegment, name: PartName): Uint8Array | null {
     if (segment.index !== null) return segment.index.parts[name] ?? null;
     const extent = segment.extents[name];

@@ -1,6 +1,7 @@
 /**
- * Writes the indexes of sealed segments in the background. An index vouches for the content of its
- * segment, so it is written only after the segment has been synced, even with `FSYNC=never`.
+ * Writes the indexes of sealed segments in the background. A start does not read a segment that has
+ * a valid index. The index is therefore written only after the segment has been synced, even with
+ * `FSYNC=never`.
  */
 import { type Directory, segmentFile } from '../directory.ts';
 import { writeIndex } from './index-file.ts';
@@ -8,7 +9,9 @@ import type { SealedSegment } from './sealed-segment.ts';
 
 export class IndexWriter {
   readonly #directory: Directory;
-  /** The segments whose index is only in memory, in order, and whether each is known to be synced. */
+  /**
+   * The segments whose index is only in memory, in order, and whether each is known to be synced.
+   */
   readonly #pending = new Map<SealedSegment, boolean>();
   /** Resolves when no sync is running. */
   idle = Promise.resolve();
@@ -33,7 +36,8 @@ export class IndexWriter {
     try {
       await this.#directory.syncFileAsync(segmentFile(segment.name));
     } catch {
-      // A later sync would prove nothing. The next start reads the segment instead.
+      // After a failed sync, a later one may succeed although data was lost. So no index is
+      // written, and the next start replays the segment.
       this.#pending.delete(segment);
     }
     if (this.#pending.has(segment)) this.#pending.set(segment, true);

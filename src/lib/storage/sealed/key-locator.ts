@@ -21,7 +21,9 @@ import { asWords } from './typed-bytes.ts';
 
 export type Candidate = readonly [segment: SealedSegment, block: number];
 
-/** The key ranges of one prefix: the greatest counter, and each range as an index in its segment. */
+/**
+ * The key ranges of one prefix: the greatest counter, and each range as an index in its segment.
+ */
 interface PrefixRanges {
   greatest: number;
   ranges: (readonly [segment: SealedSegment, range: number])[];

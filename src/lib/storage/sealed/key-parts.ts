@@ -1,7 +1,8 @@
 /**
  * Summarizes the idempotency keys of a segment for its index. The typed client's keys are a prefix
  * and a counter, so a range of counters per prefix describes them. Any other key is reduced to a
- * fingerprint of 44 bits. Both only name candidate blocks.
+ * fingerprint of 44 bits. Ranges and fingerprints only select the blocks that may have a key; the
+ * keys in those blocks are then compared with it.
  */
 import { type HashKey, halfSipHash } from '../../core/keys/half-sip-hash.ts';
 import type { KeyVisitor } from '../../core/keys/idempotency.ts';
@@ -25,15 +26,20 @@ export const HASH_ROW = 2;
 /** How many bits of the second word of a hash row have the block. The other bits have the shard. */
 export const BLOCK_BITS = 20;
 export const SHARDS = 2 ** (32 - BLOCK_BITS);
-/** Fewer keys take less memory as fingerprints. */
+/** A prefix with fewer keys gets no range, because their fingerprints take less memory. */
 const RANGE_KEYS_MIN = 32;
-/** In a sparser range, too many new keys would cost a read. */
+/**
+ * A range may span at most this many counters per key. A new key inside a range costs a disk read,
+ * which a sparser range would cause too often.
+ */
 const RANGE_SPAN_PER_KEY_MAX = 64;
 
 export const NO_COUNTER = -1;
 /** The length of a UUID before its last 8 hex digits, which are its counter. */
 const UUID_PREFIX = 28;
-/** The client of version 0.1.0 generates keys with a prefix of this length and a counter in base 36. */
+/**
+ * The client of version 0.1.0 generates keys with a prefix of this length and a counter in base 36.
+ */
 const SHORT_PREFIX = 12;
 /** The longest such key. A counter of six digits is below 2^32. */
 const SHORT_LENGTH_MAX = 18;

@@ -48,7 +48,8 @@ export class Repairer {
 
   /**
    * Replaces a damaged segment and its index. Resolves with the number of entries fetched, or with
-   * null if no repair was needed after all. Rejects, having changed nothing, if it cannot be done now.
+   * null if no repair was needed after all. Rejects, having changed nothing, if it cannot be done
+   * now.
    */
   async repair(segment: SealedSegment, fetch: FetchEntries): Promise<number | null> {
     const { log } = this;
@@ -90,7 +91,11 @@ export class Repairer {
     }
   }
 
-  /** Placeholders stand for truncated entries, so the later files must survive a power failure. */
+  /**
+   * Syncs the later segments, whose header records the truncation. The repaired file has
+   * placeholders instead of the truncated entries, and they would become visible if a power failure
+   * lost that header.
+   */
   async #syncTruncation({ name }: SealedSegment): Promise<void> {
     if (this.#directory.isSynced) return;
     for (const later of this.#directory.segments()) {

@@ -1,6 +1,6 @@
 /**
  * The entries of all sealed segments, as the core's `ColdLog`. Sizes and timestamps come from the
- * block tables in memory, so most questions about a range load at most the blocks at its two ends.
+ * block tables in memory, so most queries about a range load at most the blocks at its two ends.
  */
 
 import { randomInt } from 'node:crypto';
@@ -44,7 +44,9 @@ export class SealedLog implements ColdLog, DamageListener {
   #prefetches = Promise.resolve();
   /** Called when damage is found. */
   onDamage: (event: LogEvent) => void = () => {};
-  /** Called once the entries before `start` are no longer read, so that their files may go. */
+  /**
+   * Called once the entries before `start` are no longer read, so that their files may be removed.
+   */
   onTrimmed: (start: number) => void = () => {};
 
   constructor(directory: Directory, hashKey: HashKey = [randomInt(2 ** 32), randomInt(2 ** 32)]) {
@@ -296,13 +298,16 @@ export class SealedLog implements ColdLog, DamageListener {
   }
 
   prefetch(from: number, to: number, bytesMax: number, onLoaded: (last: number) => void): void {
-    // The reader deals with any failure when it loads the entry itself.
+    // A failure is ignored here. If it recurs when the caller reads the entry, it is reported then.
     const loaded = this.#prefetches.then(() => this.#preload(from, to, bytesMax)).catch(() => from);
     this.#prefetches = loaded.then(() => {});
     loaded.then(onLoaded);
   }
 
-  /** Resolves with the end of the cached blocks at `from`, after reading them if there are none. */
+  /**
+   * Resolves with the last seq of the consecutive cached blocks that begin at `from`. If the block
+   * at `from` is not cached, it is read first, together with the uncached blocks that follow it.
+   */
   async #preload(from: number, to: number, bytesMax: number): Promise<number> {
     if (from < this.#start || from > this.length) return from;
     const [segment, first] = this.#locate(from);
@@ -339,7 +344,9 @@ export class SealedLog implements ColdLog, DamageListener {
     this.onDamage({ level: 'error', event: 'segment-damaged', fields });
   }
 
-  /** Corrects the estimates of a trim or a truncation within the block. */
+  /**
+   * A trim or a truncation within a damaged block has only estimated the sizes. This corrects them.
+   */
   onBlockReadable(segment: SealedSegment, block: number, { chunk }: DecodedBlock): void {
     this.#totals = null;
     if (block + 1 < segment.blocks) return;
@@ -357,7 +364,7 @@ export class SealedLog implements ColdLog, DamageListener {
     this.onDamage({ level: 'warn', event: 'index-damaged', fields });
   }
 
-  /** Loads every block of a segment that is known to be damaged, to find out which are. */
+  /** Finds the damaged blocks of a damaged segment, by loading all its retained blocks. */
   findDamage(segment: SealedSegment): void {
     for (let block = segment.blockAt(this.#start); block < segment.blocks; block += 1) {
       unlessDamaged(

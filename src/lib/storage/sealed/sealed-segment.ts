@@ -12,8 +12,9 @@ export class SealedSegment {
   /** The id of its first block. Ids are unique within a process. */
   readonly firstBlockId: number;
   readonly #rows: Float64Array;
-  /** The index until its file is written; then where its parts are in that file. */
+  /** The index while it is only in memory; null once its file is written. */
   index: SegmentIndex | null;
+  /** Where the parts are in the index file, once that is written. */
   extents: PartExtents = {};
   /** This field and the next four shrink when the log is truncated within the segment. */
   blocks: number;

@@ -32,7 +32,9 @@ export interface IndexHead {
   readonly records: readonly PlacedRecord[];
 }
 
-/** The parts of an index. A start loads `blocks` and `key-hashes`; the others are read on demand. */
+/**
+ * The parts of an index. A start loads `blocks` and `key-hashes`; the others are read on demand.
+ */
 export type PartName = 'blocks' | 'key-hashes' | 'key-ranges' | 'tag-filter' | 'tags';
 export type Parts = Partial<Record<PartName, Uint8Array>>;
 
@@ -59,10 +61,16 @@ export const COLUMN = {
 } as const;
 export const BLOCK_ROW = 8;
 
-/** More samples of the log's age are thinned out, which makes entries appear slightly younger. */
+/**
+ * An index keeps at most this many samples of the log's age. Dropping others makes entries appear
+ * slightly younger.
+ */
 const AGE_SAMPLES_MAX = 256;
 
-/** Builds the index of the segment with this layout, whose retained entries end `log`. */
+/**
+ * Builds the index of the segment with this layout. Its retained entries must be the last ones of
+ * `log`.
+ */
 export function buildIndex(
   layout: SegmentLayout,
   log: Log,
@@ -120,7 +128,9 @@ export function buildIndex(
   return { head, parts };
 }
 
-/** Keeps the last sample, which has the log's total open time, and an even selection of the others. */
+/**
+ * Keeps the last sample, which has the log's total open time, and an even selection of the others.
+ */
 function withFewerAges(records: readonly PlacedRecord[], start: number): PlacedRecord[] {
   const ages = records.filter(([, record]) => 'openMs' in record);
   const needed = ages.filter(([nextSeq], i) => nextSeq > start || i === ages.length - 1);

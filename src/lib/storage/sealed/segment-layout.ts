@@ -23,7 +23,10 @@ export type PlacedRecord = readonly [nextSeq: number, record: MetaRecord];
 export class SegmentLayout {
   readonly blockBytes: number;
   blocks: BlockExtent[] = [{ firstSeq: 1, offset: 0, end: 0, crc: 0 }];
-  /** The header, epochs and ages. The next segment's header repeats ballots, trims and completeness. */
+  /**
+   * The records that a start needs: the header, the inherited timestamp, epochs and ages. Ballots,
+   * trims and completeness are left out, because the next segment's header repeats them.
+   */
   records: PlacedRecord[] = [];
 
   constructor(blockBytes = BLOCK_BYTES) {

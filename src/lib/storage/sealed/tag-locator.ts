@@ -20,7 +20,9 @@ export class TagLocator {
     this.#hashKey = hashKey;
   }
 
-  /** The block at `seq` if it may match; otherwise the whole run of blocks around it that cannot. */
+  /**
+   * The block at `seq` if it may match; otherwise the whole run of blocks around it that cannot.
+   */
   spanAt(segment: SealedSegment, seq: number, filter: TagFilter): TagSpan {
     if (segment.head.tagBytes === 0 && !segment.isUnindexed)
       return { from: segment.firstSeq, to: segment.lastSeq, mayMatch: false };

@@ -1,8 +1,13 @@
 /**
- * The tags of a sealed segment in its index. The part `tags` has rows of a tag's hash and a block
- * that has the tag, in buckets that are read one at a time. The part `tag-filter` has the end and
- * checksum of each bucket, and a Bloom filter that spares the read for most absent tags. Neither is
- * read at a start, and both go through a cache of fixed size.
+ * The two parts of a segment's index that locate tags:
+ *
+ * - `tags` has a row for each tag of each block: the tag's hash and the block. The rows are grouped
+ *   into buckets by hash, and a lookup reads one bucket.
+ * - `tag-filter` has the end and the checksum of each bucket, followed by a Bloom filter. For most
+ *   absent tags, the filter shows that no bucket needs to be read.
+ *
+ * Neither part is read at a start. `tag-filter` is kept in a cache of fixed size; buckets are not
+ * cached.
  */
 import { crc32 } from 'node:zlib';
 import type { Log } from '../../core/log/log.ts';
@@ -25,7 +30,10 @@ function bloomBits(hash: number): number {
   return (1 << (mixed >>> 27)) | (1 << (mixed >>> 22)) | (1 << (mixed >>> 17));
 }
 
-/** @param firstSeqs the first seq of each block of the segment, whose entries end `log` */
+/**
+ * @param firstSeqs the first seq of each block of the segment, whose entries are the last ones of
+ *   `log`
+ */
 export function buildTagParts(log: Log, firstSeqs: readonly number[]) {
   const buckets = Array.from({ length: BUCKETS }, (): number[] => []);
   const seen = new Set<number>();
@@ -37,7 +45,7 @@ export function buildTagParts(log: Log, firstSeqs: readonly number[]) {
         block += 1;
         seen.clear();
       }
-      // Signed, the hash is a small integer for V8.
+      // As a signed integer, the hash needs no allocation in V8.
       if (seen.size < seen.add(hash | 0).size) buckets[bucketIndex(hash)]?.push(hash | 0, block);
     });
     seq = firstSeq + count;

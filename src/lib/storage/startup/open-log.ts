@@ -174,7 +174,9 @@ class LogOpener {
     return names.findLastIndex(({ isSynced }) => isSynced);
   }
 
-  /** Restores the segment `names[index]`. After `failed`, the next attempt tries another way. */
+  /**
+   * Restores the segment `names[index]`. After `failed`, the next attempt uses another strategy.
+   */
   #restore(
     names: readonly SegmentName[],
     index: number,

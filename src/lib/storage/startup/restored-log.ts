@@ -86,8 +86,8 @@ export class RestoredLog {
   }
 
   /**
-   * Applies the records of a sealed segment's index, which skip its entries. The caller must add the
-   * segment to the cold log and call `evict`. Returns the problem, or null.
+   * Applies the records of a sealed segment's index, which skip its entries. The caller must add
+   * the segment to the cold log and call `evict`. Returns the problem, or null.
    */
   addIndexed({ records, start, trimmedTime }: IndexHead): string | null {
     this.hasHeader = false;

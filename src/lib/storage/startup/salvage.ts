@@ -15,10 +15,12 @@ import type { Line } from './line-reader.ts';
 const UNKNOWN_CRC = -1;
 
 /**
- * Returns null if the segment may have lost a writer record or a truncation. The replay of the
- * result checks its header, and its epochs against the next header.
+ * Returns null if the segment may have lost a writer record or a truncation. The caller's replay of
+ * the result validates the segment's header, and compares its epochs with the next segment's
+ * header.
  *
- * @param timeBefore the newest timestamp of the earlier segments, in case the segment has lost it
+ * @param timeBefore the newest timestamp of the earlier segments, used if this segment's record of
+ *   it is corrupt
  */
 export function salvageIndex(
   lines: Iterable<Line>,
@@ -44,7 +46,8 @@ export function salvageIndex(
     } else if (decoded.kind === 'meta') {
       const { record } = decoded;
       if ('from' in record) {
-        // Lost entries may have had an epoch of their own, unless there is no number left for it.
+        // The corrupt lines before this record may have included another writer record. That is
+        // ruled out only if no epoch lies between the previous one and this one.
         const mayHideEpoch = record.from > nextSeq && record.epoch > epoch + 1;
         if (mayHideEpoch || record.from < nextSeq) return null;
         epoch = record.epoch;

@@ -23,8 +23,13 @@ import { RestoredLog } from './restored-log.ts';
 import { salvageIndex } from './salvage.ts';
 
 /**
- * How a sealed segment is restored: from the index that was found, by a replay, from the index that
- * a replay has built, or without a replay because that has failed.
+ * How a sealed segment is restored:
+ *
+ * - `index`: from the index file that was found.
+ * - `replay`: by reading all its records.
+ * - `rebuilt`: from the index that a replay has built in an earlier attempt.
+ * - `damaged`: its replay has failed, so from its index file or else from a stand-in
+ *   (`salvage.ts`).
  */
 type Way = 'index' | 'replay' | 'rebuilt' | 'damaged';
 
@@ -113,9 +118,10 @@ export class SealedReplay {
   }
 
   /**
-   * Chooses another way after `error` at the segment `name`. Throws if none is left.
+   * Chooses another strategy after `error` at the segment `name`. Throws if none is left.
    *
-   * @param previous the preceding segment, if the error may be that `name` does not continue it
+   * @param previous the preceding segment, if the error is in the header of `name`. The cause may
+   *   then be in either segment.
    * @param isSealed whether `name` is sealed and was once whole, so that it can be repaired
    */
   retry(error: Error, name: SegmentName, previous: SegmentName | undefined, isSealed: boolean) {
@@ -132,7 +138,9 @@ export class SealedReplay {
     }
   }
 
-  /** Ends the last attempt. `names` are the sealed segments, whose indexes are the only ones kept. */
+  /**
+   * Ends the last attempt. `names` are the sealed segments, whose indexes are the only ones kept.
+   */
   finish(names: readonly SegmentName[]): void {
     this.restored.applyTrims();
     this.sealed.onDamage = this.#logEvent;
@@ -145,7 +153,8 @@ export class SealedReplay {
     const needed = new Set(names.map(indexFile));
     const obsolete = this.#directory.indexes().filter((name) => !needed.has(name));
     for (const name of obsolete) this.#directory.remove(name);
-    // After a torn tail, a segment grows again or a name recurs. Its old index must not return.
+    // After a torn tail, a sealed segment may become the open one again, or its name may be reused.
+    // The removal must be durable, or a crash could bring back an index that no longer matches.
     if (obsolete.length > 0) syncDirectory(this.#directory.disk, this.#directory.path);
   }
 }
