@@ -1,13 +1,13 @@
 import { ConfigError } from '../../src/lib/runtime/config/env-parser.ts';
-import { describe } from '../../src/lib/runtime/start.ts';
+import { parseConfig } from '../../src/lib/runtime/start.ts';
 
 /**
  * The configuration errors of a current node with these settings. Each starts with the name of a
  * setting.
  */
-export function configErrorsOf(...node: Parameters<typeof describe>): readonly string[] {
+export function configErrorsOf(...node: Parameters<typeof parseConfig>): readonly string[] {
   try {
-    describe(...node);
+    parseConfig(...node);
     return [];
   } catch (error) {
     if (error instanceof ConfigError) return error.problems;

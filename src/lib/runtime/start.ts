@@ -58,14 +58,14 @@ export async function startFrom(
   // Bypass HTTP proxies: a proxy would see the cluster token and would buffer frames.
   bypassProxy('*');
   try {
-    const { config, begin } = describe(kind, env, process.stdout.isTTY, readMemoryLimit());
+    const config = parseConfig(kind, env, process.stdout.isTTY, readMemoryLimit());
     const callsNodes = config.election !== null || (config.core?.secondaries.length ?? 0) > 0;
     const fetchProblem = callsNodes ? addressSpaceProblem() : null;
     if (fetchProblem !== null) throw new ConfigError([fetchProblem]);
     if (config.memoryLimitBytes !== null) collectGarbageNear(config.memoryLimitBytes);
     const named = config.core?.secondaries.filter(({ url }) => parseDnsName(url) !== null) ?? [];
     sizeThreadpool(named.length, env);
-    await startNode(config, begin);
+    await startNode(config, (logger, replica) => buildRole(config, logger, replica));
   } catch (error) {
     if (error instanceof ConfigError) exitMisconfigured(...error.problems);
     exitOnStartupError(error);
@@ -73,19 +73,17 @@ export async function startFrom(
 }
 
 /**
- * Parses `env`, and returns the configuration and a function that builds the node. Throws a
- * `ConfigError` that lists every problem.
+ * Parses a node's configuration from `env`. Throws a `ConfigError` that lists every problem.
  *
  * @param memoryLimitBytes the container's memory limit; null if there is none
  */
-export function describe(
+export function parseConfig(
   kind: Kind,
   env: Environment,
   isTerminal = false,
   memoryLimitBytes: number | null = null,
-) {
-  const config = withMemoryLimit(readConfig(kind, env, isTerminal), env, memoryLimitBytes);
-  return { config, begin: (logger: Logger, replica: Replica) => begin(config, logger, replica) };
+): Config {
+  return withMemoryLimit(readConfig(kind, env, isTerminal), env, memoryLimitBytes);
 }
 
 /** Parses the settings of any kind of node. Settings that do not apply to this kind are null. */
@@ -113,7 +111,8 @@ async function exitWithUsage([first]: readonly string[]): Promise<void> {
   exitMisconfigured(`${rule}; got ${printableJson(first)}`);
 }
 
-function begin(config: Config, logger: Logger, replica: Replica): NodeRole {
+/** Builds a node's driver and routes, without starting it. */
+export function buildRole(config: Config, logger: Logger, replica: Replica): NodeRole {
   const { nodeId, clusterToken, election, join, faults } = config;
   const bootId = randomUUID();
   const faultSeed = config.faultSeed ?? randomInt(2 ** 32);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { Replica } from '../../../src/lib/core/log/replica.ts';
 import { Logger } from '../../../src/lib/runtime/logging/logger.ts';
-import { describe } from '../../../src/lib/runtime/start.ts';
+import { buildRole, parseConfig } from '../../../src/lib/runtime/start.ts';
 
 /** Builds a master without starting it, and returns its warnings. */
 function warningsOf(environment: Record<string, string>): string[] {
@@ -12,7 +12,7 @@ function warningsOf(environment: Record<string, string>): string[] {
     const { level, event, tokens, to } = JSON.parse(line);
     lines.push(`${level} ${event} ${tokens} ${to}`);
   });
-  describe('master', environment).begin(logger, new Replica());
+  buildRole(parseConfig('master', environment), logger, new Replica());
   return lines;
 }
 

@@ -14,7 +14,7 @@ import type { Entry, Environment } from '../../../src/lib/launcher/topology.ts';
 import type { NodeDriver } from '../../../src/lib/runtime/driver.ts';
 import { Logger } from '../../../src/lib/runtime/logging/logger.ts';
 import { randomHashKey } from '../../../src/lib/runtime/random.ts';
-import { describe } from '../../../src/lib/runtime/start.ts';
+import { buildRole, parseConfig } from '../../../src/lib/runtime/start.ts';
 import { realPorts } from '../http/response-validation.ts';
 import { urlAt } from './transport.ts';
 
@@ -39,12 +39,16 @@ export class LocalNode implements Incarnation {
 
   constructor(entry: Entry, environment: Environment) {
     const env = Object.fromEntries(Object.entries(environment).map(([k, v]) => [k, String(v)]));
-    const { config, begin } = describe(entry, env);
+    const config = parseConfig(entry, env);
     const logger = new Logger(config.nodeId, config.logLevel, 'json', (line, onWritten) => {
       this.log.push(JSON.parse(line));
       onWritten();
     });
-    const { driver, routes, facts } = begin(logger, new Replica(MEMORY, null, randomHashKey()));
+    const { driver, routes, facts } = buildRole(
+      config,
+      logger,
+      new Replica(MEMORY, null, randomHashKey()),
+    );
     this.#logger = logger;
     this.#facts = facts;
     this.#driver = driver;

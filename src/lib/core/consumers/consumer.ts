@@ -50,10 +50,12 @@ export interface ConsumerHost {
   changed(consumer: Consumer): void;
   /** Whether a consumer with this many open messages may open another. */
   mayOpen(open: number): boolean;
-  /**
-   * Counts open messages and the length of errors. Returns whether there was room for the error.
-   */
-  account(open: number, errorLength: number): boolean;
+  /** Whether the errors of all dead letters leave room for one of this length. */
+  mayKeepError(length: number): boolean;
+  /** Adds to the number of open messages of all consumers; negative to subtract. */
+  addOpen(count: number): void;
+  /** Adds to the length of the errors of all dead letters; negative to subtract. */
+  addErrorLength(length: number): void;
   /** Requests a call of `expire` at this time or earlier, in ms. */
   dueAt(at: number): void;
 }
@@ -114,7 +116,8 @@ export class Consumer {
     this.#selector = new Selector(log, state.settings);
     this.#host = host;
     for (const message of [...state.open.values()].sort((a, b) => a.seq - b.seq)) {
-      host.account(1, message.error.length);
+      host.addOpen(1);
+      host.addErrorLength(message.error.length);
       this.#enter(message, now, retryDelayMs(message));
     }
   }
@@ -386,7 +389,7 @@ export class Consumer {
   #open(seq: number, key: Key | undefined): void {
     const message = { seq, status: READY, attempts: 0, serial: 0, error: '' };
     this.state.open.set(seq, message);
-    this.#host.account(1, 0);
+    this.#host.addOpen(1);
     this.changedSeqs.add(seq);
     this.#ready.add(message);
     if (key === undefined) return;
@@ -413,7 +416,7 @@ export class Consumer {
   #close(message: OpenMessage): void {
     this.#leave(message);
     this.state.open.delete(message.seq);
-    this.#host.account(-1, 0);
+    this.#host.addOpen(-1);
     const key = this.#keys?.bySeq.get(message.seq);
     if (key === undefined) return;
     this.#keys?.byTag.delete(key.tag);
@@ -444,9 +447,8 @@ export class Consumer {
     // expired.
     message.serial += 1;
     const text = error.slice(0, ERROR_LENGTH_MAX).toWellFormed();
-    const isKept = this.#host.account(0, text.length);
-    message.error = isKept ? text : NOT_KEPT;
-    this.#host.account(0, message.error.length - text.length);
+    message.error = this.#host.mayKeepError(text.length) ? text : NOT_KEPT;
+    this.#host.addErrorLength(message.error.length);
   }
 
   #restartTimeout(message: OpenMessage, now: number): void {
@@ -468,7 +470,7 @@ export class Consumer {
     else if (message.status === DELAYED) this.#delayed.delete(message);
     else {
       this.#dead -= 1;
-      this.#host.account(0, -message.error.length);
+      this.#host.addErrorLength(-message.error.length);
       message.error = '';
     }
   }

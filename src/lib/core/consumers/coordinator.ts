@@ -140,7 +140,8 @@ export class Coordinator implements ConsumerHost {
     const { name, open } = consumer.state;
     if (!this.#define((states) => states.delete(name))) return DISK_FULL;
     this.#consumers.delete(name);
-    for (const { error } of open.values()) this.account(-1, -error.length);
+    this.addOpen(-open.size);
+    for (const { error } of open.values()) this.addErrorLength(-error.length);
     consumer.wake();
     return null;
   }
@@ -259,10 +260,16 @@ export class Coordinator implements ConsumerHost {
     return open < OPEN_GUARANTEED || this.#open < TABLE_OPEN_MAX;
   }
 
-  account(open: number, errorLength: number): boolean {
-    this.#open += open;
-    this.#errorsLength += errorLength;
-    return this.#errorsLength <= TABLE_ERRORS_LENGTH_MAX;
+  mayKeepError(length: number): boolean {
+    return this.#errorsLength + length <= TABLE_ERRORS_LENGTH_MAX;
+  }
+
+  addOpen(count: number): void {
+    this.#open += count;
+  }
+
+  addErrorLength(length: number): void {
+    this.#errorsLength += length;
   }
 
   dueAt(at: number): void {

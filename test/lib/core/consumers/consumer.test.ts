@@ -248,9 +248,9 @@ describe('open messages', () => {
 
   it('are limited for all consumers, except for a guaranteed share', () => {
     const harness = consumerOf(OPEN_GUARANTEED + 2, { maxInFlight: IN_FLIGHT_MAX });
-    harness.coordinator.account(TABLE_OPEN_MAX, 0);
+    harness.coordinator.addOpen(TABLE_OPEN_MAX);
     assert.equal(harness.pull().length, OPEN_GUARANTEED);
-    harness.coordinator.account(-OPEN_GUARANTEED - 1, 0);
+    harness.coordinator.addOpen(-OPEN_GUARANTEED - 1);
     harness.delivers(OPEN_GUARANTEED + 1);
   });
 });

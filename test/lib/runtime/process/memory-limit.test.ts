@@ -9,7 +9,7 @@ import {
   processHeap,
   readMemoryLimit,
 } from '../../../../src/lib/runtime/process/memory-limit.ts';
-import { describe as describeNode } from '../../../../src/lib/runtime/start.ts';
+import { buildRole, parseConfig } from '../../../../src/lib/runtime/start.ts';
 import { waitFor } from '../../../support/wait.ts';
 
 const MIB = 2 ** 20;
@@ -58,7 +58,7 @@ describe('the memory limit', () => {
 
 describe('MAX_LOG_BYTES under a memory limit', () => {
   const logBytesOf = (env: Record<string, string>, limit: number | null = 128 * MIB) =>
-    describeNode('master', env, false, limit).config.core?.logBytesMax;
+    parseConfig('master', env, false, limit).core?.logBytesMax;
 
   it('defaults to the sizes that docs/configuration.md states', () => {
     const sizes = [64, 128, 256, 1024].map((limit) =>
@@ -84,7 +84,8 @@ describe('MAX_LOG_BYTES under a memory limit', () => {
 
   it('is logged at startup, together with the memory limit', () => {
     const factsOf = (limit: number | null) =>
-      describeNode('master', {}, false, limit).begin(
+      buildRole(
+        parseConfig('master', {}, false, limit),
         new Logger('m', 'warn', 'json', () => {}),
         new Replica(),
       ).facts;
