@@ -16,7 +16,7 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import * as net from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setTimeout } from 'node:timers/promises';
 import { EXIT_CANNOT_WRITE, EXIT_IN_USE, errorCode, StorageError } from './disk.ts';
 
 /** Matches the name of a lock socket. */
@@ -49,7 +49,7 @@ export async function lockDirectory(directory: string): Promise<Lock> {
   try {
     const socketDir = socketDirectory(directory, fd);
     for (let attempt = 1; attempt <= ATTEMPTS; attempt += 1) {
-      if (attempt > 1) await sleep(Math.random() * PAUSE_MS_MAX);
+      if (attempt > 1) await setTimeout(Math.random() * PAUSE_MS_MAX);
       const lock = await tryLock(directory, socketDir, fd);
       if (lock !== null) return lock;
     }

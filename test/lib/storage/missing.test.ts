@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate } from 'node:timers/promises';
 import type { StorageOptions } from '../../../src/lib/storage/storage.ts';
 import { newDirectory } from '../../support/directory.ts';
 import { waitFor } from '../../support/wait.ts';
@@ -12,7 +12,7 @@ async function openWithEntry(t: TestContext, options: Partial<StorageOptions>) {
   const opened = await watched(t, `${newDirectory(t)}/d`, options);
   assert.ok(append(opened.replica, ['a']));
   await waitFor('the entry to be durable', () => opened.storage.journal.durableLength === 1);
-  await nextTurn();
+  await setImmediate();
   return opened;
 }
 
@@ -94,7 +94,7 @@ describe('the data directory of a running node', () => {
     const before = stats;
     for (let i = 0; i < 100; i += 1) append(replica, ['a']);
     assert.equal(stats - before, 1);
-    await nextTurn();
+    await setImmediate();
     append(replica, ['a']);
     assert.equal(stats - before, 2);
   });

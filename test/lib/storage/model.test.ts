@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate } from 'node:timers/promises';
 import type { Ballot } from '../../../src/lib/core/ballot.ts';
 import { DamagedError } from '../../../src/lib/core/log/cold-log.ts';
 import type { EpochStart } from '../../../src/lib/core/log/epochs.ts';
@@ -99,7 +99,7 @@ class Comparison {
     else if (kind < 84) await this.#damage();
     else if (kind < 93) await this.#repair();
     else await this.#prefetch();
-    if (this.#dice.chance(0.3)) await nextTurn();
+    if (this.#dice.chance(0.3)) await setImmediate();
     this.#twin.trim(this.#opened.replica.log.start);
   }
 

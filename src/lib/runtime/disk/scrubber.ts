@@ -2,7 +2,7 @@
  * The background work of a node with a disk. The scrub slowly verifies all sealed segments, because
  * a start does not read them. The repair replaces damaged ones with entries from other nodes.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setTimeout } from 'node:timers/promises';
 import { type EpochStart, findEpochStart } from '../../core/log/epochs.ts';
 import { backoffMs } from '../../core/replication/backoff.ts';
 import type { Role } from '../../core/role.ts';
@@ -65,7 +65,7 @@ export class Scrubber {
 
   /** Resolves with false if the node stops first. */
   #pause(ms: number): Promise<boolean> {
-    return sleep(ms, true, { signal: this.#options.stopping }).catch(() => false);
+    return setTimeout(ms, true, { signal: this.#options.stopping }).catch(() => false);
   }
 
   async #keepScrubbing(): Promise<void> {

@@ -1,6 +1,6 @@
 /** The process lifecycle of a node: startup, listening, graceful shutdown and exit codes. */
 import type { AddressInfo } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setTimeout } from 'node:timers/promises';
 import type { CorsOrigins } from '../../api/cors-origins.ts';
 import { Replica } from '../../core/log/replica.ts';
 import { isLoopback } from '../../http/loopback.ts';
@@ -136,7 +136,7 @@ function shutDownOnSignals(
 ): void {
   const stop = async (signal: NodeJS.Signals) => {
     logger.info('stopping', { signal });
-    const deadline = sleep(DRAIN_MS);
+    const deadline = setTimeout(DRAIN_MS);
     await driver.drain(DRAIN_MS);
     driver.close();
     server.close();

@@ -3,7 +3,7 @@
  * node has sent. Files differ between nodes, so the entries are encoded anew. The file has the same
  * seqs and epochs as before, because the headers of later segments refer to them.
  */
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate } from 'node:timers/promises';
 import { NO_BALLOT } from '../../core/ballot.ts';
 import type { EntryKeys } from '../../core/keys/idempotency.ts';
 import { createLogKeys, type LogKeys } from '../../core/keys/log-keys.ts';
@@ -44,14 +44,14 @@ export async function rewriteSegment(
       const count = Math.min(PLACEHOLDERS_MAX, seq - writer.nextSeq);
       const times = [[0, seq === start ? timeBefore : 0]] as const;
       writer.add({ ...packMessages(new Array(count).fill('')), times }, []);
-      await nextTurn();
+      await setImmediate();
     }
   };
   await skipTo(start);
   for (const { from, messages, keys } of entries) {
     if (from !== writer.nextSeq) throw new Error(`seq ${writer.nextSeq} is missing`);
     writer.add(messages, keys);
-    await nextTurn();
+    await setImmediate();
   }
   if (writer.nextSeq <= segment.lastSeq) throw new Error(`seq ${writer.nextSeq} is missing`);
   await skipTo(segment.head.lastSeq + 1);

@@ -5,14 +5,14 @@ import { Replica } from '../../../../src/lib/core/log/replica.ts';
 import type { Frame } from '../../../../src/lib/core/protocol.ts';
 import type { LogEvent } from '../../../../src/lib/core/rejection.ts';
 import { messagesOf } from '../../support.ts';
-import { type FrameOptions as FrameTold, frameOf, requestOf } from '../fixtures.ts';
+import { type FrameOptions, frameOf, requestOf } from '../fixtures.ts';
 import { ManualDisk } from './manual-disk.ts';
 
 /**
  * Optional fields of a frame, such as the master's log start or which part of the epoch list
  * `epochs` is.
  */
-export type ApplyOptions = FrameTold & Partial<Pick<Frame, 'keys' | 'part' | 'start'>>;
+export type ApplyOptions = FrameOptions & Partial<Pick<Frame, 'keys' | 'part' | 'start'>>;
 
 /** A node in incarnation `B`. */
 export class ApplierHarness {
