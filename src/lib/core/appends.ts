@@ -103,7 +103,7 @@ export class Appends {
     // Retention may have trimmed the first messages of a batch but not yet the last ones.
     const trimmed = earlier.seq === log.start ? Math.max(0, count - earlier.count) : 0;
     const seq = earlier.seq - trimmed;
-    const isSame = earlier.count + trimmed === count && log.differsAt(seq, messages) === null;
+    const isSame = earlier.count + trimmed === count && log.findDifference(seq, messages) === null;
     if (!isSame || seq < 1) {
       return { kind: 'rejected', problem: 'idempotency-key-reused', seq: earlier.seq };
     }

@@ -109,7 +109,10 @@ export class FaultInjector<Reply> {
   /**
    * The error to inject before the frame is applied, or after if `applied` is true; null for none.
    */
-  errorOf({ frame, rolls: [before, after] }: Delayed<Reply>, applied: boolean): Rejection | null {
+  injectError(
+    { frame, rolls: [before, after] }: Delayed<Reply>,
+    applied: boolean,
+  ): Rejection | null {
     const { errorRate, errorAfterApplyRate } = this.faults;
     if (applied ? after >= errorAfterApplyRate : before >= errorRate) return null;
     const event = applied ? 'fault-after-apply' : 'fault-before-apply';

@@ -613,7 +613,7 @@ export class Node extends Role {
   /** Starts a campaign or probes the master, if either is due. */
   #runElectionTimer(timer: ElectionTimer): void {
     const now = this.#now;
-    if (now >= timer.campaignAt(now, this.#random)) {
+    if (now >= timer.scheduleCampaign(now, this.#random)) {
       if (this.#hasWholeLog || this.#shouldBootstrap) this.#startCampaign({ cause: 'no-master' });
       else timer.lost(now, this.#random(), false);
       return;

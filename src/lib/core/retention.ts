@@ -120,7 +120,7 @@ export class Retention {
     this.#isBlocked = !this.#replica.trim(start) || start < wanted;
     this.#seen = { length: log.length, committed };
     this.#nextAt = now + TRIM_INTERVAL_MS;
-    const expiresAt = ms === 0 ? Number.POSITIVE_INFINITY : ages.timeOf(start) + ms;
+    const expiresAt = ms === 0 ? Number.POSITIVE_INFINITY : ages.estimateTime(start) + ms;
     // Wake up even when idle, to journal the log's open time.
     const isIdle = Number.isFinite(expiresAt) && expiresAt > now + OPEN_TIME_INTERVAL_MS;
     this.#expiresAt = Math.max(isIdle ? now + OPEN_TIME_INTERVAL_MS : expiresAt, this.#nextAt);
@@ -154,7 +154,7 @@ export class Retention {
       log.start,
       messages === 0 ? 1 : log.length + 1 - messages,
       bytes === 0 ? 1 : log.startKeeping(bytes),
-      ms === 0 ? 1 : ages.lengthAt(now - ms) + 1,
+      ms === 0 ? 1 : ages.estimateLength(now - ms) + 1,
     );
   }
 }

@@ -194,7 +194,9 @@ export class Secondary extends Role {
       let rejection: Rejection | null;
       try {
         rejection =
-          injector.errorOf(next, false) ?? this.#apply(frame) ?? injector.errorOf(next, true);
+          injector.injectError(next, false) ??
+          this.#apply(frame) ??
+          injector.injectError(next, true);
       } catch (error) {
         // Out of memory: this frame gets no response, and must not block the responses to later
         // frames.

@@ -129,9 +129,9 @@ export class NodeDriver implements NodePort, NodeEffects {
     };
     this.core = new Node(core, this, replica);
     this.consumerViews = new ConsumerViews(this.core);
-    const watchOf = (concern: ReadConcern) =>
+    const createWatch = (concern: ReadConcern) =>
       new TagWatch(replica.log, () => visibleLengthFor(this.core, concern));
-    this.tagWatches = { local: watchOf('local'), majority: watchOf('majority') };
+    this.tagWatches = { local: createWatch('local'), majority: createWatch('majority') };
   }
 
   /** Aborted when the node stops. */

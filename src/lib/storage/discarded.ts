@@ -36,7 +36,7 @@ export function saveDiscarded(
     let writer: EpochStart | undefined;
     const addChunk = (first: number): number => {
       // Reading one block at a time loses no intact entry to a damaged neighbour.
-      const chunk = first > log.coldLength ? null : log.cold?.blockOf(first).chunk;
+      const chunk = first > log.coldLength ? null : log.cold?.loadBlock(first).chunk;
       const end = chunk ? chunk.firstSeq + chunk.count : first + CHUNK_ENTRIES;
       const last = Math.min(end - 1, log.length);
       const keyOf = new Map(keys.within(first, last));

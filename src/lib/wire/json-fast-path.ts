@@ -91,7 +91,7 @@ function findMessageField(bytes: Uint8Array): number {
 }
 
 function scanString(bytes: Uint8Array, start: number): StringSpan | null {
-  const end = new TextScanner(bytes).endOf(start);
+  const end = new TextScanner(bytes).findEnd(start);
   return end === NO_TEXT ? null : { start, end, ends: [end + 1 - start], gap: 0 };
 }
 
@@ -107,7 +107,7 @@ function scanList(bytes: Uint8Array, open: number): StringSpan | null {
   if (bytes[start] === CLOSE_LIST) return { start, end: start, ends, gap: 0 };
   let gap = 0;
   for (let at = start, spaces = 0; ; ) {
-    const end = scanner.endOf(at);
+    const end = scanner.findEnd(at);
     if (end === NO_TEXT) return null;
     ends.push(end + 1 - start - spaces);
     if (bytes[end] === CLOSE_LIST) return { start, end, ends, gap };

@@ -253,7 +253,7 @@ class Comparison {
     const segment = repairer.log.segments.find(({ lastSeq }) => lastSeq >= seq);
     assert.ok(segment !== undefined);
     const isOnlyDamage = !this.#hasDamagedFile();
-    const block = segment.blockAt(seq);
+    const block = segment.findBlock(seq);
     const offset = this.#dice.integer(
       segment.at(block, COLUMN.offset),
       segment.at(block, COLUMN.end) - 1,
@@ -382,7 +382,7 @@ class Comparison {
 function matchesIn({ log }: Replica, from: number, to: number, filter: TagFilter): number[] {
   const seqs: number[] = [];
   for (let seq = from; seq <= to; ) {
-    const span = log.tagSpanAt(seq, filter);
+    const span = log.findTagSpan(seq, filter);
     assert.ok(span.from <= seq && seq <= span.to);
     if (span.mayMatch) seqs.push(...seqsOf(seq, Math.min(to, span.to)));
     seq = span.to + 1;

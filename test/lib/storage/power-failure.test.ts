@@ -163,7 +163,7 @@ class CrashSimulation {
     for (const { messages, keys } of await fetchFrom(replica)(start, length))
       copy.append(messages, this.#writer, keys);
     const name = segmentFile(segment.name);
-    const block = segment.blockAt(seq);
+    const block = segment.findBlock(seq);
     const bytes = Buffer.from(disk.contentOf(name));
     const at = dice.integer(segment.at(block, COLUMN.offset), segment.at(block, COLUMN.end) - 1);
     disk.overwrite(name, bytes.fill(0, at, at + 1));

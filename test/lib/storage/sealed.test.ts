@@ -166,7 +166,7 @@ describe('a start', () => {
     await using(path, options, ({ replica }) => {
       replica.recordAge(count * OPEN_TIME_INTERVAL_MS);
       for (const seq of seqsOf(1, count)) {
-        const delay = replica.ages.timeOf(seq) / OPEN_TIME_INTERVAL_MS - seq;
+        const delay = replica.ages.estimateTime(seq) / OPEN_TIME_INTERVAL_MS - seq;
         assert.ok(delay === 0 || delay === 1, `seq ${seq} appears ${delay} intervals younger`);
       }
     });

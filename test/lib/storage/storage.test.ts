@@ -28,7 +28,10 @@ const ALWAYS = { fsync: 'always' } as const;
 describe('entry age', () => {
   /** The ages of the first `count` entries, in sampling intervals. */
   const agesOf = ({ ages }: Replica, now: number, count: number) =>
-    Array.from({ length: count }, (_, i) => (now - ages.timeOf(i + 1)) / OPEN_TIME_INTERVAL_MS);
+    Array.from(
+      { length: count },
+      (_, i) => (now - ages.estimateTime(i + 1)) / OPEN_TIME_INTERVAL_MS,
+    );
 
   it('survives a restart, and excludes the time during which the log was closed', async (t) => {
     const path = newDirectory(t);

@@ -98,7 +98,7 @@ export class SimColdLog implements ColdLog {
   // --- the port --------------------------------------------------------------------------------
 
   get textBytes(): number {
-    return this.textBytesOf(this.#start, this.length);
+    return this.countTextBytes(this.#start, this.length);
   }
 
   get tagBytes(): number {
@@ -117,7 +117,7 @@ export class SimColdLog implements ColdLog {
     return this.#blocks.find(({ last }) => last >= seq) as Block;
   }
 
-  blockOf(seq: number): ColdBlock {
+  loadBlock(seq: number): ColdBlock {
     const block = this.#find(seq);
     if (block.state !== 'intact') {
       block.state = 'known-corrupt';
@@ -131,7 +131,7 @@ export class SimColdLog implements ColdLog {
     };
   }
 
-  textBytesOf(from: number, to: number): number {
+  countTextBytes(from: number, to: number): number {
     return this.#blocks.reduce((sum, block) => sum + blockTextBytes(block, from, to), 0);
   }
 
@@ -168,7 +168,7 @@ export class SimColdLog implements ColdLog {
   }
 
   /** Every block that has tags may match. */
-  tagSpanAt(seq: number): TagSpan {
+  findTagSpan(seq: number): TagSpan {
     const { first, last, chunk } = this.#find(seq);
     return { from: first, to: last, mayMatch: chunk.tags !== null };
   }

@@ -57,7 +57,7 @@ export interface ConsumerHost {
   /** Adds to the length of the errors of all dead letters; negative to subtract. */
   addErrorLength(length: number): void;
   /** Requests a call of `expire` at this time or earlier, in ms. */
-  dueAt(at: number): void;
+  scheduleTick(at: number): void;
 }
 
 /**
@@ -250,7 +250,7 @@ export class Consumer {
     const before = this.#ready.size + this.#dead;
     for (const [message, deadline] of this.#inFlight) {
       if (deadline > now) {
-        this.#host.dueAt(deadline);
+        this.#host.scheduleTick(deadline);
         break;
       }
       this.#fail(message, TIMED_OUT, 0, now);
@@ -263,7 +263,7 @@ export class Consumer {
       }
       this.#delayedDueAt = Math.max(next, now + DELAY_RESOLUTION_MS);
     }
-    this.#host.dueAt(this.#delayedDueAt);
+    this.#host.scheduleTick(this.#delayedDueAt);
     if (this.#ready.size + this.#dead > before) this.wake();
   }
 
@@ -378,7 +378,7 @@ export class Consumer {
    */
   #openNext(): void {
     const seq = this.#found.at(-1) as number;
-    const tag = this.#selector.keyAt(seq);
+    const tag = this.#selector.readKey(seq);
     const key = tag === null ? undefined : this.#loadKeys().byTag.get(tag);
     this.#found.pop();
     this.#moveTo((this.#found.length === 0 ? this.#searchedTo : seq) + 1);
@@ -427,7 +427,7 @@ export class Consumer {
     if (this.#keys !== null) return this.#keys;
     const keys = { byTag: new Map<string, Key>(), bySeq: new Map<number, Key>() };
     for (const seq of [...this.state.open.keys()].sort((a, b) => a - b)) {
-      const tag = this.#selector.keyAt(seq);
+      const tag = this.#selector.readKey(seq);
       if (tag === null) continue;
       const key = { tag, lastSeq: Number.POSITIVE_INFINITY };
       keys.byTag.set(tag, key);
@@ -481,11 +481,11 @@ export class Consumer {
     else if (message.status === IN_FLIGHT) {
       const deadline = now + this.state.settings.ackTimeoutMs;
       this.#inFlight.set(message, deadline);
-      this.#host.dueAt(deadline);
+      this.#host.scheduleTick(deadline);
     } else {
       this.#delayed.set(message, now + delayMs);
       this.#delayedDueAt = Math.min(this.#delayedDueAt, now + delayMs);
-      this.#host.dueAt(this.#delayedDueAt);
+      this.#host.scheduleTick(this.#delayedDueAt);
     }
   }
 }

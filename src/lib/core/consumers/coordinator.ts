@@ -149,7 +149,7 @@ export class Coordinator implements ConsumerHost {
   #define(change: (states: Map<string, ConsumerState>) => void): boolean {
     const { consumers: table, log } = this.#replica;
     const leadership = this.#leadership as Prepare;
-    this.feed.seal();
+    this.feed.endVersion();
     const count = this.feed.version + 1;
     const definedAt = `${leadership.epoch}/${leadership.writer}/${count}`;
     const states = new Map(table.consumers);
@@ -168,7 +168,7 @@ export class Coordinator implements ConsumerHost {
    */
   awaitReplicated(deadline: number, onEnd: VersionWait['onEnd']): void {
     this.#waits.push({ version: this.feed.version, deadline, onEnd });
-    this.dueAt(deadline);
+    this.scheduleTick(deadline);
     this.settle();
   }
 
@@ -183,7 +183,7 @@ export class Coordinator implements ConsumerHost {
     const replicated = this.#replicated(this.feed.version);
     // A version normally ends when a stream sends it. A master without secondaries has no stream,
     // so it must end the version here, or the changes would never be saved.
-    if (replicated === this.feed.version) this.feed.seal();
+    if (replicated === this.feed.version) this.feed.endVersion();
     this.#endWaits('acked', ({ version }) => version <= replicated);
   }
 
@@ -203,7 +203,7 @@ export class Coordinator implements ConsumerHost {
     if (now < this.nextAt) return;
     this.nextAt = Number.POSITIVE_INFINITY;
     this.#endWaits('timeout', ({ deadline }) => deadline <= now);
-    for (const { deadline } of this.#waits) this.dueAt(deadline);
+    for (const { deadline } of this.#waits) this.scheduleTick(deadline);
     for (const consumer of this.#consumers.values()) consumer.expire(now);
   }
 
@@ -227,7 +227,7 @@ export class Coordinator implements ConsumerHost {
     }
     const { version } = this.feed;
     const replicated = this.#replicated(version);
-    this.feed.seal();
+    this.feed.endVersion();
     for (const pending of [this.#pendingStart, { start, version }]) {
       this.#pendingStart = pending;
       if (pending === null) continue;
@@ -272,7 +272,7 @@ export class Coordinator implements ConsumerHost {
     this.#errorsLength += length;
   }
 
-  dueAt(at: number): void {
+  scheduleTick(at: number): void {
     this.nextAt = Math.min(this.nextAt, at);
   }
 }

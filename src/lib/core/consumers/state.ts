@@ -118,7 +118,7 @@ export class Selector {
   }
 
   /** The key of the message at `seq`; null if it has none. */
-  keyAt(seq: number): string | null {
+  readKey(seq: number): string | null {
     const prefix = this.#orderBy;
     if (prefix === null) return null;
     return splitTags(this.#log.tagsAt(seq)).find((tag) => tag.startsWith(prefix)) ?? null;
@@ -138,7 +138,7 @@ export class Selector {
     // afterwards.
     const filter = key === null ? this.filter : new TagFilter([[key]]);
     const isOfKey = (seq: number) =>
-      this.keyAt(seq) === key && (this.filter?.matches(this.#log.tagsAt(seq)) ?? true);
+      this.readKey(seq) === key && (this.filter?.matches(this.#log.tagsAt(seq)) ?? true);
     for (let seq = Math.max(from, this.#log.start); seq <= Math.min(to, this.#log.length); ) {
       const end = Math.min(to, this.#log.length);
       let seqs: number[];

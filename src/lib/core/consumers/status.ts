@@ -58,7 +58,7 @@ export function* countMessages(
   }
   for (const seq of settings.orderBy === null ? [] : seqs) {
     if (backlog >= BACKLOG_MAX) break;
-    const key = isReadable(seq) ? orElse(() => selector.keyAt(seq), null) : null;
+    const key = isReadable(seq) ? orElse(() => selector.readKey(seq), null) : null;
     if (key !== null) yield* add(key, seq + 1, next - 1);
   }
   const oldestTime = oldest !== undefined && isReadable(oldest) ? log.newestTimeAt(oldest) : 0;

@@ -25,10 +25,10 @@ export class TableFeed {
 
   /** The version that has all changes so far. */
   get version(): number {
-    return this.#sealed + (this.#changed.size > 0 ? 1 : 0);
+    return this.#endedVersion + (this.#changed.size > 0 ? 1 : 0);
   }
 
-  get #sealed(): number {
+  get #endedVersion(): number {
     return this.#table.head?.count ?? NO_VERSION;
   }
 
@@ -37,7 +37,7 @@ export class TableFeed {
   }
 
   /** Ends the current version, if anything has changed. */
-  seal(): void {
+  endVersion(): void {
     if (this.#changed.size === 0) return;
     const count = this.version;
     const changes = [...this.#changed].map(({ state, changedSeqs }) => {
@@ -60,8 +60,8 @@ export class TableFeed {
 
   /** The update for a node that has version `base`, which must be below `version`. */
   updateFrom(base: number): TableUpdate {
-    this.seal();
-    const count = this.#sealed;
+    this.endVersion();
+    const count = this.#endedVersion;
     if (base === NO_VERSION || count - base > this.#history.length) return this.#table.snapshot();
     return { base, count, changes: this.#history.slice(base - count).flat() };
   }

@@ -170,7 +170,7 @@ export class ElectionTimer {
    * When to campaign unless a master makes contact first, in ms. Starts and randomizes the timeout
    * if necessary.
    */
-  campaignAt(now: number, random: () => number): number {
+  scheduleCampaign(now: number, random: () => number): number {
     if (!Number.isFinite(this.#lastContactAt) && this.#campaignAt === null)
       this.#lastContactAt = now;
     this.#timeoutFactor ??= 1 + random() / 2;

@@ -81,7 +81,7 @@ export type KeyVisitor = (
 
 export class KeyIndex {
   readonly #hashKey: HashKey;
-  readonly #hashOf: typeof halfSipHash;
+  readonly #hash: typeof halfSipHash;
   /** Runs are numbered from the first remaining block. */
   #blocks: Block[] = [];
   #runs = 0;
@@ -101,7 +101,7 @@ export class KeyIndex {
   /** @param hashKey must be secret, or clients could choose colliding keys */
   constructor(hashKey: HashKey = [0, 0], hash = halfSipHash) {
     this.#hashKey = hashKey;
-    this.#hashOf = hash;
+    this.#hash = hash;
   }
 
   /** The memory used by the keys and the index, in bytes. */
@@ -120,7 +120,7 @@ export class KeyIndex {
     const tail = this.#tail.copy();
     try {
       for (const [seq, key] of keys) {
-        const link = tail.linkOf(key, seq);
+        const link = tail.classifyLink(key, seq);
         if (tail.needsRun(link)) {
           // A UUID needs less space, but detecting one would mean parsing the key.
           end = key.length + (run % BLOCK_RUNS === 0 ? 0 : end);
@@ -142,13 +142,13 @@ export class KeyIndex {
    */
   record(key: string, seq: number): void {
     const tail = this.#tail;
-    const link = tail.linkOf(key, seq);
+    const link = tail.classifyLink(key, seq);
     const newest = this.#runs - 1;
     if (tail.needsRun(link)) {
       this.#addRun(key, link === 'batch' ? seq - 1 : seq, seq);
-      if (link === 'batch') this.#endAt(newest, seq - 2);
+      if (link === 'batch') this.#setLast(newest, seq - 2);
     } else {
-      this.#endAt(newest, seq);
+      this.#setLast(newest, seq);
       // A range that was truncated to one entry may become a batch.
       if (tail.link === 'none') {
         markRangeStart(this.#block(newest).keys, this.#keyStart(newest), link === 'range');
@@ -160,7 +160,7 @@ export class KeyIndex {
   /** Drops the entries before `start`. */
   trim(start: number): void {
     this.#start = start;
-    this.#firstKept = this.#firstRunEndingAt(start);
+    this.#firstKept = this.#findRunReaching(start);
     if (this.#firstKept === this.#runs) {
       this.restart(start);
       return;
@@ -198,8 +198,8 @@ export class KeyIndex {
     this.#blocks.length = Math.ceil(left / BLOCK_RUNS);
     this.#tables = this.#tables.filter(({ first }) => first < left);
     this.#tables.at(-1)?.truncate(left);
-    this.#endAt(left - 1, Math.min(length, this.#lastOf(left - 1)));
-    this.#tail = this.#tailOf(left - 1);
+    this.#setLast(left - 1, Math.min(length, this.#lastOf(left - 1)));
+    this.#tail = this.#rebuildTail(left - 1);
   }
 
   /**
@@ -228,7 +228,11 @@ export class KeyIndex {
     for (let first = 0, end = 1; first < keys.length; first = end, end += 1) {
       const key = keys[first] as string;
       tail.advance(key, first, 'none');
-      for (; end < keys.length && tail.linkOf(keys[end] as string, end) === 'range'; end += 1) {
+      for (
+        ;
+        end < keys.length && tail.classifyLink(keys[end] as string, end) === 'range';
+        end += 1
+      ) {
         tail.advance(keys[end] as string, end, 'range');
       }
       this.#setLookupKey(key);
@@ -250,7 +254,7 @@ export class KeyIndex {
    * The first seq of the keyed append that the entry at `seq` belongs to; `seq` if it has no key.
    */
   runStart(seq: number): number {
-    const run = this.#firstRunEndingAt(seq);
+    const run = this.#findRunReaching(seq);
     return run === this.#runs || this.#isRange(run) ? seq : Math.min(seq, this.#firstOf(run));
   }
 
@@ -258,7 +262,7 @@ export class KeyIndex {
    * The last seq of the keyed append that the entry at `seq` belongs to; `seq` if it has no key.
    */
   runEnd(seq: number): number {
-    const run = this.#firstRunEndingAt(seq);
+    const run = this.#findRunReaching(seq);
     return run === this.#runs || this.#firstOf(run) > seq || this.#isRange(run)
       ? seq
       : this.#lastOf(run);
@@ -287,7 +291,7 @@ export class KeyIndex {
     const start = Math.max(from, this.#start);
     // An empty interval can fall inside a run, and must not visit that run.
     const end = to < start ? 0 : this.#countBeginningUpTo(to);
-    for (let run = this.#firstRunEndingAt(start); run < end; run += 1) {
+    for (let run = this.#findRunReaching(start); run < end; run += 1) {
       const first = Math.max(start, this.#firstOf(run));
       this.#visit(run, first, Math.min(to, this.#lastOf(run)), visit);
     }
@@ -310,7 +314,7 @@ export class KeyIndex {
   }
 
   /** Sets the last seq of a run. */
-  #endAt(run: number, last: number): void {
+  #setLast(run: number, last: number): void {
     this.#block(run).counts[run % BLOCK_RUNS] = last - this.#firstOf(run) + 1;
   }
 
@@ -356,7 +360,7 @@ export class KeyIndex {
   }
 
   /** Reconstructs the `KeyTail` for the last entry of a run. */
-  #tailOf(run: number): KeyTail {
+  #rebuildTail(run: number): KeyTail {
     const seq = this.#lastOf(run);
     const [[, , key]] = this.runsWithin(seq, seq) as [[number, number, string]];
     if (seq === this.#firstOf(run)) return new KeyTail(key, seq, 'none');
@@ -383,13 +387,13 @@ export class KeyIndex {
   }
 
   /** The first run that ends at `seq` or later. */
-  #firstRunEndingAt(seq: number): number {
+  #findRunReaching(seq: number): number {
     return firstWhere(0, this.#runs, (run) => this.#lastOf(run) >= seq);
   }
 
   /** How many runs begin at `seq` or before. */
   #countBeginningUpTo(seq: number): number {
-    const run = this.#firstRunEndingAt(seq);
+    const run = this.#findRunReaching(seq);
     return run < this.#runs && this.#firstOf(run) <= seq ? run + 1 : run;
   }
 
@@ -426,19 +430,19 @@ export class KeyIndex {
 
   #hashOfRun(run: number): number {
     const start = this.#keyStart(run);
-    return this.#hashAt(this.#block(run).keys, start, start + this.#keyLength(run));
+    return this.#hashStoredKey(this.#block(run).keys, start, start + this.#keyLength(run));
   }
 
   #hashOfLookupKey(): number {
-    this.#lookupHash ??= this.#hashAt(this.#lookupBytes, 0, this.#lookupLength);
+    this.#lookupHash ??= this.#hashStoredKey(this.#lookupBytes, 0, this.#lookupLength);
     return this.#lookupHash;
   }
 
   /** The hash of a stored key; for a UUID, of its stem. */
-  #hashAt(bytes: Uint8Array, start: number, end: number): number {
+  #hashStoredKey(bytes: Uint8Array, start: number, end: number): number {
     const skipped = readLastDigit(bytes, start) === NOT_UUID ? 0 : 1;
     // As a signed integer it needs no allocation.
-    return this.#hashOf(bytes, start + skipped, end, this.#hashKey) | 0;
+    return this.#hash(bytes, start + skipped, end, this.#hashKey) | 0;
   }
 
   /** Encodes the key that is looked up or recorded next. */

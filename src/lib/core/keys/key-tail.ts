@@ -29,7 +29,7 @@ export class KeyTail {
   }
 
   /** How an entry with this key and seq would be linked to the tail. */
-  linkOf(key: string, seq: number): Link {
+  classifyLink(key: string, seq: number): Link {
     if (seq !== this.#seq + 1) return 'none';
     if (!hasNextDigit(this.#key, key)) return key === this.#key ? 'batch' : 'none';
     if (this.#link === 'batch') return 'none';

@@ -80,7 +80,7 @@ class TieredKeys implements LogKeys {
   #findCold(key: string): KeyedRun | undefined {
     let found: KeyedRun | undefined;
     for (const blockSeq of this.#cold.blocksWithKey(key)) {
-      this.#cold.blockOf(blockSeq).forEachKey((first, last, bytes, start, end) => {
+      this.#cold.loadBlock(blockSeq).forEachKey((first, last, bytes, start, end) => {
         const seq = Math.max(first, this.#log.start);
         if (seq <= last && isKey(key, bytes, start, end))
           found ??= { key, seq, count: last - seq + 1 };
@@ -90,16 +90,16 @@ class TieredKeys implements LogKeys {
   }
 
   runStart(seq: number): number {
-    return seq > this.#cold.length ? this.#recent.runStart(seq) : this.#coldRunAt(seq).first;
+    return seq > this.#cold.length ? this.#recent.runStart(seq) : this.#findColdRun(seq).first;
   }
 
   runEnd(seq: number): number {
-    return seq > this.#cold.length ? this.#recent.runEnd(seq) : this.#coldRunAt(seq).last;
+    return seq > this.#cold.length ? this.#recent.runEnd(seq) : this.#findColdRun(seq).last;
   }
 
-  #coldRunAt(seq: number): { first: number; last: number } {
+  #findColdRun(seq: number): { first: number; last: number } {
     let run = { first: seq, last: seq };
-    this.#cold.blockOf(seq).forEachKey((first, last) => {
+    this.#cold.loadBlock(seq).forEachKey((first, last) => {
       if (first <= seq && seq <= last) run = { first, last };
     });
     return run;
@@ -109,7 +109,7 @@ class TieredKeys implements LogKeys {
     const coldEnd = Math.min(to, this.#cold.length);
     let seq = Math.max(from, this.#log.start);
     while (seq <= coldEnd) {
-      const block = this.#cold.blockOf(seq);
+      const block = this.#cold.loadBlock(seq);
       block.forEachKey((first, last, bytes, start, end) => {
         if (last >= seq && first <= to)
           visit(Math.max(first, seq), Math.min(last, to), bytes, start, end);

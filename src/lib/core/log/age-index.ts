@@ -77,7 +77,7 @@ export class AgeIndex {
   /**
    * A lower bound on the log length at `time`: all entries up to that seq are at least that old.
    */
-  lengthAt(time: number): number {
+  estimateLength(time: number): number {
     let length = 0;
     for (const sample of this.#samples) {
       if (sample.at > time) break;
@@ -89,7 +89,7 @@ export class AgeIndex {
   /**
    * An upper bound on when the entry at `seq` was appended; Infinity if no sample covers it yet.
    */
-  timeOf(seq: number): number {
+  estimateTime(seq: number): number {
     return this.#samples.find(({ length }) => length >= seq)?.at ?? Number.POSITIVE_INFINITY;
   }
 

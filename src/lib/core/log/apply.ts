@@ -210,7 +210,7 @@ export class Applier {
    * The list begins at the first entry of the log, or at an entry up to which both logs are
    * identical.
    */
-  epochsIn(frame: Frame): readonly EpochStart[] | null {
+  assembleEpochs(frame: Frame): readonly EpochStart[] | null {
     const { epochs, part } = frame;
     if (epochs === null || part?.hasMore) return null;
     const partial = this.#precedingParts(frame);
@@ -219,7 +219,7 @@ export class Applier {
 
   /** Applies the whole frame, or rejects it and changes nothing. */
   applyFrame(frame: Frame): Rejection | null {
-    const epochs = this.epochsIn(frame);
+    const epochs = this.assembleEpochs(frame);
     const invalid = this.#validate(frame, epochs);
     if (invalid !== null) return invalid;
     if (this.#replica.logId !== frame.logId && !this.#join(frame.logId)) return DISK_FULL;
@@ -340,7 +340,7 @@ export class Applier {
     const buffered = !isCurrentBallot || isTruncated ? new HoldBack() : this.#holdBack;
     // For damaged entries, the equal epochs must suffice.
     const differsAt = unlessDamaged(
-      () => (shared === null ? null : log.differsAt(frame.from, frame.messages, length)),
+      () => (shared === null ? null : log.findDifference(frame.from, frame.messages, length)),
       () => null,
     );
     const seq = differsAt ?? differsFromBuffered(frame, buffered);

@@ -40,17 +40,17 @@ export class ChunkTimes {
    * from an earlier message.
    */
   at(index: number): number {
-    return this.#times[this.#runOf(index)] as number;
+    return this.#times[this.#findRun(index)] as number;
   }
 
   /** The last index, at most `last`, that has the same timestamp as `index`. */
   endOf(index: number, last: number): number {
-    const next = this.#runOf(index) + 1;
+    const next = this.#findRun(index) + 1;
     return next < this.#count ? Math.min(last, (this.#from[next] as number) - 1) : last;
   }
 
   /** The run that covers `index`; -1 for none. */
-  #runOf(index: number): number {
+  #findRun(index: number): number {
     const newest = this.#count - 1;
     // Most lookups are for the newest run.
     if ((this.#from[newest] as number) <= index) return newest;

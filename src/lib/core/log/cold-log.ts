@@ -37,9 +37,9 @@ export interface ColdLog {
   /** What the retained keys count towards the size of the log, in bytes. */
   readonly keyBytes: number;
   /** Throws a `DamagedError` if the block cannot be read. */
-  blockOf(seq: number): ColdBlock;
+  loadBlock(seq: number): ColdBlock;
   /** The bytes of the texts and commas at `from..to`. Loads at most two blocks. */
-  textBytesOf(from: number, to: number): number;
+  countTextBytes(from: number, to: number): number;
   /** As `Log.newestTimeAt`. In a damaged block, the newest timestamp of the whole block. */
   newestTimeAt(seq: number): number;
   /** The first retained seq of the first block that has a timestamp at or after `time`. */
@@ -54,7 +54,7 @@ export interface ColdLog {
   /** A retained seq of each block that may have this key, ascending. */
   blocksWithKey(key: string): readonly number[];
   /** The block at `seq` if it may match; otherwise a range around `seq` that has no match. */
-  tagSpanAt(seq: number, filter: TagFilter): TagSpan;
+  findTagSpan(seq: number, filter: TagFilter): TagSpan;
   /**
    * The ranges that are known to be damaged, in order. The first may begin with trimmed entries.
    */

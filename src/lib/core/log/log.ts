@@ -257,7 +257,7 @@ export class Log {
     this.#tagBytes -= this.tagBytesInMemory(this.#start, start - 1);
     this.trimmedTime = this.newestTimeAt(start - 1);
     // The last chunk is always kept, for the next messages.
-    this.#chunks.splice(0, this.#indexOf(start));
+    this.#chunks.splice(0, this.#findChunkIndex(start));
     this.#epochs = startsAfterTrim(this.#epochs, start);
     this.#start = start;
     this.cold?.trim(start);
@@ -320,7 +320,7 @@ export class Log {
   prepareTruncation(length: number): () => void {
     if (length >= this.#length) return () => {};
     const isEmpty = length < this.#memoryStart;
-    const chunks = this.#chunks.slice(0, isEmpty ? 0 : this.#indexOf(length) + 1);
+    const chunks = this.#chunks.slice(0, isEmpty ? 0 : this.#findChunkIndex(length) + 1);
     const last = chunks.pop();
     if (last !== undefined) chunks.push(shortened(last, length - last.firstSeq + 1));
     const textBytes = this.#textBytes - this.#textBytesInMemory(length + 1, this.#length);
@@ -434,10 +434,10 @@ export class Log {
    * The entries around the retained `seq` that a search for `filter` handles in one step. In
    * memory, that is one chunk, or the chunks towards `end` that their indexes rule out.
    */
-  tagSpanAt(seq: number, filter: TagFilter, end = seq): TagSpan {
-    if (seq <= this.coldLength) return (this.cold as ColdLog).tagSpanAt(seq, filter);
+  findTagSpan(seq: number, filter: TagFilter, end = seq): TagSpan {
+    if (seq <= this.coldLength) return (this.cold as ColdLog).findTagSpan(seq, filter);
     const hashes = filter.leadingHashes(this.hashKey);
-    const [first, last] = [this.#indexOf(seq), this.#indexOf(end)];
+    const [first, last] = [this.#findChunkIndex(seq), this.#findChunkIndex(end)];
     const direction = Math.sign(last - first);
     const isRuledOut = (index: number) => {
       const { tags, count } = this.#chunks[index] as Chunk;
@@ -477,7 +477,7 @@ export class Log {
    * The first seq, at most `to`, at which the log differs from `messages` placed at `from`; null if
    * there is none. Trimmed entries are ignored.
    */
-  differsAt(from: number, messages: PackedMessages, to = this.#length): number | null {
+  findDifference(from: number, messages: PackedMessages, to = this.#length): number | null {
     const overlap = Math.min(messages.ends.length, to - from + 1);
     for (let i = Math.max(0, this.#start - from); i < overlap; i += 1) {
       if (!sameBytes(messageText(messages, i), this.textAt(from + i))) return from + i;
@@ -514,7 +514,7 @@ export class Log {
   sliceBytes(from: number, to: number): number {
     if (from > to) return 0;
     const coldEnd = Math.min(to, this.coldLength);
-    const coldBytes = from > coldEnd ? 0 : (this.cold as ColdLog).textBytesOf(from, coldEnd);
+    const coldBytes = from > coldEnd ? 0 : (this.cold as ColdLog).countTextBytes(from, coldEnd);
     return coldBytes + this.#textBytesInMemory(from, to) - 1;
   }
 
@@ -534,11 +534,11 @@ export class Log {
 
   /** The chunk or cold block that has the retained message at `seq`. */
   chunkOf(seq: number): Chunk {
-    if (seq <= this.coldLength) return (this.cold as ColdLog).blockOf(seq).chunk;
-    return this.#chunks[this.#indexOf(seq)] as Chunk;
+    if (seq <= this.coldLength) return (this.cold as ColdLog).loadBlock(seq).chunk;
+    return this.#chunks[this.#findChunkIndex(seq)] as Chunk;
   }
 
-  #indexOf(seq: number): number {
+  #findChunkIndex(seq: number): number {
     const chunks = this.#chunks;
     return Math.max(
       0,

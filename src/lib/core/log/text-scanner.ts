@@ -15,7 +15,7 @@ const IS_SHORT_ESCAPE = new Uint8Array(256);
 for (const letter of '"\\bfnrt') IS_SHORT_ESCAPE[letter.charCodeAt(0)] = 1;
 /** The last hex digit of each control character that has a short escape: 8, 9, a, c, d. */
 const SHORT_ESCAPED: readonly number[] = [0x38, 0x39, 0x61, 0x63, 0x64];
-/** Returned by `endOf` if the bytes are not a canonical JSON string. */
+/** Returned by `findEnd` if the bytes are not a canonical JSON string. */
 export const NO_TEXT = -1;
 
 export class TextScanner {
@@ -51,7 +51,7 @@ export class TextScanner {
   }
 
   /** The offset just after the closing quote of the text that begins at `start`, or `NO_TEXT`. */
-  endOf(start: number): number {
+  findEnd(start: number): number {
     const bytes = this.#bytes;
     if (bytes[start] !== QUOTE) return NO_TEXT;
     let at = this.#specialFrom(start + 1);

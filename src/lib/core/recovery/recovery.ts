@@ -190,7 +190,7 @@ export class Recovery {
       this.#retryLater(problem);
       return false;
     }
-    const epochs = this.#candidate.applier.epochsIn(frame);
+    const epochs = this.#candidate.applier.assembleEpochs(frame);
     const { start = 1 } = frame;
     const isFirst = epochs !== null && from === this.#from;
     // If the logs cannot be compared, the source's whole log is needed.

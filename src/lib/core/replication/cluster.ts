@@ -96,7 +96,7 @@ export class Cluster {
   /** Sets the members other than this node. Removed members become read replicas. */
   setMembers(listed: readonly Member[]): void {
     const before = this.peers;
-    this.#members = listed.map((member) => this.#peerOf(member));
+    this.#members = listed.map((member) => this.#ensurePeer(member));
     this.#readers = before.filter((peer) => !this.#members.includes(peer));
     for (const peer of this.#members) peer.isMember = true;
     for (const peer of this.#readers) {
@@ -106,7 +106,7 @@ export class Cluster {
   }
 
   /** Gets or creates the peer with this id, and updates its URL. */
-  #peerOf({ id, url }: Member): Peer {
+  #ensurePeer({ id, url }: Member): Peer {
     const known = this.peerOf(id);
     if (known !== null) {
       known.url = url;
@@ -166,7 +166,7 @@ export class Cluster {
         (!isExplicit && before.msSinceLastSeen(now) < ADDRESS_TAKEOVER_MS));
     const isTaken = id === this.#nodeId || isStillLive;
     if (isTaken) return { kind: 'rejected', problem: 'name-taken' };
-    const peer = this.#peerOf(address);
+    const peer = this.#ensurePeer(address);
     if (peer === before) return null;
     this.#readers = [...this.#readers, peer];
     peer.begin(leadership, undefined, now);

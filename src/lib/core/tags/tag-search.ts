@@ -31,8 +31,8 @@ export class TagSearch {
   /** The entries of the next step. */
   get span(): TagSpan {
     const { from, to } = this;
-    if (this.#isBackward) return this.#log.tagSpanAt(to, this.#filter, from);
-    return this.#log.tagSpanAt(from, this.#filter, to);
+    if (this.#isBackward) return this.#log.findTagSpan(to, this.#filter, from);
+    return this.#log.findTagSpan(from, this.#filter, to);
   }
 
   /**
@@ -41,14 +41,14 @@ export class TagSearch {
    */
   step(limit: number, span = this.span): number[] {
     const [from, to] = [Math.max(this.from, span.from), Math.min(this.to, span.to)];
-    const matches = span.mayMatch ? this.#matchesIn(from, to, limit) : [];
+    const matches = span.mayMatch ? this.#findMatches(from, to, limit) : [];
     const last = matches.length === limit ? matches.at(-1) : undefined;
     if (this.#isBackward) this.to = (last ?? from) - 1;
     else this.from = (last ?? to) + 1;
     return matches;
   }
 
-  #matchesIn(from: number, to: number, limit: number): number[] {
+  #findMatches(from: number, to: number, limit: number): number[] {
     const { hashKey } = this.#log;
     const { tags, firstSeq, count } = this.#log.chunkOf(from);
     if (tags === null) return [];

@@ -76,9 +76,9 @@ export class TagFilter {
   /** The alternatives with each tag replaced by its hash, as the indexes use it. */
   hashes(key: HashKey): readonly (readonly number[])[] {
     if (this.#hashed?.key !== key) {
-      const hashOf = (tag: string) =>
+      const hashTag = (tag: string) =>
         halfSipHash(scratch, 0, utf8.encodeInto(tag, scratch).written, key);
-      this.#hashed = { key, hashes: this.alternatives.map((tags) => tags.map(hashOf)) };
+      this.#hashed = { key, hashes: this.alternatives.map((tags) => tags.map(hashTag)) };
     }
     return this.#hashed.hashes;
   }
@@ -87,20 +87,20 @@ export class TagFilter {
 /**
  * Evaluates a filter on an index. Returns the places that have all hashes of some alternative, in
  * ascending order. A place is a message of a chunk, or a block of a segment.
- * @param placesOf returns the places that have a hash, ascending and distinct
+ * @param findPlaces returns the places that have a hash, ascending and distinct
  */
 export function placesMatching(
   alternatives: readonly (readonly number[])[],
-  placesOf: (hash: number) => readonly number[],
+  findPlaces: (hash: number) => readonly number[],
 ): readonly number[] {
   const [only = []] = alternatives;
-  if (alternatives.length === 1 && only.length === 1) return placesOf(only[0] as number);
+  if (alternatives.length === 1 && only.length === 1) return findPlaces(only[0] as number);
   const known = new Map<number, readonly number[]>();
   let union: readonly number[] = [];
   for (const hashes of alternatives) {
     let common: readonly number[] | null = null;
     for (const hash of hashes) {
-      const places = known.get(hash) ?? placesOf(hash);
+      const places = known.get(hash) ?? findPlaces(hash);
       known.set(hash, places);
       common = common === null ? places : merge(common, places, false);
       if (common.length === 0) break;

@@ -149,7 +149,7 @@ class Groups {
   add(block: number, bytes: Uint8Array, start: number, end: number): Group | null {
     const counter = parseCounter(bytes, start, end);
     if (counter === NO_COUNTER) return null;
-    const group = this.#groupOf(bytes, start, keyPrefixLength(end - start));
+    const group = this.#ensureGroup(bytes, start, keyPrefixLength(end - start));
     if (group === null) return null;
     const { rows } = group;
     const row = rows.length - 3;
@@ -163,7 +163,7 @@ class Groups {
     return group;
   }
 
-  #groupOf(bytes: Uint8Array, start: number, length: number): Group | null {
+  #ensureGroup(bytes: Uint8Array, start: number, length: number): Group | null {
     const previous = this.#previous?.prefix ?? '';
     let isSame = previous.length === length;
     for (let i = 0; isSame && i < length; i += 1)

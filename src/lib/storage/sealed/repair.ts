@@ -34,14 +34,14 @@ export class Repairer {
   async *verify(segment: SealedSegment): AsyncGenerator<number> {
     const { log } = this;
     const isRetained = (block: number) => log.isRetained(segment, block);
-    for (let first = segment.blockAt(log.start); isRetained(first); ) {
+    for (let first = segment.findBlock(log.start); isRetained(first); ) {
       const offset = segment.at(first, COLUMN.offset);
       let last = first;
       while (last + 1 < segment.blocks && segment.at(last, COLUMN.end) - offset < VERIFY_BYTES)
         last += 1;
       await log.reader.verify(segment, first, last, isRetained);
       yield segment.at(last, COLUMN.end) - offset;
-      first = Math.max(last + 1, segment.blockAt(log.start));
+      first = Math.max(last + 1, segment.findBlock(log.start));
     }
     if (isRetained(segment.blocks - 1)) await log.reader.verifyIndex(segment);
   }
@@ -71,7 +71,7 @@ export class Repairer {
     const file = this.#directory.createFile(REPAIR_NAME, new Uint8Array());
     if (file === null) throw new Error('the disk is full');
     try {
-      const entries = this.#entriesOf(segment, start, fetched);
+      const entries = this.#collectEntries(segment, start, fetched);
       const index = await rewriteSegment(file, segment, { start, timeBefore }, entries);
       await this.#directory.syncFileAsync(REPAIR_NAME);
       if (lastSeq < segment.head.lastSeq) await this.#syncTruncation(segment);
@@ -104,12 +104,12 @@ export class Repairer {
     syncDirectory(this.#directory.disk, this.#directory.path);
   }
 
-  *#entriesOf(
+  *#collectEntries(
     segment: SealedSegment,
     start: number,
     fetched: ReadonlyMap<number, readonly Entries[]>,
   ): Generator<Entries> {
-    for (let block = segment.blockAt(start); block < segment.blocks; block += 1) {
+    for (let block = segment.findBlock(start); block < segment.blocks; block += 1) {
       yield* fetched.get(block) ?? [sliceEntries(this.log.reader.load(segment, block), start)];
     }
   }

@@ -106,13 +106,14 @@ export class SealedLog implements ColdLog, DamageListener {
   trim(start: number): void {
     this.#start = start;
     this.#totals = null;
-    for (const segment of this.#segments.splice(0, this.#indexOf(start))) this.#forget(segment);
+    for (const segment of this.#segments.splice(0, this.#findSegmentIndex(start)))
+      this.#forget(segment);
     this.onTrimmed(start);
   }
 
   truncate(length: number): void {
     if (length >= this.length) return;
-    const kept = length < this.#start ? 0 : this.#indexOf(length) + 1;
+    const kept = length < this.#start ? 0 : this.#findSegmentIndex(length) + 1;
     for (const segment of this.#segments.splice(kept)) this.#forget(segment);
     const last = this.#segments.at(-1);
     if (last !== undefined) this.#shorten(last, length);
@@ -122,7 +123,7 @@ export class SealedLog implements ColdLog, DamageListener {
 
   #shorten(segment: SealedSegment, lastSeq: number): void {
     if (lastSeq >= segment.lastSeq) return;
-    const block = segment.blockAt(lastSeq);
+    const block = segment.findBlock(lastSeq);
     segment.newestTime = this.newestTimeAt(lastSeq);
     segment.textBytes = unlessDamaged(
       () => this.#textBefore(segment, lastSeq + 1),
@@ -150,7 +151,7 @@ export class SealedLog implements ColdLog, DamageListener {
   // --- reads -----------------------------------------------------------------------------------
 
   /** The index of the first segment that ends at `seq` or later. */
-  #indexOf(seq: number): number {
+  #findSegmentIndex(seq: number): number {
     return firstWhere(0, this.#segments.length, (i) => this.#segmentAt(i).lastSeq >= seq);
   }
 
@@ -165,12 +166,12 @@ export class SealedLog implements ColdLog, DamageListener {
       seq >= place[0].at(place[1], COLUMN.firstSeq) &&
       seq <= place[0].lastSeqOf(place[1]);
     if (isSame) return place;
-    const segment = this.#segmentAt(this.#indexOf(seq));
-    this.#place = [segment, segment.blockAt(seq)];
+    const segment = this.#segmentAt(this.#findSegmentIndex(seq));
+    this.#place = [segment, segment.findBlock(seq)];
     return this.#place;
   }
 
-  blockOf(seq: number): DecodedBlock {
+  loadBlock(seq: number): DecodedBlock {
     const place = this.#locate(seq);
     return this.reader.load(place[0], place[1]);
   }
@@ -178,7 +179,7 @@ export class SealedLog implements ColdLog, DamageListener {
   /** The bytes of the segment's texts and commas before `seq`, which may be outside it. */
   #textBefore(segment: SealedSegment, seq: number): number {
     if (seq > segment.lastSeq) return segment.textBytes;
-    const block = segment.blockAt(seq);
+    const block = segment.findBlock(seq);
     const before = segment.at(block, COLUMN.textBefore);
     const count = seq - segment.at(block, COLUMN.firstSeq);
     if (count <= 0) return before;
@@ -188,7 +189,7 @@ export class SealedLog implements ColdLog, DamageListener {
   /** As `#textBefore`, for the size of the tags. */
   #tagsBefore(segment: SealedSegment, seq: number): number {
     if (seq > segment.lastSeq) return segment.tagBytes;
-    const block = segment.blockAt(seq);
+    const block = segment.findBlock(seq);
     const before = segment.at(block, COLUMN.tagsBefore);
     const count = seq - segment.at(block, COLUMN.firstSeq);
     if (count <= 0) return before;
@@ -198,21 +199,24 @@ export class SealedLog implements ColdLog, DamageListener {
   #trimmedTags(segment: SealedSegment): number {
     return unlessDamaged(
       () => this.#tagsBefore(segment, this.#start),
-      () => segment.at(segment.blockAt(this.#start), COLUMN.tagsBefore),
+      () => segment.at(segment.findBlock(this.#start), COLUMN.tagsBefore),
     );
   }
 
   get tagBytes(): number {
-    return this.#counted().tagBytes;
+    return this.#countTotals().tagBytes;
   }
 
-  tagSpanAt(seq: number, filter: TagFilter): TagSpan {
-    return this.#tags.spanAt(this.#segmentAt(this.#indexOf(seq)), seq, filter);
+  findTagSpan(seq: number, filter: TagFilter): TagSpan {
+    return this.#tags.findSpan(this.#segmentAt(this.#findSegmentIndex(seq)), seq, filter);
   }
 
-  textBytesOf(from: number, to: number): number {
+  countTextBytes(from: number, to: number): number {
     let bytes = 0;
-    for (const segment of this.#segments.slice(this.#indexOf(from), this.#indexOf(to) + 1))
+    for (const segment of this.#segments.slice(
+      this.#findSegmentIndex(from),
+      this.#findSegmentIndex(to) + 1,
+    ))
       bytes += this.#textBefore(segment, to + 1) - this.#textBefore(segment, from);
     return bytes;
   }
@@ -221,19 +225,19 @@ export class SealedLog implements ColdLog, DamageListener {
   #trimmedText(segment: SealedSegment): number {
     return unlessDamaged(
       () => this.#textBefore(segment, this.#start),
-      () => segment.at(segment.blockAt(this.#start), COLUMN.textBefore),
+      () => segment.at(segment.findBlock(this.#start), COLUMN.textBefore),
     );
   }
 
   get textBytes(): number {
-    return this.#counted().textBytes;
+    return this.#countTotals().textBytes;
   }
 
   get keyBytes(): number {
-    return this.#counted().keyBytes;
+    return this.#countTotals().keyBytes;
   }
 
-  #counted(): Totals {
+  #countTotals(): Totals {
     if (this.#totals !== null) return this.#totals;
     let textBytes = 0;
     let tagBytes = 0;
@@ -275,7 +279,7 @@ export class SealedLog implements ColdLog, DamageListener {
     let rest = bytes;
     for (const segment of this.#segments) {
       let before = this.#trimmedText(segment) + this.#trimmedTags(segment);
-      for (let block = segment.blockAt(seq); block < segment.blocks; block += 1) {
+      for (let block = segment.findBlock(seq); block < segment.blocks; block += 1) {
         const next = segment.lastSeqOf(block) + 1;
         const after = segment.textAfter(block) + segment.tagsAfter(block);
         const size = after - before + overhead * (next - seq);
@@ -331,7 +335,7 @@ export class SealedLog implements ColdLog, DamageListener {
 
   /** Whether a block is part of the log. */
   isRetained(segment: SealedSegment, block: number): boolean {
-    const isListed = this.#segments[this.#indexOf(segment.lastSeq)] === segment;
+    const isListed = this.#segments[this.#findSegmentIndex(segment.lastSeq)] === segment;
     return isListed && block < segment.blocks && segment.lastSeqOf(block) >= this.#start;
   }
 
@@ -366,7 +370,7 @@ export class SealedLog implements ColdLog, DamageListener {
 
   /** Finds the damaged blocks of a damaged segment, by loading all its retained blocks. */
   findDamage(segment: SealedSegment): void {
-    for (let block = segment.blockAt(this.#start); block < segment.blocks; block += 1) {
+    for (let block = segment.findBlock(this.#start); block < segment.blocks; block += 1) {
       unlessDamaged(
         () => this.reader.load(segment, block),
         () => null,

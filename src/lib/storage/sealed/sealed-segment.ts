@@ -84,7 +84,7 @@ export class SealedSegment {
   }
 
   /** The block that has `seq`; the first block for an earlier seq. */
-  blockAt(seq: number): number {
+  findBlock(seq: number): number {
     return firstWhere(0, this.blocks, (block) => this.lastSeqOf(block) >= seq);
   }
 }

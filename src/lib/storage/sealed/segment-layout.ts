@@ -42,7 +42,7 @@ export class SegmentLayout {
   }
 
   /** Records that an append begins at this seq and offset. Returns whether it begins a block. */
-  appendAt(seq: number, offset: number): boolean {
+  recordAppend(seq: number, offset: number): boolean {
     const last = this.#last;
     if (offset - last.offset < this.blockBytes || seq === last.firstSeq) return false;
     last.end = offset;
@@ -62,7 +62,7 @@ export class SegmentLayout {
   }
 
   /** Records a truncation inside the file, at `offset`. Only format 1 has them. */
-  cutAt(length: number, offset: number): void {
+  recordTruncation(length: number, offset: number): void {
     this.#last.end = offset;
     this.blocks = this.blocks.filter(({ firstSeq }) => firstSeq <= length);
     this.blocks.push({ firstSeq: length + 1, offset, end: offset, crc: 0 });
@@ -75,7 +75,7 @@ export class SegmentLayout {
    * Ends a replay: drops a torn tail, and computes the checksums.
    * @param read yields the bytes `offset..end - 1` of the file
    */
-  endAt(size: number, read: (offset: number, end: number) => Iterable<Uint8Array>): void {
+  finishReplay(size: number, read: (offset: number, end: number) => Iterable<Uint8Array>): void {
     this.blocks = this.blocks.filter(({ offset }) => offset <= size);
     this.#last.end = size;
     for (const block of this.blocks) {
@@ -91,7 +91,7 @@ export class SegmentLayout {
     for (let i = 0; i < appendStarts.length; i += 2) {
       const block = this.#last;
       const at = appendStarts[i + 1] as number;
-      if (!this.appendAt(appendStarts[i] as number, base + at)) continue;
+      if (!this.recordAppend(appendStarts[i] as number, base + at)) continue;
       addToChecksum(block, bytes.subarray(summed, at));
       summed = at;
     }

@@ -23,13 +23,13 @@ export class TagLocator {
   /**
    * The block at `seq` if it may match; otherwise the whole run of blocks around it that cannot.
    */
-  spanAt(segment: SealedSegment, seq: number, filter: TagFilter): TagSpan {
+  findSpan(segment: SealedSegment, seq: number, filter: TagFilter): TagSpan {
     if (segment.head.tagBytes === 0 && !segment.isUnindexed)
       return { from: segment.firstSeq, to: segment.lastSeq, mayMatch: false };
     const [known, blocks = []] = this.#current.get(filter) ?? [];
-    const candidates = known === segment ? blocks : this.#candidatesIn(segment, filter);
+    const candidates = known === segment ? blocks : this.#findCandidates(segment, filter);
     if (known !== segment) this.#current.set(filter, [segment, candidates]);
-    const block = segment.blockAt(seq);
+    const block = segment.findBlock(seq);
     const next = firstWhere(0, candidates.length, (i) => (candidates[i] as number) >= block);
     const mayMatch = candidates[next] === block;
     const first = mayMatch ? block : (candidates[next - 1] ?? -1) + 1;
@@ -37,7 +37,7 @@ export class TagLocator {
     return { from: segment.at(first, COLUMN.firstSeq), to: segment.lastSeqOf(last), mayMatch };
   }
 
-  #candidatesIn(segment: SealedSegment, filter: TagFilter): readonly number[] {
+  #findCandidates(segment: SealedSegment, filter: TagFilter): readonly number[] {
     // Without its index, every block is a candidate.
     const all = () => Array.from({ length: segment.blocks }, (_, block) => block);
     const filterPart = this.#reader.part(segment, 'tag-filter');

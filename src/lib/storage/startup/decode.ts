@@ -93,17 +93,17 @@ function decodeEntry(
   if (!matchesBytes(bytes, seqEnd, EPOCH)) return null;
   const epochEnd = digitsEnd(bytes, seqEnd + EPOCH.length);
   const keyStart = matchesBytes(bytes, epochEnd, KEY) ? epochEnd + KEY.length : null;
-  const keyEnd = keyStart === null ? epochEnd : scanner.endOf(keyStart);
+  const keyEnd = keyStart === null ? epochEnd : scanner.findEnd(keyStart);
   if (keyEnd === NO_TEXT) return null;
   const more = keyStart !== null && matchesBytes(bytes, keyEnd, MORE);
   const keyedEnd = more ? keyEnd + MORE.length : keyEnd;
   const tagsStart = matchesBytes(bytes, keyedEnd, TAGS) ? keyedEnd + TAGS.length : null;
-  const tagsEnd = tagsStart === null ? keyedEnd : scanner.endOf(tagsStart);
+  const tagsEnd = tagsStart === null ? keyedEnd : scanner.findEnd(tagsStart);
   if (!matchesBytes(bytes, tagsEnd, MESSAGE)) return null;
   const textStart = tagsEnd + MESSAGE.length;
   const seq = parseInteger(bytes, start + SEQ.length, seqEnd);
   const epoch = parseInteger(bytes, seqEnd + EPOCH.length, epochEnd);
-  if (seq < 1 || epoch < 0 || scanner.endOf(textStart) !== end) return null;
+  if (seq < 1 || epoch < 0 || scanner.findEnd(textStart) !== end) return null;
   if (!scanner.isAscii && !isUtf8(bytes.subarray(start, end))) return null;
   const key = keyStart === null ? null : JSON.parse(bytes.toString('utf8', keyStart, keyEnd));
   if (key !== null && !isIdempotencyKey(key)) return null;
@@ -182,20 +182,20 @@ function readHex(bytes: Uint8Array, at: number): number {
   let value = 0;
   for (let i = at; i < at + CRC_DIGITS; i += 1) {
     const byte = bytes[i] as number;
-    const digit = byte >= 0x61 && byte <= 0x66 ? byte - 0x57 : parseHexDigit(byte);
+    const digit = byte >= 0x61 && byte <= 0x66 ? byte - 0x57 : parseDecimalDigit(byte);
     if (digit < 0) return -1;
     value = value * 16 + digit;
   }
   return value;
 }
 
-function parseHexDigit(byte: number): number {
+function parseDecimalDigit(byte: number): number {
   return byte >= ZERO && byte <= 0x39 ? byte - ZERO : -1;
 }
 
 function digitsEnd(bytes: Uint8Array, start: number): number {
   let end = start;
-  while (parseHexDigit(bytes[end] as number) >= 0) end += 1;
+  while (parseDecimalDigit(bytes[end] as number) >= 0) end += 1;
   return end;
 }
 
@@ -203,6 +203,6 @@ function digitsEnd(bytes: Uint8Array, start: number): number {
 function parseInteger(bytes: Uint8Array, start: number, end: number): number {
   if (start === end || (bytes[start] === ZERO && end > start + 1)) return -1;
   let value = 0;
-  for (let i = start; i < end; i += 1) value = value * 10 + parseHexDigit(bytes[i] as number);
+  for (let i = start; i < end; i += 1) value = value * 10 + parseDecimalDigit(bytes[i] as number);
   return value <= Number.MAX_SAFE_INTEGER ? value : -1;
 }

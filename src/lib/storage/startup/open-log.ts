@@ -224,7 +224,7 @@ class LogOpener {
           `damaged: the file ends before seq ${nextSeq}, but the next file starts at seq ${next.firstSeq}`,
         );
       }
-      restored.layout.endAt(end, (from, to) => this.#chunksOf(fd, to, from));
+      restored.layout.finishReplay(end, (from, to) => this.#readChunks(fd, to, from));
       segment.file = isUnverified
         ? this.#replaceWithCopy(segment, fd, end)
         : new LogFile(disk, fd, end);
@@ -247,7 +247,7 @@ class LogOpener {
    */
   #replaceWithCopy(name: SegmentName, fd: number, end: number): LogFile {
     const { disk } = this.#directory;
-    const copy = this.#directory.replace(segmentFile(name), this.#chunksOf(fd, end));
+    const copy = this.#directory.replace(segmentFile(name), this.#readChunks(fd, end));
     if (copy !== null) {
       disk.closeSync(fd);
       return copy;
@@ -262,7 +262,7 @@ class LogOpener {
     const { disk } = this.#directory;
     let at = 0;
     try {
-      for (const chunk of this.#chunksOf(fd, end)) {
+      for (const chunk of this.#readChunks(fd, end)) {
         writeAll(disk, fd, chunk, at);
         at += chunk.length;
       }
@@ -273,7 +273,7 @@ class LogOpener {
     }
   }
 
-  *#chunksOf(fd: number, end: number, start = 0): Generator<Uint8Array> {
+  *#readChunks(fd: number, end: number, start = 0): Generator<Uint8Array> {
     const { disk } = this.#directory;
     for (let at = start; at < end; ) {
       const count = disk.readSync(fd, this.#buffer, 0, Math.min(CHUNK_BYTES, end - at), at);

@@ -55,7 +55,7 @@ export function salvageIndex(
       }
       if ('time' in record) newestTime = Math.max(newestTime, record.time);
       if ('cut' in record) {
-        layout.cutAt(record.cut, size);
+        layout.recordTruncation(record.cut, size);
         nextSeq = record.cut + 1;
       } else layout.addRecord(record, nextSeq);
     }

@@ -31,13 +31,13 @@ import { salvageIndex } from './salvage.ts';
  * - `damaged`: its replay has failed, so from its index file or else from a stand-in
  *   (`salvage.ts`).
  */
-type Way = 'index' | 'replay' | 'rebuilt' | 'damaged';
+type Strategy = 'index' | 'replay' | 'rebuilt' | 'damaged';
 
 export class SealedReplay {
   readonly #directory: Directory;
   readonly #logEvent: (event: LogEvent) => void;
   /** By segment number; absent until the first attempt. */
-  readonly #ways = new Map<number, Way>();
+  readonly #strategies = new Map<number, Strategy>();
   /** By segment number: the error that its replay has found. */
   readonly #errors = new Map<number, Error>();
   sealed!: SealedLog;
@@ -58,14 +58,14 @@ export class SealedReplay {
     this.restored = new RestoredLog(this.sealed);
   }
 
-  #indexOf(name: SegmentName): StoredIndex | null {
+  #readIndex(name: SegmentName): StoredIndex | null {
     const index = readIndex(this.#directory, name);
     return `${index?.head.hashKey}` === `${this.sealed.hashKey}` ? index : null;
   }
 
   /** Whether the segment was indexed, which proves that it was once whole and synced. */
   wasIndexed(name: SegmentName): boolean {
-    return this.#indexOf(name) !== null;
+    return this.#readIndex(name) !== null;
   }
 
   /**
@@ -73,13 +73,13 @@ export class SealedReplay {
    * this attempt has failed.
    */
   restore(segment: Segment, next: SegmentName, buffer: Buffer): boolean | Error {
-    const way = this.#ways.get(segment.number) ?? 'index';
-    const stored = way === 'replay' ? null : this.#indexOf(segment);
-    if (way !== 'damaged' && !stored?.isCurrent) {
-      this.#ways.set(segment.number, 'replay');
+    const strategy = this.#strategies.get(segment.number) ?? 'index';
+    const stored = strategy === 'replay' ? null : this.#readIndex(segment);
+    if (strategy !== 'damaged' && !stored?.isCurrent) {
+      this.#strategies.set(segment.number, 'replay');
       return false;
     }
-    this.#ways.set(segment.number, way);
+    this.#strategies.set(segment.number, strategy);
     const index = stored ?? this.#salvage(segment, next, buffer);
     if (index === null || this.restored.addIndexed(index.head) !== null)
       return new Error('the index does not continue the log');
@@ -112,7 +112,7 @@ export class SealedReplay {
     const index = buildIndex(layout, log, keys, this.sealed.hashKey);
     this.indexes.add(this.sealed.add(segment, index), true);
     this.restored.evict();
-    this.#ways.set(segment.number, 'rebuilt');
+    this.#strategies.set(segment.number, 'rebuilt');
     const fields = { file: indexFile(segment), done, total };
     this.#logEvent({ level: 'info', event: 'index-built', fields });
   }
@@ -125,15 +125,15 @@ export class SealedReplay {
    * @param isSealed whether `name` is sealed and was once whole, so that it can be repaired
    */
   retry(error: Error, name: SegmentName, previous: SegmentName | undefined, isSealed: boolean) {
-    const way = this.#ways.get(name.number);
-    const before = previous && this.#ways.get(previous.number);
-    if (way === 'index' || way === 'rebuilt') this.#ways.set(name.number, 'replay');
-    else if (previous && before === 'index') this.#ways.set(previous.number, 'replay');
+    const strategy = this.#strategies.get(name.number);
+    const before = previous && this.#strategies.get(previous.number);
+    if (strategy === 'index' || strategy === 'rebuilt') this.#strategies.set(name.number, 'replay');
+    else if (previous && before === 'index') this.#strategies.set(previous.number, 'replay');
     else if (previous && before === 'damaged') throw this.#errors.get(previous.number);
-    else if (way === 'damaged') throw this.#errors.get(name.number);
+    else if (strategy === 'damaged') throw this.#errors.get(name.number);
     else if (!isSealed) throw error;
     else {
-      this.#ways.set(name.number, 'damaged');
+      this.#strategies.set(name.number, 'damaged');
       this.#errors.set(name.number, error);
     }
   }

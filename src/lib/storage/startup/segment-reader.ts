@@ -102,13 +102,13 @@ function add(
 ): string | null {
   const { layout } = restored;
   if (decoded.kind === 'entry') {
-    if (!restored.isUnfinished) layout.appendAt(decoded.entry.seq, offset);
+    if (!restored.isUnfinished) layout.recordAppend(decoded.entry.seq, offset);
     return restored.addEntry(decoded.entry, bytes);
   }
   if (decoded.kind !== 'meta') return decoded.problem;
   const { record } = decoded;
   const problem = restored.add(record);
-  if ('cut' in record) layout.cutAt(record.cut, offset);
+  if ('cut' in record) layout.recordTruncation(record.cut, offset);
   else layout.addRecord(record, restored.nextSeq);
   return problem;
 }

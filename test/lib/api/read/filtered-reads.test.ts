@@ -128,7 +128,7 @@ describe('a page', () => {
       log.trim(seq + 2);
       return { from: seq, to: seq, mayMatch: false };
     };
-    const { mock } = t.mock.method(log, 'tagSpanAt');
+    const { mock } = t.mock.method(log, 'findTagSpan');
     for (const call of range(0, 8)) mock.mockImplementationOnce(overtake, call);
     await assertStatus('503 overloaded', node.get('tags=a'));
     assert.deepEqual((await node.get('tags=a')).body, ['21']);
@@ -255,7 +255,7 @@ describe('a filtered tail', () => {
     const node = await serveTagged(t);
     const tail = await follow(t, node, '', '?tags=c').until(1);
     await keepAlives(t, node)(tail, 6);
-    const steps = t.mock.method(node.core.log, 'tagSpanAt');
+    const steps = t.mock.method(node.core.log, 'findTagSpan');
     for (const _ of range(1, 5)) {
       node.add(['x']);
       await node.get('limit=1');

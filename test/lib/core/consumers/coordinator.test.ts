@@ -78,7 +78,7 @@ describe('a wait for a majority', () => {
     for (const deadline of [100, 200]) {
       harness.pull(1);
       coordinator.awaitReplicated(deadline, (end) => ends.push(`${deadline} ${end}`));
-      coordinator.feed.seal();
+      coordinator.feed.endVersion();
     }
     return { harness, coordinator, ends };
   }
@@ -248,7 +248,7 @@ describe('retention', () => {
 
   it('waits with holdRetention until a majority has the ack', () => {
     const harness = consumerOf(2, { holdRetention: true }).delivers(1, 2);
-    harness.coordinator.feed.seal();
+    harness.coordinator.feed.endVersion();
     harness.majority = harness.coordinator.feed.version;
     assert.equal(harness.ack(1).trim(3), 1);
     harness.majority += 1;

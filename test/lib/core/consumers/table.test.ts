@@ -105,7 +105,7 @@ describe('the updates of the consumer table', () => {
     const isWhole = (base: number) => 'consumers' in feed.updateFrom(base);
     for (let version = 1; version <= 40; version += 1) {
       harness.pull(1);
-      feed.seal();
+      feed.endVersion();
     }
     assert.deepEqual([NO_VERSION, 7, 8, 39].map(isWhole), [true, true, false, false]);
     harness.put({}, 'other').delivers().ack(1);

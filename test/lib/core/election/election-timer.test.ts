@@ -50,7 +50,7 @@ describe('ElectionTimer: the next campaign', () => {
     it(`starts ${what}`, () => {
       const timer = timerWithMaster();
       act(timer);
-      assert.equal(timer.campaignAt(2000, draw(random)), at);
+      assert.equal(timer.scheduleCampaign(2000, draw(random)), at);
     });
   }
 
@@ -58,7 +58,7 @@ describe('ElectionTimer: the next campaign', () => {
     const timer = timerWithMaster();
     timer.masterDown(1500, 0);
     timer.recordContact(MASTER, 1600);
-    assert.equal(timer.campaignAt(1700, draw(0)), 4600);
+    assert.equal(timer.scheduleCampaign(1700, draw(0)), 4600);
   });
 });
 

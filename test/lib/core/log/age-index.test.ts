@@ -10,9 +10,9 @@ describe('Ages', () => {
     ages.record(5, 100);
     ages.record(5, 200);
     ages.record(9, 300);
-    const lengths = [-51, -50, 99, 100, 299, 300].map((time) => ages.lengthAt(time));
+    const lengths = [-51, -50, 99, 100, 299, 300].map((time) => ages.estimateLength(time));
     assert.deepEqual(lengths, [0, 2, 2, 5, 5, 9]);
-    const times = [1, 2, 3, 5, 6, 10].map((seq) => ages.timeOf(seq));
+    const times = [1, 2, 3, 5, 6, 10].map((seq) => ages.estimateTime(seq));
     assert.deepEqual(times, [-50, -50, 100, 100, 300, Number.POSITIVE_INFINITY]);
   });
 
@@ -22,7 +22,10 @@ describe('Ages', () => {
     ages.record(9, 2);
     ages.truncate(5);
     ages.record(9, 50);
-    assert.deepEqual([ages.timeOf(3), ages.timeOf(4), ages.timeOf(9)], [1, 50, 50]);
+    assert.deepEqual(
+      [ages.estimateTime(3), ages.estimateTime(4), ages.estimateTime(9)],
+      [1, 50, 50],
+    );
   });
 
   it('drops the samples of trimmed entries', () => {
@@ -40,7 +43,7 @@ describe('Ages', () => {
       { length: 5, at: 400 },
     ]);
     ages.record(6, 10_000);
-    const times = [3, 4, 6].map((seq) => ages.timeOf(seq));
+    const times = [3, 4, 6].map((seq) => ages.estimateTime(seq));
     assert.deepEqual([...times, ages.openMs(10_050)], [9700, 10_000, 10_000, 450]);
   });
 
@@ -57,7 +60,7 @@ describe('Ages', () => {
         assert.ok(ages.samples.length <= SAMPLES_MAX);
       }
       for (let seq = 1; seq < 19_000; seq += 100) {
-        const late = ages.timeOf(seq) - (written[seq] as number);
+        const late = ages.estimateTime(seq) - (written[seq] as number);
         assert.ok(late >= 0 && late <= now / 100, `seq ${seq} appears ${late} ms too young`);
       }
     }

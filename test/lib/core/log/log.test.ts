@@ -127,7 +127,7 @@ function assertSame(dice: Dice, log: Log, model: ReferenceLog): void {
     const index = other.findIndex(
       (text, i) => from + i <= length && JSON.stringify(text) !== model.texts[from - 1 + i],
     );
-    assert.equal(log.differsAt(from, packMessages(other)), index < 0 ? null : from + index);
+    assert.equal(log.findDifference(from, packMessages(other)), index < 0 ? null : from + index);
   }
 }
 

@@ -8,9 +8,9 @@ import { Dice, seeds } from '../../support.ts';
  */
 function endIn(text: string | Uint8Array, before: number): number {
   const whole = Buffer.concat([Buffer.alloc(before, '"'), Buffer.from(text)]);
-  const end = new TextScanner(whole).endOf(before);
+  const end = new TextScanner(whole).findEnd(before);
   // A view with a byte offset must not read the bytes before it, nor misalign its words.
-  const view = new TextScanner(whole.subarray(before)).endOf(0);
+  const view = new TextScanner(whole.subarray(before)).findEnd(0);
   assert.equal(view, end === NO_TEXT ? NO_TEXT : end - before);
   return view;
 }

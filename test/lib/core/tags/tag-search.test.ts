@@ -114,7 +114,7 @@ describe('a log with tags', () => {
       const filter = filterOf(tags);
       assert.deepEqual(searchAll(log, filter), range(42, log.length));
       for (const seq of range(42, log.length)) {
-        const { from, to } = log.tagSpanAt(seq, filter);
+        const { from, to } = log.findTagSpan(seq, filter);
         assert.ok(to - Math.max(42, from) < count, `${from}..${to}`);
       }
     });
@@ -146,9 +146,9 @@ describe('a log with tags', () => {
 
   it('finds the first message whose tags differ, in any order', () => {
     const log = logOf(['a,b', '', 'c']);
-    assert.equal(log.differsAt(1, tagged(['b,a', '', 'c'])), null);
-    assert.equal(log.differsAt(1, tagged(['a,b', 'x', 'c'])), 2);
-    assert.equal(log.differsAt(2, packMessages(['m', 'm'])), 3);
+    assert.equal(log.findDifference(1, tagged(['b,a', '', 'c'])), null);
+    assert.equal(log.findDifference(1, tagged(['a,b', 'x', 'c'])), 2);
+    assert.equal(log.findDifference(2, packMessages(['m', 'm'])), 3);
   });
 });
 
