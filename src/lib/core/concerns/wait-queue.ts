@@ -54,11 +54,14 @@ export class WaitQueue<Waiter extends Waiting> {
 
   /** The first slot whose sort key exceeds `limit`. */
   #upperBound(limit: number): number {
-    const isBeyond = (index: number) => this.#sortKey(this.#slots[index] as Waiter) > limit;
     const last = this.#slots.length - 1;
     // Most waiters belong at the end.
-    if (last < 0 || !isBeyond(last)) return last + 1;
-    return firstWhere(this.#start, last, isBeyond);
+    if (last < 0 || !this.#isBeyond(last, limit)) return last + 1;
+    return firstWhere(this.#start, last, (index) => this.#isBeyond(index, limit));
+  }
+
+  #isBeyond(index: number, limit: number): boolean {
+    return this.#sortKey(this.#slots[index] as Waiter) > limit;
   }
 }
 

@@ -79,8 +79,8 @@ export function fill(
   const start = index === 0 ? 0 : (messages.ends[index - 1] as number);
   const used = chunk.count === 0 ? 0 : (chunk.ends[chunk.count - 1] as number);
   const room = chunk.bytes.length - used;
-  const isBeyond = (i: number) => (messages.ends[i] as number) > start + room;
-  const fitting = firstWhere(index, messages.ends.length, isBeyond) - 1;
+  const fitting =
+    firstWhere(index, messages.ends.length, (i) => (messages.ends[i] as number) > start + room) - 1;
   const last = copyTags(chunk, messages, index, fitting);
   const taken = last - index + 1;
   if (taken === 0) return 0;

@@ -65,6 +65,8 @@ export class Log {
   readonly cold: ColdLog | null;
   /** The entries after `coldLength`. */
   #chunks: Chunk[] = [];
+  /** The index that `chunkOf` tries first, since most reads are sequential. May be outdated. */
+  #recentChunk = 0;
   #epochs: EpochStart[] = [];
   #start = 1;
   #length = 0;
@@ -535,7 +537,11 @@ export class Log {
   /** The chunk or cold block that has the retained message at `seq`. */
   chunkOf(seq: number): Chunk {
     if (seq <= this.coldLength) return (this.cold as ColdLog).loadBlock(seq).chunk;
-    return this.#chunks[this.#findChunkIndex(seq)] as Chunk;
+    const recent = this.#chunks[this.#recentChunk];
+    if (recent !== undefined && seq >= recent.firstSeq && seq < recent.firstSeq + recent.count)
+      return recent;
+    this.#recentChunk = this.#findChunkIndex(seq);
+    return this.#chunks[this.#recentChunk] as Chunk;
   }
 
   #findChunkIndex(seq: number): number {
