@@ -195,7 +195,7 @@ describe('a scan with a filter', () => {
 
   it('lets other requests run after each time slice', async (t) => {
     const fixture = new Fixture();
-    t.mock.method(fixture.log, 'tagSpanAt', (seq: number) => ({ from: seq, to: seq }));
+    t.mock.method(fixture.log, 'findTagSpan', (seq: number) => ({ from: seq, to: seq }));
     let now = 0;
     t.mock.method(performance, 'now', () => (now += SEARCH_SLICE_MS));
     const scan = fixture.createScan({ filter });
