@@ -81,7 +81,7 @@ image: ## build the release image, labelled with its version and commit; IMAGE=r
 	@deploy/image.sh
 
 package: node_modules ## build the npm package: the replicated-log CLI and the client
-	@npm pack --silent
+	@node --require ./deploy/require-node.cjs deploy/package/pack.mjs --silent
 
 lint: node_modules ## check formatting and lint rules
 	@npm run --silent lint

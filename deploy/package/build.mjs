@@ -3,7 +3,7 @@
  * static files that nodes serve. The layout mirrors src/, so stack traces lead to the source. It
  * also contains the client's type declarations, and a CommonJS bundle of the client for tools that
  * cannot `require` an ES module, such as Jest.
- *   build.mjs --for-pack     before `npm pack`; build.mjs --packed after it
+ *   build.mjs                always builds
  *   build.mjs --for-others   from `prepare`, the only script that npm runs for a git URL
  */
 import { spawnSync } from 'node:child_process';
@@ -24,21 +24,7 @@ const ADVICE = `In a clone, run npm ci first. To install globally from a git URL
   npm install -g "$(npm pack --silent ADDRESS)"`;
 
 process.chdir(ROOT);
-const mode = process.argv.at(-1);
-if (mode === '--packed') renameScript('not-prepare', 'prepare');
-else if (mode !== '--for-others' || isInstallForConsumer()) await build();
-if (mode === '--for-pack') renameScript('prepare', 'not-prepare');
-
-/**
- * Hides or restores the `prepare` script. The packed package must not have one, or npm would warn
- * users about an install script that it never runs.
- * @param {string} from @param {string} to
- */
-function renameScript(from, to) {
-  const text = fs.readFileSync('package.json', 'utf8');
-  fs.writeFileSync('package.json.new', text.replace(`"${from}":`, `"${to}":`));
-  fs.renameSync('package.json.new', 'package.json');
-}
+if (process.argv.at(-1) !== '--for-others' || isInstallForConsumer()) await build();
 
 /**
  * Whether npm is installing this package for use elsewhere. False for `npm ci` or `npm install` in

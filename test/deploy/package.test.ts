@@ -83,23 +83,22 @@ describe('the package', () => {
     assert.match(run(ROOT, PROGRAM, 'dist/cli.js', '--help'), /^Usage: /);
   });
 
+  it('leaves package.json unchanged if `npm pack` fails', (t) => {
+    const manifest = fs.readFileSync(join(ROOT, 'package.json'), 'utf8');
+    const missing = join(newDirectory(t), 'missing');
+    assert.throws(() => run(ROOT, 'npm', 'pack', '--pack-destination', missing), /ENOENT/);
+    assert.equal(fs.readFileSync(join(ROOT, 'package.json'), 'utf8'), manifest);
+  });
+
   it('stays within its size limits and installs without dependencies', async (suite) => {
     const folder = newDirectory(suite);
-    const manifest = fs.readFileSync(join(ROOT, 'package.json'), 'utf8');
-    const [packed] = JSON.parse(
-      run(ROOT, 'npm', 'pack', '--json', '--silent', '--pack-destination', folder),
-    );
+    const pack = join(ROOT, 'deploy/package/pack.mjs');
+    const [packed] = JSON.parse(run(folder, process.execPath, pack, '--json', '--silent'));
     assert(packed.size < PACKAGE_BYTES_MAX, `the package has ${packed.size} bytes`);
     const codeBytes = execFileSync('tar', ['-cz', 'dist'], { cwd: ROOT }).length;
     assert(codeBytes < CODE_BYTES_MAX, `the code has ${codeBytes} bytes`);
     const paths: string[] = packed.files.map(({ path }: { path: string }) => path);
     assert(paths.includes('LICENSE') && paths.every((path) => !/^(src|test)\//.test(path)));
-
-    assert.equal(
-      fs.readFileSync(join(ROOT, 'package.json'), 'utf8'),
-      manifest,
-      'npm pack leaves package.json unchanged',
-    );
 
     fs.writeFileSync(join(folder, 'package.json'), '{"type":"module"}');
     run(folder, 'npm', 'install', '--offline', '--no-audit', '--no-fund', packed.filename);
@@ -107,6 +106,11 @@ describe('the package', () => {
       fs.readdirSync(join(folder, 'node_modules')).filter((name) => !name.startsWith('.')),
       ['replicated-log'],
     );
+
+    await suite.test('has no `prepare` script, about which npm would warn', () => {
+      const manifest = fs.readFileSync(join(folder, 'node_modules/replicated-log/package.json'));
+      assert.equal(JSON.parse(`${manifest}`).scripts.prepare, undefined);
+    });
 
     await suite.test('contains every file that its pages link to', () => {
       const installed = join(folder, 'node_modules/replicated-log');

@@ -1,0 +1,32 @@
+/**
+ * `make package`: builds the package, and packs it into the current directory. Arguments go to
+ * `npm pack`. The manifest needs `prepare` for installs from git, but npm warns about that script
+ * in a tarball, where it never runs. So this packs a copy, whose manifest omits it.
+ */
+import { spawnSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+const destination = process.cwd();
+// The build also changes to the root of the repository.
+await import('./build.mjs');
+
+const manifest = JSON.parse(fs.readFileSync('package.json', 'utf8'));
+for (const script of ['prepare', 'prepack', 'postpack']) delete manifest.scripts[script];
+// Whole folders are copied, and npm applies the patterns.
+const listed = manifest.files.map((/** @type {string} */ pattern) => pattern.split('/')[0]);
+
+const copy = fs.mkdtempSync(join(tmpdir(), 'replicated-log-pack-'));
+try {
+  for (const name of ['README.md', 'LICENSE', ...listed]) {
+    fs.cpSync(name, join(copy, name), { recursive: true });
+  }
+  fs.writeFileSync(join(copy, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
+  const args = ['pack', '--pack-destination', destination, ...process.argv.slice(2)];
+  const { status, error } = spawnSync('npm', args, { cwd: copy, stdio: 'inherit' });
+  if (error !== undefined) throw error;
+  process.exitCode = status ?? 1;
+} finally {
+  fs.rmSync(copy, { recursive: true, force: true });
+}
