@@ -4,8 +4,9 @@ import { existsSync, readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { newDirectory } from '../support/directory.ts';
 import { waitFor } from '../support/wait.ts';
+import { compiledPath } from './queue.ts';
 
-const COMPILED = 'node_modules/.cache/compiled/test/lane.js';
+const RUNNER = compiledPath('test/runner/main.ts');
 
 function isRunning(pid: number): boolean {
   try {
@@ -16,14 +17,14 @@ function isRunning(pid: number): boolean {
 }
 
 describe('the nodes of a test run', {
-  skip: existsSync(COMPILED) ? false : '`npm test` has not compiled the tests',
+  skip: existsSync(RUNNER) ? false : '`npm test` has not compiled the tests',
 }, () => {
   for (const signal of ['SIGINT', 'SIGKILL'] as const) {
     it(`exit when the run receives ${signal}`, async (t) => {
       const folder = newDirectory(t);
       const PID_FILE = `${folder}/pid`;
       const { NODE_TEST_CONTEXT: _, ...env } = process.env;
-      const run = spawn(process.execPath, ['test/runner/run.mjs', 'test/runner/never-ends.ts'], {
+      const run = spawn(process.execPath, [RUNNER, 'test/runner/fixtures/never-ends.ts'], {
         env: { ...env, PID_FILE, NODE_V8_COVERAGE: '' },
         stdio: 'ignore',
       });

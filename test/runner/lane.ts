@@ -1,31 +1,16 @@
 /**
- * A worker process of `run.mjs`. It takes test files from a shared queue until the queue is empty,
- * so that modules are loaded and JIT-compiled once for many files.
+ * A worker process of the test runner. It takes test files from a shared queue until the queue is
+ * empty, so that modules are loaded and JIT-compiled once for many files.
  */
-import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { existsSync, readFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { test } from 'node:test';
 import { beginFile } from '../support/runtime.ts';
 import { takeOverCleanup } from './at-end.ts';
+import { compiledPath, FILE_ENDS, FileQueue } from './queue.ts';
 
-/** The queue directory. `files` lists each source path with its compiled path. */
-const QUEUE = process.env.TEST_QUEUE as string;
-const files: [source: string, compiled: string][] = JSON.parse(
-  readFileSync(join(QUEUE, 'files'), 'utf8'),
-);
-
-/** With more browsers at once, nodes stall for seconds and the web UI reports them as down. */
-const BROWSER_SLOTS = ['browser-1', 'browser-2'];
-
-/** Claims a file, by its index, or a browser slot; false if another lane has claimed it. */
-function claim(name: number | string): boolean {
-  try {
-    closeSync(openSync(join(QUEUE, `${name}`), 'wx'));
-    return true;
-  } catch {
-    return false;
-  }
-}
+/** A file that runs longer counts as hung. */
+const FILE_MS_MAX = 20 * 60_000;
 
 /** CPU time of this process and its finished children, in seconds; 0 without Linux's /proc. */
 function cpuSeconds(): number {
@@ -60,28 +45,31 @@ function snapshotGlobals(): () => void {
   };
 }
 
+function exitAsHung(file: string): never {
+  console.error(`${file} did not finish within ${FILE_MS_MAX / 60_000} minutes`);
+  process.exit(1);
+}
+
 const end = takeOverCleanup();
-let hasBrowserSlot = false;
-for (const [index, [source, compiled]] of files.entries()) {
-  if (source.startsWith('test/browser/')) {
-    // A lane keeps its slot, and so takes every browser file that is still unclaimed.
-    hasBrowserSlot ||= BROWSER_SLOTS.some(claim);
-    if (!hasBrowserSlot) continue;
-  }
-  if (!claim(index)) continue;
+const queue = new FileQueue(dirname(process.argv[1] as string));
+for (const file of queue.claimEach()) {
   const begin = performance.now();
+  const cpuBefore = cpuSeconds();
+  const watchdog = setTimeout(exitAsHung, FILE_MS_MAX, file).unref();
   beginFile();
   const restoreGlobals = snapshotGlobals();
-  const cpuBefore = cpuSeconds();
-  await import(resolve(compiled));
+  await import(compiledPath(file)).catch((error) => {
+    test('the file loads', () => Promise.reject(error));
+  });
   await new Promise<void>((done) => {
     // Tests in a process run in order, so this one runs after the last test of the file.
-    test('all tests of the file', () => done());
+    test(FILE_ENDS, () => done());
   });
   restoreGlobals();
+  clearTimeout(watchdog);
   const seconds = ((performance.now() - begin) / 1000).toFixed(1);
   const cpu = (cpuSeconds() - cpuBefore).toFixed(1);
-  await test(`${source} (${seconds} s, ${cpu} s CPU)`, () => {});
+  await test(`${FILE_ENDS} ${file} ${seconds} s, ${cpu} s CPU`, () => {});
 }
 await end();
 // Exit even if a test has left a connection open, after time to flush the results.

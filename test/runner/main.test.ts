@@ -1,0 +1,55 @@
+/** The runner's exit code, reruns and summary. */
+import assert from 'node:assert/strict';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { CommandRun } from '../support/command.ts';
+import { newDirectory } from '../support/directory.ts';
+import { compiledPath } from './queue.ts';
+import { mayRerun, selectFiles } from './selection.ts';
+
+const RUNNER = compiledPath('test/runner/main.ts');
+const FIXTURE = 'test/runner/fixtures/scripted.ts';
+const skip = existsSync(RUNNER) ? false : '`npm test` has not compiled the tests';
+
+/** Runs the fixture. `unused` is the part of the script that no run has reached. */
+async function runScript(t: TestContext, script: string) {
+  const SCRIPT = join(newDirectory(t), 'script');
+  writeFileSync(SCRIPT, script);
+  const run = new CommandRun(t, [process.execPath, RUNNER, FIXTURE], { SCRIPT });
+  const { code, output } = await run.ended;
+  const summary = output.trim().split('\n\n').at(-1);
+  return { code, summary, unused: readFileSync(SCRIPT, 'utf8') };
+}
+
+describe('the test runner', { skip }, () => {
+  it('runs a passing file once', async (t) => {
+    const summary = '2 passed, 0 failed, 1 skipped';
+    assert.deepEqual(await runScript(t, 'pass fail'), { code: 0, summary, unused: 'fail' });
+  });
+
+  it('lists a file as flaky if it passes when it is rerun', async (t) => {
+    const summary = `flaky: ${FIXTURE}\n2 passed, 0 failed, 1 skipped`;
+    assert.deepEqual(await runScript(t, 'fail pass'), { code: 0, summary, unused: '' });
+  });
+
+  it('exits with 1 if the rerun fails too', async (t) => {
+    const summary = `failed: ${FIXTURE}\n1 passed, 1 failed, 1 skipped`;
+    assert.deepEqual(await runScript(t, 'fail fail pass'), { code: 1, summary, unused: 'pass' });
+  });
+
+  it('fails a file that throws on import, or that ends its process with 0', async (t) => {
+    const summary = `failed: ${FIXTURE}\n0 passed, 1 failed, 0 skipped`;
+    assert.deepEqual(await runScript(t, 'throw exit'), { code: 1, summary, unused: '' });
+  });
+
+  it('never reruns a deterministic file', () => {
+    assert(!mayRerun('test/simulator/simulator.test.ts'));
+    assert(!mayRerun('test/lib/core/master.test.ts'));
+  });
+
+  it('puts each file into exactly one of the parts that CI and `make soak` run', () => {
+    const parts = [undefined, '--rest', '--releases', '--docker', '--soak'] as const;
+    assert.deepEqual(parts.flatMap(selectFiles).sort(), selectFiles('--all').sort());
+  });
+});

@@ -1,0 +1,110 @@
+/** Which test files each part of the suite runs, and how. The lists contain path prefixes. */
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+
+/** Left out of `make test`: long simulations, and tests that start many processes or a browser. */
+const SLOW = [
+  'test/browser/',
+  'test/client/bulk-stream.test.ts',
+  'test/client/elections.test.ts',
+  'test/client/examples.test.ts',
+  'test/client/python.test.ts',
+  'test/client/unreachable-master.test.ts',
+  'test/compatibility/',
+  'test/deploy/',
+  'test/docs/commands.test.ts',
+  'test/docs/three-machines.test.ts',
+  'test/openapi/members.test.ts',
+  'test/processes/',
+  'test/runner/',
+  'test/simulator/exhaustive.test.ts',
+  'test/simulator/elections/small/',
+  'test/simulator/seeds.test.ts',
+  'test/simulator/workloads.test.ts',
+  'test/streams/',
+  'test/support/nodes/cluster.test.ts',
+  'test/support/settings.test.ts',
+];
+
+/** Kept in `make test`: the client API, a kill, a recovery, an election, fencing, and the web UI. */
+const QUICK_EXCEPTIONS = [
+  'test/browser/composer.test.ts',
+  'test/processes/appends/api.test.ts',
+  'test/processes/appends/conditions.test.ts',
+  'test/processes/appends/deduplication.test.ts',
+  'test/processes/storage/disk-kill.test.ts',
+  'test/processes/elections/fencing.test.ts',
+  'test/processes/elections/elections.test.ts',
+  'test/processes/replication/recovery.test.ts',
+  'test/processes/replication/replicate.test.ts',
+  'test/processes/appends/write-concern.test.ts',
+];
+
+/** The releases' own tests. They run in lanes of their own, which use all cores. */
+const RELEASES = ['test/releases/'];
+
+/** Needs a Docker engine. It runs by itself, because a new network fails a browser's requests. */
+const DOCKER = ['test/deploy/docker.test.ts'];
+
+/** Too slow for CI; `make soak` runs them. */
+const SOAK = ['test/deploy/docker-variants.test.ts', 'test/deploy/git-address.test.ts'];
+
+/** Slow files, which start first so that none of them runs alone at the end. */
+const FIRST = [
+  'test/processes/cli/command.test.ts',
+  'test/processes/storage/disk.test.ts',
+  'test/processes/elections/handover.test.ts',
+  'test/simulator/simulator.test.ts',
+];
+
+/** Files that need their own process, because the web UI's timers keep running after the test. */
+const ISOLATED = ['test/lib/ui/'];
+
+/** Files without sockets and real timers. If one fails only sometimes, a rerun would hide a bug. */
+const DETERMINISTIC = [
+  'test/chaos/rules/',
+  'test/lib/core/',
+  'test/lib/wire/',
+  'test/mutants/',
+  'test/simulator/',
+];
+
+/**
+ * The parts of the suite besides that of `make test`, with which they add up to `--all`. CI runs
+ * `--rest`, `--releases` and `--docker`.
+ */
+const PARTS = ['--rest', '--releases', '--docker', '--soak', '--all'] as const;
+type Part = (typeof PARTS)[number];
+
+export function isPart(argument: string): argument is Part {
+  return PARTS.some((part) => part === argument);
+}
+
+/** The files of a part, by default those of `make test`, in the order in which they start. */
+export function selectFiles(part?: Part): string[] {
+  const names = readdirSync('test', { recursive: true, encoding: 'utf8' });
+  const all = names.filter((name) => name.endsWith('.test.ts')).map((name) => join('test', name));
+  const files = all.filter((file) => part === '--all' || findPart(file) === part).sort();
+  const first = FIRST.flatMap((prefix) => files.filter((file) => file.startsWith(prefix)));
+  return [...new Set([...first, ...files])];
+}
+
+export function isIsolated(file: string): boolean {
+  return isListed(file, ISOLATED);
+}
+
+/** The releases' tests are not rerun as a whole, because they rerun single files themselves. */
+export function mayRerun(file: string): boolean {
+  return !isListed(file, [...DETERMINISTIC, ...RELEASES]);
+}
+
+function findPart(file: string): Part | undefined {
+  if (isListed(file, SOAK)) return '--soak';
+  if (isListed(file, DOCKER)) return '--docker';
+  if (isListed(file, RELEASES)) return '--releases';
+  return isListed(file, SLOW) && !isListed(file, QUICK_EXCEPTIONS) ? '--rest' : undefined;
+}
+
+function isListed(file: string, prefixes: readonly string[]): boolean {
+  return prefixes.some((prefix) => file.startsWith(prefix));
+}
