@@ -6,7 +6,7 @@ BUN = $(shell command -v bun || npx -y -p bun@$(BUN_VERSION) -c 'command -v bun'
 # variables from those inherited from its parent's command line.
 command_line_variables = $(if $(filter 0,$(MAKELEVEL)),$(strip $(foreach name,$(.VARIABLES),$(if $(findstring command,$(origin $(name))),$(name)))))
 
-.PHONY: help up down start stop logs ps acceptance failover-check membership-check streams-check test test-all coverage promises simulate worlds mutants fuzz chaos \
+.PHONY: help up down start stop logs ps acceptance failover-check membership-check streams-check test test-all coverage promises soak simulate worlds mutants fuzz chaos \
 	lint typecheck swarm swarm-down swarm-check bench bench-quick bench-report image package bun print-bun clean
 
 help: ## print this list
@@ -42,16 +42,19 @@ membership-check: node_modules ## test joining, promoting and replacing nodes, a
 streams-check: node_modules ## run the Durable Streams conformance suite against a gateway while the master is killed
 	@npm run --silent streams-check
 
-test: node_modules ## run the fast tests (about two minutes)
+test: node_modules ## run the fast tests
 	@npm run --silent test
 
-test-all: node_modules ## run all tests (about twenty minutes) and enforce the coverage thresholds; report in coverage/index.html
+test-all: node_modules ## run all tests in depth, and enforce the coverage thresholds; report in coverage/index.html
 	@npm run --silent test-all
 
 coverage: test-all
 
-promises: node_modules ## check backward compatibility: run the tests, doc examples, programs and clients of earlier releases
+promises: node_modules ## check backward compatibility: run the tests, doc examples, programs and clients of all earlier releases
 	@npm run --silent promises
+
+soak: node_modules ## run the random and the slow checks that CI leaves out (hours): fresh seeds, fuzzing, chaos, mutants, Docker swarm; STEPS=regex
+	@.ci/soak
 
 fuzz: node_modules ## run 100,000 generated cases against the parsers and the main routes; RUNS=... sets the count; SEED=... replays a run
 	@npm run --silent fuzz

@@ -1,6 +1,6 @@
 /**
  * Fails if coverage is too low. Reads c8's JSON summary, because a second c8 report would take half
- * a minute.
+ * a minute. With `--core`, it checks only the core.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -13,14 +13,14 @@ function requireCoverage(what, paths, percentMin) {
   for (const kind of ['lines', 'branches']) {
     const sum = (field) => paths.reduce((all, path) => all + files[path][kind][field], 0);
     const percent = (100 * sum('covered')) / sum('total');
-    if (percent >= percentMin) continue;
-    console.error(
-      `${what}: ${percent.toFixed(2)} % of the ${kind} are covered, not ${percentMin} %`,
+    console.log(
+      `${what}: ${percent.toFixed(2)} % of the ${kind} are covered; required: ${percentMin} %`,
     );
-    process.exitCode = 1;
+    if (!(percent >= percentMin)) process.exitCode = 1;
   }
 }
 
+const isCoreOnly = process.argv.includes('--core');
 const paths = Object.keys(files);
 
 /** Whether a source file has run-time code. A file with only types compiles to nothing. */
@@ -29,7 +29,8 @@ function isCode(source) {
   return /^(?!\/\/).+/m.test(readFileSync(compiled, 'utf8'));
 }
 
-const sources = readdirSync('src', { recursive: true }).map((name) => join('src', name));
+const root = isCoreOnly ? 'src/lib/core' : 'src';
+const sources = readdirSync(root, { recursive: true }).map((name) => join(root, name));
 for (const source of sources.filter((path) => path.endsWith('.ts') && !path.endsWith('.d.ts'))) {
   if (paths.includes(resolve(source)) || !isCode(source)) continue;
   console.error(`${source}: no test loads it`);
@@ -40,11 +41,9 @@ requireCoverage(
   paths.filter((path) => path.includes(CORE)),
   100,
 );
-requireCoverage(
-  'the rest',
-  paths.filter((path) => !path.includes(CORE)),
-  95,
-);
-if (!process.exitCode) {
-  console.log('Coverage is enforced: all lines and branches of the core, 95 % of the rest.');
-}
+if (!isCoreOnly)
+  requireCoverage(
+    'the rest',
+    paths.filter((path) => !path.includes(CORE)),
+    95,
+  );

@@ -1,14 +1,30 @@
 #!/bin/sh
-# Runs all tests, or the given files, under c8. A full run enforces coverage: every line and branch
-# of the core, 95 % elsewhere. SKIP_SIMULATIONS=1 leaves `npm test -- --simulations` to the caller.
+# Runs tests under c8, and reports the coverage.
+#   coverage.sh          all tests, in depth; requires every line and branch of the core, and 95 % elsewhere
+#   coverage.sh --core   the core's unit tests; requires every line and branch of the core
+#   coverage.sh FILE...  requires nothing
 set -eu
 node test/support/require-node.cjs
-# The tests run compiled files; c8 maps them back to their sources.
-compiled='node_modules/.cache/compiled/src/**'
-set -f # the pattern is for c8, not for the shell
-npx c8 --exclude-node-modules=false --include "$compiled" --reporter text --reporter html --reporter json-summary \
-  npm test --silent -- "${@:---counted}"
-[ $# -eq 0 ] || exit 0
-node test/runner/coverage-check.mjs
-npm test --silent -- --uncounted
-[ -n "${SKIP_SIMULATIONS:-}" ] || npm test --silent -- --simulations
+set -f # the patterns are for c8, not for the shell
+
+# measure FOLDER ARGUMENT...: the tests run compiled files, and c8 maps them back to their sources.
+measure() {
+  folder=$1
+  shift
+  npx c8 --exclude-node-modules=false --include "node_modules/.cache/compiled/$folder/**" \
+    --skip-full --reporter text --reporter html --reporter json-summary npm test --silent -- "$@"
+}
+
+case "${1:-}" in
+  '')
+    export TEST_ALL=1
+    measure src --counted
+    node test/runner/coverage-check.mjs
+    for part in --uncounted --releases --docker --soak; do npm test --silent -- "$part"; done
+    ;;
+  --core)
+    measure src/lib/core --core
+    node test/runner/coverage-check.mjs --core
+    ;;
+  *) measure src "$@" ;;
+esac

@@ -20,8 +20,7 @@ await endTogether();
 
 const args = process.argv.slice(2);
 const given = args.filter((arg) => !isPart(arg)).map((file) => relative('', file));
-const files = given.length > 0 ? [...new Set(given)] : selectFiles(args.find(isPart));
-if (args.includes('--all')) process.env.TEST_ALL = '1';
+const files = given.length > 0 ? [...new Set(given)] : selectFiles(args.find(isPart) ?? '--quick');
 
 const results = new Map<string, FileResult>();
 const laneFailures = await runFiles(files, files.filter(isIsolated), record);

@@ -2,8 +2,16 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
+const LONG_SIMULATIONS = [
+  'test/simulator/exhaustive.test.ts',
+  'test/simulator/elections/small/',
+  'test/simulator/seeds.test.ts',
+  'test/simulator/workloads.test.ts',
+];
+
 /** Left out of `make test`: long simulations, and tests that start many processes or a browser. */
 const SLOW = [
+  ...LONG_SIMULATIONS,
   'test/browser/',
   'test/client/bulk-stream.test.ts',
   'test/client/elections.test.ts',
@@ -17,10 +25,6 @@ const SLOW = [
   'test/openapi/members.test.ts',
   'test/processes/',
   'test/runner/',
-  'test/simulator/exhaustive.test.ts',
-  'test/simulator/elections/small/',
-  'test/simulator/seeds.test.ts',
-  'test/simulator/workloads.test.ts',
   'test/streams/',
   'test/support/nodes/cluster.test.ts',
   'test/support/settings.test.ts',
@@ -69,22 +73,35 @@ const DETERMINISTIC = [
   'test/simulator/',
 ];
 
+/** `make test-all` runs these without coverage, because other tests cover the same lines. */
+const UNCOUNTED = ['test/compatibility/', 'test/deploy/', 'test/docs/', ...LONG_SIMULATIONS];
+
 /**
- * The parts of the suite besides that of `make test`, with which they add up to `--all`. CI runs
- * `--rest`, `--releases` and `--docker`.
+ * The parts of the suite. Each file is in exactly one of the first five, and CI runs the first four.
+ * The others are for measuring coverage.
  */
-const PARTS = ['--rest', '--releases', '--docker', '--soak', '--all'] as const;
-type Part = (typeof PARTS)[number];
+const PARTS = {
+  '--quick': (file) => isRegular(file) && isQuick(file),
+  '--rest': (file) => isRegular(file) && !isQuick(file),
+  '--releases': (file) => isListed(file, RELEASES),
+  '--docker': (file) => isListed(file, DOCKER),
+  '--soak': (file) => isListed(file, SOAK),
+  '--all': () => true,
+  '--core': (file) => file.startsWith('test/lib/core/'),
+  '--counted': (file) => isRegular(file) && !isListed(file, UNCOUNTED),
+  '--uncounted': (file) => isRegular(file) && isListed(file, UNCOUNTED),
+} satisfies Record<string, (file: string) => boolean>;
+type Part = keyof typeof PARTS;
 
 export function isPart(argument: string): argument is Part {
-  return PARTS.some((part) => part === argument);
+  return Object.hasOwn(PARTS, argument);
 }
 
-/** The files of a part, by default those of `make test`, in the order in which they start. */
-export function selectFiles(part?: Part): string[] {
+/** The files of a part, in the order in which they start. */
+export function selectFiles(part: Part): string[] {
   const names = readdirSync('test', { recursive: true, encoding: 'utf8' });
   const all = names.filter((name) => name.endsWith('.test.ts')).map((name) => join('test', name));
-  const files = all.filter((file) => part === '--all' || findPart(file) === part).sort();
+  const files = all.filter(PARTS[part]).sort();
   const first = FIRST.flatMap((prefix) => files.filter((file) => file.startsWith(prefix)));
   return [...new Set([...first, ...files])];
 }
@@ -98,11 +115,12 @@ export function mayRerun(file: string): boolean {
   return !isListed(file, [...DETERMINISTIC, ...RELEASES]);
 }
 
-function findPart(file: string): Part | undefined {
-  if (isListed(file, SOAK)) return '--soak';
-  if (isListed(file, DOCKER)) return '--docker';
-  if (isListed(file, RELEASES)) return '--releases';
-  return isListed(file, SLOW) && !isListed(file, QUICK_EXCEPTIONS) ? '--rest' : undefined;
+function isRegular(file: string): boolean {
+  return !isListed(file, [...RELEASES, ...DOCKER, ...SOAK]);
+}
+
+function isQuick(file: string): boolean {
+  return !isListed(file, SLOW) || isListed(file, QUICK_EXCEPTIONS);
 }
 
 function isListed(file: string, prefixes: readonly string[]): boolean {
