@@ -12,7 +12,8 @@ describe('Master: a commit notice', () => {
   const after = (ms: number) => START + ms;
   /** One entry was sent at 100 ms. */
   const withEntrySent = () => {
-    const harness = new MasterHarness({ commitNoticeMs: 10 }).allUp().tick(START);
+    // The default is 10 ms.
+    const harness = new MasterHarness({ commitNoticeMs: undefined }).allUp().tick(START);
     for (const name of ['s1', 's2']) {
       harness.report(name, 0, { isLogMatched: true, isComplete: true });
     }

@@ -158,3 +158,16 @@ describe('Master: a heartbeat response', () => {
     }
   });
 });
+
+describe('Master: a leadership check', () => {
+  it('is not confirmed by members that have lost their disks', () => {
+    const harness = new NodeHarness().elected();
+    const ends: string[] = [];
+    harness.master.confirmLeadership(NEVER, harness.now, (end) => ends.push(end));
+    for (let round = 0; round < 2; round += 1) {
+      harness.tick(harness.now);
+      for (const id of ['a', 'c']) harness.reply(id, 0, { isComplete: false, bootId: `${id}/2` });
+    }
+    assert.deepEqual(ends, []);
+  });
+});

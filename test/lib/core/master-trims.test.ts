@@ -20,3 +20,11 @@ it('ends a wait with "trimmed" as soon as the trim of its entry is durable', () 
   harness.did('alice trimmed');
   assert.equal(harness.master.log.start, 2);
 });
+
+it('opens a new stream from the start of the log if the next entry for a secondary was trimmed', () => {
+  const harness = new MasterHarness().allUp();
+  // Until s2 acknowledges its first frame, it is sent no other.
+  for (const seq of [1, 2, 3]) harness.append('a').ack('s1', seq);
+  harness.skip().master.replica.trim(3);
+  harness.ack('s2', 1).did('abort s2', 'open s2#2', 'send s2 3..3');
+});

@@ -281,6 +281,13 @@ describe('Master: a membership change', () => {
     assert.equal(memberIds(harness), 'abc');
   });
 
+  it('is rejected with no-disk for a read replica that runs in memory', () => {
+    const harness = settled().joined('d');
+    // A node without a disk reports its boot id as its disk id.
+    harness.tick(harness.now + 1000).reply('d', 0, { isComplete: false, disk: 'd/1' });
+    assert.deepEqual(harness.setMember('d', true).ends, ['no-disk']);
+  });
+
   it('is rejected with old-member while a member does not support member lists', () => {
     const harness = settled().joined('d');
     harness.tick(harness.now + 1000).reply('a', 0, { knowsLists: false });

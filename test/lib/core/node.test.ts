@@ -532,3 +532,14 @@ describe('Node: without a member list', () => {
     assert.equal(node.isDrained, true);
   });
 });
+
+describe('Node.hasContactWithin', () => {
+  it('is true for that long after a heartbeat of a master, and always on a master', () => {
+    const { node } = new NodeHarness().at(100).heartbeat(2);
+    assert.deepEqual(
+      [node.hasContactWithin(50, 120), node.hasContactWithin(50, 200)],
+      [true, false],
+    );
+    assert(new NodeHarness().elected().node.hasContactWithin(1, 1_000_000));
+  });
+});

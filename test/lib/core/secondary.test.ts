@@ -585,3 +585,14 @@ describe('Secondary: its reported state', () => {
     assert.deepEqual(acks.slice(1), [{ ...ack, length: 1 }]);
   });
 });
+
+describe('Secondary: its heartbeat response', () => {
+  it('counts duplicates, and has the start of the log after a trim', () => {
+    const { secondary } = new SecondaryHarness().receive(1, 'abc').receive(1, 'a');
+    assert.equal(secondary.heartbeat().start, undefined);
+    secondary.replica.trim(3);
+    const request = { prepare: null, bootId: null, completeFrom: null, committed: 0 };
+    const { start, duplicates } = secondary.heartbeat(request);
+    assert.deepEqual([start, duplicates, secondary.trimmed.messages], [3, 1, 2]);
+  });
+});

@@ -23,7 +23,7 @@ interface StreamConfig {
   /** Default `LINGER`. */
   readonly linger?: Linger;
   /** Default `COMMIT_NOTICE_MS`. */
-  readonly commitNoticeMs?: number;
+  readonly commitNoticeMs?: number | undefined;
 }
 
 export interface PeerConfig extends StreamConfig, RetryConfig {

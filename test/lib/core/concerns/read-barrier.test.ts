@@ -57,3 +57,13 @@ describe('ReadBarrier', () => {
     harness.publish(3, 0, 9).publish(4, 0, 9).did('e acked');
   });
 });
+
+describe('a stopped ReadBarrier', () => {
+  it('has ended all waits, and accepts no new ones', () => {
+    const harness = new BarrierHarness();
+    harness.await('a', 1);
+    harness.barrier.stop();
+    assert.equal(harness.did('a stopping').await('b', 1), null);
+    harness.publish(1).did();
+  });
+});

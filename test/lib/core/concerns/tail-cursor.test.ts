@@ -94,3 +94,10 @@ describe('a tail cursor', () => {
     assert.deepEqual(tail.checkReset(), { from: 1, reason: 'other-log' });
   });
 });
+
+describe('a resumed tail cursor', () => {
+  it('may send nothing until its position is verified', () => {
+    const cursor = new Node('a', 'b', 'c').follow(new Node('a').position());
+    assert.equal(cursor.last, 0);
+  });
+});

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
+  expandTimes,
   messageText,
   packMessages,
   sameBytes,
@@ -35,5 +36,22 @@ describe('sameBytes', () => {
     const same = (a: number[], b: number[]) => sameBytes(Uint8Array.from(a), Uint8Array.from(b));
     assert.deepEqual([same([], []), same([1, 2], [1, 2])], [true, true]);
     assert.deepEqual([same([1, 2], [1, 3]), same([1, 2], [1, 2, 3])], [false, false]);
+  });
+});
+
+describe('the times of messages', () => {
+  it('stay with their messages in any slice', () => {
+    const runs = [
+      [0, 10],
+      [2, 20],
+      [3, 30],
+    ] as const;
+    const packed = { ...packMessages(['a', 'b', 'c', 'd', 'e']), times: runs };
+    const times = [10, 10, 20, 30, 30];
+    for (let start = 0; start < times.length; start += 1) {
+      for (let end = start; end <= times.length; end += 1) {
+        assert.deepEqual(expandTimes(sliceMessages(packed, start, end)), times.slice(start, end));
+      }
+    }
   });
 });

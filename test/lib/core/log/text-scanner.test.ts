@@ -59,3 +59,13 @@ describe('TextScanner', () => {
     }
   });
 });
+
+describe('TextScanner.isAscii', () => {
+  it('is false from the first non-ASCII text until `restart`', () => {
+    const scanner = new TextScanner(Buffer.from('"abc","ä",'));
+    const isAsciiAfter = (start: number) => scanner.findEnd(start) !== NO_TEXT && scanner.isAscii;
+    assert.deepEqual([0, 6, 0].map(isAsciiAfter), [true, false, false]);
+    scanner.restart();
+    assert(isAsciiAfter(0));
+  });
+});
