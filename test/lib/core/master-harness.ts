@@ -184,6 +184,7 @@ export abstract class BaseHarness extends Transcript {
 
 export class MasterHarness extends BaseHarness {
   readonly master: Master;
+  readonly replica: Replica;
   readonly #waiters = new Map<string, Waiter>();
 
   constructor(options: HarnessOptions = {}) {
@@ -196,8 +197,8 @@ export class MasterHarness extends BaseHarness {
       secondaries: names.map((id) => ({ id, url: `http://${id}:1` })),
       heartbeat: { intervalMs: heartbeatMs, timeoutMs: 1000 },
     };
-    const replica = new Replica(journal, restored ?? null);
-    this.master = new Master({ ...defaults, ...config }, this.effects, replica);
+    this.replica = new Replica(journal, restored ?? null);
+    this.master = new Master({ ...defaults, ...config }, this.effects, this.replica);
   }
 
   /**

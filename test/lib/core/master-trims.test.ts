@@ -25,6 +25,6 @@ it('opens a new stream from the start of the log if the next entry for a seconda
   const harness = new MasterHarness().allUp();
   // Until s2 acknowledges its first frame, it is sent no other.
   for (const seq of [1, 2, 3]) harness.append('a').ack('s1', seq);
-  harness.skip().master.replica.trim(3);
+  harness.skip().replica.trim(3);
   harness.ack('s2', 1).did('abort s2', 'open s2#2', 'send s2 3..3');
 });

@@ -32,6 +32,7 @@ interface Options extends Partial<Faults> {
  */
 class SecondaryHarness extends Transcript {
   readonly secondary: Secondary;
+  readonly replica: Replica;
   readonly logEvents: LogEvent[] = [];
   now = 0;
   readonly #disk: ManualDisk | undefined;
@@ -39,10 +40,11 @@ class SecondaryHarness extends Transcript {
   constructor({ disk, restored, isVerbose = false, ...faults }: Options = {}) {
     super();
     this.#disk = disk;
+    this.replica = new Replica(disk, restored ?? null);
     this.secondary = new Secondary(
       { nodeId: 's1', bootId: 'B', faults: { ...NO_FAULTS, ...faults }, isVerbose },
       (event) => this.logEvents.push(event),
-      new Replica(disk, restored ?? null),
+      this.replica,
     );
   }
 
@@ -588,9 +590,9 @@ describe('Secondary: its reported state', () => {
 
 describe('Secondary: its heartbeat response', () => {
   it('counts duplicates, and has the start of the log after a trim', () => {
-    const { secondary } = new SecondaryHarness().receive(1, 'abc').receive(1, 'a');
+    const { secondary, replica } = new SecondaryHarness().receive(1, 'abc').receive(1, 'a');
     assert.equal(secondary.heartbeat().start, undefined);
-    secondary.replica.trim(3);
+    replica.trim(3);
     const request = { prepare: null, bootId: null, completeFrom: null, committed: 0 };
     const { start, duplicates } = secondary.heartbeat(request);
     assert.deepEqual([start, duplicates, secondary.trimmed.messages], [3, 1, 2]);

@@ -20,7 +20,12 @@ const STORED: MemberList = {
 function restartedMember(): Membership {
   const members = { disk: 'disk of a', mayBeFirst: false, list: STORED, save: () => false };
   const replica = new Replica(Object.assign(Object.create(MEMORY), { members }));
-  const config = { members: [{ id: 'a', url: 'http://new' }], membersDigest: 'digest' };
+  const config = {
+    members: [{ id: 'a', url: 'http://new' }],
+    membersDigest: 'digest',
+    timeoutMs: 3000,
+    heartbeatIntervalMs: 1000,
+  };
   return new Membership(config, { id: 'a', bootId: 'a/2' }, replica, () => {});
 }
 
