@@ -20,7 +20,7 @@ case "${1:-}" in
     export TEST_ALL=1
     measure src --counted
     node test/runner/coverage-check.mjs
-    for part in --uncounted --releases --docker --soak; do npm test --silent -- "$part"; done
+    for part in --uncounted --simulations --releases --docker --soak; do npm test --silent -- "$part"; done
     ;;
   --core)
     measure src/lib/core --core

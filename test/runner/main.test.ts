@@ -49,7 +49,14 @@ describe('the test runner', { skip }, () => {
   });
 
   it('puts each file into exactly one of the parts that CI and `make soak` run', () => {
-    const parts = ['--quick', '--rest', '--releases', '--docker', '--soak'] as const;
+    const parts = [
+      '--quick',
+      '--rest',
+      '--simulations',
+      '--releases',
+      '--docker',
+      '--soak',
+    ] as const;
     assert.deepEqual(parts.flatMap(selectFiles).sort(), selectFiles('--all').sort());
   });
 });

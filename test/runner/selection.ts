@@ -2,6 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
+/** They run on a virtual clock and keep all cores busy, so they have a step of their own. */
 const LONG_SIMULATIONS = [
   'test/simulator/exhaustive.test.ts',
   'test/simulator/elections/small/',
@@ -9,9 +10,8 @@ const LONG_SIMULATIONS = [
   'test/simulator/workloads.test.ts',
 ];
 
-/** Left out of `make test`: long simulations, and tests that start many processes or a browser. */
+/** Left out of `make test`: tests that start many processes or a browser. */
 const SLOW = [
-  ...LONG_SIMULATIONS,
   'test/browser/',
   'test/client/bulk-stream.test.ts',
   'test/client/elections.test.ts',
@@ -74,15 +74,16 @@ const DETERMINISTIC = [
 ];
 
 /** `make test-all` runs these without coverage, because other tests cover the same lines. */
-const UNCOUNTED = ['test/compatibility/', 'test/deploy/', 'test/docs/', ...LONG_SIMULATIONS];
+const UNCOUNTED = ['test/compatibility/', 'test/deploy/', 'test/docs/'];
 
 /**
- * The parts of the suite. Each file is in exactly one of the first five, and CI runs the first four.
+ * The parts of the suite. Each file is in exactly one of the first six, and CI runs the first five.
  * The others are for measuring coverage.
  */
 const PARTS = {
   '--quick': (file) => isRegular(file) && isQuick(file),
   '--rest': (file) => isRegular(file) && !isQuick(file),
+  '--simulations': (file) => isListed(file, LONG_SIMULATIONS),
   '--releases': (file) => isListed(file, RELEASES),
   '--docker': (file) => isListed(file, DOCKER),
   '--soak': (file) => isListed(file, SOAK),
@@ -116,7 +117,7 @@ export function mayRerun(file: string): boolean {
 }
 
 function isRegular(file: string): boolean {
-  return !isListed(file, [...RELEASES, ...DOCKER, ...SOAK]);
+  return !isListed(file, [...LONG_SIMULATIONS, ...RELEASES, ...DOCKER, ...SOAK]);
 }
 
 function isQuick(file: string): boolean {
