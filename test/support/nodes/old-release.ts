@@ -1,15 +1,13 @@
 /** Runs nodes of earlier releases, built from this repository's history. */
-import { existsSync } from 'node:fs';
+import { dirname } from 'node:path';
 import type { TestContext } from 'node:test';
 import type { Runtime } from '../../../src/lib/launcher/node.ts';
 import type { Entry, Environment } from '../../../src/lib/launcher/topology.ts';
-import { releasedFolder } from '../../releases/history.ts';
+import { releasedProgram } from '../../releases/history.ts';
 import { realPorts } from '../http/response-validation.ts';
 import { inherited } from '../runtime.ts';
 import { NodeProcess } from './node-process.ts';
 import { createStarters } from './starters.ts';
-
-const { bundlePrograms } = await import(new URL('../../runner/bundle.mjs', import.meta.url).href);
 
 /** A node whose responses are not validated against the current openapi.yaml. */
 class OldNode extends NodeProcess {
@@ -20,7 +18,7 @@ class OldNode extends NodeProcess {
   }
 }
 
-/** A build of an earlier release, removed after the test. As a runtime, it runs that release. */
+/** A build of an earlier release. As a runtime, it runs that release. */
 export class OldRelease implements Runtime<NodeProcess> {
   /** Start in-memory clusters of this release. */
   readonly starters = createStarters<NodeProcess>(this);
@@ -30,24 +28,18 @@ export class OldRelease implements Runtime<NodeProcess> {
     this.#path = path;
   }
 
-  static async of(t: TestContext, commit: string): Promise<OldRelease> {
-    const path = releasedFolder(t, commit, 'package.json', 'src');
-    // The oldest commits have no CLI.
-    const programs = ['master', 'secondary', 'cli'].filter((name) =>
-      existsSync(`${path}/src/${name}.ts`),
-    );
-    await bundlePrograms(`${path}/src`, programs, `${path}/whole`);
-    return new OldRelease(path);
+  static async of(_t: TestContext, commit: string): Promise<OldRelease> {
+    return new OldRelease(dirname(await releasedProgram(commit, 'master')));
   }
 
   spawn(entry: Entry, environment: Environment): NodeProcess {
-    const command = [process.execPath, this.program(entry)];
+    const command = [process.execPath, '--wasm-tiering-budget=1000000000', this.program(entry)];
     const env = { ...inherited(), NODE_V8_COVERAGE: undefined };
     return new OldNode({ command, env }, environment);
   }
 
   /** The path of the bundle for a node or the command. */
   program(entry: Entry | 'cli'): string {
-    return `${this.#path}/whole/${entry}.js`;
+    return `${this.#path}/${entry}.js`;
   }
 }
