@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
+import { CLUSTER_STATUSES } from '../../../src/lib/core/master-ports.ts';
 import type { MemberList } from '../../../src/lib/core/member-list.ts';
 import type { NodeConfig } from '../../../src/lib/core/node-ports.ts';
+import { ROLES } from '../../../src/lib/core/node-ports.ts';
 import { epochsOf, frameOf, replyOf, requestOf } from './fixtures.ts';
 import { MASTER } from './master-harness.ts';
 import { MEMBERS, NodeHarness } from './node-harness.ts';
@@ -541,5 +543,33 @@ describe('Node.hasContactWithin', () => {
       [true, false],
     );
     assert(new NodeHarness().elected().node.hasContactWithin(1, 1_000_000));
+  });
+});
+
+describe('Node: what it reports', () => {
+  it('has no member list and no elected master if roles are fixed', () => {
+    const { node } = new NodeHarness({ config: { election: null, master: null } });
+    assert.deepEqual([node.memberList, node.followedMaster(0)], [null, null]);
+  });
+
+  it('has a role and a status that the metrics list', () => {
+    const { node, master } = new NodeHarness().elected();
+    assert(ROLES.includes(node.role) && CLUSTER_STATUSES.includes(master.status()));
+  });
+
+  it('samples the age of its log as a secondary if it would apply RETAIN_MS as a master', () => {
+    const retention = { messages: 0, bytes: 0, ms: 1000 };
+    const master = { ...MASTER, secondaries: [], retention };
+    const harness = new NodeHarness({ texts: ['a'], config: { master } }).tick(7);
+    assert.equal(harness.replica.ages.estimateTime(1), 7);
+  });
+});
+
+describe('Node: a leadership transfer is not offered', () => {
+  it('while an entry is uncommitted, or to a member that is not in sync', () => {
+    const harness = new NodeHarness().elected();
+    assert.equal(harness.master.offerHandover('c', harness.now), null);
+    harness.append('x');
+    assert.equal(harness.master.offerHandover(null, harness.now), null);
   });
 });

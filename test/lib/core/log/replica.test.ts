@@ -162,3 +162,22 @@ describe('Replica', () => {
     }
   });
 });
+
+describe('a complete replica that restarts with an empty log', () => {
+  it('stays complete in a new log, unless a truncation had emptied its log', () => {
+    const staysComplete = (wasCut: boolean) => {
+      const { log, keys, ballot } = new Replica();
+      const replica = new Replica(undefined, {
+        logId: 'L',
+        ballot,
+        log,
+        keys,
+        isComplete: true,
+        wasCut,
+      });
+      replica.begin('M');
+      return replica.isComplete;
+    };
+    assert.deepEqual([staysComplete(false), staysComplete(true)], [true, false]);
+  });
+});
