@@ -52,12 +52,15 @@ function exitAsHung(file: string): never {
 
 const end = takeOverCleanup();
 const queue = new FileQueue(dirname(process.argv[1] as string));
+let restoreGlobals = () => {};
 for (const file of queue.claimEach()) {
   const begin = performance.now();
   const cpuBefore = cpuSeconds();
   const watchdog = setTimeout(exitAsHung, FILE_MS_MAX, file).unref();
   beginFile();
-  const restoreGlobals = snapshotGlobals();
+  // Not earlier, because the last file may still have timers that use its globals.
+  restoreGlobals();
+  restoreGlobals = snapshotGlobals();
   await import(compiledPath(file)).catch((error) => {
     test('the file loads', () => Promise.reject(error));
   });
@@ -65,7 +68,6 @@ for (const file of queue.claimEach()) {
     // Tests in a process run in order, so this one runs after the last test of the file.
     test(FILE_ENDS, () => done());
   });
-  restoreGlobals();
   clearTimeout(watchdog);
   const seconds = ((performance.now() - begin) / 1000).toFixed(1);
   const cpu = (cpuSeconds() - cpuBefore).toFixed(1);
