@@ -8,9 +8,7 @@ import { test } from 'node:test';
 import { beginFile } from '../support/runtime.ts';
 import { takeOverCleanup } from './at-end.ts';
 import { compiledPath, FILE_ENDS, FileQueue } from './queue.ts';
-
-/** A file that runs longer counts as hung. */
-const FILE_MS_MAX = 20 * 60_000;
+import { minutesMax } from './selection.ts';
 
 /** CPU time of this process and its finished children, in seconds; 0 without Linux's /proc. */
 function cpuSeconds(): number {
@@ -46,7 +44,7 @@ function snapshotGlobals(): () => void {
 }
 
 function exitAsHung(file: string): never {
-  console.error(`${file} did not finish within ${FILE_MS_MAX / 60_000} minutes`);
+  console.error(`${file} did not finish within ${minutesMax(file)} minutes`);
   process.exit(1);
 }
 
@@ -56,7 +54,7 @@ let restoreGlobals = () => {};
 for (const file of queue.claimEach()) {
   const begin = performance.now();
   const cpuBefore = cpuSeconds();
-  const watchdog = setTimeout(exitAsHung, FILE_MS_MAX, file).unref();
+  const watchdog = setTimeout(exitAsHung, minutesMax(file) * 60_000, file).unref();
   beginFile();
   // Not earlier, because the last file may still have timers that use its globals.
   restoreGlobals();

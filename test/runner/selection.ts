@@ -132,6 +132,11 @@ export function mayRerun(file: string): boolean {
   return !isListed(file, [...DETERMINISTIC, ...RELEASES]);
 }
 
+/** A file that runs longer counts as hung. One file runs all tests of all releases. */
+export function minutesMax(file: string): number {
+  return isListed(file, RELEASES) ? 75 : 20;
+}
+
 function isRegular(file: string): boolean {
   return !isListed(file, [...LONG_SIMULATIONS, ...RELEASES, ...DOCKER, ...SOAK]);
 }
