@@ -270,11 +270,13 @@ describe('a directory with several segments of 16 MiB', { skip: missingHistory }
       const before = await served(old);
       await kill(old);
       const directory = cluster.directory('master');
-      const { length: sealed } = sealedSegments(directory);
-      assert(sealed >= 2, `${sealed} sealed segments`);
+      const sealed = sealedSegments(directory);
+      assert(sealed.length >= 2, `${sealed.length} sealed segments`);
+      // Releases before f08605e8 write no indexes.
+      const unindexed = sealed.filter(({ indexPath }) => !fs.existsSync(indexPath));
 
       const upgraded = await cluster.startRecovered();
-      assert.equal(upgraded.events('index-built').length, sealed);
+      assert.equal(upgraded.events('index-built').length, unindexed.length);
       await indexedSegments(directory);
       await kill(upgraded);
       const master = await cluster.startRecovered();
