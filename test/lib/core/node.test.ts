@@ -552,6 +552,11 @@ describe('Node: what it reports', () => {
     assert.deepEqual([node.memberList, node.followedMaster(0)], [null, null]);
   });
 
+  it('follows no master while it is the master', () => {
+    const { node, now } = new NodeHarness().elected();
+    assert.equal(node.followedMaster(now), null);
+  });
+
   it('has a role and a status that the metrics list', () => {
     const { node, master } = new NodeHarness().elected();
     assert(ROLES.includes(node.role) && CLUSTER_STATUSES.includes(master.status()));
