@@ -17,11 +17,13 @@ const SLOW = [
   'test/client/append-model.test.ts',
   'test/client/append-order.test.ts',
   'test/client/bulk-stream.test.ts',
+  'test/client/cluster.test.ts',
   'test/client/consume.test.ts',
   'test/client/elections.test.ts',
   'test/client/examples.test.ts',
   'test/client/python.test.ts',
   'test/client/tags-race.test.ts',
+  'test/client/tags.test.ts',
   'test/client/unreachable-master.test.ts',
   'test/compatibility/',
   'test/deploy/',
@@ -37,6 +39,8 @@ const SLOW = [
   'test/lib/storage/power-failure.test.ts',
   'test/lib/storage/torn.test.ts',
   'test/lib/streams/replay.test.ts',
+  'test/lib/ui/curl.test.ts',
+  'test/lib/wire/fast-path.test.ts',
   'test/openapi/description.test.ts',
   'test/openapi/members.test.ts',
   'test/processes/',
@@ -46,14 +50,12 @@ const SLOW = [
   'test/support/settings.test.ts',
 ];
 
-/** Kept in `make test`: the client API, a kill, a recovery, an election, fencing, and the web UI. */
+/** Kept in `make test`: the client API, a kill, a recovery and an election. */
 const QUICK_EXCEPTIONS = [
-  'test/browser/composer.test.ts',
   'test/processes/appends/api.test.ts',
   'test/processes/appends/conditions.test.ts',
   'test/processes/appends/deduplication.test.ts',
   'test/processes/storage/disk-kill.test.ts',
-  'test/processes/elections/fencing.test.ts',
   'test/processes/elections/elections.test.ts',
   'test/processes/replication/recovery.test.ts',
   'test/processes/replication/replicate.test.ts',
