@@ -96,7 +96,7 @@ export class Transport {
     const { method = 'GET', path, headers = {}, body, logId = null } = request;
     try {
       const send = (headers: Readonly<Record<string, string>>) =>
-        fetch(url + path, {
+        (method === 'GET' || method === 'HEAD' ? fetchUncached : fetch)(url + path, {
           method,
           headers,
           redirect: 'error',
@@ -168,6 +168,20 @@ export class Transport {
   /** Warns if appends stall before `scope` ends. Null if the program has an `onRetry`. */
   stallWarning(nodes: readonly string[], scope: CancelScope, since?: number): StallWarning | null {
     return this.hasOnRetry ? null : new StallWarning('append', nodes, scope, since);
+  }
+}
+
+/**
+ * Sends a read with `cache: 'no-store'`. Without it, the `fetch` of Next.js 14 repeats the first response, whatever its
+ * `Cache-Control`. Some runtimes reject the field, such as older Cloudflare Workers, and get the request without it.
+ */
+async function fetchUncached(url: string, init: RequestInit): Promise<Response> {
+  const uncached = { ...init, cache: 'no-store' } as const;
+  try {
+    return await fetch(url, uncached);
+  } catch (error) {
+    if (!/\bcache\b/i.test(String(error).replaceAll(url, ''))) throw error;
+    return fetch(url, init);
   }
 }
 
