@@ -12,9 +12,16 @@
  */
 const COUNTER_DIGITS = 8;
 
+/** A prefix is renewed after this long without a key, in ms. */
+const PAUSE_MS = 1000;
+
 /**
  * Creates a key generator whose counter has `counterDigits` hex digits (1 to 12). On overflow it
  * generates a new prefix.
+ *
+ * It also does so if the process may be a clone of a memory snapshot, because all clones would continue with the same keys,
+ * and their appends would count as duplicates. A Node startup snapshot gets a new time origin. A restored virtual machine or
+ * container notices only that the wall clock has jumped, which looks like a pause.
  */
 export function keyGenerator(counterDigits: number): () => string {
   const counterEnd = 16 ** counterDigits;
@@ -22,8 +29,15 @@ export function keyGenerator(counterDigits: number): () => string {
   let prefix = '';
   /** All but the last digit, which 16 keys share. */
   let stem = '';
+  let lastKeyAt = 0;
+  let timeOrigin = 0;
   return () => {
-    if (counter === counterEnd) {
+    const now = Date.now();
+    const mayBeClone =
+      Math.abs(now - lastKeyAt) > PAUSE_MS || performance.timeOrigin !== timeOrigin;
+    lastKeyAt = now;
+    if (counter === counterEnd || mayBeClone) {
+      timeOrigin = performance.timeOrigin;
       prefix = randomUuid().slice(0, -counterDigits);
       counter = 0;
     }
