@@ -30,6 +30,7 @@ import type {
 import { consume } from './lib/client/consume/worker.ts';
 import { type DecideOptions, type Decider, decide } from './lib/client/decide.ts';
 import { OtherLogError } from './lib/client/errors.ts';
+import { checkOptionNames, type Method } from './lib/client/option-names.ts';
 import {
   type AppendOptions,
   type CallOptions,
@@ -124,6 +125,8 @@ const NOTHING_WRITTEN: Written = { seq: 0, logId: null };
 /**
  * A client of one cluster.
  *
+ * Every call fails with a TypeError for a misspelled option, and warns once about any other unknown option.
+ *
  * `get` and reads with `afterMyWrites` are pinned to the log that this client last appended to. If
  * the nodes have replaced that log with another, the first such call fails with a NoAnswerError.
  * The client then continues with the new log as if it had appended nothing.
@@ -138,7 +141,7 @@ export class ReplicatedLogClient {
 
   /**
    * Creates a client without opening a connection.
-   * @throws TypeError if `nodes` is empty, or a URL or the token is invalid
+   * @throws TypeError if `nodes` is empty, a URL or the token is invalid, or an option is misspelled
    * @throws RangeError if `timeoutMs` is not above 0
    * @throws Error if the runtime has no `fetch`
    */
@@ -146,6 +149,7 @@ export class ReplicatedLogClient {
     if (typeof fetch === 'undefined') {
       throw new Error(`replicated-log needs Node 20.19 or later; this is ${process.version}`);
     }
+    checkOptionNames('ReplicatedLogClient', options);
     const { nodes, token, signal } = options;
     const { timeoutMs = 5000, backoffBaseMs = 50, backoffMaxMs = 2000 } = options;
     const { tailCheckMs = TAIL_COMMENT_MS, onRetry } = options;
@@ -205,7 +209,7 @@ export class ReplicatedLogClient {
       written: this.#written,
       append: this.append.bind(this),
     };
-    return this.#withScope(options.signal, (scope) => decide(parts, scope, options, decider));
+    return this.#call('decide', options, (scope) => decide(parts, scope, options, decider));
   }
 
   /**
@@ -236,7 +240,7 @@ export class ReplicatedLogClient {
    */
   async read(options: ReadOptions = {}): Promise<Page> {
     const snapshot = snapshotReadOptions(options);
-    return this.#withScope(snapshot.signal, (scope) =>
+    return this.#call('read', options, (scope) =>
       readPage(this.#transport, this.#nodes, scope, resolveRange(snapshot, this.#written)),
     );
   }
@@ -247,7 +251,7 @@ export class ReplicatedLogClient {
    */
   readAll(options: ReadOptions = {}): AsyncGenerator<Entry, void> {
     // The body of a generator would read the options only at the first `next()`.
-    return this.#readAll(snapshotReadOptions(options));
+    return checkIteration('readAll', options, this.#readAll(snapshotReadOptions(options)));
   }
 
   async *#readAll(options: ReadOptions): AsyncGenerator<Entry, void> {
@@ -272,11 +276,11 @@ export class ReplicatedLogClient {
   get(seq: number, options: WaitOptions & { readonly w: WriteConcern }): Promise<HeldEntry>;
   get(seq: number, options?: EntryOptions): Promise<Entry>;
   async get(seq: number, options: WaitOptions & ConcernOptions = {}): Promise<Entry | HeldEntry> {
-    const { w, readConcern = 'local', signal } = options;
+    const { w, readConcern = 'local' } = options;
     const { waitMs = w === undefined ? READ_WAIT_MS : Number.POSITIVE_INFINITY } = options;
     requireWaitMs(waitMs);
     const { logId } = this.#written;
-    return this.#withScope<Entry | HeldEntry>(signal, (scope) => {
+    return this.#call<Entry | HeldEntry>('get', options, (scope) => {
       if (w === undefined) {
         return readOne(this.#transport, this.#nodes, scope, seq, waitMs, readConcern, logId);
       }
@@ -301,7 +305,7 @@ export class ReplicatedLogClient {
    * @throws the signal's reason on abort
    */
   tail(options: TailOptions = {}): AsyncGenerator<TailEntry, void> {
-    return this.#tail(snapshotTailOptions(options));
+    return checkIteration('tail', options, this.#tail(snapshotTailOptions(options)));
   }
 
   async *#tail(options: TailOptions): AsyncGenerator<TailEntry, void> {
@@ -325,7 +329,8 @@ export class ReplicatedLogClient {
    * @throws NoAnswerError if a stopping worker reaches no master for `2 * timeoutMs`
    * @throws TypeError or RangeError for an invalid name, filter, `concurrency` or handler
    */
-  consume(name: string, options: ConsumeOptions, handler: Handler): Promise<void> {
+  async consume(name: string, options: ConsumeOptions, handler: Handler): Promise<void> {
+    checkOptionNames('consume', options);
     return this.#withScope(undefined, (scope) =>
       consume(this.#consumers, this, scope, name, options, handler),
     );
@@ -337,7 +342,7 @@ export class ReplicatedLogClient {
    * @throws ProblemError `consumer-differs` if it exists with other `tags`, `from` or `orderBy`
    */
   async createConsumer(name: string, options: ConsumerOptions = {}): Promise<ConsumerInfo> {
-    return this.#withScope(options.signal, (scope) =>
+    return this.#call('createConsumer', options, (scope) =>
       this.#consumers.create(scope, 'createConsumer', name, options),
     );
   }
@@ -347,7 +352,7 @@ export class ReplicatedLogClient {
    * @throws NoAnswerError if no node responds
    */
   async consumers(options: CallOptions = {}): Promise<ConsumerInfo[]> {
-    return this.#withScope(options.signal, (scope) => this.#consumers.list(scope));
+    return this.#call('consumers', options, (scope) => this.#consumers.list(scope));
   }
 
   /**
@@ -355,12 +360,14 @@ export class ReplicatedLogClient {
    * @throws ProblemError `no-such-consumer`
    */
   async consumer(name: string, options: CallOptions = {}): Promise<ConsumerInfo> {
-    return this.#withScope(options.signal, (scope) => this.#consumers.describe(scope, name));
+    return this.#call('consumer', options, (scope) => this.#consumers.describe(scope, name));
   }
 
   /** The dead letters of a consumer, in log order. Throws as `consumer` does. */
   async deadLetters(name: string, options: DeadLetterOptions = {}): Promise<DeadLetter[]> {
-    return this.#withScope(options.signal, (scope) => this.#consumers.dead(scope, name, options));
+    return this.#call('deadLetters', options, (scope) =>
+      this.#consumers.dead(scope, name, options),
+    );
   }
 
   /**
@@ -369,7 +376,7 @@ export class ReplicatedLogClient {
    * @throws ProblemError `no-such-consumer`
    */
   async retryDeadLetters(name: string, options: RetryDeadOptions = {}): Promise<number> {
-    return this.#withScope(options.signal, (scope) =>
+    return this.#call('retryDeadLetters', options, (scope) =>
       this.#consumers.retry(scope, name, options.seqs),
     );
   }
@@ -381,20 +388,21 @@ export class ReplicatedLogClient {
     options: CallOptions = {},
   ): Promise<void> {
     const body = { ack: letters.map(({ id }) => id), max: 0 };
-    await this.#withScope(options.signal, (scope) =>
+    await this.#call('discardDeadLetters', options, (scope) =>
       this.#consumers.pull(scope, 'discardDeadLetters', name, body),
     );
   }
 
   /** Deletes a consumer, which makes its workers fail. Throws as `retryDeadLetters` does. */
   async deleteConsumer(name: string, options: CallOptions = {}): Promise<void> {
-    return this.#withScope(options.signal, (scope) => this.#consumers.delete(scope, name));
+    return this.#call('deleteConsumer', options, (scope) => this.#consumers.delete(scope, name));
   }
 
   /**
    * Deletes the committed messages before seq `before`, and resolves with the new start of the log.
    * Waits for a master as `append` does.
    * @throws ProblemError `precondition-failed` if the cluster's log is not `logId`
+   * @throws TypeError if the options have a filter, which a trim would not respect
    */
   async trim(before: number, options: TrimOptions = {}): Promise<number> {
     const { logId = null } = options;
@@ -407,7 +415,7 @@ export class ReplicatedLogClient {
     const read = ({ start }: { start: number }, { status }: Response) => {
       return { start, status: pickAckStatus(status) };
     };
-    const { start } = await this.#withScope(options.signal, (scope) =>
+    const { start } = await this.#call('trim', options, (scope) =>
       retryUntilAcked(this.#transport, this.#nodes, scope, request, read, Number.POSITIVE_INFINITY),
     );
     return start;
@@ -418,7 +426,7 @@ export class ReplicatedLogClient {
    * @throws NoAnswerError if there is no response
    */
   async health(node?: string, options: CallOptions = {}): Promise<Health> {
-    return this.#withScope(options.signal, (scope) => {
+    return this.#call('health', options, (scope) => {
       if (node !== undefined) return this.#nodes.health(scope, urlOfNode(node));
       return readFromAny(this.#nodes, scope, (attempt) =>
         this.#nodes.health(attempt.scope, attempt.url),
@@ -434,7 +442,7 @@ export class ReplicatedLogClient {
    *   means that the master is fixed
    */
   async handOver(options: HandoverOptions = {}): Promise<Successor> {
-    return this.#withScope(options.signal, (scope) =>
+    return this.#call('handOver', options, (scope) =>
       handOver(this.#transport, this.#nodes, scope, options),
     );
   }
@@ -445,7 +453,7 @@ export class ReplicatedLogClient {
    * @throws NoAnswerError if no node responds
    */
   async members(options: CallOptions = {}): Promise<MemberList> {
-    return this.#withScope(options.signal, (scope) =>
+    return this.#call('members', options, (scope) =>
       readMembers(this.#transport, this.#nodes, scope),
     );
   }
@@ -472,13 +480,22 @@ export class ReplicatedLogClient {
   }
 
   #changeMembers(id: string, isMember: boolean, options: ChangeOptions): Promise<ChangedMembers> {
-    return this.#withScope(options.signal, (scope) =>
+    return this.#call(isMember ? 'addMember' : 'removeMember', options, (scope) =>
       changeMembers(this.#transport, this.#nodes, scope, id, isMember, options),
     );
   }
 
   #newScope(signal: AbortSignal | undefined): CancelScope {
     return new CancelScope([this.#signal, signal]);
+  }
+
+  #call<Value>(
+    method: Method,
+    options: CallOptions,
+    work: (scope: CancelScope) => Promise<Value>,
+  ): Promise<Value> {
+    checkOptionNames(method, options);
+    return this.#withScope(options.signal, work);
   }
 
   async #withScope<Value>(
@@ -504,5 +521,21 @@ export class ReplicatedLogClient {
     const isLogReplaced = error instanceof OtherLogError && error.wanted === this.#written.logId;
     if (isLogReplaced) this.#written = NOTHING_WRITTEN;
     return error;
+  }
+}
+
+/** Returns `entries`, or an iterator whose first `next()` rejects if an option is misspelled, as it does for an invalid value. */
+function checkIteration<Value>(
+  method: Method,
+  options: object,
+  entries: AsyncGenerator<Value, void>,
+): AsyncGenerator<Value, void> {
+  try {
+    checkOptionNames(method, options);
+    return entries;
+  } catch (error) {
+    return (async function* () {
+      yield await Promise.reject<Value>(error);
+    })();
   }
 }

@@ -10,6 +10,7 @@
 import { BATCH_MESSAGES_MAX } from '../../wire/limits.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { ProblemError, retryAfterMs } from '../errors.ts';
+import { checkOptionNames } from '../option-names.ts';
 import type { AppendOptions } from '../options.ts';
 import type { Receipt } from '../responses.ts';
 import type { AssumedMaster } from '../routing/master-discovery.ts';
@@ -85,6 +86,7 @@ export class AppendQueue implements AppendOwner, AttemptOwner {
   append(messages: string | readonly string[], options: AppendOptions): Promise<Receipt> {
     return new Promise((resolve, reject) => {
       if (this.#signal?.aborted) throw this.#signal.reason;
+      checkOptionNames('append', options);
       const append = new PendingAppend(this, this.#nextIndex, messages, options, resolve, reject);
       this.#nextIndex += 1;
       this.#scope ??= this.#newScope();
