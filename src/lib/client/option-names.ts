@@ -76,7 +76,7 @@ const OPTIONS = {
   readAll: listNames<ReadOptions>(READ),
   get: listNames<WaitOptions & ConcernOptions>({ ...WAIT, readConcern: 1 }),
   tail: listNames<TailOptions>({ ...RANGE, after: 1, onReset: 1 }),
-  consume: listNames<ConsumeOptions & { handlerTimeoutMs?: number }>({
+  consume: listNames<ConsumeOptions & { handlerTimeoutMs?: number; onWarning?: unknown }>({
     ...CONSUMER,
     concurrency: 1,
     handlerTimeoutMs: 1,
@@ -84,6 +84,7 @@ const OPTIONS = {
     onSkipped: 1,
     onStopped: 1,
     onExpired: 1,
+    onWarning: 1,
   }),
   createConsumer: listNames<ConsumerOptions>(CONSUMER),
   consumers: listNames<CallOptions>(CALL),
