@@ -116,9 +116,8 @@ export class Master extends Role {
     this.#cluster = new Cluster(config, replica, voters, lastAwaited, effects, this.consumers.feed);
     this.#leadershipChecks = new LeadershipChecks(this.#cluster, config.waitingMax);
     this.#changes = member && new MemberChanges(member.membership, this.#cluster);
-    this.#retention = new Retention(config.retention ?? KEEP_ALL, replica, (start) =>
-      this.consumers.allowTrim(start),
-    );
+    const { retention = KEEP_ALL } = config;
+    this.#retention = new Retention(retention, replica, this.consumers.trimGate, member === null);
     this.#appends = new Appends(config, this.replica, this.#tracker);
     this.#recovery = new Recovery(config, {
       replica,
@@ -362,8 +361,8 @@ export class Master extends Role {
    * Requests deletion of the messages before `seq`; see `Retention.requestTrim`. The caller must
    * call `tick` next.
    */
-  requestTrim(seq: number, deadline: number, now: number, onEnd: () => void): number | Rejection {
-    return this.#checkReady() ?? this.#retention.requestTrim(seq, deadline, now, onEnd);
+  requestTrim(...request: Parameters<Retention['requestTrim']>): number | Rejection {
+    return this.#checkReady() ?? this.#retention.requestTrim(...request);
   }
 
   /** Creates a consumer or changes its limits; see `Coordinator.put`. */

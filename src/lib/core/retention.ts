@@ -5,6 +5,7 @@
  * progress.
  */
 import { OPEN_TIME_INTERVAL_MS, type Replica } from './log/replica.ts';
+import { majorityOf } from './quorum.ts';
 
 /** The minimum to retain; 0 disables a limit. */
 export interface RetentionLimits {
@@ -29,17 +30,36 @@ interface RetentionPeer {
 /** How long a secondary that makes no progress can block trimming, in ms. */
 export const STUCK_MS = 100_000;
 
+/** The circumstances of one retention pass. */
+export interface TrimPass {
+  readonly now: number;
+  /** Whether a client waits for a trim. */
+  readonly isAwaited: boolean;
+  /** Whether this is a fixed master, and too few secondaries are available for a majority. */
+  readonly isFixedWithoutQuorum: boolean;
+}
+
+/** The part of `TrimGate` that retention needs. */
+interface ConsumerGate {
+  /** Returns how much of a trim to `wanted` the consumers allow now. */
+  allow(wanted: number, pass: TrimPass): number;
+  listHolders(start: number): string[];
+}
+
+const NO_CONSUMERS: ConsumerGate = { allow: (wanted) => wanted, listHolders: () => [] };
+
 /** A client that waits until the log begins at `start`, or until its deadline. */
 interface TrimWait {
   readonly start: number;
   readonly deadline: number;
-  readonly onEnd: () => void;
+  readonly onEnd: (heldBy: readonly string[]) => void;
 }
 
 export class Retention {
   readonly #limits: RetentionLimits;
   readonly #replica: Replica;
-  readonly #allowTrim: (start: number) => number;
+  readonly #gate: ConsumerGate;
+  readonly #isFixed: boolean;
   /** The log start requested by a client or decided by an earlier master. */
   #requestedStart = 1;
   /** The earliest time for the next pass. */
@@ -53,9 +73,10 @@ export class Retention {
   /** By secondary: its acked length, and when that last changed. */
   readonly #advances: { acked: number; at: number }[] = [];
 
-  /** @param allowTrim returns how much of a trim to this start the consumers allow now */
-  constructor(limits: RetentionLimits, replica: Replica, allowTrim = (start: number) => start) {
-    this.#allowTrim = allowTrim;
+  /** @param isFixed whether the master is fixed, and not elected */
+  constructor(limits: RetentionLimits, replica: Replica, gate = NO_CONSUMERS, isFixed = false) {
+    this.#gate = gate;
+    this.#isFixed = isFixed;
     this.#limits = limits;
     this.#replica = replica;
   }
@@ -63,9 +84,10 @@ export class Retention {
   /**
    * Requests deletion of the messages before `seq`, as far as they are committed now, and returns
    * the resulting log start. Calls `onEnd` once, asynchronously, when they are trimmed or at
-   * `deadline`. The trim proceeds even after the deadline.
+   * `deadline`, with the consumers that still hold some of them. The trim proceeds even after the
+   * deadline.
    */
-  requestTrim(seq: number, deadline: number, now: number, onEnd: () => void): number {
+  requestTrim(seq: number, deadline: number, now: number, onEnd: TrimWait['onEnd']): number {
     const start = Math.min(seq, this.#replica.committed + 1);
     this.#requestedStart = Math.max(this.#requestedStart, start);
     this.#waits.push({ start, deadline, onEnd });
@@ -93,7 +115,7 @@ export class Retention {
     const over = this.#waits.filter(isOver);
     if (over.length === 0) return;
     this.#waits = this.#waits.filter((wait) => !isOver(wait));
-    for (const { onEnd } of over) onEnd();
+    for (const { start, onEnd } of over) onEnd(this.#gate.listHolders(start));
   }
 
   /** When the next pass is due; Infinity if there is nothing to trim. */
@@ -114,8 +136,11 @@ export class Retention {
     const { ms } = this.#limits;
     if (ms > 0) this.#replica.recordAge(now);
     const wanted = Math.max(this.#requestedStart, this.#startByLimits(now));
-    const start = this.#allowTrim(
+    const available = 1 + secondaries.filter(({ isAvailable }) => isAvailable).length;
+    const isFixedWithoutQuorum = this.#isFixed && available < majorityOf(1 + secondaries.length);
+    const start = this.#gate.allow(
       Math.min(wanted, committed + 1, this.#firstNeededBy(secondaries, now)),
+      { now, isAwaited: this.#waits.length > 0, isFixedWithoutQuorum },
     );
     this.#isBlocked = !this.#replica.trim(start) || start < wanted;
     this.#seen = { length: log.length, committed };

@@ -55,7 +55,7 @@ export function parseTableUpdate(text: string): TableUpdate | null {
           isString(definedAt) &&
           isListOf(epochs, isEpochStart) &&
           isListOf(consumers, (row) => isConsumerRow(row, false));
-    return isValid ? update : null;
+    return isValid && isCount(update.checkpoint ?? 0) ? update : null;
   } catch {
     return null;
   }

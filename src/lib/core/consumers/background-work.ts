@@ -22,8 +22,9 @@ export class BackgroundWork {
   readonly #counted = new Set<Consumer>();
   /** The consumers with unfinished work, in the order in which they continue. */
   readonly #counting = new Set<Consumer>();
-  #skipping = new Set<Consumer>();
-  #skipsBefore = 1;
+  readonly #skipping = new Set<Consumer>();
+  /** By consumer in `#skipping`: the seq before which it skips. */
+  readonly #skipsBefore = new WeakMap<Consumer, number>();
   #tickedAt = Number.NEGATIVE_INFINITY;
   /** When the last count began, and the committed length then. */
   #lastCount = { at: Number.NEGATIVE_INFINITY, committed: 0 };
@@ -78,22 +79,30 @@ export class BackgroundWork {
     return true;
   }
 
-  /** Makes these consumers skip their messages before `start`, instead of any earlier such request. */
+  /** Makes these consumers skip their messages before `start`, after those that are skipping already. */
   skipBefore(start: number, consumers: readonly Consumer[]): void {
-    this.#skipsBefore = start;
-    this.#skipping = new Set(consumers);
+    for (const consumer of consumers) {
+      this.#skipsBefore.set(consumer, start);
+      this.#skipping.add(consumer);
+    }
     this.#skip();
   }
 
+  /** Makes the skips in progress end at `start` at the latest. */
+  limitSkips(start: number): void {
+    for (const consumer of this.#skipping)
+      this.#skipsBefore.set(consumer, Math.min(start, this.#skipsBefore.get(consumer) as number));
+  }
+
   #skip(): void {
-    const start = this.#skipsBefore;
+    const start = (consumer: Consumer) => this.#skipsBefore.get(consumer) as number;
     this.#work(
       this.#skipping,
-      (consumer) => consumer.skipBefore(start, this.#log),
+      (consumer) => consumer.skipBefore(start(consumer), this.#log),
       (consumer, { to, isTransient }) => {
         // The consumer must not block this trim: it is the only remedy if no node can repair the
         // damage.
-        if (!isTransient && to < start && !consumer.state.settings.holdRetention)
+        if (!isTransient && to < start(consumer) && !consumer.state.settings.holdRetention)
           consumer.dropBefore(to + 1);
       },
     );

@@ -20,7 +20,8 @@ import {
 } from './settings.ts';
 import type { ConsumerState } from './state.ts';
 import { newState } from './table.ts';
-import { NO_VERSION, TableFeed } from './table-feed.ts';
+import { TableFeed } from './table-feed.ts';
+import { TrimGate } from './trim-gate.ts';
 
 /** How many of the log's newest epochs the table records. */
 const EPOCHS_KEPT = 32;
@@ -36,6 +37,7 @@ interface VersionWait {
 
 export class Coordinator implements ConsumerHost {
   readonly feed: TableFeed;
+  readonly trimGate: TrimGate;
   readonly #replica: Replica;
   /** Returns the newest version that a majority has, given this master's own. */
   readonly #replicated: (own: number) => number;
@@ -47,19 +49,13 @@ export class Coordinator implements ConsumerHost {
   #errorsLength = 0;
   /** When the next timer is due, in ms. It may be early. */
   #timerAt = Number.POSITIVE_INFINITY;
-  /**
-   * Retention may trim the entries before this seq. A majority has a version of the table in which
-   * no consumer needs them.
-   */
-  #safeStart = 1;
-  /** The next `#safeStart`. It takes effect once a majority has this version of the table. */
-  #pendingStart: { readonly start: number; readonly version: number } | null = null;
 
   constructor(replica: Replica, replicated: (own: number) => number) {
     this.#replica = replica;
     this.#replicated = replicated;
     this.feed = new TableFeed(replica.consumers);
     this.#background = new BackgroundWork(replica);
+    this.trimGate = new TrimGate(replica, this.#consumers, this.feed, this.#background, replicated);
   }
 
   /** Rewrites the recovered table under this master's ballot, so that it supersedes all others. */
@@ -78,7 +74,7 @@ export class Coordinator implements ConsumerHost {
       rewind(state, isUnknown ? log.start - 1 : shared);
       this.#start(state, now);
     }
-    table.saveBallot();
+    table.saveNow();
   }
 
   #start(state: ConsumerState, now: number): void {
@@ -110,8 +106,6 @@ export class Coordinator implements ConsumerHost {
     const next = settings.from === 'end' ? log.length + 1 : (settings.from ?? trimmedStart);
     const state = newState({ name, id, generation: 0, settings }, next);
     if (!this.#define((states) => states.set(name, state))) return DISK_FULL;
-    this.#safeStart = 1;
-    this.#pendingStart = null;
     this.#start(state, now);
     return 'created';
   }
@@ -159,6 +153,7 @@ export class Coordinator implements ConsumerHost {
     const epochs = log.epochs.slice(-EPOCHS_KEPT);
     if (!table.define({ ...leadership, count, definedAt, epochs }, states)) return false;
     this.feed.reset();
+    this.trimGate.reset();
     return true;
   }
 
@@ -219,37 +214,6 @@ export class Coordinator implements ConsumerHost {
     this.#endWaits('timeout', ({ deadline }) => deadline <= now);
     for (const { deadline } of this.#waits) this.scheduleTick(deadline);
     for (const consumer of this.#consumers.values()) consumer.expire(now);
-  }
-
-  // --- retention -------------------------------------------------------------------------------
-
-  /**
-   * Returns the start to which retention may trim the log now, at most `wanted`. Each consumer
-   * first counts the matches that the trim makes it skip. The trim waits until a majority has those
-   * counts, because a later master could not count messages that are already trimmed.
-   */
-  allowTrim(wanted: number): number {
-    if (this.feed.version === NO_VERSION || wanted <= this.#replica.trimmedStart) return wanted;
-    const floors = Array.from(this.#consumers.values(), (one) => [one, one.floor] as const);
-    // The work of a tick is limited, so the consumers that are furthest behind go first. In a fixed
-    // order, the last consumers might never advance.
-    const behind = floors
-      .filter(([, floor]) => floor < wanted)
-      .sort(([, a], [, b]) => a - b)
-      .map(([consumer]) => consumer);
-    this.#background.skipBefore(wanted, behind);
-    const start = Math.min(wanted, ...behind.map(({ floor }) => floor));
-    const { version } = this.feed;
-    const replicated = this.#replicated(version);
-    this.feed.endVersion();
-    for (const pending of [this.#pendingStart, { start, version }]) {
-      this.#pendingStart = pending;
-      if (pending === null) continue;
-      if (pending.version > replicated) break;
-      this.#safeStart = pending.start;
-      this.#pendingStart = null;
-    }
-    return Math.min(this.#safeStart, wanted);
   }
 
   // --- for the consumers -----------------------------------------------------------------------

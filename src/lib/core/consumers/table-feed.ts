@@ -18,6 +18,8 @@ export class TableFeed {
   readonly #changed = new Set<Consumer>();
   /** The changes of the newest versions, oldest first. */
   #history: (readonly ConsumerChange[])[] = [];
+  /** The newest version that nodes must save before they acknowledge it. */
+  #checkpoint = NO_VERSION;
 
   constructor(table: ConsumerTable) {
     this.#table = table;
@@ -38,8 +40,19 @@ export class TableFeed {
 
   /** Ends the current version, if anything has changed. */
   endVersion(): void {
-    if (this.#changed.size === 0) return;
-    const count = this.version;
+    if (this.#changed.size > 0) this.#addVersion();
+  }
+
+  /** Ends a version that every node saves at once, even if nothing has changed. Returns it. */
+  checkpoint(): number {
+    this.#addVersion();
+    this.#table.saveNow();
+    this.#checkpoint = this.#endedVersion;
+    return this.#checkpoint;
+  }
+
+  #addVersion(): void {
+    const count = this.#endedVersion + 1;
     const changes = [...this.#changed].map(({ state, changedSeqs }) => {
       const change = buildChange(state, changedSeqs);
       changedSeqs.clear();
@@ -62,7 +75,11 @@ export class TableFeed {
   updateFrom(base: number): TableUpdate {
     this.endVersion();
     const count = this.#endedVersion;
-    if (base === NO_VERSION || count - base > this.#history.length) return this.#table.snapshot();
-    return { base, count, changes: this.#history.slice(base - count).flat() };
+    const checkpoint = this.#checkpoint;
+    // A node may lack `base`. It then ignores a delta, but applies a whole table.
+    if (base === NO_VERSION || count - base > this.#history.length)
+      return { ...(checkpoint !== NO_VERSION && { checkpoint }), ...this.#table.snapshot() };
+    const changes = this.#history.slice(base - count).flat();
+    return { base, count, changes, ...(checkpoint > base && { checkpoint }) };
   }
 }

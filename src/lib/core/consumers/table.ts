@@ -6,7 +6,7 @@
  * the table need not be ordered with the entries of the log.
  *
  * Definitions are written to disk before they are acknowledged. Progress is written in the
- * background.
+ * background, and at once before a trim that depends on it (`trim-gate.ts`).
  */
 import { type Ballot, compareBallots, isSameBallot } from '../ballot.ts';
 import type { EpochStart } from '../log/epochs.ts';
@@ -42,7 +42,10 @@ export interface TableDelta {
   readonly changes: readonly ConsumerChange[];
 }
 
-export type TableUpdate = TableSnapshot | TableDelta;
+export type TableUpdate = (TableSnapshot | TableDelta) & {
+  /** A node that reaches this version with the update saves its table before it acknowledges. */
+  readonly checkpoint?: number;
+};
 
 /** The table's file. */
 export interface TableStore {
@@ -93,6 +96,17 @@ export class ConsumerTable {
     return this.head === null ? new Map() : this.#consumers;
   }
 
+  /** The first seq that any consumer still needs; Infinity if there is no consumer. */
+  get neededFrom(): number {
+    return findFirstNeeded([...this.consumers.values()]);
+  }
+
+  /** Like `neededFrom`, for the consumers with `holdRetention`. */
+  get heldFrom(): number {
+    const states = [...this.consumers.values()];
+    return findFirstNeeded(states.filter(({ settings }) => settings.holdRetention));
+  }
+
   /** Requires a `head`. */
   snapshot(): TableSnapshot {
     return buildSnapshot(this.#head as TableHead, this.#consumers.values());
@@ -109,40 +123,42 @@ export class ConsumerTable {
    * Applies an update from the master with this ballot. Ignores an outdated update, and a delta
    * whose base this node does not have yet. Returns false if the disk is full.
    */
-  apply(update: TableUpdate, ballot: Ballot): boolean {
+  apply({ checkpoint = -1, ...update }: TableUpdate, ballot: Ballot): boolean {
     const count = this.countUnder(ballot) ?? -1;
     if (update.count <= count) return true;
-    if ('consumers' in update) return this.replace(update);
+    const mustSave = checkpoint > count;
+    if ('consumers' in update) return this.replace(update, mustSave);
     if (update.base > count) return true;
     for (const change of update.changes) {
       const state = this.#consumers.get(change.name);
       if (state !== undefined) applyChange(state, change);
     }
     this.advance({ count: update.count });
+    if (mustSave) this.saveNow();
     return true;
   }
 
   /** Adopts another node's table. Returns false if the disk is full. */
-  replace(snapshot: TableSnapshot): boolean {
+  replace(snapshot: TableSnapshot, mustSave = false): boolean {
     const isRedefined = snapshot.definedAt !== this.head?.definedAt;
     const isNewBallot = this.countUnder(snapshot) === undefined;
     if (isRedefined && this.#store?.save(snapshot) === false) return false;
     this.#load(snapshot);
     if (isRedefined) return true;
     this.advance({});
-    if (isNewBallot) this.saveBallot();
+    if (isNewBallot || mustSave) this.saveNow();
     return true;
   }
 
   /**
-   * Saves the table at once, because its ballot has changed. If the file kept the old ballot, a
-   * takeover after a restart could replace these definitions with an unacknowledged table whose
-   * ballot lies between the two.
+   * Saves the table at once, for a checkpoint or because its ballot has changed. If the file kept
+   * the old ballot, a takeover after a restart could replace these definitions with an
+   * unacknowledged table whose ballot lies between the two.
    *
-   * A full disk only delays the write. Workers must be able to continue, because retention may be
-   * waiting for their acks.
+   * A full disk only delays the write. Trims and workers must be able to continue, because only
+   * they free space.
    */
-  saveBallot(): void {
+  saveNow(): void {
     this.#store?.save(this.snapshot());
   }
 
@@ -170,6 +186,15 @@ export class ConsumerTable {
       this.#consumers.set(name, state);
     }
   }
+}
+
+function findFirstNeeded(states: readonly ConsumerState[]): number {
+  let first = Number.POSITIVE_INFINITY;
+  for (const { next, open } of states) {
+    first = Math.min(first, next);
+    for (const seq of open.keys()) first = Math.min(first, seq);
+  }
+  return first;
 }
 
 export function newState(definition: Definition, next: number): ConsumerState {

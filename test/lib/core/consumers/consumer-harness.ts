@@ -217,9 +217,10 @@ export class ConsumerHarness {
   }
 
   /** Runs one retention pass in a tick, and returns the log's start. */
-  trim(wanted: number): number {
+  trim(wanted: number, isAwaited = true): number {
     this.coordinator.tick(this.now);
-    this.replica.trim(this.coordinator.allowTrim(wanted));
+    const pass = { now: this.now, isAwaited, isFixedWithoutQuorum: false };
+    this.replica.trim(this.coordinator.trimGate.allow(wanted, pass));
     this.onTurn();
     return this.replica.log.start;
   }
