@@ -37,6 +37,8 @@ export interface Forwarding extends SendListener {
   readonly request: BulkRequest;
   readonly origin: Origin;
   readonly scope: CancelScope;
+  /** Whether later appends wait for `onPlaced`, which must then not wait for the write concern. */
+  readonly needsPlacedNotice: boolean;
 }
 
 interface Queued {
@@ -122,9 +124,14 @@ async function sendCoalesced(all: readonly Queued[], onTaken: () => void): Promi
   const { sender } = first;
   const request = buildBulkRequest(queued);
   const bytes = queued.reduce((sum, item) => sum + item.bytes, 0);
-  const encoding = sender.encodingFor(request.keys.length, bytes, request.isSingleOnly, false);
+  const awaited = queued.filter(({ forwarding }) => forwarding.needsPlacedNotice);
+  const { keys, isSingleOnly } = request;
+  const encoding = sender.encodingFor(keys.length, bytes, isSingleOnly, awaited.length > 0);
   try {
-    await sender.send([request], encoding, { onResult, onPlaced }, scope);
+    const sent = sender.send([request], encoding, { onResult, onPlaced }, scope);
+    // The master places the lines of a bulk stream in order, so later appends may follow at once.
+    if (encoding === 'stream') for (const { forwarding } of awaited) forwarding.onPlaced();
+    await sent;
     for (const { resolve } of open) resolve();
   } catch (error) {
     const rejection = error instanceof FallbackError ? error.rejection : null;

@@ -13,7 +13,7 @@ import { quote } from '../../http/quoted-string.ts';
 import { discardConnection } from '../../replication/peer-fetch.ts';
 import { isDown } from '../../replication/unreachable.ts';
 import { bodyForOffset, parseProblemName } from '../../wire/append-result.ts';
-import { AFTER_KEY, type BulkRequest } from '../../wire/bulk-request.ts';
+import { AFTER_KEY, type BulkRequest, NDJSON } from '../../wire/bulk-request.ts';
 import {
   type BulkAppend,
   type LocalResult,
@@ -118,6 +118,7 @@ export class ForwardedAppend implements Forwardable {
         request: this.#buildRequest(this.#subset(indices), attempt.waitMs),
         origin,
         scope: attempt.scope,
+        needsPlacedNotice: this.#isConditionalLine,
         onResult,
         onPlaced: () => this.#sink.flush(false),
       });
@@ -155,6 +156,12 @@ export class ForwardedAppend implements Forwardable {
   #explainRejection(result: LocalResult): LocalResult {
     const isUnknown = this.#usesTags && parseProblemName(result.body) === 'bad-request';
     return isUnknown ? this.#oldMember(result.at, result.count) : result;
+  }
+
+  /** The later lines of a bulk stream wait until a conditional one is placed. */
+  get #isConditionalLine(): boolean {
+    const { conditions, context } = this.#bulk;
+    return conditions !== undefined && context.req.headers['content-type'] === NDJSON;
   }
 
   get #usesTags(): boolean {
