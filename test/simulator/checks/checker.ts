@@ -12,11 +12,12 @@ import type {
 } from '../../../src/lib/core/protocol.ts';
 import type { Rejection } from '../../../src/lib/core/rejection.ts';
 import type { FrameResponse } from '../../../src/lib/core/secondary.ts';
-import type { AppendClient } from '../clients/append-client.ts';
+import type { Unless } from '../clients/tag-workload.ts';
 import { uncounted } from '../world/block-meter.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { DurabilityChecks } from './durability-checks.ts';
+import type { Operation } from './linearizer.ts';
 import { LogChecks } from './log-checks.ts';
 import { MasterChecks } from './master-checks.ts';
 import { NodeChecks } from './node-checks.ts';
@@ -34,6 +35,16 @@ export interface Call {
   readonly at: number;
   /** How many incarnations of the peer the master had seen at send time. */
   readonly incarnations: number;
+}
+
+/** One append, or consecutive appends of a bulk request, as the client has sent them. */
+export interface SentAppends {
+  readonly texts: readonly string[];
+  /** Whether each text is a separate append. */
+  readonly isBulk: boolean;
+  readonly unless: Unless | null;
+  readonly operation: Operation;
+  keyAt(index: number): string | null;
 }
 
 /** The events that observers can handle. */
@@ -80,9 +91,9 @@ export interface Events {
   tookOver(machine: Machine, master: Master, responders: readonly string[], from: unknown): void;
 
   /** A master has accepted an append. */
-  appended(machine: Machine, client: AppendClient, accepted: Accepted): void;
+  appended(machine: Machine, sent: SentAppends, accepted: Accepted): void;
   /** An append was acknowledged to its client. */
-  clientAcked(machine: Machine, client: AppendClient, accepted: Accepted): void;
+  clientAcked(machine: Machine, sent: SentAppends, accepted: Accepted): void;
   /** A master has confirmed a linearizable read, which arrived when `calls` calls had been made. */
   readConfirmed(machine: Machine, master: Master, calls: number): void;
   /** After the faults have ended, all nodes have converged on this master. */

@@ -10,10 +10,9 @@
  */
 import type { Accepted } from '../../../src/lib/core/appends.ts';
 import { type Ballot, compareBallots } from '../../../src/lib/core/ballot.ts';
-import type { AppendClient } from '../clients/append-client.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import type { Observer } from './checker.ts';
+import type { Observer, SentAppends } from './checker.ts';
 import { must, mustEqual } from './invariant-ids.ts';
 import { hasEntry, idAt, textAt } from './log-checks.ts';
 import { majorityOf } from './oracle.ts';
@@ -165,7 +164,7 @@ export class DurabilityChecks implements Observer {
   /** Records and checks an append that was acknowledged to a client at `majority` or above. */
   clientAcked(
     { node, id: nodeId }: Machine,
-    { texts, operation }: AppendClient,
+    { texts, operation }: SentAppends,
     { seq, w }: Accepted,
   ): void {
     const { log, logId } = node;

@@ -31,6 +31,12 @@ export const INVARIANTS = {
   'waits-complete':
     'a client waits only while its write concern is unmet, and not beyond its deadline',
   'rejection-has-no-effect': 'a rejected append changes nothing',
+  'rejection-is-final':
+    'a rejection that a client acts on names a committed entry, and does not come from a deposed master',
+  'appends-are-independent':
+    'each append of a request gets one result, the same as if it had been sent alone',
+  'appends-in-order':
+    'an append is never placed after a later one of its connection, or without the append that it names',
   'appends-need-quorum': 'a master accepts appends if and only if it has a quorum',
   'fencing-is-permanent': 'a master that has seen a newer ballot is fenced permanently',
   'replication-resumes':

@@ -10,9 +10,8 @@ import type { Master } from '../../../src/lib/core/master.ts';
 import type { Node } from '../../../src/lib/core/node.ts';
 import type { Frame } from '../../../src/lib/core/protocol.ts';
 import type { FrameResponse } from '../../../src/lib/core/secondary.ts';
-import type { AppendClient } from '../clients/append-client.ts';
 import type { Machine } from '../world/machine.ts';
-import type { Observer } from './checker.ts';
+import type { Observer, SentAppends } from './checker.ts';
 import { must, mustEqual } from './invariant-ids.ts';
 import { findEpochStart, isNewer } from './oracle.ts';
 
@@ -94,7 +93,7 @@ export class LogChecks implements Observer {
   }
 
   /** Records the entries of a new append. */
-  appended({ node: { log } }: Machine, client: AppendClient, accepted: Accepted): void {
+  appended({ node: { log } }: Machine, client: SentAppends, accepted: Accepted): void {
     const { seq, count, isDuplicate } = accepted;
     if (isDuplicate) return;
     for (const [index, text] of client.texts.entries()) {

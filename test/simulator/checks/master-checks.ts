@@ -17,11 +17,10 @@ import type {
 import type { Rejection } from '../../../src/lib/core/rejection.ts';
 import type { SecondaryHealth } from '../../../src/lib/core/replication/secondary-health.ts';
 import type { FrameResponse } from '../../../src/lib/core/secondary.ts';
-import type { AppendClient } from '../clients/append-client.ts';
 import { TIMES, WAITING_MAX } from '../world/config.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import type { Call, Observer } from './checker.ts';
+import type { Call, Observer, SentAppends } from './checker.ts';
 import { must } from './invariant-ids.ts';
 import { isNewer, majorityOf } from './oracle.ts';
 
@@ -267,7 +266,7 @@ export class MasterChecks implements Observer {
     return wasMisrouted ? holders.length : new Set(holders.map(parseNodeId)).size;
   }
 
-  clientAcked(machine: Machine, { texts }: AppendClient, { seq: first, w }: Accepted): void {
+  clientAcked(machine: Machine, { texts }: SentAppends, { seq: first, w }: Accepted): void {
     const seq = first + texts.length - 1;
     const holders = this.findHolders(machine, seq);
     const message = `${machine.id}: seq ${seq} is on ${holders}, but was acknowledged with w=${w}`;

@@ -12,10 +12,9 @@ import type {
   HeartbeatResponse,
   Prepare,
 } from '../../../src/lib/core/protocol.ts';
-import type { AppendClient } from '../clients/append-client.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import type { Call, Checker, Observer } from './checker.ts';
+import type { Call, Checker, Observer, SentAppends } from './checker.ts';
 import { must, mustEqual } from './invariant-ids.ts';
 import { hasEntry, idAt } from './log-checks.ts';
 import { hasLog, type MasterChecks } from './master-checks.ts';
@@ -188,7 +187,7 @@ export class TakeoverChecks implements Observer {
   // --- acknowledged entries ----------------------------------------------------------------------
 
   /** Records an acknowledged append, and checks it against all newer masters. */
-  clientAcked(machine: Machine, { texts }: AppendClient, { seq }: Accepted): void {
+  clientAcked(machine: Machine, { texts }: SentAppends, { seq }: Accepted): void {
     const { log, logId, master } = machine.node;
     const ballot = master?.leadership as Prepare;
     const holders = this.#masters.findHolders(machine, seq + texts.length - 1).map((bootId) => {
