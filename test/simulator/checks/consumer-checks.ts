@@ -11,7 +11,6 @@ import type {
   HeartbeatResponse,
   Prepare,
 } from '../../../src/lib/core/protocol.ts';
-import type { AppendClient } from '../clients/append-client.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { Call, Observer } from './checker.ts';
@@ -230,7 +229,7 @@ export class ConsumerChecks implements Observer {
   }
 
   /** A slow worker may append a result again only after the first one was trimmed. */
-  appended({ id, node: { log } }: Machine, { texts: [text = ''] }: AppendClient, at: Accepted) {
+  appended({ id, node: { log } }: Machine, { texts: [text = ''] }: SentAppends, at: Accepted) {
     if (!isResult(text)) return;
     if (at.isDuplicate) this.#world.reached('result-repeated');
     else {
