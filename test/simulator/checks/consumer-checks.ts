@@ -13,7 +13,7 @@ import type {
 } from '../../../src/lib/core/protocol.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import type { Call, Observer } from './checker.ts';
+import type { Call, Observer, SentAppends } from './checker.ts';
 import { must } from './invariant-ids.ts';
 import { readMessages, textAt } from './log-checks.ts';
 import { isNewer, matchesFilter } from './oracle.ts';
