@@ -740,6 +740,9 @@ paths:
         after about 1 MiB. Returns once a majority has the new state in memory. With `Prefer: wait`, the request waits up
         to 120 s for a message, unless it has `expired` or `skipped` to report. Safe to retry: the messages of a lost
         response are delivered again after their ack timeout.
+
+        `Prefer: wait=30, poll=NAME` names a long poll, with 1 to 64 letters, digits, dashes or underscores. Another pull
+        of that consumer with `Prefer: end-poll=NAME` makes it return at once.
       security: [{}, { apiToken: [] }]
       parameters:
         - $ref: '#/components/parameters/Prefer'
@@ -755,7 +758,9 @@ paths:
           headers:
             Log-Committed: { $ref: '#/components/headers/LogCommittedAlways' }
             Log-Id: { $ref: '#/components/headers/LogId' }
-            Preference-Applied: { $ref: '#/components/headers/PreferenceApplied' }
+            Preference-Applied:
+              description: The wait preference that was applied, and `end-poll` if the request has it.
+              schema: { type: string }
           content:
             application/json:
               schema: { $ref: '#/components/schemas/Pulled' }
@@ -2981,8 +2986,10 @@ components:
           minimum: 1
           maximum: 10000
         holdRetention:
-          description: Whether retention and trims wait for this consumer, including its dead letters; default false
-          type: [boolean, 'null']
+          description: >-
+            Whether retention and trims wait for this consumer, including its dead letters; default false.
+            With `keep`, an existing consumer keeps its value.
+          enum: [true, false, null, keep]
     Consumer:
       type: object
       required:
@@ -3126,9 +3133,14 @@ components:
           $ref: '#/components/schemas/Position'
         idempotencyKey:
           description: >-
-            The same in every attempt, and different for every consumer. A result that is appended under this key is
-            stored exactly once.
+            The same in every attempt, and different for every message and every consumer. A result that is appended
+            under this key is stored exactly once.
           type: string
+        timedOut:
+          description: >-
+            Present if the last attempt has timed out. The message may have crashed its worker, so it is the only one in
+            its response.
+          const: true
     Pulled:
       type: object
       required: [messages, expired]
@@ -3137,7 +3149,9 @@ components:
           type: array
           items: { $ref: '#/components/schemas/Delivery' }
         expired:
-          description: The ids of this request whose timeout had passed. Their ack still counts; their nack does not.
+          description: >-
+            The ids of this request that were not in flight, usually because their timeout had passed. Their ack still
+            counts; their nack does not.
           type: array
           items: { $ref: '#/components/schemas/DeliveryId' }
         skipped:

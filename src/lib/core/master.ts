@@ -29,7 +29,7 @@ import {
   WriteConcernTracker,
 } from './concerns/write-concern.ts';
 import { Coordinator } from './consumers/coordinator.ts';
-import type { ConsumerSettings } from './consumers/settings.ts';
+import type { SettingsRequest } from './consumers/settings.ts';
 import type { TableSnapshot } from './consumers/table.ts';
 import { Drain } from './drain.ts';
 import { withSafeWriteConcern } from './election/append-admission.ts';
@@ -37,6 +37,7 @@ import { ListedVoters } from './election/listed-voters.ts';
 import { type ChangeRequest, MemberChanges } from './election/member-changes.ts';
 import { isUnreachableByMajority, unreachableReason } from './election/one-way-partition.ts';
 import { QuorumCheck } from './election/quorum-check.ts';
+import { lacksFeature } from './features.ts';
 import { Applier } from './log/apply.ts';
 import { unlessDamaged } from './log/cold-log.ts';
 import { hasTags } from './log/messages.ts';
@@ -112,7 +113,12 @@ export class Master extends Role {
     // During shutdown, treat every entry as awaited so that no frame lingers.
     const lastAwaited = () =>
       this.#drain === null ? this.#tracker.lastAwaited : Number.POSITIVE_INFINITY;
-    this.consumers = new Coordinator(replica, (own) => this.#cluster.replicatedTable(own));
+    this.consumers = new Coordinator(replica, {
+      replicated: (own) => this.#cluster.replicatedTable(own),
+      supports: (feature) =>
+        !this.#cluster.members.some(({ progress }) => lacksFeature(progress.features, feature)),
+      logEvent: (event) => effects.logEvent(event),
+    });
     this.#cluster = new Cluster(config, replica, voters, lastAwaited, effects, this.consumers.feed);
     this.#leadershipChecks = new LeadershipChecks(this.#cluster, config.waitingMax);
     this.#changes = member && new MemberChanges(member.membership, this.#cluster);
@@ -366,7 +372,7 @@ export class Master extends Role {
   }
 
   /** Creates a consumer or changes its limits; see `Coordinator.put`. */
-  putConsumer(name: string, settings: ConsumerSettings, id: string, now: number) {
+  putConsumer(name: string, settings: SettingsRequest, id: string, now: number) {
     const isNew = this.consumers.get(name) === undefined;
     if (isNew && this.#cluster.members.some((peer) => peer.lacks('consumers')))
       return { kind: 'rejected', problem: 'old-member', feature: 'consumers' } as const;

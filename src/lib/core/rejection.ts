@@ -41,6 +41,7 @@ export type Rejection = { readonly kind: 'rejected' } & (
   | { readonly problem: 'conflict'; readonly reason: 'match'; readonly seq: number }
   | { readonly problem: 'conflict'; readonly reason: 'trimmed' | 'cut' | 'other-log' }
   | { readonly problem: 'no-such-consumer'; readonly name: string }
+  | { readonly problem: 'not-replicated' }
   | { readonly problem: 'consumer-differs'; readonly setting: string }
   | { readonly problem: 'too-many-consumers'; readonly limit: number }
   | { readonly problem: 'no-such-reader'; readonly id: string }

@@ -73,12 +73,17 @@ export interface WaitPreference {
  */
 export function parsePrefer(header: string | string[] | undefined): WaitPreference | null {
   if (header === undefined) return null;
-  const text = [header].flat().join(',').toLowerCase();
-  const names = (text.match(PREFERENCE) ?? []).map((name) => name.trim());
+  const names = splitPreferences(header);
   const wait = names.find((name) => WAIT.test(name));
   // A program that means "no limit" may send its infinity value.
   if (wait !== undefined && !/=\s*infinity$/.test(wait)) return parseWait(wait.replace(WAIT, ''));
   return names.includes('respond-async') ? { waitMs: 0, applied: 'respond-async' } : null;
+}
+
+/** The preferences of a `Prefer` header, each with its value, in lower case. */
+export function splitPreferences(header: string | string[] | undefined): string[] {
+  const text = [header].flat().join(',').toLowerCase();
+  return (text.match(PREFERENCE) ?? []).map((name) => name.trim());
 }
 
 /**

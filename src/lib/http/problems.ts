@@ -3,6 +3,7 @@
  * `HttpProblem`, or convert a rejection of the core into one. No handler writes an error status
  * itself.
  */
+import { MAJORITY_WAIT_MS } from '../core/consumers/settings.ts';
 import type { Rejection } from '../core/rejection.ts';
 
 /**
@@ -187,6 +188,8 @@ function describeRejection(rejection: Rejection): string {
       return 'another running node has this id; set NODE_ID to a unique value';
     case 'no-such-consumer':
       return `no consumer is named ${rejection.name}; PUT /consumers/${rejection.name} creates it`;
+    case 'not-replicated':
+      return `no majority has stored the consumers' new state within ${MAJORITY_WAIT_MS} ms; the request may still take effect, and is safe to retry`;
     case 'consumer-differs':
       return `this consumer exists with another value of '${rejection.setting}', which cannot change; delete it first, or use another name`;
     case 'too-many-consumers':

@@ -18,19 +18,20 @@ export interface ConsumerPatch {
 /** What a patch needs to know about the table in the file. */
 export interface PatchBase {
   readonly crc: number;
-  readonly definitions: ReadonlyMap<string, Pick<Definition, 'generation' | 'settings'>>;
+  readonly definitions: ReadonlyMap<string, Omit<Definition, 'name' | 'id'>>;
 }
 
 export function buildPatchBase(crc: number, { consumers }: TableSnapshot): PatchBase {
-  const pairs = consumers.map(({ id, generation, settings }) => {
-    return [id, { generation, settings }] as const;
+  const pairs = consumers.map(({ id, generation, settings, epochKeysFrom }) => {
+    return [id, { generation, settings, epochKeysFrom }] as const;
   });
   return { crc, definitions: new Map(pairs) };
 }
 
 export function buildPatch(base: PatchBase, table: TableSnapshot): ConsumerPatch {
-  const isUnchanged = ({ id, generation, settings }: Definition) =>
-    JSON.stringify(base.definitions.get(id)) === JSON.stringify({ generation, settings });
+  const isUnchanged = ({ id, generation, settings, epochKeysFrom }: Definition) =>
+    JSON.stringify(base.definitions.get(id)) ===
+    JSON.stringify({ generation, settings, epochKeysFrom });
   const kept = table.consumers.filter(isUnchanged).map(({ id }) => id);
   const consumers = table.consumers.filter(({ id }) => !kept.includes(id));
   return { base: base.crc, kept, table: { ...table, consumers } };

@@ -1,12 +1,16 @@
 /** Parses the requests of the consumer API, and encodes delivery ids. */
-import type { DeliveryId, Nack, Settlement } from '../core/consumers/consumer.ts';
+import type { DeliveryId, Nack } from '../core/consumers/delivery.ts';
+import type { PollOptions, PullRequest } from '../core/consumers/pull.ts';
 import {
   type ConsumerSettings,
   DEAD_MAX,
   DEFAULT_SETTINGS,
+  DELAY_MS_MAX,
   IN_FLIGHT_MAX,
+  type SettingsRequest,
 } from '../core/consumers/settings.ts';
 import { brokenTagRule } from '../core/tags/tags.ts';
+import { splitPreferences } from '../http/headers.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { badRequest, describeType, isSeq, isWithin, requireObject } from './fields.ts';
 import { parseFilter } from './tags.ts';
@@ -14,6 +18,7 @@ import { parseFilter } from './tags.ts';
 const DAY_MS = 24 * 60 * 60 * 1000;
 const ATTEMPTS_MAX = 1_000_000;
 const NAME = /^\w[\w.:-]{0,99}$/;
+const POLL_PREFERENCE = /^[^=]*=\s*("?)([\w-]{1,64})\1$/;
 const DELIVERY_ID = /^([\w-]{1,32})\.([1-9]\d{0,14})\.([1-9]\d{0,14})$/;
 
 export function isConsumerName(name: string): boolean {
@@ -33,7 +38,14 @@ function parseInteger(value: unknown, name: string, min: number, max: number): n
   throw badRequest(`'${name}' must be an integer from ${min} to ${max}; got ${got}`);
 }
 
-/** Parses the body of `PUT /consumers/{name}`. An absent or null setting has its default. */
+/** Parses the body of `PUT /consumers/{name}`. */
+export function parseSettingsRequest(body: unknown): SettingsRequest {
+  const fields = requireObject(body, 'PUT /consumers/{name}');
+  if (fields.holdRetention !== 'keep') return parseSettings(fields);
+  return { ...parseSettings({ ...fields, holdRetention: null }), holdRetention: 'keep' };
+}
+
+/** An absent or null setting has its default. */
 export function parseSettings(body: unknown): ConsumerSettings {
   const fields = requireObject(body, 'PUT /consumers/{name}');
   const value = (name: keyof ConsumerSettings) => fields[name] ?? DEFAULT_SETTINGS[name];
@@ -43,7 +55,9 @@ export function parseSettings(body: unknown): ConsumerSettings {
   if (from !== null && from !== 'end' && !isSeq(from))
     throw badRequest('\'from\' must be a seq from 1, or "end"');
   if (typeof holdRetention !== 'boolean')
-    throw badRequest(`'holdRetention' must be true or false, not ${describeType(holdRetention)}`);
+    throw badRequest(
+      `'holdRetention' must be true or false, or "keep", not ${describeType(holdRetention)}`,
+    );
   return {
     tags: tags === null ? null : sorted(parseFilter(tags, 'tags').alternatives),
     from,
@@ -72,8 +86,21 @@ function parseOrderBy(value: unknown): string | null {
   throw new HttpProblem('bad-tag', `'orderBy' must be the beginning of a tag: ${rule}`);
 }
 
-export interface PullRequest extends Settlement {
-  readonly max: number;
+/** Parses the preferences `poll` and `end-poll` of a pull. */
+export function parsePollNames(
+  header: string | string[] | undefined,
+): Omit<PollOptions, 'deadline'> {
+  const preferences = splitPreferences(header);
+  const parse = (token: string) => {
+    const found = preferences.find((text) => text.split('=')[0]?.trim() === token);
+    if (found === undefined) return undefined;
+    const name = POLL_PREFERENCE.exec(found)?.[2];
+    if (name !== undefined) return name;
+    throw badRequest(
+      `the preference '${token}' needs a name of 1 to 64 letters, digits, dashes or underscores`,
+    );
+  };
+  return { name: parse('poll'), ends: parse('end-poll') };
 }
 
 /** Parses the body of `POST /consumers/{name}/pull`. */
@@ -108,7 +135,7 @@ function parseNack(value: unknown): Nack {
     id: parseDeliveryId(id, 'nack'),
     // JSON takes six bytes for most control characters, and the table must fit in a frame.
     error: error.replace(/[^\P{Cc}\n\t]/gu, ' '),
-    retryMs: retryMs === undefined ? null : parseInteger(retryMs, 'retryMs', 0, DAY_MS),
+    retryMs: retryMs === undefined ? null : parseInteger(retryMs, 'retryMs', 0, DELAY_MS_MAX),
   };
 }
 

@@ -17,7 +17,7 @@ export function isTableVersion(value: unknown): value is TableVersion {
 
 function isChange(change: Fields): boolean {
   const { name, next, skipped, reported, open, errors, finished } = change;
-  const { countedTo = 0, ahead = 0, waiting = 0 } = change;
+  const { countedTo = 0, ahead = 0, waiting = 0, due = [] } = change;
   const isCell = (cell: unknown, at: number) =>
     isCount(cell) && (at % OPEN_ROW !== 1 || cell <= DEAD);
   return (
@@ -28,16 +28,24 @@ function isChange(change: Fields): boolean {
     isListOf(open, isCell) &&
     (open as unknown[]).length % OPEN_ROW === 0 &&
     isListOf(errors, (pair) => isSeq(pair[0]) && isString(pair[1])) &&
+    isListOf(due, isCount) &&
     isListOf(finished, isSeq)
   );
 }
 
 /** @param hasValidSettings whether the settings are known to be valid */
 export function isConsumerRow(row: Fields, hasValidSettings: boolean): boolean {
-  const { id, generation, settings } = row;
+  const { id, generation, settings, epochKeysFrom = 1 } = row;
   const isCanonical =
     hasValidSettings || JSON.stringify(parseSettings(settings)) === JSON.stringify(settings);
-  return isString(id) && /^[\w-]+$/.test(id) && isCount(generation) && isCanonical && isChange(row);
+  return (
+    isString(id) &&
+    /^[\w-]+$/.test(id) &&
+    isCount(generation) &&
+    isSeq(epochKeysFrom) &&
+    isCanonical &&
+    isChange(row)
+  );
 }
 
 /** Parses a whole table or a delta; null if it is invalid. */

@@ -117,7 +117,7 @@ export class Checker {
     this.observers = [
       ...world.cluster.createObservers(this),
       new NodeChecks(world),
-      ...(world.consumers === null ? [] : [world.consumers.checks]),
+      ...(world.consumers === null ? [] : [world.consumers.checks, world.consumers.deliveryChecks]),
       this.logs,
       this.masters,
       this.recoveries,

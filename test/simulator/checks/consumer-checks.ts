@@ -3,7 +3,8 @@
  * entries are final, so they apply only while the durability guarantee holds.
  */
 import type { Accepted } from '../../../src/lib/core/appends.ts';
-import type { DeliveryId } from '../../../src/lib/core/consumers/consumer.ts';
+import type { DeliveryId } from '../../../src/lib/core/consumers/delivery.ts';
+import { deriveIdPrefix } from '../../../src/lib/core/consumers/delivery-keys.ts';
 import { type ConsumerState, DEAD } from '../../../src/lib/core/consumers/state.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
 import type {
@@ -19,22 +20,25 @@ import { readMessages, textAt } from './log-checks.ts';
 import { isNewer, matchesFilter } from './oracle.ts';
 
 /** One pull at a master. */
-export interface Pull {
+export interface PullRecord {
   readonly state: ConsumerState;
   readonly master: Master;
-  /** The number of pulls whose acks were applied before its own, and of crashes before it. */
-  readonly number: number;
+  /** When it arrived, and the number of crashes before. */
+  readonly at: number;
   readonly crashes: number;
-  /** The open messages that it acknowledges, and the messages that it delivers. */
-  readonly acked: readonly number[];
-  readonly taken: number[];
-  /** The version of the table that has its acks. */
-  readonly version: number;
+  /** Its acks for this consumer, and those among them whose message was open. */
+  readonly acks: readonly DeliveryId[];
+  readonly openAcks: readonly DeliveryId[];
+  /** The messages that it delivers, each with the number of pulls whose acks were applied before. */
+  readonly taken: (readonly [seq: number, after: number])[];
+  /** Set when its acks are applied: its number among all pulls, and the version of the table with them. */
+  number: number;
+  version: number;
 }
 
 /** An ack whose pull has succeeded. */
 interface ConfirmedAck {
-  readonly pull: Pull;
+  readonly pull: PullRecord;
   /** The incarnations that had the ack in memory when the pull succeeded. */
   readonly holders: readonly string[];
 }
@@ -99,30 +103,39 @@ export class ConsumerChecks implements Observer {
     this.#consumers.set(id, { first, ...flags, acked: new Set(), confirmed: new Map() });
   }
 
-  /** Call before the master applies the acks of a pull. Returns the open messages among them. */
-  receivedAcks({ id }: Machine, state: ConsumerState, acks: readonly DeliveryId[]): number[] {
-    const own = acks.filter(({ prefix }) => prefix.startsWith(state.id));
-    const acked = own.map(({ seq }) => seq).filter((seq) => state.open.has(seq));
-    for (const { seq } of own) this.#getTracked(state).acked.add(seq);
-    if (acked.length > 0) this.#world.log(`${id}: ${state.id} gets acks for ${acked}`);
-    return acked;
+  /** Call before the master applies the acks of a pull. */
+  received({ id, node }: Machine, state: ConsumerState, ids: readonly DeliveryId[]): PullRecord {
+    const acks = ids.filter(
+      ({ prefix, seq }) => prefix === deriveIdPrefix(state, node.log.epochs, seq),
+    );
+    const openAcks = acks.filter(({ seq }) => state.open.has(seq));
+    for (const { seq } of acks) this.#getTracked(state).acked.add(seq);
+    if (acks.length > 0)
+      this.#world.log(`${id}: ${state.id} gets acks for ${acks.map(({ seq }) => seq)}`);
+    if (acks.some(({ seq }) => seq >= state.next)) this.#world.reached('ack-ahead-of-table');
+    const arrival = { at: this.#world.now, crashes: this.#crashes };
+    const master = node.master as Master;
+    return { state, master, ...arrival, acks, openAcks, taken: [], number: 0, version: 0 };
   }
 
-  /** Call when the master has applied the acks of a pull, before it takes messages. */
-  beginPull({ node }: Machine, state: ConsumerState, acked: readonly number[]): Pull {
-    const master = node.master as Master;
+  /** Call when the master has applied the acks of a pull, and taken its messages. */
+  applied(machine: Machine, pull: PullRecord): void {
     this.#pulls += 1;
-    const { version } = master.consumers.feed;
-    const counts = { number: this.#pulls, crashes: this.#crashes };
-    return { state, master, ...counts, acked, taken: [], version };
+    pull.number = this.#pulls;
+    pull.version = pull.master.consumers.feed.version;
+    if (pull.master.fencedBy === null) this.#checkCounts(machine, pull.state);
+    for (const { seq } of pull.openAcks) {
+      const isRetaken = pull.taken.some(([taken]) => taken === seq);
+      must('acks-are-final', !isRetaken, `${machine.id}: a pull gets seq ${seq} with its ack`);
+    }
   }
 
   /** Checks a message that a master is about to deliver. */
-  taken({ id, node }: Machine, { state, taken }: Pull, seq: number): void {
+  taken({ id, node }: Machine, { state, taken }: PullRecord, seq: number): void {
     const { log, committed, logId } = node;
     const tracked = this.#getTracked(state);
     const text = textAt(log, seq);
-    taken.push(seq);
+    taken.push([seq, this.#pulls]);
     this.#world.log(`${id}: ${state.id} delivers ${seq}`);
     // A new master redelivers messages before it learns that they are committed.
     const known = Math.max(committed, this.#world.checker.durability.maxCommittedLength(logId));
@@ -143,7 +156,7 @@ export class ConsumerChecks implements Observer {
   }
 
   /** Compares the counts in a master's table with a count of its log. */
-  checkCounts({ id, node: { log, logId } }: Machine, state: ConsumerState): void {
+  #checkCounts({ id, node: { log, logId } }: Machine, state: ConsumerState): void {
     if (!this.#isCovered(state, logId)) return;
     const keys = new Set<string | undefined>();
     let ahead = 0;
@@ -163,27 +176,29 @@ export class ConsumerChecks implements Observer {
   }
 
   /** A majority has the state after this pull, so the master responds. */
-  confirmed({ id }: Machine, pull: Pull): void {
+  confirmed({ id }: Machine, pull: PullRecord, expired: readonly DeliveryId[]): void {
     const { state, master, version } = pull;
     const ballot = master.leadership as Prepare;
     if (!this.#isCovered(state, ballot.logId)) return;
     const { confirmed, isRestarted } = this.#getTracked(state);
-    for (const seq of pull.taken) {
+    for (const [seq, after] of pull.taken) {
       const ack = confirmed.get(seq);
       if (ack === undefined) continue;
       const earlier = ack.pull.master.leadership as Prepare;
       const isLater =
-        ack.pull.master === master ? ack.pull.number <= pull.number : isNewer(ballot, earlier);
+        ack.pull.master === master ? ack.pull.number <= after : isNewer(ballot, earlier);
       const isAllowed =
         !isLater || (ack.pull.master !== master && (isRestarted || this.#mayBeLost(ack)));
       must('acks-are-final', isAllowed, `${id}: ${state.id} delivers seq ${seq} after its ack`);
     }
-    if (pull.acked.length === 0) return;
+    // A late ack counts if its message was open. Any other ack must count or be reported as expired.
+    const acks = pull.acks.filter((ack) => pull.openAcks.includes(ack) || !expired.includes(ack));
+    if (acks.length === 0) return;
     const holders = this.#world.running
       .filter(({ node }) => node.logId === ballot.logId)
       .filter(({ node }) => (node.secondary.consumerTable.countUnder(ballot) ?? -1) >= version)
       .map(({ node }) => node.bootId);
-    for (const seq of pull.acked) confirmed.set(seq, { pull, holders });
+    for (const { seq } of acks) confirmed.set(seq, { pull, holders });
   }
 
   /**

@@ -71,6 +71,14 @@ export const INVARIANTS = {
     'a consumer delivers only committed matches, each until it is acknowledged, dead or counted as skipped',
   'keys-in-order': 'a message is delivered only after all earlier messages of its key are finished',
   'backlog-is-exact': "the counts in a master's consumer table equal a count of its log",
+  'attempts-reach-workers':
+    'neither a failed pull nor a leadership transfer leaves a message in flight that was not sent',
+  'retry-delay-holds': 'a message is not delivered before the delay of its nack has passed',
+  'timed-out-alone': 'a message whose last attempt has timed out is the only one in its response',
+  'polls-wake': 'no long poll keeps waiting while a message is ready',
+  'keys-identify-messages':
+    'a message keeps its idempotency key, and no other message gets it, even after a loss',
+  'deleted-stays-deleted': 'a consumer does not return after its DELETE got 200 or 404',
   'acks-are-final':
     'an acknowledged message is not delivered again, unless nodes restarted and none that had the ack took part in a takeover',
   'exactly-once-results':

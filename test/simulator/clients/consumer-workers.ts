@@ -3,36 +3,27 @@
  * for each message under its idempotency key, and acknowledges it. Until the faults end, workers
  * crash, hang, fail and lose responses.
  */
-import { deliveryEncoder } from '../../../src/lib/api/consumers/encoding.ts';
-import {
-  type DeliveryId,
-  deliveryKeyPrefix,
-  type Nack,
-} from '../../../src/lib/core/consumers/consumer.ts';
-import {
-  catchStop,
-  LOADS_MAX,
-  MeteredLog,
-  Paused,
-  WORK_MAX,
-} from '../../../src/lib/core/consumers/metered-log.ts';
+import { putConsumer, retryDead, withConsumer } from '../../../src/lib/core/consumers/access.ts';
+import type { DeliveryId, Nack } from '../../../src/lib/core/consumers/delivery.ts';
+import { WORK_MAX } from '../../../src/lib/core/consumers/metered-log.ts';
 import {
   type ConsumerSettings,
   DEFAULT_SETTINGS,
 } from '../../../src/lib/core/consumers/settings.ts';
-import type { Master } from '../../../src/lib/core/master.ts';
-import { ConsumerChecks, isResult, type Pull, resultText } from '../checks/consumer-checks.ts';
-import { must } from '../checks/invariant-ids.ts';
+import type { Rejection } from '../../../src/lib/core/rejection.ts';
+import { ConsumerChecks, isResult, resultText } from '../checks/consumer-checks.ts';
+import { DeliveryChecks } from '../checks/delivery-checks.ts';
 import type { Operation } from '../checks/linearizer.ts';
-import { countBlocks, uncounted } from '../world/block-meter.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { AppendClient } from './append-client.ts';
+import { runOperator } from './consumer-operator.ts';
+import { type Connection, PullServer, type Received } from './pull-server.ts';
 import { KEY_PREFIX } from './tag-workload.ts';
 import { Choices } from './workloads.ts';
 
-/** How long a master waits for a majority, in ms. */
-const REPLICATION_WAIT_MS = 2000;
+/** The longest wait of a long poll, in ms. */
+const POLL_WAIT_MS_MAX = 1000;
 /** How long a worker waits for a response, in ms. */
 const PULL_TIMEOUT_MS = 2500;
 /** How often a worker checks whether its result is appended, in ms. */
@@ -43,13 +34,8 @@ const HANG_MS_MAX = 5000;
 /** Longer than any hang, retry delay or timeout together with the next pull, in ms. */
 const IDLE_MS = 9000;
 const DRAIN_MS_MAX = 120_000;
-
-interface Delivery {
-  readonly id: DeliveryId;
-  readonly consumerId: string;
-  readonly message: string;
-  readonly idempotencyKey: string;
-}
+/** In one of this many simulations, an operator comes first, and the workers start after the faults. */
+const OPERATOR_EVERY = 9;
 
 /** What a worker reports with its next pull. */
 interface Report {
@@ -63,6 +49,7 @@ export class ConsumerWorkload {
   readonly world: World;
   readonly choices: Choices;
   readonly checks: ConsumerChecks;
+  readonly deliveryChecks: DeliveryChecks;
   readonly turnWork: number;
   /** By result text: the operation of its first append. Later appends of that text are retries. */
   readonly #operations = new Map<string, Operation>();
@@ -74,8 +61,16 @@ export class ConsumerWorkload {
     this.world = world;
     this.choices = new Choices(seed + 10_000_019);
     this.checks = new ConsumerChecks(world);
+    this.deliveryChecks = new DeliveryChecks(world);
     this.turnWork = TURN_WORKS[seed % TURN_WORKS.length] as number;
     const { choices } = this;
+    const hasOperator = seed % OPERATOR_EVERY === 0;
+    if (hasOperator) runOperator(this);
+    const start = (worker: Worker) => {
+      this.busyAt = world.now;
+      if (hasOperator && !world.isHealed) world.after(500, () => start(worker));
+      else worker.pull();
+    };
     for (const name of ['mailer', 'indexer'].slice(0, choices.upTo(2))) {
       const settings: ConsumerSettings = {
         ...DEFAULT_SETTINGS,
@@ -88,7 +83,7 @@ export class ConsumerWorkload {
       };
       for (let workers = 1 + choices.upTo(2); workers > 0; workers -= 1) {
         const worker = new Worker(this, name, settings);
-        world.after(choices.upTo(4000), () => worker.pull());
+        world.after(choices.upTo(4000), () => start(worker));
       }
     }
   }
@@ -111,7 +106,7 @@ export class ConsumerWorkload {
     return `c${this.#ids}-`;
   }
 
-  appendResult({ consumerId, id, message, idempotencyKey }: Delivery): AppendClient {
+  appendResult({ consumerId, id, message, idempotencyKey }: Received): AppendClient {
     const { world } = this;
     const text = resultText(consumerId, id.seq, message);
     const operation = this.#operations.get(text) ?? world.linearizer.begin();
@@ -147,7 +142,7 @@ class Worker {
     this.#report = emptyReport();
     if (choices.happens(0.5)) report.extend.push(...this.#running);
     let isOver = false;
-    const end = (deliveries: readonly Delivery[] | null) => {
+    const end = (deliveries: readonly Received[] | null) => {
       if (isOver) return;
       isOver = true;
       if (deliveries === null) this.#report.ack.push(...report.ack);
@@ -165,11 +160,18 @@ class Worker {
       return;
     }
     const machine = choices.pick(masters);
-    const respond = (deliveries: readonly Delivery[] | null) => {
-      if (!this.#workload.fails(0.03)) world.after(world.latency(), () => end(deliveries));
+    const connection: Connection = {
+      isGone: false,
+      respond: (deliveries) => {
+        if (!this.#workload.fails(0.03)) world.after(world.latency(), () => end(deliveries));
+      },
     };
-    machine.later(world.latency(), () => this.#serve(machine, report, respond));
-    world.after(PULL_TIMEOUT_MS, () => end(null));
+    const disconnect = () => {
+      connection.isGone = true;
+      end(null);
+    };
+    machine.later(world.latency(), () => this.#serve(machine, report, connection));
+    world.after(this.#workload.fails(0.05) ? choices.upTo(300) : PULL_TIMEOUT_MS, disconnect);
   }
 
   /** Forgets all deliveries. Results that were already sent may still be appended. */
@@ -179,87 +181,40 @@ class Worker {
     this.#report = emptyReport();
   }
 
-  /** Serves a pull as `POST /consumers/{name}/pull` does, or creates the consumer if it is missing. */
-  #serve(machine: Machine, report: Report, respond: (deliveries: Delivery[] | null) => void): void {
-    const { checks, choices } = this.#workload;
+  /** Serves a pull, or creates the consumer if it is missing. */
+  #serve(machine: Machine, report: Report, connection: Connection): void {
+    const workload = this.#workload;
+    const { choices } = workload;
     const { clock, node } = machine;
-    const { activeMaster: master } = node;
-    if (master === null || master.writeRejection() !== null) {
-      respond(null);
-      return;
-    }
-    const consumer = master.consumers.get(this.#name);
-    if (consumer === undefined) {
-      this.#create(machine, master);
-      master.flush(clock);
-      respond(null);
-      return;
-    }
-    // A dead letter would hold retention forever, so the operator retries it after the faults.
-    const mustRetry = this.#world.isHealed && this.#settings.holdRetention;
-    if ((mustRetry || this.#workload.fails(0.03)) && consumer.retry(null, clock) > 0)
-      this.#world.reached('dead-letter-retried');
-    const { state } = consumer;
-    if (Object.values(report).some((ids) => ids.length > 0)) master.consumers.changed(consumer);
-    const acked = checks.receivedAcks(machine, state, report.ack);
-    const { expired, pendingAcks } = consumer.settle(report, clock);
-    if (expired.length > 0) this.#world.reached('delivery-expired');
-    const deliveries: Delivery[] = [];
-    const max = choices.upTo(6);
-    const encode = deliveryEncoder(master.log, state);
-    let pull: Pull | undefined;
-    const step = (log: MeteredLog) => {
-      consumer.applyAcks(pendingAcks, log);
-      pull ??= uncounted(() => checks.beginPull(machine, state, acked));
-      consumer.take(master.committed, machine.clock, log, (seq, attempt, serial) => {
-        uncounted(() => checks.taken(machine, pull as Pull, seq));
-        const text = Buffer.from(master.log.textAt(seq)).toString();
-        const { message, idempotencyKey } = JSON.parse(encode(seq, attempt, serial).join(text));
-        const id = { prefix: deliveryKeyPrefix(state), seq, serial };
-        return deliveries.push({ id, consumerId: state.id, message, idempotencyKey }) < max;
-      });
+    const onRejected = ({ problem }: Rejection) => {
+      if (problem === 'no-such-consumer') machine.later(0, () => this.#create(machine));
+      connection.respond(null);
     };
-    this.#runInTurns(machine, master, step, (isDone) => {
-      if (!isDone) return respond(null);
-      uncounted(() => checks.checkCounts(machine, state));
-      consumer.reportSkipped();
-      master.consumers.awaitReplicated(machine.clock + REPLICATION_WAIT_MS, (end) => {
-        if (end === 'acked') uncounted(() => checks.confirmed(machine, pull as Pull));
-        respond(end === 'acked' ? deliveries : null);
-      });
+    withConsumer(node, this.#name, clock, onRejected, (consumer) => {
+      // A dead letter would hold retention forever, so the operator retries it after the faults.
+      const mustRetry = this.#world.isHealed && this.#settings.holdRetention;
+      if (consumer.dead > 0 && (mustRetry || workload.fails(0.03))) {
+        retryDead(node, this.#name, null, clock, () => {});
+        this.#world.reached('dead-letter-retried');
+      }
+      const request = { ...report, max: choices.upTo(7) - 1 || (this.#world.isHealed ? 1 : 0) };
+      const deadline = choices.happens(0.3) ? clock + choices.upTo(POLL_WAIT_MS_MAX) : 0;
+      new PullServer(workload, machine, consumer, request, { deadline }, connection).run();
     });
+    node.master?.flush(clock);
   }
 
-  /** Repeats `step` until it no longer pauses. It fails at damage, and if the master is fenced. */
-  #runInTurns(
-    machine: Machine,
-    master: Master,
-    step: (log: MeteredLog) => void,
-    onEnd: (isDone: boolean) => void,
-  ): void {
-    const log = new MeteredLog(master.log);
-    const runTurn = () => {
-      if (master.fencedBy !== null) return onEnd(false);
-      log.beginTurn(this.#workload.turnWork);
-      const { result: stop, blocks } = countBlocks(() => catchStop(() => step(log)));
-      must('bounded-work', blocks <= LOADS_MAX + 1, `a turn of a pull loaded ${blocks} blocks`);
-      if (stop instanceof Paused) {
-        this.#world.reached('pull-paused');
-        machine.later(1, runTurn);
-      } else onEnd(stop === null);
-      master.flush(machine.clock);
-    };
-    runTurn();
-  }
-
-  #create({ id: nodeId, clock }: Machine, master: Master): void {
+  #create({ id: nodeId, clock, node }: Machine): void {
     const id = this.#workload.newConsumerId();
-    if (master.putConsumer(this.#name, this.#settings, id, clock) !== 'created') return;
+    putConsumer(node, { name: this.#name, id, settings: this.#settings }, clock, () => {});
+    node.master?.flush(clock);
+    const state = node.master?.consumers.get(this.#name)?.state;
+    if (state?.id !== id) return;
     this.#world.log(`${nodeId}: creates ${this.#name} as ${id} ${JSON.stringify(this.#settings)}`);
-    this.#workload.checks.created(id, master.consumers.get(this.#name)?.state.next as number);
+    this.#workload.checks.created(id, state.next);
   }
 
-  #handle(delivery: Delivery): void {
+  #handle(delivery: Received): void {
     const workload = this.#workload;
     const { choices } = workload;
     const { id } = delivery;
@@ -270,7 +225,12 @@ class Worker {
     }
     const finish = () => {
       if (!workload.fails(0.12)) this.#report.ack.push(id);
-      else this.#report.nack.push({ id, error: 'failed', retryMs: choices.pick([null, 0, 300]) });
+      else
+        this.#report.nack.push({
+          id,
+          error: 'failed',
+          retryMs: choices.pick([null, 0, 300, 6000]),
+        });
     };
     // A consumer may match results too. They get no result of their own.
     if (isResult(delivery.message)) {

@@ -3,17 +3,26 @@
  * master, the other nodes serve the reads from their own copy, and reject the rest with 405.
  */
 import { randomBytes } from 'node:crypto';
+import {
+  deleteConsumer,
+  noSuchConsumer,
+  putConsumer,
+  retryDead,
+  type Stored,
+} from '../../core/consumers/access.ts';
+import type { PullRequest } from '../../core/consumers/pull.ts';
 import type { ConsumerState } from '../../core/consumers/state.ts';
+import type { Rejection } from '../../core/rejection.ts';
 import { HttpProblem, toHttpProblem } from '../../http/problems.ts';
 import { decodePathSegment, parseQuery, positiveParameter } from '../../http/server/query.ts';
 import { type RequestContext, sendJson } from '../../http/server/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../../http/server/server.ts';
 import {
-  type PullRequest,
   parseConsumerName,
+  parsePollNames,
   parsePull,
   parseRetry,
-  parseSettings,
+  parseSettingsRequest,
 } from '../../wire/consumer-requests.ts';
 import { parseJson } from '../../wire/fields.ts';
 import { ForwardedRequest } from '../forward/forwarded-request.ts';
@@ -27,14 +36,8 @@ import { readJsonBody } from '../json-body.ts';
 import { usesElections } from '../leadership-check.ts';
 import { CONSUMER_BODY_BYTES_MAX } from '../limits.ts';
 import { type NodePort, requireMaster } from '../ports.ts';
-import {
-  noSuchConsumer,
-  rejectConfirmed,
-  replicated,
-  requireWritable,
-  withConsumer,
-} from './access.ts';
-import { Pull, type PullWait, parsePullWait } from './pull.ts';
+import { runRequest } from './access.ts';
+import { type Poll, parsePullWait, servePull } from './pull.ts';
 import type { ConsumerViews } from './views.ts';
 
 /** Twelve characters in base64, the prefix length of a key with a counter (`key-parts.ts`). */
@@ -101,50 +104,42 @@ class ConsumerApi {
 
   put(context: RequestContext): void {
     const port = this.#port;
-    this.#write(context, "tags=@('paid')", parseSettings, async (name, settings) => {
-      const master = requireWritable(port);
-      const id = randomBytes(ID_BYTES).toString('base64url');
-      const outcome = master.putConsumer(name, settings, id, port.now());
-      if (typeof outcome !== 'string') return rejectConfirmed(port, outcome);
-      const state = this.#requireState(name);
-      await replicated(port, master);
-      respond(context, outcome === 'created' ? 201 : 200, await this.#views.describe(state));
+    this.#write(context, "tags=@('paid')", parseSettingsRequest, async (name, settings) => {
+      const request = { name, settings, id: generateId() };
+      const { state, isCreated } = await runRequest<Stored>(port, (now, onEnd) =>
+        putConsumer(port.core, request, now, onEnd),
+      );
+      respond(context, isCreated ? 201 : 200, await this.#views.describe(state));
     });
   }
 
   delete(context: RequestContext): Promise<void> {
     this.#requireWritesHere(context);
+    const port = this.#port;
     const name = consumerName(context);
-    const serve = async () =>
-      withConsumer(this.#port, name, async (consumer, master) => {
-        const rejection = master.consumers.delete(consumer);
-        if (rejection !== null) throw toHttpProblem(rejection);
-        await replicated(this.#port, master);
-        respond(context, 200, { name, deleted: true });
-      });
-    return this.#serveAtMaster(context, null, serve);
+    return this.#serveAtMaster(context, null, async () => {
+      await runRequest<null>(port, (now, onEnd) => deleteConsumer(port.core, name, now, onEnd));
+      respond(context, 200, { name, deleted: true });
+    });
   }
 
   pull(context: RequestContext): void {
     const port = this.#port;
     const wait = parsePullWait(context, port.now());
-    const serve = async (name: string, request: PullRequest) =>
-      withConsumer(port, name, (consumer, master) =>
-        new Pull(port, master, consumer, context, request).run(wait),
-      );
-    this.#write(context, 'max=10', parsePull, serve, wait);
+    const poll = { wait, ...parsePollNames(context.req.headers.prefer) };
+    const serve = (name: string, request: PullRequest) =>
+      servePull(port, context, name, request, poll);
+    this.#write(context, 'max=10', parsePull, serve, poll);
   }
 
   retry(context: RequestContext): void {
     const port = this.#port;
-    this.#write(context, 'seqs=@(17)', parseRetry, async (name, seqs) =>
-      withConsumer(port, name, async (consumer, master) => {
-        master.consumers.changed(consumer);
-        const retried = consumer.retry(seqs, port.now());
-        await replicated(port, master);
-        respond(context, 200, { retried });
-      }),
-    );
+    this.#write(context, 'seqs=@(17)', parseRetry, async (name, seqs) => {
+      const body = await runRequest<{ retried: number }>(port, (now, onEnd) =>
+        retryDead(port.core, name, seqs, now, onEnd),
+      );
+      respond(context, 200, body);
+    });
   }
 
   #requireState(name: string): ConsumerState {
@@ -165,7 +160,8 @@ class ConsumerApi {
         requireMaster(port);
       }
       // A fixed master does not know the consumers until it has recovered them.
-      if (port.core.activeMaster?.leadership === null) requireWritable(port);
+      const { activeMaster: master } = port.core;
+      if (master?.leadership === null) throw toHttpProblem(master.writeRejection() as Rejection);
       await serve();
     });
   }
@@ -176,7 +172,7 @@ class ConsumerApi {
     example: string,
     parse: (body: unknown) => Body,
     serve: (name: string, body: Body) => Promise<void>,
-    wait: PullWait | null = null,
+    poll: Poll | null = null,
   ): void {
     this.#requireWritesHere(context);
     const name = consumerName(context);
@@ -184,7 +180,7 @@ class ConsumerApi {
       const body = parse(parseJson(bytes));
       // The buffer is reused after this call.
       const copy = this.#usesElections ? Buffer.from(bytes) : null;
-      return this.#serveAtMaster(context, copy, () => serve(name, body), wait);
+      return this.#serveAtMaster(context, copy, () => serve(name, body), poll);
     };
     const { 'content-length': length = '0', 'transfer-encoding': encoding } = context.req.headers;
     // CSRF protection: a web page can send a POST without a body to any site, but not a POST with a
@@ -210,7 +206,7 @@ class ConsumerApi {
     context: RequestContext,
     body: Uint8Array | null,
     serve: Serve,
-    wait: PullWait | null = null,
+    poll: Poll | null = null,
   ): Promise<void> {
     const port = this.#port;
     if (!this.#usesElections || isForwarded(context)) return serve();
@@ -222,19 +218,25 @@ class ConsumerApi {
     }
     // A pull whose wait has run out is forwarded like any other request, so it may still wait for
     // an election.
+    const wait = poll?.wait ?? null;
     const waitMs = wait === null ? 0 : Math.ceil(wait.deadline - port.now());
     const left = wait !== null && waitMs > 0 ? { ...wait.preference, waitMs } : null;
     const retry = new MasterRetry(port, context, left, this.#electionWaitMs as number, false);
     context.res.once('close', () => retry.cancel());
     // If this node is elected meanwhile, it may also step down again before the response.
-    const serveHere = () => this.#serveAtMaster(context, body, serve, wait);
+    const serveHere = () => this.#serveAtMaster(context, body, serve, poll);
     const serveIfFixed = () => {
       if (!['GET', 'HEAD'].includes(context.req.method as string)) this.#requireWritesHere(context);
       return serve();
     };
-    const options = { body, feature: 'consumers', serveIfFixed } as const;
+    const options = { body, feature: 'consumers', serveIfFixed, poll } as const;
     await retry.run(new ForwardedRequest(context, wait?.preference ?? null, serveHere, options));
   }
+}
+
+/** An id may begin a key or a delivery id, which commands would take for an option if it began with a dash. */
+function generateId(): string {
+  return randomBytes(ID_BYTES).toString('base64url').replace(/^-/, '_');
 }
 
 function consumerName({ parameter }: RequestContext): string {

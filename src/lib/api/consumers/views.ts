@@ -1,5 +1,6 @@
 /** Describes the consumers, on any node: their settings and counts, and their dead letters. */
-import { type Consumer, deliveryKeyPrefix } from '../../core/consumers/consumer.ts';
+import type { Consumer } from '../../core/consumers/consumer.ts';
+import { deriveIdPrefix } from '../../core/consumers/delivery-keys.ts';
 import type { MeteredLog } from '../../core/consumers/metered-log.ts';
 import { DEAD_MAX } from '../../core/consumers/settings.ts';
 import { type ConsumerState, DEAD, type OpenMessage } from '../../core/consumers/state.ts';
@@ -15,7 +16,7 @@ import type { RequestContext } from '../../http/server/request-context.ts';
 import { deliveryIdText } from '../../wire/consumer-requests.ts';
 import { yieldToOthers } from '../read/read-queue.ts';
 import { ResponseWriter } from '../read/response-writer.ts';
-import { addDelivery, deliveryEncoder, STOPPED } from './encoding.ts';
+import { addDelivery, STOPPED } from './encoding.ts';
 import { ConsumerTurns } from './turns.ts';
 
 /** How long a scrape waits for backlogs that are still being counted, in ms. */
@@ -140,12 +141,14 @@ export class ConsumerViews {
   #createDeadFormat(state: ConsumerState): AddItem<OpenMessage> {
     return (writer, separator, { seq, attempts, serial, error }, log) => {
       const errorField = `,"error":${JSON.stringify(error)}`;
-      const id = deliveryIdText({ prefix: deliveryKeyPrefix(state), seq, serial });
+      const prefix = deriveIdPrefix(state, log.log.epochs, seq);
+      const delivery = { prefix, seq, serial, attempt: attempts };
+      const id = deliveryIdText(delivery);
       const bare = `${separator}{"id":"${id}","seq":${seq},"attempt":${attempts}${errorField}}`;
       if (!log.isRetained(seq) || seq > this.#core.committed) return writer.addText(bare);
-      const encode = deliveryEncoder(log.access(seq), state);
+      const source = { log: log.access(seq), state };
       unlessDamaged(
-        () => addDelivery(writer, separator, seq, encode(seq, attempts, serial, errorField)),
+        () => addDelivery(writer, separator, source, delivery, errorField),
         (damage) => {
           if (damage.isTransient) throw damage;
           writer.addText(bare);

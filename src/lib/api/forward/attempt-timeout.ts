@@ -13,7 +13,14 @@ export class AttemptTimeout {
   #timer: NodeJS.Timeout;
   readonly #unwatch: () => void;
 
-  constructor(port: NodePort, outer: CancelScope, master: MasterInfo | null, ms: number) {
+  /** @param changeGraceMs how long the scope lasts after the master has changed */
+  constructor(
+    port: NodePort,
+    outer: CancelScope,
+    master: MasterInfo | null,
+    ms: number,
+    changeGraceMs = 0,
+  ) {
     this.scope = new CancelScope([outer]);
     const expire = () => {
       this.hasExpired = true;
@@ -24,7 +31,10 @@ export class AttemptTimeout {
     this.#unwatch = port.whenMasterChanges(master, () => {
       // During shutdown the master gets a grace period, so that this node's clients still get their
       // responses.
-      const graceMs = port.stopping.aborted ? Math.min(ms, SHUTDOWN_FORWARD_GRACE_MS) : 0;
+      const graceMs = Math.min(
+        ms,
+        port.stopping.aborted ? SHUTDOWN_FORWARD_GRACE_MS : changeGraceMs,
+      );
       clearTimeout(this.#timer);
       this.#timer = setTimeout(() => this.close(), graceMs);
     });

@@ -3,6 +3,7 @@
  * those of consumers. All are safe to repeat.
  */
 
+import type { PollOptions } from '../../core/consumers/pull.ts';
 import type { Feature } from '../../core/features.ts';
 import { CONDITIONS, parsePrefer, type WaitPreference } from '../../http/headers.ts';
 import { sendWithToken } from '../../http/outbound/bearer-token.ts';
@@ -27,6 +28,12 @@ import {
   MasterRetry,
   NOT_MASTER_PROBLEMS,
 } from './master-retry.ts';
+
+/**
+ * A former master gets this long to respond to a pull, in ms. It may have sent messages just before a
+ * leadership transfer, and they would lose an attempt.
+ */
+const PULL_GRACE_MS = 500;
 
 /** Response headers that describe the connection, or that this node writes itself. */
 const HOP_HEADERS = [
@@ -70,6 +77,8 @@ interface ForwardOptions {
   /** The feature that a master lacks if it does not know the route. */
   readonly feature?: Feature;
   readonly serveIfFixed?: Forwardable['serveIfFixed'];
+  /** Only for a pull. */
+  readonly poll?: Omit<PollOptions, 'deadline'> | null;
 }
 
 export class ForwardedRequest implements Forwardable {
@@ -79,6 +88,7 @@ export class ForwardedRequest implements Forwardable {
   readonly serve: Forwardable['serve'];
   readonly serveIfFixed: Forwardable['serveIfFixed'];
   readonly keyInDoubt = null;
+  readonly graceMs: number;
 
   constructor(
     context: RequestContext,
@@ -91,6 +101,7 @@ export class ForwardedRequest implements Forwardable {
     this.#preference = preference;
     this.serve = serve;
     this.serveIfFixed = options.serveIfFixed;
+    this.graceMs = options.poll ? PULL_GRACE_MS : 0;
   }
 
   isInDoubt(): boolean {
@@ -104,8 +115,10 @@ export class ForwardedRequest implements Forwardable {
     const { status } = response;
     if (status === 202 && attempt.isEndOfPoll()) return 'pending';
     const headers = [...response.headers].filter(([name]) => !HOP_HEADERS.includes(name));
-    if (this.#preference !== null && status < 300)
-      headers.push(['preference-applied', this.#preference.applied]);
+    const hasEndedPoll = response.headers.get('preference-applied')?.includes('end-poll');
+    const applied = [this.#preference?.applied, hasEndedPoll && 'end-poll'].filter(Boolean);
+    if (applied.length > 0 && status < 300)
+      headers.push(['preference-applied', applied.join(', ')]);
     if (req.method !== 'DELETE' && status < 300) {
       attempt.stopTimeout();
       res.writeHead(status, headers.flat());
@@ -138,7 +151,13 @@ export class ForwardedRequest implements Forwardable {
       const value = req.headers[name];
       if (typeof value === 'string') headers[name] = value;
     }
-    if (waitMs !== null) headers.prefer = `wait=${waitMs / 1000}`;
+    const { name, ends } = this.#options.poll ?? {};
+    const preferences = [
+      waitMs !== null && `wait=${waitMs / 1000}`,
+      name && `poll=${name}`,
+      ends && `end-poll=${ends}`,
+    ].filter(Boolean);
+    if (preferences.length > 0) headers.prefer = preferences.join(', ');
     const url = `${master.url}${path}${query === '' ? '' : `?${query}`}`;
     // HEAD becomes GET: without a body, an error would not show whether it comes from the master.
     const method = req.method === 'HEAD' ? 'GET' : (req.method as string);

@@ -63,6 +63,8 @@ export interface Forwardable {
   isInDoubt(status: number): boolean;
   /** The key to retry with, if an attempt may have appended; otherwise null. */
   readonly keyInDoubt: string | null;
+  /** How long an attempt continues after the master has changed, in ms; default 0. */
+  readonly graceMs?: number;
 }
 
 export function isForwarded({ req }: RequestContext): boolean {
@@ -167,6 +169,7 @@ export class MasterRetry {
       this.#scope,
       master,
       (waitMs ?? READ_WAIT_MS) + RESPONSE_MS,
+      request.graceMs,
     );
     const attempt = {
       master,

@@ -1,7 +1,7 @@
 /**
  * One consumer on the master: which messages a pull gets, and what acks, nacks and timeouts do. It
  * changes the replicated state in place, and records the changed seqs for the next version of the
- * table. Deadlines are not replicated, so a new master restarts them.
+ * table. Ack deadlines are not replicated, so a new master restarts them.
  *
  * A method that takes a `MeteredLog` may throw `Paused` or a `DamagedError`. Each message is then either
  * handled completely or not at all, and the next call continues.
@@ -9,47 +9,25 @@
 import { DamagedError } from '../log/cold-log.ts';
 import type { TagFilter } from '../tags/tags.ts';
 import { Cursor } from './cursor.ts';
+import type { Delivery, DeliveryId, Settled, Settlement } from './delivery.ts';
 import type { MeteredLog } from './metered-log.ts';
 import { NO_SUCCESSOR, OpenKeys } from './open-keys.ts';
-import { DEAD_MAX, ERROR_LENGTH_MAX, OPEN_MAX, RETRY_BASE_MS, RETRY_MAX_MS } from './settings.ts';
+import {
+  DEAD_MAX,
+  DELAY_MS_MAX,
+  ERROR_LENGTH_MAX,
+  OPEN_MAX,
+  RETRY_BASE_MS,
+  RETRY_MAX_MS,
+} from './settings.ts';
 import { type ConsumerState, DEAD, DELAYED, IN_FLIGHT, type OpenMessage, READY } from './state.ts';
-
-/** Identifies one delivery. `prefix` names the consumer and its generation. */
-export interface DeliveryId {
-  readonly prefix: string;
-  readonly seq: number;
-  readonly serial: number;
-}
-
-export interface Nack {
-  readonly id: DeliveryId;
-  readonly error: string;
-  /** The delay before the next delivery; null for the default backoff. */
-  readonly retryMs: number | null;
-}
-
-/** What a worker reports about its deliveries. */
-export interface Settlement {
-  readonly ack: readonly DeliveryId[];
-  readonly nack: readonly Nack[];
-  readonly extend: readonly DeliveryId[];
-  /**
-   * Deliveries that the worker has not begun. They become ready at once, and count as no attempt.
-   */
-  readonly release: readonly DeliveryId[];
-}
-
-export interface Settled {
-  /** The ids whose timeout had passed. */
-  readonly expired: DeliveryId[];
-  /** With `orderBy`: the seqs of the acks, descending. They take effect in `applyAcks`. */
-  readonly pendingAcks: number[];
-}
 
 /** The coordinator, as a consumer sees it. It applies the limits that all consumers share. */
 export interface ConsumerHost {
   /** Called before each change of the replicated state. */
   changed(consumer: Consumer): void;
+  /** See `deriveIdPrefix`. */
+  deriveIdPrefix(state: ConsumerState, seq: number): string;
   /** Whether a consumer with this many open messages may open another. */
   mayOpen(open: number): boolean;
   /** Whether the errors of all dead letters leave room for one of this length. */
@@ -67,10 +45,6 @@ const DELAY_RESOLUTION_MS = 10;
 const TIMED_OUT = 'the ack timeout has passed';
 const NOT_KEPT = '(not kept: the dead letters have too much error text)';
 
-export function deliveryKeyPrefix({ id, generation }: ConsumerState): string {
-  return `${id}${generation}`;
-}
-
 export class Consumer {
   readonly state: ConsumerState;
   /** The seqs of the open messages that have changed since the last version. */
@@ -79,6 +53,8 @@ export class Consumer {
    * The callbacks of the pulls that found no message. `wake` calls each once, and the pull retries.
    */
   readonly listeners = new Set<() => void>();
+  /** The functions that end the named long polls. */
+  readonly polls = new Map<string, () => void>();
   readonly #cursor: Cursor;
   readonly #host: ConsumerHost;
   #ready = new Set<OpenMessage>();
@@ -90,6 +66,10 @@ export class Consumer {
   readonly #inFlight = new Map<OpenMessage, number>();
   readonly #delayed = new Map<OpenMessage, number>();
   #delayedDueAt = Number.POSITIVE_INFINITY;
+  /** Whether the delays that an earlier master has begun are running on this master's clock. */
+  #areDelaysResumed = false;
+  /** The messages whose last failed attempt has timed out. */
+  readonly #timedOut = new WeakSet<OpenMessage>();
   #dead = 0;
   /** The open messages that have a pending ack. They do not time out. */
   readonly #acked = new Set<OpenMessage>();
@@ -104,7 +84,10 @@ export class Consumer {
     for (const message of [...state.open.values()].sort((a, b) => a.seq - b.seq)) {
       host.addOpen(1);
       host.addErrorLength(message.error.length);
-      this.#enter(message, now, retryDelayMs(message));
+      // The table does not record why an attempt has failed.
+      if (message.status === READY && message.attempts > 0) this.#timedOut.add(message);
+      const delayMs = message.dueAt > 0 ? Number.POSITIVE_INFINITY : retryDelayMs(message);
+      this.#enter(message, now, delayMs);
     }
   }
 
@@ -141,34 +124,41 @@ export class Consumer {
 
   // --- workers ---------------------------------------------------------------------------------
 
-  /** Applies the part of a worker's report that needs no read of the log. */
-  settle({ ack, nack, extend, release }: Settlement, now: number): Settled {
+  /**
+   * Converts the due times that an earlier master has stored. The core's clock is monotonic, so this waits
+   * for the first pull, which brings the wall-clock `time`.
+   */
+  resumeDelays(now: number, time: number): void {
+    if (this.#areDelaysResumed) return;
+    this.#areDelaysResumed = true;
+    for (const [message, dueAt] of this.#delayed) {
+      if (dueAt === Number.POSITIVE_INFINITY)
+        this.#enter(message, now, Math.min(message.dueAt - time, DELAY_MS_MAX));
+    }
+  }
+
+  /**
+   * Applies the part of a worker's report that needs no read of the log.
+   * @param time the wall-clock time in ms since 1970
+   */
+  settle({ ack, nack, extend, release }: Settlement, now: number, time: number): Settled {
     this.expire(now);
-    const expired: DeliveryId[] = [];
-    const pendingAcks: number[] = [];
-    const prefix = deliveryKeyPrefix(this.state);
+    const settled: Settled = { expired: [], pendingAcks: [] };
     const inFlight = (id: DeliveryId, apply: (message: OpenMessage) => void) => {
-      const message = id.prefix === prefix ? this.state.open.get(id.seq) : undefined;
+      const message = this.#isOwn(id) ? this.state.open.get(id.seq) : undefined;
       const isCurrent = message?.status === IN_FLIGHT && message.serial === id.serial;
       if (isCurrent && !this.#acked.has(message)) apply(message);
-      else expired.push(id);
+      else settled.expired.push(id);
     };
-    for (const id of ack) {
-      if (id.prefix !== prefix) {
-        expired.push(id);
-        continue;
-      }
-      // A message that is not open may be the successor of another ack of this report.
-      if (this.#keys !== null) pendingAcks.push(id.seq);
-      const message = this.state.open.get(id.seq);
-      if (message === undefined) continue;
-      const isAwaited = message.status === IN_FLIGHT || message.status === DEAD;
-      if (!isAwaited || message.serial !== id.serial) expired.push(id);
-      if (this.#keys === null) this.#close(message);
-      else this.#acked.add(message);
+    for (const id of ack) this.#ack(id, settled);
+    for (const { id, error, retryMs } of nack) {
+      inFlight(id, (message) => {
+        const delayMs = retryMs ?? retryDelayMs(message);
+        message.dueAt = Math.ceil(time + delayMs);
+        this.#timedOut.delete(message);
+        this.#fail(message, error, delayMs, now);
+      });
     }
-    for (const { id, error, retryMs } of nack)
-      inFlight(id, (message) => this.#fail(message, error, retryMs ?? retryDelayMs(message), now));
     for (const id of extend) inFlight(id, (message) => this.#restartTimeout(message, now));
     for (const id of release) {
       inFlight(id, (message) => {
@@ -177,25 +167,54 @@ export class Consumer {
       });
     }
     if (ack.length + nack.length + release.length > 0) this.wake();
-    return { expired, pendingAcks: pendingAcks.sort((a, b) => b - a) };
+    settled.pendingAcks.sort((a, b) => b.seq - a.seq);
+    return settled;
+  }
+
+  #isOwn({ prefix, seq }: DeliveryId): boolean {
+    return prefix === this.#host.deriveIdPrefix(this.state, seq);
+  }
+
+  #ack(id: DeliveryId, { expired, pendingAcks }: Settled): void {
+    if (!this.#isOwn(id)) {
+      expired.push(id);
+      return;
+    }
+    const message = this.state.open.get(id.seq);
+    // After a crash of a majority, the table may be older than the delivery.
+    const isAhead = id.seq >= this.state.next;
+    if (isAhead) expired.push(id);
+    if (isAhead || this.#keys !== null) pendingAcks.push(id);
+    if (message === undefined) return;
+    const isAwaited = message.status === IN_FLIGHT || message.status === DEAD;
+    if (!isAwaited || message.serial !== id.serial) expired.push(id);
+    if (this.#keys === null) this.#close(message);
+    else this.#acked.add(message);
   }
 
   /**
-   * Finishes the messages at `pendingAcks` in log order, and removes them from that list. Each stays open
-   * until the next message of its key is found, because the table has no other record of that message.
-   * After a `DamagedError`, the rest count as not acknowledged.
+   * Finishes the messages of the pending acks in log order, and removes them from that list. With `orderBy`,
+   * each stays open until the next message of its key is found, because the table has no other record of
+   * that message. After a `DamagedError`, the rest count as not acknowledged.
    */
-  applyAcks(pendingAcks: number[], log: MeteredLog): void {
-    const { open } = this.state;
+  applyAcks({ expired, pendingAcks }: Settled, committed: number, log: MeteredLog): void {
+    const { state } = this;
     const count = pendingAcks.length;
     try {
       for (; pendingAcks.length > 0; pendingAcks.pop()) {
-        const message = open.get(pendingAcks.at(-1) as number);
+        const id = pendingAcks.at(-1) as DeliveryId;
+        while (state.next <= id.seq && id.seq <= committed && this.#mayOpen) {
+          log.spend(1);
+          this.#openNext(id.seq, log);
+        }
+        const message = state.open.get(id.seq);
         if (message !== undefined) this.#finish(message, 0, log);
+        // An earlier message of its key is delivered again, and this one must follow it.
+        else if (this.#keys?.isWaiting(id.seq, log) && !expired.includes(id)) expired.push(id);
       }
     } catch (error) {
       if (error instanceof DamagedError)
-        for (const seq of pendingAcks) this.#acked.delete(open.get(seq) as OpenMessage);
+        for (const { seq } of pendingAcks) this.#acked.delete(state.open.get(seq) as OpenMessage);
       throw error;
     } finally {
       if (pendingAcks.length < count) this.wake();
@@ -210,28 +229,36 @@ export class Consumer {
 
   /**
    * Delivers messages up to `committed`, until `deliver` returns false. `deliver` is called just
-   * before each message becomes in flight, with the attempt and serial of that delivery. It may read
-   * that message.
+   * before each message becomes in flight, and may read that message.
+   * @param hasOthers whether the pull has taken messages before this call
    */
   take(
     committed: number,
     now: number,
     log: MeteredLog,
-    deliver: (seq: number, attempt: number, serial: number) => boolean,
+    deliver: (delivery: Delivery) => boolean,
+    hasOthers = false,
   ): void {
     this.expire(now);
-    while (this.hasWork(committed)) {
+    for (let isFirst = !hasOthers; this.hasWork(committed); ) {
       const message = this.#pickReady(log);
       if (message === undefined) {
         this.#openNext(committed, log);
         continue;
       }
-      log.access(message.seq);
-      const wantsMore = deliver(message.seq, message.attempts + 1, message.serial + 1);
-      message.attempts += 1;
-      message.serial += 1;
+      const { seq } = message;
+      const timedOut = this.#timedOut.has(message);
+      if (timedOut && !isFirst) return;
+      log.access(seq);
+      const prefix = this.#host.deriveIdPrefix(this.state, seq);
+      const attempt = message.attempts + 1;
+      const serial = message.serial + 1;
+      const wantsMore = deliver({ prefix, seq, serial, attempt, timedOut });
+      message.attempts = attempt;
+      message.serial = serial;
       this.#move(message, IN_FLIGHT, now);
-      if (!wantsMore) break;
+      if (timedOut || !wantsMore) return;
+      isFirst = false;
     }
   }
 
@@ -294,7 +321,10 @@ export class Consumer {
         break;
       }
       if (this.#acked.has(message)) this.#restartTimeout(message, now);
-      else this.#fail(message, TIMED_OUT, 0, now);
+      else {
+        this.#timedOut.add(message);
+        this.#fail(message, TIMED_OUT, 0, now);
+      }
     }
     if (now >= this.#delayedDueAt) {
       let next = Number.POSITIVE_INFINITY;
@@ -410,7 +440,7 @@ export class Consumer {
   }
 
   #open(seq: number): void {
-    const message = { seq, status: READY, attempts: 0, serial: 0, error: '' };
+    const message = { seq, status: READY, attempts: 0, serial: 0, error: '', dueAt: 0 };
     this.state.open.set(seq, message);
     this.#host.addOpen(1);
     this.changedSeqs.add(seq);
@@ -442,6 +472,7 @@ export class Consumer {
       return;
     }
     this.#move(message, DEAD, now);
+    this.#timedOut.delete(message);
     // A dead letter has an id of its own, so that a late ack of its delivery is reported as
     // expired.
     message.serial += 1;
@@ -458,6 +489,7 @@ export class Consumer {
   #move(message: OpenMessage, status: number, now: number, delayMs = 0): void {
     this.#leave(message);
     message.status = status;
+    if (status !== DELAYED) message.dueAt = 0;
     this.#enter(message, now, delayMs);
   }
 

@@ -4,23 +4,27 @@
  * of the table with that request's changes. See `table.ts` for the replicated state, and
  * `consumer.ts` for one consumer.
  */
+import type { Feature } from '../features.ts';
 import { sharedLength } from '../log/epochs.ts';
 import type { Replica } from '../log/replica.ts';
 import type { Prepare } from '../protocol.ts';
-import type { Rejection } from '../rejection.ts';
+import type { LogEvent, Rejection } from '../rejection.ts';
 import { BackgroundWork } from './background-work.ts';
 import { Consumer, type ConsumerHost } from './consumer.ts';
+import { deriveIdPrefix, isOpenKey } from './delivery-keys.ts';
 import {
   CONSUMERS_MAX,
   type ConsumerSettings,
   differingSetting,
   OPEN_GUARANTEED,
+  pickChangeable,
+  type SettingsRequest,
   TABLE_ERRORS_LENGTH_MAX,
   TABLE_OPEN_MAX,
 } from './settings.ts';
 import type { ConsumerState } from './state.ts';
 import { newState } from './table.ts';
-import { TableFeed } from './table-feed.ts';
+import { NO_VERSION, TableFeed } from './table-feed.ts';
 import { TrimGate } from './trim-gate.ts';
 
 /** How many of the log's newest epochs the table records. */
@@ -35,27 +39,44 @@ interface VersionWait {
   readonly onEnd: (end: ReplicatedEnd) => void;
 }
 
+/** The master, as the coordinator sees it. */
+export interface CoordinatorHost {
+  /** Returns the newest version that a majority has, given this master's own. */
+  replicated(own: number): number;
+  /** Whether the last known version of every member has this feature. */
+  supports(feature: Feature): boolean;
+  logEvent(event: LogEvent): void;
+}
+
 export class Coordinator implements ConsumerHost {
   readonly feed: TableFeed;
   readonly trimGate: TrimGate;
+  /** The pulls that have taken messages, and have not sent them yet. */
+  readonly unsent = new Set<object>();
   readonly #replica: Replica;
-  /** Returns the newest version that a majority has, given this master's own. */
-  readonly #replicated: (own: number) => number;
+  readonly #host: CoordinatorHost;
   readonly #consumers = new Map<string, Consumer>();
   readonly #background: BackgroundWork;
   #leadership: Prepare | null = null;
+  /** The first seq of this master's epoch. No other master has delivered the entries from there on. */
+  #firstOwnSeq = 1;
+  #isHandingOver = false;
+  /** The version in which the messages of the last unsent response are released. */
+  #releasedVersion = NO_VERSION;
   #waits: VersionWait[] = [];
   #open = 0;
   #errorsLength = 0;
   /** When the next timer is due, in ms. It may be early. */
   #timerAt = Number.POSITIVE_INFINITY;
 
-  constructor(replica: Replica, replicated: (own: number) => number) {
+  constructor(replica: Replica, host: CoordinatorHost) {
     this.#replica = replica;
-    this.#replicated = replicated;
+    this.#host = host;
     this.feed = new TableFeed(replica.consumers);
     this.#background = new BackgroundWork(replica);
-    this.trimGate = new TrimGate(replica, this.#consumers, this.feed, this.#background, replicated);
+    this.trimGate = new TrimGate(replica, this.#consumers, this.feed, this.#background, (own) =>
+      host.replicated(own),
+    );
   }
 
   /** Rewrites the recovered table under this master's ballot, so that it supersedes all others. */
@@ -63,6 +84,7 @@ export class Coordinator implements ConsumerHost {
     this.#leadership = leadership;
     const { consumers: table, log } = this.#replica;
     const { head } = table;
+    this.#firstOwnSeq = log.length + 1;
     if (head === null) return;
     const from = Math.max(log.start, head.epochs[0]?.firstSeq ?? 1);
     const shared = sharedLength(log.epochs, log.length, head.epochs, from);
@@ -72,6 +94,7 @@ export class Coordinator implements ConsumerHost {
     table.advance({ ...leadership, count: 0, epochs: log.epochs.slice(-EPOCHS_KEPT) });
     for (const state of table.consumers.values()) {
       rewind(state, isUnknown ? log.start - 1 : shared);
+      state.epochKeysFrom &&= Math.min(state.epochKeysFrom, this.#firstOwnSeq);
       this.#start(state, now);
     }
     table.saveNow();
@@ -94,19 +117,24 @@ export class Coordinator implements ConsumerHost {
    */
   put(
     name: string,
-    settings: ConsumerSettings,
+    request: SettingsRequest,
     id: string,
     now: number,
   ): 'created' | 'existing' | Rejection {
     const existing = this.#consumers.get(name);
+    const isHeld = existing?.state.settings.holdRetention ?? false;
+    const holdRetention = request.holdRetention === 'keep' ? isHeld : request.holdRetention;
+    const settings = { ...request, holdRetention };
     if (existing !== undefined) return this.#update(existing, settings, now) ?? 'existing';
     if (this.#consumers.size >= CONSUMERS_MAX)
       return { kind: 'rejected', problem: 'too-many-consumers', limit: CONSUMERS_MAX };
     const { log, trimmedStart } = this.#replica;
     const next = settings.from === 'end' ? log.length + 1 : (settings.from ?? trimmedStart);
-    const state = newState({ name, id, generation: 0, settings }, next);
+    const epochKeysFrom = this.#host.supports('epoch-keys') ? 1 : undefined;
+    const state = newState({ name, id, generation: 0, settings, epochKeysFrom }, next);
     if (!this.#define((states) => states.set(name, state))) return DISK_FULL;
     this.#start(state, now);
+    this.#logDefinition('consumer-created', name, pickChangeable(settings));
     return 'created';
   }
 
@@ -127,6 +155,8 @@ export class Coordinator implements ConsumerHost {
     }
     if (settings.ackTimeoutMs !== before.ackTimeoutMs) consumer.restartTimeouts(now);
     consumer.wake();
+    const fields = { from: pickChangeable(before, settings), to: pickChangeable(settings, before) };
+    this.#logDefinition('consumer-changed', state.name, fields);
     return null;
   }
 
@@ -139,7 +169,42 @@ export class Coordinator implements ConsumerHost {
     this.addOpen(-open.size);
     for (const { error } of open.values()) this.addErrorLength(-error.length);
     consumer.wake();
+    this.#logDefinition('consumer-deleted', name, {});
     return null;
+  }
+
+  #logDefinition(event: string, consumer: string, fields: object): void {
+    this.#host.logEvent({ level: 'info', event, fields: { consumer, ...fields } });
+  }
+
+  /**
+   * Writes an empty table if this master has none. An earlier master may have a table that no majority has
+   * stored, and a later takeover would adopt it unless a newer one exists.
+   */
+  ensureTable(): Rejection | null {
+    if (this.feed.version !== NO_VERSION || !this.#host.supports('consumers')) return null;
+    return this.#define(() => {}) ? null : DISK_FULL;
+  }
+
+  /**
+   * Gives the messages that no master can have delivered yet the keys of `delivery-keys.ts`, once every member
+   * would derive the same. Upgrades all consumers with this one, because each definition writes the whole table.
+   */
+  upgradeKeys({ state }: Consumer): void {
+    if (state.epochKeysFrom !== undefined || !this.#host.supports('epoch-keys')) return;
+    const states = [...this.#replica.consumers.consumers.values()];
+    const older = states.filter(({ epochKeysFrom }) => epochKeysFrom === undefined);
+    for (const one of older) one.epochKeysFrom = Math.max(one.next, this.#firstOwnSeq);
+    if (this.#define(() => {})) return;
+    for (const one of older) one.epochKeysFrom = undefined;
+  }
+
+  /** Whether this is the idempotency key of an open message of a consumer with `holdRetention`. */
+  isResultKey(key: string): boolean {
+    const { consumers: table, log } = this.#replica;
+    for (const state of table.consumers.values())
+      if (state.settings.holdRetention && isOpenKey(state, log.epochs, key)) return true;
+    return false;
   }
 
   #define(change: (states: Map<string, ConsumerState>) => void): boolean {
@@ -155,6 +220,29 @@ export class Coordinator implements ConsumerHost {
     this.feed.reset();
     this.trimGate.reset();
     return true;
+  }
+
+  // --- leadership transfer ---------------------------------------------------------------------
+
+  /** Whether pulls take no messages, because this master is about to step down. */
+  get isHandingOver(): boolean {
+    return this.#isHandingOver;
+  }
+
+  set isHandingOver(value: boolean) {
+    this.#isHandingOver = value;
+    for (const consumer of this.#consumers.values()) consumer.wake();
+  }
+
+  /** Call after a pull has released the messages that it could not send. */
+  released(): void {
+    this.#releasedVersion = this.feed.version;
+  }
+
+  /** Whether a successor would find only messages in flight that were sent to a worker. */
+  get mayHandOver(): boolean {
+    const replicated = this.#host.replicated(this.feed.version);
+    return this.unsent.size === 0 && replicated >= this.#releasedVersion;
   }
 
   // --- replication -----------------------------------------------------------------------------
@@ -177,7 +265,7 @@ export class Coordinator implements ConsumerHost {
   /** Ends the waits whose version a majority now has. */
   settle(): void {
     if (this.#waits.length === 0) return;
-    const replicated = this.#replicated(this.feed.version);
+    const replicated = this.#host.replicated(this.feed.version);
     this.saveIfAlone(replicated);
     this.#endWaits('acked', ({ version }) => version <= replicated);
   }
@@ -186,7 +274,7 @@ export class Coordinator implements ConsumerHost {
    * A version normally ends when a stream sends it. A master without secondaries has no stream, so it
    * must end the version itself, or the changes would never be saved.
    */
-  saveIfAlone(replicated = this.#replicated(this.feed.version)): void {
+  saveIfAlone(replicated = this.#host.replicated(this.feed.version)): void {
     if (replicated === this.feed.version) this.feed.endVersion();
   }
 
@@ -221,6 +309,10 @@ export class Coordinator implements ConsumerHost {
   changed(consumer: Consumer): void {
     this.feed.changed(consumer);
     this.#background.changed(consumer);
+  }
+
+  deriveIdPrefix(state: ConsumerState, seq: number): string {
+    return deriveIdPrefix(state, this.#replica.log.epochs, seq);
   }
 
   mayOpen(open: number): boolean {

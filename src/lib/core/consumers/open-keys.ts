@@ -14,6 +14,8 @@ const FOUND_MAX = 8;
 
 interface Key {
   readonly tag: string;
+  /** The seq of its open message. */
+  openSeq: number;
   /** The waiting messages up to `searchedTo`, ascending. */
   found: number[];
   searchedTo: number;
@@ -82,6 +84,14 @@ export class OpenKeys {
     return false;
   }
 
+  /** Whether the match at `seq`, which the consumer has passed, waits for an open message. */
+  isWaiting(seq: number, log: MeteredLog): boolean {
+    if (!log.isRetained(seq)) return false;
+    this.#readAllKeys(log);
+    const key = this.#byTag.get(this.#readTag(seq, log) as string);
+    return key !== undefined && key.openSeq < seq;
+  }
+
   /**
    * Gives the key of the open message at `seq` to a waiting message. The caller must then close the
    * one and open the other. Skips waiting messages before `start`, but only those that one step of the
@@ -108,6 +118,7 @@ export class OpenKeys {
       return NO_SUCCESSOR;
     }
     this.#bySeq.set(successor, key);
+    key.openSeq = successor;
     this.#subtractWaiting(key, passed);
     return { successor, skipped: passed.length - 1 };
   }
@@ -163,7 +174,7 @@ export class OpenKeys {
   }
 
   #addKey(tag: string, seq: number, lastSeq: number): Key {
-    const key = { tag, found: [], searchedTo: seq, lastSeq };
+    const key = { tag, openSeq: seq, found: [], searchedTo: seq, lastSeq };
     this.#byTag.set(tag, key);
     this.#bySeq.set(seq, key);
     return key;

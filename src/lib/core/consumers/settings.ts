@@ -15,6 +15,11 @@ export interface ConsumerSettings {
   readonly holdRetention: boolean;
 }
 
+/** The settings in a `PUT`. With `keep`, an existing consumer keeps its `holdRetention`. */
+export type SettingsRequest = Omit<ConsumerSettings, 'holdRetention'> & {
+  readonly holdRetention: boolean | 'keep';
+};
+
 export const DEFAULT_SETTINGS: ConsumerSettings = {
   tags: null,
   from: null,
@@ -48,6 +53,10 @@ export const TABLE_ERRORS_LENGTH_MAX = 4_000_000;
 export const RETRY_BASE_MS = 1000;
 /** The longest default delay after a nack. */
 export const RETRY_MAX_MS = 60 * 60 * 1000;
+/** The longest delay that a nack can request. */
+export const DELAY_MS_MAX = 24 * 60 * 60 * 1000;
+/** How long a request waits for a majority, in ms. */
+export const MAJORITY_WAIT_MS = 5000;
 
 /**
  * Three settings are fixed at creation. Returns the first that differs, or undefined if none does.
@@ -55,4 +64,11 @@ export const RETRY_MAX_MS = 60 * 60 * 1000;
 export function differingSetting(a: ConsumerSettings, b: ConsumerSettings) {
   const fixed = ['tags', 'from', 'orderBy'] as const;
   return fixed.find((name) => JSON.stringify(a[name]) !== JSON.stringify(b[name]));
+}
+
+/** The settings that a `PUT` can change, without those that are equal in `other`. */
+export function pickChangeable(settings: ConsumerSettings, other?: ConsumerSettings) {
+  const names = ['ackTimeoutMs', 'maxAttempts', 'maxInFlight', 'holdRetention'] as const;
+  const changed = names.filter((name) => settings[name] !== other?.[name]);
+  return Object.fromEntries(changed.map((name) => [name, settings[name]]));
 }

@@ -27,6 +27,8 @@ export interface OpenMessage {
   serial: number;
   /** Why a dead letter has failed; empty for any other message. */
   error: string;
+  /** When a delayed message becomes ready, in ms since 1970; 0 if an older version has delayed it. */
+  dueAt: number;
 }
 
 export interface Definition {
@@ -41,6 +43,11 @@ export interface Definition {
    */
   generation: number;
   settings: ConsumerSettings;
+  /**
+   * The first seq whose idempotency key depends on its epoch; see `delivery-keys.ts`. Earlier messages keep
+   * the keys that an older version may have delivered. Absent until all members support such keys.
+   */
+  epochKeysFrom?: number | undefined;
 }
 
 export interface ConsumerState extends Definition {
@@ -68,6 +75,8 @@ export interface ConsumerChange {
   readonly open: readonly number[];
   readonly errors: readonly (readonly [seq: number, error: string])[];
   readonly finished: readonly number[];
+  /** The `dueAt` of each delayed message in `open`. An older version ignores them, and sends none. */
+  readonly due?: readonly number[];
   /**
    * The counts, where they are known. An older version ignores them and sends none, so they never
    * outlive the position that they belong to.
@@ -84,22 +93,25 @@ export function buildChange(state: ConsumerState, seqs: Iterable<number>): Consu
   const open: number[] = [];
   const finished: number[] = [];
   const errors: [number, string][] = [];
+  const due: number[] = [];
   for (const seq of seqs) {
     const message = state.open.get(seq);
     if (message === undefined) finished.push(seq);
     else open.push(seq, message.status, message.attempts, message.serial);
     if (message?.error) errors.push([seq, message.error]);
+    if (message?.status === DELAYED) due.push(message.dueAt);
   }
   const { name, next, skipped, reported, countedTo, ahead, waiting } = state;
-  const counts = {
+  const optional = {
+    ...(due.length > 0 && { due }),
     ...(countedTo > 0 && { countedTo, ahead }),
     ...(waiting !== null && { waiting }),
   };
-  return { name, next, skipped, reported, open, errors, finished, ...counts };
+  return { name, next, skipped, reported, open, errors, finished, ...optional };
 }
 
 export function applyChange(state: ConsumerState, change: ConsumerChange): void {
-  const { open } = change;
+  const { open, due = [] } = change;
   const errors = new Map(change.errors);
   state.next = change.next;
   state.skipped = change.skipped;
@@ -108,14 +120,17 @@ export function applyChange(state: ConsumerState, change: ConsumerChange): void 
   state.ahead = change.ahead ?? 0;
   state.waiting = change.waiting ?? null;
   for (const seq of change.finished) state.open.delete(seq);
+  let delayed = 0;
   for (let at = 0; at < open.length; at += OPEN_ROW) {
     const seq = open[at] as number;
+    const status = open[at + 1] as number;
     state.open.set(seq, {
       seq,
-      status: open[at + 1] as number,
+      status,
       attempts: open[at + 2] as number,
       serial: open[at + 3] as number,
       error: errors.get(seq) ?? '',
+      dueAt: status === DELAYED ? (due[delayed++] ?? 0) : 0,
     });
   }
 }

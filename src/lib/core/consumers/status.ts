@@ -18,7 +18,7 @@ export interface ConsumerCounts {
 const ignore = () => {};
 
 /** Receives the changes of a copy, which are not replicated. */
-const NO_HOST: Omit<ConsumerHost, 'mayOpen' | 'mayKeepError'> = {
+const NO_HOST: Omit<ConsumerHost, 'mayOpen' | 'mayKeepError' | 'deriveIdPrefix'> = {
   changed: ignore,
   addOpen: ignore,
   addErrorLength: ignore,

@@ -65,8 +65,9 @@ export function compareVersions(a: TableVersion, b: TableVersion): number {
 export function buildSnapshot(head: TableHead, consumers: Iterable<ConsumerState>): TableSnapshot {
   const { logId, epoch, writer, count, definedAt, epochs } = head;
   const rows = Array.from(consumers, (state) => {
-    const { id, generation, settings } = state;
-    return { id, generation, settings, ...buildChange(state, state.open.keys()) };
+    const { id, generation, settings, epochKeysFrom } = state;
+    const keys = epochKeysFrom !== undefined && { epochKeysFrom };
+    return { id, generation, settings, ...keys, ...buildChange(state, state.open.keys()) };
   });
   return { logId, epoch, writer, count, definedAt, epochs, consumers: rows };
 }
@@ -180,8 +181,8 @@ export class ConsumerTable {
     this.#head = head;
     this.#consumers = new Map();
     for (const row of consumers) {
-      const { name, id, generation, settings } = row;
-      const state = newState({ name, id, generation, settings }, row.next);
+      const { name, id, generation, settings, epochKeysFrom } = row;
+      const state = newState({ name, id, generation, settings, epochKeysFrom }, row.next);
       applyChange(state, row);
       this.#consumers.set(name, state);
     }

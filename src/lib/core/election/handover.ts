@@ -1,5 +1,5 @@
 /**
- * Leadership transfer. The master pauses appends, waits until the successor is in sync, and then
+ * Leadership transfer. The master pauses appends and deliveries, waits until the successor is in sync, and then
  * lets it campaign at once. The successor's prepare carries the old master's ballot, so that
  * members accept it although they still have a live master.
  */
@@ -46,6 +46,7 @@ export class Handover {
     this.#deadline = deadline;
     this.#logEvent = logEvent;
     this.#onEnd = onEnd;
+    master.consumers.isHandingOver = true;
     logEvent({ level: 'info', event: 'handing-over', fields: { to } });
   }
 
@@ -87,7 +88,8 @@ export class Handover {
       this.#end('no other member is available and complete');
       return;
     }
-    this.#offeredTo = this.#master.offerHandover(this.#offeredTo ?? this.#to, now);
+    if (this.#master.consumers.mayHandOver)
+      this.#offeredTo = this.#master.offerHandover(this.#offeredTo ?? this.#to, now);
     this.#nextAt = now + (this.#offeredTo === null ? CHECK_MS : OFFER_AGAIN_MS);
   }
 
@@ -102,6 +104,7 @@ export class Handover {
 
   #end(end: HandoverEnd): void {
     this.#master.withdrawHandover();
+    this.#master.consumers.isHandingOver = false;
     const isDone = typeof end !== 'string';
     const fields = isDone ? { to: end.id, epoch: end.epoch } : { reason: end };
     this.#logEvent({ level: isDone ? 'info' : 'warn', event: 'handover-over', fields });

@@ -72,8 +72,8 @@ function deadLetters(): ColdHarness {
 /** Applies the first turn of an ack, which must not finish in it. */
 function beginAck(harness: ColdHarness, seq: number) {
   const { consumer, replica, now } = harness;
-  const { pendingAcks } = consumer.settle({ ...NO_REPORT, ack: [harness.id(seq)] }, now);
-  const apply = (log: MeteredLog) => consumer.applyAcks(pendingAcks, log);
+  const settled = consumer.settle({ ...NO_REPORT, ack: [harness.id(seq)] }, now, 0);
+  const apply = (log: MeteredLog) => consumer.applyAcks(settled, replica.committed, log);
   assert.throws(() => apply(new MeteredLog(replica.log)), Paused);
   harness.onTurn();
   return () => harness.run(apply);

@@ -3,13 +3,13 @@
  * log, the disk, and the version that a majority has.
  */
 import assert from 'node:assert/strict';
-import {
-  type Consumer,
-  type DeliveryId,
-  deliveryKeyPrefix,
-  type Settlement,
-} from '../../../../src/lib/core/consumers/consumer.ts';
+import type { Consumer } from '../../../../src/lib/core/consumers/consumer.ts';
 import { Coordinator } from '../../../../src/lib/core/consumers/coordinator.ts';
+import type {
+  Delivery,
+  DeliveryId,
+  Settlement,
+} from '../../../../src/lib/core/consumers/delivery.ts';
 import { MeteredLog, Paused, WORK_MAX } from '../../../../src/lib/core/consumers/metered-log.ts';
 import {
   type ConsumerSettings,
@@ -22,10 +22,12 @@ import {
   readCounts,
 } from '../../../../src/lib/core/consumers/status.ts';
 import type { TableSnapshot, TableStore } from '../../../../src/lib/core/consumers/table.ts';
+import type { Feature } from '../../../../src/lib/core/features.ts';
 import type { ColdLog } from '../../../../src/lib/core/log/cold-log.ts';
 import { type Journal, MEMORY } from '../../../../src/lib/core/log/journal.ts';
 import { packMessages } from '../../../../src/lib/core/log/messages.ts';
 import { Replica } from '../../../../src/lib/core/log/replica.ts';
+import type { LogEvent } from '../../../../src/lib/core/rejection.ts';
 import type { SimColdLog } from '../../../simulator/world/sim-cold-log.ts';
 import { ballotOf } from '../fixtures.ts';
 
@@ -70,9 +72,7 @@ export function tableOf(by: string, count: number, next = 1, definedAt = 'first'
   return { logId: 'L', ...ballotOf(by), count, definedAt, epochs: [], consumers };
 }
 
-export interface Delivery extends DeliveryId {
-  readonly attempt: number;
-}
+export type { Delivery };
 
 export class ConsumerHarness {
   readonly store = new ManualStore();
@@ -81,6 +81,11 @@ export class ConsumerHarness {
   now = 0;
   /** The newest version that the secondaries have; Infinity while they keep up. */
   majority = Number.POSITIVE_INFINITY;
+  /** What the oldest member lacks. */
+  lackedFeatures: Feature[] = [];
+  readonly events: LogEvent[] = [];
+  /** The wall-clock time at which `now` is 0. */
+  wallOffset = 1_000_000;
   /** The work that a request may do in one turn. */
   turnWork = WORK_MAX;
   /** Called after each turn of a request or of the background work. */
@@ -99,7 +104,11 @@ export class ConsumerHarness {
   takeOver(epoch = this.#ballot.epoch + 1): this {
     this.#ballot = { epoch, writer: 'W' };
     this.replica.beginEpoch(this.#ballot);
-    this.coordinator = new Coordinator(this.replica, (own) => Math.min(own, this.majority));
+    this.coordinator = new Coordinator(this.replica, {
+      replicated: (own) => Math.min(own, this.majority),
+      supports: (feature) => !this.lackedFeatures.includes(feature),
+      logEvent: (event) => this.events.push(event),
+    });
     this.coordinator.takeOver({ logId: 'L', ...this.#ballot }, this.now);
     return this;
   }
@@ -164,18 +173,26 @@ export class ConsumerHarness {
 
   pull(max = Number.POSITIVE_INFINITY, consumer = this.consumer): Delivery[] {
     const taken: Delivery[] = [];
-    const deliver = (seq: number, attempt: number, serial: number) => {
-      const delivery = { prefix: deliveryKeyPrefix(consumer.state), seq, serial, attempt };
-      this.#deliveries.set(seq, delivery);
+    const deliver = (delivery: Delivery) => {
+      this.#deliveries.set(delivery.seq, delivery);
       return taken.push(delivery) < max;
     };
-    this.run((log) => consumer.take(this.replica.committed, this.now, log, deliver));
+    consumer.resumeDelays(this.now, this.wallOffset + this.now);
+    this.run((log) =>
+      consumer.take(this.replica.committed, this.now, log, deliver, taken.length > 0),
+    );
     return taken;
   }
 
-  /** Asserts that a pull without a limit gets exactly these seqs. */
+  /** Pulls without a limit until nothing is left, because a message that has timed out comes alone. */
+  pullAll(): Delivery[] {
+    const taken = this.pull();
+    return taken.length === 0 ? [] : [...taken, ...this.pullAll()];
+  }
+
+  /** Asserts that exactly these seqs can be pulled. */
   delivers(...seqs: number[]): this {
-    assert.deepEqual(seqsOf(this.pull()), seqs);
+    assert.deepEqual(seqsOf(this.pullAll()), seqs);
     return this;
   }
 
@@ -187,9 +204,9 @@ export class ConsumerHarness {
   /** Returns the seqs of the expired ids. */
   settle(report: Partial<Settlement>, consumer = this.consumer): number[] {
     const settlement = { ack: [], nack: [], extend: [], release: [], ...report };
-    const { expired, pendingAcks } = consumer.settle(settlement, this.now);
-    this.run((log) => consumer.applyAcks(pendingAcks, log));
-    return seqsOf(expired);
+    const settled = consumer.settle(settlement, this.now, this.wallOffset + this.now);
+    this.run((log) => consumer.applyAcks(settled, this.replica.committed, log));
+    return seqsOf(settled.expired);
   }
 
   ack(...seqs: number[]): this {
@@ -238,11 +255,11 @@ export class ConsumerHarness {
     return this.counts(this.run((log) => copyConsumer(state, log)));
   }
 
-  /** Starts a new master with the table as an older version stores it: without counts. */
+  /** Starts a new master with the table as an older version stores it: without counts and due times. */
   takeOverOldTable(): this {
     const table = this.replica.consumers.snapshot();
     const consumers = table.consumers.map(
-      ({ countedTo: _c, ahead: _a, waiting: _w, ...row }) => row,
+      ({ countedTo: _c, ahead: _a, waiting: _w, due: _d, ...row }) => row,
     );
     this.replica.consumers.replace({ ...table, consumers });
     return this.takeOver();

@@ -5,6 +5,7 @@ import { MeteredLog, Paused, WORK_MAX } from '../../../../src/lib/core/consumers
 import {
   BACKLOG_MAX,
   DEAD_MAX,
+  DELAY_MS_MAX,
   ERROR_LENGTH_MAX,
   IN_FLIGHT_MAX,
   OPEN_GUARANTEED,
@@ -188,9 +189,89 @@ describe('a nack', () => {
     harness.delivers(2).tick(200).delivers(3).tick(499).delivers().tick(500).delivers(1);
   });
 
-  it('is followed by the usual delay at a new master', () => {
-    const harness = consumerOf(1).delivers(1).nack(1, 5).takeOver();
+  it('keeps its due time at a new master, whose monotonic clock differs', () => {
+    const harness = consumerOf(2).delivers(1, 2).nack(1, 3_600_000).nack(2, 8000).tick(3000);
+    harness.replica.consumers.replace(structuredClone(harness.replica.consumers.snapshot()));
+    harness.wallOffset += 3000 - 50_000;
+    harness.now = 50_000;
+    harness.takeOver().delivers().tick(54_999).delivers().tick(55_000).delivers(2).ack(2);
+    harness.tick(3_646_999).delivers().tick(3_647_000).delivers(1);
+  });
+
+  it('is due at once at a new master if its time has passed, and within a day at any skew', () => {
+    const harness = consumerOf(1).delivers(1).nack(1, 8000);
+    harness.wallOffset += 8000;
+    harness.takeOver().delivers(1).nack(1, 8000);
+    harness.wallOffset -= 10 * DELAY_MS_MAX;
+    harness.takeOver().delivers().tick(DELAY_MS_MAX).delivers(1);
+  });
+
+  it('is followed by the usual delay if an older version has stored it', () => {
+    const harness = consumerOf(1).delivers(1).nack(1, 5).takeOverOldTable();
     harness.tick(999).delivers().tick(1000).delivers(1);
+  });
+});
+
+describe('a message whose attempt has timed out', () => {
+  const pullAll = (harness: ConsumerHarness) => {
+    const pulls: string[] = [];
+    for (let taken = harness.pull(); taken.length > 0; taken = harness.pull())
+      pulls.push(taken.map(({ seq, timedOut }) => `${seq}${timedOut ? '!' : ''}`).join());
+    return pulls;
+  };
+
+  it('is delivered alone, also after a release, between the other messages', () => {
+    const harness = consumerOf(3).delivers(1, 2, 3).nack(1, 0).tick(30_000).append(2);
+    assert.deepEqual(pullAll(harness), ['1', '2!', '3!', '4,5']);
+    harness.settle({ release: [2, 4, 5].map((seq) => harness.id(seq)) });
+    assert.deepEqual(pullAll(harness), ['2!', '4,5']);
+  });
+
+  it('is delivered with others again after a nack, and as a retried dead letter', () => {
+    const harness = consumerOf(2, { maxAttempts: 3 }).delivers(1, 2).tick(30_000).delivers(1, 2);
+    assert.deepEqual(pullAll(harness.nack(1, 0).nack(2, 0)), ['1,2']);
+    harness.tick(60_000).consumer.retry(null, harness.now);
+    assert.deepEqual(pullAll(harness), ['1,2']);
+  });
+
+  it('is delivered alone by a new master', () => {
+    assert.deepEqual(pullAll(consumerOf(2).delivers(1, 2).tick(30_000).takeOver()), ['1!', '2!']);
+  });
+});
+
+describe('an ack after a crash has lost the record of its delivery', () => {
+  /** Runs `deliver`, and then starts a master with the table from before. */
+  const crashAfter = (harness: ConsumerHarness, deliver: () => unknown) => {
+    const saved = structuredClone(harness.replica.consumers.snapshot());
+    deliver();
+    harness.replica.consumers.replace(saved);
+    return harness.takeOver();
+  };
+
+  it('counts, and is reported as expired', () => {
+    for (const settings of [{}, { tags: [['x']] }, { orderBy: 'k:' }]) {
+      const harness = consumerOf(['k:1,x', 'k:2,x', 'k:3,x'], settings);
+      crashAfter(harness, () => harness.delivers(1, 2, 3));
+      assert.deepEqual(harness.settle({ ack: [harness.id(2)] }), [2]);
+      harness.delivers(1, 3).has({ backlog: 0, inFlight: 2 });
+    }
+  });
+
+  it('is reported as expired, and does not count, while an earlier message of its key is open', () => {
+    for (const isPassed of [false, true]) {
+      const harness = consumerOf(['k:1', 'k:1'], { orderBy: 'k:' });
+      crashAfter(harness, () => harness.delivers(1).ack(1).delivers(2));
+      if (isPassed) harness.delivers(1);
+      assert.deepEqual(harness.settle({ ack: [harness.id(2)] }), [2]);
+      if (!isPassed) harness.delivers(1);
+      harness.ack(1).delivers(2).ack(1);
+    }
+  });
+
+  it('opens no uncommitted message', () => {
+    const harness = consumerOf(1).delivers(1).write(['']);
+    assert.deepEqual(harness.settle({ ack: [{ ...harness.id(1), seq: 2 }] }), [2]);
+    harness.delivers();
   });
 });
 

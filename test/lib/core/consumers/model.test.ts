@@ -73,7 +73,12 @@ class Comparison {
     );
     const room = this.#settings.maxInFlight - this.#count('in-flight');
     const deliveries = this.#harness.pull(max);
-    assert.equal(deliveries.length, Math.min(max, room, eligible.length));
+    // A message that has timed out is delivered alone, and so ends the pull before it.
+    const mayEndEarly = eligible.some(({ attempts }) => attempts > 0);
+    const expected = Math.min(max, room, eligible.length);
+    const least = mayEndEarly ? Math.min(1, expected) : expected;
+    assert.ok(deliveries.length >= least && deliveries.length <= expected);
+    assert.ok(deliveries.length === 1 || deliveries.every(({ timedOut }) => !timedOut));
     for (const delivery of deliveries) {
       const match = eligible.find(({ seq }) => seq === delivery.seq);
       assert.ok(match, `seq ${delivery.seq} must not be delivered`);
@@ -93,7 +98,10 @@ class Comparison {
     const kind = this.#dice.pick(['ack', 'ack', 'nack', 'extend', 'release']);
     const report = { [kind]: [kind === 'nack' ? { id, error: 'failed', retryMs: null } : id] };
     const isExpired = !isCurrent && (kind !== 'ack' || match !== undefined);
-    assert.deepEqual(this.#harness.settle(report), isExpired ? [id.seq] : []);
+    const expired = this.#harness.settle(report);
+    // An id depends on the epoch of its message, which the log may have forgotten after a trim.
+    if (id.seq >= this.#harness.replica.log.start || isExpired)
+      assert.deepEqual(expired, isExpired ? [id.seq] : []);
     if (kind === 'ack') this.#matches = this.#matches.filter((other) => other !== match);
     else if (!isCurrent) return;
     else if (kind === 'nack') this.#fail(match, 'delayed');
@@ -141,7 +149,12 @@ class Comparison {
     this.#harness.replica.consumers.replace(this.#copy.snapshot());
     if (this.#dice.chance(0.5)) this.#harness.takeOver();
     else this.#harness.takeOverOldTable();
-    for (const match of this.#matches) this.#restartTimer(match);
+    const { open } = this.#harness.consumer.state;
+    for (const match of this.#matches) if (!open.get(match.seq)?.dueAt) this.#restartTimer(match);
+    this.#harness.consumer.resumeDelays(
+      this.#harness.now,
+      this.#harness.wallOffset + this.#harness.now,
+    );
   }
 
   compareCounts(): void {

@@ -1,0 +1,129 @@
+/**
+ * The consumer requests other than pulls, and when each may be answered. A success waits until a majority has
+ * the change. A rejection that depends on the table waits for a leadership check too, because the table of a
+ * deposed master may be outdated.
+ *
+ * Each function calls its `onEnd` once, possibly synchronously. The caller must flush the master afterwards.
+ */
+import type { Master } from '../master.ts';
+import type { Node } from '../node.ts';
+import type { Rejection } from '../rejection.ts';
+import type { Consumer } from './consumer.ts';
+import { MAJORITY_WAIT_MS, type SettingsRequest } from './settings.ts';
+import type { ConsumerState } from './state.ts';
+
+type OnEnd<Result> = (outcome: Result | Rejection) => void;
+
+/** The outcome of a `PUT`. */
+export interface Stored {
+  readonly state: ConsumerState;
+  readonly isCreated: boolean;
+}
+
+export function noSuchConsumer(name: string): Rejection {
+  return { kind: 'rejected', problem: 'no-such-consumer', name };
+}
+
+/** Waits until a majority has all changes to the consumer table so far. */
+export function awaitMajority(master: Master, now: number, onEnd: OnEnd<null>): void {
+  if (master.fencedBy !== null) {
+    onEnd(master.writeRejection());
+    return;
+  }
+  master.consumers.awaitReplicated(now + MAJORITY_WAIT_MS, (end) => {
+    if (end === 'timeout') onEnd({ kind: 'rejected', problem: 'not-replicated' });
+    else onEnd(end === 'acked' ? null : master.writeRejection());
+  });
+}
+
+/** Calls `use` at once if this node accepts writes and has the consumer; otherwise calls `onRejected`. */
+export function withConsumer(
+  node: Node,
+  name: string,
+  now: number,
+  onRejected: OnEnd<never>,
+  use: (consumer: Consumer, master: Master) => void,
+): void {
+  withMaster(node, now, onRejected, (master) => {
+    const consumer = master.consumers.get(name);
+    if (consumer === undefined) rejectConfirmed(node, noSuchConsumer(name), now, onRejected);
+    else use(consumer, master);
+  });
+}
+
+/** @param id a random string, used if the consumer is new */
+export function putConsumer(
+  node: Node,
+  { name, id, settings }: { name: string; id: string; settings: SettingsRequest },
+  now: number,
+  onEnd: OnEnd<Stored>,
+): void {
+  withMaster(node, now, onEnd, (master) => {
+    const outcome = master.putConsumer(name, settings, id, now);
+    if (typeof outcome !== 'string') return rejectConfirmed(node, outcome, now, onEnd);
+    const { state } = master.consumers.get(name) as Consumer;
+    const result = { state, isCreated: outcome === 'created' };
+    awaitMajority(master, now, (rejection) => onEnd(rejection ?? result));
+  });
+}
+
+export function deleteConsumer(node: Node, name: string, now: number, onEnd: OnEnd<null>): void {
+  withMaster(node, now, onEnd, (master) => {
+    const consumer = master.consumers.get(name);
+    const rejection =
+      consumer === undefined ? master.consumers.ensureTable() : master.consumers.delete(consumer);
+    if (rejection !== null) onEnd(rejection);
+    else if (consumer === undefined) rejectConfirmed(node, noSuchConsumer(name), now, onEnd);
+    else awaitMajority(master, now, onEnd);
+  });
+}
+
+/** Makes dead letters ready again: those at `seqs`, or all for null. */
+export function retryDead(
+  node: Node,
+  name: string,
+  seqs: readonly number[] | null,
+  now: number,
+  onEnd: OnEnd<{ readonly retried: number }>,
+): void {
+  withConsumer(node, name, now, onEnd, (consumer, master) => {
+    master.consumers.changed(consumer);
+    const retried = consumer.retry(seqs, now);
+    awaitMajority(master, now, (rejection) => onEnd(rejection ?? { retried }));
+  });
+}
+
+function withMaster(
+  node: Node,
+  now: number,
+  onRejected: OnEnd<never>,
+  use: (master: Master) => void,
+): void {
+  const master = node.activeMaster;
+  const rejection = master === null ? node.notMasterRejection(now) : master.writeRejection();
+  if (rejection === null) use(master as Master);
+  else onRejected(rejection);
+}
+
+/**
+ * A client that retries a `DELETE` treats a 404 as success. So the 404 also waits until a majority has the
+ * table without that consumer.
+ */
+function rejectConfirmed(node: Node, rejection: Rejection, now: number, onEnd: OnEnd<never>): void {
+  const master = node.activeMaster as Master;
+  const outcomes: (Rejection | null)[] = [];
+  const collect = (outcome: Rejection | null) => {
+    if (outcomes.push(outcome) === 2) onEnd(outcomes[0] ?? outcomes[1] ?? rejection);
+  };
+  if (rejection.problem === 'no-such-consumer') awaitMajority(master, now, collect);
+  else collect(null);
+  if (node.members === null) collect(null);
+  else checkLeadership(node, master, now, collect);
+}
+
+function checkLeadership(node: Node, master: Master, now: number, onEnd: OnEnd<null>): void {
+  const wait = master.confirmLeadership(now + MAJORITY_WAIT_MS, now, (end) => {
+    onEnd(end === 'confirmed' ? null : (master.writeRejection() ?? node.notMasterRejection(now)));
+  });
+  if ('problem' in wait) onEnd(wait);
+}

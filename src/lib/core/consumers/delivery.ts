@@ -1,0 +1,37 @@
+/** What a master and a worker exchange about the deliveries of a consumer. */
+
+/** Identifies one delivery; see `deriveIdPrefix`. */
+export interface DeliveryId {
+  readonly prefix: string;
+  readonly seq: number;
+  readonly serial: number;
+}
+
+export interface Delivery extends DeliveryId {
+  readonly attempt: number;
+  /** Whether the last attempt has timed out. The message may have crashed its worker, so it is delivered alone. */
+  readonly timedOut: boolean;
+}
+
+export interface Nack {
+  readonly id: DeliveryId;
+  readonly error: string;
+  /** The delay before the next delivery; null for the default backoff. */
+  readonly retryMs: number | null;
+}
+
+/** What a worker reports about its deliveries. */
+export interface Settlement {
+  readonly ack: readonly DeliveryId[];
+  readonly nack: readonly Nack[];
+  readonly extend: readonly DeliveryId[];
+  /** Deliveries that the worker has not begun. They become ready at once, and count as no attempt. */
+  readonly release: readonly DeliveryId[];
+}
+
+export interface Settled {
+  /** The ids that were not in flight. */
+  readonly expired: DeliveryId[];
+  /** The acks that need a read of the log, by descending seq. They take effect in `applyAcks`. */
+  readonly pendingAcks: DeliveryId[];
+}

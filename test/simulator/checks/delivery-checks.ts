@@ -1,0 +1,158 @@
+/** Checks what a worker is promised about each delivery: its attempts, its delay and its key. */
+import type { Consumer } from '../../../src/lib/core/consumers/consumer.ts';
+import type { DeliveryId, Nack } from '../../../src/lib/core/consumers/delivery.ts';
+import { type ConsumerState, IN_FLIGHT } from '../../../src/lib/core/consumers/state.ts';
+import type { Master } from '../../../src/lib/core/master.ts';
+import type { Prepare } from '../../../src/lib/core/protocol.ts';
+import type { Received } from '../clients/pull-server.ts';
+import type { Machine } from '../world/machine.ts';
+import type { World } from '../world/world.ts';
+import type { Observer } from './checker.ts';
+import type { PullRecord } from './consumer-checks.ts';
+import { must } from './invariant-ids.ts';
+import { isNewer } from './oracle.ts';
+
+const nameDelivery = (consumerId: string, { seq, serial }: Omit<DeliveryId, 'prefix'>) =>
+  `${consumerId}${seq}.${serial}`;
+
+export class DeliveryChecks implements Observer {
+  readonly #world: World;
+  /** The deliveries that a master has taken and not sent, with the number of crashes before. */
+  readonly #unsent = new Map<string, { readonly master: Master; readonly crashes: number }>();
+  /** By machine: the master of its last transfer. */
+  readonly #handingOver = new Map<Machine, Master>();
+  readonly #failedHandovers = new WeakSet<Master>();
+  /** By the delivery that follows a confirmed nack: its earliest time, and the crashes before the nack. */
+  readonly #due = new Map<string, { readonly at: number; readonly crashes: number }>();
+  /** The message of each idempotency key, and the key of each message. */
+  readonly #messages = new Map<string, string>();
+  readonly #keys = new Map<string, string>();
+  #deletion: { readonly ballot: Prepare; readonly name: string } | null = null;
+  #crashes = 0;
+
+  constructor(world: World) {
+    this.#world = world;
+  }
+
+  /** Whether a version of the table that a majority had after this many crashes cannot have been lost. */
+  #isKept(crashes: number): boolean {
+    const { misrouteRate, membershipRate } = this.#world.profile;
+    return crashes === this.#crashes && misrouteRate + membershipRate === 0;
+  }
+
+  get #wipes(): number {
+    return this.#world.machines.reduce((sum, { generation }) => sum + generation, 0);
+  }
+
+  /** A master has added the last of these messages to a response. */
+  taken(master: Master, messages: readonly Received[]): void {
+    const { id, consumerId } = messages.at(-1) as Received;
+    this.#unsent.set(nameDelivery(consumerId, id), { master, crashes: this.#crashes });
+    const isAlone = messages.length === 1 || messages.every((one) => !one.id.timedOut);
+    must('timed-out-alone', isAlone, `${consumerId} delivers seq ${id.seq} with others`);
+  }
+
+  sent(master: Master, state: ConsumerState, messages: readonly Received[]): void {
+    const { logId } = master.leadership as Prepare;
+    for (const received of messages) {
+      const name = nameDelivery(state.id, received.id);
+      this.#unsent.delete(name);
+      this.#checkDue(name);
+      this.#checkKey(received, logId);
+    }
+  }
+
+  #checkDue(name: string): void {
+    const { now, profile } = this.#world;
+    const due = this.#due.get(name);
+    if (due === undefined || !this.#isKept(due.crashes)) return;
+    if (profile.jumpRate + profile.driftRate > 0) return;
+    must('retry-delay-holds', now >= due.at, `${name} is delivered ${due.at - now} ms early`);
+  }
+
+  /** Keys differ even after a loss of committed entries. */
+  #checkKey({ id, consumerId, message, idempotencyKey: key }: Received, logId: string): void {
+    const name = `${consumerId}${id.seq} '${message}'`;
+    const other = this.#messages.get(key) ?? name;
+    must('keys-identify-messages', other === name, `${name} has the key of ${other}`);
+    const isStable = (this.#keys.get(name) ?? key) === key;
+    const isCovered = this.#world.checker.durability.holds(logId);
+    must('keys-identify-messages', isStable || !isCovered, `${name} has another key than before`);
+    this.#messages.set(key, name);
+    this.#keys.set(name, key);
+  }
+
+  /** A pull has failed, or its worker has disconnected. */
+  undone(master: Master, state: ConsumerState, messages: readonly Received[]): void {
+    if (master.fencedBy !== null) return;
+    for (const { id } of messages) {
+      const { status, serial } = state.open.get(id.seq) ?? {};
+      const isInFlight = status === IN_FLIGHT && serial === id.serial;
+      must('attempts-reach-workers', !isInFlight, `${state.id} keeps seq ${id.seq} in flight`);
+    }
+  }
+
+  /** A majority has these nacks. */
+  nacked(nacks: readonly Nack[], expired: readonly DeliveryId[], pull: PullRecord): void {
+    for (const { id, retryMs } of nacks) {
+      if (retryMs === null || expired.includes(id)) continue;
+      // A dead letter has the next serial itself, so its retry is not mistaken for this delivery.
+      const next = nameDelivery(pull.state.id, { seq: id.seq, serial: id.serial + 1 });
+      this.#due.set(next, { at: Math.floor(pull.at) + retryMs - 1, crashes: pull.crashes });
+    }
+  }
+
+  /** A pull has been waiting, and nothing has woken it. */
+  waiting(master: Master, consumer: Consumer): void {
+    const hasReady = consumer.hasWork(0) && !master.consumers.isHandingOver;
+    must('polls-wake', !hasReady, `a pull of ${consumer.state.id} waits beside a ready message`);
+  }
+
+  /** A `DELETE` has returned 200 or 404, and no `PUT` of that name follows. */
+  deleted(master: Master, name: string): void {
+    this.#deletion = { ballot: master.leadership as Prepare, name };
+    for (const { node } of this.#world.running) {
+      if (node.activeMaster?.leadership) this.#checkDeleted(node.activeMaster);
+    }
+  }
+
+  #checkDeleted(master: Master): void {
+    const { disk, misrouteRate, membershipRate, fullRate } = this.#world.profile;
+    if (this.#deletion === null || disk !== 'always') return;
+    const { ballot, name } = this.#deletion;
+    if (this.#wipes > 0 || misrouteRate + membershipRate + fullRate > 0) return;
+    if (!isNewer(master.leadership as Prepare, ballot)) return;
+    this.#world.reached('failover-after-delete');
+    must('deleted-stays-deleted', !master.consumers.get(name), `${name} exists after its DELETE`);
+  }
+
+  // --- events ------------------------------------------------------------------------------------
+
+  crashed(): void {
+    this.#crashes += 1;
+  }
+
+  logged(machine: Machine, event: string, fields: Readonly<Record<string, unknown>>): void {
+    if (event === 'handing-over') this.#handingOver.set(machine, machine.node.master as Master);
+    if (event === 'handover-over' && 'reason' in fields)
+      this.#failedHandovers.add(this.#handingOver.get(machine) as Master);
+  }
+
+  tookOver(_: Machine, successor: Master): void {
+    this.#checkDeleted(successor);
+    const { handover } = successor.config;
+    for (const state of successor.consumerTable.consumers.values()) {
+      for (const message of state.open.values()) {
+        const name = nameDelivery(state.id, message);
+        const unsent = message.status === IN_FLIGHT ? this.#unsent.get(name) : undefined;
+        if (unsent === undefined || handover?.writer !== unsent.master.leadership?.writer) continue;
+        const isExcused = this.#failedHandovers.has(unsent.master) || !this.#isKept(unsent.crashes);
+        must(
+          'attempts-reach-workers',
+          isExcused,
+          `after a transfer, ${name} is in flight to no worker`,
+        );
+      }
+    }
+  }
+}

@@ -1,0 +1,51 @@
+/**
+ * An operator who creates the log's first consumer, and deletes it again whatever the outcome. The `PUT`
+ * often reaches only a master that is about to be replaced.
+ */
+import { deleteConsumer, putConsumer } from '../../../src/lib/core/consumers/access.ts';
+import { DEFAULT_SETTINGS } from '../../../src/lib/core/consumers/settings.ts';
+import type { Master } from '../../../src/lib/core/master.ts';
+import type { Machine } from '../world/machine.ts';
+import type { ConsumerWorkload } from './consumer-workers.ts';
+
+const NAME = 'temporary';
+const RETRY_MS = 400;
+
+export function runOperator(workload: ConsumerWorkload): void {
+  const { world, choices, checks, deliveryChecks } = workload;
+  let isPut = false;
+  let isDeleted = false;
+  const put = (machine: Machine, master: Master) => {
+    if (master.writeRejection() !== null) return;
+    isPut = true;
+    const id = workload.newConsumerId();
+    checks.created(id, Number.POSITIVE_INFINITY);
+    if (choices.happens(0.7)) world.isolate(machine, choices.upTo(6000));
+    putConsumer(
+      machine.node,
+      { name: NAME, id, settings: DEFAULT_SETTINGS },
+      machine.clock,
+      () => {},
+    );
+  };
+  const remove = (machine: Machine, master: Master) =>
+    deleteConsumer(machine.node, NAME, machine.clock, (rejection) => {
+      if (rejection !== null && rejection.problem !== 'no-such-consumer') return;
+      isDeleted = true;
+      deliveryChecks.deleted(master, NAME);
+    });
+  const act = () => {
+    if (isDeleted || (world.isHealed && !isPut)) return;
+    world.after(choices.upTo(RETRY_MS), act);
+    const masters = world.running.filter(({ node }) => node.activeMaster !== null);
+    if (masters.length === 0) return;
+    const machine = choices.pick(masters);
+    machine.now(() => {
+      const master = machine.node.activeMaster;
+      if (master === null) return;
+      (isPut ? remove : put)(machine, master);
+      master.flush(machine.clock);
+    });
+  };
+  world.after(choices.upTo(4000), act);
+}

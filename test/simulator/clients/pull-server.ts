@@ -1,0 +1,179 @@
+/** Runs the core's `Pull` on a simulated machine, as `POST /consumers/{name}/pull` does on a real one. */
+import type { Consumer } from '../../../src/lib/core/consumers/consumer.ts';
+import type { Delivery } from '../../../src/lib/core/consumers/delivery.ts';
+import { deriveKey } from '../../../src/lib/core/consumers/delivery-keys.ts';
+import {
+  catchStop,
+  LOADS_MAX,
+  MeteredLog,
+  Paused,
+} from '../../../src/lib/core/consumers/metered-log.ts';
+import {
+  type PollOptions,
+  Pull,
+  type PullRequest,
+  type PullWait,
+} from '../../../src/lib/core/consumers/pull.ts';
+import type { Master } from '../../../src/lib/core/master.ts';
+import type { Rejection } from '../../../src/lib/core/rejection.ts';
+import type { PullRecord } from '../checks/consumer-checks.ts';
+import { must } from '../checks/invariant-ids.ts';
+import { textAt } from '../checks/log-checks.ts';
+import { countBlocks, uncounted } from '../world/block-meter.ts';
+import type { Machine } from '../world/machine.ts';
+import type { ConsumerWorkload } from './consumer-workers.ts';
+
+/** How often a waiting pull looks for its entry, in ms. A real node is woken by the commit. */
+const WATCH_MS = 50;
+
+/** A message as a worker receives it. */
+export interface Received {
+  readonly id: Delivery;
+  readonly consumerId: string;
+  readonly message: string;
+  readonly idempotencyKey: string;
+}
+
+/** The connection of one pull. */
+export interface Connection {
+  isGone: boolean;
+  /** Called once, with null for an error. */
+  respond(messages: readonly Received[] | null): void;
+}
+
+export class PullServer {
+  readonly #workload: ConsumerWorkload;
+  readonly #machine: Machine;
+  readonly #master: Master;
+  readonly #consumer: Consumer;
+  readonly #connection: Connection;
+  readonly #request: PullRequest;
+  readonly #log: MeteredLog;
+  readonly #pull: Pull;
+  readonly #record: PullRecord;
+  readonly #messages: Received[] = [];
+
+  constructor(
+    workload: ConsumerWorkload,
+    machine: Machine,
+    consumer: Consumer,
+    request: PullRequest,
+    poll: PollOptions,
+    connection: Connection,
+  ) {
+    const master = machine.node.master as Master;
+    this.#workload = workload;
+    this.#machine = machine;
+    this.#master = master;
+    this.#consumer = consumer;
+    this.#connection = connection;
+    this.#request = request;
+    this.#log = new MeteredLog(master.log);
+    this.#record = workload.checks.received(machine, consumer.state, request.ack);
+    const response = {
+      get isGone() {
+        return connection.isGone;
+      },
+      add: (delivery: Delivery) => this.#add(delivery),
+    };
+    const time = Math.floor(workload.world.now);
+    this.#pull = new Pull(master, consumer, request, poll, response, machine.clock, time);
+  }
+
+  run(): void {
+    if (this.#pull.needsStep) this.#step();
+    else this.#confirm();
+    this.#master.flush(this.#machine.clock);
+  }
+
+  #add(id: Delivery): boolean {
+    const { checks, deliveryChecks } = this.#workload;
+    const { log } = this.#master;
+    const { state } = this.#consumer;
+    const idempotencyKey = deriveKey(state, log.epochs, id.seq);
+    const received = { id, consumerId: state.id, message: textAt(log, id.seq), idempotencyKey };
+    this.#messages.push(received);
+    uncounted(() => {
+      checks.taken(this.#machine, this.#record, id.seq);
+      deliveryChecks.taken(this.#master, this.#messages);
+    });
+    return true;
+  }
+
+  #step(): void {
+    const machine = this.#machine;
+    let next = null as PullWait | Rejection | null;
+    this.#log.beginTurn(this.#workload.turnWork);
+    const { result: stop, blocks } = countBlocks(() =>
+      catchStop(() => {
+        next = this.#pull.step(this.#log, machine.clock);
+      }),
+    );
+    must('bounded-work', blocks <= LOADS_MAX + 1, `a turn of a pull loaded ${blocks} blocks`);
+    if (stop instanceof Paused) {
+      this.#workload.world.reached('pull-paused');
+      machine.later(1, () => this.#resume());
+    } else if (stop !== null || (next !== null && 'problem' in next)) this.#fail();
+    else if (next === null) this.#confirm();
+    else this.#wait(next);
+  }
+
+  #wait(wait: PullWait): void {
+    const machine = this.#machine;
+    const { committed } = this.#master;
+    let isOver = false;
+    const wake = () => {
+      if (isOver) return;
+      isOver = true;
+      this.#pull.endWait();
+      machine.later(0, () => this.#resume());
+    };
+    const watch = () => {
+      if (isOver) return;
+      const hasEntry = wait.entry !== null && this.#master.committed > committed;
+      if (hasEntry || this.#connection.isGone || machine.clock >= wait.deadline) wake();
+      else {
+        this.#workload.deliveryChecks.waiting(this.#master, this.#consumer);
+        machine.later(WATCH_MS, watch);
+      }
+    };
+    this.#workload.world.reached(machine.node.isHandingOver ? 'pull-in-handover' : 'long-poll');
+    if (this.#pull.beginWait(wait, wake)) machine.later(WATCH_MS, watch);
+    else wake();
+  }
+
+  #resume(): void {
+    this.#step();
+    this.#master.flush(this.#machine.clock);
+  }
+
+  #confirm(): void {
+    const { checks, deliveryChecks, world } = this.#workload;
+    const machine = this.#machine;
+    const master = this.#master;
+    const { state } = this.#consumer;
+    uncounted(() => checks.applied(machine, this.#record));
+    this.#pull.confirm(machine.clock, (outcome) => {
+      // A real node continues in a later step, too.
+      if ('problem' in outcome) return machine.later(0, () => this.#fail());
+      if (outcome.expired.length > 0) world.reached('delivery-expired');
+      uncounted(() => checks.confirmed(machine, this.#record, outcome.expired));
+      deliveryChecks.nacked(this.#request.nack, outcome.expired, this.#record);
+      machine.later(0, () => {
+        if (this.#connection.isGone) return this.#fail();
+        this.#pull.finish();
+        deliveryChecks.sent(master, state, this.#messages);
+        this.#connection.respond(this.#messages);
+      });
+    });
+  }
+
+  #fail(): void {
+    const { clock } = this.#machine;
+    this.#pull.undo(clock);
+    if (this.#messages.length > 0) this.#workload.world.reached('pull-undone');
+    this.#workload.deliveryChecks.undone(this.#master, this.#consumer.state, this.#messages);
+    this.#master.flush(clock);
+    this.#connection.respond(null);
+  }
+}
