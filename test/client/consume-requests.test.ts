@@ -1,57 +1,14 @@
 /** The requests that a worker sends, and its behaviour after rare responses, against fake nodes. */
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
-import { describe, it, type TestContext } from 'node:test';
+import { describe, it } from 'node:test';
 import { CONSUMER_BODY_BYTES_MAX } from '../../src/lib/api/limits.ts';
 import { Outbox } from '../../src/lib/client/consume/outbox.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
+import { deliver, INFO, scriptedNode } from './consume-fake-node.ts';
 import { gate, startWorker } from './consume-support.ts';
 import { accept, clientOf, fakeNode, type Handler, inTurn, json, rejectWith } from './support.ts';
-
-const INFO = {
-  name: 'jobs',
-  tags: null,
-  from: null,
-  orderBy: null,
-  ackTimeoutMs: 600_000,
-  maxInFlight: 1000,
-};
-
-const deliver =
-  (seqs: readonly number[], prefix = 'c') =>
-  (res: ServerResponse) => {
-    const messages = seqs.map((seq) => {
-      return { id: `${prefix}.${seq}.1`, seq, message: 'a', attempt: 1, idempotencyKey: `k${seq}` };
-    });
-    json(res, 200, { messages, expired: [] });
-  };
-
-interface Script {
-  readonly info?: object;
-  /** The responses to the pulls that ask for messages. Later long polls get no response. */
-  readonly fetches: readonly Handler[];
-  readonly settle?: Handler;
-  /** Serves the requests that are neither the PUT nor a pull. */
-  readonly other?: Handler;
-}
-
-async function scriptedNode(t: TestContext, script: Script, options = {}) {
-  const { info, fetches, settle = deliver([]), other } = script;
-  const pulls: Record<string, unknown>[] = [];
-  let fetched = 0;
-  let others = 0;
-  const respond: Handler = (res, seen, index) => {
-    if (seen.method === 'PUT') return json(res, 201, { ...INFO, ...info });
-    if (!seen.url.endsWith('/pull')) return other?.(res, seen, others++);
-    pulls.push(JSON.parse(seen.body));
-    const idle = seen.headers.prefer ? undefined : deliver([]);
-    (pulls.at(-1)?.max === 0 ? settle : (fetches[fetched++] ?? idle))?.(res, seen, index);
-  };
-  const node = await fakeNode(t, respond, { signal: t.signal, ...options });
-  const sent = (list: string) => [...new Set(pulls.flatMap((pull) => pull[list] as string[]))];
-  return { ...node, pulls, sent };
-}
 
 describe('a worker', () => {
   it('sends extensions and acks while a long poll is open, and cancels the poll on abort', async (t) => {

@@ -35,3 +35,13 @@ export function startWorker(
   const until = (count: number) => waitFor(`${count} deliveries`, () => entries.length >= count);
   return { entries, ended, stop, until };
 }
+
+/** Until the test ends, the returned function moves `performance.now` ahead, as a pause of the process does. */
+export function mockPauses(t: TestContext): (ms: number) => void {
+  const now = performance.now.bind(performance);
+  let aheadMs = 0;
+  t.mock.method(performance, 'now', () => now() + aheadMs);
+  return (ms) => {
+    aheadMs += ms;
+  };
+}

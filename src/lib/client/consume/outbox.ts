@@ -1,5 +1,6 @@
 /** The acks, nacks, extensions and releases that a worker has not sent yet. */
-import { ERROR_LENGTH_MAX, IN_FLIGHT_MAX } from '../../core/consumers/settings.ts';
+import { IN_FLIGHT_MAX } from '../../core/consumers/settings.ts';
+import { formatError } from './error-text.ts';
 import type { Nack, Settlement } from './requests.ts';
 
 /**
@@ -25,8 +26,7 @@ export class Outbox {
     const wanted = (error as { retryMs?: unknown } | null | undefined)?.retryMs;
     const isValid = typeof wanted === 'number' && wanted >= 0;
     const retryMs = isValid ? Math.min(Math.ceil(wanted), RETRY_MS_MAX) : undefined;
-    const text = formatError(error).slice(0, ERROR_LENGTH_MAX).toWellFormed();
-    this.#nack.push({ id, error: text, retryMs });
+    this.#nack.push({ id, error: formatError(error, { hasFrame: false }), retryMs });
   }
 
   /** Removes and returns as many settlements as one pull may carry. */
@@ -50,14 +50,5 @@ export class Outbox {
     this.#nack.push(...nack);
     this.release.push(...release);
     for (const id of extend) this.extend.add(id);
-  }
-}
-
-/** The message of anything that a handler may throw. */
-export function formatError(error: unknown): string {
-  try {
-    return String((error as Error | null | undefined)?.message || error);
-  } catch {
-    return 'an error that cannot be converted to a string';
   }
 }

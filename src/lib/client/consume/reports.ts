@@ -1,11 +1,13 @@
 /** Passes a worker's events to the program's callbacks, or turns them into warnings. */
 import { emitWarning } from '../stall-warning.ts';
-import { formatError } from './outbox.ts';
+import { formatError } from './error-text.ts';
 import type { Pulled, Settlement } from './requests.ts';
 import type { ConsumeOptions, Delivery } from './types.ts';
 
 /** A recurring warning is emitted at most this often, in ms. */
 const WARNING_INTERVAL_MS = 10_000;
+/** A warning names at most this many fields. */
+const FIELDS_SHOWN_MAX = 5;
 
 export const skippedText = (count: number) =>
   `retention removed ${count} of its messages before they were processed; holdRetention prevents that`;
@@ -14,16 +16,20 @@ export const expiredText = (count: number) =>
   `${count} of its messages were acknowledged after the ack timeout, and may be processed twice`;
 
 export const failedText = (error: unknown, { seq, attempt }: Delivery) =>
-  `attempt ${attempt} of message ${seq} failed: ${formatError(error)}`;
+  `attempt ${attempt} of message ${seq} failed: ${formatError(error, { hasFrame: false })}`;
 
 export class Reports {
   readonly failed: (error: unknown, entry: Delivery) => void;
   readonly #skipped: (count: number) => void;
   readonly #stopped: (reason: string) => void;
   readonly #expired: (count: number) => void;
+  readonly #warn: (text: string) => void;
+  readonly #warnSlow: (text: string) => void;
   #isStopped = false;
+  #hasWarnedOfFields = false;
 
-  constructor(name: string, { onError, onSkipped, onStopped, onExpired }: ConsumeOptions) {
+  constructor(name: string, options: ConsumeOptions) {
+    const { onError, onSkipped, onStopped, onExpired, onWarning } = options;
     const warn = (text: string) => emitWarning(`consumer ${name}: ${text}`);
     const warnFailed = throttled(warn);
     const warnExpired = throttled(warn);
@@ -31,6 +37,30 @@ export class Reports {
     this.#skipped = onSkipped ?? ((count) => warn(skippedText(count)));
     this.#stopped = onStopped ?? warn;
     this.#expired = onExpired ?? ((count) => warnExpired(expiredText(count)));
+    this.#warn = onWarning ?? warn;
+    this.#warnSlow = throttled(this.#warn);
+  }
+
+  holdKept(): void {
+    this.#warn(
+      'it holds retention, and this worker leaves that unchanged; set holdRetention to true to confirm the hold, or to false to end it',
+    );
+  }
+
+  slowHandler({ seq }: Delivery, runMs: number): void {
+    this.#warnSlow(
+      `the handler of message ${seq} is still running after ${Math.round(runMs)} ms, and may hang; handlerTimeoutMs sets a limit`,
+    );
+  }
+
+  /** Warns once that a handler has returned an object with fields that no result has. */
+  unknownFields({ seq }: Delivery, fields: readonly string[]): void {
+    if (this.#hasWarnedOfFields) return;
+    this.#hasWarnedOfFields = true;
+    const names = fields.slice(0, FIELDS_SHOWN_MAX).join(', ');
+    this.#warn(
+      `the handler of message ${seq} returned an object with fields that no result has (${names}). It is appended, unless it is invalid or this consumer would receive the same text again; return { message, tags } or nothing`,
+    );
   }
 
   /** Reports the skipped messages, the stop and the expired acks in the response to a pull. */

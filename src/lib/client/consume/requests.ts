@@ -30,6 +30,8 @@ export interface Settlement {
   readonly release: readonly string[];
 }
 
+export const NO_SETTLEMENT: Settlement = { ack: [], nack: [], extend: [], release: [] };
+
 export interface Nack {
   readonly id: string;
   readonly error: string;
@@ -43,9 +45,13 @@ export interface Pulled {
   readonly stopped?: string;
 }
 
+type Settings = Omit<ConsumerOptions, 'holdRetention'> & {
+  readonly holdRetention?: boolean | 'keep' | undefined;
+};
+
 interface SendOptions {
-  /** Whether the first attempt is a long poll. */
-  readonly waits?: boolean;
+  /** Makes the first attempt a long poll with this name. */
+  readonly pollId?: string | undefined;
   /** Called after each failed attempt. `mayHaveApplied` is false if no node can have executed it. */
   readonly onFailure?: ((mayHaveApplied: boolean) => void) | undefined;
 }
@@ -66,7 +72,7 @@ export class ConsumerRequests {
     return this.#transport.timeoutMs;
   }
 
-  create(scope: CancelScope, call: string, name: string, options: ConsumerOptions) {
+  create(scope: CancelScope, call: string, name: string, options: Settings) {
     const { from, orderBy, ackTimeoutMs, maxAttempts, maxInFlight, holdRetention } = options;
     const tags = options.tags === undefined ? undefined : copyFilter(options.tags);
     const settings = { tags, from, orderBy, ackTimeoutMs, maxAttempts, maxInFlight, holdRetention };
@@ -78,6 +84,27 @@ export class ConsumerRequests {
     return this.#sendToMaster(scope, call, withBody('PUT', consumerPath(name), settings), readInfo);
   }
 
+  /** As `create`, but an existing consumer keeps its `holdRetention` if the options omit it. */
+  async join(scope: CancelScope, name: string, options: ConsumerOptions): Promise<ConsumerInfo> {
+    const { tags, from, orderBy, ackTimeoutMs, maxAttempts, maxInFlight } = options;
+    const copy = tags === undefined ? undefined : copyFilter(tags);
+    const settings = { tags: copy, from, orderBy, ackTimeoutMs, maxAttempts, maxInFlight };
+    const create = (holdRetention: boolean | 'keep') =>
+      this.create(scope, 'consume', name, { ...settings, holdRetention });
+    const wanted = options.holdRetention ?? 'keep';
+    try {
+      return await create(wanted);
+    } catch (error) {
+      // Nodes of older versions reject 'keep'. Any other cause of a 400 recurs below.
+      if (!(wanted === 'keep' && error instanceof ProblemError && error.status === 400))
+        throw error;
+    }
+    const existing = await this.describeAtMaster(scope, name).catch((error) => {
+      if (!isMissing(error)) throw error;
+    });
+    return create(existing?.holdRetention ?? false);
+  }
+
   pull(
     scope: CancelScope,
     call: string,
@@ -87,6 +114,20 @@ export class ConsumerRequests {
   ): Promise<Pulled> {
     const request = withBody('POST', `${consumerPath(name)}/pull`, body);
     return this.#sendToMaster(scope, call, request, readPulled, options);
+  }
+
+  /** Makes the long poll `pollId` return, if it is waiting. Older masters do not apply that. */
+  endPoll(
+    scope: CancelScope,
+    name: string,
+    pollId: string,
+  ): Promise<Pulled & { isApplied: boolean }> {
+    const pull = withBody('POST', `${consumerPath(name)}/pull`, { ...NO_SETTLEMENT, max: 0 });
+    const request = { ...pull, headers: { ...pull.headers, prefer: `end-poll=${pollId}` } };
+    return this.#sendToMaster(scope, 'consume', request, (body, { headers }) => ({
+      ...readPulled(body),
+      isApplied: /\bend-poll\b/.test(headers.get('preference-applied') ?? ''),
+    }));
   }
 
   retry(scope: CancelScope, name: string, seqs: readonly number[] | undefined): Promise<number> {
@@ -106,8 +147,7 @@ export class ConsumerRequests {
     try {
       await this.#sendToMaster(scope, 'deleteConsumer', request, read, { onFailure });
     } catch (error) {
-      const isMissing = error instanceof ProblemError && error.problem === 'no-such-consumer';
-      if (!(isMissing && mayBeDeleted)) throw error;
+      if (!(isMissing(error) && mayBeDeleted)) throw error;
     }
   }
 
@@ -154,8 +194,8 @@ export class ConsumerRequests {
     outer: CancelScope,
     call: string,
     request: NodeRequest,
-    read: (body: Json) => Value,
-    { waits = false, onFailure }: SendOptions = {},
+    read: (body: Json, response: Response) => Value,
+    { pollId, onFailure }: SendOptions = {},
   ): Promise<Value> {
     const transport = this.#transport;
     const scope = new CancelScope([outer]);
@@ -163,8 +203,10 @@ export class ConsumerRequests {
     // not long-poll.
     let retry: CallRetries | undefined;
     const send = (attempt: CancelScope, url: string) => {
-      const waitMs = waits && retry === undefined ? computePollMs(transport, false) : 0;
-      const headers = { ...request.headers, ...(waitMs > 0 && preferWait(waitMs)) };
+      const waits = pollId !== undefined && retry === undefined;
+      const waitMs = waits ? computePollMs(transport, false) : 0;
+      const prefer = `${preferWait(waitMs).prefer}, poll=${pollId}`;
+      const headers = { ...request.headers, ...(waits && { prefer }) };
       return transport.requestJson(attempt, url, { ...request, headers }, read, waitMs);
     };
     try {
@@ -189,6 +231,10 @@ function consumerPath(name: string): string {
   if (typeof name === 'string' && !/^\.{0,2}$/.test(name))
     return `/consumers/${encodeURIComponent(name)}`;
   throw new TypeError(`a consumer needs a name, such as 'mailer'; got '${String(name)}'`);
+}
+
+function isMissing(error: unknown): boolean {
+  return error instanceof ProblemError && error.problem === 'no-such-consumer';
 }
 
 function withBody(method: 'PUT' | 'POST', path: string, body: object): NodeRequest {

@@ -1,7 +1,15 @@
 /** Appends the result of a handler exactly once, under the idempotency key of its message. */
-import { type Decision, parseMessages } from '../decide.ts';
+import { parseMessages } from '../decide.ts';
 import { ProblemError } from '../errors.ts';
 import type { AppendOptions } from '../options.ts';
+import { copyFilter, copyTags, type TagFilter } from '../tags.ts';
+import type { Result } from './types.ts';
+
+const RESULT_FIELDS = ['message', 'messages', 'tags', 'unless'];
+/** The statuses with which a node rejects the content of an append. */
+const INVALID_STATUSES = [400, 413];
+/** The statuses with which every result would be rejected, whatever its content. */
+const FATAL_STATUSES = [401, 403, 405, 421, 507];
 
 /** The part of the client that a worker uses to append results. */
 export interface ResultLog {
@@ -12,20 +20,55 @@ export interface ResultLog {
  * Whether a handler has returned a result to append. Other values are ignored, because a handler
  * such as `(entry) => send(entry)` returns them by accident.
  */
-export function isResult(value: unknown): value is Decision {
+export function isResult(value: unknown): value is Result {
   return typeof value === 'object' && value !== null && ('message' in value || 'messages' in value);
 }
 
-/** Resolves when this result, or that of an earlier attempt, is committed. */
+/** The fields that no result has. They suggest an accident, such as a returned entry or database row. */
+export function listUnknownFields(result: Result): string[] {
+  return Object.getOwnPropertyNames(result).filter((field) => !RESULT_FIELDS.includes(field));
+}
+
+/**
+ * Whether a consumer with this filter would receive `text` again if the result were appended.
+ * @throws TypeError if the result is invalid
+ */
+export function repeatsInput(result: Result, text: string, filter: TagFilter | null): boolean {
+  const messages = [parseMessages(result, 'a result')].flat();
+  const lists = copyTags(result.tags, messages.length) ?? [[]];
+  const alternatives = filter === null ? [[]] : copyFilter(filter);
+  return messages.some((message, index) => {
+    const tags = lists[index] ?? (lists[0] as readonly string[]);
+    return message === text && alternatives.some((all) => all.every((tag) => tags.includes(tag)));
+  });
+}
+
+/** Whether this error of `appendResult` means that the client or a node found the result invalid. */
+export function isInvalidResult(error: unknown): boolean {
+  if (error instanceof ProblemError) return INVALID_STATUSES.includes(error.status);
+  return error instanceof TypeError || error instanceof RangeError;
+}
+
+/** Whether this error of `appendResult` must stop the worker, so that it does not fail one message after another. */
+export function isFatal(error: unknown): boolean {
+  return error instanceof ProblemError && FATAL_STATUSES.includes(error.status);
+}
+
+/**
+ * Resolves when this result, or that of an earlier attempt, is committed.
+ * @throws ConflictError if its `unless` is not met
+ */
 export async function appendResult(
   log: ResultLog,
-  result: Decision,
+  result: Result,
   key: string,
   signal: AbortSignal,
 ): Promise<void> {
   const messages = parseMessages(result, 'a result');
+  if (Array.isArray(messages) && messages.length === 0) return;
+  const unless = result.unless ?? undefined;
   try {
-    await log.append(messages, { tags: result.tags, key, w: 'majority', signal });
+    await log.append(messages, { tags: result.tags, unless, key, w: 'majority', signal });
   } catch (error) {
     // A 422 means that an earlier attempt has stored a different result under this key. The master
     // sends it only once that result is committed, so the message is done.

@@ -2,7 +2,7 @@
 import type { Decision } from '../decide.ts';
 import type { CallOptions } from '../options.ts';
 import type { Entry } from '../responses.ts';
-import type { TagFilter } from '../tags.ts';
+import type { TagFilter, Unless } from '../tags.ts';
 
 /**
  * The settings of a consumer. `tags`, `from` and `orderBy` are fixed when it is created. Each call
@@ -30,11 +30,18 @@ export interface ConsumerOptions extends CallOptions {
 
 /** A callback that is missing is replaced by a `ReplicatedLogWarning`. One that throws stops the worker. */
 export interface ConsumeOptions extends ConsumerOptions {
+  /** Whether retention waits for this consumer. By default an existing consumer keeps its value. */
+  readonly holdRetention?: boolean | undefined;
   /** Stops the worker: running handlers finish, prefetched messages are released, and the call resolves. */
   readonly signal?: AbortSignal | undefined;
   /** How many handlers may run at once; default 1. */
   readonly concurrency?: number | undefined;
-  /** Called when a handler has thrown, or its result was rejected. */
+  /**
+   * After a handler has run for this long, its attempt fails with a `TimeoutError`, its signal
+   * aborts, and the next message takes its slot. In ms; default no limit.
+   */
+  readonly handlerTimeoutMs?: number | undefined;
+  /** Called when a handler has thrown or timed out, or its result was rejected. */
   readonly onError?: ((error: unknown, entry: Delivery) => void) | undefined;
   /** Called with the number of matches that retention removed before they were processed. */
   readonly onSkipped?: ((count: number) => void) | undefined;
@@ -42,6 +49,8 @@ export interface ConsumeOptions extends ConsumerOptions {
   readonly onStopped?: ((reason: string) => void) | undefined;
   /** Called with the number of messages that were acknowledged after their timeout, and so may be processed twice. */
   readonly onExpired?: ((count: number) => void) | undefined;
+  /** Called with the text of every other warning, such as that about a handler that seems to hang. */
+  readonly onWarning?: ((text: string) => void) | undefined;
 }
 
 /** A message as a handler gets it. */
@@ -52,13 +61,37 @@ export interface Delivery extends Entry {
   readonly attempt: number;
   /** The same in every attempt, and different in every consumer. */
   readonly idempotencyKey: string;
+  /** Present if the previous delivery timed out, so this message may have crashed its worker. */
+  readonly timedOut?: boolean;
 }
 
+/** What a worker appends for a handler: one message or an atomic batch, optionally with a condition. */
+export type Result = Decision & { readonly unless?: Unless | undefined };
+
 // biome-ignore lint/suspicious/noConfusingVoidType: a handler need not return anything
-type HandlerResult = Decision | null | undefined | void;
+type HandlerResult = Result | null | undefined | void;
 
 /** Processes one message. Returning acknowledges it, and throwing is a nack. A result is appended exactly once. */
 export type Handler = (entry: Delivery) => HandlerResult | PromiseLike<HandlerResult>;
+
+/** The second argument of a handler. */
+export interface HandlerContext {
+  /**
+   * Aborts after `handlerTimeoutMs`, when the delivery has expired, and with the client's signal.
+   * Without `handlerTimeoutMs`, it also aborts when a stopping worker has waited for 5 s.
+   */
+  readonly signal: AbortSignal;
+}
+
+/**
+ * A handler that takes a signal. It must declare both parameters without a default value, unless
+ * the worker has a `handlerTimeoutMs`.
+ */
+export type AbortableHandler = (entry: Delivery, context: HandlerContext) => ReturnType<Handler>;
+
+/** Either kind of handler, also one whose optional second parameter has another purpose. */
+// biome-ignore lint/suspicious/noExplicitAny: no other type accepts both
+export type AnyHandler = (entry: Delivery, context?: any) => ReturnType<Handler>;
 
 /** The settings and the progress of a consumer. */
 export interface ConsumerInfo {

@@ -5,16 +5,22 @@
  * settlements that are due; it may be a long poll. The second only carries settlements, so that
  * acks and extensions never wait behind a long poll. A request costs as much as a hundred messages,
  * so each pull carries as many messages and settlements as it can.
+ *
+ * A crash costs an attempt of every message that the worker holds. A message is therefore called
+ * critical if it may cause a crash (`timedOut`) or cannot afford one (its last attempt), and is never
+ * held together with prefetched messages; see `#admit`.
  */
 import { IN_FLIGHT_MAX } from '../../core/consumers/settings.ts';
 import { CancelScope } from '../cancel-scope.ts';
-import type { Decision } from '../decide.ts';
 import { NoAnswerError, ProblemError } from '../errors.ts';
+import { Attempt, type AttemptHost } from './attempt.ts';
+import { Fetch } from './fetch.ts';
 import { Outbox } from './outbox.ts';
+import { type Fetched, PrefetchQueue } from './queue.ts';
 import { Reports } from './reports.ts';
-import type { ConsumerRequests, Pulled, Settlement } from './requests.ts';
-import { appendResult, isResult, type ResultLog } from './result.ts';
-import type { ConsumeOptions, ConsumerInfo, Delivery, Handler } from './types.ts';
+import { type ConsumerRequests, NO_SETTLEMENT, type Pulled, type Settlement } from './requests.ts';
+import type { ResultLog } from './result.ts';
+import type { AbortableHandler, ConsumeOptions, ConsumerInfo, Delivery } from './types.ts';
 
 /** A worker prefetches as many messages as it finishes in this time, in ms. */
 const PREFETCH_MS = 100;
@@ -28,41 +34,18 @@ const LINGER_MS = 20;
 const SLICE_MS = 20;
 /** The longest interval between checks of deadlines, in ms. */
 const TICK_MS = 50;
-/**
- * A stopping worker cancels a long poll only when the poll is this old, in ms. The response to a
- * newer poll may already be on its way, and its messages would be redelivered only after their ack
- * timeout.
- */
-const POLL_GRACE_MS = 250;
-/**
- * The statuses with which every result would be rejected, whatever its content. They stop the
- * worker, so that it does not fail one message after another.
- */
-const FATAL_STATUSES = [401, 403, 405, 421, 507];
+/** A message is not started once this share of its ack timeout has passed. */
+const START_SHARE_MAX = 2 / 3;
 
 /**
  * `setImmediate` is captured at load time, because fake timers replace it. Browsers do not have it.
  */
 const nextTurn: (run: () => void) => unknown = globalThis.setImmediate ?? setTimeout;
 
-/** The messages of one fetch. Those before the index `next` have been passed to a handler. */
-interface Fetched {
-  readonly messages: readonly Delivery[];
-  readonly receivedAt: number;
-  next: number;
-}
-
-/** One unit of concurrency, and the delivery that it is processing. */
+/** One unit of concurrency, and the attempt that occupies it. */
 interface Slot {
-  id: string;
-  /** When the delivery was received or last extended. */
-  extendedAt: number;
-}
-
-interface Fetch {
-  readonly scope: CancelScope;
-  /** The time from which a stopping worker cancels this fetch. */
-  cancelAt: number;
+  attempt: Attempt;
+  isCritical: boolean;
 }
 
 /** Runs a worker until `options.signal` stops it, it fails, or `scope` ends. */
@@ -72,58 +55,60 @@ export async function consume(
   scope: CancelScope,
   name: string,
   options: ConsumeOptions,
-  handler: Handler,
+  handler: AbortableHandler,
 ): Promise<void> {
   if (typeof handler !== 'function')
     throw new TypeError('the third argument of consume must be a function');
-  const { concurrency = 1, signal } = options;
+  const { concurrency = 1, handlerTimeoutMs, holdRetention, signal } = options;
   if (!Number.isInteger(concurrency) || concurrency < 1)
     throw new RangeError(`concurrency must be an integer from 1; got ${concurrency}`);
+  const isPositive = typeof handlerTimeoutMs === 'number' && handlerTimeoutMs > 0;
+  if (handlerTimeoutMs !== undefined && !isPositive)
+    throw new RangeError(`handlerTimeoutMs must be a number above 0; got ${handlerTimeoutMs}`);
   const reports = new Reports(name, options);
   const running = new CancelScope([scope, signal]);
   try {
-    const info = await requests.create(running, 'consume', name, options).catch((error) => {
+    const info = await requests.join(running, name, options).catch((error) => {
       if (!running.isOver) throw error;
     });
     if (info === undefined || running.isOver) return scope.throwIfOver();
-    const parts = { requests, log, reports, handler, concurrency, signal };
-    await new Worker(parts, scope, running, info).run();
+    if (info.holdRetention && !holdRetention) reports.holdKept();
+    // The second parameter of a handler such as `(entry, retries = 3)` keeps its default value.
+    const takesSignal = handlerTimeoutMs !== undefined || handler.length >= 2;
+    const parts = { requests, log, reports, concurrency, scope, signal };
+    await new Worker({ ...parts, handler, takesSignal, handlerTimeoutMs }, running, info).run();
   } finally {
     running.close();
   }
 }
 
-interface Parts {
+interface Parts extends Omit<AttemptHost, 'outbox' | 'fail'> {
   readonly requests: ConsumerRequests;
-  readonly log: ResultLog;
-  readonly reports: Reports;
-  readonly handler: Handler;
   readonly concurrency: number;
-  readonly signal: AbortSignal | undefined;
 }
 
 class Worker {
   readonly #parts: Parts;
+  readonly #host: AttemptHost;
   /** When this scope ends, all requests are cancelled. */
   readonly #scope: CancelScope;
   /** When this scope ends, the worker stops gracefully. */
   readonly #running: CancelScope;
   #info: ConsumerInfo;
   readonly #outbox = new Outbox();
-  readonly #fetched: Fetched[] = [];
-  /** The messages in `#fetched` that have not started. */
-  #queued = 0;
+  readonly #queue = new PrefetchQueue();
   readonly #slots = new Set<Slot>();
-  /** The slots whose handler has returned, and whose result is being appended. */
-  #appending = 0;
   /** The moving average of the time that a message occupies a slot, in ms. */
   #meanMs = Number.POSITIVE_INFINITY;
   #fetch: Fetch | null = null;
-  /**
-   * Whether the last fetch returned as many messages as it requested. If so, the next fetch is not
-   * a long poll.
-   */
-  #hasBacklog = true;
+  /** Whether the last fetch returned as many messages as it requested, fewer, or none. */
+  #lastFetch: 'full' | 'partial' | 'empty' = 'full';
+  /** Whether the worker may hold a critical message, or get one next. It then does not prefetch. */
+  #isCautious = false;
+  /** Whether handlers wait until the master has confirmed the settlements that are due. */
+  #mustSettle = false;
+  /** Until this time, the worker fetches only when no handler is running. */
+  #aloneUntil = 0;
   #isSettling = false;
   /** The part of delivery ids that identifies the consumer; null before the first delivery. */
   #idPrefix: string | null = null;
@@ -133,14 +118,17 @@ class Worker {
   #scheduledAt = Number.POSITIVE_INFINITY;
   #sentAt = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
+  /** When the worker began to stop. */
+  #stoppedAt = Number.POSITIVE_INFINITY;
   /** When a stopping worker stops waiting for the cluster. */
   #giveUpAt = Number.POSITIVE_INFINITY;
   #failure: { readonly error: unknown } | null = null;
   #onEnd = () => {};
 
-  constructor(parts: Parts, scope: CancelScope, running: CancelScope, info: ConsumerInfo) {
+  constructor(parts: Parts, running: CancelScope, info: ConsumerInfo) {
     this.#parts = parts;
-    this.#scope = scope;
+    this.#host = { ...parts, outbox: this.#outbox, fail: (error) => this.#fail(error) };
+    this.#scope = parts.scope;
     this.#running = running;
     this.#info = info;
   }
@@ -149,7 +137,13 @@ class Worker {
     const ended = new Promise<void>((resolve) => {
       this.#onEnd = resolve;
     });
-    this.#running.onEnd(() => this.#schedule());
+    this.#running.onEnd(() => {
+      this.#stoppedAt = performance.now();
+      this.#schedule();
+    });
+    this.#scope.onEnd((reason) => {
+      for (const { attempt } of this.#slots) attempt.abort(reason);
+    });
     this.#advance();
     await this.#scope.within(ended).finally(() => clearTimeout(this.#timer));
     if (this.#failure !== null) throw this.#failure.error;
@@ -176,14 +170,12 @@ class Worker {
     const outbox = this.#outbox;
     this.#fillSlots();
     if (this.#running.isOver) this.#releaseQueued();
-    else if (this.#fetch === null) {
-      const max = this.#computeFetchSize();
-      if (max > 0) void this.#runFetch(max);
-    }
+    else if (this.#fetch === null) this.#fetchIfDue();
+    const isUrgent = this.#mustSettle || outbox.extend.size > 0;
     const mayLinger =
-      this.#queued > 0 && outbox.extend.size === 0 && performance.now() < this.#sentAt + LINGER_MS;
+      this.#queue.size > 0 && !isUrgent && performance.now() < this.#sentAt + LINGER_MS;
     if (outbox.size > 0 && !this.#isSettling && !mayLinger) void this.#runSettle();
-    const isIdle = this.#slots.size === 0 && outbox.size === 0 && !this.#isSettling;
+    const isIdle = this.#slots.size === 0 && this.#isSettled;
     if (this.#running.isOver && isIdle && this.#fetch === null) this.#onEnd();
     else if (this.#running.isOver || !isIdle) {
       const tickMs = Math.min(TICK_MS, this.#info.ackTimeoutMs / 6);
@@ -191,40 +183,28 @@ class Worker {
     }
   }
 
-  /**
-   * How many messages to fetch now; 0 while the queue has more than half of the prefetch target.
-   */
-  #computeFetchSize(): number {
-    const { concurrency } = this.#parts;
-    const limit = Math.floor(this.#info.maxInFlight * PREFETCH_SHARE);
-    const prefetch = Math.min(limit, Math.floor((concurrency * PREFETCH_MS) / this.#meanMs));
-    if (this.#queued > prefetch / 2) return 0;
-    const free = concurrency - this.#slots.size;
-    return Math.min(IN_FLIGHT_MAX, Math.max(free, Math.min(limit, free + prefetch - this.#queued)));
+  get #isSettled(): boolean {
+    return this.#outbox.size === 0 && !this.#isSettling;
   }
 
   #tick(): void {
     this.#timer = undefined;
     const now = performance.now();
-    const extendAfterMs = this.#info.ackTimeoutMs / 3;
     for (const slot of this.#slots) {
-      if (now - slot.extendedAt < extendAfterMs) continue;
-      slot.extendedAt = now;
-      this.#outbox.extend.add(slot.id);
+      slot.attempt.check(now, this.#info, Math.max(0, now - this.#stoppedAt));
+      if (slot.attempt.phase === 'abandoned') this.#slots.delete(slot);
     }
-    const waitedMs = now - (this.#fetched[0]?.receivedAt ?? now);
-    if (waitedMs > Math.min(PREFETCH_AGE_MS_MAX, extendAfterMs)) {
-      this.#releaseQueued();
-      this.#meanMs = Number.POSITIVE_INFINITY;
-    }
+    const waitedMs = now - (this.#queue.oldest?.receivedAt ?? now);
+    const isOld = waitedMs > Math.min(PREFETCH_AGE_MS_MAX, this.#info.ackTimeoutMs / 3);
+    if (isOld && !this.#mustSettle) this.#dropQueued();
     if (this.#running.isOver) this.#checkStopping(now);
     this.#advance();
   }
 
   #checkStopping(now: number): void {
-    if (this.#fetch !== null && now >= this.#fetch.cancelAt) this.#fetch.scope.close();
+    this.#fetch?.stop(now, (pulled) => this.#report(pulled, NO_SETTLEMENT));
     const waitMs = 2 * this.#parts.requests.timeoutMs;
-    const isHandling = this.#slots.size > this.#appending;
+    const isHandling = [...this.#slots].some(({ attempt }) => attempt.phase === 'handling');
     this.#giveUpAt = isHandling ? Number.POSITIVE_INFINITY : Math.min(this.#giveUpAt, now + waitMs);
     if (now < this.#giveUpAt) return;
     const message = `the worker has stopped, but no master confirmed its last messages within ${waitMs} ms; they may be delivered again`;
@@ -233,105 +213,131 @@ class Worker {
   }
 
   #releaseQueued(): void {
-    for (const { messages, next } of this.#fetched.splice(0))
-      for (const { id } of messages.slice(next)) this.#outbox.release.push(id);
-    this.#queued = 0;
+    while (this.#queue.size > 0) this.#outbox.release.push(this.#queue.shift().id);
+  }
+
+  /** Releases messages that have waited too long, and stops prefetching until a handler has finished. */
+  #dropQueued(): void {
+    this.#releaseQueued();
+    this.#meanMs = Number.POSITIVE_INFINITY;
   }
 
   // --- handlers --------------------------------------------------------------------------------
 
   #fillSlots(): void {
-    while (this.#slots.size < this.#parts.concurrency && this.#queued > 0 && !this.#running.isOver)
-      void this.#runSlot();
+    while (this.#slots.size < this.#parts.concurrency) {
+      const slot = this.#dequeue(performance.now());
+      if (slot === null) return;
+      void this.#runSlot(slot);
+    }
+  }
+
+  /** Takes the next message from the queue; null if none may start now. */
+  #dequeue(now: number): Slot | null {
+    const { oldest } = this.#queue;
+    if (oldest === undefined || this.#mustSettle || this.#running.isOver) return null;
+    // No timer runs while a handler blocks the event loop. Meanwhile these messages, and their
+    // successors, may have gone to other workers.
+    if (now - oldest.deliveredAt > START_SHARE_MAX * this.#info.ackTimeoutMs) {
+      this.#dropQueued();
+      return null;
+    }
+    const entry = this.#queue.shift();
+    const attempt = new Attempt(this.#host, entry, oldest.deliveredAt, now);
+    return { attempt, isCritical: this.#isCritical(entry) };
   }
 
   /** Processes queued messages, one after another. */
-  async #runSlot(): Promise<void> {
-    const { handler } = this.#parts;
-    const slot = { id: '', extendedAt: 0 };
+  async #runSlot(slot: Slot): Promise<void> {
     this.#slots.add(slot);
-    let now = performance.now();
-    do {
-      const entry = this.#dequeue(slot);
-      const beganAt = now;
-      try {
-        // `call` turns a synchronous throw into a rejection, so that this loop always yields here.
-        // Otherwise one call of `#fillSlots` could fail the whole queue.
-        const result = await call(handler, entry);
-        if (!isResult(result) || (await this.#append(result, entry)))
-          this.#outbox.ack.push(slot.id);
-        else this.#outbox.release.push(slot.id);
-      } catch (error) {
-        this.#handlerFailed(error, entry, slot.id);
-      }
-      now = performance.now();
+    for (let beganAt = performance.now(); ; ) {
+      await slot.attempt.run(this.#info);
+      if (slot.attempt.phase === 'abandoned') return;
+      const now = performance.now();
       const tookMs = Math.max(now - beganAt, 0.001);
       const isKnown = this.#meanMs !== Number.POSITIVE_INFINITY;
       this.#meanMs = isKnown ? this.#meanMs + (tookMs - this.#meanMs) / 8 : tookMs;
       this.#schedule(now);
-    } while (this.#queued > 0 && !this.#running.isOver && now - this.#scheduledAt < SLICE_MS);
+      const next = now - this.#scheduledAt < SLICE_MS ? this.#dequeue(now) : null;
+      if (next === null) break;
+      slot.attempt = next.attempt;
+      slot.isCritical = next.isCritical;
+      beganAt = now;
+    }
     this.#slots.delete(slot);
   }
 
-  #dequeue(slot: Slot): Delivery {
-    const oldest = this.#fetched[0] as Fetched;
-    const entry = oldest.messages[oldest.next++] as Delivery;
-    if (oldest.next === oldest.messages.length) this.#fetched.shift();
-    this.#queued -= 1;
-    slot.id = entry.id;
-    slot.extendedAt = oldest.receivedAt;
-    return entry;
+  // --- critical messages -----------------------------------------------------------------------
+
+  #isCritical({ timedOut, attempt }: Delivery): boolean {
+    return timedOut === true || attempt >= this.#info.maxAttempts;
   }
 
-  /** Returns false if no result can be appended, which stops the worker. */
-  async #append(result: Decision, { idempotencyKey }: Delivery): Promise<boolean> {
-    this.#appending += 1;
-    try {
-      await appendResult(this.#parts.log, result, idempotencyKey, this.#scope.signal);
-      return true;
-    } catch (error) {
-      if (!(error instanceof ProblemError && FATAL_STATUSES.includes(error.status))) throw error;
-      this.#fail(error);
-      return false;
-    } finally {
-      this.#appending -= 1;
-    }
-  }
-
-  #handlerFailed(error: unknown, entry: Delivery, id: string): void {
-    const { signal, reports } = this.#parts;
-    // Node's own functions wrap the reason of an abort in an AbortError, as its `cause`.
-    const causes = [error, (error as Error | null | undefined)?.cause];
-    if (this.#scope.isOver || (signal?.aborted && causes.includes(signal.reason))) {
-      this.#outbox.release.push(id);
+  /**
+   * Queues the messages of a fetch. If any is critical, the worker keeps only the critical ones that
+   * have a free slot, and releases all others that have not started. A message that has timed out
+   * and is on its last attempt also needs all other slots to be idle.
+   */
+  #admit(fetched: Fetched): void {
+    const critical = fetched.messages.filter((entry) => this.#isCritical(entry));
+    if (critical.length === 0) {
+      if (this.#isCautious && fetched.messages.length > 0)
+        this.#isCautious = [...this.#slots].some(({ isCritical }) => isCritical);
+      this.#queue.add(fetched);
       return;
     }
-    this.#outbox.nack(id, error);
-    try {
-      reports.failed(error, entry);
-    } catch (thrown) {
-      this.#fail(thrown);
-    }
+    const { maxAttempts, ackTimeoutMs } = this.#info;
+    const runsAlone = critical.some(({ timedOut, attempt }) => timedOut && attempt >= maxAttempts);
+    const running = this.#slots.size;
+    const room = runsAlone ? Number(running === 0) : this.#parts.concurrency - running;
+    const kept = new Set(critical.slice(0, room));
+    const releasesBefore = this.#outbox.release.length;
+    this.#releaseQueued();
+    for (const entry of fetched.messages) if (!kept.has(entry)) this.#outbox.release.push(entry.id);
+    this.#queue.add({ ...fetched, messages: [...kept] });
+    this.#isCautious = true;
+    // Until the master has the acks and releases, a crash would cost those messages an attempt too.
+    const hasReleased = this.#outbox.release.length > releasesBefore;
+    const mayCrash = critical.some(({ timedOut }) => timedOut);
+    this.#mustSettle = !this.#isSettled && (hasReleased || mayCrash);
+    // A message that was released for lack of room is likely to come back in the next fetch. The
+    // wait for that is limited, because other workers may take it, and a handler may hang.
+    if (runsAlone)
+      this.#aloneUntil = room > 0 ? Number.POSITIVE_INFINITY : fetched.receivedAt + ackTimeoutMs;
   }
 
   // --- pulls -----------------------------------------------------------------------------------
 
-  async #runFetch(max: number): Promise<void> {
-    const { requests } = this.#parts;
-    const waits = !this.#hasBacklog;
-    const scope = new CancelScope([this.#scope]);
-    const graceMs = waits ? POLL_GRACE_MS : requests.timeoutMs;
-    const fetch = { scope, cancelAt: performance.now() + graceMs };
-    const onFailure = () => {
-      fetch.cancelAt = 0;
-    };
+  /** Fetches for the free slots, and ahead once the queue has at most half of the prefetch target. */
+  #fetchIfDue(): void {
+    const queued = this.#queue.size;
+    if (this.#mustSettle) return;
+    if (this.#slots.size + queued > 0 && performance.now() < this.#aloneUntil) return;
+    this.#aloneUntil = 0;
+    const { concurrency } = this.#parts;
+    const limit = Math.floor(this.#info.maxInFlight * PREFETCH_SHARE);
+    // A long poll never prefetches: it would take a burst of messages from other idle workers.
+    const mayPrefetch =
+      this.#lastFetch !== 'empty' && !this.#isCautious && this.#info.maxAttempts !== 1;
+    const prefetch = mayPrefetch
+      ? Math.min(limit, Math.floor((concurrency * PREFETCH_MS) / this.#meanMs))
+      : 0;
+    if (queued > prefetch / 2) return;
+    const free = concurrency - this.#slots.size;
+    const max = Math.min(IN_FLIGHT_MAX, Math.max(free, Math.min(limit, free + prefetch - queued)));
+    if (max > 0) void this.#runFetch(max, prefetch === 0 && this.#lastFetch !== 'full');
+  }
+
+  async #runFetch(max: number, waits: boolean): Promise<void> {
+    const fetch = new Fetch(this.#parts.requests, this.#scope, this.#info, waits);
+    const { scope } = fetch;
     this.#fetch = fetch;
     const body = { ...this.#takeSettlement(), max };
     try {
-      const options = { waits, onFailure };
-      const pulled = await requests.pull(scope, 'consume', this.#info.name, body, options);
-      this.#hasBacklog = pulled.messages.length >= max;
-      await this.#receive(scope, pulled, body);
+      const pulled = await fetch.send(body);
+      const { length } = pulled.messages;
+      this.#lastFetch = length >= max ? 'full' : length > 0 ? 'partial' : 'empty';
+      await this.#receive(fetch, pulled, body);
     } catch (error) {
       this.#outbox.restore(body);
       if (!scope.isOver) this.#fail(error);
@@ -345,20 +351,19 @@ class Worker {
   }
 
   /** Queues the messages of a fetch. They are queued even if the worker fails, so that they are released. */
-  async #receive(scope: CancelScope, pulled: Pulled, sent: Settlement): Promise<void> {
+  async #receive({ scope, blockedMs }: Fetch, pulled: Pulled, sent: Settlement): Promise<void> {
     const { messages } = pulled;
     const receivedAt = performance.now();
+    this.#report(pulled, sent);
+    const prefix = messages[0]?.id.split('.')[0] ?? this.#idPrefix;
+    const isReplaced = this.#idPrefix !== null && prefix !== this.#idPrefix;
+    this.#idPrefix = prefix;
     try {
-      this.#report(pulled, sent);
-      const prefix = messages[0]?.id.split('.')[0] ?? this.#idPrefix;
-      const isReplaced = this.#idPrefix !== null && prefix !== this.#idPrefix;
-      this.#idPrefix = prefix;
       if (isReplaced || this.#isInfoStale) await this.#refreshInfo(scope);
     } catch (error) {
       if (!scope.isOver) this.#fail(error);
     }
-    if (messages.length > 0) this.#fetched.push({ messages, receivedAt, next: 0 });
-    this.#queued += messages.length;
+    this.#admit({ messages, receivedAt, deliveredAt: receivedAt - blockedMs });
   }
 
   /**
@@ -380,6 +385,7 @@ class Worker {
 
   async #runSettle(): Promise<void> {
     this.#isSettling = true;
+    const isAwaited = this.#mustSettle;
     try {
       const body = { ...this.#takeSettlement(), max: 0 };
       const { requests } = this.#parts;
@@ -388,6 +394,9 @@ class Worker {
       this.#fail(error);
     }
     this.#isSettling = false;
+    // Settlements that became due later are not awaited, because busy handlers keep adding more.
+    if (this.#isSettled || (isAwaited && this.#outbox.release.length === 0))
+      this.#mustSettle = false;
     this.#schedule();
   }
 
@@ -397,16 +406,16 @@ class Worker {
   }
 
   #report(pulled: Pulled, sent: Settlement): void {
-    // Another worker may have lowered the ack timeout.
-    this.#isInfoStale ||= pulled.expired.length > 0;
-    this.#parts.reports.pulled(pulled, sent);
-  }
-}
-
-function call(handler: Handler, entry: Delivery): ReturnType<Handler> {
-  try {
-    return handler(entry);
-  } catch (error) {
-    return Promise.reject(error);
+    if (pulled.expired.length > 0) {
+      // Another worker may have lowered the ack timeout.
+      this.#isInfoStale = true;
+      const expired = new Set(pulled.expired);
+      for (const { attempt } of this.#slots) if (expired.has(attempt.id)) attempt.expire();
+    }
+    try {
+      this.#parts.reports.pulled(pulled, sent);
+    } catch (error) {
+      this.#fail(error);
+    }
   }
 }

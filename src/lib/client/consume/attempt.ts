@@ -1,0 +1,186 @@
+/** One run of a handler for one delivery, from its start until its settlement is in the outbox. */
+import type { CancelScope } from '../cancel-scope.ts';
+import type { Outbox } from './outbox.ts';
+import type { Reports } from './reports.ts';
+import {
+  appendResult,
+  isFatal,
+  isInvalidResult,
+  isResult,
+  listUnknownFields,
+  type ResultLog,
+  repeatsInput,
+} from './result.ts';
+import type { AbortableHandler, ConsumerInfo, Delivery, Handler, Result } from './types.ts';
+
+/** Without `handlerTimeoutMs`, a stopping worker aborts the signals of its handlers after this long, in ms. */
+const STOP_GRACE_MS = 5000;
+
+/** The worker, as its attempts see it. */
+export interface AttemptHost {
+  readonly handler: AbortableHandler;
+  /** Whether the handler gets its second argument. */
+  readonly takesSignal: boolean;
+  readonly handlerTimeoutMs: number | undefined;
+  readonly log: ResultLog;
+  readonly outbox: Outbox;
+  readonly reports: Reports;
+  /** Ends with the client's signal. */
+  readonly scope: CancelScope;
+  /** The signal that stops the worker. */
+  readonly signal: AbortSignal | undefined;
+  /** Stops the worker, which then rejects with this error. */
+  fail(error: unknown): void;
+}
+
+export class Attempt {
+  /** A copy, because the handler may change its entry. */
+  readonly id: string;
+  /** `abandoned`: the handler has timed out, so the attempt is settled although the handler still runs. */
+  phase: 'handling' | 'appending' | 'abandoned' = 'handling';
+  readonly #host: AttemptHost;
+  readonly #entry: Delivery;
+  /** Created lazily, because it costs more than a fast handler. */
+  #controller: AbortController | undefined;
+  readonly #startedAt: number;
+  /** When the ack timeout began; Infinity once the delivery has expired. */
+  #extendedAt: number;
+  #hasWarned = false;
+
+  constructor(host: AttemptHost, entry: Delivery, deliveredAt: number, now: number) {
+    this.id = entry.id;
+    this.#host = host;
+    this.#entry = entry;
+    this.#extendedAt = deliveredAt;
+    this.#startedAt = now;
+  }
+
+  /** Runs the handler, appends its result, and settles the delivery. Never rejects. */
+  async run(info: ConsumerInfo): Promise<void> {
+    const { outbox } = this.#host;
+    const { message, idempotencyKey } = this.#entry;
+    try {
+      const value = await this.#callHandler();
+      if (this.phase === 'abandoned') return;
+      const isDone = !isResult(value) || (await this.#append(value, message, idempotencyKey, info));
+      (isDone ? outbox.ack : outbox.release).push(this.id);
+    } catch (error) {
+      if (this.phase === 'abandoned') return;
+      if (this.#isInterruption(error)) outbox.release.push(this.id);
+      else this.#nack(error);
+    }
+  }
+
+  /**
+   * Extends the delivery when that is due, and deals with a handler that takes too long.
+   * @param stoppingMs how long the worker has been stopping; 0 while it runs
+   */
+  check(now: number, { ackTimeoutMs }: ConsumerInfo, stoppingMs: number): void {
+    const { handlerTimeoutMs, outbox, reports, signal } = this.#host;
+    const runMs = now - this.#startedAt;
+    if (this.phase === 'handling' && handlerTimeoutMs === undefined) {
+      const blocksStop = stoppingMs >= STOP_GRACE_MS;
+      if (!this.#hasWarned && (runMs >= ackTimeoutMs || blocksStop)) {
+        this.#hasWarned = true;
+        this.#report(() => reports.slowHandler(this.#entry, runMs));
+      }
+      if (blocksStop && !this.#controller?.signal.aborted)
+        this.abort(signal?.reason ?? createError('AbortError', 'the worker has failed'));
+    } else if (this.phase === 'handling' && runMs >= (handlerTimeoutMs as number)) {
+      const error = createError(
+        'TimeoutError',
+        `the handler timed out after ${handlerTimeoutMs} ms`,
+      );
+      this.phase = 'abandoned';
+      this.abort(error);
+      this.#nack(error);
+      return;
+    }
+    if (now - this.#extendedAt < ackTimeoutMs / 3) return;
+    this.#extendedAt = now;
+    outbox.extend.add(this.id);
+  }
+
+  /** Call when the master has reported the delivery as expired. */
+  expire(): void {
+    this.#extendedAt = Number.POSITIVE_INFINITY;
+    this.abort(createError('AbortError', 'the delivery has expired; another worker may have it'));
+  }
+
+  /** Aborts the handler's signal, unless the handler has returned. */
+  abort(reason: unknown): void {
+    if (this.phase !== 'appending') this.#getController().abort(reason);
+  }
+
+  #getController(): AbortController {
+    this.#controller ??= new AbortController();
+    return this.#controller;
+  }
+
+  /**
+   * Turns a synchronous throw into a rejection, so that `run` always yields. Otherwise a worker could
+   * fail its whole queue in one step.
+   */
+  #callHandler(): ReturnType<Handler> {
+    const { handler, takesSignal } = this.#host;
+    try {
+      if (!takesSignal) return (handler as Handler)(this.#entry);
+      const getController = () => this.#getController();
+      return handler(this.#entry, {
+        get signal() {
+          return getController().signal;
+        },
+      });
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  /** Returns false if no result can be appended, which stops the worker. */
+  async #append(result: Result, input: string, key: string, info: ConsumerInfo): Promise<boolean> {
+    const { log, reports, scope } = this.#host;
+    this.phase = 'appending';
+    const unknownFields = listUnknownFields(result);
+    const isAccidental = unknownFields.length > 0;
+    if (isAccidental) this.#report(() => reports.unknownFields(this.#entry, unknownFields));
+    try {
+      if (!(isAccidental && repeatsInput(result, input, info.tags)))
+        await appendResult(log, result, key, scope.signal);
+    } catch (error) {
+      // The handler has succeeded, and another attempt would only repeat its side effects.
+      if (isAccidental && isInvalidResult(error)) return true;
+      if (!isFatal(error)) throw error;
+      this.#host.fail(error);
+      return false;
+    }
+    return true;
+  }
+
+  /** Whether the handler has thrown because a signal asked it to stop. */
+  #isInterruption(error: unknown): boolean {
+    // Node's own functions wrap the reason of an abort in an AbortError, as its `cause`.
+    const causes = [error, (error as Error | null | undefined)?.cause];
+    const isReason = (signal?: AbortSignal) => signal?.aborted && causes.includes(signal.reason);
+    const { scope, signal } = this.#host;
+    return Boolean(scope.isOver || isReason(signal) || isReason(this.#controller?.signal));
+  }
+
+  #nack(error: unknown): void {
+    this.#host.outbox.nack(this.id, error);
+    this.#report(() => this.#host.reports.failed(error, this.#entry));
+  }
+
+  /** A callback that throws stops the worker. */
+  #report(report: () => void): void {
+    try {
+      report();
+    } catch (error) {
+      this.#host.fail(error);
+    }
+  }
+}
+
+/** It has no frames, because they would show only the worker's timer. */
+function createError(name: string, message: string): Error {
+  return Object.assign(new Error(message), { name, stack: `${name}: ${message}` });
+}

@@ -1,0 +1,44 @@
+/** The messages that a worker has fetched but not started, oldest first. */
+import type { Delivery } from './types.ts';
+
+/** The messages of one fetch. */
+export interface Fetched {
+  readonly messages: readonly Delivery[];
+  /** When the worker processed the response. */
+  readonly receivedAt: number;
+  /** When their ack timeout may have begun. It is earlier if the event loop was blocked. */
+  readonly deliveredAt: number;
+}
+
+export class PrefetchQueue {
+  readonly #fetched: Fetched[] = [];
+  /** The index of the next message in the oldest fetch. */
+  #next = 0;
+  #size = 0;
+
+  get size(): number {
+    return this.#size;
+  }
+
+  /** The fetch of the next message. */
+  get oldest(): Fetched | undefined {
+    return this.#fetched[0];
+  }
+
+  add(fetched: Fetched): void {
+    if (fetched.messages.length > 0) this.#fetched.push(fetched);
+    this.#size += fetched.messages.length;
+  }
+
+  /** Removes the next message. The queue must not be empty. */
+  shift(): Delivery {
+    const { messages } = this.#fetched[0] as Fetched;
+    const entry = messages[this.#next++] as Delivery;
+    this.#size -= 1;
+    if (this.#next === messages.length) {
+      this.#fetched.shift();
+      this.#next = 0;
+    }
+    return entry;
+  }
+}
