@@ -19,12 +19,13 @@ import type { Retry } from './lib/client/backoff.ts';
 import { CancelScope } from './lib/client/cancel-scope.ts';
 import { ConsumerRequests } from './lib/client/consume/requests.ts';
 import type {
+  AbortableHandler,
+  AnyHandler,
   ConsumeOptions,
   ConsumerInfo,
   ConsumerOptions,
   DeadLetter,
   DeadLetterOptions,
-  Handler,
   RetryDeadOptions,
 } from './lib/client/consume/types.ts';
 import { consume } from './lib/client/consume/worker.ts';
@@ -88,6 +89,7 @@ export type {
   MemberList,
 } from './lib/client/admin/members.ts';
 export type {
+  AbortableHandler,
   ConsumeOptions,
   ConsumerInfo,
   ConsumerOptions,
@@ -95,6 +97,7 @@ export type {
   DeadLetterOptions,
   Delivery,
   Handler,
+  HandlerContext,
   RetryDeadOptions,
 } from './lib/client/consume/types.ts';
 export type { DecideOptions, Decider, Decision } from './lib/client/decide.ts';
@@ -317,6 +320,13 @@ export class ReplicatedLogClient {
     }
   }
 
+  // Generic only so that a fake with the second signature is still a client.
+  /** As `consume` without `handlerTimeoutMs`, and the handler always gets `{ signal }`. */
+  consume<Run extends AbortableHandler>(
+    name: string,
+    options: ConsumeOptions & { readonly handlerTimeoutMs: number },
+    handler: Run,
+  ): Promise<void>;
   /**
    * Runs a worker of the consumer `name`, which it creates if necessary. Calls `handler` for each
    * message that the cluster delivers to this worker, at least once. Returning acknowledges the
@@ -327,9 +337,10 @@ export class ReplicatedLogClient {
    * @throws ProblemError `no-such-consumer` if the consumer is deleted, `consumer-differs` if it
    *   has other `tags`, `from` or `orderBy`, or `log-full` if results cannot be appended
    * @throws NoAnswerError if a stopping worker reaches no master for `2 * timeoutMs`
-   * @throws TypeError or RangeError for an invalid name, filter, `concurrency` or handler
+   * @throws TypeError or RangeError for an invalid name, filter, `concurrency`, `handlerTimeoutMs` or handler
    */
-  async consume(name: string, options: ConsumeOptions, handler: Handler): Promise<void> {
+  consume(name: string, options: ConsumeOptions, handler: AnyHandler): Promise<void>;
+  async consume(name: string, options: ConsumeOptions, handler: AnyHandler): Promise<void> {
     checkOptionNames('consume', options);
     return this.#withScope(undefined, (scope) =>
       consume(this.#consumers, this, scope, name, options, handler),

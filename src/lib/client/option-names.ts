@@ -76,7 +76,7 @@ const OPTIONS = {
   readAll: listNames<ReadOptions>(READ),
   get: listNames<WaitOptions & ConcernOptions>({ ...WAIT, readConcern: 1 }),
   tail: listNames<TailOptions>({ ...RANGE, after: 1, onReset: 1 }),
-  consume: listNames<ConsumeOptions & { handlerTimeoutMs?: number; onWarning?: unknown }>({
+  consume: listNames<ConsumeOptions>({
     ...CONSUMER,
     concurrency: 1,
     handlerTimeoutMs: 1,
