@@ -3,8 +3,9 @@
  * would fail with EPIPE, but it may be hours away, and no runtime reports a closed pipe otherwise.
  * On Linux, /proc shows which processes have the pipe open. Other platforms rely on EPIPE.
  */
-import { fstatSync, lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { fstatSync, lstatSync, readdirSync, readlinkSync } from 'node:fs';
 import { EXIT } from './errors.ts';
+import { listProcesses, orNull, readProcessStatus } from './processes.ts';
 
 const STDOUT = 1;
 /** The polling interval, in ms. */
@@ -15,7 +16,7 @@ const POLL_MS = 200;
 const READABLE = 0o400;
 
 /** Starts polling, if stdout is a pipe whose reader is visible in /proc. */
-export function exitOnBrokenPipe(): void {
+export function exitOnBrokenPipe(exit: () => void = () => process.exit(EXIT.brokenPipe)): void {
   const pipe = readLinkTarget(`/proc/self/fd/${STDOUT}`);
   if (pipe === null || !fstatSync(STDOUT).isFIFO()) return;
   let reader = findPipeReader(pipe);
@@ -25,7 +26,7 @@ export function exitOnBrokenPipe(): void {
     if (reader !== null) return;
     clearInterval(timer);
     // The pipe may have been passed to another user's process, as with sudo.
-    if (!isAnyHidden()) process.exit(EXIT.brokenPipe);
+    if (!isAnyHidden()) exit();
   };
   // A reader that was never visible may be in another container.
   const timer = reader === null ? undefined : setInterval(check, POLL_MS).unref();
@@ -48,9 +49,9 @@ function findPipeReader(pipe: string): string | null {
 
 /** Whether the pipeline has a process whose descriptors we may not inspect. */
 function isAnyHidden(): boolean {
-  const ownGroup = readProcessGroup('self');
+  const ownGroup = readProcessStatus(process.pid)?.group;
   return otherProcesses().some((pid) => {
-    return listFolder(`/proc/${pid}/fd`) === null && readProcessGroup(pid) === ownGroup;
+    return listFolder(`/proc/${pid}/fd`) === null && readProcessStatus(pid)?.group === ownGroup;
   });
 }
 
@@ -60,29 +61,11 @@ function isAnyHidden(): boolean {
  */
 function otherProcesses(): number[] {
   const distance = (pid: number) => Math.abs(pid - process.pid);
-  const pids = (listFolder('/proc') ?? []).map(Number).filter((pid) => pid > 0);
-  return pids.filter((pid) => pid !== process.pid).sort((a, b) => distance(a) - distance(b));
-}
-
-/**
- * The process group, which all processes of a shell pipeline share; null if the process has exited.
- */
-function readProcessGroup(pid: number | 'self'): string | null {
-  const stat = orNull(() => readFileSync(`/proc/${pid}/stat`, 'utf8'));
-  // The command name may contain any character. It is followed by the state, the parent and the
-  // group.
-  return stat?.slice(stat.lastIndexOf(')')).split(' ')[3] ?? null;
+  return listProcesses()
+    .filter((pid) => pid !== process.pid)
+    .sort((a, b) => distance(a) - distance(b));
 }
 
 const listFolder = (folder: string) => orNull(() => readdirSync(folder));
 const readLinkTarget = (link: string) => orNull(() => readlinkSync(link));
 const isReadable = (link: string) => Boolean((orNull(() => lstatSync(link).mode) ?? 0) & READABLE);
-
-/** Returns null if the process has exited or access is denied. */
-function orNull<Value>(read: () => Value): Value | null {
-  try {
-    return read();
-  } catch {
-    return null;
-  }
-}

@@ -112,6 +112,8 @@ describe('replicated-log consume', { concurrency: 2 }, () => {
     for (const line of [
       'consume jobs cat',
       'consume a/b -- cat',
+      'consume jobs --handler-timeout 0 -- cat',
+      'consume jobs --hold-retention --no-hold-retention -- cat',
       'consumers retry',
       'consumers delete jobs 1',
     ])

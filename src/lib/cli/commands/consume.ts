@@ -1,20 +1,22 @@
 /** `replicated-log consume`: a worker that runs a program for each message of a consumer. */
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import type { ConsumeOptions, Delivery } from '../../../client.ts';
+import type { ConsumeOptions, ReplicatedLogClient } from '../../../client.ts';
 import { expiredText, failedText, skippedText } from '../../client/consume/reports.ts';
 import { printableJson } from '../../runtime/logging/printable.ts';
+import { supportNohup } from '../../runtime/process/signals.ts';
+import { exitOnBrokenPipe } from '../broken-pipe.ts';
 import { createClient, NODES, TOKEN_NOTE } from '../cluster.ts';
 import type { Call, Command } from '../command.ts';
-import { CommandError, EXIT, note, UsageError } from '../errors.ts';
+import { Runner } from '../consume/runner.ts';
+import { handleStopSignals } from '../consume/stop-signals.ts';
+import { EXIT, note, UsageError } from '../errors.ts';
 import { FILTER, parseFilterFlag } from '../tags.ts';
 import { requireName } from './consumers.ts';
 
-/** How a shell or `env` exits if it cannot execute a program, or cannot find it. */
-const NOT_STARTED_CODES: readonly number[] = [EXIT.notExecutable, EXIT.notFound];
-const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
-/** In a process group of its own, a program does not get the terminal's Ctrl-C. Windows would open a console for it. */
-const HAS_GROUPS = process.platform !== 'win32';
+/** How long an exiting worker tries to retry dead letters, in ms. */
+const RETRY_TIMEOUT_MS = 10_000;
+
+/** Prints the text, or with `--json` the fields. */
+type Report = (text: string, fields: object) => void;
 
 export const consume: Command = {
   name: 'consume',
@@ -37,11 +39,20 @@ export const consume: Command = {
       value: 'N',
       help: 'the limit of unfinished messages at all workers together; default 1000',
     },
+    'handler-timeout': {
+      value: 'SECONDS',
+      help: 'kill a command and its descendants after this long, as a failed attempt; default: no limit',
+    },
     'hold-retention': { value: null, help: 'make retention wait for this consumer' },
+    'no-hold-retention': {
+      value: null,
+      help: 'end that hold; with neither flag it stays as it is',
+    },
     ...NODES,
   },
   notes: `Creates the consumer NAME if necessary, and runs until Ctrl-C, which lets running commands finish. A second Ctrl-C interrupts them.
-COMMAND runs without a shell, and gets the message on stdin. Exit code 0 acknowledges the message; otherwise it is retried. If COMMAND cannot be started, or exits with 126 or 127, the worker releases the message and exits.
+COMMAND runs without a shell, and gets the message on stdin. Exit code 0 acknowledges the message; otherwise it is retried. If COMMAND cannot be started, or its output is a broken pipe, the worker releases the message and exits.
+The message has no final newline, so a shell script reads it with message=$(cat), not with read.
 The environment of COMMAND has REPLICATED_LOG_CONSUMER, REPLICATED_LOG_SEQ, REPLICATED_LOG_TIME, REPLICATED_LOG_TAGS, REPLICATED_LOG_ATTEMPT and REPLICATED_LOG_IDEMPOTENCY_KEY.
 ${TOKEN_NOTE}`,
 
@@ -52,20 +63,42 @@ ${TOKEN_NOTE}`,
         'expected consume NAME -- COMMAND, such as: consume mailer -- ./send.sh',
       );
     requireName(name);
-    const options = { ...pickSettings(call), ...createReporters(call, name) };
+    const report = createReport(call, name);
+    const options = { ...pickSettings(call), ...createCallbacks(report) };
     const client = createClient(call);
+    supportNohup();
     // Fails fast if no node responds at startup. After that, the worker retries without limit.
     await client.health();
-    const runner = new Runner(name, program, args);
-    for (const signal of STOP_SIGNALS) process.on(signal, () => runner.stop(signal, call.isJson));
-    await client.consume(name, { ...options, signal: runner.signal }, (entry) => runner.run(entry));
+    const runner = new Runner(name, [program, ...args]);
+    handleStopSignals({
+      stop: (signal) => runner.stop(signal),
+      interrupt: (signal) => runner.interrupt(signal),
+      onInterruptible() {
+        if (runner.isBusy && !call.isJson)
+          note('waiting for the running commands; press Ctrl-C again to interrupt them');
+      },
+    });
+    exitOnBrokenPipe(() => runner.stopForBrokenPipe());
+    process.stderr.on('error', (error: NodeJS.ErrnoException) => {
+      if (error.code === 'EPIPE') runner.stopForBrokenPipe();
+    });
+    // Without a time limit, the handler's signal aborts soon after a stop, but the commands may finish.
+    const hasTimeout = options.handlerTimeoutMs !== undefined;
+    await client.consume(name, { ...options, signal: runner.signal }, (entry, { signal }) =>
+      runner.run(entry, hasTimeout ? signal : null),
+    );
+    await retryBlameless(client, name, runner.blamelessSeqs, report);
     if (runner.startError !== null) throw runner.startError;
-    return EXIT.done;
+    return runner.isPipeBroken ? EXIT.brokenPipe : EXIT.done;
   },
 };
 
 function pickSettings(call: Call): ConsumeOptions {
+  call.requireAtMostOne('hold-retention', 'no-hold-retention');
   const timeoutMs = call.seconds('ack-timeout');
+  const handlerTimeoutMs = call.seconds('handler-timeout');
+  if (handlerTimeoutMs === 0)
+    throw new UsageError('--handler-timeout must be above 0; omit it for no limit');
   return {
     tags: parseFilterFlag(call, 'tags'),
     from: call.text('from') === 'end' ? 'end' : call.positiveInt('from'),
@@ -74,103 +107,53 @@ function pickSettings(call: Call): ConsumeOptions {
     ackTimeoutMs: timeoutMs && Math.round(timeoutMs),
     maxAttempts: call.positiveInt('max-attempts'),
     maxInFlight: call.positiveInt('max-in-flight'),
-    holdRetention: call.has('hold-retention'),
+    handlerTimeoutMs: handlerTimeoutMs && Math.ceil(handlerTimeoutMs),
+    holdRetention: call.has('no-hold-retention') ? false : call.has('hold-retention') || undefined,
   };
 }
 
 /** Reports go to stderr even with `--json`, because stdout belongs to the commands. */
-function createReporters(call: Call, name: string): ConsumeOptions {
-  const report = (text: string, fields: object) => {
+function createReport(call: Call, name: string): Report {
+  return (text, fields) => {
     if (call.isJson) process.stderr.write(`${printableJson(fields)}\n`);
     else note(`consumer ${name}: ${text}`);
   };
+}
+
+/** Replaces the client's options in a text with the flags of this command. */
+function nameFlags(text: string): string {
+  return text
+    .replace('set holdRetention to true', 'pass --hold-retention')
+    .replace('to false to end', '--no-hold-retention to end')
+    .replace('holdRetention', '--hold-retention')
+    .replace('handlerTimeoutMs', '--handler-timeout');
+}
+
+function createCallbacks(report: Report): ConsumeOptions {
   return {
     onError: (error, entry) => {
       const { seq, attempt } = entry;
       report(failedText(error, entry), { seq, attempt, error: (error as Error).message });
     },
-    onSkipped: (skipped) => report(skippedText(skipped), { skipped }),
+    onSkipped: (skipped) => report(nameFlags(skippedText(skipped)), { skipped }),
     onStopped: (stopped) => report(stopped, { stopped }),
     onExpired: (expired) => report(expiredText(expired), { expired }),
+    onWarning: (text) => report(nameFlags(text), { warning: nameFlags(text) }),
   };
 }
 
-/** Runs the program for each message, and stops the worker. */
-class Runner {
-  /** Why the program could not be started; null if it always could. */
-  startError: CommandError | null = null;
-  readonly #name: string;
-  readonly #program: string;
-  readonly #args: readonly string[];
-  readonly #stop = new AbortController();
-  readonly #children = new Set<ChildProcess>();
-
-  constructor(name: string, program: string, args: readonly string[]) {
-    this.#name = name;
-    this.#program = program;
-    this.#args = args;
-  }
-
-  get signal(): AbortSignal {
-    return this.#stop.signal;
-  }
-
-  /** Stops gracefully at first. The second time, passes the signal to the programs and exits. */
-  stop(signal: NodeJS.Signals, isQuiet: boolean): void {
-    if (!this.signal.aborted) {
-      if (this.#children.size > 0 && !isQuiet)
-        note('waiting for the running commands; press Ctrl-C again to interrupt them');
-      this.#stop.abort();
-      return;
-    }
-    for (const { pid } of this.#children) {
-      try {
-        if (pid !== undefined) process.kill(HAS_GROUPS ? -pid : pid, signal);
-      } catch {
-        // It has just exited.
-      }
-    }
-    process.removeAllListeners(signal);
-    process.kill(process.pid, signal);
-  }
-
-  /** Resolves if the program exits with 0. */
-  async run(entry: Delivery): Promise<void> {
-    const [code, signal] = await this.#spawn(entry).catch((error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT')
-        throw this.#notStarted('it or its interpreter was not found', EXIT.notFound);
-      const cause = error.code === 'EACCES' ? 'it is not executable' : error.message;
-      throw this.#notStarted(cause, EXIT.notExecutable);
+/** Retries those of these messages that are dead letters. */
+async function retryBlameless(
+  client: ReplicatedLogClient,
+  name: string,
+  seqs: readonly number[],
+  report: Report,
+) {
+  if (seqs.length === 0) return;
+  await client
+    .retryDeadLetters(name, { seqs, signal: AbortSignal.timeout(RETRY_TIMEOUT_MS) })
+    .catch((error: Error) => {
+      const warning = `messages ${seqs.join(', ')} may be dead letters, and were not retried: ${error.message}`;
+      report(warning, { warning });
     });
-    if (NOT_STARTED_CODES.includes(code)) throw this.#notStarted(`exit code ${code}`, code);
-    if (code !== 0) throw new Error(signal ? `killed by ${signal}` : `exit code ${code}`);
-  }
-
-  async #spawn({ seq, time = '', tags = [], attempt, idempotencyKey, message }: Delivery) {
-    const env = {
-      ...process.env,
-      REPLICATED_LOG_CONSUMER: this.#name,
-      REPLICATED_LOG_SEQ: String(seq),
-      REPLICATED_LOG_TIME: time,
-      REPLICATED_LOG_TAGS: tags.join(),
-      REPLICATED_LOG_ATTEMPT: String(attempt),
-      REPLICATED_LOG_IDEMPOTENCY_KEY: idempotencyKey,
-    };
-    const child = spawn(this.#program, this.#args, {
-      env,
-      stdio: ['pipe', 'inherit', 'inherit'],
-      detached: HAS_GROUPS,
-    });
-    this.#children.add(child);
-    // The program need not read its input.
-    child.stdin?.on('error', () => {}).end(message);
-    return once(child, 'exit').finally(() => this.#children.delete(child));
-  }
-
-  /** Stops the worker, because every other message would fail too. Throwing the result releases the message. */
-  #notStarted(cause: string, exitCode: number): unknown {
-    this.startError ??= new CommandError(`cannot run ${this.#program}: ${cause}`, exitCode);
-    this.#stop.abort();
-    return this.signal.reason;
-  }
 }

@@ -7,7 +7,7 @@ import { isatty } from 'node:tty';
  * forward a signal that the terminal has already sent to their child. A real second press takes
  * longer.
  */
-const CTRL_C_DEBOUNCE_MS = 500;
+export const CTRL_C_DEBOUNCE_MS = 500;
 /** How long a closing terminal may outlive its SIGHUP: some shells send the signal first. */
 const TERMINAL_CLOSE_MS = 1000;
 
@@ -41,7 +41,12 @@ export function handleSignals({ stop, forceExit: endNow, reload: renew }: Signal
     stopIfClosed();
     setTimeout(stopIfClosed, TERMINAL_CLOSE_MS);
   });
-  // Node 20 crashes on exit if it still has a descriptor for a closed terminal.
+  closeLostTerminalsOnExit();
+}
+
+/** Node 20 crashes on exit if it still has a descriptor for a closed terminal. */
+export function closeLostTerminalsOnExit(): void {
+  const terminals = openTerminals();
   process.on('exit', () => {
     for (const fd of terminals) if (!isatty(fd)) closeSync(fd);
   });
@@ -55,6 +60,7 @@ export function supportNohup(): void {
   if (openTerminals().length === 0) process.on('SIGHUP', () => {});
 }
 
-function openTerminals(): number[] {
+/** Those of stdin, stdout and stderr that are terminals. */
+export function openTerminals(): number[] {
   return [0, 1, 2].filter((fd) => isatty(fd));
 }
