@@ -1,0 +1,51 @@
+/** What the TypeScript client, the Python client and the command each provide to run `scenarios.ts`. */
+import type { TestContext } from 'node:test';
+import type { CommandRun } from '../../support/command.ts';
+
+export type WorkerKind = 'typescript' | 'python' | 'command';
+
+/**
+ * The text of a message says what its handler does. A handler succeeds on any other text.
+ *
+ * | text | the handler |
+ * |---|---|
+ * | `fail` | throws an error with the message `no luck`, or exits with 3 |
+ * | `fail-with-cause` | throws `no luck`, with the code `E_LUCK` and a cause with the message `bad day` |
+ * | `crash` | sends SIGKILL to the worker's process |
+ * | `suspend` | sends SIGSTOP to the worker's process, and succeeds once that is resumed |
+ * | `exit` | calls `process.exit(3)` or `sys.exit(3)`, or exits with 127 |
+ * | `hang` | never returns, and ignores its cancellation |
+ * | `return-entry` | returns its argument |
+ * | `return-untagged` | returns its argument without `tags` |
+ * | `return JSON` | returns that value |
+ */
+export type Behaviour =
+  | 'succeed'
+  | 'fail'
+  | 'fail-with-cause'
+  | 'crash'
+  | 'suspend'
+  | 'exit'
+  | 'hang'
+  | 'return-entry'
+  | 'return-untagged'
+  | `return ${string}`;
+
+/** The options of `consume` that scenarios use. An adapter passes only those that are present. */
+export interface WorkerSettings {
+  readonly tags?: readonly string[];
+  readonly ackTimeoutMs?: number;
+  readonly maxAttempts?: number;
+  readonly holdRetention?: boolean;
+  readonly handlerTimeoutMs?: number;
+}
+
+export interface Adapter {
+  readonly kind: WorkerKind;
+  /**
+   * Starts a process with one worker of the consumer `jobs`. It prints warnings to stderr, and on
+   * SIGTERM stops gracefully and exits with 0. Its handler first appends the message's seq as a line to
+   * the file `notes`, and then follows the `Behaviour`.
+   */
+  start(t: TestContext, url: string, settings: WorkerSettings, notes: string): CommandRun;
+}

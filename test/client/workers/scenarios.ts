@@ -1,0 +1,186 @@
+/** The behaviour that the workers of the TypeScript client, the Python client and the command share. */
+import assert from 'node:assert/strict';
+import { range } from '../../support/range.ts';
+import { waitFor } from '../../support/wait.ts';
+import type { Behaviour, WorkerKind, WorkerSettings } from './adapter.ts';
+import { type Fixture, JOB_TAG, JOBS } from './fixture.ts';
+import { startStickyProxy } from './sticky-proxy.ts';
+
+export interface Scenario {
+  readonly name: string;
+  /** Why the scenario cannot apply to these kinds of worker. */
+  readonly except?: Partial<Record<WorkerKind, string>>;
+  /** The master's environment. */
+  readonly master?: Record<string, string>;
+  /** By default, no delivery times out. */
+  readonly settings?: WorkerSettings;
+  /** The log before `run`. */
+  readonly messages: readonly Behaviour[];
+  run(fixture: Fixture): Promise<void>;
+}
+
+const NO_RESULTS = { command: 'a command returns only an exit code' };
+
+const succeed = (count: number) => range(1, count).map((): Behaviour => 'succeed');
+const returning = (value: object): Behaviour => `return ${JSON.stringify(value)}`;
+const countMatches = (text: string, pattern: RegExp) => text.split(pattern).length - 1;
+
+export const SCENARIOS: readonly Scenario[] = [
+  {
+    name: 'acknowledges a success, and reports a failure',
+    settings: { maxAttempts: 1 },
+    messages: ['succeed', 'fail', 'succeed'],
+    async run(f) {
+      assert.match(await f.drain(), /attempt 1 of message 2 failed/);
+      assert.deepEqual([f.started, await f.listDead()], [[1, 2, 3], [[2, 1]]]);
+    },
+  },
+  ...[1, 3].map(
+    (maxAttempts): Scenario => ({
+      name: `loses only the message that crashes it, with maxAttempts ${maxAttempts}`,
+      settings: { maxAttempts },
+      messages: [...succeed(10), 'crash', ...succeed(10)],
+      async run(f) {
+        await f.drain();
+        assert.deepEqual(await f.listDead(), [[11, maxAttempts]]);
+        assert.deepEqual(new Set(f.started), new Set(range(1, 21)));
+      },
+    }),
+  ),
+  {
+    name: 'counts an attempt when one message makes its handler exit',
+    settings: { maxAttempts: 1 },
+    messages: ['succeed', 'exit', 'succeed'],
+    async run(f) {
+      await f.drain();
+      assert.deepEqual([f.started, await f.listDead()], [[1, 2, 3], [[2, 1]]]);
+    },
+  },
+  {
+    name: 'leaves a hold and warns once if it omits holdRetention, and ends the hold with false',
+    messages: ['succeed'],
+    async run(f) {
+      await f.client.createConsumer(JOBS, { holdRetention: true });
+      assert.equal(countMatches(await f.drain(), /: it holds retention/), 1);
+      assert.equal((await f.client.consumer(JOBS)).holdRetention, true);
+      await f.append(['succeed']);
+      assert.doesNotMatch(await f.drain({ holdRetention: false }), /holds retention/);
+      assert.equal((await f.client.consumer(JOBS)).holdRetention, false);
+    },
+  },
+  {
+    name: 'starts no message that has expired while it was blocked',
+    settings: { ackTimeoutMs: 500, maxAttempts: 1000 },
+    messages: [...succeed(10), 'suspend', ...succeed(10)],
+    async run(f) {
+      const worker = f.start();
+      await waitFor('the suspension', () => f.started.includes(11));
+      const stop = new AbortController();
+      const options = { ackTimeoutMs: 500, maxAttempts: 1000, signal: stop.signal };
+      const other = f.client.consume(JOBS, { ...options, onExpired: () => {} }, () => {});
+      await waitFor('the other worker', () => f.isDrained());
+      stop.abort();
+      await other;
+      const { length } = f.started;
+      await f.append(['succeed']);
+      await waitFor('the new message', () => {
+        // Repeated, because the handler sends its SIGSTOP only after its note.
+        worker.child.kill('SIGCONT');
+        return f.started.includes(22);
+      });
+      assert.deepEqual(new Set(f.started.slice(length)), new Set([22]));
+    },
+  },
+  {
+    name: 'leaves no long poll behind a proxy when it stops',
+    messages: [],
+    async run(f) {
+      const proxy = await startStickyProxy(f.t, f.url);
+      const worker = f.start({}, proxy.url);
+      await waitFor('a long poll', () => /^prefer: wait=[1-9]/im.test(proxy.sent));
+      await f.stop(worker);
+      await f.append(['succeed']);
+      const { backlog, inFlight } = await f.client.consumer(JOBS);
+      assert.deepEqual({ backlog, inFlight }, { backlog: 1, inFlight: 0 });
+    },
+  },
+  {
+    name: 'warns about a handler that runs for longer than the ack timeout',
+    settings: { ackTimeoutMs: 300, maxAttempts: 1000 },
+    messages: ['hang'],
+    async run(f) {
+      const worker = f.start();
+      await waitFor('the warning', () => /message 1 is still running/.test(worker.errors));
+    },
+  },
+  {
+    name: 'fails a handler after handlerTimeoutMs and continues, also during a stop',
+    settings: { maxAttempts: 1, handlerTimeoutMs: 500 },
+    messages: ['hang', 'hang'],
+    async run(f) {
+      const worker = f.start();
+      await waitFor('the second handler', () => f.started.includes(2));
+      await f.stop(worker);
+      const errors = (await f.client.deadLetters(JOBS)).map(({ error }) => error);
+      assert.equal(countMatches(errors.join(), /timed out after 500 ms/), 2, errors.join());
+    },
+  },
+  {
+    name: 'appends results, and acknowledges an empty batch',
+    except: NO_RESULTS,
+    settings: { tags: [JOB_TAG], maxAttempts: 1 },
+    messages: [{ message: 'a' }, { messages: [] }, { messages: ['b', 'c'] }, { id: 7 }].map(
+      returning,
+    ),
+    async run(f) {
+      assert.equal(await f.drain(), '');
+      assert.deepEqual([await f.read(5), await f.listDead()], [['a', 'b', 'c'], []]);
+    },
+  },
+  {
+    name: 'does not feed itself with a returned entry or row, and warns once',
+    except: NO_RESULTS,
+    messages: ['return-entry', returning({ id: 7, message: 'return-entry' })],
+    async run(f) {
+      assert.equal(countMatches(await f.drain(), /fields that no result has \(\w/), 1);
+      assert.deepEqual([await f.read(3), f.started], [['return-entry'], [1, 2, 3]]);
+    },
+  },
+  {
+    name: 'appends a row with the same text only if its filter does not match the row',
+    except: NO_RESULTS,
+    settings: { tags: [JOB_TAG] },
+    messages: ['return-entry', 'return-untagged'],
+    async run(f) {
+      await f.drain();
+      assert.deepEqual(await f.read(3), ['return-untagged']);
+    },
+  },
+  {
+    name: 'acknowledges an invalid row, but fails on an invalid result',
+    except: NO_RESULTS,
+    settings: { maxAttempts: 1 },
+    messages: [
+      { id: 7, message: null },
+      { id: 8, message: { text: 'a' } },
+      { id: 9, message: 'a', tags: 'x,y' },
+      { message: 7 },
+    ].map(returning),
+    async run(f) {
+      await f.drain();
+      assert.deepEqual([await f.read(5), await f.listDead()], [[], [[4, 1]]]);
+    },
+  },
+  {
+    name: 'applies the unless of a result, and fails on a conflict',
+    except: NO_RESULTS,
+    settings: { tags: [JOB_TAG], maxAttempts: 1 },
+    messages: ['a', 'b'].map((message) =>
+      returning({ message, tags: ['x'], unless: { tags: ['x'] } }),
+    ),
+    async run(f) {
+      await f.drain();
+      assert.deepEqual([await f.read(3), await f.listDead()], [['a'], [[2, 1]]]);
+    },
+  },
+];

@@ -1,0 +1,25 @@
+/** The TypeScript worker of the scenarios. Arguments: the master's URL, the settings as JSON, the notes file. */
+import { appendFileSync } from 'node:fs';
+import { type Delivery, ReplicatedLogClient } from '../../../src/client.ts';
+
+const [url, settings, notes] = process.argv.slice(2) as [string, string, string];
+
+function handle(entry: Delivery) {
+  const { seq, message } = entry;
+  appendFileSync(notes, `${seq}\n`);
+  if (message === 'fail') throw new Error('no luck');
+  if (message === 'fail-with-cause')
+    throw Object.assign(new Error('no luck', { cause: new Error('bad day') }), { code: 'E_LUCK' });
+  if (message === 'crash') process.kill(process.pid, 'SIGKILL');
+  if (message === 'suspend') process.kill(process.pid, 'SIGSTOP');
+  if (message === 'exit') process.exit(3);
+  if (message === 'hang') return new Promise(() => {});
+  if (message === 'return-entry') return entry;
+  if (message === 'return-untagged') return { ...entry, tags: undefined };
+  return message.startsWith('return ') ? JSON.parse(message.slice('return '.length)) : null;
+}
+
+const stop = new AbortController();
+process.on('SIGTERM', () => stop.abort());
+const client = new ReplicatedLogClient({ nodes: [url], timeoutMs: 60_000 });
+await client.consume('jobs', { ...JSON.parse(settings), signal: stop.signal }, handle);

@@ -1,0 +1,13 @@
+/** Runs the shared scenarios with `consume` of the TypeScript client. */
+import { fileURLToPath } from 'node:url';
+import { CommandRun } from '../../support/command.ts';
+import { commandOf } from '../../support/runtime.ts';
+import { runScenarios } from './runner.ts';
+
+const COMMAND = commandOf(fileURLToPath(new URL('typescript-worker.ts', import.meta.url)));
+
+runScenarios({
+  kind: 'typescript',
+  start: (t, url, settings, notes) =>
+    new CommandRun(t, [...COMMAND, url, JSON.stringify(settings), notes], {}),
+});
