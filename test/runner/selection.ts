@@ -25,6 +25,7 @@ const SLOW = [
   'test/client/tags-race.test.ts',
   'test/client/tags.test.ts',
   'test/client/unreachable-master.test.ts',
+  'test/client/workers/',
   'test/compatibility/',
   'test/deploy/',
   'test/docs/commands.test.ts',
