@@ -65,6 +65,15 @@ export const duration = quantity(
   TIME_UNITS,
   'in ms or with a unit such as 500ms, 30s, 5m, 2h or 7d',
 );
+/** A duration that can be months long. It rejects the unit `M`, which many programs read as months. */
+export const period: typeof duration = (...definition) => {
+  const setting = duration(...definition);
+  return {
+    ...setting,
+    parse: (given) => (/\d ?M$/.test(given) ? undefined : setting.parse(given)),
+    unitHint: `${setting.unitHint}. M is ambiguous: write 6min for minutes, or 180d for six months`,
+  };
+};
 /** A number of bytes, or a size with a unit. */
 export const size = quantity(SIZE_UNITS, 'in bytes or with a unit such as 500KB, 4GB or 64MiB');
 

@@ -7,7 +7,17 @@ import { KEEP_ALIVE_DEFAULT, TIMER_MS_MAX } from '../../http/limits.ts';
 import { FAULT_DELAY_MS_MAX } from '../../wire/faults.ts';
 import { MESSAGE_BYTES_CEILING } from '../../wire/limits.ts';
 import { LOG_LEVELS } from '../logging/logger.ts';
-import { duration, flag, integer, oneOf, rate, type Setting, size, text } from './setting.ts';
+import {
+  duration,
+  flag,
+  integer,
+  oneOf,
+  period,
+  rate,
+  type Setting,
+  size,
+  text,
+} from './setting.ts';
 
 /** The minimum length of `CLUSTER_TOKEN`. */
 export const CLUSTER_TOKEN_LENGTH_MIN = 16;
@@ -39,7 +49,7 @@ const NODE = {
     help: 'with `JOIN`: the URL at which the master reaches this node',
     fallbackIs: "the node's source address, with `PORT`",
   }),
-  READER_GONE_MS: duration('master', 24 * 60 * 60 * 1000, MS, {
+  READER_GONE_MS: period('master', 24 * 60 * 60 * 1000, MS, {
     help: 'how long a read replica may be unreachable before it is removed',
   }),
   MASTER_URL: text('secondary', null, {
@@ -99,7 +109,7 @@ const RETENTION = {
     help: 'retain at least this many bytes of the newest messages, each counted as its JSON text plus 5 bytes',
     fallbackIs: UNLIMITED,
   }),
-  RETAIN_MS: duration('master', 0, ANY, {
+  RETAIN_MS: period('master', 0, ANY, {
     help: 'retain messages for at least this long',
     fallbackIs: UNLIMITED,
   }),

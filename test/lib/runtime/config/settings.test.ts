@@ -53,6 +53,19 @@ describe('SETTINGS', () => {
     assert.equal(new EnvParser({ RETAIN_MS: '365d' }).value('RETAIN_MS'), 31_536_000_000);
   });
 
+  it('rejects the unit M as ambiguous where it could mean months, and only there', () => {
+    for (const name of Object.keys(SETTINGS) as SettingName[]) {
+      if (!name.endsWith('_MS')) continue;
+      const parser = new EnvParser({ [name]: '6M' });
+      const value = parser.value(name);
+      if (name === 'RETAIN_MS' || name === 'READER_GONE_MS')
+        assert.match(parser.problems.join(), /M is ambiguous: write 6min .* got "6M"/);
+      else assert.equal(value, 360_000, name);
+    }
+    const read = (text: string) => new EnvParser({ RETAIN_MS: text }).value('RETAIN_MS');
+    assert.deepEqual(['6m', '6MIN', '6MS', '1.5 M'].map(read), [360_000, 360_000, 6, 0]);
+  });
+
   it('rejects an unknown unit or a value out of range, and lists the units', () => {
     for (const text of ['4G', '1s', '0.1B', '9999999TB', '1constructor']) {
       const parser = new EnvParser({ MAX_LOG_BYTES: text });
