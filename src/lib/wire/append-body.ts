@@ -7,6 +7,7 @@ import type { WriteConcern } from '../core/concerns/write-concern.ts';
 import { isIdempotencyKey } from '../core/keys/idempotency.ts';
 import { type PackedMessages, packMessages } from '../core/log/messages.ts';
 import { HttpProblem } from '../http/problems.ts';
+import { findDuplicateWithin } from './duplicate-keys.ts';
 import {
   badRequest,
   describeType,
@@ -54,7 +55,7 @@ export type LineHeaders = Readonly<Record<string, string | undefined>>;
  * the messages are views.
  */
 export function readAppend(bytes: Uint8Array, messageBytesMax: number): AppendBody {
-  return readAppendFast(bytes, messageBytesMax) ?? parseAppend(parseJson(bytes), messageBytesMax);
+  return readBody(bytes, messageBytesMax, 'POST /messages');
 }
 
 /**
@@ -62,9 +63,7 @@ export function readAppend(bytes: Uint8Array, messageBytesMax: number): AppendBo
  * with its own key, unless `key` makes them one batch.
  */
 export function readBulk(bytes: Uint8Array, route: BulkRoute = 'POST /appends'): BulkBody {
-  const max = MESSAGE_BYTES_CEILING;
-  const body = readAppendFast(bytes, max, route) ?? parseAppend(parseJson(bytes), max, route);
-  return body as BulkBody;
+  return readBody(bytes, MESSAGE_BYTES_CEILING, route) as BulkBody;
 }
 
 /** Reads a line of a bulk stream: appends, or the cancellation of the line whose first append has the index `left`. */
@@ -78,10 +77,26 @@ export function readBulkLine(line: Uint8Array): BulkBody | { readonly left: numb
 type BulkRoute = 'POST /appends' | 'a line of POST /appends';
 type Route = 'POST /messages' | BulkRoute;
 
+function readBody(bytes: Uint8Array, messageBytesMax: number, route: Route): AppendBody {
+  const fastBody = readAppendFast(bytes, messageBytesMax, route);
+  if (fastBody !== null) return fastBody;
+  const body = parseAppend(parseJson(bytes), messageBytesMax, route);
+  rejectDuplicateFields(bytes, body.conditions);
+  return body;
+}
+
+/** `JSON.parse` keeps the last of two fields, which would silently change the condition. */
+function rejectDuplicateFields(bytes: Uint8Array, conditions: AppendBody['conditions']): void {
+  if (conditions === undefined) return;
+  const objects = conditions.filter((condition) => condition !== null).map(({ json }) => json);
+  const name = findDuplicateWithin(bytes, 'unless', objects);
+  if (name !== null) throw badRequest(`field 'unless.${name}' is given twice`);
+}
+
 function readAppendFast(
   bytes: Uint8Array,
   messageBytesMax: number,
-  route: Route = 'POST /messages',
+  route: Route,
 ): AppendBody | null {
   const found = findMessages(bytes);
   if (found === null || !isWithin(found.ends.length, 1, BATCH_MESSAGES_MAX)) return null;
@@ -96,6 +111,7 @@ function readAppendFast(
   const routeFields = isSingle ? { keys: null } : parseBulkFields(fields, ends.length);
   const options = parseAppendFields(fields);
   const tagged = parseTagFields(fields, ends.length, route);
+  rejectDuplicateFields(bytes, tagged.conditions);
   return withTags({ ...options, ...routeFields, messages: found.pack(), isBatch: isList }, tagged);
 }
 

@@ -57,10 +57,55 @@ export function findDuplicateName(text: string, bytes: Uint8Array, value: object
     bytes.indexOf(OPEN_OBJECT) + 1,
     bytes.lastIndexOf(CLOSE_OBJECT),
   );
-  if (starts.length === count) return null;
-  const names = starts.map((start) => {
-    const name = bytes.subarray(start, endOfString(bytes, start + 1) + 1);
-    return JSON.parse(Buffer.from(name).toString()) as string;
-  });
-  return names.find((name, index) => names.indexOf(name) < index) ?? null;
+  return starts.length === count ? null : findRepeatedName(bytes, starts);
+}
+
+/**
+ * A duplicate field name in one of the objects in the top-level field `field`; null for none.
+ * @param bytes valid JSON of an object that has this field once
+ * @param objects the parsed value of the field if it is an object, or else the objects in its list
+ */
+export function findDuplicateWithin(
+  bytes: Uint8Array,
+  field: string,
+  objects: readonly object[],
+): string | null {
+  const end = bytes.lastIndexOf(CLOSE_OBJECT);
+  const fields = findFieldNames(bytes, bytes.indexOf(OPEN_OBJECT) + 1, end);
+  let at = fields.find((start) => decodeName(bytes, start) === field) as number;
+  for (const object of objects) {
+    const open = bytes.indexOf(OPEN_OBJECT, at);
+    at = findObjectEnd(bytes, open);
+    const starts = findFieldNames(bytes, open + 1, at);
+    if (starts.length > Object.keys(object).length) return findRepeatedName(bytes, starts);
+  }
+  return null;
+}
+
+/** The offset of the brace that closes the object at `open`, which must be valid JSON. */
+function findObjectEnd(bytes: Uint8Array, open: number): number {
+  let at = open;
+  for (let depth = 1; depth > 0; ) {
+    at += 1;
+    if (bytes[at] === QUOTE) at = endOfString(bytes, at + 1);
+    else if (bytes[at] === OPEN_OBJECT) depth += 1;
+    else if (bytes[at] === CLOSE_OBJECT) depth -= 1;
+  }
+  return at;
+}
+
+/** The first of the names at these offsets that repeats an earlier one. */
+function findRepeatedName(bytes: Uint8Array, starts: readonly number[]): string | null {
+  const names = new Set<string>();
+  for (const start of starts) {
+    const name = decodeName(bytes, start);
+    if (names.has(name)) return name;
+    names.add(name);
+  }
+  return null;
+}
+
+function decodeName(bytes: Uint8Array, start: number): string {
+  const name = bytes.subarray(start, endOfString(bytes, start + 1) + 1);
+  return JSON.parse(Buffer.from(name).toString());
 }

@@ -39,9 +39,14 @@ const ERRORS: TagErrors = {
  */
 export function parseTags(value: unknown, count: number): readonly string[] | undefined {
   if (value === undefined) return undefined;
-  if (hasListPerMessage(value, count, 'tags', ERRORS)) return parseTagLists(value);
+  const lists = Array.isArray(value) && value.every(isNull) ? value.map(() => []) : value;
+  if (hasListPerMessage(lists, count, 'tags', ERRORS)) return parseTagLists(lists);
   const tags = validateTagList(value, 'tags', ERRORS).join();
   return tags === '' ? undefined : new Array(count).fill(tags);
+}
+
+function isNull(value: unknown): boolean {
+  return value === null;
 }
 
 function parseTagLists(lists: readonly unknown[]): readonly string[] | undefined {

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { KeyIndex } from '../../../src/lib/core/keys/idempotency.ts';
 import { WHOLE_LIST } from '../../../src/lib/core/log/epochs.ts';
 import { Log } from '../../../src/lib/core/log/log.ts';
-import { readAppend, readBulk } from '../../../src/lib/wire/append-body.ts';
+import { readAppend, readBulk, readBulkLine } from '../../../src/lib/wire/append-body.ts';
 import { encodeFrame, parseFrame, readFrame } from '../../../src/lib/wire/frame.ts';
 import { parseFilterQuery } from '../../../src/lib/wire/tags.ts';
 import { range } from '../../support/range.ts';
@@ -28,13 +28,19 @@ describe('the tags of an append', () => {
     }
   });
 
+  it('may be null for every message', () => {
+    assert.equal(append({ tags: [null, null] }).messages.tags, undefined);
+    assert.equal(bulk({ ...KEYS, tags: [null, null] }).messages.tags, undefined);
+    assert.equal(bulk({ key: 'k', tags: [[null, null]] }).messages.tags, undefined);
+  });
+
   itRejects((tags: unknown) => append({ tags }), 'bad-tag', [
     [/'tags' must be a list of tags/, 'a', null, {}],
     [/a tag in 'tags' is .*, not a string/, [1], ['a', null]],
     [/"a b" in 'tags' is invalid: .*white space/, ['a b']],
     [/"\$a" in 'tags\[1\]' is invalid/, [['a'], ['$a']]],
     [/has 17 tags; the limit is 16/, names(17)],
-    [/has \d lists for 2 messages/, [['a']], [[], [], []]],
+    [/has \d lists for 2 messages/, [['a']], [[], [], []], [null]],
     [/'tags\[1\]' must be a list/, [['a'], 'b']],
   ]);
 });
@@ -139,4 +145,35 @@ describe('a frame', () => {
     'bad-request',
     [[/a frame's 'tags' must map/, { 1: 'a' }, { 3: 'a' }, { x: 'a' }, { 2: ['a'] }, { 2: 'a"' }]],
   );
+});
+
+describe("a repeated field inside 'unless'", () => {
+  const VALID = '{"tags":["{","}",":"],"after":1}';
+  const readers = [
+    (rest: string, unless: string) => readAppend(bytes(`{${rest},"unless":${unless}}`), 100),
+    (rest: string, unless: string) => readBulk(bytes(`{"unless":[${unless}],${rest},"key":"k"}`)),
+    (rest: string, unless: string) =>
+      readBulkLine(
+        bytes(
+          `{"headers":{},${rest},"\\u0075nless":[${VALID},null,${unless}],"keys":["1","2","3"]}`,
+        ),
+      ),
+  ];
+  // The space before the colon rules out the fast path.
+  const MESSAGES = ['"messages":["{","unless","c"]', '"messages" :["{","unless","c"]'];
+
+  it('gets 400 on every route, with and without the fast path', () => {
+    for (const read of readers) {
+      for (const rest of MESSAGES) {
+        read(rest, VALID);
+        for (const [name, unless] of [
+          ['tags', '{"tags":["a"],"tags":["b"]}'],
+          ['after', '{"after":{"a":1},"tags":["a"],"\\u0061fter":2}'],
+        ] as const) {
+          const message = `field 'unless.${name}' is given twice`;
+          assert.throws(() => read(rest, unless), { problem: 'bad-request', message });
+        }
+      }
+    }
+  });
 });
