@@ -18,9 +18,10 @@ function losingPort(): object {
     return { kind: 'accepted', seq: 1, count: 1, w: 2, isDuplicate, wait: 'acked' };
   };
   const holders = () => ({ acked, pending: ['s1'].filter((id) => !acked.includes(id)) });
+  const master = { log, holders, cancel() {} };
   const logState = { log, length: 1, committed: 1, logId: 'L', logEpoch: 1 };
   return {
-    core: { ...logState, role: 'master', master: { log, holders } },
+    core: { ...logState, role: 'master', master, activeMaster: master },
     now: () => 0,
     whenHandedOver: () => false,
     append: () => accept(true),

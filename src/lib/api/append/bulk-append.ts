@@ -113,3 +113,9 @@ export function rejection(
   const body = JSON.parse(problem.body(origin.requestId));
   return { at, count, status: problem.status, body, problem };
 }
+
+/** Gives every append this error as its result. */
+export function rejectAll(bulk: BulkAppend, sink: ResultSink, error: unknown): void {
+  sink.add(rejection(bulk.origin, 0, countAppends(bulk), bulk.context.logAsProblem(error)));
+  sink.flush(true);
+}

@@ -58,7 +58,7 @@ export class BulkStreamRequest {
    * request bodies, so it has the same time limit.
    */
   #lineMs = 0;
-  /** Whether reading is paused until the lines that wait for their lookups are placed. */
+  /** Whether reading is paused until the lines that wait in the queue are placed. */
   #isBacklogged = false;
 
   constructor(pipeline: AppendPipeline, context: RequestContext) {
@@ -101,7 +101,7 @@ export class BulkStreamRequest {
     } catch (error) {
       this.#onInvalidLine(error);
     }
-    this.#isBacklogged = this.#pipeline.resolver.whenEmpty(req.socket, () => {
+    this.#isBacklogged = this.#pipeline.queue.whenEmpty(req.socket, () => {
       this.#isBacklogged = false;
       this.#resume();
     });

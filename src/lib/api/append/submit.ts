@@ -1,25 +1,21 @@
 /**
- * The entry point of every append. `submit` places a bulk append in this node's log if it is the
+ * The entry point of every append. `submit` passes a bulk append to this node's core if it is the
  * master, and forwards it otherwise. Routes only decode the request and encode the results.
  */
-import type { AppendLookup } from '../../core/append-lookup.ts';
+import { AppendLookup } from '../../core/append-lookup.ts';
+import { AppendQueue, type Disposition } from '../../core/append-queue.ts';
 import { copyMessages } from '../../core/log/messages.ts';
 import { HttpProblem } from '../../http/problems.ts';
+import { onImmediate } from '../../http/server/immediate-queue.ts';
 import type { RequestContext } from '../../http/server/request-context.ts';
+import { prefetch } from '../../replication/prefetch.ts';
 import { ForwardCoalescer } from '../forward/forward-coalescer.ts';
-import { ForwardedAppend } from '../forward/forwarded-append.ts';
-import { confirmUnlessReplaced, isForwarded, MasterRetry } from '../forward/master-retry.ts';
+import { isForwarded } from '../forward/master-retry.ts';
 import { usesElections } from '../leadership-check.ts';
 import { computeDeadline, type NodePort } from '../ports.ts';
-import {
-  type AppendOptions,
-  type BulkAppend,
-  countAppends,
-  type ResultSink,
-  rejection,
-} from './bulk-append.ts';
-import { Placement } from './placement.ts';
-import { Resolver } from './resolver.ts';
+import { Attempt } from './attempt.ts';
+import { type AppendOptions, type BulkAppend, type ResultSink, rejectAll } from './bulk-append.ts';
+import { Deferral } from './deferral.ts';
 
 /** The detail of the 405 from a node that can never be the master. */
 export const APPENDS_GO_TO_THE_MASTER =
@@ -32,18 +28,24 @@ export interface Submission {
   cancel(): void;
 }
 
-const FINISHED: Submission = { isDeferred: false, cancel: () => {} };
-
 export class AppendPipeline {
   readonly port: NodePort;
   readonly options: AppendOptions;
-  readonly resolver: Resolver;
-  readonly #coalescer = new ForwardCoalescer();
+  readonly queue: AppendQueue;
+  readonly coalescer = new ForwardCoalescer();
 
   constructor(port: NodePort, options: AppendOptions) {
+    const { core } = port;
     this.port = port;
     this.options = options;
-    this.resolver = new Resolver(port);
+    this.queue = new AppendQueue({
+      core,
+      now: () => performance.now(),
+      createLookup: (request) => new AppendLookup(core.log, core.keys, request),
+      atEndOfTurn: onImmediate,
+      prefetch: (seq, onLoaded) => prefetch(core.log, seq, seq, 0).then(onLoaded),
+      whenHandedOver: (onEnd) => port.whenHandedOver(onEnd),
+    });
   }
 
   /** Call before reading the body. Throws a 405 at a read replica of a fixed master. */
@@ -58,90 +60,51 @@ export class AppendPipeline {
     context.log = core;
   }
 
+  get usesElections(): boolean {
+    return usesElections(this.port, this.options.electionWaitMs ?? null);
+  }
+
   /** Whether this node would forward the request now. A request is forwarded at most once. */
   shouldForward(context: RequestContext): boolean {
-    return this.#usesElections && this.port.core.activeMaster === null && !isForwarded(context);
+    return this.usesElections && this.port.core.activeMaster === null && !isForwarded(context);
   }
 
   /** Never throws: every failure reaches the sink as a result, perhaps before this returns. */
   submit(bulk: BulkAppend, sink: ResultSink): Submission {
     const deadline = computeDeadline(this.port, bulk.headers.preference);
-    let submission = FINISHED;
-    const cancelResolving = this.resolver.resolve(bulk, {
-      onResolved: (resolved, lookup) => {
-        submission =
-          this.#place(resolved, sink, deadline, lookup, false) ??
-          this.#defer({ ...resolved, messages: copyMessages(resolved.messages) }, sink, deadline);
-      },
-      onError: (error) => rejectAll(bulk, sink, error),
-    });
-    if (cancelResolving === null) return submission;
-    const cancel = () => {
-      cancelResolving();
-      submission.cancel();
-    };
-    return { isDeferred: false, cancel };
-  }
-
-  /**
-   * Returns null if the appends must be forwarded, or their rejection needs a leadership check.
-   * @param isConfirmed whether a majority has confirmed this master since the request arrived
-   */
-  #place(
-    bulk: BulkAppend,
-    sink: ResultSink,
-    deadline: number,
-    lookup: AppendLookup | null,
-    isConfirmed: boolean,
-  ): Placement | null {
-    if (this.shouldForward(bulk.context)) return null;
-    const placement = new Placement(this.port, this.options, bulk, sink, deadline);
-    return placement.place(isConfirmed || !this.#usesElections, lookup) ? placement : null;
-  }
-
-  get #usesElections(): boolean {
-    return usesElections(this.port, this.options.electionWaitMs ?? null);
-  }
-
-  /** The slow path: confirms leadership, or forwards. */
-  #defer(bulk: BulkAppend, sink: ResultSink, deadline: number): Submission {
-    const { port, options } = this;
-    let isCancelled = false;
-    let cancelResolving: (() => void) | null = null;
-    let submission: Submission | null = null;
-    let retry: MasterRetry | undefined;
-    const place = (part: BulkAppend, partSink: ResultSink) =>
-      new Promise<boolean>((resolve, onError) => {
-        const onResolved = (resolved: BulkAppend, lookup: AppendLookup | null) => {
-          submission = this.#place(resolved, partSink, deadline, lookup, true);
-          resolve(submission !== null);
-        };
-        if (isCancelled) resolve(true);
-        else cancelResolving = this.resolver.resolve(part, { onResolved, onError });
-      });
-    const run = async () => {
-      if (isForwarded(bulk.context)) {
-        await confirmUnlessReplaced(port);
-        await place(bulk, sink);
-        return;
-      }
-      const forwarded = new ForwardedAppend(port, bulk, sink, this.#coalescer, place);
-      const { preference } = bulk.headers;
-      retry = new MasterRetry(port, bulk.context, preference, options.electionWaitMs as number);
-      await retry.run(forwarded).catch((error: unknown) => forwarded.rejectRemaining(error));
-    };
-    run().catch((error: unknown) => rejectAll(bulk, sink, error));
-    const cancel = () => {
-      isCancelled = true;
-      retry?.cancel();
-      cancelResolving?.();
-      submission?.cancel();
-    };
-    return { isDeferred: true, cancel };
+    const append = new FirstAttempt(this, bulk, sink, deadline);
+    append.enqueue(bulk.context.req.socket);
+    return append;
   }
 }
 
-function rejectAll(bulk: BulkAppend, sink: ResultSink, error: unknown): void {
-  sink.add(rejection(bulk.origin, 0, countAppends(bulk), bulk.context.logAsProblem(error)));
-  sink.flush(true);
+/** The attempt on arrival. If it cannot place the appends, it confirms leadership or forwards. */
+class FirstAttempt extends Attempt implements Submission {
+  #deferral: Deferral | null = null;
+
+  get isDeferred(): boolean {
+    if (this.isOver) return this.#deferral !== null;
+    return this.pipeline.shouldForward(this.bulk.context);
+  }
+
+  place(): Disposition {
+    const disposition = this.placeHere(!this.pipeline.usesElections);
+    if (disposition === 'decided') return disposition;
+    const bulk = { ...this.bulk, messages: copyMessages(this.request.messages) };
+    this.#deferral = new Deferral(this.pipeline, bulk, this.sink, this.deadline);
+    return disposition;
+  }
+
+  fail(error: unknown): void {
+    rejectAll(this.bulk, this.sink, error);
+  }
+
+  override whenPlaced(onPlaced: () => void): void {
+    (this.#deferral as Deferral).whenPlaced(onPlaced);
+  }
+
+  override cancel(): void {
+    super.cancel();
+    this.#deferral?.cancel();
+  }
 }

@@ -1,7 +1,7 @@
 /** Appends that need blocks from disk: their order, and that they do not hold up other clients. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { SLICE_STEPS_MAX } from '../../../src/lib/api/append/resolver.ts';
+import { SLICE_STEPS_MAX } from '../../../src/lib/core/append-queue.ts';
 import { STEP_KEYS_MAX } from '../../../src/lib/core/keys/key-lookup.ts';
 import type { TieredKeys } from '../../../src/lib/core/keys/log-keys.ts';
 import { type Journal, MEMORY } from '../../../src/lib/core/log/journal.ts';
