@@ -2,36 +2,54 @@
  * A client that appends and follows redirects to the master. Without a response it retries with the
  * same idempotency key at any machine that accepts appends. Some clients have a timeout and some
  * disconnect. A bulk append has one key per message, and may be retried in a different grouping.
+ *
+ * With workloads, some requests are pipelined behind another, and some reuse the key of another.
  */
-import { AppendLookup } from '../../../src/lib/core/append-lookup.ts';
 import type { Accepted } from '../../../src/lib/core/appends.ts';
-import type {
-  WaitEnd,
-  Waiter,
-  WriteConcern,
-} from '../../../src/lib/core/concerns/write-concern.ts';
-import type { Log } from '../../../src/lib/core/log/log.ts';
-import { type PackedMessages, packMessages } from '../../../src/lib/core/log/messages.ts';
+import type { WriteConcern } from '../../../src/lib/core/concerns/write-concern.ts';
+import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
-import type { Rejection } from '../../../src/lib/core/rejection.ts';
-import type { Condition } from '../../../src/lib/core/tags/condition.ts';
 import { isResult } from '../checks/consumer-checks.ts';
-import { must, mustEqual } from '../checks/invariant-ids.ts';
+import { mustEqual } from '../checks/invariant-ids.ts';
 import type { Operation } from '../checks/linearizer.ts';
-import { textAt } from '../checks/log-checks.ts';
-import { nodesRequiredBy } from '../checks/oracle.ts';
-import { countBlocks, uncounted } from '../world/block-meter.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import type { Unless } from './tag-workload.ts';
+import { AppendAttempt, type AppendResult, type Connection } from './append-attempt.ts';
+import { type AppendPlan, generatePlan, PLAIN } from './append-plan.ts';
+
+/** The results after which a client does not send an append again. */
+const FINAL = [
+  'acked',
+  'timeout',
+  'trimmed',
+  'w-exceeds-cluster',
+  'conflict',
+  'length-differs',
+  'precondition-failed',
+  'content-too-large',
+  'idempotency-key-reused',
+];
+
+/** Where the first request of a client is sent. */
+interface Route {
+  readonly connection: Connection;
+  readonly latencyMs: number;
+  readonly afterKey: string | null;
+}
+
+interface Extras {
+  readonly plan?: AppendPlan;
+  readonly route?: Route;
+}
 
 export class AppendClient {
   readonly texts: readonly string[];
   /** No key, one key for the whole batch, or one key per message of a bulk append. */
   readonly keys: readonly string[];
   readonly w: WriteConcern;
+  readonly timeoutMs: number;
   readonly operation: Operation;
-  readonly unless: Unless | null;
+  readonly plan: AppendPlan;
   isAcked = false;
   /** Whether it is a worker's result that got a 422, because another result has its key. */
   isKeyTaken = false;
@@ -40,21 +58,17 @@ export class AppendClient {
   /** Whether it has stopped sending. */
   isOver = false;
   readonly #world: World;
-  readonly #timeoutMs: number;
+  /** Whether the seed has chosen its options, and may add followers and rivals. */
+  readonly #isRandom: boolean;
   #target: Machine | null = null;
   /** The master named by the last response. */
   #masterHint: string | null = null;
   /** The epoch in which an earlier attempt was stored. */
   #storedUnder: number | null = null;
   #attempt = 0;
-  /** The condition of the latest attempt, and the log in which its search has begun. */
-  #search: { readonly condition: Condition; readonly log: Log } | null = null;
-
-  /** The lookup of the latest attempt, and the log in which it has begun. */
-  #lookup: { readonly steps: AppendLookup; readonly log: Log } | null = null;
 
   /**
-   * @param w the write concern; if omitted, the seed chooses it, the timeout and a condition
+   * @param w the write concern; if omitted, the seed chooses it, the timeout and the plan
    * @param operation the operation in progress, if this is a regrouped retry
    */
   constructor(
@@ -63,19 +77,20 @@ export class AppendClient {
     keys: readonly string[],
     w?: WriteConcern,
     operation = world.linearizer.begin(),
+    { plan, route }: Extras = {},
   ) {
     this.#world = world;
     this.texts = texts;
     this.keys = keys;
-    const { nodes } = world.profile;
-    const some = 1 + Math.floor(world.random() * nodes);
-    const choices: WriteConcern[] = ['majority', 'majority', 'all', 1, 1, some];
+    const choices = listWriteConcerns(world);
     this.w = w ?? world.pick(choices);
     const hasTimeout = w === undefined && world.happens(0.2);
-    this.#timeoutMs = hasTimeout ? world.random() * 3000 : Number.POSITIVE_INFINITY;
+    this.timeoutMs = hasTimeout ? world.random() * 3000 : Number.POSITIVE_INFINITY;
     this.operation = operation;
-    this.unless = w === undefined && !this.isBulk ? (world.tags?.newUnless() ?? null) : null;
-    this.#try();
+    this.#isRandom = w === undefined && world.tags !== null;
+    this.plan = plan ?? (this.#isRandom ? generatePlan(world, texts, this.isBulk) : PLAIN);
+    const sentOn = this.#try(route);
+    if (sentOn !== null && this.#isRandom && world.happens(0.25)) this.#addFollower(sentOn);
   }
 
   /** Whether each text is a separate append. */
@@ -83,82 +98,69 @@ export class AppendClient {
     return this.keys.length > 1;
   }
 
-  keyAt(index: number): string | null {
-    return this.keys[index] ?? this.keys[0] ?? null;
+  /** The number of appends. */
+  get count(): number {
+    return Math.max(1, this.keys.length);
   }
 
-  #try(): void {
-    const { cluster, clock } = this.#world;
-    const { appendTargets } = cluster;
+  /** Pipelines another client's request behind this one. */
+  #addFollower(route: Route): void {
+    const world = this.#world;
+    const texts = (world.happens(0.3) ? ['+', '+b'] : ['+']).map((end) => this.texts[0] + end);
+    const keys = texts.map((text) => `key-${text}`);
+    const afterKey = world.happens(0.3) ? (this.keys.at(-1) ?? null) : null;
+    const extras = { route: { ...route, afterKey } };
+    world.clients.push(new AppendClient(world, texts, keys, undefined, undefined, extras));
+  }
+
+  /** Sends another message with this key to the same machine, while the original is replicated. */
+  #addRival(machine: Machine, key: string): void {
+    const world = this.#world;
+    const text = `rival ${world.clients.length}`;
+    const [texts, keys] = world.happens(0.3)
+      ? [
+          [text, `${text}b`],
+          [key, `key-${text}`],
+        ]
+      : [[text], [key]];
+    const route = { connection: connectTo(machine), latencyMs: world.latency(), afterKey: null };
+    const w = world.pick(listWriteConcerns(world));
+    world.clients.push(new AppendClient(world, texts, keys, w, undefined, { route }));
+  }
+
+  /** Returns where it has sent the request; null if no machine accepts appends. */
+  #try(given?: Route): Route | null {
+    const world = this.#world;
+    const { appendTargets } = world.cluster;
     const machine =
-      appendTargets.find(({ id }) => id === this.#masterHint) ?? this.#world.pick(appendTargets);
+      given?.connection.machine ??
+      appendTargets.find(({ id }) => id === this.#masterHint) ??
+      world.pick(appendTargets);
     this.#masterHint = null;
     this.#target = machine ?? null;
     this.#attempt += 1;
-    const attempt = this.#attempt;
+    const number = this.#attempt;
     if (machine === undefined) {
       this.#retry();
-      return;
+      return null;
     }
-    this.#search = null;
-    uncounted(() => this.#conditionAt(machine));
-    this.#lookup?.steps.close();
-    this.#lookup = null;
-    // The log changes between these steps and the remaining ones. Tags are chosen at first arrival.
-    if (this.#world.tags === null || this.#storedUnder !== null)
-      this.#resolve(machine, this.#variant % 5);
-    clock.after(this.#world.latency(), () => {
-      if (!machine.isUp && this.#attempt === attempt) this.#retry();
-      else machine.now(() => this.#arrived(machine, attempt));
+    const route = given ?? {
+      connection: connectTo(machine),
+      latencyMs: world.latency(),
+      afterKey: null,
+    };
+    const attempt = new AppendAttempt(world, this, route.connection, route.afterKey, {
+      onAccepted: (at, accepted, epoch) => this.#stored(machine, at, accepted, epoch),
+      onWaiting: () => this.#mayDisconnect(machine, attempt, number),
+      onResults: (results) => this.#ended(results, number),
+    });
+    world.clock.after(route.latencyMs, () => {
+      if (!machine.isUp && this.#attempt === number) this.#retry();
+      else machine.now(() => attempt.arrive());
     });
     // A hung connection gives no error, so the client times out and tries another machine.
-    if (this.keys.length > 0) clock.after(6000, () => this.#giveUpOn(attempt));
-  }
-
-  /** The condition for this machine's log; undefined for an unconditional append. */
-  #conditionAt({ node: { log } }: Machine): Condition | undefined {
-    const { tags } = this.#world;
-    if (this.unless === null || tags === null) return undefined;
-    if (this.#search?.log !== log)
-      this.#search = { condition: tags.newCondition(this.unless, log), log };
-    return this.#search.condition;
-  }
-
-  /** Varies between attempts. A random number would change the order of all later events. */
-  get #variant(): number {
-    return this.#world.calls + this.#attempt;
-  }
-
-  get #messages(): PackedMessages {
-    const world = this.#world;
-    const tags = world.tags ? this.texts.map((text) => world.tagsOf(text).join()) : undefined;
-    return { ...packMessages(this.texts), tags };
-  }
-
-  /** Runs the lookup in this machine's log until it is done, for at most `stepsMax` steps. */
-  #resolve(machine: Machine, stepsMax: number): AppendLookup {
-    const { log, keys: logKeys } = machine.node;
-    if (this.#lookup?.log !== log) {
-      const keys = this.keys.length === 0 ? null : this.keys;
-      const request = { messages: this.#messages, keys, afterKey: null };
-      const condition = uncounted(() => this.#conditionAt(machine));
-      const steps = new AppendLookup(log, logKeys, {
-        ...request,
-        conditions: condition && [condition],
-      });
-      this.#lookup = { steps, log };
-    }
-    const { steps } = this.#lookup;
-    for (let left = stepsMax; left > 0; left -= 1) {
-      const { result, blocks } = countBlocks(() => steps.step());
-      must(
-        'bounded-work',
-        blocks <= 1,
-        `${machine.id}: a step of a lookup loaded ${blocks} blocks`,
-      );
-      if (result === 'done') break;
-    }
-    return steps;
+    if (this.keys.length > 0) world.clock.after(6000, () => this.#giveUpOn(number));
+    return route;
   }
 
   #giveUpOn(attempt: number): void {
@@ -189,158 +191,66 @@ export class AppendClient {
     for (let from = 0; from < texts.length; ) {
       const to = from + 1 + Math.floor(world.random() * (texts.length - 1));
       const part = [texts.slice(from, to), keys.slice(from, to)] as const;
-      world.clients.push(new AppendClient(world, ...part, w, operation));
+      const conditions = this.plan.conditions.slice(from, to);
+      const hasCondition = conditions.some((unless) => unless !== null);
+      const plan = { ...this.plan, conditions: hasCondition ? conditions : [] };
+      world.clients.push(new AppendClient(world, ...part, w, operation, { plan }));
       from = to;
     }
   }
 
-  #arrived(machine: Machine, attempt: number): void {
-    const { node, clock } = machine;
-    if (node.isHandingOver) {
-      this.#world.reached('waits-for-handover');
-      machine.afterHandover.push(() => this.#arrived(machine, attempt));
-      return;
-    }
-    const { activeMaster: master } = node;
-    if (master === null) {
-      this.#rejected(node.notMasterRejection(clock), attempt);
-      return;
-    }
-    // An append must also be correct if its lookup has not finished.
-    const isResolved = this.#variant % 3 > 0;
-    const { keys: lookup } = this.#resolve(machine, isResolved ? Number.POSITIVE_INFINITY : 0);
-    const place = <Result>(run: () => Result): Result => {
-      const { result, blocks } = countBlocks(run);
-      const message = `${machine.id}: a resolved append loaded ${blocks} blocks`;
-      must('bounded-work', !isResolved || blocks === 0, message);
-      return result;
-    };
-    if (this.isBulk && !place(() => lookup?.areNew() ?? master.keys.areNew(this.keys))) {
-      // Only new appends can be applied as one bulk append.
-      this.#world.reached('bulk-append-retried');
-      if (attempt === this.#attempt) this.#retry();
-      return;
-    }
-    const { length, epoch } = node;
-    const status = master.status();
-    const deadline = clock + this.#timeoutMs;
-    const messages = this.#messages;
-    const condition = this.#conditionAt(machine);
-    const conditions = condition && [condition];
-    // The wall clocks of the machines differ by seconds.
-    const time = Math.ceil(clock) + 1000 * machine.id.charCodeAt(machine.id.length - 1);
-    const resolved = lookup === null ? undefined : { lookup, index: 0 };
-    const keyFields = this.isBulk
-      ? { key: null, keys: this.keys }
-      : { key: this.keyAt(0), resolved };
-    const request = { messages, ...keyFields, conditions, w: this.w, deadline };
-    let accepted: Accepted | null = null;
-    const onEnd = (end: WaitEnd) => {
-      if (accepted === null) return;
-      this.#world.checker.masters.ended(master, accepted.wait as Waiter);
-      this.#ended(machine, accepted, end, attempt);
-    };
-    const outcome = place(() => master.append(request, clock, onEnd, time));
-    if (outcome.kind === 'rejected') {
-      const message = `${machine.id}: ${outcome.problem}`;
-      must('rejection-has-no-effect', node.log.length === length, message);
-      if (outcome.problem === 'conflict')
-        uncounted(() => this.#world.tags?.conflicted(machine, this.unless as Unless, outcome));
-      this.#rejected(outcome, attempt);
-      return;
-    }
-    accepted = outcome;
-    const isReady = status === 'ok' || status === 'degraded' || outcome.isDuplicate;
-    must('appends-need-quorum', isReady, `${machine.id}: accepted an append while ${status}`);
-    this.#stored(machine, outcome, epoch);
-    if (this.#world.happens(0.02)) uncounted(() => this.#useKeyAgain(machine, master));
-    machine.later(0, () => master.flush(machine.clock));
-    if (typeof outcome.wait === 'string') this.#ended(machine, outcome, outcome.wait, attempt);
-    else this.#waits(machine, master, outcome.wait, attempt);
-  }
-
-  #stored(machine: Machine, accepted: Accepted, epoch: number): void {
-    const { id, node } = machine;
-    const { seq, count, w, isDuplicate } = accepted;
-    this.#world.checker.emit('appended', machine, this, accepted);
-    const nodes = node.master?.nodes ?? 1;
-    // An elected master acknowledges a duplicate or a conditional append only at a majority.
-    const dependsOnLog = isDuplicate || this.unless !== null;
-    const least = dependsOnLog && node.members !== null ? nodesRequiredBy('majority', nodes) : 1;
-    const expected = [this.texts.length, Math.max(least, nodesRequiredBy(this.w, nodes))];
-    const message = `${id}: the receipt has the wrong message count, or the wrong node count for w=${this.w}`;
-    mustEqual('receipt-is-exact', [count, w], expected, message);
-    this.#world.log(`${id}: append ${this.texts[0]} w=${this.w} -> ${seq}`);
-    const { log } = node;
-    // The first entries of a retried append may have been trimmed.
-    const isPresent = this.texts.every(
-      (text, i) => seq + i < log.start || textAt(log, seq + i) === text,
-    );
-    must(
-      'receipt-is-exact',
-      isPresent,
-      `${id}: ${this.texts} is not at seq ${seq}, as the receipt claims`,
-    );
+  #stored(machine: Machine, at: number, { seq, count, isDuplicate }: Accepted, epoch: number) {
+    const world = this.#world;
+    world.log(`${machine.id}: append ${this.texts[at]} w=${this.w} -> ${seq}`);
     const before = this.#storedUnder;
-    if (before !== null && before < epoch && !isDuplicate) {
-      this.#world.reached('lost-key-appended');
-    }
-    if (isDuplicate) this.#world.reached('duplicate');
+    if (before !== null && before < epoch && !isDuplicate) world.reached('lost-key-appended');
+    if (isDuplicate) world.reached('duplicate');
     this.#storedUnder = epoch;
-    this.seq = seq;
+    if (at === 0) this.seq = seq;
+    const key = this.keys[this.isBulk ? at + count - 1 : 0];
+    if (world.happens(0.02) && key !== undefined) this.#useKeyAgain(machine, key);
+    const isOneMessage = this.texts.length === this.keys.length;
+    if (this.#isRandom && isOneMessage && !world.isHealed && world.happens(0.15))
+      this.#addRival(machine, key as string);
   }
 
   /** Simulates a client bug: the same key with a different message. It must be rejected. */
-  #useKeyAgain({ id, clock, node: { log } }: Machine, master: Master): void {
+  #useKeyAgain({ id, clock, node }: Machine, key: string): void {
     const { w, texts } = this;
-    const key = this.keyAt(texts.length - 1);
-    if (key === null) return;
+    const { log } = node;
     const { length } = log;
     const messages = packMessages([...(this.isBulk ? [] : texts.slice(1)), `not ${texts[0]}`]);
-    const { kind } = master.append({ messages, key, w, deadline: clock }, clock, () => {});
+    const request = { messages, key, w, deadline: clock };
+    const { kind } = (node.master as Master).append(request, clock, () => {});
     const message = `${id}: a key reused for a different message was not rejected cleanly`;
     mustEqual('rejection-has-no-effect', [kind, log.length], ['rejected', length], message);
     this.#world.reached('key-reused');
   }
 
-  #waits(machine: Machine, master: Master, waiter: Waiter, attempt: number): void {
-    const { checker, profile } = this.#world;
-    const mayWait = waiter.w > 1 || profile.disk === 'always';
-    must('waits-complete', mayWait, `${this.texts[0]}: w=1 waits although the disk needs no sync`);
-    checker.masters.waits(master, waiter);
-    if (!this.#world.happens(0.05) || this.#world.isHealed) return;
-    machine.later(this.#world.random() * 2000, () => {
-      if (this.isOver || this.#attempt !== attempt) return;
-      master.cancel(waiter);
-      checker.masters.ended(master, waiter);
+  #mayDisconnect(machine: Machine, attempt: AppendAttempt, number: number): void {
+    const world = this.#world;
+    if (!world.happens(0.05) || world.isHealed) return;
+    machine.later(world.random() * 2000, () => {
+      if (this.isOver || this.#attempt !== number) return;
+      attempt.cancel();
       this.isOver = true;
-      this.#world.log(`client ${this.texts[0]}: disconnects`);
+      world.log(`client ${this.texts[0]}: disconnects`);
     });
   }
 
-  #rejected(rejection: Rejection, attempt: number): void {
-    if (attempt !== this.#attempt) return;
-    this.#world.reached(rejection.problem);
-    this.#masterHint = rejection.problem === 'not-master' ? rejection.master.id : null;
-    // The cluster has shrunk below w.
-    if (rejection.problem === 'w-exceeds-cluster') this.isOver = true;
-    if (rejection.problem === 'conflict') this.isOver = true;
-    // After a loss of committed entries, two messages may have had the same seq and result key.
-    this.isKeyTaken = rejection.problem === 'idempotency-key-reused' && this.texts.some(isResult);
-    if (this.isKeyTaken) this.isOver = true;
-    if (this.isOver) return;
-    this.#retry();
-  }
-
-  #ended(machine: Machine, accepted: Accepted, end: WaitEnd, attempt: number): void {
-    // A membership change may have changed how many nodes `majority` and `all` mean.
-    const w = typeof accepted.wait === 'string' ? accepted.w : accepted.wait.w;
-    if (end === 'acked') this.#world.checker.emit('clientAcked', machine, this, { ...accepted, w });
-    if (end === 'acked' && accepted.w > 1) this.#world.reached('acked-by-others');
+  #ended(results: readonly AppendResult[], attempt: number): void {
     if (attempt !== this.#attempt || this.isOver) return;
-    this.#world.log(`client ${this.texts[0]}: ${end}`);
-    this.isAcked = end === 'acked';
-    this.isOver = end === 'acked' || end === 'timeout' || end === 'trimmed';
+    const [first] = results as [AppendResult];
+    const names = results.map((result) => (typeof result === 'string' ? result : result.problem));
+    for (const result of results)
+      if (typeof result !== 'string') this.#world.reached(result.problem);
+    if (new Set(names).size > 1) this.#world.reached('bulk-results-differ');
+    if (typeof first === 'string') this.#world.log(`client ${this.texts[0]}: ${first}`);
+    else if (first.problem === 'not-master') this.#masterHint = first.master.id;
+    this.isAcked = names.every((name) => name === 'acked');
+    // After a loss of committed entries, two messages may have had the same seq and result key.
+    this.isKeyTaken = names[0] === 'idempotency-key-reused' && this.texts.some(isResult);
+    this.isOver = names.every((name) => FINAL.includes(name));
     if (!this.isOver) this.#retry();
   }
 
@@ -348,4 +258,13 @@ export class AppendClient {
   crashed(machine: Machine): void {
     if (this.#target === machine && !this.isOver) this.#retry();
   }
+}
+
+function connectTo(machine: Machine): Connection {
+  return { machine, sent: 0, placed: 0 };
+}
+
+function listWriteConcerns(world: World): WriteConcern[] {
+  const some = 1 + Math.floor(world.random() * world.profile.nodes);
+  return ['majority', 'majority', 'all', 1, 1, some];
 }

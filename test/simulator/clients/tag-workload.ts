@@ -8,13 +8,12 @@ import type { Rejection } from '../../../src/lib/core/rejection.ts';
 import { type After, Condition } from '../../../src/lib/core/tags/condition.ts';
 import { TagSearch } from '../../../src/lib/core/tags/tag-search.ts';
 import { TagFilter } from '../../../src/lib/core/tags/tags.ts';
-import type { Observer } from '../checks/checker.ts';
+import type { Observer, SentAppends } from '../checks/checker.ts';
 import { must, mustEqual } from '../checks/invariant-ids.ts';
 import { idAt, textAt } from '../checks/log-checks.ts';
 import { type Filter, matchesFilter } from '../checks/oracle.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import type { AppendClient } from './append-client.ts';
 import { DIGESTS, positionAt } from './tail.ts';
 import { Choices } from './workloads.ts';
 
@@ -89,7 +88,7 @@ export class TagWorkload implements Observer {
    * An entry has the same predecessors in every log (`total-order`), so a condition that holds when
    * the master accepts the append also holds if the append is committed.
    */
-  appended({ id, node: { log } }: Machine, { unless, texts }: AppendClient, accepted: Accepted) {
+  appended({ id, node: { log } }: Machine, { unless, texts }: SentAppends, accepted: Accepted) {
     if (unless === null || accepted.isDuplicate) return;
     const { seq } = accepted;
     const after = resolveAfterSeq(unless, log);
