@@ -11,7 +11,7 @@ import { Logger } from '../../../src/lib/runtime/logging/logger.ts';
 import { buildRole, parseConfig } from '../../../src/lib/runtime/start.ts';
 import { SimColdLog } from '../../simulator/world/sim-cold-log.ts';
 import { append, post, request } from '../../support/http/client.ts';
-import { openRaw } from '../../support/http/raw.ts';
+import { openRaw, rawAppend } from '../../support/http/raw.ts';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';
 import { messagesOf } from '../support.ts';
@@ -100,6 +100,22 @@ describe('an append that waits for a block', () => {
     await untilLoading();
     await loadUntil(() => log.length === 5);
     assert.deepEqual(messagesOf(log), [...'abcxy']);
+  });
+
+  it('is not overtaken while its condition is searched', async (t) => {
+    const { url, log, untilLoading, loadUntil } = await startMaster(t);
+    await append({ url }, { message: 'd', tags: ['old', 'one'] });
+    await append({ url }, { message: 'e', tags: ['old', 'other'] });
+    await append({ url }, { messages: ['f', 'g'] });
+    await append({ url }, { message: 'h' });
+    const bodies = [
+      { message: 'x', unless: { tags: ['one', 'other'] } },
+      { message: 'y', tags: ['one', 'other'] },
+    ];
+    openRaw(t, { url }).send(bodies.map((body) => rawAppend(body)).join(''));
+    await untilLoading();
+    await loadUntil(() => log.length === 10);
+    assert.deepEqual(messagesOf(log).slice(-2), [...'xy']);
   });
 
   it('is dropped if its line is cancelled', async (t) => {

@@ -90,7 +90,9 @@ export class AppendClient {
     this.#isRandom = w === undefined && world.tags !== null;
     this.plan = plan ?? (this.#isRandom ? generatePlan(world, texts, this.isBulk) : PLAIN);
     const sentOn = this.#try(route);
-    if (sentOn !== null && this.#isRandom && world.happens(0.25)) this.#addFollower(sentOn);
+    const isConditional = this.plan.conditions.length > 0 || this.plan.expectedLength !== null;
+    if (sentOn !== null && this.#isRandom && world.happens(isConditional ? 0.25 : 0.05))
+      this.#addFollower(sentOn);
   }
 
   /** Whether each text is a separate append. */
@@ -210,7 +212,7 @@ export class AppendClient {
     const key = this.keys[this.isBulk ? at + count - 1 : 0];
     if (world.happens(0.02) && key !== undefined) this.#useKeyAgain(machine, key);
     const isOneMessage = this.texts.length === this.keys.length;
-    if (this.#isRandom && isOneMessage && !world.isHealed && world.happens(0.15))
+    if (this.#isRandom && isOneMessage && !world.isHealed && world.happens(0.1))
       this.#addRival(machine, key as string);
   }
 

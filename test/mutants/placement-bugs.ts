@@ -1,0 +1,123 @@
+/** Bugs in the results of a request's appends, and in the order of a connection's requests. */
+import type { Bugs } from './mutant.ts';
+
+export const PLACEMENT_BUGS: Bugs = {
+  'placement.ts': {
+    'placement: a reused key waits for the commit only at majority': {
+      text: 'nodesRequired(this.#request.w, nodes) >= majorityOf(nodes)',
+      replacement: "this.#request.w === 'majority'",
+      breaks: ['rejection-is-final'],
+    },
+    'placement: a reused key does not wait for the commit at a number of nodes': {
+      text: 'return nodesRequired(this.#request.w, nodes) >=',
+      replacement: "return typeof this.#request.w !== 'number' && nodes >=",
+      breaks: ['rejection-is-final'],
+    },
+    'placement: a conflict does not wait for the commit of its match': {
+      text: "return members !== null && outcome.problem === 'conflict' && outcome.reason === 'match';",
+      replacement: 'return false;',
+      breaks: ['rejection-is-final'],
+    },
+    'placement: a rejection is returned although its commit has failed': {
+      text: "end === 'acked' || end === 'trimmed' ? collision : pending",
+      replacement: 'collision',
+      breaks: ['rejection-is-final'],
+    },
+    'placement: a request is rejected without a leadership check': {
+      text: "needsLeadershipCheck(rejection, isConfirmed) ? 'unconfirmed' : rejection",
+      replacement: 'rejection',
+      breaks: ['rejection-is-final'],
+    },
+    'placement: a failed leadership check still rejects the appends of a bulk request': {
+      text: 'isMaster ? rejection : NOT_CONFIRMED',
+      replacement: 'rejection',
+      breaks: ['rejection-is-final'],
+    },
+    'placement: the retry of a bulk request is appended again': {
+      text: 'return lookup?.keys?.areNew() ?? core.keys.areNew(keys as readonly string[]);',
+      replacement: 'return true;',
+      breaks: ['no-duplicates', 'keys-replicated', 'keyed-append-atomic'],
+    },
+    'placement: a condition ignores the earlier appends of its request': {
+      text: 'if (mayConflictWithin(conditions, messages.tags)) return false;',
+      breaks: ['condition-holds'],
+    },
+    'placement: one condition raises the write concern of the whole request': {
+      text: 'if (mayRaiseSome && conditions.includes(null)) return false;',
+      breaks: ['receipt-is-exact'],
+    },
+    'placement: one conflict rejects the whole request': {
+      text: "['log-full', 'conflict', 'old-member']",
+      replacement: "['log-full', 'old-member']",
+      breaks: ['appends-are-independent', 'rejection-is-final', 'convergence'],
+    },
+    'placement: any rejection of the first append rejects the whole request': {
+      text: 'at === 0 && ABOUT_NODE.includes(outcome.problem)',
+      replacement: 'at === 0',
+      breaks: ['appends-are-independent'],
+    },
+    'placement: a bulk request ignores the size limit of a message': {
+      text: 'this.#checkSize(message) ?? host.append',
+      replacement: 'host.append',
+      breaks: ['bounded'],
+    },
+    'placement: a single append ignores the size limit of a message': {
+      text: 'if (count === 1 && tooLarge !== null) return tooLarge;',
+      breaks: ['bounded'],
+    },
+    'placement: an append is stored without its predecessor': {
+      text: 'if (this.#lacksPredecessor(lookup)) return OUT_OF_ORDER;',
+      breaks: ['appends-in-order'],
+    },
+    'placement: a conditional batch gets no key': {
+      text: 'needsKey ? this.#client.newKey() : null',
+      replacement: 'null',
+      breaks: ['keyed-append-atomic'],
+    },
+    'placement: an unmet precondition is ignored': {
+      text: 'if (isPreconditionMet === false) expectedLength = IMPOSSIBLE_LENGTH;',
+      breaks: ['condition-holds', 'receipt-is-exact'],
+    },
+    'placement: a met precondition is acknowledged below a majority': {
+      text: 'if (isPreconditionMet === true) expectedLength ??= this.#host.core.length;',
+      breaks: ['receipt-is-exact'],
+    },
+    'placement: appends with different outcomes share a receipt': {
+      text: 'if (!isAdjacent || !isAlike || wait !== accepted.wait) return false;',
+      replacement: 'if (!isAdjacent || wait !== accepted.wait) return false;',
+      breaks: ['receipt-is-exact'],
+    },
+    'placement: a group is acknowledged with its first append': {
+      text: 'this.#host.await(accepted.seq + count - 1,',
+      replacement: 'this.#host.await(accepted.seq,',
+      breaks: ['write-concern-met'],
+    },
+    'placement: a group waits for the requested nodes instead of a majority': {
+      text: "typeof requested === 'number' ? accepted.w : requested",
+      replacement: 'requested',
+      breaks: ['receipt-is-exact', 'write-concern-met', 'waits-complete'],
+    },
+    'placement: appends are stored although they cannot wait': {
+      text: 'master.isAtWaiterLimit ? this.#request.deadline : host.now()',
+      replacement: 'host.now()',
+      breaks: ['waits-complete'],
+    },
+    'placement: a stored append is rejected because it cannot wait': {
+      text: "outcome.problem === 'overloaded' && accepted.isDuplicate",
+      replacement: "outcome.problem === 'overloaded'",
+      breaks: ['rejection-has-no-effect'],
+    },
+  },
+  'append-queue.ts': {
+    'placement: a pipelined append overtakes a search': {
+      text: "earlier || this.#host.core.isHandingOver ? 'more'",
+      replacement: "this.#host.core.isHandingOver ? 'more'",
+      breaks: ['appends-in-order'],
+    },
+    'placement: a pipelined append overtakes a leadership check': {
+      text: "return disposition === 'unconfirmed';",
+      replacement: 'return false;',
+      breaks: ['appends-in-order'],
+    },
+  },
+};
