@@ -59,6 +59,7 @@ services:
       # Variables without a value are passed through if they are set.
       MAX_MESSAGE_BYTES:
       MAX_LOG_BYTES:
+      MAX_OVERFLOW_BYTES:
       MAX_WAITING:
       RETAIN_MESSAGES:
       RETAIN_BYTES:

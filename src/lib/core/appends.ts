@@ -22,6 +22,11 @@ import type { Condition } from './tags/condition.ts';
 export interface AppendLimits {
   /** Size limit for the log and its keys, in bytes; 0 for no limit. */
   readonly logBytesMax: number;
+  /**
+   * How far the results of consumers with `holdRetention` may exceed `logBytesMax`, in bytes; default 0.
+   * Retention frees no room until those results are stored.
+   */
+  readonly overflowBytesMax?: number;
   /** Maximum number of clients that may wait for acks at the same time. */
   readonly waitingMax: number;
 }
@@ -77,8 +82,15 @@ export class Appends {
   readonly #limits: AppendLimits;
   readonly #replica: Replica;
   readonly #tracker: WriteConcernTracker;
+  readonly #isResultKey: (key: string) => boolean;
 
-  constructor(limits: AppendLimits, replica: Replica, tracker: WriteConcernTracker) {
+  constructor(
+    limits: AppendLimits,
+    replica: Replica,
+    tracker: WriteConcernTracker,
+    isResultKey: (key: string) => boolean,
+  ) {
+    this.#isResultKey = isResultKey;
     this.#limits = limits;
     this.#replica = replica;
     this.#tracker = tracker;
@@ -172,7 +184,7 @@ export class Appends {
   }
 
   #checkLogSize({ messages, key, keys = [] }: AppendRequest): Rejection | null {
-    const { logBytesMax } = this.#limits;
+    const { logBytesMax, overflowBytesMax = 0 } = this.#limits;
     if (logBytesMax === 0) return null;
     const used = this.#replica.bytes;
     const entryKeys = key === null ? keys : [key];
@@ -181,7 +193,10 @@ export class Appends {
       measureMessages(messages),
     );
     if (used + added <= logBytesMax) return null;
-    return { kind: 'rejected', problem: 'log-full', limit: logBytesMax, used };
+    // After this rejection, the appends of a bulk request are checked one by one.
+    const isResult = key !== null && this.#isResultKey(key);
+    const limit = logBytesMax + (isResult ? overflowBytesMax : 0);
+    return used + added <= limit ? null : { kind: 'rejected', problem: 'log-full', limit, used };
   }
 
   #checkWaiterLimit(): (Rejection & { readonly problem: 'overloaded' }) | null {

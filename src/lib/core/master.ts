@@ -124,7 +124,9 @@ export class Master extends Role {
     this.#changes = member && new MemberChanges(member.membership, this.#cluster);
     const { retention = KEEP_ALL } = config;
     this.#retention = new Retention(retention, replica, this.consumers.trimGate, member === null);
-    this.#appends = new Appends(config, this.replica, this.#tracker);
+    this.#appends = new Appends(config, replica, this.#tracker, (key) =>
+      this.consumers.isResultKey(key),
+    );
     this.#recovery = new Recovery(config, {
       replica,
       applier,

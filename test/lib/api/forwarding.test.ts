@@ -88,6 +88,11 @@ const dropConnection = (res: ServerResponse) => void res.destroy();
 const respondWith = (status: number, body: object) => (res: ServerResponse) =>
   json(res, status, body);
 const duplicateReceipt = { ...RECEIPT, duplicate: true };
+const CONDITIONAL_THEN_PLAIN = {
+  method: 'POST',
+  headers: { 'content-type': 'application/x-ndjson' },
+  body: '{"messages":["a"],"keys":["a"],"unless":[{"after":9}]}\n{"messages":["b"],"keys":["b"],"w":1}',
+};
 const MAYBE = '/problems/maybe-appended';
 
 describe('a forwarded append', () => {
@@ -387,6 +392,21 @@ describe('appends forwarded on a bulk stream', () => {
     return { ...member, seen, untilStreamOpen };
   }
 
+  it('follow a conditional line in order, without waiting for its write concern', async (t) => {
+    const responses: (() => void)[] = [];
+    const { call, seen } = await memberWithBulkStream(t, ({ at }, respond) =>
+      responses.push(() => respond(201, { ...RECEIPT, seq: at })),
+    );
+    const response = call('/appends', CONDITIONAL_THEN_PLAIN);
+    await waitFor('both lines', () => responses.length === 2);
+    assert.deepEqual(
+      seen.lines.flatMap(({ messages }) => messages),
+      [...'ab'],
+    );
+    for (const respond of responses) respond();
+    assert.equal((await response).status, 200);
+  });
+
   it('share one stream, and each gets its own receipt', async (t) => {
     const { append, seen } = await memberWithBulkStream(t, ({ at }, respond) =>
       respond(201, { ...RECEIPT, seq: at }),
@@ -466,6 +486,34 @@ describe('appends forwarded on a bulk stream', () => {
 });
 
 describe('a forwarded bulk request', () => {
+  it('with a condition has its position before the next line is forwarded', async (t) => {
+    const events: string[] = [];
+    let finishFirst = () => {};
+    const server = createServer(async (req, res) => {
+      const { unless } = (await readJson(req)) as { unless?: unknown };
+      if (unless === undefined) {
+        events.push('b arrives');
+        json(res, 201, RECEIPT);
+        finishFirst();
+        return;
+      }
+      // The search takes a while. The write concern is met only after the next line has arrived.
+      setTimeout(() => {
+        events.push('a is placed');
+        res.writeHead(200, { 'content-type': 'application/x-ndjson' }).flushHeaders();
+      }, 100);
+      finishFirst = () =>
+        res.end(`${JSON.stringify({ at: 0, count: 1, status: 201, body: RECEIPT })}\n`);
+    });
+    const { call } = await memberUnder(
+      t,
+      `http://127.0.0.1:${await listen(t, server)}`,
+      DEADLINE_MS,
+    );
+    assert.equal((await call('/appends', CONDITIONAL_THEN_PLAIN)).status, 200);
+    assert.deepEqual(events, ['a is placed', 'b arrives']);
+  });
+
   const NDJSON = { 'content-type': 'application/x-ndjson' };
   const bulk = { messages: ['a', 'b', 'c'], keys: ['a', 'b', 'c'] };
   const postBulk = (
@@ -558,6 +606,33 @@ describe('a master that may have been deposed', () => {
       member.port.append = () => rejection;
       assert.equal((await member.append({ message: 'a' })).status, 201);
       assert.equal(member.seen.length, 1);
+    });
+  }
+
+  for (const route of ['pipelined requests', 'a bulk stream']) {
+    it(`lets no append overtake a rejection during its leadership check, for ${route}`, async (t) => {
+      const { call, core, port } = await memberOf(t);
+      core.activeMaster = {};
+      const placed: string[] = [];
+      Object.assign(port, {
+        append({ conditions }: { conditions?: unknown }) {
+          placed.push(conditions ? 'a' : 'b');
+          return conditions
+            ? { kind: 'rejected', problem: 'conflict', reason: 'cut' }
+            : { kind: 'rejected', problem: 'disk-full' };
+        },
+      });
+      port.confirmMaster = (_, onEnd) => {
+        setTimeout(onEnd, 50, 'confirmed');
+        return null;
+      };
+      if (route === 'a bulk stream') await call('/appends', CONDITIONAL_THEN_PLAIN);
+      else {
+        const raw = openRaw(t, call);
+        raw.send(rawAppend({ message: 'a', unless: { after: 9 } }) + rawAppend({ message: 'b' }));
+        await raw.until('log-full');
+      }
+      assert.deepEqual(placed, [...'aab']);
     });
   }
 

@@ -104,9 +104,13 @@ export class KeyIndex {
     this.#hash = hash;
   }
 
-  /** The memory used by the keys and the index, in bytes. */
+  /**
+   * The memory used by the retained keys and their index, in bytes. The trimmed keys of the first block
+   * do not count: only further appends free them, which a full log would reject.
+   */
   get bytes(): number {
-    return this.#keyBytes + this.#runs * RUN_BYTES;
+    const first = this.#firstKept;
+    return this.#keyBytes - this.#keyStart(first) + (this.#runs - first) * RUN_BYTES;
   }
 
   /**

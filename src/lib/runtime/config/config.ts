@@ -3,6 +3,7 @@
  * starts.
  */
 
+import { totalmem } from 'node:os';
 import type { WriteConcern } from '../../core/concerns/write-concern.ts';
 import type { Faults } from '../../core/faults.ts';
 import type { MasterConfig } from '../../core/master-ports.ts';
@@ -17,6 +18,7 @@ import {
   readNodes,
   splitNodeList,
 } from './node-list.ts';
+import { defaultOverflowBytes } from './overflow.ts';
 import { readDataDirectory } from './paths.ts';
 import { CLUSTER_TOKEN_LENGTH_MIN, type SettingName } from './settings.ts';
 
@@ -73,6 +75,7 @@ export function readMasterSettings(
     'UNHEALTHY_AFTER_MISSES',
   );
   const [backoffBaseMs, backoffMaxMs] = readOrdered(parser, 'BACKOFF_BASE_MS', 'BACKOFF_MAX_MS');
+  const logBytesMax = parser.value('MAX_LOG_BYTES');
   const core: MasterCore = {
     nodeId,
     secondaries,
@@ -86,7 +89,8 @@ export function readMasterSettings(
     replicationTimeoutMs: parser.value('REPLICATION_TIMEOUT_MS'),
     backoffBaseMs,
     backoffMaxMs,
-    logBytesMax: parser.value('MAX_LOG_BYTES'),
+    logBytesMax,
+    overflowBytesMax: parser.value('MAX_OVERFLOW_BYTES', defaultOverflowBytes(logBytesMax)),
     retention: {
       messages: parser.value('RETAIN_MESSAGES'),
       bytes: parser.value('RETAIN_BYTES'),
@@ -101,16 +105,25 @@ export function readMasterSettings(
 
 /**
  * Applies a container's memory limit, in bytes, to a node without `DATA_DIR`: the default of
- * `MAX_LOG_BYTES` becomes a log size that fits. An explicit value, including 0, is kept.
+ * `MAX_LOG_BYTES` becomes a log size that fits, and so does that of `MAX_OVERFLOW_BYTES`. An explicit
+ * value, including 0, is kept.
  */
 export function withMemoryLimit<Config extends NodeConfig & { readonly core: MasterCore | null }>(
   config: Config,
   environment: Environment,
   limitBytes: number | null,
 ): Config & { readonly memoryLimitBytes: number | null } {
-  if (limitBytes === null || config.dataDir !== null) return { ...config, memoryLimitBytes: null };
-  const logBytesMax = new EnvParser(environment).value('MAX_LOG_BYTES', logBytesWithin(limitBytes));
-  const core = config.core && { ...config.core, logBytesMax };
+  if (config.dataDir !== null) return { ...config, memoryLimitBytes: null };
+  const parser = new EnvParser(environment);
+  const logBytesMax = parser.value(
+    'MAX_LOG_BYTES',
+    limitBytes === null ? 0 : logBytesWithin(limitBytes),
+  );
+  const overflowBytesMax = parser.value(
+    'MAX_OVERFLOW_BYTES',
+    defaultOverflowBytes(logBytesMax, limitBytes ?? totalmem()),
+  );
+  const core = config.core && { ...config.core, logBytesMax, overflowBytesMax };
   return { ...config, core, memoryLimitBytes: limitBytes };
 }
 

@@ -95,6 +95,11 @@ const APPENDS = {
     help: 'the maximum size of the log, beyond which appends get 507; a message counts as its JSON text plus 5 bytes, a key as its length plus 28 bytes (44 in total for a lower-case version 4 UUID)',
     fallbackIs: '0 (no limit); without `DATA_DIR`, derived from the memory limit of a container',
   }),
+  MAX_OVERFLOW_BYTES: size('master', 0, ANY, {
+    help: 'how far the results of consumers with `holdRetention` may exceed `MAX_LOG_BYTES`, so that workers can drain a full log',
+    fallbackIs:
+      '10 times `MAX_LOG_BYTES`, and at least 64 MiB; without `DATA_DIR`, limited by the memory',
+  }),
   MAX_WAITING: integer('master', 10_000, [0, 1_000_000], {
     help: 'the maximum number of waiting clients; further clients get 503',
   }),

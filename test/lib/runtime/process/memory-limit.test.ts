@@ -121,6 +121,25 @@ describe('MAX_LOG_BYTES under a memory limit', () => {
     assert.equal(logBytesOf({}, null), 0);
   });
 
+  it('leaves results the room that docs/configuration.md states', () => {
+    const overflowMib = (env: Record<string, string>, limit: number) =>
+      Math.floor(
+        (parseConfig('master', env, false, limit * MIB).core?.overflowBytesMax ?? 0) / MIB,
+      );
+    const DISK = { DATA_DIR: '/nonexistent/data' };
+    const cases: [env: Record<string, string>, limitMib: number, expectedMib: number][] = [
+      [{ ...DISK, MAX_LOG_BYTES: '100KB' }, 128, 64],
+      [{ ...DISK, MAX_LOG_BYTES: '1GiB' }, 128, 10_240],
+      [{}, 1024, 93],
+      [{ MAX_LOG_BYTES: '40MiB' }, 1024, 400],
+      [{ MAX_LOG_BYTES: '100MiB' }, 1024, 368],
+      [{ MAX_LOG_BYTES: '800MiB' }, 1024, 200],
+      [{ MAX_OVERFLOW_BYTES: '0' }, 1024, 0],
+      [{ ...DISK, MAX_OVERFLOW_BYTES: '1MiB' }, 1024, 1],
+    ];
+    for (const [env, limit, expected] of cases) assert.equal(overflowMib(env, limit), expected);
+  });
+
   it('is logged at startup, together with the memory limit', () => {
     const factsOf = (limit: number | null) =>
       buildRole(
