@@ -74,6 +74,11 @@ export const PLACEMENT_BUGS: Bugs = {
       replacement: 'null',
       breaks: ['keyed-append-atomic'],
     },
+    'placement: a generated key is searched on disk': {
+      text: 'keys === null ? KNOWN_TO_BE_NEW : pickResolved(lookup, 0)',
+      replacement: 'pickResolved(lookup, 0)',
+      breaks: ['bounded-work'],
+    },
     'placement: an unmet precondition is ignored': {
       text: 'if (isPreconditionMet === false) expectedLength = IMPOSSIBLE_LENGTH;',
       breaks: ['condition-holds', 'receipt-is-exact'],

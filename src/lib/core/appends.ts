@@ -37,7 +37,9 @@ export interface AppendRequest {
   readonly w: WriteConcern;
   readonly key: string | null;
   /** The lookup that has already searched the cold log for `key`, and the index of `key` in it. */
-  readonly resolved?: { readonly lookup: KeyLookup; readonly index: number } | undefined;
+  readonly resolved?:
+    | { readonly lookup: Pick<KeyLookup, 'find'>; readonly index: number }
+    | undefined;
   /**
    * For a bulk request: each message is a separate append, with its own key instead of `key`. All
    * of these keys must be unused.

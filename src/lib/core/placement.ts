@@ -130,6 +130,9 @@ type Collision = Extract<Rejection, { reason: 'match' } | { problem: 'idempotenc
 /** An expected length that no log has. */
 const IMPOSSIBLE_LENGTH = -1;
 
+/** A generated key needs no lookup, which could load a block. */
+const KNOWN_TO_BE_NEW = { lookup: { find: () => undefined }, index: 0 };
+
 const decoder = new TextDecoder();
 const encoder = new TextEncoder();
 
@@ -301,7 +304,7 @@ export class Placement<Origin> {
     let { expectedLength } = this.#request;
     if (isPreconditionMet === true) expectedLength ??= this.#host.core.length;
     if (isPreconditionMet === false) expectedLength = IMPOSSIBLE_LENGTH;
-    const resolved = pickResolved(lookup, 0);
+    const resolved = keys === null ? KNOWN_TO_BE_NEW : pickResolved(lookup, 0);
     const request = { messages, key, resolved, expectedLength, conditions, w, deadline };
     const outcome = this.#host.append(request, group, this.#client.origin);
     const isLengthWrong = outcome.kind === 'rejected' && outcome.problem === 'length-differs';
