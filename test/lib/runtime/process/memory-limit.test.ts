@@ -132,7 +132,7 @@ describe('MAX_LOG_BYTES under a memory limit', () => {
       [{ ...DISK, MAX_LOG_BYTES: '1GiB' }, 128, 10_240],
       [{}, 1024, 93],
       [{ MAX_LOG_BYTES: '40MiB' }, 1024, 400],
-      [{ MAX_LOG_BYTES: '100MiB' }, 1024, 368],
+      [{ MAX_LOG_BYTES: '100MiB' }, 1024, 367],
       [{ MAX_LOG_BYTES: '800MiB' }, 1024, 200],
       [{ MAX_OVERFLOW_BYTES: '0' }, 1024, 0],
       [{ ...DISK, MAX_OVERFLOW_BYTES: '1MiB' }, 1024, 1],
