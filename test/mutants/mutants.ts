@@ -7,6 +7,7 @@ import { ELECTION_BUGS } from './election-bugs.ts';
 import { MASTER_BUGS } from './master-bugs.ts';
 import { MEMBERSHIP_BUGS } from './membership-bugs.ts';
 import type { Bugs, Mutant } from './mutant.ts';
+import { PLACEMENT_BUGS } from './placement-bugs.ts';
 import { RECOVERY_BUGS } from './recovery-bugs.ts';
 import { RETENTION_BUGS } from './retention-bugs.ts';
 import { SECONDARY_BUGS } from './secondary-bugs.ts';
@@ -24,10 +25,12 @@ export const MUTANTS: readonly Mutant[] = [
     COLD_LOG_BUGS,
   ),
   ...mutantsFor('elections', ELECTION_BUGS, MEMBERSHIP_BUGS, RETENTION_BUGS),
-  ...[...mutantsFor('', TAG_BUGS), ...mutantsFor('elections', CONSUMER_BUGS)].map((mutant) => ({
-    ...mutant,
-    needsWorkloads: true,
-  })),
+  ...[...mutantsFor('', TAG_BUGS), ...mutantsFor('elections', PLACEMENT_BUGS, CONSUMER_BUGS)].map(
+    (mutant) => ({
+      ...mutant,
+      needsWorkloads: true,
+    }),
+  ),
 ];
 
 function mutantsFor(simulator: KindName, ...lists: readonly Bugs[]): Mutant[] {

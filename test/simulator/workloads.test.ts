@@ -6,7 +6,9 @@ import { WORKLOAD_SEEDS } from './test-seeds.ts';
 
 const STATES = [
   'acks-taken-over',
+  'append-queued',
   'backlog-counted',
+  'bulk-results-differ',
   'condition-held',
   'conflict-match',
   'dead-letter',
@@ -18,6 +20,8 @@ const STATES = [
   'key-blocked',
   'matches-skipped',
   'pull-paused',
+  'rejection-confirmed',
+  'rejection-waited-for-commit',
   'result-repeated',
   'table-fetched',
   'worker-crashed',

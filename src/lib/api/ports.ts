@@ -3,11 +3,12 @@ import type { Accepted, AppendRequest } from '../core/appends.ts';
 import type { ReadEnd } from '../core/concerns/read-barrier.ts';
 import type { ReadConcern } from '../core/concerns/read-concern.ts';
 import type { ConfirmEnd } from '../core/concerns/read-index.ts';
-import type { WaitEnd, Waiter, WriteConcern } from '../core/concerns/write-concern.ts';
+import type { Waiter, WriteConcern } from '../core/concerns/write-concern.ts';
 import type { Master } from '../core/master.ts';
 import type { Member } from '../core/member-list.ts';
 import type { Node } from '../core/node.ts';
 import type { MasterInfo } from '../core/node-ports.ts';
+import type { WaitListener } from '../core/placement.ts';
 import type { HeartbeatResponse } from '../core/protocol.ts';
 import type { Staleness } from '../core/readiness.ts';
 import type { LogEvent, Rejection } from '../core/rejection.ts';
@@ -21,11 +22,6 @@ import type { ConsumerViews } from './consumers/views.ts';
 
 /** A read-only view of a node's log. */
 export type LogView = Pick<Role, 'log' | 'logId' | 'logEpoch' | 'length' | 'committed'>;
-
-/** Called once, asynchronously, when a wait for a write concern ends. */
-export interface WaitListener {
-  onWaitEnd(end: WaitEnd): void;
-}
 
 /**
  * The node as the routes see it. A route may call the core directly, but must call `after` or

@@ -6,7 +6,7 @@
 import { performance } from 'node:perf_hooks';
 import { handOver } from '../api/admin.ts';
 import { ConsumerViews } from '../api/consumers/views.ts';
-import type { NodePort, WaitListener } from '../api/ports.ts';
+import type { NodePort } from '../api/ports.ts';
 import type { Accepted, AppendRequest } from '../core/appends.ts';
 import { ReadBarrier, type ReadEnd } from '../core/concerns/read-barrier.ts';
 import { type ReadConcern, visibleLengthFor } from '../core/concerns/read-concern.ts';
@@ -24,6 +24,7 @@ import type { Master } from '../core/master.ts';
 import type { Member, MemberList } from '../core/member-list.ts';
 import { Node } from '../core/node.ts';
 import type { MasterInfo, NodeConfig, NodeEffects } from '../core/node-ports.ts';
+import type { WaitListener } from '../core/placement.ts';
 import type {
   Frame,
   HeartbeatRequest,

@@ -1,9 +1,9 @@
 /** The master's side of a bulk stream, on which a member forwards appends. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import type { WaitListener } from '../../../src/lib/api/ports.ts';
 import type { AppendRequest } from '../../../src/lib/core/appends.ts';
 import { Log } from '../../../src/lib/core/log/log.ts';
+import type { WaitListener } from '../../../src/lib/core/placement.ts';
 import { BODY_TIMEOUT_MS, HEADER_BYTES_MAX } from '../../../src/lib/http/limits.ts';
 import { openRaw } from '../../support/http/raw.ts';
 import { waitFor } from '../../support/wait.ts';

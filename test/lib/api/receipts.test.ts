@@ -1,9 +1,9 @@
 /** A receipt lists the nodes that had acknowledged the message when its write concern was met. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { WaitListener } from '../../../src/lib/api/ports.ts';
 import { Log } from '../../../src/lib/core/log/log.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
+import type { WaitListener } from '../../../src/lib/core/placement.ts';
 import { serveRoutes } from './served-routes.ts';
 
 /** A fake master with one entry on two nodes, one of which is lost right after its ack. */
