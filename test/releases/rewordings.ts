@@ -214,6 +214,20 @@ export const REWORDINGS: readonly Rewording[] = [
       'no answer from': 'no response from',
     },
   },
+  {
+    // The error of a nack now ends with its first frame.
+    file: 'test/client/consume-requests.test.ts',
+    releases: ['f08605e8'],
+    texts: {
+      "node.sent('nack'), [{":
+        "JSON.parse(JSON.stringify(node.sent('nack')).replace(/; at [^\"]+/, '')), [{",
+    },
+  },
+  {
+    file: 'test/client/consume.test.ts',
+    releases: ['f08605e8'],
+    texts: { 'error.slice(0, 16)': "error.replace(/; at .*/, '').slice(0, 16)" },
+  },
 ];
 
 /** Applies the rewordings to the source of a test file. Throws if one of them matches nothing. */
