@@ -14,6 +14,7 @@ import { MeteredLog, Paused, WORK_MAX } from '../../../../src/lib/core/consumers
 import {
   type ConsumerSettings,
   DEFAULT_SETTINGS,
+  type SettingsRequest,
 } from '../../../../src/lib/core/consumers/settings.ts';
 import {
   type ConsumerCounts,
@@ -131,8 +132,8 @@ export class ConsumerHarness {
     return this;
   }
 
-  tryPut(settings: Partial<ConsumerSettings> = {}, name = 'c', id = 'ID') {
-    return this.coordinator.put(name, settingsOf(settings), id, this.now);
+  tryPut(settings: Partial<SettingsRequest> = {}, name = 'c', id = 'ID') {
+    return this.coordinator.put(name, { ...DEFAULT_SETTINGS, ...settings }, id, this.now);
   }
 
   put(...request: Parameters<ConsumerHarness['tryPut']>): this {

@@ -31,6 +31,29 @@ describe('the definition of a consumer', () => {
     assert.equal(harness.coordinator.feed.version, version + 1);
   });
 
+  it('keeps its hold only if asked to, and logs each change', () => {
+    const harness = new ConsumerHarness()
+      .put({ holdRetention: 'keep' })
+      .put({ holdRetention: true });
+    harness.put({ holdRetention: 'keep' }).put({ holdRetention: 'keep', maxAttempts: 2 });
+    harness.put({ maxAttempts: 2 }).coordinator.delete(harness.consumer);
+    const limits = { ackTimeoutMs: 30_000, maxAttempts: 5, maxInFlight: 1000 };
+    const changed = (name: string, from: unknown, to: unknown) => [
+      'consumer-changed',
+      { consumer: 'c', from: { [name]: from }, to: { [name]: to } },
+    ];
+    assert.deepEqual(
+      harness.events.map(({ event, fields }) => [event, fields]),
+      [
+        ['consumer-created', { consumer: 'c', ...limits, holdRetention: false }],
+        changed('holdRetention', false, true),
+        changed('maxAttempts', 5, 2),
+        changed('holdRetention', true, false),
+        ['consumer-deleted', { consumer: 'c' }],
+      ],
+    );
+  });
+
   it('cannot change its tags, from or orderBy', () => {
     for (const change of [{ tags: [['x']] }, { from: 1 }, BY_KEY]) {
       const [setting] = Object.keys(change);

@@ -22,7 +22,14 @@ function handover(
   };
   const withdrawHandover = () => {};
   const leadership = { logId: 'L', epoch: 2, writer: 'W' };
-  const master = { offerHandover, withdrawHandover, hasSuccessor, leadership } as unknown as Master;
+  const consumers = { mayHandOver: true };
+  const master = {
+    consumers,
+    offerHandover,
+    withdrawHandover,
+    hasSuccessor,
+    leadership,
+  } as unknown as Master;
   const transfer = new Handover(
     master,
     to,
