@@ -181,14 +181,13 @@ describe('a leadership transfer', () => {
     const pull = harness.begin();
     const wait = pull.step() as PullWait;
     const countWakes = beginWait(pull);
-    while (harness.node.isHandingOver)
-      harness.tick(harness.now + 1000).beat();
+    while (harness.node.isHandingOver) harness.tick(harness.now + 1000).beat();
     assert.deepEqual([countWakes(), pull.core.beginWait(wait, assert.fail)], [1, false]);
     assert.deepEqual([pull.step(), pull.seqs], [null, [1]]);
   });
 
   it('is offered only when the taken messages are sent', () => {
-    const harness = consuming(2);
+    const harness = consuming(2).reply('a', 2);
     const pull = harness.begin();
     assert.throws(() => pull.step(1), Paused);
     harness.handOver('a');
@@ -200,7 +199,7 @@ describe('a leadership transfer', () => {
   });
 
   it('is offered only when a majority has the release of unsent messages', () => {
-    const harness = consuming(2);
+    const harness = consuming(2).reply('a', 2);
     const pull = harness.begin();
     pull.step();
     harness.replicate().handOver('a');
