@@ -5,6 +5,7 @@ import type { Consumer } from '../../../../src/lib/core/consumers/consumer.ts';
 import { Paused } from '../../../../src/lib/core/consumers/metered-log.ts';
 import type { PullWait } from '../../../../src/lib/core/consumers/pull.ts';
 import { DamagedError } from '../../../../src/lib/core/log/cold-log.ts';
+import type { Prepare } from '../../../../src/lib/core/protocol.ts';
 import { consuming, type RequestHarness, type TestPull } from './request-harness.ts';
 
 const NOTHING = { expired: [], skipped: 0, isStopped: false };
@@ -170,9 +171,11 @@ describe('a long poll', () => {
 });
 
 describe('a leadership transfer', () => {
+  /** Whether the master accepts the prepare of its successor `a`. */
   const isOffered = (harness: RequestHarness) => {
-    harness.tick(harness.now + 5).tick(harness.now);
-    return harness.requests.get('a')?.handover !== undefined;
+    harness.tick(harness.now + 5);
+    const { leadership } = harness.master;
+    return harness.prepareFrom('a', 9, { handover: leadership as Prepare }) === null;
   };
 
   it('makes pulls wait until it fails', () => {
@@ -187,7 +190,7 @@ describe('a leadership transfer', () => {
   });
 
   it('is offered only when the taken messages are sent', () => {
-    const harness = consuming(2).reply('a', 2);
+    const harness = consuming(2);
     const pull = harness.begin();
     assert.throws(() => pull.step(1), Paused);
     harness.handOver('a');
@@ -199,7 +202,7 @@ describe('a leadership transfer', () => {
   });
 
   it('is offered only when a majority has the release of unsent messages', () => {
-    const harness = consuming(2).reply('a', 2);
+    const harness = consuming(2);
     const pull = harness.begin();
     pull.step();
     harness.replicate().handOver('a');
