@@ -8,20 +8,26 @@
 from __future__ import annotations
 
 import atexit
+import inspect
 import json
 import os
 import random
 import re
+import signal
 import ssl
 import sys
 import threading
 import time
+import traceback
 import uuid
 import warnings
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
+from contextvars import ContextVar, copy_context
+from functools import partial
 from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
 from io import BytesIO
+from queue import SimpleQueue
 from typing import Any
 from urllib.error import HTTPError
 from urllib.parse import quote, urlsplit
@@ -34,6 +40,30 @@ TAIL_IDLE_S = 40
 WRONG_NODE = (405, 421)
 # How long a stopping worker tries to settle its last message, in seconds.
 SETTLE_S = 10
+# The wait of a worker's long poll, in seconds. It is short because a stopping worker waits for the response.
+POLL_S = 1
+# How often a waiting worker checks its `stop` event and its deadlines, in seconds.
+TICK_S = 0.05
+# While a handler runs, the consumer's ack timeout is read again after the first delay, and then at this interval.
+FIRST_REFRESH_S = 0.25
+REFRESH_S = 1
+# Without a handler timeout, a stopping worker warns about its handler and cancels it after this long, in seconds.
+STOP_GRACE_S = 5
+# A recurring warning is emitted at most this often, in seconds.
+WARNING_INTERVAL_S = 10
+# A worker fails when this many of its handlers have timed out and are still running.
+ABANDONED_MAX = 100
+# The length of a nack's error, and of each cause or frame in it, in UTF-16 code units.
+ERROR_LENGTH_MAX = 1000
+DETAIL_LENGTH_MAX = 160
+# The most causes in a nack's error. It also ends a cycle.
+CAUSES_MAX = 3
+RETRY_MS_MAX = 24 * 60 * 60 * 1000
+# The fields of a handler's result. A value with other fields was probably returned by accident.
+RESULT_FIELDS = {"message", "messages", "tags", "unless", "expectedLength", "w", "timeout"}
+# The statuses with which every result would be rejected, whatever its content.
+FATAL_STATUSES = (401, 403, 405, 507)
+STOP_SIGNALS = [getattr(signal, name) for name in ("SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT") if hasattr(signal, name)]
 JSON = {"Content-Type": "application/json"}
 NDJSON = "application/x-ndjson"
 # Hints for permanent TLS failures, by OpenSSL reason code.
@@ -51,8 +81,16 @@ class ConflictError(HTTPError):
     seq: int | None = None  # The newest match.
 
 
+class Cancelled(Exception):
+    """A handler raises this to release its message when its worker is stopping. No attempt is counted."""
+
+
+class _Fatal(Exception):
+    """Wraps an error that every other message would get too. The worker releases its message, and raises the error."""
+
+
 class _Stopped(Exception):
-    """The `stop` event of a worker was set while a request was being retried."""
+    """The worker began to stop while a request was being retried."""
 
 
 class Page(list):
@@ -138,6 +176,8 @@ class Log:
             decision = decider(entries)
             if decision is None:
                 return None
+            if "unless" in {**terms, **decision}:
+                _warn("decide ignores 'unless', because it sets its own condition")
             fields = {**terms, **decision, "unless": unless}
             message = fields.pop("messages" if "messages" in fields else "message")
             try:
@@ -189,87 +229,38 @@ class Log:
     def consume(
         self,
         name: str,
-        handler: Callable[[dict], dict | None],
+        handler: Callable[[dict], object],
         *,
         stop: threading.Event | None = None,
+        handlerTimeoutMs: float | None = None,
         **settings: object,
     ) -> None:
         """Runs a worker of the consumer `name`, which it creates with `settings` such as `tags=["paid"]` or
         `orderBy="order:"`. Calls `handler` with one entry at a time; call `consume` in several threads for more.
 
         Returning acknowledges the entry, after a returned `{"message": ..., "tags": [...]}` has been appended exactly
-        once. An exception is a nack, with a warning. KeyboardInterrupt and SystemExit release the entry and propagate.
+        once. An exception is a nack, with a warning. SystemExit is a nack too, and propagates. KeyboardInterrupt,
+        SystemExit from the handler of a signal such as SIGTERM, and `sys.exit(0)` after `stop` release the entry.
+
+        `handler` may be async, but not a generator. With `handlerTimeoutMs` it runs in another thread, and a call that
+        takes longer is a nack.
+
         Returns within a second of `stop` being set, once the running handler has finished and is acknowledged.
         Raises HTTPError if the consumer is deleted (404) or has other settings (409).
         """
-        stop = stop or threading.Event()
-        path = "/consumers/" + quote(name, safe="")
-        due: dict[str, list] = {}  # The settlement that the next pull carries.
-        was_stopped = False
+        runner = _Runner(handler, handlerTimeoutMs)
+        _Worker(self, name, runner, stop or threading.Event()).run(settings)
 
-        def send(suffix: str, fields: dict, timeout: float | None = None, wait_s: int = 0) -> dict:
-            nonlocal was_stopped
-            attempts = _Attempts(self, timeout, stop=None if timeout else stop, asked_wait_s=wait_s)
-            body = json.dumps(fields).encode()
-            response = self._request(attempts, path + suffix, JSON, body, "POST" if suffix else "PUT")[1]
-            if suffix and response.get("skipped"):
-                _warn(f"consumer {name}: retention removed {response['skipped']} unprocessed messages")
-            if response.get("stopped") and not was_stopped:
-                _warn(f"consumer {name}: {response['stopped']}")
-            was_stopped = "stopped" in response
-            return response
+    @staticmethod
+    def cancellation() -> threading.Event:
+        """In a handler of `consume`: an event that is set when the handler has timed out or its delivery has expired.
 
-        def extend(entry_id: str, done: threading.Event) -> None:
-            while not done.wait(extend_s):
-                with suppress(OSError):  # The next pull raises a lasting error.
-                    send("/pull", {"extend": [entry_id], "max": 0}, extend_s)
-
+        Without `handlerTimeoutMs`, it is also set when a stopping worker has waited for 5 s.
+        """
         try:
-            extend_s = send("", settings)["ackTimeoutMs"] / 3000
-            while not stop.is_set():
-                entries, due = send("/pull", due, wait_s=1)["messages"], {}
-                for entry in entries:
-                    due, done = {"release": [entry["id"]]}, threading.Event()
-                    if not stop.is_set():
-                        threading.Thread(target=extend, args=(entry["id"], done), daemon=True).start()
-                        try:
-                            due = self._handle(name, handler, entry)
-                        finally:
-                            done.set()
-        except _Stopped:
-            pass
-        except BaseException:
-            if due:
-                with suppress(OSError):
-                    send("/pull", {**due, "max": 0}, WAIT_S)
-            raise
-        if due:
-            send("/pull", {**due, "max": 0}, SETTLE_S)
-
-    def _handle(self, name: str, handler: Callable[[dict], dict | None], entry: dict) -> dict[str, list]:
-        """Runs the handler and appends its result. Returns the ack or the nack."""
-        is_appending = False
-        try:
-            result = handler(dict(entry))
-            if isinstance(result, dict) and result.keys() & {"message", "messages"}:
-                is_appending = True
-                self._append_result(dict(result), entry["idempotencyKey"])
-            return {"ack": [entry["id"]]}
-        except Exception as error:
-            if is_appending and getattr(error, "code", 0) in (401, 403, 405, 507):
-                raise  # Every other result would be rejected too.
-            text = f"{type(error).__name__}: {error}"[:1000].encode(errors="replace").decode()
-            _warn(f"consumer {name}: attempt {entry['attempt']} of message {entry['seq']} failed: {text}")
-            return {"nack": [{"id": entry["id"], "error": text}]}
-
-    def _append_result(self, fields: dict, key: str) -> None:
-        """Returns when this result, or that of an earlier attempt, is committed."""
-        message = fields.pop("messages" if "messages" in fields else "message")
-        try:
-            self.append(message, key, **{**fields, "w": "majority"})
-        except HTTPError as error:
-            if error.code != 422:  # An earlier attempt has stored another result, which is committed.
-                raise
+            return _cancellation.get()
+        except LookupError:
+            raise RuntimeError("cancellation() must be called in a handler of consume") from None
 
     def _position(self, node: str) -> tuple[int, int]:
         """The epoch and log length of a node; (0, 0) if it does not respond."""
@@ -299,8 +290,8 @@ class Log:
                 is_ndjson = headers.get("Accept") == NDJSON
                 content = _parsed(text, dict) if body or method else _page(text, response, is_ndjson)
             except (OSError, HTTPException) as error:
-                if isinstance(error, ConflictError) or getattr(error, "code", 0) == 422:
-                    self._prefer(node)  # The node of the last read may be stale.
+                if isinstance(error, ConflictError) or getattr(error, "code", 0) in (400, 422):
+                    self._prefer(node)  # The next read goes to this node, because others may be stale.
                 attempts.failed(node, error)
                 continue
             attempts.succeeded()
@@ -365,11 +356,11 @@ class _Attempts:
         body_bytes: int = 0,
         first_wait_s: int = WAIT_S,
         asked_wait_s: int = WAIT_S,
-        stop: threading.Event | None = None,
+        is_stopping: Callable[[], bool] | None = None,
     ) -> None:
         self.log = log
         self.asked_wait_s = asked_wait_s  # Limits the wait of a request without shortening its timeout.
-        self.stop = stop
+        self.is_stopping = is_stopping
         # A shorter wait in the first round over the nodes fails a read over sooner from a node that hangs.
         self.max_wait_s = first_wait_s if len(log.nodes) > 1 else WAIT_S
         self.body_bytes = body_bytes
@@ -408,7 +399,7 @@ class _Attempts:
             raise error
         if isinstance(error, ssl.SSLError) and error.reason in TLS_HINTS:
             error.strerror = f"{error.strerror}; {TLS_HINTS[error.reason]}"
-        if self.stop and self.stop.is_set():
+        if self.is_stopping and self.is_stopping():
             raise _Stopped
         self.errors[node] = error
         reasons = "; ".join(f"{node}: {error}" for node, error in self.errors.items())
@@ -433,6 +424,557 @@ class _Attempts:
                 raise next(iter(self.errors.values()))
             time.sleep(min(self.pause_s, self.left_s))
             self.pause_s = min(2 * self.pause_s, 2)
+
+
+class _Worker:
+    """One call of `consume`. It holds at most one message, so it has no prefetched message to lose in a crash."""
+
+    def __init__(self, log: Log, name: str, runner: _Runner, stop: threading.Event) -> None:
+        self.log = log
+        self.name = name
+        self.runner = runner
+        self.stop = stop
+        self.is_failing = False
+        self.gate = _find_gate(name)
+        self.puller = _Thread()  # Ctrl-C does not interrupt this thread, so it cannot lose a response.
+        self.pull: _Call | None = None  # The pull whose response has not been processed yet.
+        self.due: dict[str, list] = {}  # The settlement that the next pull carries.
+        self.filter: list[list[str]] = []  # Its alternatives.
+        self.ack_timeout_s = 0.0
+        self.max_attempts = 0
+        self.warned_at: dict[str, float] = {}  # By the kind of recurring warning.
+        self.has_reported_stop = False
+        self.has_reported_accident = False
+
+    def is_stopping(self) -> bool:
+        return self.is_failing or self.stop.is_set()
+
+    def run(self, settings: dict) -> None:
+        process = os.getpid()
+        try:
+            self._create(settings)
+            while not self.is_stopping():
+                self._step()
+        except _Stopped:
+            pass
+        except BaseException:
+            self.is_failing = True
+            if os.getpid() == process:  # The child of a handler's fork must not settle its parent's message.
+                self._finish_pull()
+                with suppress(OSError):
+                    self._settle(WAIT_S)
+            raise
+        finally:
+            if os.getpid() == process:
+                self.gate.leave(self)
+                self.gate.reopen(self)
+                self.puller.close()
+                self.runner.close()
+        self._settle(SETTLE_S)
+
+    def _create(self, settings: dict) -> None:
+        if settings.get("holdRetention") is not None:
+            info = self._send("PUT", settings)
+        else:
+            try:
+                info = self._send("PUT", {**settings, "holdRetention": "keep"})
+            except HTTPError as error:
+                if error.code != 400:
+                    raise
+                info = None
+            # Nodes of an older version reject "keep". If another setting is invalid, this raises the 400 again.
+            info = info or self._send("PUT", {**settings, "holdRetention": self._read_hold()})
+            if info.get("holdRetention"):
+                self._warn(
+                    "it holds retention, and this worker leaves that unchanged; "
+                    "set holdRetention to True to confirm the hold, or to False to end it"
+                )
+        tags = info.get("tags") or []
+        self.filter = tags if _is_nested(tags) else [tags]
+
+    def _read_hold(self) -> bool:
+        try:
+            return self._send("GET")["holdRetention"]
+        except HTTPError as error:
+            if error.code != 404:
+                raise
+            return False
+
+    def _step(self) -> None:
+        """Pulls at most one message, and handles it."""
+        if not self.gate.enter(self, 0 if self.due else TICK_S):
+            self._settle()
+            self.gate.leave(self)
+            return
+        sent_at, sent_at_wall = time.monotonic(), time.time()
+        self.pull = self.puller.submit(self._send, "POST", self.due, None, 0 if self.gate.owner is self else POLL_S)
+        self.pull.wait()
+        sent, response = self.due, self.pull.result()
+        self.due, self.pull = _release_all(response), None
+        self._report(response, sent)
+        for entry in response["messages"]:
+            # This message may have crashed a process, and must not take the messages of other threads with it.
+            must_run_alone = entry.get("timedOut") and entry["attempt"] >= self.max_attempts
+            if must_run_alone and not self.gate.claim(self, self.ack_timeout_s + POLL_S):
+                return  # It is released, because a crash of another handler would make it a dead letter meanwhile.
+            # The process may have been suspended since the delivery, and the monotonic clock may have paused with it.
+            age_s = max(time.monotonic() - sent_at, time.time() - sent_at_wall)
+            if age_s > min(self.ack_timeout_s / 3, 2 * POLL_S) and not self._extend(entry):
+                self.due = {}
+            elif not self.is_stopping():
+                self._handle(entry)
+        if self.gate.owner is self:
+            self._settle()
+            self.gate.reopen(self)
+
+    def _finish_pull(self) -> None:
+        """Waits for an interrupted pull, to release its message. Behind a proxy, it would outlive its connection."""
+        if self.pull and self.pull.wait(POLL_S + WAIT_S) and not self.pull.error:
+            self.due = _release_all(self.pull.result())
+
+    def _settle(self, timeout: float | None = None) -> None:
+        if self.due:
+            response = self._send("POST", {**self.due, "max": 0}, timeout)
+            sent, self.due = self.due, {}
+            self._report(response, sent)
+
+    def _extend(self, entry: dict, timeout: float | None = None) -> bool:
+        """Restarts the ack timeout. Returns False if the delivery has expired."""
+        response = self._send("POST", {"extend": [entry["id"]], "max": 0}, timeout)
+        self._report(response, {})
+        return not response["expired"]
+
+    def _handle(self, entry: dict) -> None:
+        """Runs the handler and appends its result. Replaces the release in `due` with an ack or a nack."""
+        cancellation, returned, done = threading.Event(), threading.Event(), threading.Event()
+        try:
+            threading.Thread(target=self._watch, args=(entry, cancellation, returned, done), daemon=True).start()
+            try:
+                value = self.runner.run(dict(entry), cancellation)
+                returned.set()
+                if isinstance(value, dict) and value.keys() & {"message", "messages"}:
+                    self._append_result(dict(value), entry)
+                self.due = {"ack": [entry["id"]]}
+            except _Fatal as fatal:
+                raise fatal.args[0] from None
+            except BaseException as error:
+                is_clean_exit = isinstance(error, SystemExit) and not error.code and self.is_stopping()
+                if is_clean_exit or _is_interrupt(error):
+                    raise
+                is_cancelled = _is_cancellation(error)
+                if not (is_cancelled and self.is_stopping()):
+                    self._nack(entry, error)
+                if not (is_cancelled or isinstance(error, Exception)):
+                    raise
+        finally:
+            done.set()
+
+    def _nack(self, entry: dict, error: BaseException) -> None:
+        nack = {"id": entry["id"], "error": _format_error(error)}
+        with suppress(Exception):  # Most errors have no `retryMs`.
+            if error.retryMs >= 0:
+                nack["retryMs"] = round(min(error.retryMs, RETRY_MS_MAX))
+        self.due = {"nack": [nack]}
+        self._warn(f"attempt {entry['attempt']} of message {entry['seq']} failed: {nack['error']}")
+
+    def _watch(
+        self, entry: dict, cancellation: threading.Event, returned: threading.Event, done: threading.Event
+    ) -> None:
+        """Until `done`: extends the delivery, adopts a changed ack timeout, and reports a handler that hangs."""
+        began_at = extended_at = time.monotonic()
+        refresh_at = began_at + FIRST_REFRESH_S
+        cancel_at = float("inf")
+        has_warned = False
+        while not done.wait(min(TICK_S, self.ack_timeout_s / 6)):
+            now = time.monotonic()
+            # The next pull raises a lasting error. A filter may turn a warning into an exception.
+            with suppress(OSError, Warning):
+                if self.runner.timeout_ms is None and not returned.is_set():
+                    if self.is_stopping():
+                        cancel_at = min(cancel_at, now + STOP_GRACE_S)
+                    if now >= cancel_at:
+                        cancellation.set()
+                    if not has_warned and now >= min(began_at + self.ack_timeout_s, cancel_at):
+                        has_warned = True
+                        self._warn_throttled(
+                            "slow",
+                            f"the handler of message {entry['seq']} is still running after "
+                            f"{(now - began_at) * 1000:.0f} ms, and may hang; handlerTimeoutMs sets a limit",
+                        )
+                if now >= extended_at + self.ack_timeout_s / 3:
+                    extended_at = now
+                    if not self._extend(entry, self.ack_timeout_s / 3):
+                        extended_at = float("inf")
+                        if not returned.is_set():
+                            cancellation.set()
+                if now >= refresh_at:
+                    refresh_at = now + REFRESH_S
+                    self._send("GET", None, min(REFRESH_S, self.ack_timeout_s / 3))
+
+    def _append_result(self, fields: dict, entry: dict) -> None:
+        """Returns when this result, or that of an earlier attempt, is committed, or when it is not to be appended."""
+        extra = sorted(map(str, fields.keys() - RESULT_FIELDS))
+        if fields.get("unless", {}) is None:
+            del fields["unless"]
+        if extra:
+            fields = {name: fields[name] for name in ("message", "messages", "tags", "unless") if name in fields}
+            if not self.has_reported_accident:
+                self.has_reported_accident = True
+                self._warn(
+                    f"the handler of message {entry['seq']} returned an object with fields that no result has "
+                    f"({', '.join(extra[:5])}). It is appended, unless it is invalid or this consumer would receive "
+                    "the same text again; return a dict with only message and tags, or None"
+                )
+        message = fields.pop("messages" if "messages" in fields else "message")
+        if isinstance(message, (list, tuple)) and not message and "message" not in fields:
+            return
+        try:
+            if not (extra and self._would_receive_again(entry["message"], message, fields.get("tags"))):
+                self.log.append(message, entry["idempotencyKey"], **{**fields, "w": "majority"})
+        except HTTPError as error:
+            if error.code in FATAL_STATUSES:
+                raise _Fatal(error) from None
+            # After a 422, an earlier attempt has stored another result, which is committed.
+            if error.code != 422 and not (extra and error.code in (400, 413)):
+                raise
+        except (TypeError, ValueError):
+            if not extra:
+                raise
+
+    def _would_receive_again(self, text: str, message: object, tags: Any) -> bool:
+        """Whether the result has this text, with tags that match the consumer's filter."""
+        messages = message if isinstance(message, list) else [message]
+        return any(
+            one == text and any(set(wanted) <= set(its_tags or ()) for wanted in self.filter)
+            for one, its_tags in zip(messages, tags if _is_nested(tags or ()) else [tags] * len(messages))
+        )
+
+    def _send(self, method: str, fields: dict | None = None, timeout: float | None = None, wait_s: int = 0) -> dict:
+        """Sends the consumer's PUT or GET, or a pull (POST). Without `timeout`, retries until the worker stops."""
+        attempts = _Attempts(self.log, timeout, asked_wait_s=wait_s, is_stopping=None if timeout else self.is_stopping)
+        path = "/consumers/" + quote(self.name, safe="") + ("/pull" if method == "POST" else "")
+        body = None if fields is None else json.dumps(fields).encode()
+        response = self.log._request(attempts, path, JSON if body else {}, body, method)[1]
+        if "ackTimeoutMs" in response:
+            self.ack_timeout_s = response["ackTimeoutMs"] / 1000
+            self.max_attempts = response.get("maxAttempts", 1)
+        return response
+
+    def _report(self, response: dict, sent: dict) -> None:
+        """Warns about the skipped messages, the stop and the expired ack in the response to a pull."""
+        had_stopped, self.has_reported_stop = self.has_reported_stop, "stopped" in response
+        if response.get("skipped"):
+            self._warn(f"retention removed {response['skipped']} unprocessed messages")
+        if response.get("stopped") and not had_stopped:
+            self._warn(response["stopped"])
+        if set(sent.get("ack", ())) & set(response["expired"]):
+            text = "a message was acknowledged after the ack timeout, and may be processed twice"
+            self._warn_throttled("expired", text)
+
+    def _warn_throttled(self, kind: str, text: str) -> None:
+        if time.monotonic() >= self.warned_at.get(kind, float("-inf")) + WARNING_INTERVAL_S:
+            self.warned_at[kind] = time.monotonic()
+            self._warn(text)
+
+    def _warn(self, text: str) -> None:
+        _warn(f"consumer {self.name}: {text}")
+
+
+def _is_nested(tags: Sequence) -> bool:
+    return any(isinstance(item, (list, tuple)) for item in tags)
+
+
+def _release_all(response: dict) -> dict[str, list]:
+    return {"release": [entry["id"] for entry in response["messages"]]} if response["messages"] else {}
+
+
+class _Gate:
+    """Lets one of a process's workers of a consumer run alone. A crash costs an attempt in all of them."""
+
+    def __init__(self) -> None:
+        self.changed = threading.Condition()
+        self.active: set[_Worker] = set()  # The workers that may hold a message.
+        self.owner: _Worker | None = None  # The worker that runs alone, or waits to.
+        self.give_up_at = 0.0
+
+    def enter(self, worker: _Worker, timeout: float) -> bool:
+        """Returns whether the worker may pull, after waiting for at most `timeout` seconds."""
+        with self.changed:
+            if self.owner is worker and time.monotonic() > self.give_up_at:
+                self.reopen(worker)
+            may_pull = self.changed.wait_for(lambda: self.owner is None or self._is_alone(worker), timeout)
+            if may_pull:
+                self.active.add(worker)
+            return may_pull
+
+    def claim(self, worker: _Worker, timeout: float) -> bool:
+        """Returns whether the worker is alone now. Otherwise the others stop pulling, for at most `timeout` seconds."""
+        with self.changed:
+            if self.owner is None:
+                self.owner, self.give_up_at = worker, time.monotonic() + timeout
+            return self._is_alone(worker)
+
+    def leave(self, worker: _Worker) -> None:
+        with self.changed:
+            if worker in self.active:
+                self.active.remove(worker)
+                self.changed.notify_all()
+
+    def reopen(self, worker: _Worker) -> None:
+        with self.changed:
+            if self.owner is worker:
+                self.owner = None
+                self.changed.notify_all()
+
+    def _is_alone(self, worker: _Worker) -> bool:
+        return self.owner is worker and self.active <= {worker}
+
+
+# By process and consumer. The child of a fork has none of its parent's workers.
+_gates: dict[tuple[int, str], _Gate] = {}
+
+
+def _find_gate(name: str) -> _Gate:
+    return _gates.setdefault((os.getpid(), name), _Gate())
+
+
+_cancellation: ContextVar[threading.Event] = ContextVar("cancellation")
+_GENERATOR_TEXT = "a handler must not be or return a generator, whose body would not run; use return instead of yield"
+
+
+class _Runner:
+    """Calls a handler, awaits its value if necessary, and applies its timeout."""
+
+    def __init__(self, handler: Callable[[dict], object], timeout_ms: float | None) -> None:
+        if not callable(handler):
+            raise TypeError("the second argument of consume must be a function")
+        if inspect.isgeneratorfunction(handler) or inspect.isasyncgenfunction(handler):
+            raise TypeError(_GENERATOR_TEXT)
+        if timeout_ms is not None and not (isinstance(timeout_ms, (int, float)) and timeout_ms > 0):
+            raise ValueError(f"handlerTimeoutMs must be a number above 0; got {timeout_ms!r}")
+        self.handler = handler
+        self.timeout_ms = timeout_ms
+        self.thread, self.loop = _Thread(), _EventLoop()
+        self.abandoned: list[_Call] = []
+
+    def run(self, entry: dict, cancellation: threading.Event) -> object:
+        if self.timeout_ms is None:
+            return self._call(self.loop, entry, cancellation)
+        self.abandoned = [call for call in self.abandoned if not call.done.is_set()]
+        if len(self.abandoned) >= ABANDONED_MAX:
+            raise _Fatal(RuntimeError(f"{ABANDONED_MAX} handlers have timed out and still run; restart the process"))
+        call = self.thread.submit(self._call, self.loop, entry, cancellation)
+        try:
+            if not call.wait(self.timeout_ms / 1000):
+                raise TimeoutError(f"the handler timed out after {self.timeout_ms} ms")
+        except BaseException:
+            # A thread cannot be killed, so the next message gets another.
+            cancellation.set()
+            self.loop.cancel()
+            self.close()
+            self.abandoned.append(call)
+            self.thread, self.loop = _Thread(), _EventLoop()
+            raise
+        return call.result()
+
+    def close(self) -> None:
+        if self.timeout_ms is None:
+            self.loop.close()
+        else:
+            self.thread.close(self.loop.close)
+
+    def _call(self, loop: _EventLoop, entry: dict, cancellation: threading.Event) -> object:
+        token = _cancellation.set(cancellation)
+        try:
+            # Only the value shows what is behind a lambda or a decorator.
+            value = self.handler(entry)
+            while inspect.isawaitable(value):
+                value = loop.run(value)
+            is_new = inspect.isgenerator(value) and inspect.getgeneratorstate(value) == inspect.GEN_CREATED
+            if is_new or inspect.isasyncgen(value):
+                raise _Fatal(TypeError(_GENERATOR_TEXT))
+            return value
+        finally:
+            _cancellation.reset(token)
+
+
+class _EventLoop:
+    """One asyncio loop for all calls of an async handler, so that it can keep its connections."""
+
+    def __init__(self) -> None:
+        self.loop: Any = None
+        self.task: Any = None
+
+    def run(self, awaitable: Any) -> object:
+        import asyncio  # Importing it takes longer than all other modules together.
+
+        own_loop = awaitable.get_loop() if asyncio.isfuture(awaitable) else None
+        try:
+            blocked_loop = asyncio.get_running_loop()
+        except RuntimeError:
+            blocked_loop = None
+        if blocked_loop:
+            if inspect.iscoroutine(awaitable):
+                awaitable.close()
+            raise _Fatal(TypeError("consume blocks this event loop, so it cannot await a handler; call it in a thread"))
+        if own_loop and own_loop.is_running():
+            return None  # The handler has passed its work to the loop of another thread.
+        if not own_loop:
+            self.loop = self.loop or asyncio.new_event_loop()
+        self.task = asyncio.ensure_future(awaitable, loop=own_loop or self.loop)
+        try:
+            return self.task.get_loop().run_until_complete(self.task)
+        finally:
+            self.task.cancel()  # A signal handler's exception leaves it pending.
+
+    def cancel(self) -> None:
+        """Cancels the running call, from another thread."""
+        if self.task:
+            with suppress(RuntimeError):  # The loop is closed.
+                self.task.get_loop().call_soon_threadsafe(self.task.cancel)
+
+    def close(self) -> None:
+        if not self.loop:
+            return
+        import asyncio
+
+        try:
+            tasks = asyncio.all_tasks(self.loop)
+            for task in tasks:
+                task.cancel()
+            if tasks:
+                self.loop.run_until_complete(asyncio.wait(tasks, timeout=WAIT_S))
+            self.loop.run_until_complete(self.loop.shutdown_asyncgens())
+        finally:
+            self.loop.close()
+
+
+class _Call:
+    """A call in another thread, with the context variables of its caller."""
+
+    def __init__(self, function: Callable, *arguments: object) -> None:
+        self.work = partial(copy_context().run, function, *arguments)
+        self.done = threading.Event()
+        self.value: Any = None
+        self.error: BaseException | None = None
+
+    def run(self) -> None:
+        try:
+            self.value = self.work()
+        except BaseException as error:
+            self.error = error
+        self.done.set()
+
+    def wait(self, timeout: float = float("inf")) -> bool:
+        """Returns whether the call has ended. It waits in steps, because a signal may not interrupt a wait."""
+        end = time.monotonic() + timeout
+        while not self.done.wait(max(0, min(TICK_S, end - time.monotonic()))):
+            if time.monotonic() >= end:
+                return False
+        return True
+
+    def result(self) -> Any:
+        if self.error is not None:
+            raise self.error
+        return self.value
+
+
+class _Thread:
+    """Runs calls in order. Unlike the thread of an executor, it does not keep the process from exiting."""
+
+    def __init__(self) -> None:
+        self.calls: SimpleQueue[_Call | None] = SimpleQueue()
+        self.process: int | None = None  # The process in which the thread runs. A fork does not copy it.
+
+    def submit(self, function: Callable, *arguments: object) -> _Call:
+        if self.process != os.getpid():
+            self.process, self.calls = os.getpid(), SimpleQueue()
+            threading.Thread(target=self._run, daemon=True).start()
+        call = _Call(function, *arguments)
+        self.calls.put(call)
+        return call
+
+    def close(self, clean_up: Callable[[], None] = lambda: None) -> None:
+        """Ends the thread after its calls, of which `clean_up` is the last."""
+        self.calls.put(_Call(clean_up))
+        self.calls.put(None)
+
+    def _run(self) -> None:
+        while call := self.calls.get():
+            call.run()
+
+
+def _is_interrupt(error: BaseException) -> bool:
+    """Whether the process is being stopped from outside, so that the message is not at fault."""
+    if isinstance(error, KeyboardInterrupt):
+        return True
+    if isinstance(error, Exception):
+        return False
+    handlers = [getattr(signal.getsignal(number), "__code__", None) for number in STOP_SIGNALS]
+    caller = None
+    for frame, _ in traceback.walk_tb(error.__traceback__):
+        # A signal handler may be wrapped, or may have uninstalled itself. Its arguments are a signal and its caller.
+        _, rest, _, variables = inspect.getargvalues(frame)
+        values = [*variables.values(), *(variables[rest] if isinstance(variables.get(rest), tuple) else ())]
+        has_signal = any(isinstance(value, int) and value in STOP_SIGNALS for value in values)
+        if frame.f_code in handlers or (caller and has_signal and any(value is caller for value in values)):
+            return True
+        caller = frame
+    return False
+
+
+def _is_cancellation(error: BaseException) -> bool:
+    return isinstance(error, (Cancelled, getattr(sys.modules.get("asyncio"), "CancelledError", Cancelled)))
+
+
+def _format_error(error: BaseException) -> str:
+    """The type, text, code, causes and frame of an error. A long text is shortened to leave room for the rest."""
+    details = _format_code(error)
+    cause = _find_cause(error)
+    for _ in range(CAUSES_MAX):
+        if cause is not None:
+            details += f"; cause: {_shorten(_format_text(cause), DETAIL_LENGTH_MAX)}{_format_code(cause)}"
+            cause = _find_cause(cause)
+    frames = [one for one in traceback.walk_tb(error.__traceback__) if one[0].f_globals is not globals()]
+    # A frame of the program says more than one in the standard library.
+    library = os.path.dirname(os.__file__)
+    is_standard = re.compile(f"<frozen |{re.escape(library)}(?!.*-packages)").match
+    for frame, line in ([one for one in frames if not is_standard(one[0].f_code.co_filename)] or frames)[-1:]:
+        place = f"{frame.f_code.co_name} ({frame.f_code.co_filename}:{line})"
+        details += f"; at {_shorten(place[::-1], DETAIL_LENGTH_MAX)[::-1]}"  # The end has the file name and the line.
+    return _shorten(_format_text(error), ERROR_LENGTH_MAX - len(details.encode("utf-16-le")) // 2) + details
+
+
+def _format_text(error: BaseException) -> str:
+    with suppress(Exception):  # `__str__` may raise.
+        return f"{type(error).__name__}: {error}"
+    return type(error).__name__
+
+
+def _format_code(error: BaseException) -> str:
+    """Empty if the error has no code, or its text already shows it."""
+    for name in ("code", "errno", "status_code", "sqlstate", "pgcode", "sqlite_errorname"):
+        with suppress(Exception):
+            code = getattr(error, name)
+            if isinstance(code, (int, str)):
+                is_shown = re.search(rf"(?<!\w){re.escape(str(code))}(?!\w)", _format_text(error)[:DETAIL_LENGTH_MAX])
+                return "" if is_shown else f" (code {_shorten(str(code), 40)})"
+    return ""
+
+
+def _find_cause(error: BaseException) -> BaseException | None:
+    """The explicit cause of an error, the first error of a group, or the error that was being handled."""
+    if error.__cause__ is not None:
+        return error.__cause__
+    with suppress(Exception):
+        if isinstance(error.exceptions[0], BaseException):
+            return error.exceptions[0]
+    return None if error.__suppress_context__ else error.__context__
+
+
+def _shorten(text: str, length: int) -> str:
+    """At most `length` UTF-16 code units, as nodes count them, without lone surrogates."""
+    return text[:length].encode("utf-16-le", "replace")[: 2 * length].decode("utf-16-le", "ignore")
 
 
 # Idle connections, by node and proxy.

@@ -1,11 +1,8 @@
 /** `examples/log.py` against real nodes, directly and through load balancers and proxies. */
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { type IncomingMessage, request, type ServerResponse } from 'node:http';
 import { connect, type Socket } from 'node:net';
-import { describe, it, type TestContext } from 'node:test';
-import { fileURLToPath } from 'node:url';
-import { CommandRun } from '../support/command.ts';
+import { describe, it } from 'node:test';
 import { Authority } from '../support/http/certificates.ts';
 import { append, messages } from '../support/http/client.ts';
 import { startProxy } from '../support/http/http-proxy.ts';
@@ -19,25 +16,8 @@ import {
 } from '../support/nodes/local.ts';
 import { freePort } from '../support/nodes/port.ts';
 import { waitFor } from '../support/wait.ts';
+import { python, skip } from './python-support.ts';
 import { clientOf, fakeNode, json, problem, RECEIPT } from './support.ts';
-
-const EXAMPLES = fileURLToPath(new URL('../../examples', import.meta.url));
-const PYTHON = process.env.PYTHON ?? 'python3';
-const skip = spawnSync(PYTHON, ['--version']).status !== 0 && 'python3 is not installed';
-
-/** Runs a Python program with `Log` imported and the node URLs in `nodes`. */
-function python(
-  t: TestContext,
-  nodes: readonly { readonly url: string }[],
-  program: string,
-  env: NodeJS.ProcessEnv = {},
-): CommandRun {
-  const begin =
-    'import json, os, signal, sys, threading\nfrom log import Log\nnodes = sys.argv[1:]\n';
-  const urls = nodes.map(({ url }) => url);
-  const line = [PYTHON, '-Buc', begin + program, ...urls];
-  return new CommandRun(t, line, { PYTHONPATH: EXAMPLES, ...env });
-}
 
 /** Appends one message. */
 const APPEND = 'print(Log(*nodes).append("a")["seq"])';
@@ -98,7 +78,7 @@ except OSError as error: print(error.code)`;
     assert.deepEqual([backlog, inFlight], [0, 0]);
   });
 
-  it('extends the timeout while a handler runs, and releases the message on SystemExit', async (t) => {
+  it('extends the timeout while a handler runs, and nacks the message on SystemExit', async (t) => {
     const delivery = { id: 'c.1.1', seq: 1, message: 'a', attempt: 1, idempotencyKey: 'k' };
     const node = await fakeNode(t, (res, { method, body }) => {
       if (method === 'PUT') return json(res, 201, { from: null, ackTimeoutMs: 300 });
@@ -108,8 +88,8 @@ except OSError as error: print(error.code)`;
     const program = 'Log(*nodes).consume("jobs", lambda entry: sys.exit(len(sys.stdin.read())))';
     const run = python(t, [node], program);
     await run.succeeded();
-    const release = '{"release": ["c.1.1"], "max": 0}';
-    assert.ok(node.seen.some(({ body }) => body === release));
+    const nack = /^{"nack": \[{"id": "c.1.1", "error": "SystemExit: 0; at <lambda> .*"max": 0}$/;
+    assert.ok(node.seen.some(({ body }) => nack.test(body)));
   });
 
   it('appends with tags and unless, and filters reads and tails', async (t) => {
