@@ -4,8 +4,8 @@ import type { TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { CommandRun } from '../support/command.ts';
 
-const EXAMPLES = fileURLToPath(new URL('../../examples', import.meta.url));
-const PYTHON = process.env.PYTHON ?? 'python3';
+export const EXAMPLES = fileURLToPath(new URL('../../examples', import.meta.url));
+export const PYTHON = process.env.PYTHON ?? 'python3';
 export const skip = spawnSync(PYTHON, ['--version']).status !== 0 && 'python3 is not installed';
 
 /** Runs a Python program with `Log` imported and the node URLs in `nodes`. */

@@ -1,0 +1,18 @@
+/** Runs the shared scenarios with `consume` of `examples/log.py`. */
+import { describe } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { CommandRun } from '../../support/command.ts';
+import { EXAMPLES, PYTHON, skip } from '../python-support.ts';
+import { runScenarios } from './runner.ts';
+
+const COMMAND = [PYTHON, '-B', fileURLToPath(new URL('python-worker.py', import.meta.url))];
+/** By default Python drops a repeated warning, which would hide a worker that warns more than once. */
+const ENV = { PYTHONPATH: EXAMPLES, PYTHONWARNINGS: 'always::RuntimeWarning' };
+
+describe('log.py', { skip }, () => {
+  runScenarios({
+    kind: 'python',
+    start: (t, url, settings, notes) =>
+      new CommandRun(t, [...COMMAND, url, JSON.stringify(settings), notes], ENV),
+  });
+});
