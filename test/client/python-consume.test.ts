@@ -316,6 +316,25 @@ log.decide(["a"], lambda entries: {"message": "decided", "unless": {}})`,
     assert.deepEqual(await client.consumers(), []);
   });
 
+  it('starts six slow messages at once in six idle workers', async (t) => {
+    const { run } = await start(
+      t,
+      ['quick', 'quick'],
+      `
+stop, all_started, quick = threading.Event(), threading.Barrier(6), threading.Semaphore(0)
+def handle(entry):
+    if entry["message"] == "quick": return quick.release()
+    all_started.wait()
+    stop.set()
+threads = [threading.Thread(target=lambda: log.consume("jobs", handle, stop=stop, ackTimeoutMs=600000)) for _ in range(6)]
+for thread in threads: thread.start()
+quick.acquire(), quick.acquire()
+log.append(["slow"] * 6)
+for thread in threads: thread.join()`,
+    );
+    await run.succeeded();
+  });
+
   it('gives the appends of forked clones different keys, even with a seeded random', async (t) => {
     const { run, client } = await start(
       t,

@@ -9,7 +9,7 @@ const COMMAND = [PYTHON, '-B', fileURLToPath(new URL('python-worker.py', import.
 /** By default Python drops a repeated warning, which would hide a worker that warns more than once. */
 const ENV = { PYTHONPATH: EXAMPLES, PYTHONWARNINGS: 'always::RuntimeWarning' };
 
-describe('log.py', { skip }, () => {
+describe('log.py', { skip, concurrency: 4 }, () => {
   runScenarios({
     kind: 'python',
     start: (t, url, settings, notes) =>
