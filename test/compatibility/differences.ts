@@ -369,4 +369,12 @@ export const DIFFERENCES: readonly Difference[] = [
     why: 'The help text describes the same default in other words.',
     changelog: null,
   },
+  {
+    failures: failuresOf('f08605e8', 'test/client/python.test.ts', {
+      'log.py > extends the timeout while a handler runs, and releases the message on SystemExit':
+        'line 112: ==: expected true, got false',
+    }),
+    why: 'A message whose handler calls sys.exit was released, so it blocked the consumer through every restart.',
+    changelog: 'a handler calls `sys.exit`',
+  },
 ];

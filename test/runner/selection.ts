@@ -21,6 +21,7 @@ const SLOW = [
   'test/client/consume.test.ts',
   'test/client/elections.test.ts',
   'test/client/examples.test.ts',
+  'test/client/python-consume.test.ts',
   'test/client/python.test.ts',
   'test/client/tags-race.test.ts',
   'test/client/tags.test.ts',
