@@ -12,6 +12,7 @@ import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { workloadSeeds } from '../simulator/clients/workloads.ts';
 import { WORLDS } from '../simulator/elections/small/worlds.ts';
+import { consumerTrimSeeds } from '../simulator/faults/consumer-trims.ts';
 import { range } from '../support/range.ts';
 import { integerIn, stop } from '../support/settings.ts';
 import { classifyFailure, type Mutant, plant, type Simulator, validateMutant } from './mutant.ts';
@@ -48,10 +49,12 @@ class Worker {
     const folder = plant(mutant);
     const since = performance.now();
     const seedCount = mutant === null ? BASELINE_SEEDS : SEEDS_MAX;
-    const all = range(1, simulator === 'elections/small' ? WORLDS.length : seedCount);
+    const all = mutant?.needsConsumerTrims
+      ? consumerTrimSeeds(seedCount)
+      : range(1, simulator === 'elections/small' ? WORLDS.length : seedCount);
     const seeds = mutant?.needsWorkloads
       ? workloadSeeds(seedCount)
-      : [...new Set([mutant?.seed ?? 1, ...all])];
+      : [...new Set([mutant?.seed ?? (all[0] as number), ...all])];
     try {
       const outcome = await this.#runSeeds({ folder, seeds, simulator });
       const ms = Math.round(performance.now() - since);

@@ -38,6 +38,8 @@ export interface Mutant extends Bug {
   readonly simulator: Simulator;
   /** Whether only the seeds with tags and consumers can kill it. */
   readonly needsWorkloads?: boolean;
+  /** Whether only the seeds of `faults/consumer-trims.ts` can kill it. */
+  readonly needsConsumerTrims?: boolean;
 }
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));

@@ -9,7 +9,7 @@ import { MEMBERSHIP_BUGS } from './membership-bugs.ts';
 import type { Bugs, Mutant } from './mutant.ts';
 import { PLACEMENT_BUGS } from './placement-bugs.ts';
 import { RECOVERY_BUGS } from './recovery-bugs.ts';
-import { RETENTION_BUGS } from './retention-bugs.ts';
+import { CONSUMER_TRIM_BUGS, RETENTION_BUGS } from './retention-bugs.ts';
 import { SECONDARY_BUGS } from './secondary-bugs.ts';
 import { TAG_BUGS } from './tag-bugs.ts';
 import { TAIL_BUGS } from './tail-bugs.ts';
@@ -31,6 +31,10 @@ export const MUTANTS: readonly Mutant[] = [
       needsWorkloads: true,
     }),
   ),
+  ...mutantsFor('elections', CONSUMER_TRIM_BUGS).map((mutant) => ({
+    ...mutant,
+    needsConsumerTrims: true,
+  })),
 ];
 
 function mutantsFor(simulator: KindName, ...lists: readonly Bugs[]): Mutant[] {

@@ -34,8 +34,8 @@ export const RECOVERY_BUGS: Bugs = {
   },
   'recovery/recovery.ts': {
     'recovery always keeps the local log': {
-      text: 'if (best === null || best.secondary === null) {',
-      replacement: 'if (best === null || best.length >= 0) {',
+      text: 'planFetches(this.#replica, this.#responses, this.#best)',
+      replacement: '[]',
       breaks: ['no-data-loss', 'fetched-log-verified'],
     },
     'a secondary that missed the poll counts as a responder': {
@@ -97,8 +97,8 @@ export const RECOVERY_BUGS: Bugs = {
     },
     'a candidate sends its prepare after an insufficient poll': {
       text: `if (verdict.rule === null) this.#retryLater(verdict.reason);
-    else this.#beginPrepare`,
-      replacement: 'this.#beginPrepare',
+    else if (this.#newestTableSource()`,
+      replacement: 'if (this.#newestTableSource()',
       breaks: ['takeover-safety'],
     },
     'a candidate takes over based on the poll instead of the promises': {
@@ -113,14 +113,14 @@ export const RECOVERY_BUGS: Bugs = {
       breaks: ['fetched-log-verified'],
     },
     'an interrupted fetch counts as finished': {
-      text: 'if (this.#isCompared && this.#replica.log.length >= best.length) this.#takeOver();',
-      replacement: 'if (this.#isCompared && best.length >= 0) this.#takeOver();',
+      text: 'if (this.#isCompared && this.#replica.log.length >= source.length) this.#fetchNext();',
+      replacement: 'if (this.#isCompared && source.length >= 0) this.#fetchNext();',
       breaks: ['no-data-loss', 'best-log-wins'],
     },
     'a fetch that never started counts as finished if the local log is long enough': {
       seed: 364,
-      text: 'if (this.#isCompared && this.#replica.log.length >= best.length) this.#takeOver();',
-      replacement: 'if (this.#replica.log.length >= best.length) this.#takeOver();',
+      text: 'if (this.#isCompared && this.#replica.log.length >= source.length) this.#fetchNext();',
+      replacement: 'if (this.#replica.log.length >= source.length) this.#fetchNext();',
       breaks: ['fetched-log-verified'],
     },
     'a recovered master writes no epoch start marker': {

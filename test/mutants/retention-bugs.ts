@@ -29,3 +29,49 @@ export const RETENTION_BUGS: Bugs = {
     },
   },
 };
+
+/** Bugs in trims of a log that has consumers. */
+export const CONSUMER_TRIM_BUGS: Bugs = {
+  'consumers/trim-gate.ts': {
+    'trims: a consumer skips messages that another consumer holds': {
+      text: 'const start = Math.min(wanted, this.#replica.consumers.heldFrom);',
+      replacement: 'const start = wanted;',
+      breaks: ['holds-are-kept'],
+    },
+    'trims: a trim waits only until a majority has the progress in memory': {
+      text: 'savedVersion: this.#feed.checkpoint()',
+      replacement: 'savedVersion: (this.#feed.endVersion(), progressVersion)',
+      breaks: ['progress-outlives-trim'],
+    },
+    'trims: a checkpoint stays valid after a consumer is created': {
+      text: 'this.#safeStart = 1;',
+      breaks: ['holds-are-kept', 'progress-outlives-trim', 'crash'],
+    },
+  },
+  'consumers/table.ts': {
+    'trims: a secondary acknowledges a checkpoint without saving it': {
+      text: 'const mustSave = checkpoint > count;',
+      replacement: 'const mustSave = false;',
+      breaks: ['progress-outlives-trim'],
+    },
+  },
+  'recovery/recovery.ts': {
+    'trims: a member that has trimmed held messages is elected': {
+      text: 'if (voter === undefined) return false;',
+      replacement: 'return false;',
+      breaks: ['holds-are-kept'],
+    },
+    "trims: a new master adopts a former master's trim of held messages": {
+      text: 'Math.min(Math.max(1, ...starts), this.#replica.consumers.neededFrom)',
+      replacement: 'Math.max(1, ...starts)',
+      breaks: ['holds-are-kept'],
+    },
+  },
+  'log/apply.ts': {
+    'trims: a candidate trims held messages when it fetches from a former master': {
+      text: 'Math.max(this.#masterStart, allowed)',
+      replacement: 'Math.max(this.#masterStart, start)',
+      breaks: ['holds-are-kept'],
+    },
+  },
+};

@@ -25,6 +25,14 @@ export const REGRESSION_SEEDS: Readonly<Record<ClusterKind['name'], ReadonlyMap<
       ],
     ]),
     elections: new Map([
+      [10_051, 'a consumer skipped messages that stayed in the log, because another one held them'],
+      [10_177, 'after a crash of all nodes, the saved progress was older than the last trim'],
+      [
+        10_387,
+        "a new master adopted a former master's trim of messages that a newer consumer held",
+      ],
+      [10_828, 'a former master that had trimmed held messages was elected again'],
+      [10_912, 'a candidate trimmed held messages when it fetched from a former master'],
       [
         1_720_006_670,
         'a member that had lost its disk received an old member list naming only itself, and bootstrapped a second log',

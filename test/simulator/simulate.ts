@@ -6,6 +6,7 @@ import { seededRandom } from '../../src/lib/runtime/random.ts';
 import { must, mustEqual } from './checks/invariant-ids.ts';
 import { readMessages } from './checks/log-checks.ts';
 import { readLinearizably } from './clients/reads.ts';
+import { scheduleConsumerTrims } from './faults/consumer-trims.ts';
 import { scheduleCorrelatedFaults } from './faults/correlated-faults.ts';
 import { injectFaults } from './faults/nemesis.ts';
 import { trimAll, trimSometimes } from './faults/retention.ts';
@@ -50,6 +51,7 @@ export function simulate(kind: ClusterKind, seed: number, onWorld?: (world: Worl
   };
   step();
   trimSometimes(world, seed);
+  scheduleConsumerTrims(world, seed);
   scheduleCorrelatedFaults(world, seed);
   world.clock.runUntil(FAULTS_MS);
   healAndSettle(world, OPERATOR_MS);

@@ -548,7 +548,7 @@ export class Master extends Role {
   offerHandover(to: string | null, now: number): string | null {
     if (this.replica.committed < this.length) return null;
     const successor = this.#cluster.members.find(
-      (peer) => (to === null || peer.id === to) && peer.mayTakeOver(this.length),
+      (peer) => (to === null || peer.id === to) && this.#mayHandOverTo(peer, this.length),
     );
     if (successor === undefined) return null;
     const { epoch, writer } = this.leadership as Prepare;
@@ -559,7 +559,17 @@ export class Master extends Role {
 
   /** Whether another member is Healthy and complete, and so could take over. */
   get hasSuccessor(): boolean {
-    return this.#cluster.members.some((peer) => peer.mayTakeOver(0));
+    return this.#cluster.members.some((peer) => this.#mayHandOverTo(peer, 0));
+  }
+
+  #mayHandOverTo(peer: Peer, length: number): boolean {
+    return peer.mayTakeOver(length) && this.listHoldersAgainst(peer.id).length === 0;
+  }
+
+  /** The consumers that hold messages which the member `id` has trimmed. It must not take over. */
+  listHoldersAgainst(id: string): string[] {
+    const start = this.#cluster.members.find((peer) => peer.id === id)?.progress.start ?? 1;
+    return start > this.replica.trimmedStart ? this.consumers.trimGate.listHolders(start) : [];
   }
 
   /** Withdraws any offer of leadership that has not been sent yet. */

@@ -220,13 +220,18 @@ rule(
       .kill('a')
       .fault('outages', 'b', 'frozen')
       .deliver(2),
-    'a replay with orderBy after a trim and a restart': saved({ orderBy: 'key:' })
+    'a replay with orderBy after a full disk, a trim and a restart': saved({ orderBy: 'key:' })
+      .fault('diskFaults', 'b', 'full')
       .trim(2)
       .kill('a')
       .deliver(2),
     'a replay after an accepted loss': finished().breach().deliver(2),
   },
   {
+    'a replay with orderBy after a trim and a restart': saved({ orderBy: 'key:' })
+      .trim(2)
+      .kill('a')
+      .deliver(2),
     'a redelivery without a fault': finished().deliver(2),
     'a failover without a restart': finished().fault('outages', 'a', 'frozen').deliver(2),
     'a failover while the old master is down': finished().kill('a', LONG_MS).deliver(2),

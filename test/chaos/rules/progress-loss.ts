@@ -53,10 +53,11 @@ function isSaved(
   to: number,
 ): boolean {
   if (mode === 'memory' || restart.what === 'wiped' || restart.from <= to + SAVE_MS) return false;
-  // If a trim has overtaken the saved state, the keys of its open messages are unknown. A consumer
-  // with `orderBy` then begins again at the start of the log.
+  // On a full disk a trim can overtake the saved state, whose open messages then have unknown keys.
+  // A consumer with `orderBy` begins again at the start of the log.
+  const wasFull = diskFaults.some((fault) => fault.what === 'full' && fault.from <= restart.to);
   const isTrimmed = isRetained || trims.some(({ sentAt }) => sentAt <= restart.to);
-  if (settings.orderBy !== null && isTrimmed) return false;
+  if (settings.orderBy !== null && isTrimmed && wasFull) return false;
   const delays = [...outages.filter(({ what }) => what === 'frozen'), ...diskFaults];
   return !delays.some(
     (fault) => fault.node === restart.node && overlaps(fault, from, to + SAVE_MS),

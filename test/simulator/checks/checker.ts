@@ -22,6 +22,7 @@ import { LogChecks } from './log-checks.ts';
 import { MasterChecks } from './master-checks.ts';
 import { NodeChecks } from './node-checks.ts';
 import { RecoveryChecks } from './recovery-checks.ts';
+import { TrimChecks } from './trim-checks.ts';
 
 /** A request or a frame that a master sends to a peer. */
 export interface Call {
@@ -122,6 +123,7 @@ export class Checker {
       this.masters,
       this.recoveries,
       this.durability,
+      new TrimChecks(world),
       ...world.tails,
       ...(world.tags === null ? [] : [world.tags]),
     ];

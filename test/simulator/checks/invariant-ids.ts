@@ -83,6 +83,10 @@ export const INVARIANTS = {
     'an acknowledged message is not delivered again, unless nodes restarted and none that had the ack took part in a takeover',
   'exactly-once-results':
     "the log has a worker's result for each acknowledged message, and keeps no two",
+  'holds-are-kept':
+    'no consumer skips a held message, unless no voter in a takeover has that message',
+  'progress-outlives-trim':
+    "a new master's table has the progress that allowed every earlier trim, unless a disk was full",
   'no-split-brain': 'a deposed master acknowledges nothing at a majority that its successor lacks',
   'majorities-overlap':
     'any majority of a member list shares a disk with any majority of the next list',

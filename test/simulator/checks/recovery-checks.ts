@@ -25,6 +25,7 @@ interface LocalLog {
   /** Null if it had no log. */
   readonly logId: string | null;
   readonly newest: Ballot;
+  readonly start: number;
   readonly length: number;
   readonly isComplete: boolean;
 }
@@ -60,7 +61,7 @@ export class RecoveryChecks implements Observer {
   getAttempt(master: Master): Attempt {
     let attempt = this.#attempts.get(master);
     if (attempt === undefined) {
-      const local = { logId: null, newest: NO_BALLOT, length: 0, isComplete: false };
+      const local = { logId: null, newest: NO_BALLOT, start: 1, length: 0, isComplete: false };
       const flags = { isPolling: false, isCompared: false };
       attempt = { polled: [], peers: [], wasDown: [], local, prepared: null, ...flags };
       this.#attempts.set(master, attempt);
@@ -78,7 +79,8 @@ export class RecoveryChecks implements Observer {
       const { log, logId, isComplete } = master;
       const newest = log.epochs.at(-1) ?? NO_BALLOT;
       const hasEpoch = newest !== NO_BALLOT;
-      attempt.local = { logId: hasEpoch ? logId : null, newest, length: log.length, isComplete };
+      const range = { start: machine.replica.trimmedStart, length: log.length };
+      attempt.local = { logId: hasEpoch ? logId : null, newest, ...range, isComplete };
     } else if (prepare !== attempt.prepared) this.#prepares(machine, attempt, prepare);
   }
 

@@ -38,6 +38,7 @@ export class Machine {
   readonly id: string;
   readonly disk = new SimDisk();
   node!: Node;
+  replica!: Replica;
   network!: Network;
   isUp = false;
   /** Whether its disk was marked complete when this incarnation started. */
@@ -141,7 +142,8 @@ export class Machine {
     const world = this.#world;
     world.cluster.onStart(this);
     this.network = new Network(world, this);
-    this.node = new Node(this.#config(), this.network, this.#openReplica());
+    this.replica = this.#openReplica();
+    this.node = new Node(this.#config(), this.network, this.replica);
     this.generationOf.set(this.node.bootId, this.generation);
     world.log(`${this.id}: starts, incarnation ${this.incarnation}`);
     world.checker.emit('started', this);

@@ -88,6 +88,11 @@ export class Handover {
       this.#end('no other member is available and complete');
       return;
     }
+    const [holder] = this.#to === null ? [] : this.#master.listHoldersAgainst(this.#to);
+    if (holder !== undefined) {
+      this.#end(`${this.#to} has trimmed messages that the consumer ${holder} holds`);
+      return;
+    }
     if (this.#master.consumers.mayHandOver)
       this.#offeredTo = this.#master.offerHandover(this.#offeredTo ?? this.#to, now);
     this.#nextAt = now + (this.#offeredTo === null ? CHECK_MS : OFFER_AGAIN_MS);

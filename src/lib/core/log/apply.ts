@@ -159,7 +159,9 @@ export class Applier {
     // A hand-written request has no bootId, and cannot make a node complete.
     if (bootId !== null) this.#completeFrom = completeFrom ?? this.#completeFrom;
     this.#masterCommitted = Math.max(this.#masterCommitted, committed);
-    this.#masterStart = Math.max(this.#masterStart, start);
+    // A candidate fetches from a node that may have trimmed messages that a newer consumer needs.
+    const allowed = this.#hasLed ? Math.min(start, this.#replica.consumers.neededFrom) : start;
+    this.#masterStart = Math.max(this.#masterStart, allowed);
     this.refresh();
   }
 

@@ -16,6 +16,7 @@ export interface OfferedLog {
   readonly logId: string;
   /** The ballot of its newest epoch start marker. */
   readonly lastBallot: Ballot;
+  readonly start: number;
   readonly length: number;
 }
 
@@ -30,19 +31,10 @@ export function bestLog(
   responses: ReadonlyMap<number, HeartbeatResponse>,
   hasCompleteQuorum: (logId: string) => boolean,
 ): OfferedLog | null {
-  const logs: OfferedLog[] = [];
+  const logs = listOfferedLogs(responses);
   if (hasLog) {
-    logs.push({ secondary: null, logId: logId as string, lastBallot, length: log.length });
-  }
-  for (const [secondary, response] of responses) {
-    const { length, epoch, prepareReply } = response;
-    const id = appliedLogId(response);
-    if (id === null) continue;
-    const lastBallot = prepareReply && {
-      epoch: prepareReply.lastEpoch,
-      writer: prepareReply.lastWriter,
-    };
-    logs.push({ secondary, logId: id, lastBallot: lastBallot ?? { epoch, writer: '' }, length });
+    const { start, length } = log;
+    logs.push({ secondary: null, logId: logId as string, lastBallot, start, length });
   }
   const rank = ({ secondary }: OfferedLog) => secondary ?? -1;
   const order = (a: OfferedLog, b: OfferedLog) =>
@@ -53,6 +45,18 @@ export function bestLog(
     rank(a) - rank(b);
   logs.sort(order);
   return logs.find((offered) => hasCompleteQuorum(offered.logId)) ?? logs[0] ?? null;
+}
+
+/** The logs of the responders that have one. */
+export function listOfferedLogs(responses: ReadonlyMap<number, HeartbeatResponse>): OfferedLog[] {
+  return [...responses].flatMap(([secondary, response]) => {
+    const { start = 1, length, epoch, prepareReply } = response;
+    const logId = appliedLogId(response);
+    const lastBallot = prepareReply
+      ? { epoch: prepareReply.lastEpoch, writer: prepareReply.lastWriter }
+      : { epoch, writer: '' };
+    return logId === null ? [] : [{ secondary, logId, lastBallot, start, length }];
+  });
 }
 
 /** The secondary's logId if it has applied a frame of that log; otherwise null. */

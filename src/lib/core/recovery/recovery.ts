@@ -9,7 +9,7 @@
  *
  * A fixed master retries a failed attempt after a backoff; a candidate in an election makes only
  * one. See `completeness.ts` for which responses are enough, and `best-log.ts` for which log is
- * chosen.
+ * chosen. `held-messages.ts` has the rules for logs that begin at different seqs.
  */
 
 import { type Ballot, compareBallots, NO_BALLOT, newerBallot, nextBallot } from '../ballot.ts';
@@ -32,6 +32,7 @@ import {
   type OfferedLog,
 } from './best-log.ts';
 import { isCompleteFor, nonResponders, type PolledMember, type Verdict } from './completeness.ts';
+import { listLogsWithHeld, planFetches } from './held-messages.ts';
 
 export interface RecoveryConfig extends PeerConfig {
   readonly nodeId: string;
@@ -116,6 +117,8 @@ export class Recovery {
    */
   #newestSeen: Ballot = NO_BALLOT;
   #best: OfferedLog | null = null;
+  /** The logs that are still to be fetched; the first is being fetched. */
+  #sources: OfferedLog[] = [];
   /** The version of the consumer table that is adopted. */
   #tableVersion: TableVersion | null = null;
   /**
@@ -217,8 +220,8 @@ export class Recovery {
   fetchEnded(fetch: number, reason: string | null, now: number): void {
     this.#now = now;
     if (fetch !== this.#fetch || this.#phase !== 'fetching') return;
-    const best = this.#best as OfferedLog;
-    if (this.#isCompared && this.#replica.log.length >= best.length) this.#takeOver();
+    const source = this.#sources.shift() as OfferedLog;
+    if (this.#isCompared && this.#replica.log.length >= source.length) this.#fetchNext();
     else this.#retryLater(reason ?? 'the secondary sent fewer entries than it reported');
   }
 
@@ -227,7 +230,7 @@ export class Recovery {
    * promise.
    */
   #validateSource(frame: Frame): string | null {
-    const { secondary } = this.#best as OfferedLog & { secondary: number };
+    const { secondary } = this.#sources[0] as OfferedLog & { secondary: number };
     const isSame =
       frame.bootId === undefined || frame.bootId === this.#polled.get(secondary)?.bootId;
     if (!isSame) return `${this.#peerId(secondary)} has restarted`;
@@ -321,7 +324,23 @@ export class Recovery {
         `${this.#config.handedOverBy} does not respond, or has cancelled the leadership transfer`,
       );
     else if (verdict.rule === null) this.#retryLater(verdict.reason);
-    else this.#beginPrepare(logId ?? knownLogId ?? this.#config.newLogId);
+    else if (this.#newestTableSource() !== null || !this.#yieldForHeld())
+      this.#beginPrepare(logId ?? knownLogId ?? this.#config.newLogId);
+  }
+
+  /**
+   * Ends the campaign if this node has trimmed held messages that another voter has. The local
+   * consumer table must be the newest.
+   */
+  #yieldForHeld(): boolean {
+    if (!this.#voters.isElection) return false;
+    const members = this.#members(this.#responses);
+    const voter = listLogsWithHeld(this.#replica, this.#responses, this.#replica.trimmedStart)
+      .map(({ secondary }) => members[1 + (secondary as number)] as PolledMember)
+      .find(({ isComplete }) => isComplete);
+    if (voter === undefined) return false;
+    this.#retryLater(`this node has trimmed messages that a consumer holds; ${voter.id} has them`);
+    return true;
   }
 
   /**
@@ -453,14 +472,20 @@ export class Recovery {
   }
 
   #adoptLog(): void {
-    const best = this.#best;
-    if (best === null || best.secondary === null) {
+    if (this.#yieldForHeld()) return;
+    this.#sources = planFetches(this.#replica, this.#responses, this.#best);
+    this.#fetchNext();
+  }
+
+  #fetchNext(): void {
+    const [source] = this.#sources;
+    if (source === undefined) {
       this.#takeOver();
       return;
     }
     this.#phase = 'fetching';
     this.#isCompared = false;
-    this.#startFetch(Math.min(this.#replica.log.length, best.length) + 1);
+    this.#startFetch(Math.min(this.#replica.log.length, source.length) + 1);
   }
 
   #adoptedFrom(best: OfferedLog | null, rule: string, members: readonly PolledMember[]) {
@@ -477,7 +502,7 @@ export class Recovery {
   }
 
   #startFetch(from: number): void {
-    const { secondary } = this.#best as OfferedLog & { secondary: number };
+    const { secondary } = this.#sources[0] as OfferedLog & { secondary: number };
     this.#fetch += 1;
     this.#from = from;
     this.#candidate.effects.fetchLog(secondary, this.#fetch, from);
@@ -541,11 +566,11 @@ export class Recovery {
       return;
     }
     // Adopt the largest log start of any node with this log, because the old master may have sent
-    // its last trim to only one node.
+    // its last trim to only one node. If a consumer needs those messages, retention decides later.
     const starts = [...this.#polled.values(), ...this.#responses.values()].map(
       ({ logId, start = 1 }) => (logId === prepare.logId ? start : 1),
     );
-    this.#replica.trim(Math.max(1, ...starts));
+    this.#replica.trim(Math.min(Math.max(1, ...starts), this.#replica.consumers.neededFrom));
     this.#candidate.applier.refresh();
     this.#phase = 'over';
     const { peers, effects } = this.#candidate;

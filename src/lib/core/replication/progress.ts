@@ -73,6 +73,8 @@ export class Progress {
   isLegacy: boolean | null = null;
   /** The version of this master's consumer table that this incarnation has acknowledged. */
   tableVersion = NO_VERSION;
+  /** The first seq of its log, as it last reported. */
+  start = 1;
   /** The features that it last announced; see `features.ts`. */
   features: readonly string[] | undefined;
   /** The last reports of the disks that responded here earlier, by disk id. */
@@ -164,6 +166,7 @@ export class Progress {
     this.disk = claim.disk;
     this.isLegacy = list === undefined;
     this.features = response.features;
+    this.start = response.start ?? 1;
     if (list !== undefined && isFollowing) this.list = list;
     this.isComplete = claim.isComplete;
     if (prepareReply === null) return;
@@ -185,6 +188,7 @@ export class Progress {
     this.reachability = {};
     this.isLegacy = null;
     this.features = undefined;
+    this.start = 1;
     this.tableVersion = NO_VERSION;
     this.#incarnations += 1;
     this.acked = 0;

@@ -27,6 +27,7 @@ function handover(
     consumers,
     offerHandover,
     withdrawHandover,
+    listHoldersAgainst: () => [],
     hasSuccessor,
     leadership,
   } as unknown as Master;

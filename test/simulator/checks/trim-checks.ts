@@ -1,0 +1,107 @@
+/**
+ * Checks trims against consumers: what a master skips during its term, and what a takeover loses.
+ */
+import type { ConsumerState } from '../../../src/lib/core/consumers/state.ts';
+import type { Master } from '../../../src/lib/core/master.ts';
+import type { Machine } from '../world/machine.ts';
+import type { World } from '../world/world.ts';
+import type { Observer } from './checker.ts';
+import { must } from './invariant-ids.ts';
+
+/** A consumer at one master, after the previous event. */
+interface Seen {
+  readonly floor: number;
+  readonly skipped: number;
+  readonly start: number;
+}
+
+/** A consumer at all masters. */
+interface History {
+  /** The largest start to which a master that had the consumer has trimmed. */
+  trimmedTo: number;
+  skipped: number;
+}
+
+/** The first seq that the consumer needs. */
+function findFloor({ next, open }: ConsumerState): number {
+  return Math.min(next, ...open.keys());
+}
+
+export class TrimChecks implements Observer {
+  readonly #world: World;
+  readonly #seen = new WeakMap<ConsumerState, Seen & { readonly master: Master }>();
+  /** By consumer id. */
+  readonly #histories = new Map<string, History>();
+
+  constructor(world: World) {
+    this.#world = world;
+  }
+
+  afterEvent({ id, node, replica }: Machine): void {
+    const { activeMaster: master } = node;
+    if (master === null || master.leadership === null || master.fencedBy !== null) return;
+    const states = [...master.consumerTable.consumers.values()];
+    const start = replica.trimmedStart;
+    const holders = states.filter(({ settings }) => settings.holdRetention);
+    const heldFrom = Math.min(...holders.map(findFloor));
+    for (const state of states) {
+      const { skipped } = state;
+      const history = this.#histories.get(state.id) ?? { trimmedTo: 1, skipped };
+      const before = this.#seen.get(state);
+      if (before?.master === master) {
+        const isAllowed = skipped - before.skipped <= Math.max(0, heldFrom - before.floor);
+        const message = `${id}: ${state.id} skips from seq ${before.floor} past the hold at ${heldFrom}`;
+        must('holds-are-kept', isAllowed, message);
+        if (start > before.start) history.trimmedTo = Math.max(history.trimmedTo, start);
+      }
+      history.skipped = Math.max(history.skipped, skipped);
+      this.#histories.set(state.id, history);
+      this.#seen.set(state, { master, floor: findFloor(state), skipped, start });
+    }
+  }
+
+  tookOver(machine: Machine, master: Master, responders: readonly string[]): void {
+    const { id, node, replica } = machine;
+    if (!this.#world.checker.durability.holds(node.logId)) return;
+    const start = replica.trimmedStart;
+    for (const state of master.consumerTable.consumers.values()) {
+      const history = this.#histories.get(state.id);
+      if (history === undefined) continue;
+      const hasSkipped = state.skipped > history.skipped;
+      const isBehind = findFloor(state) < history.trimmedTo;
+      if (isBehind || (hasSkipped && start <= history.trimmedTo)) {
+        const message = `${id}: the progress of ${state.id} is older than the trim to ${history.trimmedTo}`;
+        must('progress-outlives-trim', this.#mayLoseCheckpoint, message);
+      } else if (hasSkipped && state.settings.holdRetention) {
+        const message = `${id}: ${state.id} has lost held messages before seq ${start}`;
+        must('holds-are-kept', !this.#wasAvoidable(machine, master, responders), message);
+      }
+    }
+  }
+
+  /**
+   * A full disk acknowledges a checkpoint without saving it. A misrouted node counts twice, and a
+   * membership change does not wait for the table.
+   */
+  get #mayLoseCheckpoint(): boolean {
+    const { states, profile } = this.#world;
+    const wasFull = states.has('disk-full') || states.has('all-disks-full');
+    return wasFull || profile.misrouteRate + profile.membershipRate > 0;
+  }
+
+  /** Whether a voter that took part had earlier messages, and all others up to the new start. */
+  #wasAvoidable(
+    { node, replica }: Machine,
+    master: Master,
+    responders: readonly string[],
+  ): boolean {
+    const { polled, peers, local } = this.#world.checker.recoveries.getAttempt(master);
+    const start = replica.trimmedStart;
+    // A fixed master cannot leave the takeover to another node.
+    if (node.members === null) return false;
+    const others = polled.filter((_, index) => responders.includes(peers[index]?.id as string));
+    return [local, ...others].some(
+      (log) => log?.logId === node.logId && (log.start ?? 1) < start && log.length >= start - 1,
+    );
+  }
+}
