@@ -457,7 +457,7 @@ paths:
           content:
             application/json:
               schema: { $ref: '#/components/schemas/Trimmed' }
-              example: { start: 4000 }
+              example: { start: 4000, heldBy: [mailer] }
         '400': { $ref: '#/components/responses/BadRange' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/TokenLacksRight' }
@@ -3995,6 +3995,10 @@ components:
         start:
           description: The seq of the first retained message
           $ref: '#/components/schemas/Position'
+        heldBy:
+          description: In a 202, the consumers with `holdRetention` that the trim waits for, furthest behind first
+          type: array
+          items: { type: string }
     MethodNotAllowedProblem:
       type: object
       allOf: [{ $ref: '#/components/schemas/Problem' }]

@@ -14,6 +14,7 @@ import {
   type MemberList,
   readMembers,
 } from './lib/client/admin/members.ts';
+import { trimLog } from './lib/client/admin/trim.ts';
 import { AppendQueue } from './lib/client/append/append-queue.ts';
 import type { Retry } from './lib/client/backoff.ts';
 import { CancelScope } from './lib/client/cancel-scope.ts';
@@ -59,7 +60,6 @@ import {
   type Entry,
   type HeldEntry,
   type LogReset,
-  pickAckStatus,
   type Receipt,
   readHeldEntry,
   type TailEntry,
@@ -411,25 +411,14 @@ export class ReplicatedLogClient {
 
   /**
    * Deletes the committed messages before seq `before`, and resolves with the new start of the log.
-   * Waits for a master as `append` does.
+   * Waits for a master as `append` does, and for consumers with `holdRetention`.
    * @throws ProblemError `precondition-failed` if the cluster's log is not `logId`
    * @throws TypeError if the options have a filter, which a trim would not respect
    */
   async trim(before: number, options: TrimOptions = {}): Promise<number> {
-    const { logId = null } = options;
-    const request = {
-      call: 'trim',
-      method: 'DELETE',
-      path: `/messages?before=${before}`,
-      headers: logId === null ? {} : { 'log-id': logId },
-    } as const;
-    const read = ({ start }: { start: number }, { status }: Response) => {
-      return { start, status: pickAckStatus(status) };
-    };
-    const { start } = await this.#call('trim', options, (scope) =>
-      retryUntilAcked(this.#transport, this.#nodes, scope, request, read, Number.POSITIVE_INFINITY),
+    return this.#call('trim', options, (scope) =>
+      trimLog(this.#transport, this.#nodes, scope, before, options),
     );
-    return start;
   }
 
   /**

@@ -11,8 +11,8 @@ import { parseReadWait } from './read/linearizable.ts';
 
 /**
  * `DELETE /messages?before=N`. Responds with the new start of the log: N, or less if not all
- * earlier entries are committed. Responds 202 if an available secondary still needs some of the
- * messages when the wait ends; they are trimmed later.
+ * earlier entries are committed. Responds 202 if an available secondary or a consumer still needs
+ * some of the messages when the wait ends; they are trimmed later. `heldBy` names those consumers.
  */
 export function trimRoute(port: NodePort): Route {
   const trim = async (context: RequestContext) => {
@@ -29,10 +29,11 @@ export function trimRoute(port: NodePort): Route {
       requireLogId(context, port.core);
       requireConditions(context.req, buildLogEtags(port.core));
     }
-    const targetStart = await awaitTrim(port, context, before, deadline);
+    const { targetStart, heldBy } = await awaitTrim(port, context, before, deadline);
     const { start } = port.core.log;
     const headers = [...context.logHeaders(), ...applied];
-    sendJson(context.res, start < targetStart ? 202 : 200, JSON.stringify({ start }), headers);
+    const body = JSON.stringify({ start, ...(heldBy.length > 0 && { heldBy }) });
+    sendJson(context.res, start < targetStart ? 202 : 200, body, headers);
   };
   return { ...route('DELETE', '/messages', 'client', JSON_ONLY, trim), isConditional: true };
 }
@@ -45,20 +46,26 @@ function requireLogId({ req }: RequestContext, { logId }: LogView): void {
   throw new HttpProblem('precondition-failed', detail);
 }
 
-/**
- * Resolves with the eventual start of the log, once the messages before `seq` are trimmed or at the
- * deadline.
- */
+interface TrimOutcome {
+  /** The eventual start of the log. */
+  readonly targetStart: number;
+  /** The consumers that hold messages before it. */
+  readonly heldBy: readonly string[];
+}
+
+/** Resolves once the messages before `seq` are trimmed, or at the deadline. */
 function awaitTrim(
   port: NodePort,
   context: RequestContext,
   seq: number,
   deadline: number,
-): Promise<number> {
+): Promise<TrimOutcome> {
   return new Promise((resolve, reject) => {
-    const outcome = requireMaster(port).requestTrim(seq, deadline, port.now(), () =>
-      resolve(outcome as number),
-    );
+    const outcome = requireMaster(port).requestTrim(seq, deadline, port.now(), (heldBy) => {
+      const fields = { start: port.core.log.start, before: outcome as number, heldBy };
+      if (heldBy.length > 0) port.logEvent({ level: 'warn', event: 'trim-held', fields });
+      resolve({ targetStart: fields.before, heldBy });
+    });
     if (typeof outcome !== 'number') reject(toHttpProblem(outcome));
     else if (outcome > port.core.log.start) {
       const client = context.req.socket.remoteAddress;

@@ -93,7 +93,7 @@ const OPTIONS = {
   retryDeadLetters: listNames<RetryDeadOptions>({ ...CALL, seqs: 1 }),
   discardDeadLetters: listNames<CallOptions>(CALL),
   deleteConsumer: listNames<CallOptions>(CALL),
-  trim: listNames<TrimOptions>({ ...CALL, logId: 1 }),
+  trim: listNames<TrimOptions>({ ...CALL, logId: 1, onHeld: 1 }),
   health: listNames<CallOptions>(CALL),
   handOver: listNames<HandoverOptions>({ ...CALL, to: 1, clusterToken: 1 }),
   members: listNames<CallOptions>(CALL),

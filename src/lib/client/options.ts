@@ -50,6 +50,11 @@ export interface CallOptions {
 export interface TrimOptions extends CallOptions {
   /** Trim only this log: the `logId` of the page that `before` was taken from. Default any log. */
   readonly logId?: string | null | undefined;
+  /**
+   * Called with the consumers whose `holdRetention` delays the trim, and again if another one does.
+   * Default a warning.
+   */
+  readonly onHeld?: ((consumers: readonly string[]) => void) | undefined;
 }
 
 /** The consistency level of a read; see `ConcernOptions`. */

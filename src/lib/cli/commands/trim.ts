@@ -1,8 +1,9 @@
 /** `replicated-log trim`: deletes the oldest messages on all nodes. */
 import type { ReplicatedLogClient } from '../../../client.ts';
+import { describeHold } from '../../client/admin/trim.ts';
 import { createClient, NODES, TOKEN_NOTE } from '../cluster.ts';
 import type { Command } from '../command.ts';
-import { EXIT, UsageError } from '../errors.ts';
+import { EXIT, note, UsageError } from '../errors.ts';
 import { printResult } from '../output.ts';
 
 export const trim: Command = {
@@ -25,7 +26,7 @@ export const trim: Command = {
     const until = call.time('until');
     const client = createClient(call);
     let start: number;
-    if (before !== undefined) start = await client.trim(before);
+    if (before !== undefined) start = await client.trim(before, { onHeld });
     else if (until !== undefined) start = await trimUntil(client, until);
     else throw new UsageError('trim needs --before SEQ or --until TIME');
     await printResult(call, { start }, `the log begins at seq ${start}`);
@@ -38,5 +39,9 @@ async function trimUntil(client: ReplicatedLogClient, until: Date): Promise<numb
   const { logId } = await client.read({ last: 0 });
   let before = 1;
   for await (const { seq } of client.readAll({ until, last: 1 })) before = seq + 1;
-  return client.trim(before, { logId });
+  return client.trim(before, { logId, onHeld });
+}
+
+function onHeld(consumers: readonly string[]): void {
+  note(`the trim ${describeHold(consumers)}`);
 }

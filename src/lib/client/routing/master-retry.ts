@@ -56,6 +56,7 @@ export async function retryUntilAcked<Result extends AckProgress>(
   // biome-ignore lint/suspicious/noExplicitAny: unvalidated JSON
   read: (body: any, response: Response) => Result,
   waitMs: number,
+  onPending?: (result: Result) => void,
 ): Promise<Result> {
   const retry = new CallRetries(transport, nodes, scope, request.call);
   let pollMs = computePollMs(transport, true);
@@ -75,6 +76,7 @@ export async function retryUntilAcked<Result extends AckProgress>(
     const result = await retryAtMaster(nodes, scope, poll, backOff);
     retry.succeeded(result, waitMs);
     if (result.status === 'acknowledged' || isLastPoll) return result;
+    onPending?.(result);
     pollMs = computePollMs(transport, false);
   }
 }
