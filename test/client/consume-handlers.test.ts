@@ -2,8 +2,13 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { describe, it, type TestContext } from 'node:test';
-import type { ConsumeOptions, Delivery } from '../../src/client.ts';
-import type { AnyHandler, HandlerContext } from '../../src/lib/client/consume/types.ts';
+import type {
+  ConsumeOptions,
+  Delivery,
+  HandlerContext,
+  ReplicatedLogClient,
+} from '../../src/client.ts';
+import type { AnyHandler } from '../../src/lib/client/consume/types.ts';
 import { NEVER_MS } from '../support/time.ts';
 import { waitFor } from '../support/wait.ts';
 import { deliver, INFO, scriptedNode } from './consume-fake-node.ts';
@@ -23,7 +28,7 @@ async function start(t: TestContext, options: ConsumeOptions, handler: AnyHandle
     onWarning: (text: string) => void warnings.push(text),
   };
   const all = { ...callbacks, ...options, signal: stop.signal };
-  const ended = node.client.consume('jobs', all, handler as never);
+  const ended = node.client.consume('jobs', all, handler);
   ended.catch(() => {});
   t.after(() => client.abort());
   return { node, client, stop, ended, errors, warnings };
@@ -158,4 +163,13 @@ describe("a handler's signal", () => {
     await start(t, { handlerTimeoutMs: NEVER_MS }, (...args) => void seen.push({ ...args[1] }));
     assert.ok((await waitFor('the handler', () => seen[0])).signal instanceof AbortSignal);
   });
+});
+
+/** Only compiled: the type of `consume` accepts handlers with and without a signal. */
+void ((client: ReplicatedLogClient) => {
+  void client.consume('a', {}, (_, retries = 3) => void retries.toFixed());
+  void client.consume('a', {}, (_: Delivery, isDry?: boolean) => void isDry);
+  void client.consume('a', {}, ({ seq }, { signal }) => void [seq, signal]);
+  // @ts-expect-error with a timeout, the second argument is a HandlerContext
+  void client.consume('a', { handlerTimeoutMs: 1 }, (_, { signal }) => void signal.missing);
 });

@@ -117,7 +117,7 @@ describe('a worker', () => {
     const onError = (error: unknown) => assert.fail(error as Error);
     const worker = startWorker(t, node.client, { onError }, () => Promise.reject(new Error('no')));
     await assert.rejects(worker.ended, { message: 'no' });
-    assert.deepEqual(node.sent('nack'), [{ id: 'c.1.1', error: 'no' }]);
+    assert.match(JSON.stringify(node.sent('nack')), /^\[{"id":"c.1.1","error":"no; at [^"]+"}]$/);
   });
 
   it('gives up after an abort if no master confirms its acks', async (t) => {

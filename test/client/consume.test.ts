@@ -123,7 +123,11 @@ describe('consume', () => {
     assert.deepEqual(failed.toSorted(), [1, 1, 2, 2, 3, 3]);
     const letters = await client.deadLetters('jobs');
     assert.deepEqual(
-      letters.map(({ message, attempt, error }) => [message, attempt, error.slice(0, 16)]),
+      letters.map(({ message, attempt, error }) => [
+        message,
+        attempt,
+        error.replace(/; at .*/, '').slice(0, 16),
+      ]),
       [
         ['1', 2, 'no 1'],
         ['2', 2, 'no 2'],

@@ -35,6 +35,17 @@ export const SCENARIOS: readonly Scenario[] = [
       assert.deepEqual([f.started, await f.listDead()], [[1, 2, 3], [[2, 1]]]);
     },
   },
+  {
+    name: 'keeps the code, the cause and the first frame of an error',
+    except: { command: 'a command fails only with an exit code or a signal' },
+    settings: { maxAttempts: 1 },
+    messages: ['fail-with-cause'],
+    async run(f) {
+      await f.drain();
+      const [letter] = await f.client.deadLetters(JOBS);
+      assert.match(letter?.error ?? '', /no luck \(code E_LUCK\); cause: .*bad day; at .*:\d+/);
+    },
+  },
   ...[1, 3].map(
     (maxAttempts): Scenario => ({
       name: `loses only the message that crashes it, with maxAttempts ${maxAttempts}`,
@@ -135,6 +146,23 @@ export const SCENARIOS: readonly Scenario[] = [
     async run(f) {
       assert.equal(await f.drain(), '');
       assert.deepEqual([await f.read(5), await f.listDead()], [['a', 'b', 'c'], []]);
+    },
+  },
+  {
+    name: 'appends its results to a log that its hold has filled',
+    except: NO_RESULTS,
+    master: { RETAIN_MESSAGES: '1', MAX_LOG_BYTES: '4000' },
+    settings: { tags: [JOB_TAG], holdRetention: true },
+    messages: [],
+    async run(f) {
+      await f.client.createConsumer(JOBS, { tags: [JOB_TAG], holdRetention: true });
+      const fill = async () => {
+        for (;;) await f.append([returning({ message: 'x'.repeat(200) })]);
+      };
+      await assert.rejects(fill, { problem: 'log-full' });
+      const count = f.client.lastWritten;
+      await f.drain();
+      assert.deepEqual([f.started, (await f.client.health()).length], [range(1, count), 2 * count]);
     },
   },
   {

@@ -26,7 +26,7 @@ export class Outbox {
     const wanted = (error as { retryMs?: unknown } | null | undefined)?.retryMs;
     const isValid = typeof wanted === 'number' && wanted >= 0;
     const retryMs = isValid ? Math.min(Math.ceil(wanted), RETRY_MS_MAX) : undefined;
-    this.#nack.push({ id, error: formatError(error, { hasFrame: false }), retryMs });
+    this.#nack.push({ id, error: formatError(error, { hasFrame: true }), retryMs });
   }
 
   /** Removes and returns as many settlements as one pull may carry. */
