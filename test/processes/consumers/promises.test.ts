@@ -106,6 +106,8 @@ describe('an upgrade', { skip: missingHistory }, () => {
     await mustAppend(node, { messages: ['delivered', 'waiting'] });
     const before = await mailer.take();
     const prefix = keysOf(before)[0]?.slice(0, -1);
+    // Creating a consumer also saves the progress of the others.
+    await new ConsumerAt(node, 'other').create();
     await node.restart();
     await mailer.until({ inFlight: 1 });
     await mustAppend(node, { message: 'new' });
