@@ -173,6 +173,19 @@ describe('the surroundings of replicated-log consume', {
     assert.equal(await counts(), '1,0,0');
   });
 
+  // The OS may merge two SIGINTs, so the previous test does not always deliver both.
+  it('counts two signals that arrive together once', async (t) => {
+    const { shell, counts, go } = await start(t, numbers(2), WAIT);
+    const worker = shell();
+    await readPids(worker);
+    for (const signal of ['SIGSTOP', 'SIGINT', 'SIGTERM', 'SIGCONT'] as const)
+      worker.child.kill(signal);
+    await waitFor('the notice', () => worker.errors.includes('Ctrl-C again'));
+    go();
+    await worker.succeeded();
+    assert.equal(await counts(), '1,0,0');
+  });
+
   it('ignores SIGHUP under nohup', async (t) => {
     const { shell, reach, go } = await start(t, numbers(2), WAIT);
     const worker = shell('exec nohup $WORKER');
