@@ -1,8 +1,8 @@
 /** Checks what a master decides about the appends of one request, and the results that it returns. */
 import type { Accepted, AppendRequest } from '../../../src/lib/core/appends.ts';
-import { compareBallots } from '../../../src/lib/core/ballot.ts';
 import type { WaitEnd } from '../../../src/lib/core/concerns/write-concern.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
+import type { Node } from '../../../src/lib/core/node.ts';
 import type { PlacementRejection, StoredAppends } from '../../../src/lib/core/placement.ts';
 import type { Rejection } from '../../../src/lib/core/rejection.ts';
 import type { Connection } from '../clients/append-attempt.ts';
@@ -19,6 +19,11 @@ const ABOUT_ONE_APPEND = ['conflict', 'idempotency-key-reused', 'content-too-lar
 /** Rejections that a newer master may not share. */
 const ABOUT_THE_LOG = ['length-differs', 'precondition-failed', 'conflict', 'w-exceeds-cluster'];
 
+/** A leadership check would change the order of events in the seeds without workloads. */
+export function needsLeadershipCheck(world: World, node: Node): boolean {
+  return node.members !== null && world.tags !== null;
+}
+
 export class AttemptChecks {
   readonly #world: World;
   readonly #client: AppendClient;
@@ -30,8 +35,8 @@ export class AttemptChecks {
   /** By the index of an append: what the master has decided. */
   readonly #accepted = new Map<number, Accepted>();
   #generatedKey: string | null = null;
-  /** Whether a newer master had taken over when the request arrived. */
-  #wasDeposed = false;
+  /** Whether a majority has confirmed the master since the request arrived. */
+  #isConfirmed = false;
   /** The master's state when the request was placed. */
   #placed = { deadline: 0, nodes: 0, isAtWaiterLimit: false, hasPredecessor: false };
 
@@ -45,13 +50,8 @@ export class AttemptChecks {
     this.#number = connection.sent;
   }
 
-  arrived(): void {
-    const { members, activeMaster } = this.#machine.node;
-    const own = members === null ? null : activeMaster?.leadership;
-    this.#wasDeposed = this.#world.running.some(({ node }) => {
-      const other = node.master?.leadership;
-      return own && other?.logId === own.logId && compareBallots(other, own) > 0;
-    });
+  confirmed(): void {
+    this.#isConfirmed = true;
   }
 
   placing(deadline: number): void {
@@ -184,11 +184,11 @@ export class AttemptChecks {
       if (nodesRequiredBy(this.#client.w, nodes) >= majority) this.#checkCommitted(rejection);
     } else if (problem === 'conflict' && rejection.reason === 'match') {
       if (node.members !== null) this.#checkCommitted(rejection);
-    } else if (ABOUT_THE_LOG.includes(problem) && this.#world.checker.durability.holds(node.logId))
+    } else if (ABOUT_THE_LOG.includes(problem) && needsLeadershipCheck(this.#world, node))
       must(
         'rejection-is-final',
-        !this.#wasDeposed,
-        `${id} returned ${problem} after it was deposed`,
+        this.#isConfirmed,
+        `${id} returned ${problem} without a leadership check`,
       );
   }
 

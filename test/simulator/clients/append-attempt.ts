@@ -24,7 +24,7 @@ import {
   type WaitListener,
 } from '../../../src/lib/core/placement.ts';
 import type { Rejection } from '../../../src/lib/core/rejection.ts';
-import { AttemptChecks } from '../checks/attempt-checks.ts';
+import { AttemptChecks, needsLeadershipCheck } from '../checks/attempt-checks.ts';
 import { must } from '../checks/invariant-ids.ts';
 import { AppendServer, MeteredLookup, type ServedRequest } from '../world/append-server.ts';
 import { countBlocks, uncounted } from '../world/block-meter.ts';
@@ -139,9 +139,7 @@ export class AppendAttempt implements PlacementHost<null>, PlacementClient<null>
       this.#request = this.#decode();
       this.#earlyLookup = null;
     }
-    this.#checks.arrived();
-    // A leadership check would change the order of events in the seeds without workloads.
-    const isConfirmed = this.core.members === null || world.tags === null;
+    const isConfirmed = !needsLeadershipCheck(world, this.core);
     const server = AppendServer.of(world, this.#machine);
     server.submit(this.#connection, this.#request, isConfirmed, () => this.#earlyLookup?.close());
   }
@@ -255,7 +253,14 @@ export class AppendAttempt implements PlacementHost<null>, PlacementClient<null>
   }
 
   confirmMaster(deadline: number, onEnd: (end: ConfirmEnd) => void): Rejection | null {
-    const wait = (this.core.activeMaster as Master).confirmLeadership(deadline, this.now(), onEnd);
+    const wait = (this.core.activeMaster as Master).confirmLeadership(
+      deadline,
+      this.now(),
+      (end) => {
+        if (end === 'confirmed') this.#checks.confirmed();
+        onEnd(end);
+      },
+    );
     return 'problem' in wait ? wait : null;
   }
 
