@@ -791,6 +791,9 @@ class _Runner:
             while inspect.isawaitable(value):
                 value = loop.run(value)
             is_new = inspect.isgenerator(value) and inspect.getgeneratorstate(value) == inspect.GEN_CREATED
+            # The calls behind `executor.map` have started, and its generator only waits for them.
+            if is_new and value.gi_frame.f_globals.get("__name__", "").startswith("concurrent.futures"):
+                return list(value)
             if is_new or inspect.isasyncgen(value):
                 raise _Fatal(TypeError(_GENERATOR_TEXT))
             return value

@@ -137,6 +137,19 @@ asyncio.run(main())`,
     assert.equal((await client.consumers()).length, 1);
   });
 
+  it('acknowledges a handler that returns executor.map, after its calls', async (t) => {
+    const { run, counts } = await start(
+      t,
+      ['a'],
+      `
+from concurrent.futures import ThreadPoolExecutor
+pool = ThreadPoolExecutor()
+once("jobs", lambda entry: pool.map(print, [entry["message"]]))`,
+    );
+    assert.equal(await run.succeeded(), 'a\n');
+    assert.deepEqual(await counts('jobs'), { ...RELEASED, backlog: 0 });
+  });
+
   it('counts sys.exit as an attempt, unless a signal or the stop has caused it', async (t) => {
     const { run, counts, errors } = await start(
       t,
