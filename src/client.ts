@@ -21,12 +21,12 @@ import { CancelScope } from './lib/client/cancel-scope.ts';
 import { ConsumerRequests } from './lib/client/consume/requests.ts';
 import type {
   AbortableHandler,
-  AnyHandler,
   ConsumeOptions,
   ConsumerInfo,
   ConsumerOptions,
   DeadLetter,
   DeadLetterOptions,
+  Handler,
   RetryDeadOptions,
 } from './lib/client/consume/types.ts';
 import { consume } from './lib/client/consume/worker.ts';
@@ -321,7 +321,7 @@ export class ReplicatedLogClient {
   }
 
   // Generic only so that a fake with the second signature is still a client.
-  /** As `consume` without `handlerTimeoutMs`, and the handler always gets `{ signal }`. */
+  /** With `handlerTimeoutMs`, the handler gets `{ signal }` as its second argument. */
   consume<Run extends AbortableHandler>(
     name: string,
     options: ConsumeOptions & { readonly handlerTimeoutMs: number },
@@ -339,8 +339,8 @@ export class ReplicatedLogClient {
    * @throws NoAnswerError if a stopping worker reaches no master for `2 * timeoutMs`
    * @throws TypeError or RangeError for an invalid name, filter, `concurrency`, `handlerTimeoutMs` or handler
    */
-  consume(name: string, options: ConsumeOptions, handler: AnyHandler): Promise<void>;
-  async consume(name: string, options: ConsumeOptions, handler: AnyHandler): Promise<void> {
+  consume(name: string, options: ConsumeOptions, handler: Handler): Promise<void>;
+  async consume(name: string, options: ConsumeOptions, handler: AbortableHandler): Promise<void> {
     checkOptionNames('consume', options);
     return this.#withScope(undefined, (scope) =>
       consume(this.#consumers, this, scope, name, options, handler),

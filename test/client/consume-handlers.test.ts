@@ -3,20 +3,28 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { describe, it, type TestContext } from 'node:test';
 import type {
+  AbortableHandler,
   ConsumeOptions,
   Delivery,
+  Handler,
   HandlerContext,
   ReplicatedLogClient,
 } from '../../src/client.ts';
-import type { AnyHandler } from '../../src/lib/client/consume/types.ts';
 import { NEVER_MS } from '../support/time.ts';
 import { waitFor } from '../support/wait.ts';
 import { deliver, INFO, scriptedNode } from './consume-fake-node.ts';
 import { gate, mockPauses } from './consume-support.ts';
 import { json } from './support.ts';
 
+const UNLIMITED = { handlerTimeoutMs: Number.POSITIVE_INFINITY };
+
 /** Runs a worker that gets the messages 1 and 2, and records its errors and warnings. */
-async function start(t: TestContext, options: ConsumeOptions, handler: AnyHandler, script = {}) {
+async function start(
+  t: TestContext,
+  options: ConsumeOptions,
+  handler: AbortableHandler,
+  script = {},
+) {
   const client = new AbortController();
   const fetches = [deliver([1]), deliver([2])];
   const node = await scriptedNode(t, { fetches, ...script }, { signal: client.signal });
@@ -28,7 +36,7 @@ async function start(t: TestContext, options: ConsumeOptions, handler: AnyHandle
     onWarning: (text: string) => void warnings.push(text),
   };
   const all = { ...callbacks, ...options, signal: stop.signal };
-  const ended = node.client.consume('jobs', all, handler);
+  const ended = node.client.consume('jobs', all, handler as Handler);
   ended.catch(() => {});
   t.after(() => client.abort());
   return { node, client, stop, ended, errors, warnings };
@@ -108,22 +116,21 @@ describe('handlerTimeoutMs', () => {
 describe('a handler without a timeout', () => {
   it('gets one warning after ackTimeoutMs, and is still extended', async (t) => {
     const pause = mockPauses(t);
-    const { handler, started } = createHanging();
-    const { node, warnings } = await start(t, {}, handler);
-    const signal = await started();
+    const started = gate();
+    const { node, warnings } = await start(t, {}, () => new Promise(() => started.open()));
+    await started.opened;
     for (const count of [1, 2]) {
       pause(INFO.ackTimeoutMs);
       await waitFor('an extension', () => node.pulls.filter(({ max }) => !max).length >= count);
     }
     assert.equal(warnings.length, 1);
     assert.match(warnings[0] ?? '', /message 1 is still running.*handlerTimeoutMs/);
-    assert.equal(signal.aborted, false);
   });
 
   it('has its signal aborted 5 s into a stop; throwing the reason releases the message', async (t) => {
     const pause = mockPauses(t);
     const { handler, started } = createObedient();
-    const { node, stop, ended, errors, warnings } = await start(t, {}, handler);
+    const { node, stop, ended, errors, warnings } = await start(t, UNLIMITED, handler);
     await started;
     stop.abort();
     pause(5000);
@@ -137,7 +144,7 @@ describe("a handler's signal", () => {
     const pause = mockPauses(t);
     const { handler, started } = createObedient();
     const settle = (res: never) => json(res, 200, { messages: [], expired: ['c.1.1'] });
-    const { node, errors } = await start(t, {}, handler, { settle });
+    const { node, errors } = await start(t, UNLIMITED, handler, { settle });
     await started;
     pause(INFO.ackTimeoutMs / 2);
     await waitFor('the release', () => node.sent('release').length > 0);
@@ -146,16 +153,16 @@ describe("a handler's signal", () => {
 
   it("aborts with the reason of the client's signal", async (t) => {
     const { handler, started } = createHanging();
-    const { client } = await start(t, {}, handler);
+    const { client } = await start(t, UNLIMITED, handler);
     const signal = await started();
     client.abort('closed');
     assert.equal(signal.reason, 'closed');
   });
 
-  it('does not replace the default value of a second parameter', async (t) => {
+  it('is not passed without handlerTimeoutMs, because a second parameter may have another purpose', async (t) => {
     const seen: unknown[] = [];
-    await start(t, {}, (_, retries = 3) => void seen.push(retries));
-    assert.equal(await waitFor('the handler', () => seen[0]), 3);
+    await start(t, {}, (_, isDry) => void seen.push(isDry ?? 'absent'));
+    assert.equal(await waitFor('the handler', () => seen[0]), 'absent');
   });
 
   it('reaches a handler with rest parameters if there is a timeout', async (t) => {
@@ -169,7 +176,7 @@ describe("a handler's signal", () => {
 void ((client: ReplicatedLogClient) => {
   void client.consume('a', {}, (_, retries = 3) => void retries.toFixed());
   void client.consume('a', {}, (_: Delivery, isDry?: boolean) => void isDry);
-  void client.consume('a', {}, ({ seq }, { signal }) => void [seq, signal]);
+  void client.consume('a', UNLIMITED, ({ seq }, { signal }) => void [seq, signal]);
   // @ts-expect-error with a timeout, the second argument is a HandlerContext
   void client.consume('a', { handlerTimeoutMs: 1 }, (_, { signal }) => void signal.missing);
 });

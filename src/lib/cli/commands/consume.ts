@@ -1,6 +1,7 @@
 /** `replicated-log consume`: a worker that runs a program for each message of a consumer. */
 import type { ConsumeOptions, ReplicatedLogClient } from '../../../client.ts';
 import { expiredText, failedText, skippedText } from '../../client/consume/reports.ts';
+import type { Delivery, HandlerContext } from '../../client/consume/types.ts';
 import { printableJson } from '../../runtime/logging/printable.ts';
 import { supportNohup } from '../../runtime/process/signals.ts';
 import { exitOnBrokenPipe } from '../broken-pipe.ts';
@@ -82,11 +83,10 @@ ${TOKEN_NOTE}`,
     process.stderr.on('error', (error: NodeJS.ErrnoException) => {
       if (error.code === 'EPIPE') runner.stopForBrokenPipe();
     });
-    // Without a time limit, the handler's signal aborts soon after a stop, but the commands may finish.
-    const hasTimeout = options.handlerTimeoutMs !== undefined;
-    await client.consume(name, { ...options, signal: runner.signal }, (entry, { signal }) =>
-      runner.run(entry, hasTimeout ? signal : null),
-    );
+    // Only a worker with a time limit gets a signal for its handler.
+    const run = (entry: Delivery, context?: HandlerContext) =>
+      runner.run(entry, context?.signal ?? null);
+    await client.consume(name, { ...options, signal: runner.signal }, run);
     await retryBlameless(client, name, runner.blamelessSeqs, report);
     if (runner.startError !== null) throw runner.startError;
     return runner.isPipeBroken ? EXIT.brokenPipe : EXIT.done;

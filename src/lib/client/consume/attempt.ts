@@ -13,14 +13,12 @@ import {
 } from './result.ts';
 import type { AbortableHandler, ConsumerInfo, Delivery, Handler, Result } from './types.ts';
 
-/** Without `handlerTimeoutMs`, a stopping worker aborts the signals of its handlers after this long, in ms. */
+/** If handlers have no time limit, a stopping worker aborts the signals of its handlers after this long, in ms. */
 const STOP_GRACE_MS = 5000;
 
 /** The worker, as its attempts see it. */
 export interface AttemptHost {
   readonly handler: AbortableHandler;
-  /** Whether the handler gets its second argument. */
-  readonly takesSignal: boolean;
   readonly handlerTimeoutMs: number | undefined;
   readonly log: ResultLog;
   readonly outbox: Outbox;
@@ -78,9 +76,10 @@ export class Attempt {
   check(now: number, { ackTimeoutMs }: ConsumerInfo, stoppingMs: number): void {
     const { handlerTimeoutMs, outbox, reports, signal } = this.#host;
     const runMs = now - this.#startedAt;
-    if (this.phase === 'handling' && handlerTimeoutMs === undefined) {
+    if (this.phase === 'handling' && !Number.isFinite(handlerTimeoutMs)) {
       const blocksStop = stoppingMs >= STOP_GRACE_MS;
-      if (!this.#hasWarned && (runMs >= ackTimeoutMs || blocksStop)) {
+      const isSlow = handlerTimeoutMs === undefined && runMs >= ackTimeoutMs;
+      if (!this.#hasWarned && (isSlow || blocksStop)) {
         this.#hasWarned = true;
         this.#report(() => reports.slowHandler(this.#entry, runMs));
       }
@@ -122,9 +121,10 @@ export class Attempt {
    * fail its whole queue in one step.
    */
   #callHandler(): ReturnType<Handler> {
-    const { handler, takesSignal } = this.#host;
+    const { handler, handlerTimeoutMs } = this.#host;
     try {
-      if (!takesSignal) return (handler as Handler)(this.#entry);
+      // The handler of an older program may have an optional second parameter for another purpose.
+      if (handlerTimeoutMs === undefined) return (handler as Handler)(this.#entry);
       const getController = () => this.#getController();
       return handler(this.#entry, {
         get signal() {

@@ -38,7 +38,8 @@ export interface ConsumeOptions extends ConsumerOptions {
   readonly concurrency?: number | undefined;
   /**
    * After a handler has run for this long, its attempt fails with a `TimeoutError`, its signal
-   * aborts, and the next message takes its slot. In ms; default no limit.
+   * aborts, and the next message takes its slot. In ms; default no limit. Only with this option,
+   * which may be `Infinity`, does the handler get its second argument.
    */
   readonly handlerTimeoutMs?: number | undefined;
   /** Called when a handler has thrown or timed out, or its result was rejected. */
@@ -78,20 +79,13 @@ export type Handler = (entry: Delivery) => HandlerResult | PromiseLike<HandlerRe
 export interface HandlerContext {
   /**
    * Aborts after `handlerTimeoutMs`, when the delivery has expired, and with the client's signal.
-   * Without `handlerTimeoutMs`, it also aborts when a stopping worker has waited for 5 s.
+   * If that timeout is `Infinity`, it also aborts when a stopping worker has waited for 5 s.
    */
   readonly signal: AbortSignal;
 }
 
-/**
- * A handler that takes a signal. It must declare both parameters without a default value, unless
- * the worker has a `handlerTimeoutMs`.
- */
+/** The handler of a worker with `handlerTimeoutMs`. */
 export type AbortableHandler = (entry: Delivery, context: HandlerContext) => ReturnType<Handler>;
-
-/** Either kind of handler, also one whose optional second parameter has another purpose. */
-// biome-ignore lint/suspicious/noExplicitAny: no other type accepts both
-export type AnyHandler = (entry: Delivery, context?: any) => ReturnType<Handler>;
 
 /** The settings and the progress of a consumer. */
 export interface ConsumerInfo {

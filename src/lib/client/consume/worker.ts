@@ -73,10 +73,8 @@ export async function consume(
     });
     if (info === undefined || running.isOver) return scope.throwIfOver();
     if (info.holdRetention && !holdRetention) reports.holdKept();
-    // The second parameter of a handler such as `(entry, retries = 3)` keeps its default value.
-    const takesSignal = handlerTimeoutMs !== undefined || handler.length >= 2;
     const parts = { requests, log, reports, concurrency, scope, signal };
-    await new Worker({ ...parts, handler, takesSignal, handlerTimeoutMs }, running, info).run();
+    await new Worker({ ...parts, handler, handlerTimeoutMs }, running, info).run();
   } finally {
     running.close();
   }
