@@ -96,7 +96,7 @@ export class AppendAttempt implements PlacementHost<null>, PlacementClient<null>
 
   /** Varies between attempts. A random number would change the order of all later events. */
   get #variant(): number {
-    return this.#world.calls + this.#world.clients.length;
+    return this.#world.calls + this.#client.attempt;
   }
 
   #decode(): ServedRequest {

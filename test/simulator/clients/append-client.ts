@@ -100,6 +100,11 @@ export class AppendClient {
     return this.keys.length > 1;
   }
 
+  /** Increases with every request and every failure. */
+  get attempt(): number {
+    return this.#attempt;
+  }
+
   /** The number of appends. */
   get count(): number {
     return Math.max(1, this.keys.length);
