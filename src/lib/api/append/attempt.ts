@@ -1,17 +1,28 @@
 /** Passes a decoded bulk append through the core's queue and placement at this node. */
-import { type Disposition, QueuedAppend } from '../../core/append-queue.ts';
+import { type AppendQueue, type Disposition, QueuedAppend } from '../../core/append-queue.ts';
 import { Placement } from '../../core/placement.ts';
 import { unmetCondition } from '../../http/headers.ts';
 import { memoryBudget } from '../../http/memory-budget.ts';
 import type { RequestContext } from '../../http/server/request-context.ts';
 import type { Origin } from '../../http/trace.ts';
+import type { ForwardCoalescer } from '../forward/forward-coalescer.ts';
+import type { NodePort } from '../ports.ts';
 import { buildLogEtags } from '../read/etag.ts';
-import type { BulkAppend, ResultSink } from './bulk-append.ts';
+import type { AppendOptions, BulkAppend, ResultSink } from './bulk-append.ts';
 import { ResultEncoder } from './results.ts';
-import type { AppendPipeline } from './submit.ts';
+
+/** The `AppendPipeline`, as its attempts see it. */
+export interface AttemptHost {
+  readonly port: NodePort;
+  readonly options: AppendOptions;
+  readonly queue: AppendQueue;
+  readonly coalescer: ForwardCoalescer;
+  readonly usesElections: boolean;
+  shouldForward(context: RequestContext): boolean;
+}
 
 export abstract class Attempt extends QueuedAppend {
-  protected readonly pipeline: AppendPipeline;
+  protected readonly pipeline: AttemptHost;
   protected readonly bulk: BulkAppend;
   protected readonly sink: ResultSink;
   /** When the wait for the write concern ends, on the core's clock. */
@@ -20,7 +31,7 @@ export abstract class Attempt extends QueuedAppend {
   /** What the queue's copy of the messages takes of the budget for request bodies. */
   #reservedBytes = 0;
 
-  constructor(pipeline: AppendPipeline, bulk: BulkAppend, sink: ResultSink, deadline: number) {
+  constructor(pipeline: AttemptHost, bulk: BulkAppend, sink: ResultSink, deadline: number) {
     const { messages, keys, conditions, headers } = bulk;
     super({ messages, keys, afterKey: headers.afterKey, conditions });
     this.pipeline = pipeline;

@@ -2,9 +2,8 @@
 import type { Disposition } from '../../core/append-queue.ts';
 import { ForwardedAppend } from '../forward/forwarded-append.ts';
 import { confirmUnlessReplaced, isForwarded, MasterRetry } from '../forward/master-retry.ts';
-import { Attempt } from './attempt.ts';
+import { Attempt, type AttemptHost } from './attempt.ts';
 import { type BulkAppend, type ResultSink, rejectAll } from './bulk-append.ts';
-import type { AppendPipeline } from './submit.ts';
 
 /** An attempt after a leadership check. */
 class ConfirmedAttempt extends Attempt {
@@ -32,7 +31,7 @@ class ConfirmedAttempt extends Attempt {
 }
 
 export class Deferral {
-  readonly #pipeline: AppendPipeline;
+  readonly #pipeline: AttemptHost;
   readonly #bulk: BulkAppend;
   readonly #deadline: number;
   #isCancelled = false;
@@ -42,7 +41,7 @@ export class Deferral {
   #retry: MasterRetry | null = null;
 
   /** @param bulk must own its messages */
-  constructor(pipeline: AppendPipeline, bulk: BulkAppend, outer: ResultSink, deadline: number) {
+  constructor(pipeline: AttemptHost, bulk: BulkAppend, outer: ResultSink, deadline: number) {
     this.#pipeline = pipeline;
     this.#bulk = bulk;
     this.#deadline = deadline;

@@ -13,7 +13,7 @@ import { ForwardCoalescer } from '../forward/forward-coalescer.ts';
 import { isForwarded } from '../forward/master-retry.ts';
 import { usesElections } from '../leadership-check.ts';
 import { computeDeadline, type NodePort } from '../ports.ts';
-import { Attempt } from './attempt.ts';
+import { Attempt, type AttemptHost } from './attempt.ts';
 import { type AppendOptions, type BulkAppend, type ResultSink, rejectAll } from './bulk-append.ts';
 import { Deferral } from './deferral.ts';
 
@@ -28,7 +28,7 @@ export interface Submission {
   cancel(): void;
 }
 
-export class AppendPipeline {
+export class AppendPipeline implements AttemptHost {
   readonly port: NodePort;
   readonly options: AppendOptions;
   readonly queue: AppendQueue;
