@@ -49,7 +49,7 @@ const NODE = {
     help: 'with `JOIN`: the URL at which the master reaches this node',
     fallbackIs: "the node's source address, with `PORT`",
   }),
-  READER_GONE_MS: period('master', 24 * 60 * 60 * 1000, MS, {
+  READER_GONE_MS: duration('master', 24 * 60 * 60 * 1000, MS, {
     help: 'how long a read replica may be unreachable before it is removed',
   }),
   MASTER_URL: text('secondary', null, {

@@ -53,12 +53,12 @@ describe('SETTINGS', () => {
     assert.equal(new EnvParser({ RETAIN_MS: '365d' }).value('RETAIN_MS'), 31_536_000_000);
   });
 
-  it('rejects the unit M as ambiguous where it could mean months, and only there', () => {
+  it('rejects the unit M as ambiguous where a mistake would delete messages, and only there', () => {
     for (const name of Object.keys(SETTINGS) as SettingName[]) {
       if (!name.endsWith('_MS')) continue;
       const parser = new EnvParser({ [name]: '6M' });
       const value = parser.value(name);
-      if (name === 'RETAIN_MS' || name === 'READER_GONE_MS')
+      if (name === 'RETAIN_MS')
         assert.match(parser.problems.join(), /M is ambiguous: write 6min .* got "6M"/);
       else assert.equal(value, 360_000, name);
     }
