@@ -47,6 +47,8 @@ TICK_S = 0.05
 # While a handler runs, the consumer's ack timeout is read again after the first delay, and then at this interval.
 FIRST_REFRESH_S = 0.25
 REFRESH_S = 1
+# An extension tries the next node after a sixth of the ack timeout, but not sooner than this, in seconds.
+NODE_TIMEOUT_S_MIN = 0.5
 # Without a handler timeout, a stopping worker warns about its handler and cancels it after this long, in seconds.
 STOP_GRACE_S = 5
 # A recurring warning is emitted at most this often, in seconds.
@@ -124,12 +126,17 @@ class Log:
         Raises TimeoutError if no node has responded by then, and HTTPError for a permanent rejection, such as 412 when
         the log's length differs from `expectedLength`. An unmet `unless` raises ConflictError, an HTTPError.
         """
+        return self._append(message, key, terms, timeout)
+
+    def _append(
+        self, message: Any, key: Any, terms: dict, timeout: float | None, gives_up: Callable[[], bool] | None = None
+    ) -> dict:
         key = str(key or uuid.uuid4())
         if not re.fullmatch("[ -~]{1,255}", key):
             raise ValueError(f"a key must be 1 to 255 printable ASCII characters; got {key!r}")
         headers = {**JSON, "Idempotency-Key": json.dumps(key)}
         body = json.dumps({"messages" if isinstance(message, list) else "message": message, **terms}).encode()
-        attempts = _Attempts(self, timeout, len(body))
+        attempts = _Attempts(self, timeout, len(body), is_stopping=gives_up)
         hint = f"the message may have been appended: retry with key={key!r} to avoid a duplicate"
         has_warned = False
         try:
@@ -137,6 +144,8 @@ class Log:
                 status, receipt = self._request(attempts, "/messages", headers, body)
                 if status != 202 or attempts.wait_s == 0:
                     return receipt
+                if gives_up and gives_up():
+                    raise _Stopped
                 if not has_warned:
                     has_warned = True
                     names = ", ".join(receipt["pending"])
@@ -357,8 +366,10 @@ class _Attempts:
         first_wait_s: int = WAIT_S,
         asked_wait_s: int = WAIT_S,
         is_stopping: Callable[[], bool] | None = None,
+        node_timeout_s: float = float("inf"),
     ) -> None:
         self.log = log
+        self.node_timeout_s = node_timeout_s  # A node that exceeds it is tried last by later calls.
         self.asked_wait_s = asked_wait_s  # Limits the wait of a request without shortening its timeout.
         self.is_stopping = is_stopping
         # A shorter wait in the first round over the nodes fails a read over sooner from a node that hangs.
@@ -401,6 +412,8 @@ class _Attempts:
             error.strerror = f"{error.strerror}; {TLS_HINTS[error.reason]}"
         if self.is_stopping and self.is_stopping():
             raise _Stopped
+        if now - self.active_at >= self.node_timeout_s:
+            self.log.nodes = [*(other for other in self.log.nodes if other != node), node]
         self.errors[node] = error
         reasons = "; ".join(f"{node}: {error}" for node, error in self.errors.items())
         if now >= self.end:
@@ -415,7 +428,7 @@ class _Attempts:
             for node in self.log.nodes:
                 # The timeout is the wait plus 1 s, plus 1 s per MB. After the warning, that margin is ten times larger.
                 margin_s = (10 if self.has_warned else 1) * (1 + self.body_bytes / 1e6)
-                self.idle_timeout_s = min(self.max_wait_s + margin_s, self.left_s + 1)
+                self.idle_timeout_s = min(self.max_wait_s + margin_s, self.left_s + 1, self.node_timeout_s)
                 self.touch()
                 self.failing_since = self.failing_since or self.active_at
                 yield node
@@ -602,11 +615,11 @@ class _Worker:
                             f"{(now - began_at) * 1000:.0f} ms, and may hang; handlerTimeoutMs sets a limit",
                         )
                 if now >= extended_at + self.ack_timeout_s / 3:
-                    extended_at = now
-                    if not self._extend(entry, self.ack_timeout_s / 3):
-                        extended_at = float("inf")
-                        if not returned.is_set():
-                            cancellation.set()
+                    extended_at = now - self.ack_timeout_s / 4  # If it fails, it is soon due again.
+                    is_extended = self._extend(entry, self.ack_timeout_s / 3)
+                    extended_at = now if is_extended else float("inf")
+                    if not is_extended and not returned.is_set():
+                        cancellation.set()
                 if now >= refresh_at:
                     refresh_at = now + REFRESH_S
                     self._send("GET", None, min(REFRESH_S, self.ack_timeout_s / 3))
@@ -628,9 +641,21 @@ class _Worker:
         message = fields.pop("messages" if "messages" in fields else "message")
         if isinstance(message, (list, tuple)) and not message and "message" not in fields:
             return
+        give_up_at = float("inf")
+
+        def gives_up() -> bool:
+            nonlocal give_up_at
+            if self.is_stopping():
+                give_up_at = min(give_up_at, time.monotonic() + SETTLE_S)
+            return time.monotonic() >= give_up_at
+
         try:
             if not (extra and self._would_receive_again(entry["message"], message, fields.get("tags"))):
-                self.log.append(message, entry["idempotencyKey"], **{**fields, "w": "majority"})
+                timeout = fields.pop("timeout", None)
+                self.log._append(message, entry["idempotencyKey"], {**fields, "w": "majority"}, timeout, gives_up)
+        except _Stopped:
+            text = f"the worker has stopped, but no master confirmed its last result within {SETTLE_S} s"
+            raise _Fatal(TimeoutError(f"{text}; the message may be delivered again")) from None
         except HTTPError as error:
             if error.code in FATAL_STATUSES:
                 raise _Fatal(error) from None
@@ -651,7 +676,13 @@ class _Worker:
 
     def _send(self, method: str, fields: dict | None = None, timeout: float | None = None, wait_s: int = 0) -> dict:
         """Sends the consumer's PUT or GET, or a pull (POST). Without `timeout`, retries until the worker stops."""
-        attempts = _Attempts(self.log, timeout, asked_wait_s=wait_s, is_stopping=None if timeout else self.is_stopping)
+        is_stopping = None if timeout else self.is_stopping
+        # An unresponsive node must leave time for the others before a delivery expires.
+        has_others = timeout and len(self.log.nodes) > 1
+        node_timeout_s = max(NODE_TIMEOUT_S_MIN, self.ack_timeout_s / 6) if has_others else float("inf")
+        attempts = _Attempts(
+            self.log, timeout, asked_wait_s=wait_s, is_stopping=is_stopping, node_timeout_s=node_timeout_s
+        )
         path = "/consumers/" + quote(self.name, safe="") + ("/pull" if method == "POST" else "")
         body = None if fields is None else json.dumps(fields).encode()
         response = self.log._request(attempts, path, JSON if body else {}, body, method)[1]

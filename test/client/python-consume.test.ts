@@ -424,6 +424,37 @@ ${PRINT_SEQS}`;
     await run.succeeded();
   });
 
+  it('extends at another node if the first one stops responding', async (t) => {
+    const settings = { ackTimeoutMs: 3000 };
+    const frozen = await fakeNode(t, (res, { method, body }) => {
+      if (method === 'PUT') json(res, 200, { ...settings, from: null, maxAttempts: 2 });
+      else if (method === 'POST' && JSON.parse(body).max !== 0)
+        json(res, 200, { ...deliver(1), expired: [] });
+    });
+    const other = await fakeMaster(t, settings, ({ extend }, send) => {
+      if (extend !== undefined) run.child.stdin?.end();
+      send();
+    });
+    const program = 'Log(*nodes).consume("jobs", lambda entry: sys.exit(sys.stdin.read() or 0))';
+    const run = python(t, [frozen, other], program);
+    await run.succeeded();
+  });
+
+  it('gives up a result that no master confirms once it is stopping', async (t) => {
+    const node = await fakeNode(t, (res, { method, url, body }) => {
+      if (url === '/messages') json(res, 503, problem(503, 'no-master'));
+      else if (method !== 'POST') json(res, 200, { from: null, ackTimeoutMs: 600_000 });
+      else
+        json(res, 200, {
+          messages: [],
+          expired: [],
+          ...(JSON.parse(body).max !== 0 && deliver(1)),
+        });
+    });
+    const program = 'module.SETTLE_S = 0.1\nprint(once("jobs", lambda entry: {"message": "r"}))';
+    assert.equal(await python(t, [node], PRELUDE + program).succeeded(), 'TimeoutError\n');
+  });
+
   it('keeps the hold at nodes that reject "keep"', async (t) => {
     for (const [status, expected] of [
       [200, true],
