@@ -139,6 +139,36 @@ describe('a handler without a timeout', () => {
   });
 });
 
+describe('a running handler', () => {
+  it('is extended by an ack timeout that another worker has lowered', async (t) => {
+    const other = (res: never) => json(res, 200, { ...INFO, ackTimeoutMs: 300 });
+    const { node } = await start(t, {}, () => new Promise(() => {}), { other });
+    await waitFor('an extension', () => node.sent('extend').length > 0);
+  });
+});
+
+describe('a handler whose work would be dropped', () => {
+  it('is rejected if it is a generator', async (t) => {
+    for (const handler of [function* () {}, async function* () {}])
+      await assert.rejects((await start(t, {}, handler as never)).ended, /not be a generator/);
+  });
+
+  it('gets one warning for a returned generator, or an array of promises or results', async (t) => {
+    const cases = [
+      [(function* () {})(), /a generator/],
+      [[Promise.resolve()], /Promise\.all/],
+      [[{ message: 'a' }], /array of results/],
+      [[{ id: 1, message: 'a database row' }], /^$/],
+    ] as const;
+    for (const [value, expected] of cases) {
+      const { node, warnings } = await start(t, {}, () => value as never);
+      await waitFor('both acks', () => node.sent('ack').length === 2);
+      assert.match(warnings.join(), expected);
+      assert.ok(warnings.length <= 1);
+    }
+  });
+});
+
 describe("a handler's signal", () => {
   it('aborts when an extension finds the delivery expired, which is no failure', async (t) => {
     const pause = mockPauses(t);

@@ -4,6 +4,7 @@ import type { Outbox } from './outbox.ts';
 import type { Reports } from './reports.ts';
 import {
   appendResult,
+  describeIgnoredWork,
   isFatal,
   isInvalidResult,
   isResult,
@@ -34,13 +35,13 @@ export interface AttemptHost {
 export class Attempt {
   /** A copy, because the handler may change its entry. */
   readonly id: string;
+  readonly startedAt: number;
   /** `abandoned`: the handler has timed out, so the attempt is settled although the handler still runs. */
   phase: 'handling' | 'appending' | 'abandoned' = 'handling';
   readonly #host: AttemptHost;
   readonly #entry: Delivery;
   /** Created lazily, because it costs more than a fast handler. */
   #controller: AbortController | undefined;
-  readonly #startedAt: number;
   /** When the ack timeout began; Infinity once the delivery has expired. */
   #extendedAt: number;
   #hasWarned = false;
@@ -50,16 +51,18 @@ export class Attempt {
     this.#host = host;
     this.#entry = entry;
     this.#extendedAt = deliveredAt;
-    this.#startedAt = now;
+    this.startedAt = now;
   }
 
   /** Runs the handler, appends its result, and settles the delivery. Never rejects. */
   async run(info: ConsumerInfo): Promise<void> {
-    const { outbox } = this.#host;
+    const { outbox, reports } = this.#host;
     const { message, idempotencyKey } = this.#entry;
     try {
       const value = await this.#callHandler();
       if (this.phase === 'abandoned') return;
+      const ignored = describeIgnoredWork(value);
+      if (ignored !== null) this.#report(() => reports.ignoredWork(this.#entry, ignored));
       const isDone = !isResult(value) || (await this.#append(value, message, idempotencyKey, info));
       (isDone ? outbox.ack : outbox.release).push(this.id);
     } catch (error) {
@@ -75,7 +78,7 @@ export class Attempt {
    */
   check(now: number, { ackTimeoutMs }: ConsumerInfo, stoppingMs: number): void {
     const { handlerTimeoutMs, outbox, reports, signal } = this.#host;
-    const runMs = now - this.#startedAt;
+    const runMs = now - this.startedAt;
     if (this.phase === 'handling' && !Number.isFinite(handlerTimeoutMs)) {
       const blocksStop = stoppingMs >= STOP_GRACE_MS;
       const isSlow = handlerTimeoutMs === undefined && runMs >= ackTimeoutMs;

@@ -27,6 +27,7 @@ export class Reports {
   readonly #warnSlow: (text: string) => void;
   #isStopped = false;
   #hasWarnedOfFields = false;
+  #hasWarnedOfWork = false;
 
   constructor(name: string, options: ConsumeOptions) {
     const { onError, onSkipped, onStopped, onExpired, onWarning } = options;
@@ -61,6 +62,13 @@ export class Reports {
     this.#warn(
       `the handler of message ${seq} returned an object with fields that no result has (${names}). It is appended, unless it is invalid or this consumer would receive the same text again; return { message, tags } or nothing`,
     );
+  }
+
+  /** Warns once about a value of `describeIgnoredWork`. */
+  ignoredWork({ seq }: Delivery, description: string): void {
+    if (this.#hasWarnedOfWork) return;
+    this.#hasWarnedOfWork = true;
+    this.#warn(`message ${seq} is acknowledged, but its handler returned ${description}`);
   }
 
   /** Reports the skipped messages, the stop and the expired acks in the response to a pull. */

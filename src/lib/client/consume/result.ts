@@ -24,6 +24,22 @@ export function isResult(value: unknown): value is Result {
   return typeof value === 'object' && value !== null && ('message' in value || 'messages' in value);
 }
 
+/** What is wrong with a value that is no result but looks like unfinished work; null for any other value. */
+export function describeIgnoredWork(value: unknown): string | null {
+  if (isGenerator(value)) return 'a generator, whose body the worker does not run';
+  const [first] = Array.isArray(value) ? value : [];
+  if (first instanceof Promise)
+    return 'an array of promises, which the worker does not await; use Promise.all';
+  const isResultList = isResult(first) && listUnknownFields(first).length === 0;
+  return isResultList ? 'an array of results, which are not appended; return { messages }' : null;
+}
+
+/** Whether this is a generator or a generator function, async or not. */
+export function isGenerator(value: unknown): boolean {
+  const tag = (value as { [Symbol.toStringTag]?: unknown } | undefined)?.[Symbol.toStringTag];
+  return typeof tag === 'string' && tag.includes('Generator');
+}
+
 /** The fields that no result has. They suggest an accident, such as a returned entry or database row. */
 export function listUnknownFields(result: Result): string[] {
   return Object.getOwnPropertyNames(result).filter((field) => !RESULT_FIELDS.includes(field));

@@ -19,7 +19,7 @@ import { Outbox } from './outbox.ts';
 import { type Fetched, PrefetchQueue } from './queue.ts';
 import { Reports } from './reports.ts';
 import { type ConsumerRequests, NO_SETTLEMENT, type Pulled, type Settlement } from './requests.ts';
-import type { ResultLog } from './result.ts';
+import { isGenerator, type ResultLog } from './result.ts';
 import type { AbortableHandler, ConsumeOptions, ConsumerInfo, Delivery } from './types.ts';
 
 /** A worker prefetches as many messages as it finishes in this time, in ms. */
@@ -34,6 +34,8 @@ const LINGER_MS = 20;
 const SLICE_MS = 20;
 /** The longest interval between checks of deadlines, in ms. */
 const TICK_MS = 50;
+/** While a handler has run for this long, the ack timeout is read again at this interval, in ms. */
+const REFRESH_MS = 1000;
 /** A message is not started once this share of its ack timeout has passed. */
 const START_SHARE_MAX = 2 / 3;
 
@@ -59,6 +61,10 @@ export async function consume(
 ): Promise<void> {
   if (typeof handler !== 'function')
     throw new TypeError('the third argument of consume must be a function');
+  if (isGenerator(handler))
+    throw new TypeError(
+      'a handler must not be a generator, whose body would not run; use return instead of yield',
+    );
   const { concurrency = 1, handlerTimeoutMs, holdRetention, signal } = options;
   if (!Number.isInteger(concurrency) || concurrency < 1)
     throw new RangeError(`concurrency must be an integer from 1; got ${concurrency}`);
@@ -92,6 +98,8 @@ class Worker {
   readonly #scope: CancelScope;
   /** When this scope ends, the worker stops gracefully. */
   readonly #running: CancelScope;
+  /** Ends with the worker, which does not wait for a refresh. */
+  readonly #refreshScope: CancelScope;
   #info: ConsumerInfo;
   readonly #outbox = new Outbox();
   readonly #queue = new PrefetchQueue();
@@ -112,6 +120,8 @@ class Worker {
   #idPrefix: string | null = null;
   /** Whether another program may have changed the consumer's settings. */
   #isInfoStale = false;
+  /** When the settings may next be read for a running handler; Infinity while that is in progress. */
+  #refreshAt = 0;
   /** When the pending `#advance` was scheduled; Infinity if there is none. */
   #scheduledAt = Number.POSITIVE_INFINITY;
   #sentAt = 0;
@@ -128,6 +138,7 @@ class Worker {
     this.#host = { ...parts, outbox: this.#outbox, fail: (error) => this.#fail(error) };
     this.#scope = parts.scope;
     this.#running = running;
+    this.#refreshScope = new CancelScope([parts.scope]);
     this.#info = info;
   }
 
@@ -143,7 +154,10 @@ class Worker {
       for (const { attempt } of this.#slots) attempt.abort(reason);
     });
     this.#advance();
-    await this.#scope.within(ended).finally(() => clearTimeout(this.#timer));
+    await this.#scope.within(ended).finally(() => {
+      clearTimeout(this.#timer);
+      this.#refreshScope.close();
+    });
     if (this.#failure !== null) throw this.#failure.error;
   }
 
@@ -191,6 +205,8 @@ class Worker {
     for (const slot of this.#slots) {
       slot.attempt.check(now, this.#info, Math.max(0, now - this.#stoppedAt));
       if (slot.attempt.phase === 'abandoned') this.#slots.delete(slot);
+      else if (now >= Math.max(this.#refreshAt, slot.attempt.startedAt + REFRESH_MS))
+        void this.#refreshAckTimeout();
     }
     const waitedMs = now - (this.#queue.oldest?.receivedAt ?? now);
     const isOld = waitedMs > Math.min(PREFETCH_AGE_MS_MAX, this.#info.ackTimeoutMs / 3);
@@ -379,6 +395,17 @@ class Worker {
     if (setting === undefined) return;
     const detail = `the consumer '${name}' was deleted and created again with another '${setting}'`;
     throw new ProblemError(409, 'consumer-differs', detail, { setting });
+  }
+
+  /** Another worker may lower the ack timeout, which also applies to the deliveries in flight. */
+  async #refreshAckTimeout(): Promise<void> {
+    this.#refreshAt = Number.POSITIVE_INFINITY;
+    // The next pull reports any lasting error.
+    const info = await this.#parts.requests
+      .describe(this.#refreshScope, this.#info.name)
+      .catch(() => null);
+    if (info !== null) this.#info = { ...this.#info, ackTimeoutMs: info.ackTimeoutMs };
+    this.#refreshAt = performance.now() + REFRESH_MS;
   }
 
   async #runSettle(): Promise<void> {
