@@ -204,8 +204,9 @@ export class Consumer {
       for (; pendingAcks.length > 0; pendingAcks.pop()) {
         const id = pendingAcks.at(-1) as DeliveryId;
         while (state.next <= id.seq && id.seq <= committed && this.#mayOpen) {
-          log.spend(1);
           this.#openNext(id.seq, log);
+          // Only afterwards, so that every turn makes progress.
+          log.spend(1);
         }
         const message = state.open.get(id.seq);
         if (message !== undefined) this.#finish(message, 0, log);

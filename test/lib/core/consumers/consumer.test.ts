@@ -268,6 +268,16 @@ describe('an ack after a crash has lost the record of its delivery', () => {
     }
   });
 
+  it('is applied even if each turn has work for only one read', () => {
+    const harness = consumerOf(['k:1,x', 'k:2,x'], { tags: [['x']], orderBy: 'k:' });
+    crashAfter(harness, () => harness.delivers(1, 2));
+    let turns = 0;
+    harness.turnWork = 1;
+    harness.onTurn = () => assert.ok(++turns < 100);
+    assert.deepEqual(harness.settle({ ack: [harness.id(2)] }), [2]);
+    harness.delivers(1);
+  });
+
   it('opens no uncommitted message', () => {
     const harness = consumerOf(1).delivers(1).write(['']);
     assert.deepEqual(harness.settle({ ack: [{ ...harness.id(1), seq: 2 }] }), [2]);
