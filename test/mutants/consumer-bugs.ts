@@ -18,16 +18,6 @@ export const CONSUMER_BUGS: Bugs = {
         'this.expire(now); committed = Math.min(committed + 1, log.log.length); for (let isFirst',
       breaks: ['matches-are-delivered'],
     },
-    'consumers: a new master forgets the delay of a nack': {
-      text: 'message.dueAt > 0 ?',
-      replacement: 'false ?',
-      breaks: ['retry-delay-holds'],
-    },
-    'consumers: an ack that is ahead of the table is confirmed and ignored': {
-      text: 'const isAhead = id.seq >= this.state.next;',
-      replacement: 'const isAhead = false; if (id.seq >= this.state.next) return;',
-      breaks: ['acks-are-final'],
-    },
     'consumers: a failed message without a key is dropped': {
       text: 'if (message.attempts < this.state.settings.maxAttempts) {',
       replacement: `if (this.#keys === null) return this.#close(message);
@@ -62,60 +52,71 @@ export const CONSUMER_BUGS: Bugs = {
       breaks: ['acks-are-final'],
     },
   },
+};
+
+/** Bugs in pulls and other requests, for the seeds of `consumer-failovers.ts`. */
+export const CONSUMER_FAILOVER_BUGS: Bugs = {
+  'consumers/consumer.ts': {
+    'pulls: a new master forgets the delay of a nack': {
+      text: 'message.dueAt > 0 ?',
+      replacement: 'false ?',
+      breaks: ['retry-delay-holds'],
+    },
+    'pulls: an ack that is ahead of the table is confirmed and ignored': {
+      text: 'const isAhead = id.seq >= this.state.next;',
+      replacement: 'const isAhead = false; if (id.seq >= this.state.next) return;',
+      breaks: ['acks-are-final'],
+    },
+  },
   'consumers/delivery-keys.ts': {
-    'consumers: a key depends on the newest epoch': {
+    'pulls: a key depends on the newest epoch': {
       text: 'findEpochStart(epochs, seq)',
       replacement: 'epochs.at(-1)',
       breaks: ['keys-identify-messages', 'exactly-once-results'],
     },
-    'consumers: a new message gets the key of a lost one': {
+    'pulls: a new message gets the key of a lost one': {
       text: 'seq < epochKeysFrom ? undefined : findEpochStart(epochs, seq)',
       replacement: 'undefined',
       breaks: ['keys-identify-messages'],
     },
   },
   'consumers/pull.ts': {
-    'consumers: a pull takes messages during a leadership transfer': {
+    'pulls: a pull takes messages during a leadership transfer': {
       text: 'if (master.consumers.isHandingOver)',
       replacement: 'if (false)',
       breaks: ['attempts-reach-workers'],
     },
-    'consumers: a leadership transfer does not wait for unsent messages': {
+    'pulls: a leadership transfer does not wait for unsent messages': {
       text: 'this.#master.consumers.unsent.add(this);',
       breaks: ['attempts-reach-workers'],
     },
-    'consumers: a failed pull keeps its messages in flight': {
+    'pulls: a failed pull keeps its messages in flight': {
       text: 'release: this.#taken }',
       replacement: 'release: [] }',
       breaks: ['attempts-reach-workers'],
     },
-    'consumers: a deposed master confirms an ack that changes nothing in its table': {
-      text: 'if (ack.length + nack.length + extend.length + release.length > 0)',
-      replacement: 'if (false)',
-      breaks: ['acks-are-final'],
-    },
-    'consumers: a long poll is not woken by a released message': {
+    'pulls: a long poll is not woken by a released message': {
       text: 'this.#consumer.listeners.add(onWake);',
       breaks: ['polls-wake'],
     },
-    'consumers: a pull that has paused adds a timed-out message to others': {
+    'pulls: a pull that has paused adds a timed-out message to others': {
       text: 'deliver, taken.length > 0)',
       replacement: 'deliver)',
       breaks: ['timed-out-alone'],
     },
   },
   'consumers/access.ts': {
-    'consumers: a DELETE returns 404 without superseding older tables': {
+    'deletion: a DELETE returns 404 without superseding older tables': {
       text: 'master.consumers.ensureTable()',
       replacement: 'null',
       breaks: ['deleted-stays-deleted'],
     },
-    'consumers: a DELETE returns before a majority has it': {
+    'deletion: a DELETE returns before a majority has it': {
       text: 'else awaitMajority(master, now, onEnd);',
       replacement: 'else onEnd(null);',
       breaks: ['deleted-stays-deleted'],
     },
-    'consumers: a 404 does not wait for a majority': {
+    'deletion: a 404 does not wait for a majority': {
       text: 'if (outcomes.push(outcome) === 2) onEnd(outcomes[0] ?? outcomes[1] ?? rejection);',
       replacement: '}; onEnd(rejection); {',
       breaks: ['deleted-stays-deleted'],

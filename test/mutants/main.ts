@@ -10,9 +10,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
-import { workloadSeeds } from '../simulator/clients/workloads.ts';
 import { WORLDS } from '../simulator/elections/small/worlds.ts';
-import { consumerTrimSeeds } from '../simulator/faults/consumer-trims.ts';
 import { range } from '../support/range.ts';
 import { integerIn, stop } from '../support/settings.ts';
 import { classifyFailure, type Mutant, plant, type Simulator, validateMutant } from './mutant.ts';
@@ -49,12 +47,10 @@ class Worker {
     const folder = plant(mutant);
     const since = performance.now();
     const seedCount = mutant === null ? BASELINE_SEEDS : SEEDS_MAX;
-    const all = mutant?.needsConsumerTrims
-      ? consumerTrimSeeds(seedCount)
-      : range(1, simulator === 'elections/small' ? WORLDS.length : seedCount);
-    const seeds = mutant?.needsWorkloads
-      ? workloadSeeds(seedCount)
-      : [...new Set([mutant?.seed ?? (all[0] as number), ...all])];
+    const all =
+      mutant?.listSeeds?.(seedCount) ??
+      range(1, simulator === 'elections/small' ? WORLDS.length : seedCount);
+    const seeds = [...new Set([mutant?.seed ?? (all[0] as number), ...all])];
     try {
       const outcome = await this.#runSeeds({ folder, seeds, simulator });
       const ms = Math.round(performance.now() - since);

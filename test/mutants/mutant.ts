@@ -36,10 +36,8 @@ export interface Mutant extends Bug {
   readonly name: string;
   readonly file: string;
   readonly simulator: Simulator;
-  /** Whether only the seeds with tags and consumers can kill it. */
-  readonly needsWorkloads?: boolean;
-  /** Whether only the seeds of `faults/consumer-trims.ts` can kill it. */
-  readonly needsConsumerTrims?: boolean;
+  /** Lists the seeds that can kill it, if it needs a workload or certain faults. */
+  readonly listSeeds?: (count: number) => number[];
 }
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));

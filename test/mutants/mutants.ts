@@ -1,8 +1,11 @@
 /** All mutants, each with the simulator that must kill it. */
+import { workloadSeeds } from '../simulator/clients/workloads.ts';
+import { consumerFailoverSeeds } from '../simulator/faults/consumer-failovers.ts';
+import { consumerTrimSeeds } from '../simulator/faults/consumer-trims.ts';
 import type { KindName } from '../simulator/kinds.ts';
 import { COLD_LOG_BUGS } from './cold-log-bugs.ts';
 import { COMPLETENESS_BUGS } from './completeness-bugs.ts';
-import { CONSUMER_BUGS } from './consumer-bugs.ts';
+import { CONSUMER_BUGS, CONSUMER_FAILOVER_BUGS } from './consumer-bugs.ts';
 import { ELECTION_BUGS } from './election-bugs.ts';
 import { MASTER_BUGS } from './master-bugs.ts';
 import { MEMBERSHIP_BUGS } from './membership-bugs.ts';
@@ -25,17 +28,15 @@ export const MUTANTS: readonly Mutant[] = [
     COLD_LOG_BUGS,
   ),
   ...mutantsFor('elections', ELECTION_BUGS, MEMBERSHIP_BUGS, RETENTION_BUGS),
-  ...[...mutantsFor('', TAG_BUGS), ...mutantsFor('elections', PLACEMENT_BUGS, CONSUMER_BUGS)].map(
-    (mutant) => ({
-      ...mutant,
-      needsWorkloads: true,
-    }),
-  ),
-  ...mutantsFor('elections', CONSUMER_TRIM_BUGS).map((mutant) => ({
-    ...mutant,
-    needsConsumerTrims: true,
-  })),
+  ...withSeeds(workloadSeeds, mutantsFor('', TAG_BUGS)),
+  ...withSeeds(workloadSeeds, mutantsFor('elections', PLACEMENT_BUGS, CONSUMER_BUGS)),
+  ...withSeeds(consumerTrimSeeds, mutantsFor('elections', CONSUMER_TRIM_BUGS)),
+  ...withSeeds(consumerFailoverSeeds, mutantsFor('elections', CONSUMER_FAILOVER_BUGS)),
 ];
+
+function withSeeds(listSeeds: (count: number) => number[], mutants: readonly Mutant[]): Mutant[] {
+  return mutants.map((mutant) => ({ ...mutant, listSeeds }));
+}
 
 function mutantsFor(simulator: KindName, ...lists: readonly Bugs[]): Mutant[] {
   const files = lists.flatMap((bugs) => Object.entries(bugs));

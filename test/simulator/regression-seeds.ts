@@ -7,6 +7,7 @@ import type { ClusterKind } from './world/cluster.ts';
 export const REGRESSION_SEEDS: Readonly<Record<ClusterKind['name'], ReadonlyMap<number, string>>> =
   {
     '': new Map([
+      [10_554, 'an ack ahead of a recovered table made no progress in a turn with little work'],
       [
         20_004_706,
         'a master of four nodes lost its disk and chose an epoch below one that it had forgotten, so its writes were lost',

@@ -6,6 +6,7 @@ import { seededRandom } from '../../src/lib/runtime/random.ts';
 import { must, mustEqual } from './checks/invariant-ids.ts';
 import { readMessages } from './checks/log-checks.ts';
 import { readLinearizably } from './clients/reads.ts';
+import { findFailoverProfile, scheduleConsumerFailovers } from './faults/consumer-failovers.ts';
 import { scheduleConsumerTrims } from './faults/consumer-trims.ts';
 import { scheduleCorrelatedFaults } from './faults/correlated-faults.ts';
 import { injectFaults } from './faults/nemesis.ts';
@@ -38,7 +39,7 @@ const CATCH_UP_MS = 6000;
  * Runs the simulation of this seed. Throws an `AssertionError` that names the violated invariant.
  */
 export function simulate(kind: ClusterKind, seed: number, onWorld?: (world: World) => void): World {
-  const world = new World(kind, seed);
+  const world = new World(kind, seed, findFailoverProfile(seed));
   onWorld?.(world);
   const random = seededRandom(seed + 1_000_000_007);
   const isSlow = random() < 0.3;
@@ -52,6 +53,7 @@ export function simulate(kind: ClusterKind, seed: number, onWorld?: (world: Worl
   step();
   trimSometimes(world, seed);
   scheduleConsumerTrims(world, seed);
+  scheduleConsumerFailovers(world, seed);
   scheduleCorrelatedFaults(world, seed);
   world.clock.runUntil(FAULTS_MS);
   healAndSettle(world, OPERATOR_MS);

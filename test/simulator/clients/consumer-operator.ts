@@ -1,6 +1,6 @@
 /**
- * An operator who creates the log's first consumer, and deletes it again whatever the outcome. The `PUT`
- * often reaches only a master that is about to be replaced.
+ * An operator who creates the log's first consumer, and deletes it again whatever the outcome. Either the
+ * `PUT` or the first `DELETE` reaches only a master that is about to be replaced.
  */
 import { deleteConsumer, putConsumer } from '../../../src/lib/core/consumers/access.ts';
 import { DEFAULT_SETTINGS } from '../../../src/lib/core/consumers/settings.ts';
@@ -10,17 +10,21 @@ import type { ConsumerWorkload } from './consumer-workers.ts';
 
 const NAME = 'temporary';
 const RETRY_MS = 400;
+/** Long enough for the others to elect a master, in ms. */
+const ISOLATED_MS = 6000;
 
 export function runOperator(workload: ConsumerWorkload): void {
   const { world, choices, checks, deliveryChecks } = workload;
+  const isPutLost = choices.happens(0.5);
   let isPut = false;
+  let hasIsolated = isPutLost;
   let isDeleted = false;
   const put = (machine: Machine, master: Master) => {
     if (master.writeRejection() !== null) return;
     isPut = true;
     const id = workload.newConsumerId();
     checks.created(id, Number.POSITIVE_INFINITY);
-    if (choices.happens(0.7)) world.isolate(machine, choices.upTo(6000));
+    if (isPutLost) world.isolate(machine, ISOLATED_MS);
     putConsumer(
       machine.node,
       { name: NAME, id, settings: DEFAULT_SETTINGS },
@@ -43,6 +47,11 @@ export function runOperator(workload: ConsumerWorkload): void {
     machine.now(() => {
       const master = machine.node.activeMaster;
       if (master === null) return;
+      if (isPut && !hasIsolated && master.consumers.waiting > 0) return;
+      if (isPut && !hasIsolated) {
+        hasIsolated = true;
+        world.isolate(machine, ISOLATED_MS);
+      }
       (isPut ? remove : put)(machine, master);
       master.flush(machine.clock);
     });

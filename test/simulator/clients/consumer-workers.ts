@@ -14,6 +14,7 @@ import type { Rejection } from '../../../src/lib/core/rejection.ts';
 import { ConsumerChecks, isResult, resultText } from '../checks/consumer-checks.ts';
 import { DeliveryChecks } from '../checks/delivery-checks.ts';
 import type { Operation } from '../checks/linearizer.ts';
+import { findFailoverKind } from '../faults/consumer-failovers.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { AppendClient } from './append-client.ts';
@@ -34,8 +35,6 @@ const HANG_MS_MAX = 5000;
 /** Longer than any hang, retry delay or timeout together with the next pull, in ms. */
 const IDLE_MS = 9000;
 const DRAIN_MS_MAX = 120_000;
-/** In one of this many simulations, an operator comes first, and the workers start after the faults. */
-const OPERATOR_EVERY = 9;
 
 /** What a worker reports with its next pull. */
 interface Report {
@@ -64,7 +63,7 @@ export class ConsumerWorkload {
     this.deliveryChecks = new DeliveryChecks(world);
     this.turnWork = TURN_WORKS[seed % TURN_WORKS.length] as number;
     const { choices } = this;
-    const hasOperator = seed % OPERATOR_EVERY === 0;
+    const hasOperator = findFailoverKind(seed) === 'deletion';
     if (hasOperator) runOperator(this);
     const start = (worker: Worker) => {
       this.busyAt = world.now;
@@ -229,7 +228,7 @@ class Worker {
         this.#report.nack.push({
           id,
           error: 'failed',
-          retryMs: choices.pick([null, 0, 300, 6000]),
+          retryMs: choices.pick([null, 0, 300, 6000, 6000]),
         });
     };
     // A consumer may match results too. They get no result of their own.
