@@ -419,7 +419,7 @@ describe('a trim', () => {
   it('waits for a consumer with holdRetention, until it acknowledges or is deleted', async (t) => {
     const { master, mailer } = await start(t, { holdRetention: true }, 6);
     const held = await assertStatus('202 ok', trim(master, 6, { prefer: 'wait=0.2' }));
-    assert.deepEqual(held, { start: 1 });
+    assert.deepEqual(held, { start: 1, heldBy: ['mailer'] });
     await mailer.take({ ack: idsOf(await mailer.take({ max: 2 })), max: 0 });
     await untilHealth(master, { start: 3 });
     await mailer.until({ skipped: 0, backlog: 4 });
