@@ -1,17 +1,15 @@
 /** The interface between the routes and the node. The driver in `runtime/` implements it. */
-import type { Accepted, AppendRequest } from '../core/appends.ts';
 import type { ReadEnd } from '../core/concerns/read-barrier.ts';
 import type { ReadConcern } from '../core/concerns/read-concern.ts';
-import type { ConfirmEnd } from '../core/concerns/read-index.ts';
-import type { Waiter, WriteConcern } from '../core/concerns/write-concern.ts';
+import type { Waiter } from '../core/concerns/write-concern.ts';
 import type { Master } from '../core/master.ts';
 import type { Member } from '../core/member-list.ts';
 import type { Node } from '../core/node.ts';
 import type { MasterInfo } from '../core/node-ports.ts';
-import type { WaitListener } from '../core/placement.ts';
+import type { PlacementHost } from '../core/placement.ts';
 import type { HeartbeatResponse } from '../core/protocol.ts';
 import type { Staleness } from '../core/readiness.ts';
-import type { LogEvent, Rejection } from '../core/rejection.ts';
+import type { LogEvent } from '../core/rejection.ts';
 import type { Role } from '../core/role.ts';
 import type { TagWatch } from '../core/tags/tag-watch.ts';
 import type { WaitPreference } from '../http/headers.ts';
@@ -27,7 +25,7 @@ export type LogView = Pick<Role, 'log' | 'logId' | 'logEpoch' | 'length' | 'comm
  * The node as the routes see it. A route may call the core directly, but must call `after` or
  * `tick` after changing its state.
  */
-export interface NodePort extends ReplicationPort {
+export interface NodePort extends ReplicationPort, PlacementHost<Origin> {
   readonly core: Node;
   /** The time on the core's clock, in ms. */
   now(): number;
@@ -66,20 +64,6 @@ export interface NodePort extends ReplicationPort {
   readonly consumerViews: ConsumerViews;
   /** Sends the master's changes to the secondaries, by the end of this turn of the event loop. */
   flushSoon(): void;
-  append(request: AppendRequest, listener: WaitListener, origin: Origin): Accepted | Rejection;
-  /** @param appends how many appends share this wait, for the metrics; default 0 */
-  await(
-    seq: number,
-    w: WriteConcern,
-    deadline: number,
-    listener: WaitListener,
-    appends?: number,
-  ): Accepted | Rejection;
-  /**
-   * Leadership check. Calls `onEnd` once, possibly synchronously, when a majority has confirmed
-   * this master or the check has failed.
-   */
-  confirmMaster(deadline: number, onEnd: (end: ConfirmEnd) => void): Rejection | null;
   /**
    * During a leadership transfer, returns true and calls `onEnd` once when the transfer ends.
    * Otherwise returns false.

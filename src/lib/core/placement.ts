@@ -65,7 +65,7 @@ export interface PlacementHost<Origin> {
   readonly core: Pick<Node, 'activeMaster' | 'members' | 'committed' | 'length' | 'keys'>;
   now(): number;
   append(request: AppendRequest, listener: WaitListener, origin: Origin): Accepted | Rejection;
-  /** @param appends how many appends share this wait */
+  /** @param appends how many appends share this wait, for the metrics; default 0 */
   await(
     seq: number,
     w: WriteConcern,
@@ -73,6 +73,10 @@ export interface PlacementHost<Origin> {
     listener: WaitListener,
     appends?: number,
   ): Accepted | Rejection;
+  /**
+   * Leadership check. Calls `onEnd` once, possibly synchronously, when a majority has confirmed
+   * this master or the check has failed.
+   */
   confirmMaster(deadline: number, onEnd: (end: ConfirmEnd) => void): Rejection | null;
 }
 

@@ -1,5 +1,5 @@
 /** The acks, nacks, extensions and releases that a worker has not sent yet. */
-import { IN_FLIGHT_MAX } from '../../core/consumers/settings.ts';
+import { DELAY_MS_MAX, IN_FLIGHT_MAX } from '../../core/consumers/settings.ts';
 import { formatError } from './error-text.ts';
 import type { Nack, Settlement } from './requests.ts';
 
@@ -8,7 +8,6 @@ import type { Nack, Settlement } from './requests.ts';
  * together with full lists of ids.
  */
 const NACKS_MAX = 250;
-const RETRY_MS_MAX = 24 * 60 * 60 * 1000;
 
 export class Outbox {
   readonly ack: string[] = [];
@@ -25,7 +24,7 @@ export class Outbox {
   nack(id: string, error: unknown): void {
     const wanted = (error as { retryMs?: unknown } | null | undefined)?.retryMs;
     const isValid = typeof wanted === 'number' && wanted >= 0;
-    const retryMs = isValid ? Math.min(Math.ceil(wanted), RETRY_MS_MAX) : undefined;
+    const retryMs = isValid ? Math.min(Math.ceil(wanted), DELAY_MS_MAX) : undefined;
     this.#nack.push({ id, error: formatError(error, { hasFrame: true }), retryMs });
   }
 

@@ -1,5 +1,5 @@
 /**
- * The consumer requests other than pulls, and when each may be answered. A success waits until a majority has
+ * The consumer requests other than pulls, and when each gets its response. A success waits until a majority has
  * the change. A rejection that depends on the table waits for a leadership check too, because the table of a
  * deposed master may be outdated.
  *

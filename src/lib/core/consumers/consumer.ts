@@ -20,7 +20,15 @@ import {
   RETRY_BASE_MS,
   RETRY_MAX_MS,
 } from './settings.ts';
-import { type ConsumerState, DEAD, DELAYED, IN_FLIGHT, type OpenMessage, READY } from './state.ts';
+import {
+  type ConsumerState,
+  DEAD,
+  DELAYED,
+  findFloor,
+  IN_FLIGHT,
+  type OpenMessage,
+  READY,
+} from './state.ts';
 
 /** The coordinator, as a consumer sees it. It applies the limits that all consumers share. */
 export interface ConsumerHost {
@@ -369,9 +377,7 @@ export class Consumer {
 
   /** The first seq that the consumer still needs. */
   get floor(): number {
-    let floor = this.state.next;
-    for (const seq of this.state.open.keys()) floor = Math.min(floor, seq);
-    return floor;
+    return findFloor(this.state);
   }
 
   /**

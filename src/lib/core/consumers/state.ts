@@ -86,6 +86,13 @@ export interface ConsumerChange {
   readonly waiting?: number;
 }
 
+/** The first seq that the consumer still needs. */
+export function findFloor({ next, open }: ConsumerState): number {
+  let floor = next;
+  for (const seq of open.keys()) floor = Math.min(floor, seq);
+  return floor;
+}
+
 export const OPEN_ROW = 4;
 
 /** The change that brings the messages at `seqs` up to date. */

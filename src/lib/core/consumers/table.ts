@@ -16,6 +16,7 @@ import {
   type ConsumerChange,
   type ConsumerState,
   type Definition,
+  findFloor,
 } from './state.ts';
 
 /** The ballot of the master that wrote a table, and how many changes it has made. */
@@ -99,13 +100,13 @@ export class ConsumerTable {
 
   /** The first seq that any consumer still needs; Infinity if there is no consumer. */
   get neededFrom(): number {
-    return findFirstNeeded([...this.consumers.values()]);
+    return Math.min(...Array.from(this.consumers.values(), findFloor));
   }
 
   /** Like `neededFrom`, for the consumers with `holdRetention`. */
   get heldFrom(): number {
     const states = [...this.consumers.values()];
-    return findFirstNeeded(states.filter(({ settings }) => settings.holdRetention));
+    return Math.min(...states.filter(({ settings }) => settings.holdRetention).map(findFloor));
   }
 
   /** Requires a `head`. */
@@ -187,15 +188,6 @@ export class ConsumerTable {
       this.#consumers.set(name, state);
     }
   }
-}
-
-function findFirstNeeded(states: readonly ConsumerState[]): number {
-  let first = Number.POSITIVE_INFINITY;
-  for (const { next, open } of states) {
-    first = Math.min(first, next);
-    for (const seq of open.keys()) first = Math.min(first, seq);
-  }
-  return first;
 }
 
 export function newState(definition: Definition, next: number): ConsumerState {
