@@ -1219,8 +1219,20 @@ paths:
           in: header
           description: |
             A digest of a fixed master's `SECONDARIES`. A node whose live master has another digest ignores the request,
-            and names that master in `master`.
+            and names that master in `master`, unless `Master-Addresses` includes all addresses of that master.
           schema: { type: string }
+        - name: Master-Addresses
+          in: header
+          description: A digest of each address in a fixed master's `SECONDARIES`, separated by commas
+          schema: { type: string }
+        - name: Master-Boot-Id
+          in: header
+          description: The percent-encoded boot id of a fixed master
+          schema: { type: string }
+        - name: Master-Stopping
+          in: header
+          description: The fixed master is shutting down. The node accepts any master that it has not ignored before.
+          schema: { type: string, enum: ['true'] }
       responses:
         '200':
           description: The current state of the secondary

@@ -4,7 +4,7 @@
  * a restart.
  */
 
-/** How long a stopping master keeps replicating to healthy secondaries that lag, in ms. */
+/** How long a stopping master waits for Healthy secondaries to catch up and be released, in ms. */
 export const FLUSH_ON_STOP_MS_MAX = 1000;
 
 export class Drain {

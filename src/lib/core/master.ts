@@ -532,12 +532,14 @@ export class Master extends Role {
   }
 
   /**
-   * Begins a graceful shutdown: rejects new appends and flushes to the secondaries at once. Waits
-   * that remain after `graceMs` end with `stopping`.
+   * Begins a graceful shutdown: rejects new appends and flushes to the secondaries at once. A fixed
+   * master also releases them. Waits that remain after `graceMs` end with `stopping`.
    */
   stop(now: number, graceMs: number): void {
     if (this.#drain !== null) return;
     this.#drain = new Drain(now, graceMs);
+    const isLeading = this.leadership !== null && this.fencedBy === null;
+    if (isLeading && this.#member === null) this.#cluster.release(now);
     this.flush(now);
   }
 
@@ -580,7 +582,9 @@ export class Master extends Role {
   /** Whether shutdown can finish: no client is waiting, and replication is done or out of time. */
   get isDrained(): boolean {
     if (this.waiting + this.consumers.waiting > 0) return false;
-    return this.#drain?.isFlushOver || !this.#cluster.members.some((peer) => peer.isCatchingUp);
+    if (this.#drain?.isFlushOver) return true;
+    const { members, isReleasePending } = this.#cluster;
+    return !isReleasePending && !members.some((peer) => peer.isCatchingUp);
   }
 
   // --- internals -------------------------------------------------------------------------------

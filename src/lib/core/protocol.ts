@@ -137,6 +137,8 @@ export interface HeartbeatRequest {
   readonly intervalMs?: number;
   /** The sender's identity, if it is a fixed master. */
   readonly fixedMaster?: FixedMaster;
+  /** Whether the sender is a fixed master that is shutting down, and so may be replaced at once. */
+  readonly isStopping?: boolean;
 }
 
 /** A fixed master, as it identifies itself to its secondaries. */
@@ -144,6 +146,10 @@ export interface FixedMaster {
   readonly id: string;
   /** A digest of its `SECONDARIES`. */
   readonly secondaries: string;
+  /** A digest of each address in its `SECONDARIES`; absent in older versions. */
+  readonly addresses?: readonly string[];
+  /** Its incarnation; absent in older versions. */
+  readonly bootId?: string;
 }
 
 /** An incarnation of a member, in a cluster with elections. */

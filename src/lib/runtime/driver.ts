@@ -126,7 +126,7 @@ export class NodeDriver implements NodePort, NodeEffects {
     this.#masterFacts = {
       ...(master && { intervalMs: master.heartbeat.intervalMs }),
       ...(master &&
-        !core.election && { fixedMaster: identifyFixedMaster(core.nodeId, master.secondaries) }),
+        !core.election && { fixedMaster: identifyFixedMaster(core, master.secondaries) }),
     };
     this.core = new Node(core, this, replica);
     this.consumerViews = new ConsumerViews(this.core);

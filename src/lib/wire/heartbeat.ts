@@ -8,6 +8,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { EPOCH_MAX, isEpoch } from '../core/ballot.ts';
 import { parseMemberList } from '../core/member-list.ts';
 import type {
+  FixedMaster,
   HeartbeatRequest,
   HeartbeatResponse,
   LiveMaster,
@@ -83,25 +84,48 @@ function parseSenderState(headers: IncomingHttpHeaders): Partial<HeartbeatReques
   return { ...parseFeatures(headers), ...parseMasterPart(headers), ...parseMemberHeaders(headers) };
 }
 
-type MasterPart = Pick<HeartbeatRequest, 'intervalMs' | 'fixedMaster'>;
+type MasterPart = Pick<HeartbeatRequest, 'intervalMs' | 'fixedMaster' | 'isStopping'>;
 
-function masterHeaders({ intervalMs, fixedMaster }: MasterPart): Record<string, string> {
+function masterHeaders(part: MasterPart): Record<string, string> {
+  const { intervalMs, fixedMaster, isStopping } = part;
   return {
     ...(intervalMs !== undefined && { 'heartbeat-interval-ms': String(intervalMs) }),
-    ...(fixedMaster && {
-      'master-id': encodeURIComponent(fixedMaster.id),
-      'master-secondaries': fixedMaster.secondaries,
-    }),
+    ...(fixedMaster && fixedMasterHeaders(fixedMaster)),
+    ...(isStopping && { 'master-stopping': 'true' }),
+  };
+}
+
+function fixedMasterHeaders(master: FixedMaster): Record<string, string> {
+  const { id, secondaries, addresses, bootId } = master;
+  return {
+    'master-id': encodeURIComponent(id),
+    'master-secondaries': secondaries,
+    ...(addresses !== undefined && { 'master-addresses': addresses.join() }),
+    ...(bootId !== undefined && { 'master-boot-id': encodeURIComponent(bootId) }),
   };
 }
 
 function parseMasterPart(headers: IncomingHttpHeaders): MasterPart {
   const intervalMs = parsePosition(String(headers['heartbeat-interval-ms']));
-  const id = decodeName(headers['master-id']);
-  const secondaries = decodeName(headers['master-secondaries']);
+  const fixedMaster = parseFixedMaster(headers);
   return {
     ...(intervalMs !== null && { intervalMs }),
-    ...(id !== null && secondaries !== null && { fixedMaster: { id, secondaries } }),
+    ...(fixedMaster !== null && { fixedMaster }),
+    ...(headers['master-stopping'] === 'true' && { isStopping: true }),
+  };
+}
+
+function parseFixedMaster(headers: IncomingHttpHeaders): FixedMaster | null {
+  const id = decodeName(headers['master-id']);
+  const secondaries = decodeName(headers['master-secondaries']);
+  if (id === null || secondaries === null) return null;
+  const addresses = headers['master-addresses'];
+  const bootId = decodeName(headers['master-boot-id']);
+  return {
+    id,
+    secondaries,
+    ...(addresses && { addresses: String(addresses).split(',') }),
+    ...(bootId !== null && { bootId }),
   };
 }
 

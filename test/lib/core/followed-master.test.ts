@@ -10,7 +10,7 @@ const FIRST: HeartbeatRequest = {
   ...POLL,
   prepare: { logId: 'L', epoch: 4, writer: 'w' },
   intervalMs: 2000,
-  fixedMaster: { id: 'master', secondaries: 's1 s2' },
+  fixedMaster: { id: 'master', secondaries: 's1 s2', addresses: ['1', '2'], bootId: 'M' },
 };
 const COPY: HeartbeatRequest = {
   ...POLL,
@@ -46,6 +46,43 @@ describe('a secondary of a fixed master', () => {
     const fixedMaster = { id: 'other', secondaries: 's1 s2' };
     assert.equal(following().send({ ...COPY, fixedMaster }, 1).epoch, 9);
     assert.equal(following().send({ ...POLL, prepare: COPY.prepare }, 1).epoch, 9);
+  });
+
+  it('accepts a master that lists all secondaries of the first, and no other', () => {
+    const isAccepted = (addresses: string[], first = FIRST) => {
+      const fixedMaster = { id: 'next', secondaries: 'another list', addresses };
+      return following(first).send({ ...COPY, fixedMaster }, 1).master === undefined;
+    };
+    assert.equal(isAccepted(['0', '1', '2']), true);
+    assert.equal(isAccepted(['2']), false);
+    assert.equal(isAccepted(['2', '3', '4']), false);
+    const older = { ...FIRST, fixedMaster: { id: 'master', secondaries: 's1 s2' } };
+    assert.equal(isAccepted(['0', '1', '2'], older), false);
+  });
+
+  it('accepts any master that starts after the first has begun to stop', () => {
+    const { send } = following();
+    send({ ...FIRST, isStopping: true }, 1);
+    assert.equal(send(COPY, 2).epoch, 9);
+  });
+
+  it('keeps ignoring a running test copy while the first master restarts', () => {
+    const { send } = following();
+    const copy = (bootId: string) => ({
+      ...COPY,
+      fixedMaster: { id: 'test', secondaries: 's2', bootId },
+    });
+    send(copy('running'), 1);
+    send({ ...FIRST, isStopping: true }, 2);
+    assert.equal(send(copy('running'), 3).epoch, 4);
+    assert.equal(send(copy('started later'), 4).epoch, 9);
+  });
+
+  it('is protected again once the first master has restarted', () => {
+    const { send } = following();
+    send({ ...FIRST, isStopping: true }, 1);
+    send({ ...FIRST, prepare: { logId: 'L', epoch: 5, writer: 'restarted' } }, 2);
+    assert.equal(send(COPY, 3).epoch, 5);
   });
 
   it('does not protect a master that has been replaced, even if it still sends heartbeats', () => {

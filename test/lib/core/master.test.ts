@@ -464,7 +464,8 @@ describe('Master: shutdown', () => {
     harness.append('b', { w: 3, as: 'bob' }).skip().at(100);
     harness.master.stop(100, 5000);
     harness.master.stop(500, 5000); // A second stop does not extend the grace period.
-    harness.ack('s1', 1).did('alice acked', 'send s1 2..2').wakesAt(5100).tick(5099).did();
+    harness.ack('s1', 1).did('alice acked', 'send s1 2..2');
+    harness.round(100, { s1: 1, s2: 0 }).skip().wakesAt(5100).tick(5099).did();
     harness.tick(5100).did('bob stopping');
     assert.equal(harness.master.waiting, 0);
   });
@@ -479,12 +480,33 @@ describe('Master: shutdown', () => {
     harness.append('b').skip();
     assert.equal(harness.master.isDrained, false);
     harness.master.stop(0, 5000);
-    return harness.did('send s1 2..2', 'send s2 2..2').wakesAt(FLUSH_ON_STOP_MS_MAX);
+    harness.did('send s1 2..2', 'send s2 2..2');
+    return harness.round(0, { s1: 1, s2: 1 }).skip().wakesAt(FLUSH_ON_STOP_MS_MAX);
   };
 
   it('flushes lingering entries for a limited time, and does not wait for failed secondaries', () => {
     assert.equal(stopping().tick(FLUSH_ON_STOP_MS_MAX).master.isDrained, true);
     assert.equal(stopping().ack('s1', 2).fail('s2').master.isDrained, true);
+  });
+
+  /** An idle master that is stopped while a heartbeat to each secondary is in flight. */
+  const releasing = () => {
+    const harness = new MasterHarness({ heartbeatMs: 5000 }).allUp().tick(5000).skip();
+    assert.equal(harness.requests.get('s1')?.isStopping, undefined);
+    harness.master.stop(5000, 5000);
+    return harness.beat('s1', 0).beat('s2', 0).tick(5000).did('heartbeat s1', 'heartbeat s2');
+  };
+
+  it('releases its secondaries with an immediate heartbeat, and waits for their responses', () => {
+    const harness = releasing();
+    assert.equal(harness.requests.get('s1')?.isStopping, true);
+    assert.equal(harness.beat('s1', 0).master.isDrained, false);
+    assert.equal(harness.beat('s2', 0).master.isDrained, true);
+  });
+
+  it('waits for the release only for a limited time, and not for a secondary that is down', () => {
+    assert.equal(releasing().tick(5000 + FLUSH_ON_STOP_MS_MAX).master.isDrained, true);
+    assert.equal(releasing().beat('s1', 0).miss('s2').master.isDrained, true);
   });
 });
 

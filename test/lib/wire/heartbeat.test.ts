@@ -50,6 +50,27 @@ describe('heartbeatHeaders', () => {
       { ...MEMBER, isCandidate: true, isBootstrap: true },
       ofBirth,
     ],
+    [
+      'a fixed master of an older version',
+      { ...prepare, fixedMaster: { id: 'm', secondaries: 'list' } },
+      { ...HEADERS, 'master-id': 'm', 'master-secondaries': 'list' },
+    ],
+    [
+      'a fixed master that is stopping',
+      {
+        ...prepare,
+        fixedMaster: { id: 'm', secondaries: 'list', addresses: ['1', '2'], bootId: 'M/1' },
+        isStopping: true,
+      },
+      {
+        ...HEADERS,
+        'master-id': 'm',
+        'master-secondaries': 'list',
+        'master-addresses': '1,2',
+        'master-boot-id': 'M%2F1',
+        'master-stopping': 'true',
+      },
+    ],
   ];
   for (const [what, request, headers] of table) {
     it(`encodes ${what}, which parses back`, () => {

@@ -32,7 +32,8 @@ async function startProductionAndCopy(t: TestContext, HEARTBEAT_INTERVAL_MS = 50
   await mustAppend(first, { message: 'order 1', w: 3 });
   await first.stop();
   cpSync(disk, copy, { recursive: true });
-  const master = await startRecovered(t, ports, { HEARTBEAT_INTERVAL_MS, DATA_DIR: disk });
+  const start = () => startRecovered(t, ports, { HEARTBEAT_INTERVAL_MS, DATA_DIR: disk });
+  let master = await start();
   await mustAppend(master, { message: 'order 2', w: 3 });
   const startCopy = (copyPorts: number[], more = {}) =>
     startMaster(t, copyPorts, { ...FAST, NODE_ID: 'test', DATA_DIR: copy, ...more });
@@ -41,7 +42,11 @@ async function startProductionAndCopy(t: TestContext, HEARTBEAT_INTERVAL_MS = 50
     for (const node of [master, s1, s2])
       assert.deepEqual(await messages(node), ['order 1', 'order 2', 'order 3']);
   };
-  return { s2, t1, startCopy, assertUntouched };
+  const restart = async () => {
+    await master.stop();
+    master = await start();
+  };
+  return { s2, t1, startCopy, restart, assertUntouched };
 }
 
 describe('a second fixed master with other SECONDARIES', () => {
@@ -81,15 +86,25 @@ describe('a second fixed master with other SECONDARIES', () => {
     await assertUntouched();
   });
 
-  it('takes over with the whole log once the first master has stopped', async (t) => {
+  it('takes over with the whole log once the first master has crashed', async (t) => {
     const s1 = await startSecondary(t, { NODE_ID: 's1' });
     const s2 = await startSecondary(t, { NODE_ID: 's2' });
-    const first = await startRecovered(t, [s1.port], FAST);
-    await mustAppend(first, { message: 'kept', w: 2 });
+    const first = await startRecovered(t, [s1.port, s2.port], FAST);
+    await mustAppend(first, { message: 'kept', w: 3 });
     await first.stop('SIGKILL');
-    const scaled = await startMaster(t, [s1.port, s2.port], { ...FAST, QUORUM_APPEND: false });
+    const scaled = await startMaster(t, [s1.port], { ...FAST, QUORUM_APPEND: false });
     await untilHealth(scaled, { status: 'ok' });
-    await waitForMessages([scaled, s1, s2], ['kept']);
+    await waitForMessages([scaled, s1], ['kept']);
     assert.deepEqual(s1.events('other-cluster'), []);
+  });
+
+  it('stays ignored while production restarts', async (t) => {
+    const { s2, t1, startCopy, restart, assertUntouched } = await startProductionAndCopy(t, 30_000);
+    const copy = await startCopy([t1.port, s2.port], { QUORUM_APPEND: false });
+    const isIgnored = async () => FOLLOWS_PRODUCTION.test((await health(copy)).reason);
+    await waitFor('the copy to be ignored', isIgnored);
+    await restart();
+    await assertUntouched();
+    assert.equal((await health(copy)).status, 'recovering');
   });
 });

@@ -75,6 +75,8 @@ export class Cluster {
   readonly #countedLengths: number[] = [];
   /** The id of the last heartbeat sent to any peer. */
   readonly heartbeatIds = { last: 0 };
+  /** The id of the last heartbeat before `release`; null until then. */
+  #releasedAfter: number | null = null;
 
   /** @param lastAwaited returns the largest seq that a client waits for; 0 if none does */
   constructor(
@@ -88,8 +90,17 @@ export class Cluster {
     this.#nodeId = config.nodeId;
     this.#replica = replica;
     const { heartbeatIds } = this;
-    const readers = () => this.#readers.length;
-    this.#context = { config, replica, voters, table, heartbeatIds, effects, lastAwaited, readers };
+    this.#context = {
+      config,
+      replica,
+      voters,
+      table,
+      heartbeatIds,
+      effects,
+      lastAwaited,
+      readers: () => this.#readers.length,
+      isReleasing: () => this.#releasedAfter !== null,
+    };
     this.setMembers(config.secondaries);
   }
 
@@ -281,6 +292,21 @@ export class Cluster {
   /** Schedules an immediate heartbeat to every peer. */
   heartbeatNow(now: number): void {
     for (const peer of this.peers) peer.heartbeats.expedite(now);
+  }
+
+  /** Reports to every peer that this master is stopping, so that another may replace it at once. */
+  release(now: number): void {
+    this.#releasedAfter = this.heartbeatIds.last;
+    this.heartbeatNow(now);
+  }
+
+  /** Whether a Healthy peer has not confirmed the release yet. */
+  get isReleasePending(): boolean {
+    const after = this.#releasedAfter;
+    if (after === null) return false;
+    return this.peers.some(
+      ({ status, heartbeats }) => status === 'Healthy' && heartbeats.confirmed.heartbeatId <= after,
+    );
   }
 
   quorum(): Quorum {

@@ -44,6 +44,8 @@ export interface PeerContext {
   readonly effects: PeerEffects;
   /** The largest seq that a client waits for; 0 if none does. */
   lastAwaited(): number;
+  /** Whether the master is releasing its secondaries; see `followed-master.ts`. */
+  isReleasing(): boolean;
   /** The number of read replicas. */
   readers(): number;
 }

@@ -421,6 +421,7 @@ export class Peer {
       committed: written?.committed ?? 0,
       ...(start > 1 && { start }),
       ...(handover && { handover }),
+      ...(this.#context.isReleasing() && { isStopping: true }),
       ...(!voters.isFixed && this.#leadership === null && { isCandidate: true }),
     };
     effects.sendHeartbeat(this.number, request, timeoutMs);

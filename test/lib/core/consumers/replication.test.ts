@@ -148,6 +148,7 @@ describe('a master with consumers', () => {
     const harness = replicated().pull().skip();
     harness.master.stop(0, 3000);
     assert.equal(harness.master.isDrained, false);
+    harness.tick(0).skip();
     harness.tick(3000).did('pull stopping');
     assert.equal(harness.master.isDrained, true);
   });

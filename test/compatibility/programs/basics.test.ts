@@ -4,11 +4,11 @@
  */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { ReplicatedLogClient } from '../../src/client.ts';
-import { append, messages } from '../support/http/client.ts';
-import { startCluster, startRecovered } from '../support/nodes/local.ts';
-import { type Member, startMembers } from '../support/nodes/members.ts';
-import { waitFor } from '../support/wait.ts';
+import { ReplicatedLogClient } from '../../../src/client.ts';
+import { append, messages } from '../../support/http/client.ts';
+import { startCluster, startRecovered } from '../../support/nodes/local.ts';
+import { type Member, startMembers } from '../../support/nodes/members.ts';
+import { waitFor } from '../../support/wait.ts';
 
 /**
  * The releases document that a 4xx, 503 or 507 response means "not appended", unless the problem
