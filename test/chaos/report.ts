@@ -1,5 +1,5 @@
 /** The output of a run: progress lines, the summary table and the violations. */
-import { mkdtempSync, writeFileSync } from 'node:fs';
+import { closeSync, mkdtempSync, openSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Append, Finding, History } from './history.ts';
@@ -114,11 +114,20 @@ export function report({ history, findings, logs }: Outcome): void {
     for (const { detail } of list.slice(0, PRINTED_MAX)) console.error(`  ${detail}`);
   }
   const directory = mkdtempSync(join(tmpdir(), 'replicated-log-chaos-history-'));
-  const file = join(directory, `${history.mode}.json`);
-  const final = Object.fromEntries(history.final);
-  writeFileSync(file, JSON.stringify({ ...history, final }, null, 1));
+  const file = join(directory, `${history.mode}.ndjson`);
+  saveHistory(history, file);
   writeFileSync(join(directory, `${history.mode}.log`), logs);
   console.error(
     `\nThe history is in ${file}; the nodes' last log lines are in the same directory.`,
   );
+}
+
+/** Writes one `[field, record]` per line: a long history exceeds the maximum length of a string. */
+function saveHistory(history: History, file: string): void {
+  const fd = openSync(file, 'w');
+  for (const [field, value] of Object.entries({ ...history, final: [...history.final] })) {
+    for (const record of Array.isArray(value) ? value : [value])
+      writeFileSync(fd, `${JSON.stringify([field, record])}\n`);
+  }
+  closeSync(fd);
 }

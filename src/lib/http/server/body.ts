@@ -83,8 +83,13 @@ class BodyReader implements BodySink {
       this.#end();
       return;
     }
-    this.#timer = setTimeout(() => this.#fail(tooSlow()), BODY_TIMEOUT_MS);
+    // After a pause of this process, timers run before the bytes that arrived meanwhile are read.
+    this.#timer = setTimeout(() => setImmediate(() => this.#timeOut()), BODY_TIMEOUT_MS);
     this.#context.req.once('close', () => this.#end());
+  }
+
+  #timeOut(): void {
+    if (!this.#isDone) this.#fail(tooSlow());
   }
 
   #fail(problem: unknown): void {

@@ -116,6 +116,8 @@ export function createServer(options: ServerOptions, dispatch?: Route['handle'])
   const router = new Router(options, limit);
   const server = boundedServer(options);
   const connections = new ConnectionTracker();
+  /** Connections whose headers are overdue, until their sockets have been read once more. */
+  const timedOut = new Set<Socket>();
   const onRequest = (
     req: http.IncomingMessage,
     res: http.ServerResponse,
@@ -125,7 +127,9 @@ export function createServer(options: ServerOptions, dispatch?: Route['handle'])
     // crash the process; a `BufferedRequest` emits it only if there is a listener.
     if (!(req instanceof BufferedRequest)) req.on('error', ignore);
     res.on('error', ignore);
-    if (connections.isEnding(req.socket)) return;
+    // The parser continues after a 408. A request that has been rejected must have no effect.
+    if (req.socket.writableEnded || connections.isEnding(req.socket)) return;
+    if (timedOut.size > 0) timedOut.delete(req.socket);
     const context = new RequestContext(req, res, logger);
     if (!connections.track(context)) {
       req.socket.destroy();
@@ -151,10 +155,21 @@ export function createServer(options: ServerOptions, dispatch?: Route['handle'])
     const problem = new HttpProblem('method-not-allowed', 'this node is not a proxy', {}, headers);
     sendRawProblem(problem, socket);
   });
-  server.on('clientError', (error: NodeJS.ErrnoException, socket: Socket) => {
+  const rejectInput = ({ code }: NodeJS.ErrnoException, socket: Socket) => {
     if (connections.endAfterResponses(socket)) return;
-    if (error.code === 'ECONNRESET') socket.destroy();
-    else sendRawProblem(parseErrorProblem(error.code), socket);
+    if (code === 'ECONNRESET') socket.destroy();
+    else sendRawProblem(parseErrorProblem(code), socket);
+  };
+  server.on('clientError', (error: NodeJS.ErrnoException, socket: Socket) => {
+    if (error.code !== 'ERR_HTTP_REQUEST_TIMEOUT') {
+      rejectInput(error, socket);
+      return;
+    }
+    // After a pause of this process, timers run before the requests that arrived meanwhile are read.
+    timedOut.add(socket);
+    setImmediate(() => {
+      if (timedOut.delete(socket)) rejectInput(error, socket);
+    });
   });
   // Replaces Node's listener, which would turn the event into a `clientError`.
   server.removeAllListeners('tlsClientError');

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
@@ -80,6 +81,62 @@ describe('a response that closes its connection', () => {
     sendJson((waiting[0] as RequestContext).res, 200, '{}');
     await idle;
     assert.match(await connection.closed(), /\r\nConnection: close\r\n/);
+  });
+});
+
+describe('a timeout of a request', () => {
+  /** Opens a connection. `expire` does what Node's timer does when its headers are overdue. */
+  async function connectIdle(t: TestContext) {
+    let handled = 0;
+    const handle: Route['handle'] = (context) => {
+      handled += 1;
+      return ECHO.handle(context);
+    };
+    const { server, open } = await serve(t, [{ ...ECHO, handle }]);
+    const connection = open('', true);
+    const [socket] = (await once(server, 'connection')) as [Socket];
+    const error = Object.assign(new Error('timed out'), { code: 'ERR_HTTP_REQUEST_TIMEOUT' });
+    const expire = () => server.emit('clientError', error, socket);
+    return { connection, socket, expire, countHandled: () => handled };
+  }
+
+  /** Runs `action` in the timers phase of the event loop, which precedes the reading of sockets. */
+  const inTimersPhase = (action: () => void) => realSetTimeout(action, 1);
+
+  it('prevents a request that arrives after the 408 from being handled', async (t) => {
+    const { connection, socket, expire, countHandled } = await connectIdle(t);
+    expire();
+    await connection.until('/problems/request-timeout');
+    connection.send(post(0));
+    await waitFor('the server to read the request', () => socket.bytesRead > 0);
+    assert.equal(countHandled(), 0);
+  });
+
+  it('does not apply to headers that arrived while the process was paused', async (t) => {
+    const { connection, expire } = await connectIdle(t);
+    await waitFor('the connection', () => !connection.socket.connecting);
+    inTimersPhase(() => {
+      connection.send(post(0));
+      expire();
+    });
+    assert.match(await connection.until('}'), /^HTTP\/1.1 200 /);
+    assert.doesNotMatch(
+      await connection.send(`${post(1)}x`).until('"length":1'),
+      /request-timeout/,
+    );
+  });
+
+  it('does not apply to a body that arrived while the process was paused', async (t) => {
+    const { connection, countHandled } = await connectIdle(t);
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    connection.send(post(1));
+    await realWait('the headers', () => countHandled() === 1);
+    inTimersPhase(() => {
+      connection.send('x');
+      t.mock.timers.tick(BODY_TIMEOUT_MS);
+    });
+    await realWait('the response', () => connection.received !== '');
+    assert.match(connection.received, /^HTTP\/1.1 200 /);
   });
 });
 
