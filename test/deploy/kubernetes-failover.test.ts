@@ -5,16 +5,16 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { readMemberConfig } from '../../src/lib/runtime/config/member-config.ts';
-import { containersOf, deploy, environmentOf } from './kustomization.ts';
+import { containersOf, deploy, environmentOf, withoutKustomize } from './kustomization.ts';
 
-const { all, named, finds } = deploy('deploy/kubernetes/failover');
-const set = named('StatefulSet', 'node');
-const reader = named('Deployment', 'reader');
-const [node] = containersOf(set);
-const configOf = (pod: string, workload = set) =>
-  readMemberConfig(environmentOf(workload, pod), false);
+describe('deploy/kubernetes/failover', { skip: withoutKustomize }, () => {
+  const { all, named, finds } = deploy('deploy/kubernetes/failover');
+  const set = named('StatefulSet', 'node');
+  const reader = named('Deployment', 'reader');
+  const [node] = containersOf(set);
+  const configOf = (pod: string, workload = set) =>
+    readMemberConfig(environmentOf(workload, pod), false);
 
-describe('deploy/kubernetes/failover', () => {
   it('gives every member the same member list, and its own id and volume', () => {
     const { replicas, serviceName, volumeClaimTemplates } = set.spec;
     const pods = Array.from({ length: replicas }, (_, index) => `node-${index}`);

@@ -5,13 +5,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
-  checkBuild,
   containersOf,
   deploy,
   environmentOf,
   FIXED_MASTER,
   type Resource,
-  withoutKubectl,
+  withoutKustomize,
 } from './kustomization.ts';
 import { checkFields, checkValues } from './schemas.ts';
 
@@ -23,17 +22,15 @@ const GRACE_SECONDS = 30;
 
 const DEPLOYMENTS = [
   ...Object.entries(FIXED_MASTER).map(([variant, edit]) => ({
-    how: variant,
-    ...deploy('deploy/kubernetes', edit),
+    variant,
+    render: () => deploy('deploy/kubernetes', edit),
   })),
-  { how: 'failover', ...deploy('deploy/kubernetes/failover') },
+  { variant: 'failover', render: () => deploy('deploy/kubernetes/failover') },
 ];
 
-for (const { how: variant, folder, resources, all, named, workloads, finds } of DEPLOYMENTS) {
-  describe(`deploy/kubernetes, ${variant}`, () => {
-    it('matches the output of kubectl kustomize', { skip: withoutKubectl }, () =>
-      checkBuild(folder, resources),
-    );
+for (const { variant, render } of DEPLOYMENTS) {
+  describe(`deploy/kubernetes, ${variant}`, { skip: withoutKustomize }, () => {
+    const { resources, all, named, workloads, finds } = render();
 
     it('is valid against the Kubernetes schemas', () => checkValues(resources));
 

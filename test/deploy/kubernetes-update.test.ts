@@ -15,6 +15,7 @@ import {
   newFolder,
   type Resource,
   selects,
+  withoutKustomize,
 } from './kustomization.ts';
 
 /** The resources that the folder builds at this commit. */
@@ -47,7 +48,9 @@ const MUTABLE_FIELDS = [
   'minReadySeconds',
 ];
 
-describe('upgrading deploy/kubernetes from an earlier release', { skip: missingHistory }, () => {
+const skip = missingHistory || withoutKustomize;
+
+describe('upgrading deploy/kubernetes from an earlier release', { skip }, () => {
   it('deletes exactly the StatefulSets whose immutable fields have changed', () => {
     const immutableFields = ({ spec }: Resource) =>
       Object.fromEntries(Object.entries(spec).filter(([field]) => !MUTABLE_FIELDS.includes(field)));

@@ -13,15 +13,16 @@ import {
   environmentOf,
   FIXED_MASTER,
   type Resource,
+  withoutKustomize,
 } from './kustomization.ts';
 
 for (const [name, edit] of Object.entries(FIXED_MASTER)) {
-  const { all, named, workloads, finds } = deploy('deploy/kubernetes', edit);
-  const sets = all('StatefulSet');
-  const workload = (name: string) => workloads.find(({ metadata }) => metadata.name === name);
-  const isTls = name.includes('TLS');
+  describe(`deploy/kubernetes, ${name}`, { skip: withoutKustomize }, () => {
+    const { all, named, workloads, finds } = deploy('deploy/kubernetes', edit);
+    const sets = all('StatefulSet');
+    const workload = (name: string) => workloads.find(({ metadata }) => metadata.name === name);
+    const isTls = name.includes('TLS');
 
-  describe(`deploy/kubernetes, ${name}`, () => {
     it('gives every node a valid configuration', (t) => {
       const { certFile, keyFile } = new Authority(t).issue();
       // Substitute a test certificate for the files in the `tls` volume.
@@ -59,13 +60,13 @@ for (const [name, edit] of Object.entries(FIXED_MASTER)) {
       }
       for (const { metadata, spec } of all('Service')) {
         if (metadata.name !== 'readers') assert.equal(finds(spec.selector).length, 1);
-        else assert.deepEqual(finds(spec.selector), ['secondary', 'reader']);
+        else assert.deepEqual(finds(spec.selector), ['reader', 'secondary']);
       }
       for (const { spec } of all('PodDisruptionBudget')) {
         assert.deepEqual(finds(spec.selector), ['master', 'secondary']);
       }
       const guarded = all('NetworkPolicy').flatMap(({ spec }) => finds(spec.podSelector));
-      assert.deepEqual(guarded, ['master', 'secondary', 'reader']);
+      assert.deepEqual(guarded.sort(), ['master', 'reader', 'secondary']);
     });
 
     it('allows the required connections between nodes, in both egress and ingress rules', () => {

@@ -1,30 +1,30 @@
-/**
- * Implements the subset of `kubectl kustomize` that deploy/kubernetes uses, so that the manifests
- * can be tested without kubectl. If kubectl is installed, the tests compare both results.
- */
+/** Renders the Kubernetes manifests with kustomize, and looks up resources in the result. */
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { parse, parseAllDocuments } from 'yaml';
+import { parseAllDocuments } from 'yaml';
 
 // biome-ignore lint/suspicious/noExplicitAny: parsed YAML is untyped; the schemas validate it
 export type Resource = any;
 
-const kubectl = spawnSync('kubectl', ['kustomize', '--help']);
-/** The reason to skip comparisons with kubectl; false if it is installed. */
-export const withoutKubectl = kubectl.status === 0 ? false : 'kubectl is not installed';
+const TOOLS = [
+  { program: 'kustomize', build: 'build', version: ['version'] },
+  { program: 'kubectl', build: 'kustomize', version: ['version', '--client'] },
+];
+/** Matches either tool's report of kustomize 5 or later. */
+const RECENT_VERSION = /^(Kustomize Version: )?v?[5-9]\./m;
+const TOOL_OPTIONS = {
+  encoding: 'utf8',
+  env: { ...process.env, KUBECONFIG: 'test/deploy/no-cluster.kubeconfig' },
+} as const;
 
-interface Kustomization {
-  readonly resources?: string[];
-  readonly components?: string[];
-  readonly replicas?: { name: string; count: number }[];
-  readonly images?: { name: string; newTag: string }[];
-  readonly labels?: { pairs: Record<string, string> }[];
-  readonly secretGenerator?: { name: string; envs: string[] }[];
-  readonly replacements?: unknown[];
-  readonly patches?: { target: { kind: string; name?: string }; patch: string }[];
-}
+const tool = TOOLS.find(({ program, version }) =>
+  RECENT_VERSION.test(spawnSync(program, version, TOOL_OPTIONS).stdout ?? ''),
+);
+/** The reason to skip the tests that call `deploy`; false if they can run. */
+export const withoutKustomize =
+  tool === undefined && 'kustomize 5 is not installed, by itself or in kubectl';
 
 const copies = mkdtempSync(`${tmpdir()}/kubernetes-`);
 process.once('exit', () => rmSync(copies, { recursive: true }));
@@ -35,6 +35,7 @@ export const FIXED_MASTER = {
   unmodified: (text: string) => text,
   'with disks, and five secondaries': (text: string) =>
     text.replace('# components: [disk, tls]', 'components: [disk]').replace('count: 2', 'count: 5'),
+  'with TLS': (text: string) => text.replace('# components: [disk, tls]', 'components: [tls]'),
   'with disks and TLS': (text: string) => text.replace('# components:', 'components:'),
 };
 
@@ -51,13 +52,15 @@ export function deploy(source: string, edit = (text: string) => text) {
     all(kind).find((item) => item.metadata.name === name);
   const workloads = [...all('StatefulSet'), ...all('Deployment')];
   /**
-   * The names of the workloads that a selector matches. A Service's selector is a plain label map.
+   * The sorted names of the workloads that a selector matches. A Service's selector is a plain label
+   * map.
    */
   const finds = (selector: Resource): string[] =>
     workloads
       .filter((item) => selects(selector, labelsOf(item)))
-      .map(({ metadata }) => metadata.name);
-  return { folder, resources, all, named, workloads, finds };
+      .map(({ metadata }) => metadata.name)
+      .sort();
+  return { resources, all, named, workloads, finds };
 }
 
 export const labelsOf = (workload: Resource): Record<string, string> =>
@@ -88,86 +91,11 @@ export function environmentOf(workload: Resource, pod: string): Record<string, s
 
 /** Builds all resources of the folder, which must contain `tokens.env`. */
 function build(folder: string): Resource[] {
-  const read = (path: string) => readFileSync(`${folder}/${path}`, 'utf8');
-  const kustomization: Kustomization = parse(read('kustomization.yaml'));
-  const resources: Resource[] = (kustomization.resources ?? []).flatMap((path) =>
-    parseAllDocuments(read(path)).map((document) => document.toJS()),
-  );
-  const named = (kind: string, name: string) =>
-    resources.find((item) => item.kind === kind && item.metadata.name === name);
-  const components = (kustomization.components ?? []).map(
-    (component): Kustomization => parse(read(`${component}/kustomization.yaml`)),
-  );
-  for (const { target, patch } of [...components, kustomization].flatMap(
-    (item) => item.patches ?? [],
-  )) {
-    const { kind, name } = target;
-    const isTarget = (item: Resource) =>
-      item.kind === kind && (name === undefined || item.metadata.name === name);
-    for (const item of resources.filter(isTarget)) {
-      for (const { path, value } of parse(patch)) add(item, path, value);
-    }
-  }
-  for (const { name, count } of kustomization.replicas ?? []) {
-    const isTarget = ({ metadata, spec }: Resource) => metadata.name === name && spec?.template;
-    for (const item of resources.filter(isTarget)) item.spec.replicas = count;
-  }
-  for (const { name, newTag } of kustomization.images ?? []) {
-    for (const container of resources.flatMap(containersOf)) {
-      if (container.image === name) container.image = `${name}:${newTag}`;
-    }
-  }
-  for (const { name, envs } of kustomization.secretGenerator ?? []) {
-    const lines = envs.flatMap((path) => read(path).split('\n')).filter((line) => line !== '');
-    const data = Object.fromEntries(
-      lines.map((line) => {
-        const [key = '', ...value] = line.split('=');
-        return [key, Buffer.from(value.join('=')).toString('base64')];
-      }),
-    );
-    resources.push({ apiVersion: 'v1', kind: 'Secret', metadata: { name }, type: 'Opaque', data });
-  }
-  for (const item of resources) {
-    for (const { pairs } of kustomization.labels ?? []) {
-      item.metadata.labels = { ...item.metadata.labels, ...pairs };
-    }
-  }
-  // The only replacement in the folder; the comparison with kubectl verifies it.
-  if (kustomization.replacements !== undefined) {
-    const [container] = containersOf(named('StatefulSet', 'master'));
-    const count = named('StatefulSet', 'secondary').spec.replicas;
-    container.env.find(({ name }: Resource) => name === 'SECONDARY_COUNT').value = String(count);
-  }
-  return resources;
-}
-
-/** Asserts that `kubectl kustomize` builds the same resources. */
-export function checkBuild(folder: string, resources: readonly Resource[]): void {
-  const { stdout, stderr } = spawnSync('kubectl', ['kustomize', folder], { encoding: 'utf8' });
-  // Strip the content hash from the Secret's name.
-  const text = stdout.replace(/\btokens-[a-z0-9]{10}\b/g, 'tokens');
-  const fromKubectl: Resource[] = parseAllDocuments(text).map((document) => document.toJS());
-  assert.equal(fromKubectl.length, resources.length, stderr);
-  for (const item of resources) {
-    const same = fromKubectl.find(
-      (other) => other.kind === item.kind && other.metadata.name === item.metadata.name,
-    );
-    assert.deepEqual(same, item);
-  }
+  assert(tool, `${withoutKustomize}`);
+  const text = execFileSync(tool.program, [tool.build, folder], TOOL_OPTIONS);
+  return parseAllDocuments(text).map((document) => document.toJS());
 }
 
 export function containersOf(resource: Resource): Resource[] {
   return resource.spec?.template?.spec.containers ?? [];
-}
-
-/** Applies a JSON Patch (RFC 6902) "add" or "replace", without checking that the target exists. */
-function add(resource: Resource, path: string, value: unknown): void {
-  const steps = path
-    .split('/')
-    .slice(1)
-    .map((step) => step.replaceAll('~1', '/'));
-  const last = steps.pop() ?? '';
-  const parent = steps.reduce((current, step) => current[step], resource);
-  if (last === '-') parent.push(structuredClone(value));
-  else parent[last] = structuredClone(value);
 }
