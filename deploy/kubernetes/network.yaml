@@ -1,5 +1,5 @@
 # Clients (pods labelled replicated-log/client: "true") and the "monitoring" namespace can connect to every node. The
-# master can connect to the other nodes, and they can connect to the master.
+# master can connect to the other nodes, and they can connect to the master. Secondaries can connect to each other.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -42,12 +42,16 @@ spec:
       from:
         - podSelector: &master
             matchLabels: { app.kubernetes.io/name: replicated-log, app.kubernetes.io/component: master }
+        - podSelector: &secondaries
+            matchLabels: { app.kubernetes.io/name: replicated-log, app.kubernetes.io/component: secondary }
         - podSelector: { matchLabels: { replicated-log/client: "true" } }
         - namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: monitoring } }
   egress:
-    # For the CLI in the pod: `kubectl exec secondary-1 -- replicated-log health`.
+    # A secondary repairs a damaged segment from the master, or else from another secondary.
     - ports: [{ port: 8080 }]
       to: [{ podSelector: *master }]
+    - ports: [{ port: 8081 }]
+      to: [{ podSelector: *secondaries }]
     # DNS, as above.
     - ports: [{ port: 53, protocol: UDP }, { port: 53 }, { port: 5353, protocol: UDP }, { port: 5353 }]
 ---

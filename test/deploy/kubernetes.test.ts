@@ -86,7 +86,9 @@ for (const [name, edit] of Object.entries(FIXED_MASTER)) {
         });
       };
       assert.deepEqual(calls('master'), ['secondary', 'reader']);
-      assert.deepEqual([calls('secondary'), calls('reader')], [['master'], ['master']]);
+      // A secondary repairs its segments from the master and from the other secondaries.
+      assert.deepEqual(calls('secondary'), ['master', 'secondary']);
+      assert.deepEqual(calls('reader'), ['master']);
     });
 
     it('uses the PORT of each node in its probes, Service and NetworkPolicy', () => {

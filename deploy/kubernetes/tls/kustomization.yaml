@@ -35,3 +35,9 @@ patches:
       - op: add
         path: /spec/template/metadata/annotations/prometheus.io~1scheme
         value: https
+  # For repairs: the certificate does not cover the pod address from which the master's heartbeats come.
+  - target: { kind: StatefulSet, name: secondary }
+    patch: |-
+      - op: add
+        path: /spec/template/spec/containers/0/env/-
+        value: { name: MASTER_URL, value: "https://master:8080" }
