@@ -79,7 +79,8 @@ spec:
           readinessProbe: { httpGet: { path: /readyz, port: http }, periodSeconds: 2, timeoutSeconds: 2 }
           volumeMounts: []
           resources:
-            requests: { cpu: 250m, memory: 256Mi }
+            # Twice the master's MAX_LOG_BYTES, plus 256 MiB. A pod that exceeds its request is evicted first, and loses its log.
+            requests: { cpu: 250m, memory: 1280Mi }
             limits: { memory: 2Gi }
           securityContext:
             allowPrivilegeEscalation: false

@@ -20,6 +20,17 @@ const DRAIN_SECONDS = 5;
 /** The default `terminationGracePeriodSeconds`. */
 const GRACE_SECONDS = 30;
 
+/** The memory that a node requests apart from its log. */
+const PROCESS_BYTES = 256 * 2 ** 20;
+/** The worst case for a log in memory, from docs/configuration.md. */
+const MEMORY_PER_LOG_BYTE = 2;
+
+/** Parses a Kubernetes quantity in `Mi` or `Gi`. */
+function parseBytes(quantity: string): number {
+  assert.match(quantity, /^\d+[MG]i$/);
+  return Number.parseInt(quantity, 10) * 2 ** (quantity.endsWith('Gi') ? 30 : 20);
+}
+
 const DEPLOYMENTS = [
   ...Object.entries(FIXED_MASTER).map(([variant, edit]) => ({
     variant,
@@ -51,6 +62,19 @@ for (const { variant, render } of DEPLOYMENTS) {
           readOnlyRootFilesystem: true,
           capabilities: { drop: ['ALL'] },
         });
+      }
+    });
+
+    it('requests memory for a full log exactly in the pods without a disk', () => {
+      const environments = workloads.map((workload) => environmentOf(workload, 'pod-1'));
+      const logBytes = Math.max(...environments.map((env) => Number(env.MAX_LOG_BYTES ?? 0)));
+      assert(logBytes > 0);
+      for (const workload of workloads) {
+        const { requests, limits } = containersOf(workload)[0].resources;
+        const hasDisk = 'DATA_DIR' in environmentOf(workload, 'pod-1');
+        const expected = PROCESS_BYTES + (hasDisk ? 0 : MEMORY_PER_LOG_BYTE * logBytes);
+        assert.equal(parseBytes(requests.memory), expected, workload.metadata.name);
+        assert(expected <= parseBytes(limits.memory), workload.metadata.name);
       }
     });
 

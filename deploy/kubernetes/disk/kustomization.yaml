@@ -10,7 +10,11 @@ patches:
       - op: add
         path: /spec/template/spec/containers/0/volumeMounts/-
         value: { name: data, mountPath: /data }
-      # The log needs no memory: this is the overhead listed in SECURITY.md, plus the cache and the keys (docs/storage.md).
+      # The log needs no memory.
+      - op: replace
+        path: /spec/template/spec/containers/0/resources/requests/memory
+        value: 256Mi
+      # The overhead listed in SECURITY.md, plus the cache and the keys (docs/storage.md).
       - op: replace
         path: /spec/template/spec/containers/0/resources/limits/memory
         value: 1280Mi
