@@ -351,19 +351,19 @@ tests:
     interval: 10s
     input_series:
       # The count rises during a failover from a to b.
-      - { series: 'replicated_log_consumer_skipped_messages_total{instance="a:8080",consumer="mailer"}', values: "3x17 stale" }
-      - { series: 'replicated_log_consumer_skipped_messages_total{instance="b:8080",consumer="mailer"}', values: "_x18 10x150" }
+      - { series: 'replicated_log_consumer_skipped_messages_total{instance="a:8080",consumer="mailer"}', values: "3x107 stale" }
+      - { series: 'replicated_log_consumer_skipped_messages_total{instance="b:8080",consumer="mailer"}', values: "_x108 10x150" }
     alert_rule_test:
-      - { alertname: ReplicatedLogConsumerSkipped, eval_time: 2m, exp_alerts: [] }
+      - { alertname: ReplicatedLogConsumerSkipped, eval_time: 17m, exp_alerts: [] }
       - alertname: ReplicatedLogConsumerSkipped
-        eval_time: 5m
+        eval_time: 20m
         exp_alerts:
           - exp_labels: {"severity": "warning", "consumer": "mailer"}
             exp_annotations:
               summary: "Consumer mailer has missed messages"
               description: "Retention removed 7 of its messages in 15 minutes before they were finished."
               runbook: docs/operations.md#consumer-skipped
-      - { alertname: ReplicatedLogConsumerSkipped, eval_time: 20m, exp_alerts: [] }
+      - { alertname: ReplicatedLogConsumerSkipped, eval_time: 35m, exp_alerts: [] }
   - name: ReplicatedLogEventLoopDelayed
     interval: 10s
     input_series:

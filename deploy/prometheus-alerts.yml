@@ -68,8 +68,25 @@ groups:
           summary: "{{ $labels.instance }} has no contact with the master"
           description: "Other members have a master, but {{ $labels.instance }} is not receiving its heartbeats."
           runbook: docs/operations.md#master-unknown
+      # `increase` misses the first sample of a series, and a restart after which a counter has its old value again. So the
+      # alerts on counters also match a node that started within their 15 minutes, and a count that differs from the last
+      # one before them. They look back a day for that count, so that a gap in the scrapes does not report it again.
+      #
+      # This rule records the elections and transfers in the first sample of a new node.
+      - record: replicated_log:first_master_changes
+        expr: |
+          (
+            min_over_time(replicated_log_elections_total{result="won"}[15m])
+              unless last_over_time(replicated_log_elections_total{result="won"}[1d] offset 15m)
+            or min_over_time(replicated_log_handovers_total{result="done"}[15m])
+              unless last_over_time(replicated_log_handovers_total{result="done"}[1d] offset 15m)
+          ) unless on (job, instance) time() - process_start_time_seconds >= 900
       - alert: ReplicatedLogMasterFlapping
-        expr: sum(increase(replicated_log_elections_total{result="won"}[15m])) - sum(increase(replicated_log_handovers_total{result="done"}[15m])) > 4
+        expr: |
+          (sum(increase(replicated_log_elections_total{result="won"}[15m])) or vector(0))
+          + (sum(replicated_log:first_master_changes{result="won"}) or vector(0))
+          - (sum(increase(replicated_log_handovers_total{result="done"}[15m])) or vector(0))
+          - (sum(replicated_log:first_master_changes{result="done"}) or vector(0)) > 4
         for: 0s
         labels: { severity: warning }
         annotations:
@@ -77,7 +94,11 @@ groups:
           description: "About {{ $value | humanize }} masters were elected in 15 minutes, excluding leadership transfers. Appends stall during each failover."
           runbook: docs/operations.md#master-flapping
       - alert: ReplicatedLogHandoverFailed
-        expr: increase(replicated_log_handovers_total{result="failed"}[15m]) > 0 or (replicated_log_handovers_total{result="failed"} > 0 unless replicated_log_handovers_total offset 15m)
+        expr: |
+          increase(replicated_log_handovers_total{result="failed"}[15m]) > 0
+          or replicated_log_handovers_total{result="failed"} > 0 and on (job, instance) time() - process_start_time_seconds < 900
+          or replicated_log_handovers_total{result="failed"} > 0
+            unless replicated_log_handovers_total == last_over_time(replicated_log_handovers_total[1d] offset 15m)
         for: 0s
         labels: { severity: warning }
         annotations:
@@ -117,8 +138,11 @@ groups:
           description: "The oldest pending append on {{ $labels.instance }} has been waiting for {{ $value | humanizeDuration }}."
           runbook: docs/operations.md#wait-too-long
       - alert: ReplicatedLogEntriesDiscarded
-        # `increase` ignores the first sample of a new series, which matters when a node truncates right after startup.
-        expr: increase(replicated_log_discarded_entries_total[15m]) > 0 or (replicated_log_discarded_entries_total > 0 unless replicated_log_discarded_entries_total offset 15m)
+        expr: |
+          increase(replicated_log_discarded_entries_total[15m]) > 0
+          or replicated_log_discarded_entries_total > 0 and on (job, instance) time() - process_start_time_seconds < 900
+          or replicated_log_discarded_entries_total > 0
+            unless replicated_log_discarded_entries_total == last_over_time(replicated_log_discarded_entries_total[1d] offset 15m)
         for: 0s
         labels: { severity: warning }
         annotations:
@@ -135,8 +159,11 @@ groups:
           description: "{{ $value | humanize }} entries are damaged on the disk of {{ $labels.instance }}, and no other node has supplied them for two minutes."
           runbook: docs/operations.md#log-damaged
       - alert: ReplicatedLogSegmentRepaired
-        # The second half matches a repair before the first scrape.
-        expr: increase(replicated_log_repaired_segments_total[15m]) > 0 or (replicated_log_repaired_segments_total > 0 unless replicated_log_repaired_segments_total offset 15m)
+        expr: |
+          increase(replicated_log_repaired_segments_total[15m]) > 0
+          or replicated_log_repaired_segments_total > 0 and on (job, instance) time() - process_start_time_seconds < 900
+          or replicated_log_repaired_segments_total > 0
+            unless replicated_log_repaired_segments_total == last_over_time(replicated_log_repaired_segments_total[1d] offset 15m)
         for: 0s
         labels: { severity: warning }
         annotations:
@@ -164,10 +191,18 @@ groups:
           description: "{{ $value }} of its messages failed in every attempt, and are not delivered until they are retried."
           runbook: docs/operations.md#dead-letters
       - alert: ReplicatedLogConsumerSkipped
-        # The count is replicated, so a new master continues it and `increase` per instance would miss a step.
+        # The count is replicated, so a new master continues it and `increase` per instance would miss a step. The first
+        # part subtracts the last count from before the 15 minutes, or 0 for a new consumer. The other two match a consumer
+        # that was deleted and created again: its count has fallen, or has risen from below the old one.
         expr: |
-          max by (job, consumer) (replicated_log_consumer_skipped_messages_total)
-          - min by (job, consumer) (min_over_time(replicated_log_consumer_skipped_messages_total[15m])) > 0
+          max by (job, consumer) (replicated_log_consumer_skipped_messages_total) - (
+            max by (job, consumer) (last_over_time(replicated_log_consumer_skipped_messages_total[1d] offset 15m))
+            or 0 * max by (job, consumer) (replicated_log_consumer_skipped_messages_total)
+          ) > 0
+          or max by (job, consumer) (replicated_log_consumer_skipped_messages_total) > 0
+            < max by (job, consumer) (max_over_time(replicated_log_consumer_skipped_messages_total[15m]))
+          or max by (job, consumer) (replicated_log_consumer_skipped_messages_total)
+            - min by (job, consumer) (min_over_time(replicated_log_consumer_skipped_messages_total[15m])) > 0
         for: 0s
         labels: { severity: warning }
         annotations:

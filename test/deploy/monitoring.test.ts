@@ -2,13 +2,13 @@
  * Prometheus accepts the alerts and the dashboard's queries, and they use only existing metrics.
  */
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
 import { METRIC_NAMES } from '../../src/lib/runtime/metrics/metrics.ts';
-import { ROOT, textOf } from '../docs/pages.ts';
+import { textOf } from '../docs/pages.ts';
 import { newDirectory } from '../support/directory.ts';
+import { promtool, withoutPromtool } from './promtool.ts';
 
 interface Alert {
   readonly alert: string;
@@ -29,16 +29,7 @@ const allNames: ReadonlySet<string> = new Set(Object.values(METRIC_NAMES).flat()
 const metricsIn = (expr: string) =>
   expr.match(/\b(?:replicated_log|process|nodejs)_[a-z_]+?(?=(?:_bucket|_sum|_count)?\b)/g) ?? [];
 
-const hasPromtool = spawnSync('promtool', ['--version']).error === undefined;
-const skip = hasPromtool ? false : 'promtool is not installed (Debian: prometheus)';
-
-function promtool(...args: string[]): void {
-  const { status, stdout, stderr } = spawnSync('promtool', args, {
-    cwd: ROOT,
-    encoding: 'utf8',
-  });
-  assert.equal(status, 0, stdout + stderr);
-}
+const skip = withoutPromtool;
 
 describe('the alerts', () => {
   it('pass promtool check config', { skip }, () =>
