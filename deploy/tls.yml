@@ -23,6 +23,8 @@ services:
     environment: &secondary
       <<: *environment
       MASTER_URL: https://127.0.0.1:${MASTER_PORT:-8080}
+      # MASTER_URL is for browsers on the host, and does not lead to the master from a container.
+      REPAIR_URL: https://master:8080
 
   s2:
     <<: *node

@@ -14,7 +14,14 @@ const VARIABLES = Object.entries(SETTINGS).map(([name, { nodes }]) => ({ name, n
  * Settings handled elsewhere: the image sets HOST, TLS has its own file, DATA_DIR is a volume, and
  * ADVERTISE_URL defaults to the container's source address.
  */
-const ELSEWHERE = ['HOST', 'TLS_CERT_FILE', 'TLS_KEY_FILE', 'DATA_DIR', 'ADVERTISE_URL'];
+const ELSEWHERE = [
+  'HOST',
+  'TLS_CERT_FILE',
+  'TLS_KEY_FILE',
+  'REPAIR_URL',
+  'DATA_DIR',
+  'ADVERTISE_URL',
+];
 
 const servicesOf = (file: string) => parse(readFileSync(file, 'utf8'), { merge: true }).services;
 /** The names of a service's environment variables. */

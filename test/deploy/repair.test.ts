@@ -7,6 +7,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { describe, it, type TestContext } from 'node:test';
+import { parse } from 'yaml';
 import { newDirectory } from '../support/directory.ts';
 import { damageEntry, indexedSegments, SMALL_SEGMENTS } from '../support/disk/segment-files.ts';
 import { Authority } from '../support/http/certificates.ts';
@@ -103,6 +104,17 @@ describe('a secondary with a disk and TLS', () => {
       t,
       environmentOf(named('StatefulSet', 'master'), 'master-0'),
       environmentOf(named('StatefulSet', 'secondary'), 'secondary-1'),
+    );
+  });
+
+  it('repairs a damaged segment with deploy/tls.yml', (t) => {
+    const text = readFileSync('deploy/tls.yml', 'utf8').replace(/\$\{\w+:-(\w+)\}/g, '$1');
+    const { master, s1 } = parse(text, { merge: true }).services;
+    const [SECONDARIES] = master.environment.SECONDARIES.split(',');
+    return assertRepairs(
+      t,
+      { ...master.environment, SECONDARIES },
+      { ...s1.environment, NODE_ID: 's1' },
     );
   });
 });

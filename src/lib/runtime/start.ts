@@ -93,7 +93,14 @@ export function parseConfig(
 
 /** Parses the settings of any kind of node. Settings that do not apply to this kind are null. */
 function readConfig(kind: Kind, env: Environment, isTerminal: boolean) {
-  const others = { core: null, election: null, join: null, masterUrl: null, faultSeed: null };
+  const others = {
+    core: null,
+    election: null,
+    join: null,
+    masterUrl: null,
+    repairUrl: null,
+    faultSeed: null,
+  };
   if (isMember(env)) return { ...others, ...readMemberConfig(env, isTerminal) };
   if (kind === 'secondary') return { ...others, ...readSecondaryConfig(env, isTerminal) };
   return { ...others, faults: NO_FAULTS, ...readMasterConfig(env, isTerminal) };
@@ -164,10 +171,7 @@ export function buildRole(config: Config, logger: Logger, replica: Replica): Nod
     const urls = join?.urls ?? [];
     keepJoined(driver, { urls, reader, clusterToken, silenceMs: election.timeoutMs }, logger);
   };
-  // MASTER_URL is meant for browsers. Only a certificate proves that it is the master from here
-  // too.
-  const masterUrls =
-    join?.urls ?? (config.masterUrl?.startsWith('https:') ? [config.masterUrl] : []);
+  const masterUrls = join?.urls ?? (config.repairUrl === null ? [] : [config.repairUrl]);
   const sources = () => repairSources(driver, nodeId, masterUrls);
   const routes = nodeRoutes(driver, options, pages);
   return { driver, routes, pages, facts, sources, onListening };

@@ -131,12 +131,20 @@ export function withMemoryLimit<Config extends NodeConfig & { readonly core: Mas
 export function readSecondaryConfig(environment: Environment, isTerminal: boolean) {
   const parser = new EnvParser(environment);
   const node = readNode(parser, { port: 8081, id: (port) => `secondary-${port}` }, isTerminal);
-  const masterUrl = parser.value('MASTER_URL');
-  if (masterUrl !== null && !/^https?:\/\/[^\s/]+\/?$/.test(masterUrl)) {
-    const rule = "must be the master's http://host:port as browsers reach it";
-    parser.addProblem('MASTER_URL', hasPath(masterUrl) ? NO_PATH_RULE : rule, masterUrl);
-  }
-  return parser.finish({ ...node, masterUrl, ...readFaults(parser, node.faultInjection) });
+  const readUrl = (name: 'MASTER_URL' | 'REPAIR_URL', reachedBy: string) => {
+    const url = parser.value(name);
+    if (url !== null && !/^https?:\/\/[^\s/]+\/?$/.test(url)) {
+      const rule = `must be the master's http://host:port as ${reachedBy} reach it`;
+      parser.addProblem(name, hasPath(url) ? NO_PATH_RULE : rule, url);
+    }
+    return url;
+  };
+  const masterUrl = readUrl('MASTER_URL', 'browsers');
+  // MASTER_URL is meant for browsers. Only a certificate proves that it is the master from here too.
+  const repairUrl =
+    readUrl('REPAIR_URL', 'secondaries') ?? (masterUrl?.startsWith('https:') ? masterUrl : null);
+  const faults = readFaults(parser, node.faultInjection);
+  return parser.finish({ ...node, masterUrl, repairUrl, ...faults });
 }
 
 /** Parses the settings common to all nodes. `defaults` depends on the kind of node. */

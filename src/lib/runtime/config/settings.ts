@@ -55,6 +55,10 @@ const NODE = {
   MASTER_URL: text('secondary', null, {
     help: "the master's URL as browsers reach it; this secondary's web UI then shows the master too",
   }),
+  REPAIR_URL: text('secondary', null, {
+    help: "the master's URL as this secondary reaches it, to repair a damaged segment over TLS",
+    fallbackIs: '`MASTER_URL`, if that is `https`',
+  }),
   KEEP_ALIVE_TIMEOUT_MS: duration('both', KEEP_ALIVE_DEFAULT, MS, {
     help: "how long an idle connection stays open; set it higher than your load balancer's idle timeout",
   }),

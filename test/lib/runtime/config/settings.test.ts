@@ -37,8 +37,8 @@ describe('SETTINGS', () => {
     all: ['member'],
   };
   for (const [name, { nodes }] of Object.entries(SETTINGS)) {
-    // A member serves the master's web UI, so it does not need MASTER_URL.
-    const expected = name === 'MASTER_URL' ? ['secondary'] : kinds[nodes];
+    // A member serves the master's web UI, and knows the other members' URLs.
+    const expected = ['MASTER_URL', 'REPAIR_URL'].includes(name) ? ['secondary'] : kinds[nodes];
     it(`declares which nodes read ${name}`, () => assert.deepEqual(kindsRejecting(name), expected));
   }
 
