@@ -15,18 +15,12 @@ import { compareWithRun, type KeyLookup, type Original } from './keys/key-lookup
 import { measureMessages } from './log/log.ts';
 import type { PackedMessages } from './log/messages.ts';
 import type { Replica } from './log/replica.ts';
+import type { LogLimit, LogLimits } from './log-limit.ts';
 import type { Prepare } from './protocol.ts';
 import type { Rejection } from './rejection.ts';
 import type { Condition } from './tags/condition.ts';
 
-export interface AppendLimits {
-  /** Size limit for the log and its keys, in bytes; 0 for no limit. */
-  readonly logBytesMax: number;
-  /**
-   * How far the results of consumers with `holdRetention` may exceed `logBytesMax`, in bytes; default 0.
-   * Retention frees no room until those results are stored.
-   */
-  readonly overflowBytesMax?: number;
+export interface AppendLimits extends LogLimits {
   /** Maximum number of clients that may wait for acks at the same time. */
   readonly waitingMax: number;
 }
@@ -84,15 +78,15 @@ export class Appends {
   readonly #limits: AppendLimits;
   readonly #replica: Replica;
   readonly #tracker: WriteConcernTracker;
-  readonly #isResultKey: (key: string) => boolean;
+  readonly #logLimit: LogLimit;
 
   constructor(
     limits: AppendLimits,
     replica: Replica,
     tracker: WriteConcernTracker,
-    isResultKey: (key: string) => boolean,
+    logLimit: LogLimit,
   ) {
-    this.#isResultKey = isResultKey;
+    this.#logLimit = logLimit;
     this.#limits = limits;
     this.#replica = replica;
     this.#tracker = tracker;
@@ -144,7 +138,8 @@ export class Appends {
       if (conflict) return conflict;
     }
     const willWait = (w > 1 || !this.#replica.isDurableAtOnce) && deadline > now;
-    const rejection = this.#checkLogSize(request) ?? (willWait ? this.#checkWaiterLimit() : null);
+    const rejection =
+      this.#checkLogSize(request, now) ?? (willWait ? this.#checkWaiterLimit() : null);
     if (rejection !== null) return rejection;
     const seq = length + 1;
     const keys =
@@ -185,20 +180,14 @@ export class Appends {
     return accepted(wait);
   }
 
-  #checkLogSize({ messages, key, keys = [] }: AppendRequest): Rejection | null {
-    const { logBytesMax, overflowBytesMax = 0 } = this.#limits;
-    if (logBytesMax === 0) return null;
-    const used = this.#replica.bytes;
+  #checkLogSize({ messages, key, keys = [] }: AppendRequest, now: number): Rejection | null {
+    if (!this.#logLimit.isSet) return null;
     const entryKeys = key === null ? keys : [key];
     const added = entryKeys.reduce(
       (sum, entryKey) => sum + bytesOfKey(entryKey),
       measureMessages(messages),
     );
-    if (used + added <= logBytesMax) return null;
-    // After this rejection, the appends of a bulk request are checked one by one.
-    const isResult = key !== null && this.#isResultKey(key);
-    const limit = logBytesMax + (isResult ? overflowBytesMax : 0);
-    return used + added <= limit ? null : { kind: 'rejected', problem: 'log-full', limit, used };
+    return this.#logLimit.check(added, key, now);
   }
 
   #checkWaiterLimit(): (Rejection & { readonly problem: 'overloaded' }) | null {

@@ -42,6 +42,7 @@ import { Applier } from './log/apply.ts';
 import { unlessDamaged } from './log/cold-log.ts';
 import { hasTags } from './log/messages.ts';
 import { Replica } from './log/replica.ts';
+import { allowedLagBytes, LogLimit } from './log-limit.ts';
 import type {
   CLUSTER_STATUSES,
   ElectedMember,
@@ -123,10 +124,17 @@ export class Master extends Role {
     this.#leadershipChecks = new LeadershipChecks(this.#cluster, config.waitingMax);
     this.#changes = member && new MemberChanges(member.membership, this.#cluster);
     const { retention = KEEP_ALL } = config;
-    this.#retention = new Retention(retention, replica, this.consumers.trimGate, member === null);
-    this.#appends = new Appends(config, replica, this.#tracker, (key) =>
-      this.consumers.isResultKey(key),
+    const { trimGate } = this.consumers;
+    const lagBytes = allowedLagBytes(config);
+    this.#retention = new Retention(retention, replica, trimGate, member === null, lagBytes);
+    const logLimit = new LogLimit(
+      config,
+      replica,
+      this.#retention,
+      (key) => this.consumers.isResultKey(key),
+      (event) => effects.logEvent(event),
     );
+    this.#appends = new Appends(config, replica, this.#tracker, logLimit);
     this.#recovery = new Recovery(config, {
       replica,
       applier,

@@ -23,6 +23,7 @@ export const TRIM_INTERVAL_MS = 100;
 
 /** The part of `Peer` that retention needs. */
 interface RetentionPeer {
+  readonly id: string;
   readonly isAvailable: boolean;
   readonly progress: { readonly acked: number };
 }
@@ -48,6 +49,12 @@ interface ConsumerGate {
 
 const NO_CONSUMERS: ConsumerGate = { allow: (wanted) => wanted, listHolders: () => [] };
 
+/** Why retention has not made room in a full log. */
+export type FullLogCause =
+  | { readonly cause: 'no-retention' | 'retention' | 'burst' }
+  | { readonly cause: 'hold'; readonly heldBy: readonly string[] }
+  | { readonly cause: 'secondary'; readonly lagging: readonly string[] };
+
 /** A client that waits until the log begins at `start`, or until its deadline. */
 interface TrimWait {
   readonly start: number;
@@ -60,6 +67,7 @@ export class Retention {
   readonly #replica: Replica;
   readonly #gate: ConsumerGate;
   readonly #isFixed: boolean;
+  readonly #lagBytesMax: number;
   /** The log start requested by a client or decided by an earlier master. */
   #requestedStart = 1;
   /** The earliest time for the next pass. */
@@ -68,13 +76,26 @@ export class Retention {
   #expiresAt = Number.POSITIVE_INFINITY;
   /** Whether the last pass trimmed less than the limits allow. */
   #isBlocked = false;
-  #seen = { length: -1, committed: -1 };
+  #seen = { length: -1, committed: -1, bytes: 0 };
+  /** The size of the log when retention began to lag by more than `#lagBytesMax`; else Infinity. */
+  #overdueAtBytes = Number.POSITIVE_INFINITY;
+  #secondaries: readonly RetentionPeer[] = [];
   #waits: TrimWait[] = [];
   /** By secondary: its acked length, and when that last changed. */
   readonly #advances: { acked: number; at: number }[] = [];
 
-  /** @param isFixed whether the master is fixed, and not elected */
-  constructor(limits: RetentionLimits, replica: Replica, gate = NO_CONSUMERS, isFixed = false) {
+  /**
+   * @param isFixed whether the master is fixed, and not elected
+   * @param lagBytesMax see `requiredBytes`
+   */
+  constructor(
+    limits: RetentionLimits,
+    replica: Replica,
+    gate = NO_CONSUMERS,
+    isFixed = false,
+    lagBytesMax = Number.POSITIVE_INFINITY,
+  ) {
+    this.#lagBytesMax = lagBytesMax;
     this.#gate = gate;
     this.#isFixed = isFixed;
     this.#limits = limits;
@@ -118,12 +139,42 @@ export class Retention {
     for (const { start, onEnd } of over) onEnd(this.#gate.listHolders(start));
   }
 
+  /**
+   * The size that the log must be allowed to reach, in bytes: 0 without limits, and otherwise
+   * Infinity, because the limits bound the log. While a consumer or a secondary keeps more than
+   * `lagBytesMax` beyond the limits, it is the size at which that began.
+   */
+  get requiredBytes(): number {
+    return this.#hasLimits ? this.#overdueAtBytes : 0;
+  }
+
+  explainFullLog(now: number): FullLogCause {
+    const { log, committed } = this.#replica;
+    const wanted = Math.max(this.#requestedStart, this.#startByLimits(now));
+    if (wanted === log.start) return { cause: this.#hasLimits ? 'retention' : 'no-retention' };
+    const heldBy = this.#gate.listHolders(Math.min(wanted, committed + 1));
+    if (heldBy.length > 0) return { cause: 'hold', heldBy };
+    // An unavailable secondary delays a trim only if the commit depends on it.
+    const lagging = this.#secondaries
+      .filter(({ isAvailable }) => isAvailable || committed + 1 < wanted)
+      .filter(({ progress }) => progress.acked + 1 < wanted)
+      .map(({ id }) => id);
+    return lagging.length > 0 ? { cause: 'secondary', lagging } : { cause: 'burst' };
+  }
+
+  get #hasLimits(): boolean {
+    const { messages, bytes, ms } = this.#limits;
+    return messages + bytes + ms > 0;
+  }
+
   /** When the next pass is due; Infinity if there is nothing to trim. */
   get nextAt(): number {
-    const { messages, bytes, ms } = this.#limits;
-    const { log, committed } = this.#replica;
+    const { log, committed, bytes } = this.#replica;
+    // Fast writers could fill the memory within one interval.
+    if (this.#hasLimits && bytes - this.#seen.bytes > this.#lagBytesMax)
+      return this.#nextAt - TRIM_INTERVAL_MS;
     if (this.#requestedStart > log.start || this.#waits.length > 0) return this.#nextAt;
-    if (messages + bytes + ms === 0) return Number.POSITIVE_INFINITY;
+    if (!this.#hasLimits) return Number.POSITIVE_INFINITY;
     const { length, committed: before } = this.#seen;
     const isChanged = log.length !== length || committed !== before;
     return isChanged || this.#isBlocked ? this.#nextAt : this.#expiresAt;
@@ -131,25 +182,45 @@ export class Retention {
 
   /** Runs a retention pass if one is due. */
   enforce(now: number, secondaries: readonly RetentionPeer[]): void {
+    this.#secondaries = secondaries;
     if (now < this.nextAt) return;
     const { log, committed, ages } = this.#replica;
     const { ms } = this.#limits;
     if (ms > 0) this.#replica.recordAge(now);
-    const wanted = Math.max(this.#requestedStart, this.#startByLimits(now));
+    const startByLimits = this.#startByLimits(now);
+    const wanted = Math.max(this.#requestedStart, startByLimits);
     const available = 1 + secondaries.filter(({ isAvailable }) => isAvailable).length;
     const isFixedWithoutQuorum = this.#isFixed && available < majorityOf(1 + secondaries.length);
-    const start = this.#gate.allow(
-      Math.min(wanted, committed + 1, this.#firstNeededBy(secondaries, now)),
-      { now, isAwaited: this.#waits.length > 0, isFixedWithoutQuorum },
-    );
+    const replicated = Math.min(wanted, committed + 1, this.#firstNeededBy(secondaries, now));
+    const start = this.#gate.allow(replicated, {
+      now,
+      isAwaited: this.#waits.length > 0,
+      isFixedWithoutQuorum,
+    });
     this.#isBlocked = !this.#replica.trim(start) || start < wanted;
-    this.#seen = { length: log.length, committed };
+    const { bytes } = this.#replica;
+    this.#seen = { length: log.length, committed, bytes };
+    this.#overdueAtBytes = this.#isOverdue(startByLimits, replicated)
+      ? Math.min(this.#overdueAtBytes, bytes)
+      : Number.POSITIVE_INFINITY;
     this.#nextAt = now + TRIM_INTERVAL_MS;
     const expiresAt = ms === 0 ? Number.POSITIVE_INFINITY : ages.estimateTime(start) + ms;
     // Wake up even when idle, to journal the log's open time.
     const isIdle = Number.isFinite(expiresAt) && expiresAt > now + OPEN_TIME_INTERVAL_MS;
     this.#expiresAt = Math.max(isIdle ? now + OPEN_TIME_INTERVAL_MS : expiresAt, this.#nextAt);
     this.#endWaits((wait) => log.start >= wait.start || now >= wait.deadline);
+  }
+
+  /**
+   * Whether a consumer or a secondary keeps more than `#lagBytesMax` that the limits would trim. A
+   * trim that only waits for a checkpoint of the consumers does not count.
+   */
+  #isOverdue(startByLimits: number, replicated: number): boolean {
+    const { log, bytes, consumers } = this.#replica;
+    if (bytes <= this.#lagBytesMax) return false;
+    if (Math.min(replicated, consumers.heldFrom) >= startByLimits) return false;
+    // The log does not know the size of its keys, so assume that they are evenly spread.
+    return startByLimits > log.startKeeping(log.bytes * (1 - this.#lagBytesMax / bytes));
   }
 
   /**

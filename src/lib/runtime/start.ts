@@ -22,6 +22,7 @@ import {
 } from './config/config.ts';
 import { ConfigError } from './config/env-parser.ts';
 import { nodeHelp } from './config/help/variables.ts';
+import { checkRetentionFits } from './config/log-size.ts';
 import { isMember, readMemberConfig } from './config/member-config.ts';
 import { repairSources } from './disk/repair-sources.ts';
 import { NodeDriver } from './driver.ts';
@@ -133,6 +134,7 @@ export function buildRole(config: Config, logger: Logger, replica: Replica): Nod
   const faultRandom = seededRandom(faultSeed);
   const driver = new NodeDriver({ core, clusterToken, faultRandom }, logger, replica);
   warnOfPlainTokens(logger, config);
+  warnOfLargeRetention(logger, config);
 
   const pages = new CorsOrigins(driver, config.masterUrl);
   const electionWaitMs = election && MASTER_WAIT_TIMEOUTS * election.timeoutMs;
@@ -189,6 +191,11 @@ function formatListEntry({ id, url }: Member): string {
  */
 function generateWriterId(): string {
   return `${Date.now().toString(36)}-${randomUUID().slice(0, 8)}`;
+}
+
+function warnOfLargeRetention(logger: Logger, { core, memoryLimitBytes }: Config): void {
+  const advice = core && checkRetentionFits(core, memoryLimitBytes);
+  if (advice !== null) logger.warn('retention-exceeds-limit', { advice });
 }
 
 /** Warns if this node sends tokens over plain http to another machine. */

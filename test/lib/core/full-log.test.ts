@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { deriveKey } from '../../../src/lib/core/consumers/delivery-keys.ts';
 import { READY } from '../../../src/lib/core/consumers/state.ts';
+import { FULL_LOG_INTERVAL_MS } from '../../../src/lib/core/log-limit.ts';
+import { KEEP_ALL, type RetentionLimits } from '../../../src/lib/core/retention.ts';
 import { settingsOf } from './consumers/consumer-harness.ts';
 import { MasterHarness } from './master-harness.ts';
 
@@ -27,5 +29,145 @@ describe('a full log', () => {
     assert.match(harness.tryAppend('d', { key: 'd' }), /log-full/);
     harness.tick(1000).expectAppend('seq 4 acked', 'd', { key: 'd' });
     harness.expectAppend('seq 5 acked', 'e', { key: 'e' });
+  });
+});
+
+/** It counts as 100 bytes. */
+const MESSAGE = 'x'.repeat(93);
+
+/** A master whose log has room for 8 messages. */
+function startMaster(
+  retention: Partial<RetentionLimits>,
+  isLogLimitDerived = false,
+  names: string[] = [],
+) {
+  const limits = { logBytesMax: 800, isLogLimitDerived, overflowBytesMax: 200 };
+  return new MasterHarness({ names, ...limits, retention: { ...KEEP_ALL, ...retention } }).allUp();
+}
+
+function hold({ master }: MasterHarness): void {
+  master.putConsumer('c', settingsOf({ holdRetention: true }), 'IDIDIDIDIDID', 0);
+}
+
+/** Appends up to 100 messages, one per ms, and returns how many were accepted before the first 507. */
+function fill(harness: MasterHarness, { hasKeys = false, acking = [] as string[] } = {}): number {
+  for (let count = 0; count < 100; count += 1) {
+    const options = hasKeys ? { key: `${count}`.padStart(72, 'k') } : {};
+    if (harness.tryAppend(MESSAGE, options).includes('log-full')) return count;
+    for (const name of acking) harness.ack(name, harness.master.length);
+    harness.tick(harness.now + 1);
+  }
+  return 100;
+}
+
+function listEvents({ logEvents }: MasterHarness, name: string) {
+  return logEvents.filter(({ event }) => event === name).map(({ fields }) => fields);
+}
+
+describe('a derived limit', () => {
+  for (const retention of [{ bytes: 2000 }, { messages: 20 }, { ms: 20 }])
+    for (const hasKeys of [false, true])
+      it(`does not undercut ${JSON.stringify(retention)}, ${hasKeys ? 'with' : 'without'} keys`, () => {
+        const harness = startMaster(retention, true);
+        assert.equal(fill(harness, { hasKeys }), 100);
+        // A pass is due after a quarter of the limit, long before its interval is over.
+        const { start, length } = harness.master.log;
+        assert(length - start >= 19 && length - start < 25, `${start}..${length}`);
+      });
+
+  it('applies without retention', () => {
+    assert.equal(fill(startMaster({}, true)), 8);
+  });
+
+  it('applies to a hold, also if most bytes are keys', () => {
+    for (const [hasKeys, expected] of [
+      [false, 8],
+      [true, 4],
+    ] as const) {
+      const harness = startMaster({ messages: 1 }, true);
+      hold(harness);
+      assert.equal(fill(harness, { hasKeys }), expected);
+    }
+  });
+
+  it('lets a hold exceed a larger retention by about a quarter of the limit, and results by the overflow', () => {
+    const harness = startMaster({ messages: 20 }, true);
+    hold(harness);
+    assert.equal(fill(harness), 25);
+    const { master } = harness;
+    const { state } = master.consumers.get('c') ?? assert.fail();
+    const keyOf = (seq: number) => deriveKey(state, master.log.epochs, seq);
+    for (const seq of [1, 2]) state.open.set(seq, { seq, status: READY } as never);
+    harness.expectAppend('seq 26 acked', MESSAGE, { key: keyOf(1) }).tick(FULL_LOG_INTERVAL_MS * 2);
+    assert.match(harness.tryAppend(MESSAGE, { key: keyOf(2) }), /"log-full","limit":2700,/);
+    assert.match(`${listEvents(harness, 'log-full')[1]?.advice}`, /MAX_OVERFLOW_BYTES is derived/);
+  });
+
+  it('applies while a secondary lags, until it has caught up', () => {
+    const harness = startMaster({ messages: 20 }, true, ['s1', 's2']);
+    assert.equal(fill(harness, { acking: ['s1'] }), 25);
+    harness.ack('s2', 25).tick(200);
+    assert.equal(fill(harness, { acking: ['s1', 's2'] }), 100);
+  });
+
+  it('logs `log-over-limit` each time the log has grown by an eighth', () => {
+    const harness = startMaster({ messages: 12 }, true);
+    fill(harness);
+    const sizes = listEvents(harness, 'log-over-limit').map(({ used }) => used);
+    assert.deepEqual(sizes, [900, 1100, 1300, 1500]);
+  });
+});
+
+describe('the event `log-full`', () => {
+  const causeOf = (harness: MasterHarness) => {
+    const [{ used, limit, advice, ...cause } = assert.fail()] = listEvents(harness, 'log-full');
+    assert.deepEqual([used, limit], [800, 800]);
+    assert.match(`${advice}`, /507: .+; or raise MAX_LOG_BYTES$/);
+    return cause;
+  };
+
+  for (const [cause, retention] of [
+    ['no-retention', {}],
+    ['retention', { messages: 20 }],
+    ['burst', { messages: 1 }],
+  ] as const)
+    it(`has the cause ${cause}`, () => {
+      const harness = startMaster(retention);
+      assert.equal(fill(harness.tick(1)), 8);
+      assert.deepEqual(causeOf(harness), { cause });
+    });
+
+  it('names the consumers that hold the log', () => {
+    const harness = startMaster({ messages: 1 });
+    hold(harness);
+    fill(harness);
+    assert.deepEqual(causeOf(harness), { cause: 'hold', heldBy: ['c'] });
+  });
+
+  it('names the secondaries that delay the trim', () => {
+    const harness = startMaster({ messages: 1 }, false, ['s1', 's2']);
+    fill(harness, { acking: ['s1'] });
+    assert.deepEqual(causeOf(harness), { cause: 'secondary', lagging: ['s2'] });
+  });
+
+  it('names unavailable secondaries if the commit needs them', () => {
+    const retention = { ...KEEP_ALL, messages: 1 };
+    const harness = new MasterHarness({
+      logBytesMax: 800,
+      quorumAppend: false,
+      retention,
+    }).noneUp();
+    fill(harness);
+    assert.deepEqual(causeOf(harness), { cause: 'secondary', lagging: ['s1', 's2'] });
+  });
+
+  it('is logged at most once in 10 s', () => {
+    const harness = startMaster({});
+    fill(harness);
+    const fullAt = harness.now;
+    const counts = [0, FULL_LOG_INTERVAL_MS - 1, FULL_LOG_INTERVAL_MS].map(
+      (ms) => listEvents(harness.at(fullAt + ms).append(MESSAGE), 'log-full').length,
+    );
+    assert.deepEqual(counts, [1, 1, 2]);
   });
 });

@@ -38,7 +38,7 @@ class RetentionHarness {
    */
   check(now: number, needed?: number, isAvailable = true): string {
     const secondaries =
-      needed === undefined ? [] : [{ isAvailable, progress: { acked: needed - 1 } }];
+      needed === undefined ? [] : [{ id: 's1', isAvailable, progress: { acked: needed - 1 } }];
     this.retention.enforce(now, secondaries);
     return messagesOf(this.replica.log).join('');
   }

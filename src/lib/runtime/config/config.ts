@@ -8,8 +8,8 @@ import type { WriteConcern } from '../../core/concerns/write-concern.ts';
 import type { Faults } from '../../core/faults.ts';
 import type { MasterConfig } from '../../core/master-ports.ts';
 import { readCertificateFiles } from '../certificate.ts';
-import { logBytesWithin } from '../process/memory-limit.ts';
 import { type Environment, EnvParser } from './env-parser.ts';
+import { defaultLogBytes } from './log-size.ts';
 import {
   checkNodeId,
   checkPort,
@@ -117,13 +117,14 @@ export function withMemoryLimit<Config extends NodeConfig & { readonly core: Mas
   const parser = new EnvParser(environment);
   const logBytesMax = parser.value(
     'MAX_LOG_BYTES',
-    limitBytes === null ? 0 : logBytesWithin(limitBytes),
+    limitBytes === null ? 0 : defaultLogBytes(limitBytes, config.core?.retention),
   );
+  const isLogLimitDerived = limitBytes !== null && parser.text('MAX_LOG_BYTES') === null;
   const overflowBytesMax = parser.value(
     'MAX_OVERFLOW_BYTES',
     defaultOverflowBytes(logBytesMax, limitBytes ?? totalmem()),
   );
-  const core = config.core && { ...config.core, logBytesMax, overflowBytesMax };
+  const core = config.core && { ...config.core, logBytesMax, isLogLimitDerived, overflowBytesMax };
   return { ...config, core, memoryLimitBytes: limitBytes };
 }
 

@@ -18,6 +18,9 @@ const LOG_SHARE = 0.4;
 /** Room for one message of the default maximum size, even in the smallest container. */
 const LOG_BYTES_MIN = 2 * MEBIBYTE;
 
+/** The memory per counted byte of a typical log, which preallocates its chunks. */
+const MEMORY_PER_LOG_BYTE = 1.6;
+
 /** With more free memory than this, the runtime's own collections are early enough. */
 const LOW_FREE_BYTES = 96 * MEBIBYTE;
 /** While memory is low, buffers may grow by this share of the free memory between collections. */
@@ -100,6 +103,11 @@ function readHeapLimit(): number {
 /** The default of `MAX_LOG_BYTES` for an in-memory log under a memory limit. Both are in bytes. */
 export function logBytesWithin(memoryLimitBytes: number): number {
   return Math.max(LOG_BYTES_MIN, Math.floor((memoryLimitBytes - RESERVED_BYTES) * LOG_SHARE));
+}
+
+/** The memory that a node needs for an in-memory log of this size. Both are in bytes. */
+export function estimateMemory(logBytes: number): number {
+  return RESERVED_BYTES + MEMORY_PER_LOG_BYTE * logBytes;
 }
 
 /** The runtime's memory statistics and garbage collector. */

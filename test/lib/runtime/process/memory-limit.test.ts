@@ -116,6 +116,30 @@ describe('MAX_LOG_BYTES under a memory limit', () => {
       assert.equal(logBytesOf({ MAX_LOG_BYTES: String(bytes) }), bytes);
   });
 
+  it('leaves room for RETAIN_BYTES, and a third more', () => {
+    assert.equal(logBytesOf({ RETAIN_BYTES: '30MiB' }), 40 * MIB);
+    assert.equal(logBytesOf({ RETAIN_BYTES: '12MiB' }), 16 * MIB);
+    assert.equal(logBytesOf({ RETAIN_BYTES: '1GiB', RETAIN_MESSAGES: '10' }), 16 * MIB);
+    assert.equal(logBytesOf({ RETAIN_BYTES: '30MiB', MAX_LOG_BYTES: '1MiB' }), MIB);
+  });
+
+  it('warns at startup of retention that cannot take effect', () => {
+    const cases: [env: Record<string, string>, expected: RegExp][] = [
+      [{ RETAIN_BYTES: '200MB' }, /^$/],
+      [{ RETAIN_BYTES: '400MB' }, /retention-exceeds-limit.*out of memory before RETAIN_BYTES/],
+      [{ RETAIN_BYTES: '400MB', MAX_LOG_BYTES: '0' }, /^$/],
+      [{ RETAIN_BYTES: '1MB', MAX_LOG_BYTES: '2MB' }, /^$/],
+      [{ RETAIN_BYTES: '2MB', MAX_LOG_BYTES: '2MB' }, /full before RETAIN_BYTES/],
+      [{ RETAIN_MESSAGES: '1000', MAX_LOG_BYTES: '5KB' }, /full before RETAIN_MESSAGES/],
+    ];
+    for (const [env, expected] of cases) {
+      const lines: string[] = [];
+      const logger = new Logger('m', 'warn', 'json', (line) => void lines.push(line));
+      buildRole(parseConfig('master', env, false, 512 * MIB), logger, new Replica());
+      assert.match(lines.join(''), expected);
+    }
+  });
+
   it('stays unlimited with DATA_DIR, or without a limit', () => {
     assert.equal(logBytesOf({ DATA_DIR: '/nonexistent/data' }), 0);
     assert.equal(logBytesOf({}, null), 0);
