@@ -47,6 +47,7 @@ import {
   type WaitOptions,
   type Written,
 } from './lib/client/options.ts';
+import type { ReadAttempt } from './lib/client/read/hedge.ts';
 import {
   type Page,
   readEntries,
@@ -158,7 +159,8 @@ export class ReplicatedLogClient {
     const { tailCheckMs = TAIL_COMMENT_MS, onRetry } = options;
     if (!(timeoutMs > 0)) throw new RangeError(`timeoutMs must be above 0; got ${timeoutMs}`);
     const retryOptions = { backoffBaseMs, backoffMaxMs, onRetry };
-    this.#transport = new Transport({ token, timeoutMs, tailCheckMs, ...retryOptions });
+    const timeouts = { timeoutMs, hasExplicitTimeout: options.timeoutMs !== undefined };
+    this.#transport = new Transport({ token, tailCheckMs, ...timeouts, ...retryOptions });
     this.#nodes = new NodePool(nodes, this.#transport, signal);
     this.#signal = signal;
     this.#consumers = new ConsumerRequests(this.#transport, this.#nodes);
@@ -230,6 +232,7 @@ export class ReplicatedLogClient {
     // Older masters do not send the log id.
     const isSameLog = last.logId === null || logId === null || last.logId === logId;
     this.#written = { seq: Math.max(isSameLog ? last.seq : 0, seq), logId };
+    this.#nodes.noteAppend();
   }
 
   /**
@@ -428,9 +431,8 @@ export class ReplicatedLogClient {
   async health(node?: string, options: CallOptions = {}): Promise<Health> {
     return this.#call('health', options, (scope) => {
       if (node !== undefined) return this.#nodes.health(scope, urlOfNode(node));
-      return readFromAny(this.#nodes, scope, (attempt) =>
-        this.#nodes.health(attempt.scope, attempt.url),
-      );
+      const send = (attempt: ReadAttempt) => this.#nodes.health(attempt.scope, attempt.url);
+      return readFromAny(this.#nodes, scope, send, { mayBeStale: true });
     });
   }
 

@@ -18,7 +18,11 @@ export interface ClientOptions {
   readonly token?: string | undefined;
   /** Aborts all calls of this client with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
-  /** How long a node may send nothing when a response is due, in ms; default 5000. */
+  /**
+   * How long a node may send nothing when a response is due, in ms; default 5000. Without this
+   * option, a read also tries the next node after 500 ms. With it, a read does so only if lag cannot
+   * affect the result: at the master, or with `minSeq`, `afterMyWrites`, `linearizable` or `get`.
+   */
   readonly timeoutMs?: number;
   /**
    * The upper bounds of the first and the longest backoff between attempts, in ms; default 50 and

@@ -45,6 +45,7 @@ export interface OpenResponse {
 interface TransportOptions extends RetryOptions {
   readonly token: string | undefined;
   readonly timeoutMs: number;
+  readonly hasExplicitTimeout?: boolean;
   readonly tailCheckMs: number;
 }
 
@@ -73,6 +74,11 @@ export class Transport {
   backoffMs(attempts: number): number {
     const { backoffBaseMs, backoffMaxMs } = this.#options;
     return backoffMs(attempts, backoffBaseMs, backoffMaxMs, Math.random());
+  }
+
+  /** Whether the program has chosen `timeoutMs`, and so how long it waits for a slow node. */
+  get hasExplicitTimeout(): boolean {
+    return this.#options.hasExplicitTimeout === true;
   }
 
   get hasOnRetry(): boolean {

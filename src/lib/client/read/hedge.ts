@@ -27,16 +27,29 @@ export interface ReadAttempt {
   readonly onHeaders: () => void;
 }
 
+/** A node that was tried before the one whose response decides the call. */
+export interface SkippedNode {
+  readonly url: string;
+  /** Whether it has not responded yet. */
+  readonly isPending: boolean;
+  readonly error?: unknown;
+}
+
 export interface HedgeOptions<Value> {
   readonly urls: readonly string[];
+  /**
+   * Restricts hedges to the first node for which this resolves with true; it must not reject. The
+   * other nodes are tried only after a failure.
+   */
+  readonly mayHedgeTo?: (scope: CancelScope, url: string) => Promise<boolean>;
   send(attempt: ReadAttempt): Promise<Value>;
   /** Whether another node is tried after this error. */
   isRetryable(error: unknown): boolean;
   /** Whether a failure is returned at once unless a hedge is pending, for a caller with its own retry loop. */
   readonly failsFast?: boolean;
-  /** Called with the node whose response decides the call, and the earlier nodes that have not responded. */
-  onResponse(url: string, overtaken: readonly string[]): void;
-  /** The error of the call, from the retryable errors of its attempts in the order of `urls`. */
+  /** Called with the node whose response decides the call, and the nodes that were tried before it. */
+  onResponse(url: string, skipped: readonly SkippedNode[]): void;
+  /** The error of the call, from the retryable errors of its attempts, oldest first. */
   combineErrors(errors: readonly unknown[]): unknown;
 }
 
@@ -56,21 +69,25 @@ interface AttemptState {
 
 /**
  * Sends a hedged request.
- * @throws the first error in the order of `urls` that is not retryable, otherwise `combineErrors`; the reason of an abort
+ * @throws the error of the oldest attempt that is not retryable, otherwise `combineErrors`; the reason of an abort
  */
 export function hedge<Value>(
   outer: CancelScope,
   options: HedgeOptions<Value>,
 ): Promise<Winner<Value>> {
-  const { urls, isRetryable } = options;
+  const { isRetryable, mayHedgeTo } = options;
+  const untried = [...options.urls];
   const attempts: AttemptState[] = [];
   let timer: NodeJS.Timeout | undefined;
+  /** The scope of the pending calls of `mayHedgeTo`. */
+  let search: CancelScope | undefined;
   let isSettled = false;
 
   return new Promise((resolve, reject) => {
     const settle = (winner?: AttemptState) => {
       isSettled = true;
       clearTimeout(timer);
+      search?.close();
       for (const attempt of attempts) if (attempt !== winner) attempt.scope.close();
     };
     const fail = (error: unknown) => {
@@ -79,8 +96,10 @@ export function hedge<Value>(
     };
     const reportResponse = (attempt: AttemptState) => {
       const earlier = attempts.slice(0, attempts.indexOf(attempt));
-      const overtaken = earlier.filter(({ phase }) => phase === 'waiting').map(({ url }) => url);
-      options.onResponse(attempt.url, overtaken);
+      options.onResponse(
+        attempt.url,
+        earlier.map(({ url, phase, error }) => ({ url, isPending: phase === 'waiting', error })),
+      );
     };
 
     const onSuccess = (attempt: AttemptState, value: Value) => {
@@ -104,22 +123,38 @@ export function hedge<Value>(
       // Any other rejection, such as a 403 from one node's proxy, counts only when the earlier nodes have failed.
       const decisive = attempts.find((state) => state === pending || !isRetryable(state.error));
       if (decisive?.phase === 'failed') return fail(decisive.error);
-      const isLast = options.failsFast || attempts.length === urls.length;
+      const isLast = options.failsFast || untried.length === 0;
       if (pending === undefined && isLast) {
         return fail(options.combineErrors(attempts.map((state) => state.error)));
       }
-      startNext();
+      if (pending === undefined) start(untried[0]);
+      else startHedge();
     };
 
-    const startNext = () => {
+    const isDownloading = () => attempts.some(({ phase }) => phase === 'downloading');
+
+    const startHedge = () => {
+      if (isDownloading()) return;
+      if (mayHedgeTo === undefined) return start(untried[0]);
+      search?.close();
+      const scope = new CancelScope([outer]);
+      search = scope;
+      for (const url of untried) {
+        void mayHedgeTo(scope, url).then((isAllowed) => {
+          if (isAllowed && !scope.isOver && !isDownloading()) start(url);
+        });
+      }
+    };
+
+    const start = (url: string | undefined) => {
       clearTimeout(timer);
-      const url = urls[attempts.length];
+      search?.close();
       if (url === undefined || isSettled) return;
-      if (attempts.some(({ phase }) => phase === 'downloading')) return;
+      untried.splice(untried.indexOf(url), 1);
       const isHedge = attempts.some(({ phase }) => phase === 'waiting');
       const attempt: AttemptState = { url, scope: new CancelScope([outer]), phase: 'waiting' };
       attempts.push(attempt);
-      if (attempts.length < urls.length) timer = setTimeout(startNext, HEDGE_MS);
+      if (untried.length > 0) timer = setTimeout(startHedge, HEDGE_MS);
       const onHeaders = () => {
         attempt.phase = 'downloading';
       };
@@ -130,7 +165,7 @@ export function hedge<Value>(
       );
     };
 
-    startNext();
+    start(untried[0]);
   });
 }
 

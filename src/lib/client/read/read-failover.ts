@@ -49,36 +49,41 @@ export interface Page {
   readonly position?: string;
 }
 
+interface HedgeTerms {
+  /** Whether a node that lags would return an older result instead of waiting or failing. */
+  readonly mayBeStale?: boolean;
+  /** Whether another node is tried after this failure. */
+  readonly triesNextNode?: (error: unknown) => boolean;
+}
+
 /**
- * Sends a hedged read. Later reads start at the node that has responded.
+ * Sends a hedged read. `ReadRouter` decides where it starts.
  * @throws the most informative failure if no node served the read; the reason of an abort
  */
 export function readFromAny<Result>(
   nodes: NodePool,
   scope: CancelScope,
   send: (attempt: ReadAttempt) => Promise<Result>,
+  terms: HedgeTerms = {},
 ): Promise<Result> {
-  return awaitResult(hedgeRead(nodes, scope, send));
+  return awaitResult(hedgeRead(nodes, scope, send, terms));
 }
 
-/**
- * As `readFromAny`, but the caller must close the scope of the winner.
- * @param triesNextNode whether another node is tried after this failure
- */
+/** As `readFromAny`, but the caller must close the scope of the winner. */
 async function hedgeRead<Result>(
   nodes: NodePool,
   scope: CancelScope,
   send: (attempt: ReadAttempt) => Promise<Result>,
-  triesNextNode: (error: unknown) => boolean = isRetryable,
+  { mayBeStale = false, triesNextNode = isRetryable }: HedgeTerms,
 ): Promise<Winner<Result>> {
   try {
     return await hedge(scope, {
-      urls: nodes.readOrder(),
+      ...(await nodes.reads.plan(scope, mayBeStale)),
       send,
       isRetryable: (error) => triesNextNode(error) || error instanceof OtherLogError,
-      onResponse: (url, overtaken) => {
-        nodes.readFrom(url);
-        for (const slow of overtaken) reportUnresponsive(slow);
+      onResponse: (url, skipped) => {
+        nodes.reads.noteResponse(url, skipped);
+        for (const node of skipped) if (node.isPending) reportUnresponsive(node.url);
       },
       combineErrors: (errors) => combineReadErrors(nodes.urls, errors),
     });
@@ -135,7 +140,7 @@ class RangeRequest {
   readonly #mayWait: boolean;
   /** The parameters of the filter. */
   readonly #query = new URLSearchParams();
-  readonly wait: WaitBudget;
+  readonly terms: ReadTerms;
 
   constructor(nodes: NodePool, range: Range) {
     this.#range = range;
@@ -143,7 +148,8 @@ class RangeRequest {
     const { minSeq, waitMs, readConcern, last = 0 } = range;
     const isSplit = last > 0 || readConcern === 'linearizable';
     this.#mayWait = minSeq > 0 || isSplit;
-    this.wait = new WaitBudget(nodes, this.#mayWait ? waitMs : 0, isSplit);
+    const wait = new WaitBudget(nodes, this.#mayWait ? waitMs : 0, isSplit);
+    this.terms = { wait, concern: readConcern, isFiltered: range.tags !== undefined, minSeq };
   }
 
   build(accept: string, waitMs: number): NodeRequest {
@@ -165,6 +171,7 @@ interface ReadTerms {
   readonly wait: WaitBudget;
   readonly concern: ReadConcern;
   readonly isFiltered?: boolean;
+  readonly minSeq?: number;
 }
 
 /**
@@ -176,16 +183,20 @@ async function readWithConcern<Result>(
   transport: Transport,
   nodes: NodePool,
   scope: CancelScope,
-  { wait, concern, isFiltered }: ReadTerms,
+  { wait, concern, isFiltered, minSeq = 0 }: ReadTerms,
   send: (attempt: ReadAttempt) => Promise<Result>,
 ): Promise<Winner<Result>> {
   const triesNextNode = (error: unknown) => isRetryable(error) || isBadRequest(error);
-  if (concern !== 'linearizable')
-    return hedgeRead(nodes, scope, send, isFiltered ? triesNextNode : isRetryable);
+  if (concern !== 'linearizable') {
+    return hedgeRead(nodes, scope, send, {
+      mayBeStale: !(minSeq > 0),
+      triesNextNode: isFiltered ? triesNextNode : isRetryable,
+    });
+  }
   const retries = transport.retries(nodes.urls, scope, null);
   for (;;) {
     try {
-      return await hedgeRead(nodes, scope, send, triesNextNode);
+      return await hedgeRead(nodes, scope, send, { triesNextNode });
     } catch (error) {
       if (!isRetryable(error) || wait.leftMs === 0) throw error;
       await retries.pause(scope, error, 0);
@@ -211,9 +222,8 @@ export function readOne(
     const send = ({ scope, url, onHeaders }: ReadAttempt) =>
       transport.requestJson(scope, url, { path, logId, onHeaders }, readEntry);
     // After a 404, another node may already have the entry.
-    return awaitResult(
-      hedgeRead(nodes, scope, send, (error) => isRetryable(error) || isNotFound(error)),
-    );
+    const triesNextNode = (error: unknown) => isRetryable(error) || isNotFound(error);
+    return readFromAny(nodes, scope, send, { triesNextNode });
   }
   const wait = new WaitBudget(nodes, waitMs, true);
   const send = (attempt: ReadAttempt) => {
@@ -236,7 +246,7 @@ export async function readPage(
   range: Range,
 ): Promise<Page> {
   const rangeRequest = new RangeRequest(nodes, range);
-  const { wait } = rangeRequest;
+  const { terms } = rangeRequest;
   const read = (body: unknown, { headers }: Response): Page => {
     if (!Array.isArray(body)) throw new TypeError('the response is not a JSON array');
     const position = parsePosition(headers);
@@ -246,18 +256,13 @@ export async function readPage(
     return end === null ? page : { ...page, position: end };
   };
   const send = (attempt: ReadAttempt) => {
-    const ms = wait.msFor(attempt);
+    const ms = terms.wait.msFor(attempt);
     const request = { ...rangeRequest.build('application/json', ms), onHeaders: attempt.onHeaders };
     return transport.requestJson(attempt.scope, attempt.url, request, read, ms + 1000);
   };
-  const winner = await readWithConcern(
-    transport,
-    nodes,
-    scope,
-    { wait, concern: range.readConcern, isFiltered: range.tags !== undefined },
-    send,
-  );
+  const winner = await readWithConcern(transport, nodes, scope, terms, send);
   winner.scope.close();
+  nodes.reads.noteLength(winner.value.length);
   reportLength(winner.value.length, winner.url, nodes.urls);
   return winner.value;
 }
@@ -325,7 +330,7 @@ async function* readConsecutive(
     } catch (error) {
       scope.throwIfOver();
       if (!isRetryable(error) || attemptsWithoutProgress > nodes.urls.length) throw error;
-      nodes.rotateReadNode(url);
+      nodes.reads.leave(url, error);
     } finally {
       opened.scope.close();
       winner.scope.close();
@@ -372,7 +377,7 @@ export async function* readMatches(
     } catch (error) {
       scope.throwIfOver();
       if (!isRetryable(error) || attemptsWithoutProgress > nodes.urls.length) throw error;
-      nodes.rotateReadNode(url);
+      nodes.reads.leave(url, error);
     } finally {
       value.opened.scope.close();
       winner.scope.close();
@@ -389,16 +394,22 @@ export async function* readMatches(
 }
 
 /** Opens the NDJSON of a range at any node. The caller must close the response and the winner. */
-function openEntries(transport: Transport, nodes: NodePool, scope: CancelScope, range: Range) {
+async function openEntries(
+  transport: Transport,
+  nodes: NodePool,
+  scope: CancelScope,
+  range: Range,
+) {
   const rangeRequest = new RangeRequest(nodes, range);
-  const { wait } = rangeRequest;
-  const terms = { wait, concern: range.readConcern, isFiltered: range.tags !== undefined };
-  return readWithConcern(transport, nodes, scope, terms, async (attempt) => {
-    const ms = wait.msFor(attempt);
+  const { terms } = rangeRequest;
+  const winner = await readWithConcern(transport, nodes, scope, terms, async (attempt) => {
+    const ms = terms.wait.msFor(attempt);
     const request = rangeRequest.build('application/x-ndjson', ms);
     const opened = await transport.open(attempt.scope, attempt.url, request, ms + 1000);
     return { opened, ...parseExtent(opened, range.readConcern) };
   });
+  nodes.reads.noteLength(winner.value.visibleEnd);
+  return winner;
 }
 
 /**

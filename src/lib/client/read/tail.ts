@@ -16,6 +16,7 @@ import type { NodeRequest, OpenResponse, Transport } from '../transport.ts';
 import { type LogEvent, streamEvents } from './entries.ts';
 import { HEDGE_MS, hedge, type Winner } from './hedge.ts';
 import { fetchPosition, positionOrNull } from './position.ts';
+import { PROBE_INTERVAL_MS, type ReadPlan, type ReadRouter } from './read-router.ts';
 import { waitForNodeAhead } from './stale-node-check.ts';
 import { watchTail } from './unresponsive.ts';
 
@@ -51,11 +52,13 @@ export async function* followEntries(
   const rejecting = new Set<string>();
   const onBadRequest = (url: string) => rejecting.add(url);
   for (;;) {
-    let [url] = nodes.readOrder() as [string];
+    const plan = await nodes.reads.plan(scope, true);
+    let [url] = plan.urls as [string];
+    let isReturning = false;
     try {
       const resume = cursor.id === null ? {} : { 'last-event-id': cursor.id };
       const headers = { accept: 'text/event-stream', ...resume };
-      const winner = await connect(transport, nodes, scope, { path, headers }, onBadRequest);
+      const winner = await connect(transport, nodes, scope, plan, { path, headers }, onBadRequest);
       rejecting.clear();
       const opened = winner.value;
       url = winner.url;
@@ -64,6 +67,13 @@ export async function* followEntries(
       if (positionOrNull(opened.response.headers) !== null) retries.stallWarning?.suspend();
       failOverWhenStale(transport, nodes, opened, url, () => cursor.last, readConcern);
       failOverWhenUnresponsive(transport, nodes, opened, url, () => cursor.last);
+      waitForEndOfDetour(nodes.reads, opened.scope, url, () => cursor.last).then(
+        (hasMoved) => {
+          isReturning = hasMoved;
+          if (hasMoved) opened.scope.close();
+        },
+        () => {}, // The connection ended first.
+      );
       try {
         for await (const event of streamEvents(opened, idleTimeoutMs)) {
           const hasBegun = cursor.id !== null;
@@ -88,7 +98,8 @@ export async function* followEntries(
       scope.throwIfOver();
       const mayHaveNewerNode = options.tags !== undefined && rejecting.size < nodes.urls.length;
       if (!isRetryable(error) && !(isBadRequest(error) && mayHaveNewerNode)) throw error;
-      nodes.rotateReadNode(url);
+      if (isReturning) continue;
+      nodes.reads.leave(url, error);
       failures += 1;
       if (failures % nodes.urls.length === 0) await retries.pause(scope, error);
     }
@@ -100,11 +111,12 @@ function connect(
   transport: Transport,
   nodes: NodePool,
   scope: CancelScope,
+  plan: ReadPlan,
   request: NodeRequest,
   onBadRequest: (url: string) => void,
 ): Promise<Winner<OpenResponse>> {
   return hedge(scope, {
-    urls: nodes.readOrder(),
+    ...plan,
     send: (attempt) =>
       transport.open(attempt.scope, attempt.url, request).catch((error) => {
         if (isBadRequest(error)) onBadRequest(attempt.url);
@@ -112,9 +124,7 @@ function connect(
       }),
     isRetryable,
     failsFast: true,
-    onResponse: (url, overtaken) => {
-      if (overtaken.length > 0) nodes.readFrom(url);
-    },
+    onResponse: (url, skipped) => nodes.reads.noteResponse(url, skipped),
     combineErrors: (errors) => errors.at(-1),
   });
 }
@@ -182,6 +192,25 @@ class ResumePoint {
 }
 
 /**
+ * Resolves when no detour is in progress, with whether a tail at `url` should reconnect.
+ * @throws the reason why the connection ended
+ */
+async function waitForEndOfDetour(
+  reads: ReadRouter,
+  connection: CancelScope,
+  url: string,
+  lastSeq: () => number,
+): Promise<boolean> {
+  if (!reads.isOnDetour) return false;
+  while (reads.isOnDetour) {
+    await connection.sleep(PROBE_INTERVAL_MS / 2);
+    reads.noteLength(lastSeq());
+    await reads.probe();
+  }
+  return reads.current !== url;
+}
+
+/**
  * Closes the connection when its node keeps lagging behind another node, so that the tail resumes
  * there.
  */
@@ -205,7 +234,7 @@ function failOverWhenStale(
     concern,
   ).then(
     (ahead) => {
-      nodes.readFrom(ahead);
+      nodes.reads.moveTo(ahead);
       scope.close();
     },
     () => {}, // The connection ended first.
@@ -228,20 +257,24 @@ function failOverWhenUnresponsive(
       if ((await fetchPosition(transport, scope, node)) === null) throw new NoAnswerError();
       return node;
     };
+    const pingOther = async (node: string) => {
+      if (!(await nodes.reads.mayLeaveFor(scope, node))) throw new NoAnswerError();
+      return ping(node);
+    };
     try {
       const currentPing = ping(url);
       const isAlive = await Promise.race([currentPing, scope.sleep(HEDGE_MS)]).catch(
         () => undefined,
       );
       if (isAlive !== undefined || scope.isOver) return null;
-      const first = await Promise.any([currentPing, ...others.map(ping)]).catch(() => url);
+      const first = await Promise.any([currentPing, ...others.map(pingOther)]).catch(() => url);
       return first === url ? null : first;
     } finally {
       scope.close();
     }
   };
   const moveTo = (replacement: string) => {
-    nodes.readFrom(replacement);
+    nodes.reads.bypass(url, replacement, false);
     connection.close();
   };
   watchTail(connection, { url, lastSeq, findReplacement, moveTo });

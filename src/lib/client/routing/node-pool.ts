@@ -1,6 +1,6 @@
 /**
- * The client's nodes, with the current master and the current read node. Both are cached until they
- * fail.
+ * The client's nodes, with the current master and the current read node. The master is cached until
+ * it fails.
  *
  * An elected master is identified by its id. The addresses that members use for each other may be
  * unreachable from the client, or lead to another host. So the client calls only its configured
@@ -9,17 +9,18 @@
 import { BLOCKED_PORT_RULE, isBlockedPort } from '../../http/outbound/blocked-ports.ts';
 import type { Health, KnownMaster } from '../admin/health.ts';
 import type { CancelScope } from '../cancel-scope.ts';
+import { ReadRouter } from '../read/read-router.ts';
 import type { Transport } from '../transport.ts';
 import type { AssumedMaster } from './master-discovery.ts';
 import { MasterRouter } from './master-router.ts';
 
 export class NodePool {
   readonly urls: readonly string[];
+  readonly reads: ReadRouter;
   readonly #transport: Transport;
   #router: MasterRouter;
   /** Whether `master` may return a member that forwards to the master. */
   #mayForward = true;
-  #readIndex = 0;
 
   /** @throws TypeError if `urls` is empty or contains an invalid URL */
   constructor(urls: readonly string[], transport: Transport, signal: AbortSignal | undefined) {
@@ -29,6 +30,7 @@ export class NodePool {
     this.urls = urls.map(urlOfNode);
     this.#transport = transport;
     this.#router = new MasterRouter(this.urls, transport, signal);
+    this.reads = new ReadRouter(this.urls, transport, signal, this.health.bind(this));
   }
 
   /** A view for requests that members do not forward. It shares the cached master with these nodes. */
@@ -91,20 +93,20 @@ export class NodePool {
     return this.#router.newestMaster(master);
   }
 
-  /** All URLs, starting with the current read node. */
-  readOrder(): string[] {
-    return [...this.urls.slice(this.#readIndex), ...this.urls.slice(0, this.#readIndex)];
+  /** Records that the master has stored an append of this client. */
+  noteAppend(): void {
+    const master = this.reads.isOnDetour ? this.#router.cached(false) : null;
+    if (master !== null) this.reads.noteAppend(master.url);
   }
 
-  /** Makes `url` the read node. */
-  readFrom(url: string): void {
-    this.#readIndex = this.urls.indexOf(url);
+  /** All URLs, starting with the current read node. */
+  readOrder(): string[] {
+    return this.reads.order();
   }
 
   /** Moves reads to the next node, if `url` is still the read node. */
   rotateReadNode(url: string): void {
-    if (this.urls[this.#readIndex] === url)
-      this.#readIndex = (this.#readIndex + 1) % this.urls.length;
+    this.reads.leave(url);
   }
 }
 
