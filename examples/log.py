@@ -35,9 +35,15 @@ from urllib.parse import quote, urlsplit
 # The wait of one long poll, in seconds. Short polls let the client detect a dead connection.
 WAIT_S = 3
 # The idle timeout of a tail, in seconds. Nodes send a keep-alive comment every 15 s.
-TAIL_IDLE_S = 40
+# A program may assign to either name of this setting and the next.
+TAIL_IDLE_S = SILENCE_S = _DEFAULT_TAIL_IDLE_S = 40
 # Statuses after which another node is tried: 405 from a secondary of a fixed master, 421 from a non-master member.
-WRONG_NODE = (405, 421)
+WRONG_NODE = ELSEWHERE = _DEFAULT_WRONG_NODE = (405, 421)
+# After reads have left a slow node: the timeout of a probe of that node, how long a read waits for a probe that it has
+# started, and the pause before the next probe if the node responds but lags, in seconds.
+PROBE_TIMEOUT_S = 10
+PROBE_WAIT_S = 0.1
+PROBE_INTERVAL_S = 1
 # How long a stopping worker tries to settle its last message, in seconds.
 SETTLE_S = 10
 # The wait of a worker's long poll, in seconds. It is short because a stopping worker waits for the response.
@@ -108,6 +114,8 @@ class Log:
     HTTPError for a rejected request. Proxy environment variables are ignored; pass `proxy` to use an HTTP proxy.
     """
 
+    _detour: _Detour | None = None
+
     def __init__(self, *nodes: str, token: str | None = None, proxy: str | None = None) -> None:
         self.nodes = [_url(node) for node in nodes if str(node).strip()]  # The last node to respond is first.
         if not self.nodes:
@@ -165,7 +173,10 @@ class Log:
 
         `tags` is a filter: `["a", "b"]` matches messages with both tags, and `[["a", "b"], ["c"]]` also those with `c`.
         """
-        return self._request(_Attempts(self, timeout, first_wait_s=_first_wait_s(query)), _path(query, tags), {})[1]
+        # With a `timeout`, a slow node gets its share of that time.
+        share_s = 0 if timeout is None else min(WAIT_S, timeout / max(1, len(self.nodes)) - 1)
+        attempts = _Attempts(self, timeout, first_wait_s=max(_first_wait_s(query), share_s))
+        return self._read(attempts, _path(query, tags), {})
 
     def decide(
         self, tags: Sequence, decider: Callable[[list], dict | None], *, timeout: float | None = None, **terms: Any
@@ -180,7 +191,7 @@ class Log:
         path, pause_s = _path("readConcern=majority", () if tags is None else tags), 0.05
         while True:
             attempts = _Attempts(self, end - time.monotonic(), first_wait_s=0)
-            entries = self._request(attempts, path, {"Accept": NDJSON})[1]
+            entries = self._read(attempts, path, {"Accept": NDJSON})
             unless = {"tags": tags, "after": entries.position}
             decision = decider(entries)
             if decision is None:
@@ -208,15 +219,23 @@ class Log:
         path = _path(query, tags)
         is_filtered = bool(re.search("[?&]tags=", path))
         newest = (0, 0)
+        self._end_detour()
+        detour = self._detour
         attempts = _Attempts(self, first_wait_s=_first_wait_s(query))
         for node in attempts:
             process = os.getpid()
+            idle_s = _choose_setting(TAIL_IDLE_S, SILENCE_S, _DEFAULT_TAIL_IDLE_S)
             headers = {"Accept": "text/event-stream", "Last-Event-ID": after}
             try:
-                with self._open(node, path, headers, None, attempts.idle_timeout_s, TAIL_IDLE_S) as response:
-                    attempts.idle_timeout_s = TAIL_IDLE_S
+                with self._open(node, path, headers, None, attempts.idle_timeout_s, idle_s) as response:
+                    attempts.idle_timeout_s = idle_s
+                    detour = attempts.update_detour(detour, node)
                     for event_id, entry in _events(response, after, is_filtered):
                         attempts.succeeded()
+                        # The preferred node sends this event again, because `after` does not include it yet.
+                        if detour and after and detour.can_end(self, node):
+                            attempts.next_node, detour = detour.node, None
+                            break
                         if entry:
                             after = event_id
                             yield {**entry, "id": after}
@@ -231,7 +250,8 @@ class Log:
                         if self._position(node) < newest:  # A random node's position at the previous check.
                             raise HTTPException("the node lags behind another node")
                         newest = self._position(random.choice(self.nodes))
-                raise HTTPException("the node closed the event stream")
+                if not attempts.next_node:
+                    raise HTTPException("the node closed the event stream")
             except (OSError, HTTPException) as error:
                 attempts.failed(node, error)
 
@@ -271,14 +291,32 @@ class Log:
         except LookupError:
             raise RuntimeError("cancellation() must be called in a handler of consume") from None
 
+    def _read(self, attempts: _Attempts, path: str, headers: dict) -> Page:
+        self._end_detour()
+        page = self._request(attempts, path, headers)[1]
+        self._detour = attempts.update_detour(self._detour, self.nodes[0])
+        return page
+
+    def _end_detour(self) -> None:
+        """Returns to the node that an earlier read has left because it was slow, if it has recovered."""
+        detour, nodes = self._detour, self.nodes
+        if detour and detour.node not in nodes[1:]:
+            self._detour = None
+        elif detour and detour.can_end(self, nodes[0]):
+            self._detour = None
+            self._prefer(detour.node)
+
     def _position(self, node: str) -> tuple[int, int]:
         """The epoch and log length of a node; (0, 0) if it does not respond."""
+        return self._fetch_position(node, 1) or (0, 0)
+
+    def _fetch_position(self, node: str, timeout_s: float) -> tuple[int, int] | None:
         try:
-            with self._open(node, "/health", {}, None, 1) as response:
+            with self._open(node, "/health", {}, None, timeout_s) as response:
                 health = _parsed(response.read(), dict)
                 return health.get("epoch", 0), health.get("length", 0)
         except (OSError, HTTPException):
-            return 0, 0
+            return None
 
     def _request(
         self, attempts: _Attempts, path: str, headers: dict, body: bytes | None = None, method: str = ""
@@ -355,6 +393,37 @@ class Log:
                 connection.close()
 
 
+class _Detour:
+    """Reads have left `node` because it was slow. The next node may lag, so they return when `node` has recovered."""
+
+    def __init__(self, node: str) -> None:
+        self.node = node
+        self.has_responded = False
+        self.probe_at = time.monotonic()
+
+    def can_end(self, log: Log, current: str) -> bool:
+        """Whether the node responds again, and does not lag behind the `current` node."""
+        if not self.has_responded and time.monotonic() >= self.probe_at:
+            self._probe(log).join(PROBE_WAIT_S)
+        if not self.has_responded:
+            return False
+        self.has_responded, self.probe_at = False, time.monotonic() + PROBE_INTERVAL_S
+        current_position = log._position(current)
+        position = log._fetch_position(self.node, 1)
+        return position is not None and position >= current_position
+
+    def _probe(self, log: Log) -> threading.Thread:
+        """Waits for a response in the background, so that a node that still hangs does not delay reads."""
+
+        def run() -> None:
+            self.has_responded = log._fetch_position(self.node, PROBE_TIMEOUT_S) is not None
+
+        self.probe_at = time.monotonic() + PROBE_TIMEOUT_S
+        thread = threading.Thread(target=run, daemon=True)
+        thread.start()
+        return thread
+
+
 class _Attempts:
     """The retry state of one call: yields the nodes in turn with backoff, and decides when to warn or give up."""
 
@@ -363,8 +432,8 @@ class _Attempts:
         log: Log,
         timeout: float | None = None,
         body_bytes: int = 0,
-        first_wait_s: int = WAIT_S,
-        asked_wait_s: int = WAIT_S,
+        first_wait_s: float = float("inf"),
+        asked_wait_s: float = float("inf"),
         is_stopping: Callable[[], bool] | None = None,
         node_timeout_s: float = float("inf"),
     ) -> None:
@@ -373,10 +442,12 @@ class _Attempts:
         self.asked_wait_s = asked_wait_s  # Limits the wait of a request without shortening its timeout.
         self.is_stopping = is_stopping
         # A shorter wait in the first round over the nodes fails a read over sooner from a node that hangs.
-        self.max_wait_s = first_wait_s if len(log.nodes) > 1 else WAIT_S
+        self.max_wait_s = min(first_wait_s, WAIT_S) if len(log.nodes) > 1 else WAIT_S
         self.body_bytes = body_bytes
         self.end = float("inf") if timeout is None else time.monotonic() + timeout
         self.idle_timeout_s = 0.0
+        self.slow_node: str | None = None  # The first node that has timed out.
+        self.next_node: str | None = None  # Starts a new round at this node.
         self.succeeded()
 
     @property
@@ -414,6 +485,8 @@ class _Attempts:
             raise _Stopped
         if now - self.active_at >= self.node_timeout_s:
             self.log.nodes = [*(other for other in self.log.nodes if other != node), node]
+        if has_timed_out:
+            self.slow_node = self.slow_node or node
         self.errors[node] = error
         reasons = "; ".join(f"{node}: {error}" for node, error in self.errors.items())
         if now >= self.end:
@@ -423,20 +496,32 @@ class _Attempts:
             self.has_warned = True
             _warn(f"no response for 3 s, still retrying: {reasons}")
 
+    def update_detour(self, detour: _Detour | None, node: str) -> _Detour | None:
+        """Returns the detour that is in progress after `node` has responded."""
+        slow_node, self.slow_node = self.slow_node, None
+        if detour:
+            return None if detour.node == node else detour
+        return _Detour(slow_node) if slow_node and slow_node != node else None
+
     def __iter__(self) -> Iterator[str]:
         while True:
-            for node in self.log.nodes:
+            nodes = sorted(self.log.nodes, key=lambda node: node != self.next_node)
+            self.next_node = None
+            for node in nodes:
                 # The timeout is the wait plus 1 s, plus 1 s per MB. After the warning, that margin is ten times larger.
                 margin_s = (10 if self.has_warned else 1) * (1 + self.body_bytes / 1e6)
                 self.idle_timeout_s = min(self.max_wait_s + margin_s, self.left_s + 1, self.node_timeout_s)
                 self.touch()
                 self.failing_since = self.failing_since or self.active_at
                 yield node
-            self.max_wait_s = WAIT_S
-            if all(map(_is_permanent, self.errors.values())):
-                raise next(iter(self.errors.values()))
-            time.sleep(min(self.pause_s, self.left_s))
-            self.pause_s = min(2 * self.pause_s, 2)
+                if self.next_node:
+                    break
+            else:
+                self.max_wait_s = WAIT_S
+                if all(map(_is_permanent, self.errors.values())):
+                    raise next(iter(self.errors.values()))
+                time.sleep(min(self.pause_s, self.left_s))
+                self.pause_s = min(2 * self.pause_s, 2)
 
 
 class _Worker:
@@ -1103,7 +1188,13 @@ def _http_error(url: str, response: HTTPResponse) -> HTTPError:
 
 def _is_retryable(error: Exception) -> bool:
     """Whether the request may succeed later or at another node. 507 (log full) is the only permanent 5xx."""
-    return not isinstance(error, HTTPError) or error.code in WRONG_NODE or (error.code >= 500 and error.code != 507)
+    wrong_node = _choose_setting(WRONG_NODE, ELSEWHERE, _DEFAULT_WRONG_NODE)
+    return not isinstance(error, HTTPError) or error.code in wrong_node or (error.code >= 500 and error.code != 507)
+
+
+def _choose_setting(value: Any, alias: Any, default: Any) -> Any:
+    """The value of a setting with two names: the one that the program has changed, or the first if it changed both."""
+    return alias if value == default else value
 
 
 def _is_permanent(error: Exception) -> bool:
