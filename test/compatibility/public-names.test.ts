@@ -1,0 +1,110 @@
+/**
+ * The names that a program finds at run time still exist: those of `examples/log.py` with their
+ * signatures, and the exports of the typed client with their members. `types.test.ts` sees only
+ * declarations.
+ */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { pathToFileURL } from 'node:url';
+import { build } from 'esbuild';
+import * as client from '../../src/client.ts';
+import { PYTHON, skip } from '../client/python-support.ts';
+import { ROOT, textOf } from '../docs/pages.ts';
+import {
+  missingHistory,
+  RELEASES,
+  releasedFolder,
+  releasedPaths,
+  releasedText,
+} from '../releases/history.ts';
+import { newDirectory } from '../support/directory.ts';
+import { assertCompatible, type Broken } from './guard.ts';
+
+const MODULE = 'examples/log.py';
+
+/** Finds what a program may use of the first Python source but not of the second. */
+function comparePython(t: TestContext, old: string, now: string): Broken[] {
+  const folder = newDirectory(t);
+  const paths = Object.entries({ old, now }).map(([name, source]) => {
+    writeFileSync(join(folder, `${name}.py`), source);
+    return join(folder, `${name}.py`);
+  });
+  const args = ['-B', join(ROOT, 'test/compatibility/python-names.py'), ...paths];
+  return JSON.parse(execFileSync(PYTHON, args, { encoding: 'utf8' }));
+}
+
+/** The kind of each export, and of each static, inherited or own member of the classes. */
+function listExports(module: typeof client): Map<string, string> {
+  const kinds = new Map<string, string>();
+  const addMembers = (owner: string, object: object | null) => {
+    if (object === null || object === Object.prototype || object === Function.prototype) return;
+    addMembers(owner, Object.getPrototypeOf(object));
+    for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(object)))
+      kinds.set(`${owner}.${name}`, typeof value === 'function' ? 'function' : 'property');
+  };
+  for (const [name, value] of Object.entries(module)) {
+    kinds.set(name, typeof value);
+    if (typeof value !== 'function') continue;
+    addMembers(name, value);
+    addMembers(`${name}.prototype`, value.prototype ?? null);
+  }
+  addMembers('a client', new module.ReplicatedLogClient({ nodes: ['http://127.0.0.1:8080'] }));
+  return kinds;
+}
+
+describe('the public names', { skip: missingHistory }, () => {
+  for (const release of missingHistory ? [] : RELEASES) {
+    it(`of the typed client include those of ${release}`, async (t) => {
+      const folder = releasedFolder(t, release, 'src');
+      const outfile = join(folder, 'client.mjs');
+      const entryPoints = [join(folder, 'src/client.ts')];
+      await build({ entryPoints, outfile, bundle: true, platform: 'node', format: 'esm' });
+      const now = listExports(client);
+      const broken = [...listExports(await import(pathToFileURL(outfile).href))]
+        .filter(([name, kind]) => now.get(name) !== kind)
+        .map(([what]) => ({ what, how: now.has(what) ? `is a ${now.get(what)}` : 'missing' }));
+      assertCompatible(release, 'exports', broken);
+    });
+
+    if (!releasedPaths(release, MODULE).includes(MODULE)) continue;
+    it(`of log.py include those of ${release}`, { skip }, (t) => {
+      const broken = comparePython(t, releasedText(release, MODULE), textOf(MODULE));
+      assertCompatible(release, 'python', broken);
+    });
+  }
+});
+
+it('the comparison of Python modules reports each kind of break', { skip }, (t) => {
+  const old = `
+GONE, LIMIT, HINTS = 1, 2, {"a": 1}
+class Failure(OSError): code = 0
+class Log:
+    def __init__(self, *nodes): self.nodes = nodes
+    def read(self, query, key=None, *, timeout=1, tags=None, **terms): pass`;
+  const now = `
+LIMIT, HINTS = "2", {}
+class Failure(Exception): pass
+class Log:
+    def __init__(self, *nodes, added=None): pass
+    def read(self, first, query, *, key=None, timeout=2): pass`;
+  assert.deepEqual(
+    comparePython(t, old, now).map(({ what, how }) => `${what} ${how}`),
+    [
+      'GONE missing',
+      'LIMIT is a str instead of a int',
+      'HINTS lacks the key a',
+      'Failure is no OSError',
+      'Failure.code missing',
+      'Log.read has moved the parameter query',
+      'Log.read has moved the parameter key',
+      'Log.read has another default for timeout',
+      'Log.read lacks the parameter tags',
+      'Log.read lacks variadic keyword parameters',
+      'Log.read requires the parameter first',
+      'Log().nodes missing',
+    ],
+  );
+});
