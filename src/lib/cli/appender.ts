@@ -27,6 +27,11 @@ const POLL_MS = 1000;
  * The minimum time that an append may spend on master discovery while some node responds, in ms.
  */
 const DISCOVERY_MS = 3000;
+/**
+ * How long a retry that is in flight may outlast the deadline, in ms. After an outage the client
+ * starts its poll again, and the batch may be stored by then.
+ */
+const RETRY_GRACE_MS = 2 * POLL_MS;
 /** The interval between progress updates, in ms. */
 const PROGRESS_MS = 250;
 
@@ -64,6 +69,10 @@ export class Appender {
   #respondedAt = Number.NEGATIVE_INFINITY;
   /** Whether any node has ever responded. */
   #hasResponse = false;
+  /** When the client's backoff for the current batch ends; Infinity if no attempt has failed. */
+  #retryAt = Number.POSITIVE_INFINITY;
+  /** Aborts the current batch if its deadline has passed; null before that. */
+  #abortOverdue: (() => void) | null = null;
   #lastFailure = 'no master responds';
   /** The pending nodes that were last reported; cleared when a batch is acknowledged at once. */
   #reportedPending = '';
@@ -94,7 +103,14 @@ export class Appender {
     if (now - this.#respondedAt > PART_END.pauseMs) this.#deadline = now + waitMs;
     const limit = new AbortController();
     const limitMs = Math.max(this.#deadline - now, DISCOVERY_MS);
-    const timer = Number.isFinite(limitMs) && setTimeout(() => limit.abort(), limitMs);
+    const abort = () => limit.abort();
+    const onLimit = () => {
+      this.#abortOverdue = abort;
+      if (performance.now() < this.#retryAt) abort();
+      else timer = setTimeout(abort, RETRY_GRACE_MS);
+    };
+    let timer = Number.isFinite(limitMs) && setTimeout(onLimit, limitMs);
+    this.#retryAt = Number.POSITIVE_INFINITY;
     try {
       const receipt = await this.#appendAndPoll(messages, limit.signal);
       this.last = receipt;
@@ -108,6 +124,7 @@ export class Appender {
       throw new NoAnswerError(`waited ${Math.round(limitMs / 1000)} s: ${this.#lastFailure}`);
     } finally {
       clearTimeout(timer || undefined);
+      this.#abortOverdue = null;
     }
   }
 
@@ -135,6 +152,8 @@ export class Appender {
   checkRetry(retry: Retry): void {
     const { error, failingMs, pauseMs } = retry;
     this.#lastFailure = error.message;
+    this.#retryAt = performance.now() + pauseMs;
+    this.#abortOverdue?.();
     this.#hasResponse ||= !isAllUnreachable(retry);
     const { waitMs } = this.#options;
     const giveUpMs = Number.isFinite(waitMs) ? waitMs : THRESHOLDS.unreachableMs;
