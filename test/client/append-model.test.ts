@@ -201,8 +201,12 @@ describe('random appends are stored once, in call order, with their own options'
     it(`at a fixed master, through outages (seed ${seed})`, async (t) => {
       const dice = new Dice(seed);
       const { master, s2 } = await startCluster(t, {
-        // A short backoff, so that s2 catches up soon after its faults end.
-        master: { MAX_MESSAGE_BYTES: MESSAGE_BYTES_MAX, BACKOFF_MAX_MS: 100 },
+        master: {
+          MAX_MESSAGE_BYTES: MESSAGE_BYTES_MAX,
+          // A short backoff, so that s2 catches up soon after its faults end.
+          BACKOFF_MAX_MS: 100,
+          ...(seed % 6 === 0 && { MAX_WAITING: 2 }),
+        },
       });
       const { client, proxy, network } = await clientBehindProxy(t, seed, () => master);
       const calls = await drive(client, dice, [1, 2, 'majority', 'all'], async (step) => {

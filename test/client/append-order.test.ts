@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Retry } from '../../src/client.ts';
 import { AppendQueue } from '../../src/lib/client/append/append-queue.ts';
 import { NodePool } from '../../src/lib/client/routing/node-pool.ts';
 import { Transport } from '../../src/lib/client/transport.ts';
@@ -54,18 +53,6 @@ describe('an append does not wait for the write concern of another', () => {
       ]);
     });
   }
-
-  it('and counts waitMs from its call, not from the end of an outage', async (t) => {
-    const { master, s1 } = await startCluster(t, { count: 1 });
-    await setFaults(s1, { errorRate: 1 });
-    let fault: Fault = 'reset';
-    const proxy = await startLossyProxy(t, { target: () => master.url, fault: () => fault });
-    const onRetry = ({ failingMs }: Retry) => {
-      if (failingMs > 1000) fault = null;
-    };
-    const { status } = await clientOf([proxy], { onRetry }).append('a', { w: 2, waitMs: 1000 });
-    assert.deepEqual([status, proxy.requests.at(-1)?.headers.prefer], ['pending', 'wait=0']);
-  });
 });
 
 describe('unawaited appends keep their call order', () => {

@@ -76,15 +76,27 @@ export class Backoff {
     minMs = retryAfterMs(error),
   ): Promise<void> {
     this.#failures += 1;
+    await scope.sleep(this.report(error, minMs, this.#failures, performance.now() - this.#since));
+  }
+
+  /**
+   * Reports a failure of a call that keeps its own count and time. Returns the backoff in ms.
+   * @throws the error of `onRetry`
+   */
+  report(
+    error: ProblemError | NoAnswerError,
+    minMs: number,
+    failures: number,
+    failingMs: number,
+  ): number {
     this.stallWarning?.failed(error);
     const { backoffBaseMs, backoffMaxMs, onRetry } = this.#options;
     const isElection = error instanceof ElectionError;
     const maxMs = isElection ? Math.min(ELECTION_BACKOFF_MS_MAX, backoffMaxMs) : backoffMaxMs;
-    const delayMs = backoffMs(this.#failures, backoffBaseMs, maxMs, Math.random());
+    const delayMs = backoffMs(failures, backoffBaseMs, maxMs, Math.random());
     // The jitter is added to `Retry-After`, or all clients that got the same value would retry together.
     const pauseMs = minMs + delayMs;
-    const failingMs = performance.now() - this.#since;
-    onRetry?.({ nodes: this.#nodes, error, failures: this.#failures, failingMs, pauseMs });
-    await scope.sleep(pauseMs);
+    onRetry?.({ nodes: this.#nodes, error, failures, failingMs, pauseMs });
+    return pauseMs;
   }
 }

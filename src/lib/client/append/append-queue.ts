@@ -6,10 +6,13 @@
  * 2. After a failure, all unsettled appends from the failed one on are sent again, in order and under their keys.
  * 3. A request names the latest unsettled append before it. A master that lacks that append, as after a failover that the
  *    client has not noticed yet, rejects the request, like Kafka's check of producer sequence numbers.
+ *
+ * A master at its limit of waiters rejects an append that would wait, which then has no position, and holds up all later
+ * ones. So the queue sends it again without a wait, which the master accepts, and a poll waits for the write concern.
  */
 import { BATCH_MESSAGES_MAX } from '../../wire/limits.ts';
 import { CancelScope } from '../cancel-scope.ts';
-import { ProblemError, retryAfterMs } from '../errors.ts';
+import { type NoAnswerError, ProblemError, retryAfterMs } from '../errors.ts';
 import { checkOptionNames } from '../option-names.ts';
 import type { AppendOptions } from '../options.ts';
 import type { Receipt } from '../responses.ts';
@@ -20,6 +23,7 @@ import type { Transport } from '../transport.ts';
 import { Attempt, type AttemptOwner } from './attempt.ts';
 import { Backlog } from './backlog.ts';
 import { BulkSender, FallbackError } from './bulk-sender.ts';
+import { reportFailure } from './failure-report.ts';
 import { type AppendOwner, PendingAppend } from './pending-append.ts';
 import { SendWindow } from './send-window.ts';
 
@@ -39,6 +43,16 @@ const SAME_MASTER_PROBLEMS = ['overloaded', 'read-only'];
 interface Failure {
   readonly master: AssumedMaster;
   readonly error: unknown;
+  /** Null if no master was found. */
+  readonly attempt: Attempt | null;
+}
+
+/** A backoff in progress. */
+interface Sleep {
+  readonly scope: CancelScope;
+  readonly interruptibleAt: number;
+  /** The result of `findBlocked` for its failure. */
+  readonly blocked: PendingAppend | null;
 }
 
 /** The retry state of a series of consecutive failures. */
@@ -66,8 +80,14 @@ export class AppendQueue implements AppendOwner, AttemptOwner {
   /** The failure to back off from before the next request. */
   #failure: Failure | null = null;
   #outage: Outage | null = null;
-  #backoff: { readonly scope: CancelScope; readonly interruptibleAt: number } | null = null;
+  #backoff: Sleep | null = null;
   #lastStoredAt = 0;
+  /** Whether the master was unavailable or has lost appends, and no master has returned a receipt since. */
+  #hasLostMaster = false;
+  /** Appends with a smaller index get their positions without waiting for their write concern. */
+  #skipWaitsBelow = 0;
+  #tick = 0;
+  #isTickEnding = false;
 
   /** @param onWritten called with the last seq of appends that are in the log */
   constructor(
@@ -91,8 +111,7 @@ export class AppendQueue implements AppendOwner, AttemptOwner {
       this.#nextIndex += 1;
       this.#scope ??= this.#newScope();
       const isFirstQueued = this.#backlog.add(append);
-      if (this.#backoff !== null && append.calledAt >= this.#backoff.interruptibleAt)
-        this.#backoff.scope.close();
+      if (this.#backoff !== null) this.#interruptBackoff(this.#backoff, append);
       if (isFirstQueued) this.#wake();
     });
   }
@@ -102,6 +121,22 @@ export class AppendQueue implements AppendOwner, AttemptOwner {
     return this.#backlog.drain(max);
   }
 
+  get attemptCount(): number {
+    return this.#attempts.size;
+  }
+
+  currentTick(): number {
+    // Only `onRetry` depends on ticks.
+    if (this.needsContext && !this.#isTickEnding) {
+      this.#isTickEnding = true;
+      Promise.resolve().then(() => {
+        this.#isTickEnding = false;
+        this.#tick += 1;
+      });
+    }
+    return this.#tick;
+  }
+
   onSettled(): void {
     this.#backlog.noteSettled();
     if (this.#backlog.size > 0) return;
@@ -109,16 +144,23 @@ export class AppendQueue implements AppendOwner, AttemptOwner {
     this.#scope = null;
     this.#failure = null;
     this.#outage = null;
+    this.#hasLostMaster = false;
   }
 
   onPlaced(attempt: Attempt): void {
     this.#window.placed(attempt);
   }
 
-  onStored({ plan }: Attempt, receipt: Receipt, lastSeq: number, logId: string | null): void {
+  onStored(attempt: Attempt, receipt: Receipt, lastSeq: number, logId: string | null): void {
     this.#onWritten(lastSeq, logId);
-    if (plan.polled !== undefined) return;
+    if (attempt.plan.polled !== undefined) return;
     this.#lastStoredAt = performance.now();
+    if (this.#hasLostMaster) {
+      // The time for which the master has held this request is part of the new wait.
+      const respondingSince = Math.max(attempt.sentAt, this.#lastStoredAt - attempt.waitMs);
+      for (const append of this.#backlog.unsettled()) append.restartWait(respondingSince);
+      this.#hasLostMaster = false;
+    }
     this.#outage?.retry.succeeded(receipt, 0);
     this.#endOutage();
   }
@@ -129,13 +171,17 @@ export class AppendQueue implements AppendOwner, AttemptOwner {
     for (const poll of polls) this.#start(poll);
   }
 
-  onFailed({ plan: { appends, master } }: Attempt, error: unknown): void {
+  onFailed(attempt: Attempt, error: unknown): void {
+    const { appends, master, polled } = attempt.plan;
     const problem = error instanceof ProblemError ? error.problem : '';
     const isSameMaster = error instanceof FallbackError || SAME_MASTER_PROBLEMS.includes(problem);
     this.#rewind(isSameMaster ? (appends[0] as PendingAppend).index : 0);
+    // A request is also out of order if the master has just rejected its predecessor.
+    const mayBeSameMaster = isSameMaster || (problem === 'out-of-order' && polled === undefined);
+    if (!mayBeSameMaster && this.#backlog.size > 0) this.#hasLostMaster = true;
     if (problem === 'out-of-order') this.#window.slowStart();
     else if (!(error instanceof FallbackError) && this.#backlog.size > 0)
-      this.#failure = { master, error };
+      this.#failure = { master, error, attempt };
     this.#wake();
   }
 
@@ -182,7 +228,9 @@ export class AppendQueue implements AppendOwner, AttemptOwner {
           const master = await this.nodes.master(scope);
           if (this.#failure === null && !this.#sendTo(master)) break;
         } catch (error) {
-          if (!scope.isOver) this.#failure = { master: NO_MASTER, error };
+          if (scope.isOver) continue;
+          this.#failure = { master: NO_MASTER, error, attempt: null };
+          this.#hasLostMaster = true;
         }
       }
     }
@@ -212,6 +260,7 @@ export class AppendQueue implements AppendOwner, AttemptOwner {
       afterKey,
       hasSuccessors,
       isRetry,
+      skipsWait: (appends[0] as PendingAppend).index < this.#skipWaitsBelow,
     });
     this.#window.add(attempt);
     this.#start(attempt);
@@ -235,38 +284,94 @@ export class AppendQueue implements AppendOwner, AttemptOwner {
     return sender;
   }
 
-  /**
-   * Waits before the next attempt. If the error is not retryable or `onRetry` throws, it rejects
-   * the oldest queued append and the later appends that were called before the outage began.
-   */
-  async #backOff({ master, error }: Failure, outer: CancelScope): Promise<void> {
-    const oldest = this.#backlog.next as PendingAppend;
-    if (this.#outage === null) {
-      const scope = new CancelScope([outer]);
-      const since = Math.max(oldest.calledAt, this.#lastStoredAt);
-      const retry = new CallRetries(this.transport, this.nodes, scope, 'append', since);
-      this.#outage = { scope, retry, endIndex: this.#nextIndex };
+  /** Reports the failure for the appends that it delays, and waits before the next attempt. */
+  async #backOff(failure: Failure, outer: CancelScope): Promise<void> {
+    const { error, attempt } = failure;
+    const queued = this.#backlog.queued();
+    const outage = this.#outage ?? this.#beginOutage(queued, outer);
+    const minMs = this.#reroute(outage, failure);
+    if (minMs === null) return;
+    const blocked = findBlocked(failure);
+    const carried = new Set(attempt?.plan.appends);
+    const pauseMs = reportFailure(outage.retry.backoff, {
+      error: error as ProblemError | NoAnswerError,
+      minMs,
+      appends: blocked === null ? queued : queued.filter(({ w }) => w === blocked.w),
+      progressAt: this.#lastStoredAt,
+      // A node has responded, and its rejection may concern only the appends of that request.
+      needsOwnAttempt: (append) =>
+        error instanceof ProblemError && append.failures === 1 && !carried.has(append),
+    });
+    if (this.#backlog.next === undefined) this.#endOutage();
+    if (pauseMs === null || this.#backlog.next === undefined) return;
+    if (
+      blocked !== null &&
+      this.#backlog.unsettled().some((other) => mayDelayEachOther(other, blocked))
+    ) {
+      this.#skipWaitsBelow = this.#nextIndex;
+      return;
     }
-    const { retry, endIndex } = this.#outage;
     const scope = new CancelScope([outer]);
     const interruptibleAt = performance.now() + Math.max(BACKOFF_INTERRUPT_MS, retryAfterMs(error));
-    this.#backoff = { scope, interruptibleAt };
+    this.#backoff = { scope, interruptibleAt, blocked };
+    await scope.sleep(pauseMs).catch(() => {}); // Interrupted, or no append is left.
+    scope.close();
+    this.#backoff = null;
+  }
+
+  /** Ends the backoff if this new append should not wait for it. */
+  #interruptBackoff({ scope, interruptibleAt, blocked }: Sleep, append: PendingAppend): void {
+    const isHeldUp = blocked !== null && mayDelayEachOther(append, blocked);
+    if (isHeldUp) this.#skipWaitsBelow = this.#nextIndex;
+    if (isHeldUp || append.calledAt >= interruptibleAt) scope.close();
+  }
+
+  /**
+   * Chooses the next node, and returns the minimum backoff in ms, or null for no backoff. If the
+   * error is not retryable, it rejects the oldest queued append and the later appends that were
+   * called before the outage began.
+   */
+  #reroute({ retry, endIndex }: Outage, { master, error }: Failure): number | null {
     try {
-      await oldest.inCallerContext(() => retry.failed(scope, master, error));
+      return retry.reroute(master, error);
     } catch (reason) {
-      if (scope.isOver) return;
       this.#endOutage();
-      const isAffected = ({ index }: PendingAppend) =>
-        index >= oldest.index && (index < endIndex || index === oldest.index);
-      for (const append of this.#backlog.unsettled().filter(isAffected)) append.abort(reason);
-    } finally {
-      scope.close();
-      this.#backoff = null;
+      for (const [place, append] of this.#backlog.queued().entries())
+        if (place === 0 || append.index < endIndex) append.abort(reason);
+      return null;
     }
+  }
+
+  #beginOutage(queued: readonly PendingAppend[], outer: CancelScope): Outage {
+    for (const append of queued) append.failures = 0;
+    const scope = new CancelScope([outer]);
+    const since = Math.max((queued[0] as PendingAppend).respondedAt, this.#lastStoredAt);
+    const retry = new CallRetries(this.transport, this.nodes, scope, 'append', since);
+    this.#outage = { scope, retry, endIndex: this.#nextIndex };
+    return this.#outage;
   }
 
   #endOutage(): void {
     this.#outage?.scope.close();
     this.#outage = null;
   }
+}
+
+/**
+ * The append that the master may have rejected only because it has no room for another waiter; null
+ * for any other failure.
+ */
+function findBlocked({ error, attempt }: Failure): PendingAppend | null {
+  const isOverloaded = error instanceof ProblemError && error.problem === 'overloaded';
+  return isOverloaded && attempt !== null && attempt.waitMs > 0 ? attempt.rejected : null;
+}
+
+/**
+ * Whether one of two appends could hold up the other, if the master has no room for waiters. If no
+ * append could, the client respects the rejection, and stores nothing until there is room.
+ */
+function mayDelayEachOther(other: PendingAppend, blocked: PendingAppend): boolean {
+  return (
+    other.w !== blocked.w || (other.index > blocked.index && other.deadline < blocked.deadline)
+  );
 }

@@ -1,7 +1,8 @@
 /**
  * One request of the append queue, and the handling of its results. A first attempt places its
  * appends in the log. If an append has not met its write concern when the attempt ends, a poll
- * follows: the append is sent again under the same key, and the master resumes the wait.
+ * follows: the append is sent again under the same key, and the master resumes the wait. A
+ * poll that is rejected as overloaded backs off by itself, because its appends have their positions.
  */
 import {
   type AppendResult,
@@ -11,7 +12,7 @@ import {
 } from '../../wire/append-result.ts';
 import type { BulkRequest } from '../../wire/bulk-request.ts';
 import { CancelScope } from '../cancel-scope.ts';
-import { buildProblemError, type ProblemError } from '../errors.ts';
+import { buildProblemError, type ProblemError, retryAfterMs } from '../errors.ts';
 import { type Receipt, readReceipt } from '../responses.ts';
 import type { AssumedMaster } from '../routing/master-discovery.ts';
 import { abortOnNewMaster, computePollMs, isRetryableFailure } from '../routing/master-retry.ts';
@@ -26,6 +27,7 @@ import {
   usesTags,
 } from './bulk-builder.ts';
 import { type BulkSender, type Encoding, FallbackError, mayHaveArrived } from './bulk-sender.ts';
+import { reportFailure } from './failure-report.ts';
 import type { Carrier, PendingAppend } from './pending-append.ts';
 
 /** Appends in one line of a bulk stream. With short lines, the node works on one while the client encodes the next. */
@@ -35,11 +37,18 @@ const LINE_APPENDS_MAX = 250;
  * In a healthy cluster that is long enough to meet it.
  */
 const SHORT_WAIT_MS = 50;
+/**
+ * An overloaded poll backs off for at least this long per open attempt, in ms. So a client repeats
+ * at most 1,000 such polls per second, however many appends are blocked.
+ */
+const POLL_SPACING_MS = 1;
 
 /** The part of the append queue that an attempt uses. */
 export interface AttemptOwner {
   readonly transport: Transport;
   readonly nodes: NodePool;
+  /** The number of attempts that have not ended. */
+  readonly attemptCount: number;
   /** Later appends cannot overtake those of this attempt any more. */
   onPlaced(attempt: Attempt): void;
   /** The log has appends of this attempt up to `lastSeq`. */
@@ -62,6 +71,8 @@ export interface AttemptPlan {
   readonly hasSuccessors: boolean;
   /** Whether the queue is recovering from a failure, and reports long waits itself. */
   readonly isRetry: boolean;
+  /** Whether the request must not wait for the write concern, because the master has no room for a waiter. */
+  readonly skipsWait: boolean;
   /** For a poll: the latest receipt, which names the nodes that are missing. */
   readonly polled?: Receipt;
 }
@@ -71,6 +82,10 @@ export class Attempt implements Carrier {
   readonly encoding: Encoding;
   readonly bytes: number;
   readonly sentAt = performance.now();
+  /** The longest wait of any append in the request, in ms. */
+  readonly waitMs: number;
+  /** The first append that got a retryable rejection; null if none did. */
+  rejected: PendingAppend | null = null;
   readonly #owner: AttemptOwner;
   readonly #scope = new CancelScope([]);
   readonly #groups: readonly AppendGroup[];
@@ -87,7 +102,8 @@ export class Attempt implements Carrier {
   #probe: Promise<boolean> | null = null;
   /** Rejections that are handled later, but before the attempt ends. */
   readonly #deferred: Promise<void>[] = [];
-  #hasFailed = false;
+  /** The rejection of a poll for which the master has no room. */
+  #overload: ProblemError | null = null;
 
   constructor(owner: AttemptOwner, plan: AttemptPlan) {
     const { appends, sender, afterKey, polled } = plan;
@@ -113,11 +129,15 @@ export class Attempt implements Carrier {
       ...group,
       waitMs: Math.min(group.waitMs, this.#waitMsMax),
     }));
+    this.waitMs = this.#groups.reduce((max, group) => Math.max(max, group.waitMs), 0);
     this.#stall = plan.isRetry
       ? null
       : owner.transport.stallWarning(owner.nodes.urls, this.#scope, polled && first.calledAt);
     if (polled !== undefined) this.#stall?.noteAcks(polled, first.deadline);
-    for (const append of appends) append.carrier = this;
+    for (const append of appends) {
+      append.carrier = this;
+      append.isLastWait = append.deadline <= this.sentAt + this.#waitMsMax + 1e-3;
+    }
   }
 
   /** Whether the master may delay the response for long, until the write concern is met. */
@@ -132,15 +152,15 @@ export class Attempt implements Carrier {
       onResult: (result: AppendResult) => this.#onResult(result),
       onPlaced: () => this.#owner.onPlaced(this),
     };
-    const waitMs = this.#groups.reduce((max, group) => Math.max(max, group.waitMs), 0);
     const request = new CancelScope([this.#scope]);
     // Older nodes round the wait up to whole seconds.
-    request.expireIn(waitMs + 1000 + this.#owner.transport.timeoutMs);
+    request.expireIn(this.waitMs + 1000 + this.#owner.transport.timeoutMs);
     try {
       await abortOnNewMaster(this.#owner.nodes, request, master, (scope) =>
         sender.send(this.#buildRequests(this.#groups), this.encoding, listener, scope),
       );
       if (this.#deferred.length > 0) await Promise.all(this.#deferred);
+      if (this.#overload !== null && !this.#scope.isOver) await this.#backOffPoll(this.#overload);
       if (!this.#scope.isOver) this.#end(this.#createPolls());
     } catch (error) {
       if (error instanceof FallbackError && this.#isolateTagged(error.rejection))
@@ -212,7 +232,8 @@ export class Attempt implements Carrier {
    * concern or deadline.
    */
   #shortWaitMs(groups: readonly AppendGroup[]): number | null {
-    const { hasSuccessors, afterKey, polled, sender } = this.plan;
+    const { hasSuccessors, afterKey, polled, sender, skipsWait } = this.plan;
+    if (skipsWait) return 0;
     const shortMs = sender.health.isNode ? SHORT_WAIT_MS : 0;
     if (this.encoding === 'stream' || polled !== undefined) return null;
     const [first] = groups as [AppendGroup];
@@ -244,17 +265,19 @@ export class Attempt implements Carrier {
 
   #onResult(result: AppendResult): void {
     if (this.#scope.isOver) return;
-    const { appends, master } = this.plan;
+    const { appends, master, polled } = this.plan;
     const isResent = result.status >= 300 && this.#isolateTagged(result);
     if (result.status < 300)
       this.#forEachStored(appends, result, !this.mayBlock, (append, receipt) =>
         this.#onReceipt(append, receipt),
       );
+    else if (polled !== undefined && parseProblemName(result.body) === 'overloaded')
+      this.#overload = toProblemError(result, 0);
     else if (isRetryableFailure(master, toProblemError(result, 0)) || isResent) {
       const error = isResent ? new FallbackError(null) : toProblemError(result, 0);
       // The results that arrived in the same chunk are handled first.
       this.#deferred.push(Promise.resolve().then(() => this.#fail(error)));
-      this.#hasFailed = true;
+      this.rejected ??= appends[result.at] as PendingAppend;
     } else if (this.#probe === null) this.#onRejection(result);
     else {
       // The probe may store an append that this request could not, such as a conditional one. So
@@ -266,7 +289,7 @@ export class Attempt implements Carrier {
     // Lines are placed in order, and all appends of a line at once.
     const lastGroup = this.#groups.at(-1) as AppendGroup;
     const isInLastGroup = result.at >= appends.length - lastGroup.appends.length;
-    if (isInLastGroup && !this.#hasFailed) this.#owner.onPlaced(this);
+    if (isInLastGroup && this.rejected === null) this.#owner.onPlaced(this);
   }
 
   /**
@@ -309,7 +332,7 @@ export class Attempt implements Carrier {
     );
     for (let offset = 0; offset < result.count; offset += 1) {
       const append = appends[result.at + offset] as PendingAppend;
-      append.hidesDuplicate ||= isForOrder && !first.isDuplicate;
+      append.hidesDuplicate ||= (isForOrder || append.hasRestartedWait) && !first.isDuplicate;
       const seq = first.seq + offset * count;
       const isDuplicate = first.isDuplicate && !append.hidesDuplicate;
       onReceipt(append, {
@@ -328,11 +351,33 @@ export class Attempt implements Carrier {
 
   #onReceipt(append: PendingAppend, receipt: Receipt): void {
     append.notifySent();
-    // The deadline has passed, or this request has asked the master to wait until then.
-    const isFinal = () =>
-      append.deadline <= Math.max(performance.now(), this.sentAt + this.#waitMsMax + 1e-3);
-    if (receipt.status === 'acknowledged' || isFinal()) append.resolve(receipt);
+    if (receipt.status === 'acknowledged' || append.isLastWait) {
+      append.resolve(receipt);
+      return;
+    }
+    append.respondedAt = performance.now();
+    append.failures = 0;
+    if (append.deadline <= append.respondedAt) append.resolve(receipt);
     else this.#waiting.set(append, receipt);
+  }
+
+  /** Sleeps before the next poll, but not beyond the earliest deadline. */
+  async #backOffPoll(error: ProblemError): Promise<void> {
+    const { transport, nodes, attemptCount } = this.#owner;
+    const appends = this.plan.appends.filter(({ isSettled }) => !isSettled);
+    // The first backoff ignores `Retry-After`. A write concern that can be met usually is by then,
+    // and the master acknowledges such a poll even at its limit.
+    const isFirst = appends[0]?.failures === 0;
+    const minMs = isFirst ? 0 : Math.max(retryAfterMs(error), attemptCount * POLL_SPACING_MS);
+    const backoff = transport.retries(nodes.urls, this.#scope, null);
+    const pauseMs = reportFailure(backoff, { error, minMs, appends, progressAt: 0 }) ?? 0;
+    const deadline = appends.reduce(
+      (min, { deadline }) => Math.min(min, deadline),
+      Number.POSITIVE_INFINITY,
+    );
+    const leftMs = deadline - performance.now();
+    // A poll without a wait needs no room, so its rejection has another cause, which may last.
+    await this.#scope.sleep(this.waitMs > 0 ? Math.min(pauseMs, Math.max(0, leftMs)) : pauseMs);
   }
 
   #onRejection(result: AppendResult): void {
@@ -366,13 +411,15 @@ export class Attempt implements Carrier {
       group.push(append);
     }
     return [...groups.values()].map((appends) => {
-      const polled = this.#waiting.get(appends[0] as PendingAppend) as Receipt;
+      const polled =
+        this.#waiting.get(appends[0] as PendingAppend) ?? (this.plan.polled as Receipt);
       const plan = {
         ...this.plan,
         appends,
         afterKey: null,
         hasSuccessors: false,
         isRetry: false,
+        skipsWait: false,
         polled,
       };
       return new Attempt(this.#owner, plan);

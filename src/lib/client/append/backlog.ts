@@ -67,6 +67,10 @@ export class Backlog {
     this.#head = 0;
   }
 
+  queued(): PendingAppend[] {
+    return this.#queued.slice(this.#head).filter(isUnsettled);
+  }
+
   unsettled(): PendingAppend[] {
     return this.#sent.concat(this.#queued.slice(this.#head)).filter(isUnsettled);
   }
@@ -80,7 +84,7 @@ export class Backlog {
     )
       return;
     this.#sent = this.#sent.filter(isUnsettled);
-    this.#queued = this.#queued.slice(this.#head).filter(isUnsettled);
+    this.#queued = this.queued();
     this.#head = 0;
   }
 

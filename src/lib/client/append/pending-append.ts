@@ -19,11 +19,18 @@ const ASYNC_HOOKS = globalThis.process?.getBuiltinModule?.('node:async_hooks');
 const OVERHEAD_BYTES = 4;
 /** The extra bytes of an append that starts a new line: field names and headers. */
 export const LINE_OVERHEAD_BYTES = 150;
+/**
+ * How often the wait for the write concern may start again. Without a limit, `waitMs` would never
+ * pass behind a proxy that closes every long poll.
+ */
+const WAIT_RESTARTS_MAX = 3;
 
 /** The part of the append queue that a pending append uses. */
 export interface AppendOwner {
   /** Whether the client has an `onRetry`, which runs in the async context of a call. */
   readonly needsContext: boolean;
+  /** Identifies the synchronous code that is running now. */
+  currentTick(): number;
   onSettled(append: PendingAppend): void;
 }
 
@@ -53,19 +60,29 @@ export class PendingAppend {
   isSingleOnly: boolean;
   readonly bytes: number;
   readonly calledAt = performance.now();
+  /** Equal for appends that were called by the same synchronous code. */
+  readonly tick: number;
+  /** When it last got a receipt, or else when it was called. */
+  respondedAt = this.calledAt;
+  /** The number of consecutive failures that have delayed it. */
+  failures = 0;
   /**
    * The time at which the call stops waiting for the write concern and resolves as `pending`;
    * Infinity for never.
    */
-  readonly deadline: number;
+  deadline: number;
+  /** Whether its current request asks the master to wait until the deadline. */
+  isLastWait = false;
   /** The request that carries it now; null while it is queued. */
   carrier: Carrier | null = null;
   /**
-   * Whether the client sends the append twice only to keep the order. The receipt then has
+   * Whether the client sends the append twice only to keep the order, or to restart its wait. The receipt then has
    * `isDuplicate: false`, because that field is meant to report retries.
    */
   hidesDuplicate = false;
   isSettled = false;
+  readonly #waitMs: number;
+  #waitRestarts = 0;
   readonly #owner: AppendOwner;
   readonly #signal: AbortSignal | undefined;
   readonly #onSent: (() => void) | undefined;
@@ -107,7 +124,9 @@ export class PendingAppend {
       OVERHEAD_BYTES +
       jsonBytes(this.tags) +
       jsonBytes(this.unless);
-    this.deadline = this.calledAt + Math.ceil(waitMs / 1000) * 1000;
+    this.#waitMs = Math.ceil(waitMs / 1000) * 1000;
+    this.deadline = this.calledAt + this.#waitMs;
+    this.tick = owner.currentTick();
     this.#owner = owner;
     this.#signal = signal;
     this.#onSent = onSent;
@@ -119,6 +138,20 @@ export class PendingAppend {
     this.#resolve = resolve;
     this.#reject = reject;
     if (signal !== undefined) listenTo(signal, this);
+  }
+
+  get hasRestartedWait(): boolean {
+    return this.#waitRestarts > 0;
+  }
+
+  /** Starts the wait for the write concern again at this time, after an outage. */
+  restartWait(at: number): void {
+    const deadline = at + this.#waitMs;
+    if (this.#waitMs === 0 || deadline <= this.deadline) return;
+    if (this.#waitRestarts === WAIT_RESTARTS_MAX) return;
+    this.#waitRestarts += 1;
+    this.deadline = deadline;
+    this.isLastWait = false;
   }
 
   /** Runs `work` in the async context of the call, for `AsyncLocalStorage`. */

@@ -7,7 +7,7 @@
 import { type KnownMaster, readKnownMaster } from '../admin/health.ts';
 import type { Backoff } from '../backoff.ts';
 import { CancelScope } from '../cancel-scope.ts';
-import { isRetryable, NoAnswerError, ProblemError } from '../errors.ts';
+import { isRetryable, NoAnswerError, ProblemError, retryAfterMs } from '../errors.ts';
 import type { AckProgress } from '../stall-warning.ts';
 import type { NodeRequest, Transport } from '../transport.ts';
 import type { AssumedMaster } from './master-discovery.ts';
@@ -134,9 +134,9 @@ export async function abortOnNewMaster<Result>(
 
 /** The retry state of one call: which node to try next, and when. */
 export class CallRetries {
+  readonly backoff: Backoff;
   readonly #transport: Transport;
   readonly #nodes: NodePool;
-  readonly #backoff: Backoff;
   /** The highest epoch of a master hint that was followed without a search. */
   #followedEpoch = -1;
   /**
@@ -154,20 +154,27 @@ export class CallRetries {
   ) {
     this.#transport = transport;
     this.#nodes = nodes;
-    this.#backoff = transport.retries(nodes.urls, scope, call, since);
+    this.backoff = transport.retries(nodes.urls, scope, call, since);
   }
 
   succeeded(result: AckProgress, waitMs: number): void {
-    this.#backoff.succeeded();
-    this.#backoff.stallWarning?.noteAcks(result, waitMs);
+    this.backoff.succeeded();
+    this.backoff.stallWarning?.noteAcks(result, waitMs);
     this.#unlistedMaster = null;
   }
 
-  /**
-   * Chooses the next node and backs off, unless the error names a newer master. Rethrows an error
-   * that is not retryable.
-   */
+  /** Calls `reroute`, and backs off. */
   async failed(scope: CancelScope, route: AssumedMaster, error: unknown): Promise<void> {
+    const minMs = this.reroute(route, error);
+    if (minMs !== null)
+      await this.backoff.pause(scope, error as ProblemError | NoAnswerError, minMs);
+  }
+
+  /**
+   * Chooses the next node. Returns the minimum backoff in ms, or null if the error names a newer
+   * master, which is tried at once. Rethrows an error that is not retryable.
+   */
+  reroute(route: AssumedMaster, error: unknown): number | null {
     const { url } = route;
     const hint = parseMasterHint(error);
     if (hint === null) {
@@ -179,12 +186,11 @@ export class CallRetries {
       // A stale node may name the previous master. Following that hint again would loop.
       const isNewer = hint.epoch > this.#followedEpoch;
       this.#followedEpoch = Math.max(this.#followedEpoch, hint.epoch);
-      if (isNewer && this.#nodes.followHint(hint, url)) return;
+      if (isNewer && this.#nodes.followHint(hint, url)) return null;
       this.#nodes.forgetMaster(url);
     }
     const isFailover = error instanceof ProblemError && FAILOVER_PROBLEMS.includes(error.problem);
-    const minMs = isFailover && this.#nodes.urls.length > 1 ? 0 : undefined;
-    await this.#backoff.pause(scope, error as ProblemError | NoAnswerError, minMs);
+    return isFailover && this.#nodes.urls.length > 1 ? 0 : retryAfterMs(error);
   }
 
   /**
