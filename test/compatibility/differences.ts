@@ -372,6 +372,14 @@ export const DIFFERENCES: readonly Difference[] = [
     changelog: null,
   },
   {
+    failures: failuresOf('f08605e8', 'test/client/append-order.test.ts', {
+      'an append does not wait for the write concern of another > and counts waitMs from its call, not from the end of an outage':
+        "line 71: deepStrictEqual: expected [ 'pending', 'wait=0' ], got [ 'pending', 'wait=1' ]",
+    }),
+    why: 'An append that outlasted a restart of the master returned pending from a healthy cluster.',
+    changelog: 'an append with `waitMs` meets an outage',
+  },
+  {
     failures: failuresOf('f08605e8', 'test/client/python.test.ts', {
       'log.py > extends the timeout while a handler runs, and releases the message on SystemExit':
         'line 112: ==: expected true, got false',
