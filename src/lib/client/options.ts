@@ -32,8 +32,8 @@ export interface ClientOptions {
   readonly backoffMaxMs?: number;
   /**
    * Called before each backoff of a call that retries, such as an append, a tail or a linearizable
-   * read. If it throws, the call rejects with that error; pending appends share their backoff and
-   * are rejected together.
+   * read. If it throws, the call rejects with that error. Pending appends share their backoff: it is
+   * called for the append that has been failing for longest, and after a throw for the next one.
    *
    * Without `onRetry`, the client emits a `ReplicatedLogWarning` when a call has stalled for 3 s,
    * including an append whose write concern waits for nodes that are down.
@@ -100,7 +100,7 @@ export interface WaitOptions extends CallOptions {
   readonly w?: WriteConcern | undefined;
   /**
    * How long to wait for the write concern, in ms (rounded up to seconds); default no limit. For an
-   * append it counts from the call. The call still lasts until a master has responded.
+   * append it counts from the call, and starts again when a master responds after an outage.
    */
   readonly waitMs?: number | undefined;
 }
