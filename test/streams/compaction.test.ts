@@ -58,7 +58,7 @@ describe('a gateway', () => {
       );
     });
 
-  it('limits the streams to a third of MAX_LOG_BYTES, and accepts writes again after a delete', async (t) => {
+  it('limits the streams to a third of a small MAX_LOG_BYTES, and accepts writes again after a delete', async (t) => {
     const { master } = await startCluster(t, { count: 1, master: { MAX_LOG_BYTES: 4096 * KIB } });
     assert.deepEqual((await health(master)).limits, { maxLogBytes: 4096 * KIB });
     const send = senderTo(await startGateway(t, [master]));

@@ -118,6 +118,10 @@ const LAST = '>';
 export const PIECE_LENGTH = 128 * 1024;
 /** The most log bytes that a byte of data takes: 4/3 in base64, plus the overhead of the pieces. */
 export const EXPANSION = 1.34;
+/** The same for text that needs no escapes. */
+export const TEXT_EXPANSION = 1.002;
+/** The maximum size of a part of a snapshot. */
+export const PART_BYTES = 512 * 1024;
 /** Text up to this size is never stored as base64, so that it stays readable in the log. */
 const READABLE_BYTES = 4096;
 

@@ -39,7 +39,7 @@ const WARNINGS = {
   'streams-snapshot-trimmed':
     'the log was trimmed past its last snapshot, so only the running gateways have the streams; remove RETAIN_* from the nodes, and keep a gateway up until it has written a snapshot',
   'streams-log-full':
-    'a snapshot does not fit into MAX_LOG_BYTES, so the log is not trimmed; raise it, or delete streams',
+    'MAX_LOG_BYTES has no room for further writes and a snapshot, so writes get 507; raise it, or delete streams',
 } as const;
 
 export class Compactor {
@@ -130,11 +130,11 @@ export class Compactor {
     const isFull = isIdle && !space.fitsSnapshot;
     space.isCompactable = !isFull && !Number.isFinite(seq);
     this.#setWarning('streams-foreign-message', Number.isFinite(seq), { seq });
-    this.#setWarning('streams-log-full', isFull, limits);
+    this.#setWarning('streams-log-full', isFull || space.isOversized, limits);
     this.#setWarning('streams-retention-set', this.#isRetentionSet, limits);
     const [, maxBytes] = space.limits;
     if (maxBytes !== this.#reportedLimit) {
-      const reason = 'the streams may use at most a third of MAX_LOG_BYTES';
+      const reason = 'the streams and their snapshot must fit into MAX_LOG_BYTES';
       this.#options.log.info('streams-limit-changed', { maxBytes, reason });
     }
     this.#reportedLimit = maxBytes;

@@ -22,7 +22,7 @@ const REJECTIONS = {
   'stream-full': [413, 'the stream would exceed --max-stream-bytes; nothing was written'],
   'streams-full': [
     507,
-    'the total size of the streams would exceed --max-bytes, or a third of MAX_LOG_BYTES; delete some streams',
+    'the total size of the streams would exceed --max-bytes, or leave no room for a snapshot within MAX_LOG_BYTES; delete some streams',
   ],
 } as const;
 

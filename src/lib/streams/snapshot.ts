@@ -2,11 +2,13 @@
  * Serializes the state machine: a JSON line of metadata, then a JSON line and the content of each
  * stream. The bytes are split into parts, each of which is written to the log as one command.
  */
+import { PART_BYTES } from './commands.ts';
 import { Content } from './content.ts';
 import { StateMachine } from './state-machine.ts';
 import type { Stream } from './stream.ts';
 
-const PART_BYTES = 512 * 1024;
+/** In UTF-8, the lowest first byte of a character that has several. */
+const LEADING_BYTE_MIN = 0xc0;
 
 /**
  * Captures the current state. The parts are generated lazily, and the state machine may advance in
@@ -42,12 +44,26 @@ function* splitIntoParts(pieces: Iterable<Buffer>, partBytes: number): Generator
       at += copied;
       used += copied;
       if (used < partBytes) continue;
-      yield part;
+      const full = part;
+      const end = findCharacterBoundary(full);
       part = Buffer.alloc(partBytes);
-      used = 0;
+      used = full.copy(part, 0, end);
+      yield full.subarray(0, end);
     }
   }
   yield part.subarray(0, used);
+}
+
+/**
+ * Where a part should end: before its last character if that has several bytes. A part that ends
+ * within a character would be stored in base64.
+ */
+function findCharacterBoundary(part: Buffer): number {
+  const earliest = Math.max(1, part.length - 3);
+  for (let at = part.length - 1; at >= earliest; at -= 1) {
+    if ((part[at] as number) >= LEADING_BYTE_MIN) return at;
+  }
+  return part.length;
 }
 
 export function restoreSnapshot(parts: readonly Buffer[]): StateMachine {

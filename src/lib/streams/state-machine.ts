@@ -13,6 +13,7 @@ import type {
   Producer,
 } from './commands.ts';
 import { APPEND_BYTES, Content } from './content.ts';
+import { EncodingOverhead } from './encoding-overhead.ts';
 import { ExpiryQueue } from './expiry-queue.ts';
 import type { Outcome, RejectionName } from './outcome.ts';
 import { PathAliases } from './paths.ts';
@@ -56,6 +57,7 @@ export class StateMachine {
   readonly metadata: Metadata;
   /** The total size of all streams, in bytes. */
   size = 0;
+  readonly overhead = new EncodingOverhead();
   /** `size` when the snapshot in progress began; 0 if there is none. */
   snapshotSize = 0;
   /** The size of the log before `floor`. The gateway resets it when that part has been trimmed. */
@@ -74,9 +76,10 @@ export class StateMachine {
     this.metadata = metadata ?? { now: 0, origin: 0, floor: 0, logBytes: 0, snapshot: null };
     this.streams = new Map(streams.map((stream) => [stream.path, stream]));
     this.#expiries = new ExpiryQueue(this.streams);
-    for (const { path, size } of streams) {
-      this.#aliases.add(path);
-      this.size += size;
+    for (const stream of streams) {
+      this.#aliases.add(stream.path);
+      this.size += stream.size;
+      this.overhead.measure(stream);
     }
   }
 
@@ -194,12 +197,14 @@ export class StateMachine {
     this.#grow(first, -first.content.size);
     first.state = 'gone';
     first.content = new Content();
+    this.overhead.measure(first);
     this.onChange(first.path);
     let stream: Stream | undefined = first;
     while (stream?.state === 'gone' && stream.forks === 0) {
       this.streams.delete(stream.path);
       this.#aliases.delete(stream.path);
       this.size -= stream.size;
+      this.overhead.remove(stream);
       stream = stream.source === null ? undefined : this.streams.get(stream.source);
       if (stream !== undefined) stream.forks -= 1;
     }
@@ -274,6 +279,7 @@ export class StateMachine {
     this.#aliases.add(path);
     this.#expiries.add(stream);
     this.size += size;
+    this.overhead.measure(stream);
     return this.#buildOutcome('done', stream);
   }
 
@@ -301,6 +307,8 @@ export class StateMachine {
     if (rejection !== null) return this.#buildOutcome(rejection, stream);
     stream.content.append(data);
     this.#grow(stream, addedBytes);
+    const newProducer = producer && last === undefined ? producer[0] : '';
+    this.overhead.addAppend(stream, data, newProducer + (seq ?? ''));
     stream.usedAt = this.metadata.now;
     stream.seq = seq ?? stream.seq;
     if (close) stream.state = 'closed';
