@@ -206,6 +206,17 @@ describe('the surroundings of replicated-log consume', {
     await waitFor('the exit', () => !isRunning(worker));
   });
 
+  it('spends no attempt on a command that fails because the terminal has closed', async (t) => {
+    const { terminal, counts, go } = await start(t, numbers(1), `${WAIT}; echo late`);
+    const run = terminal('exec $WORKER');
+    const { worker } = await readPids(run);
+    run.child.kill('SIGKILL');
+    await run.ended;
+    go();
+    await waitFor('the exit', () => !isRunning(worker));
+    assert.equal(await counts(), '1,0,0');
+  });
+
   for (const trap of ['', "trap 'exit 1' TERM;"]) {
     it(`spends no attempt on a SIGTERM to all processes${trap && ' that the command handles'}`, async (t) => {
       const { shell, counts } = await start(t, numbers(2), `${trap} ${WAIT}`);

@@ -140,7 +140,9 @@ export class Runner {
     if (signal === 'SIGTERM' || signal === 'SIGINT')
       await sleep(SIGNAL_DELAY_MS, null, { signal: this.signal }).catch(() => {});
     // systemd sends SIGTERM to all processes, and a program that handles it may exit with any code.
-    return this.#stopSignals.has('SIGTERM') || (signal !== null && this.#stopSignals.has(signal));
+    if (this.#stopSignals.has('SIGTERM')) return true;
+    // After SIGHUP the terminal is closed, so a program fails when it prints.
+    return this.#stopSignals.has('SIGHUP') || (signal !== null && this.#stopSignals.has(signal));
   }
 
   /** Waits for the running programs, because any of them may show that the program works. */
