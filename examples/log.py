@@ -543,6 +543,7 @@ class _Worker:
         self.warned_at: dict[str, float] = {}  # By the kind of recurring warning.
         self.has_reported_stop = False
         self.has_reported_accident = False
+        self.has_reported_ignored_work = False
 
     def is_stopping(self) -> bool:
         return self.is_failing or self.stop.is_set()
@@ -652,6 +653,9 @@ class _Worker:
                 returned.set()
                 if isinstance(value, dict) and value.keys() & {"message", "messages"}:
                     self._append_result(dict(value), entry)
+                elif not self.has_reported_ignored_work and (ignored := _describe_ignored_work(value)):
+                    self.has_reported_ignored_work = True
+                    self._warn(f"the handler of message {entry['seq']} returned {ignored}")
                 self.due = {"ack": [entry["id"]]}
             except _Fatal as fatal:
                 raise fatal.args[0] from None
@@ -856,6 +860,23 @@ def _find_gate(name: str) -> _Gate:
 
 _cancellation: ContextVar[threading.Event] = ContextVar("cancellation")
 _GENERATOR_TEXT = "a handler must not be or return a generator, whose body would not run; use return instead of yield"
+
+
+def _describe_ignored_work(value: object) -> str | None:
+    """What is wrong with a value that is no result but looks like unfinished work; None for any other value."""
+    if isinstance(value, (map, filter)):
+        return "a lazy iterator, whose function the worker does not call; return list(...) of it"
+    is_list = isinstance(value, (list, tuple))
+    # Without this module there is no future, and importing it would slow every start.
+    future = getattr(sys.modules.get("concurrent.futures"), "Future", ())
+    for item in value if is_list else [value]:
+        if isinstance(item, future):
+            return "a future, which the worker does not wait for; call its result()"
+        if inspect.isawaitable(item):
+            return "a list of awaitables, which the worker does not await; use asyncio.gather"
+        if isinstance(item, dict) and item.keys() & {"message", "messages"} and item.keys() <= RESULT_FIELDS:
+            return 'a list of results, which are not appended; return {"messages": [...]}'
+    return None
 
 
 class _Runner:

@@ -158,6 +158,7 @@ describe('a handler whose work would be dropped', () => {
       [(function* () {})(), /a generator/],
       [[Promise.resolve()], /Promise\.all/],
       [[{ message: 'a' }], /array of results/],
+      [[null, { message: 'a' }], /array of results/],
       [[{ id: 1, message: 'a database row' }], /^$/],
     ] as const;
     for (const [value, expected] of cases) {

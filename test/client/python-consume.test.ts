@@ -137,6 +137,27 @@ asyncio.run(main())`,
     assert.equal((await client.consumers()).length, 1);
   });
 
+  it('warns about a returned future, lazy iterator, or list of awaitables or results', async (t) => {
+    const { run, counts } = await start(
+      t,
+      Array(6).fill('a'),
+      `
+from concurrent.futures import ThreadPoolExecutor
+submit = lambda: ThreadPoolExecutor().submit(int)
+async def tasks(): return [asyncio.create_task(asyncio.sleep(0))]
+for create in submit, lambda: [submit()], lambda: map(int, "1"), tasks, lambda: [None, {"message": "r"}], lambda: [{"id": 1, "message": "row"}]:
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always")
+        once("jobs", lambda entry: create())
+    texts = [str(one.message) for one in caught if "returned" in str(one.message)]
+    print([text.split("returned ")[1].split(",")[0] for text in texts])`,
+    );
+    const kinds = ['future', 'future', 'lazy iterator', 'list of awaitables', 'list of results'];
+    const lines = kinds.map((kind) => `['a ${kind}']\n`).join('');
+    assert.equal(await run.succeeded(), `${lines}[]\n`);
+    assert.deepEqual(await counts('jobs'), DONE);
+  });
+
   it('acknowledges a handler that returns executor.map, after its calls', async (t) => {
     const { run, counts } = await start(
       t,

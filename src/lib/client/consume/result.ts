@@ -27,10 +27,10 @@ export function isResult(value: unknown): value is Result {
 /** What is wrong with a value that is no result but looks like unfinished work; null for any other value. */
 export function describeIgnoredWork(value: unknown): string | null {
   if (isGenerator(value)) return 'a generator, whose body the worker does not run';
-  const [first] = Array.isArray(value) ? value : [];
-  if (first instanceof Promise)
+  if (!Array.isArray(value)) return null;
+  if (value.some((item) => item instanceof Promise))
     return 'an array of promises, which the worker does not await; use Promise.all';
-  const isResultList = isResult(first) && listUnknownFields(first).length === 0;
+  const isResultList = value.some((item) => isResult(item) && listUnknownFields(item).length === 0);
   return isResultList ? 'an array of results, which are not appended; return { messages }' : null;
 }
 
