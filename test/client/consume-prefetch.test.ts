@@ -142,6 +142,24 @@ describe('a stopping worker', () => {
     assert.equal(node.seen[3]?.headers.prefer, `end-poll=${id}`);
     assert.deepEqual([worker.entries, node.sent('release')], [[], ['c.1.1']]);
   });
+
+  it('ends its long poll while the timers are faked', { timeout: DEADLINE_MS }, async (t) => {
+    const [polling, ended] = [gate(), gate()];
+    const settle = (res: ServerResponse) => {
+      ended.open();
+      json(res, 200, { messages: [], expired: [] }, { 'preference-applied': 'end-poll' });
+    };
+    const poll: Handler = (res) => {
+      polling.open();
+      void ended.opened.then(() => deliver([])(res));
+    };
+    const node = await scriptedNode(t, { fetches: [deliver([]), poll], settle });
+    const worker = startWorker(t, node.client, {}, () => {});
+    await polling.opened;
+    t.mock.method(globalThis, 'setTimeout', () => ({ unref() {} }));
+    await worker.stop();
+    assert.match(String(node.seen[3]?.headers.prefer), /^end-poll=/);
+  });
 });
 
 describe("a worker without holdRetention, at a node that rejects 'keep'", () => {

@@ -68,6 +68,13 @@ async function appendConcurrently(client, step) {
   await Promise.all(messagesOf(step).map((message) => append(client, message)));
 }
 
+async function consumeOne(client) {
+  process.stderr.write('consuming\n');
+  const stop = new AbortController();
+  // Older releases have no consumers.
+  await client.consume?.('one', { signal: stop.signal }, () => stop.abort());
+}
+
 // Each workload starts with a new client, so that neither profits from a fallback that the other has triggered.
 const [first, second] = [newClient(), newClient()];
 await append(first, 'before');
@@ -78,6 +85,7 @@ await appendConcurrently(second, 'concurrent again');
 await appendConcurrently(first, 'concurrent after sequential');
 // A read must not wait for a connection that appends still occupy.
 if (!setup.mock) await first.get(1);
+if (timers && !setup.mock) await consumeOne(first);
 timers?.useRealTimers();
 await append(first, 'after');
 await append(second, 'last');

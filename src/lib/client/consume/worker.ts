@@ -15,6 +15,7 @@ import { CancelScope } from '../cancel-scope.ts';
 import { NoAnswerError, ProblemError } from '../errors.ts';
 import { Attempt, type AttemptHost } from './attempt.ts';
 import { Fetch } from './fetch.ts';
+import { nextTurn } from './next-turn.ts';
 import { Outbox } from './outbox.ts';
 import { type Fetched, PrefetchQueue } from './queue.ts';
 import { Reports } from './reports.ts';
@@ -38,11 +39,6 @@ const TICK_MS = 50;
 const REFRESH_MS = 1000;
 /** A message is not started once this share of its ack timeout has passed. */
 const START_SHARE_MAX = 2 / 3;
-
-/**
- * `setImmediate` is captured at load time, because fake timers replace it. Browsers do not have it.
- */
-const nextTurn: (run: () => void) => unknown = globalThis.setImmediate ?? setTimeout;
 
 /** One unit of concurrency, and the attempt that occupies it. */
 interface Slot {
@@ -181,7 +177,7 @@ class Worker {
     if (this.#scope.isOver) return;
     const outbox = this.#outbox;
     this.#fillSlots();
-    if (this.#running.isOver) this.#releaseQueued();
+    if (this.#running.isOver) this.#stopFetching();
     else if (this.#fetch === null) this.#fetchIfDue();
     const isUrgent = this.#mustSettle || outbox.extend.size > 0;
     const mayLinger =
@@ -215,8 +211,12 @@ class Worker {
     this.#advance();
   }
 
+  #stopFetching(): void {
+    this.#releaseQueued();
+    this.#fetch?.stop(performance.now(), (pulled) => this.#report(pulled, NO_SETTLEMENT));
+  }
+
   #checkStopping(now: number): void {
-    this.#fetch?.stop(now, (pulled) => this.#report(pulled, NO_SETTLEMENT));
     const waitMs = 2 * this.#parts.requests.timeoutMs;
     const isHandling = [...this.#slots].some(({ attempt }) => attempt.phase === 'handling');
     this.#giveUpAt = isHandling ? Number.POSITIVE_INFINITY : Math.min(this.#giveUpAt, now + waitMs);
