@@ -78,6 +78,7 @@ export const PLACEMENT_BUGS: Bugs = {
       text: 'keys === null ? KNOWN_TO_BE_NEW : pickResolved(lookup, 0)',
       replacement: 'pickResolved(lookup, 0)',
       breaks: ['bounded-work'],
+      seed: 10_362,
     },
     'placement: an unmet precondition is ignored': {
       text: 'if (isPreconditionMet === false) expectedLength = IMPOSSIBLE_LENGTH;',

@@ -4,6 +4,7 @@ import { describe, it } from 'node:test';
 import { AppendLookup } from '../../../src/lib/core/append-lookup.ts';
 import type { ConfirmEnd } from '../../../src/lib/core/concerns/read-index.ts';
 import type { WriteConcern } from '../../../src/lib/core/concerns/write-concern.ts';
+import type { ColdLog } from '../../../src/lib/core/log/cold-log.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
 import {
@@ -207,6 +208,15 @@ describe('a single append', () => {
     place('b c', { keys: null });
     place('d e', { keys: null, conditions: [unless('x')] });
     assert.deepEqual(master.keys.find('generated'), { key: 'generated', seq: 4, count: 2 });
+  });
+
+  it('does not search the disk for that generated key', (t) => {
+    const journal = Object.assign(new SealingDisk(2, 1), { isDurableAtOnce: true });
+    const { master, place } = setUp({ journal });
+    for (const text of 'abc') place(text);
+    const search = t.mock.method(master.log.cold as ColdLog, 'blocksWithKey');
+    assert.equal(place('d e', { keys: null, conditions: [unless('x')] }).outcome, 'placed');
+    assert.equal(search.mock.callCount(), 0);
   });
 
   it('fails its precondition only if it is not a retry', () => {
