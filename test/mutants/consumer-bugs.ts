@@ -2,6 +2,14 @@
 import type { Bugs } from './mutant.ts';
 
 export const CONSUMER_BUGS: Bugs = {
+  'consumers/pull.ts': {
+    'consumers: a settlement does not wait for a majority': {
+      text: 'if (ack.length + nack.length + extend.length + release.length > 0)',
+      replacement: 'if (false)',
+      breaks: ['acks-are-final', 'attempts-reach-workers'],
+      seed: 10_225,
+    },
+  },
   'consumers/consumer.ts': {
     'consumers: a finished message does not unblock the next one of its key': {
       text: 'if (successor !== undefined) this.#open(successor);',
@@ -110,6 +118,7 @@ export const CONSUMER_FAILOVER_BUGS: Bugs = {
       text: 'master.consumers.ensureTable()',
       replacement: 'null',
       breaks: ['deleted-stays-deleted'],
+      seed: 17_211,
     },
     'deletion: a DELETE returns before a majority has it': {
       text: 'else awaitMajority(master, now, onEnd);',
