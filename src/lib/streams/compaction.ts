@@ -39,7 +39,7 @@ const WARNINGS = {
   'streams-snapshot-trimmed':
     'the log was trimmed past its last snapshot, so only the running gateways have the streams; remove RETAIN_* from the nodes, and keep a gateway up until it has written a snapshot',
   'streams-log-full':
-    'MAX_LOG_BYTES has no room for further writes and a snapshot, so writes get 507; raise it, or delete streams',
+    'MAX_LOG_BYTES has no room for further writes and a snapshot, so writes get 507; raise it. Deleting streams helps only once the rest fit into the free part of the log',
 } as const;
 
 export class Compactor {
@@ -111,9 +111,10 @@ export class Compactor {
     const isTrimmed = await this.#isTrimmedPastSnapshot();
     this.#setWarning('streams-snapshot-trimmed', isTrimmed, { start: tailer.start });
     if (this.#isStopped || !machine.canStartSnapshot(Date.now())) return;
+    // An abandoned snapshot may have timed out since `#inspect`, so the room is checked again.
     const isDue = isTrimmed
       ? this.#retainsSnapshot && performance.now() >= this.#rewriteAt
-      : space.isCompactable && space.isCompactionDue;
+      : space.isCompactable && space.fitsSnapshot && space.isCompactionDue;
     if (!isDue) return;
     const writing = this.#writeSnapshot();
     this.#writing = writing.catch(() => {});
@@ -130,7 +131,10 @@ export class Compactor {
     const isFull = isIdle && !space.fitsSnapshot;
     space.isCompactable = !isFull && !Number.isFinite(seq);
     this.#setWarning('streams-foreign-message', Number.isFinite(seq), { seq });
-    this.#setWarning('streams-log-full', isFull || space.isOversized, limits);
+    this.#setWarning('streams-log-full', isFull || space.isOversized, {
+      ...limits,
+      ...space.usage,
+    });
     this.#setWarning('streams-retention-set', this.#isRetentionSet, limits);
     const [, maxBytes] = space.limits;
     if (maxBytes !== this.#reportedLimit) {

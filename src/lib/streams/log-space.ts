@@ -117,8 +117,14 @@ export class LogSpace {
    * permanently full.
    */
   get fitsSnapshot(): boolean {
-    const needed = this.#logBytes + this.#measureSnapshot();
-    return needed <= this.#logBytesMax;
+    const { snapshotBytes, freeBytes } = this.usage;
+    return snapshotBytes <= freeBytes;
+  }
+
+  /** The room that the next snapshot needs, and the room that the log has. */
+  get usage(): { readonly snapshotBytes: number; readonly freeBytes: number } {
+    const snapshotBytes = Math.ceil(this.#measureSnapshot());
+    return { snapshotBytes, freeBytes: this.#logBytesMax - this.#logBytes };
   }
 
   /**
@@ -178,7 +184,7 @@ export class LogSpace {
       return this.#isRoomAwaited ? null : Promise.resolve({ result: 'streams-full' });
     }
     const detail =
-      'the rest of MAX_LOG_BYTES is reserved for a snapshot: delete streams or raise it, and see /readyz; nothing was written';
+      'the rest of MAX_LOG_BYTES is reserved for a snapshot: raise it, or see /readyz before you delete streams; nothing was written';
     return Promise.reject(new RequestError(507, 'log-full', detail));
   }
 

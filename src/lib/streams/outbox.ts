@@ -100,6 +100,9 @@ export class Outbox {
  * A group rejected with 413 or 507 was not appended. After any other error the outcome is unknown.
  */
 function toRequestError(error: Error): RequestError {
+  // The node's own advice includes trims and retention, which would delete streams.
+  if (error instanceof ProblemError && error.problem === 'log-full' && 'limit' in error.fields)
+    return new RequestError(507, 'log-full', 'the log rejected the write: raise MAX_LOG_BYTES');
   if (error instanceof ProblemError && [413, 507].includes(error.status))
     return new RequestError(
       error.status,
