@@ -234,7 +234,7 @@ export const DIFFERENCES: readonly Difference[] = [
         'nodes with DATA_DIR > have everything on the disk when SIGTERM has ended them, and let the directory go':
           "line 72: deepStrictEqual: expected [ 'log-000001-from-1.ndjson' ], got [ 'checkpoint.json', 'log-000001-from-1.ndjson', 'reserve' ]",
         'nodes with DATA_DIR > keep what they cut off in a side file, and say so':
-          /line 109: deepStrictEqual: expected \[ 'discarded-1\.ndjson' \], got \[ 'checkpoint\.json', 'discarded-1\.ndjson', 'index-000001-from-1\.bin', /,
+          /line 109: deepStrictEqual: expected \[ 'discarded-1\.ndjson' \], got \[ 'checkpoint\.json', 'discarded-1\.ndjson', 'index-000001-from-1\.bin', 'owner-[0-9a-f]+', 'reserve' \]/,
       }),
       ...failuresOf('70c6cdc', 'test/processes/retention.test.ts', {
         'RETAIN_MESSAGES > keeps so many on every node, and a node that comes late begins there':
