@@ -655,7 +655,8 @@ class _Worker:
                     self._append_result(dict(value), entry)
                 elif not self.has_reported_ignored_work and (ignored := _describe_ignored_work(value)):
                     self.has_reported_ignored_work = True
-                    self._warn(f"the handler of message {entry['seq']} returned {ignored}")
+                    with suppress(Warning):  # Under `-W error`, a nack would repeat the handler's work.
+                        self._warn(f"the handler of message {entry['seq']} returned {ignored}")
                 self.due = {"ack": [entry["id"]]}
             except _Fatal as fatal:
                 raise fatal.args[0] from None

@@ -140,7 +140,7 @@ asyncio.run(main())`,
   it('warns about a returned future, lazy iterator, or list of awaitables or results', async (t) => {
     const { run, counts } = await start(
       t,
-      Array(6).fill('a'),
+      Array(7).fill('a'),
       `
 from concurrent.futures import ThreadPoolExecutor
 submit = lambda: ThreadPoolExecutor().submit(int)
@@ -150,7 +150,9 @@ for create in submit, lambda: [submit()], lambda: map(int, "1"), tasks, lambda: 
         warnings.simplefilter("always")
         once("jobs", lambda entry: create())
     texts = [str(one.message) for one in caught if "returned" in str(one.message)]
-    print([text.split("returned ")[1].split(",")[0] for text in texts])`,
+    print([text.split("returned ")[1].split(",")[0] for text in texts])
+warnings.simplefilter("error", RuntimeWarning)
+once("jobs", lambda entry: submit())`,
     );
     const kinds = ['future', 'future', 'lazy iterator', 'list of awaitables', 'list of results'];
     const lines = kinds.map((kind) => `['a ${kind}']\n`).join('');
