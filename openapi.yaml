@@ -641,11 +641,16 @@ paths:
                 maxAttempts: 5
                 maxInFlight: 1000
                 holdRetention: false
+                delayMs: 0
+                retryMs: 1000
                 backlog: 120
                 inFlight: 10
                 dead: 1
                 skipped: 0
                 lagMs: 4200
+                delayed: 2
+                acked: 5310
+                paused: false
         '400': { $ref: '#/components/responses/BadConsumerRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '404': { $ref: '#/components/responses/NoSuchConsumer' }
@@ -659,7 +664,8 @@ paths:
       summary: Create a consumer, or change its limits
       description: |
         Returns once a majority has the consumer, on disk where there are disks. Idempotent. An omitted setting gets its
-        default, also if the consumer exists. `tags`, `from` and `orderBy` cannot change: delete the consumer first.
+        default, also if the consumer exists; only `delayMs` and `retryMs` keep their values. `tags`, `from` and `orderBy`
+        cannot change: delete the consumer first. A paused consumer stays paused.
       security: [{}, { apiToken: [] }]
       requestBody:
         description: Up to 4 MiB. An absent body means `{}`.
@@ -736,10 +742,10 @@ paths:
       operationId: pullMessages
       summary: Settle deliveries, and get more messages
       description: |
-        Applies `ack`, `nack`, `extend` and `release`, then delivers up to `max` committed messages, and no further one
-        after about 1 MiB. Returns once a majority has the new state in memory. With `Prefer: wait`, the request waits up
-        to 120 s for a message, unless it has `expired` or `skipped` to report. Safe to retry: the messages of a lost
-        response are delivered again after their ack timeout.
+        Applies `ack`, `nack`, `snooze`, `extend` and `release`, then delivers up to `max` committed messages that are
+        due, and no further one after about 1 MiB. Returns once a majority has the new state in memory. With
+        `Prefer: wait`, the request waits up to 120 s for a message, unless it has `expired` or `skipped` to report. Safe
+        to retry: the messages of a lost response are delivered again after their ack timeout.
 
         `Prefer: wait=30, poll=NAME` names a long poll, with 1 to 64 letters, digits, dashes or underscores. Another pull
         of that consumer with `Prefer: end-poll=NAME` makes it return at once.
@@ -784,6 +790,7 @@ paths:
         '415': { $ref: '#/components/responses/UnsupportedMediaType' }
         '421': { $ref: '#/components/responses/NotMaster' }
         '503': { $ref: '#/components/responses/ConsumersUnavailable' }
+        '507': { $ref: '#/components/responses/ConsumersNotStored' }
         default: { $ref: '#/components/responses/AnyRequest' }
 
   /consumers/{name}/dead:
@@ -862,6 +869,157 @@ paths:
         '409': { $ref: '#/components/responses/ConsumerConflict' }
         '413': { $ref: '#/components/responses/ContentTooLarge' }
         '415': { $ref: '#/components/responses/UnsupportedMediaType' }
+        '421': { $ref: '#/components/responses/NotMaster' }
+        '503': { $ref: '#/components/responses/ConsumersUnavailable' }
+        default: { $ref: '#/components/responses/AnyRequest' }
+
+  /consumers/{name}/pause:
+    parameters:
+      - $ref: '#/components/parameters/RequestId'
+      - $ref: '#/components/parameters/ConsumerName'
+    post:
+      tags: [master, secondary]
+      operationId: pauseConsumer
+      summary: Stop a consumer's deliveries
+      description: |
+        Pulls still settle deliveries, and then wait as if there were no message. Returns once a majority has stored the
+        pause, on disk where there are disks. Idempotent.
+      security: [{}, { apiToken: [] }]
+      requestBody:
+        description: An absent body means `{}`.
+        content:
+          application/json:
+            schema: { type: object, additionalProperties: false }
+            example: {}
+      responses:
+        '200': { $ref: '#/components/responses/ChangedConsumer' }
+        '400': { $ref: '#/components/responses/BadConsumerRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/TokenLacksRight' }
+        '404': { $ref: '#/components/responses/NoSuchConsumer' }
+        '405': { $ref: '#/components/responses/NotAtSecondary' }
+        '409': { $ref: '#/components/responses/ConsumerConflict' }
+        '413': { $ref: '#/components/responses/ContentTooLarge' }
+        '415': { $ref: '#/components/responses/UnsupportedMediaType' }
+        '421': { $ref: '#/components/responses/NotMaster' }
+        '503': { $ref: '#/components/responses/ConsumersUnavailable' }
+        '507': { $ref: '#/components/responses/ConsumersNotStored' }
+        default: { $ref: '#/components/responses/AnyRequest' }
+
+  /consumers/{name}/resume:
+    parameters:
+      - $ref: '#/components/parameters/RequestId'
+      - $ref: '#/components/parameters/ConsumerName'
+    post:
+      tags: [master, secondary]
+      operationId: resumeConsumer
+      summary: Resume a consumer's deliveries
+      description: |
+        Waiting pulls get messages again. Returns once a majority has stored the change, on disk where there are disks.
+        Idempotent.
+      security: [{}, { apiToken: [] }]
+      requestBody:
+        description: An absent body means `{}`.
+        content:
+          application/json:
+            schema: { type: object, additionalProperties: false }
+            example: {}
+      responses:
+        '200': { $ref: '#/components/responses/ChangedConsumer' }
+        '400': { $ref: '#/components/responses/BadConsumerRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/TokenLacksRight' }
+        '404': { $ref: '#/components/responses/NoSuchConsumer' }
+        '405': { $ref: '#/components/responses/NotAtSecondary' }
+        '409': { $ref: '#/components/responses/ConsumerConflict' }
+        '413': { $ref: '#/components/responses/ContentTooLarge' }
+        '415': { $ref: '#/components/responses/UnsupportedMediaType' }
+        '421': { $ref: '#/components/responses/NotMaster' }
+        '503': { $ref: '#/components/responses/ConsumersUnavailable' }
+        '507': { $ref: '#/components/responses/ConsumersNotStored' }
+        default: { $ref: '#/components/responses/AnyRequest' }
+
+  /consumers/{name}/reset:
+    parameters:
+      - $ref: '#/components/parameters/RequestId'
+      - $ref: '#/components/parameters/ConsumerName'
+    post:
+      tags: [master, secondary]
+      operationId: resetConsumer
+      summary: Move a consumer's position
+      description: |
+        Forgets the messages that are in flight, delayed or dead, and continues at the new position. Workers keep running,
+        and a paused consumer stays paused. Messages keep their `idempotencyKey`, unless the request has `newKeys`. Returns
+        once a majority has stored the reset, on disk where there are disks.
+      security: [{}, { apiToken: [] }]
+      parameters:
+        - name: Idempotency-Key
+          in: header
+          description: >-
+            1 to 255 printable ASCII characters. A retry with the key of one of this consumer's last 16 resets changes
+            nothing.
+          schema: { type: string, pattern: '^[\x20-\x7e]+$' }
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: '#/components/schemas/ResetRequest' }
+            example: { from: 1 }
+      responses:
+        '200': { $ref: '#/components/responses/ChangedConsumer' }
+        '400': { $ref: '#/components/responses/BadConsumerRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/TokenLacksRight' }
+        '404': { $ref: '#/components/responses/NoSuchConsumer' }
+        '405': { $ref: '#/components/responses/NotAtSecondary' }
+        '409': { $ref: '#/components/responses/ConsumerConflict' }
+        '410': { $ref: '#/components/responses/Trimmed' }
+        '413': { $ref: '#/components/responses/ContentTooLarge' }
+        '415': { $ref: '#/components/responses/UnsupportedMediaType' }
+        '421': { $ref: '#/components/responses/NotMaster' }
+        '422': { $ref: '#/components/responses/ResetKeyReused' }
+        '503': { $ref: '#/components/responses/ConsumersUnavailable' }
+        '507': { $ref: '#/components/responses/ConsumersNotStored' }
+        default: { $ref: '#/components/responses/AnyRequest' }
+
+  /consumers/{name}/reset-preview:
+    parameters:
+      - $ref: '#/components/parameters/RequestId'
+      - $ref: '#/components/parameters/ConsumerName'
+    get:
+      tags: [master, secondary]
+      operationId: previewConsumerReset
+      summary: Count the messages that a reset would affect
+      description: |
+        Needs either `from` or `since`, as a reset does. Changes nothing.
+      security: [{}, { apiToken: [] }]
+      parameters:
+        - name: from
+          in: query
+          description: A seq, or `end`
+          schema: { type: string }
+          example: '1'
+        - name: since
+          in: query
+          description: A time, as in `GET /messages`
+          schema: { type: string }
+      responses:
+        '200':
+          description: What a reset would do now
+          headers:
+            Cache-Control: { $ref: '#/components/headers/NoStore' }
+            Log-Committed: { $ref: '#/components/headers/LogCommittedAlways' }
+            Log-Id: { $ref: '#/components/headers/LogId' }
+            Log-Start: { $ref: '#/components/headers/LogStartAlways' }
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/ResetPreview' }
+              example: { from: 1, replayed: 5310, dropped: 0 }
+        '400': { $ref: '#/components/responses/BadConsumerRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '404': { $ref: '#/components/responses/NoSuchConsumer' }
+        '409': { $ref: '#/components/responses/ConsumerConflict' }
+        '410': { $ref: '#/components/responses/Trimmed' }
         '421': { $ref: '#/components/responses/NotMaster' }
         '503': { $ref: '#/components/responses/ConsumersUnavailable' }
         default: { $ref: '#/components/responses/AnyRequest' }
@@ -2589,6 +2747,27 @@ components:
               - $ref: '#/components/schemas/BadRequestProblem'
               - $ref: '#/components/schemas/BadRangeProblem'
               - $ref: '#/components/schemas/BadTagProblem'
+              - $ref: '#/components/schemas/BadIdempotencyKeyProblem'
+    ChangedConsumer:
+      description: A majority has stored the change
+      headers:
+        Log-Committed: { $ref: '#/components/headers/LogCommittedAlways' }
+        Log-Id: { $ref: '#/components/headers/LogId' }
+        Log-Start: { $ref: '#/components/headers/LogStartAlways' }
+      content:
+        application/json:
+          schema: { $ref: '#/components/schemas/Consumer' }
+    ResetKeyReused:
+      description: The `Idempotency-Key` belongs to a reset with another body; nothing was changed
+      headers:
+        Cache-Control: { $ref: '#/components/headers/Uncached' }
+        Log-Committed: { $ref: '#/components/headers/LogCommitted' }
+        Log-Id: { $ref: '#/components/headers/LogId' }
+        Log-Start: { $ref: '#/components/headers/LogStart' }
+        X-Request-Id: { $ref: '#/components/headers/RequestId' }
+      content:
+        application/problem+json:
+          schema: { $ref: '#/components/schemas/ResetKeyReusedProblem' }
     NoSuchConsumer:
       description: The consumer does not exist, or was deleted during the request
       headers:
@@ -2615,7 +2794,8 @@ components:
     ConsumerConflict:
       description: >-
         Nothing was changed. Only `PUT` gets `consumer-differs` and `too-many-consumers`. Any request gets `old-member` if
-        the master runs a version without consumers.
+        the master runs a version without consumers. So does a consumer's first delay, snooze, permanent nack, pause or
+        reset while any member runs a version without them.
       headers:
         Cache-Control: { $ref: '#/components/headers/Uncached' }
         Log-Committed: { $ref: '#/components/headers/LogCommitted' }
@@ -2960,7 +3140,7 @@ components:
       type: string
       pattern: '^[A-Za-z0-9_][A-Za-z0-9_.:-]{0,99}$'
     ConsumerSettings:
-      description: An absent or null setting has its default
+      description: An absent or null setting has its default, but an existing consumer keeps its `delayMs` and `retryMs`
       type: object
       additionalProperties: false
       properties:
@@ -3002,6 +3182,20 @@ components:
             Whether retention and trims wait for this consumer, including its dead letters; default false.
             With `keep`, an existing consumer keeps its value.
           enum: [true, false, null, keep]
+        delayMs:
+          description: >-
+            A message is not delivered before its `time` plus this; default 0. It may exceed `RETAIN_MS` only with
+            `holdRetention`.
+          type: [integer, 'null']
+          minimum: 0
+          maximum: 31622400000
+        retryMs:
+          description: >-
+            The delay after the first nack; default 1,000. It doubles with each attempt, up to 1 hour or this value,
+            whichever is longer.
+          type: [integer, 'null']
+          minimum: 0
+          maximum: 86400000
     Consumer:
       type: object
       required:
@@ -3013,11 +3207,16 @@ components:
         - maxAttempts
         - maxInFlight
         - holdRetention
+        - delayMs
+        - retryMs
         - backlog
         - inFlight
         - dead
         - skipped
         - lagMs
+        - delayed
+        - acked
+        - paused
       properties:
         name: { $ref: '#/components/schemas/ConsumerName' }
         tags:
@@ -3056,6 +3255,12 @@ components:
         holdRetention:
           description: Whether retention and trims wait for this consumer, including its dead letters
           type: boolean
+        delayMs:
+          description: A message is not delivered before its `time` plus this
+          $ref: '#/components/schemas/Count'
+        retryMs:
+          description: The delay after the first nack
+          $ref: '#/components/schemas/Count'
         backlog:
           description: Unfinished messages that are neither in flight nor dead, counted up to 100,000
           $ref: '#/components/schemas/Count'
@@ -3069,8 +3274,17 @@ components:
           description: Matches that retention removed before they were finished
           $ref: '#/components/schemas/Count'
         lagMs:
-          description: The age of the oldest unfinished message, which may be a dead letter; 0 if there is none
+          description: >-
+            The time since the oldest unfinished message, which may be a dead letter, became due; 0 if none is due. It
+            counts from the end of `delayMs` or of the last snooze, and a nack does not restart it.
           $ref: '#/components/schemas/Count'
+        delayed:
+          description: The part of `backlog` that waits for `delayMs`, a snooze or a retry, counted up to 100,000
+          $ref: '#/components/schemas/Count'
+        acked:
+          description: Messages that were acknowledged since the consumer's creation; it may fall back after a crash
+          $ref: '#/components/schemas/Count'
+        paused: { type: boolean }
         stopped:
           description: Why the consumer delivers nothing; present only at the limit of 10,000 dead letters
           type: string
@@ -3104,10 +3318,24 @@ components:
           description: A dead letter keeps the first 1,000 characters of its last error
           type: string
         retryMs:
-          description: The delay before the next attempt; by default 1 s, doubled for each attempt, up to 1 hour
+          description: The delay before the next attempt; by default the consumer's `retryMs`, doubled for each attempt
           type: integer
           minimum: 0
           maximum: 86400000
+        permanent:
+          description: Whether the message becomes a dead letter at once
+          type: boolean
+    Snooze:
+      type: object
+      additionalProperties: false
+      required: [id, retryMs]
+      properties:
+        id: { $ref: '#/components/schemas/DeliveryId' }
+        retryMs:
+          description: The delay before the next delivery
+          type: integer
+          minimum: 0
+          maximum: 31622400000
     PullRequest:
       type: object
       additionalProperties: false
@@ -3125,6 +3353,11 @@ components:
           type: array
           maxItems: 10000
           items: { $ref: '#/components/schemas/Nack' }
+        snooze:
+          description: Deliveries to repeat later; they count as no attempt, and block their key meanwhile
+          type: array
+          maxItems: 10000
+          items: { $ref: '#/components/schemas/Snooze' }
         extend:
           description: Deliveries that are still being processed; their ack timeout restarts
           $ref: '#/components/schemas/DeliveryIds'
@@ -3163,7 +3396,11 @@ components:
         expired:
           description: >-
             The ids of this request that were not in flight, usually because their timeout had passed. Their ack still
-            counts; their nack does not.
+            counts, unless they are `superseded`; their nack or snooze does not.
+          type: array
+          items: { $ref: '#/components/schemas/DeliveryId' }
+        superseded:
+          description: The ids of `expired` that are from before a reset, or of a deleted consumer; absent if none
           type: array
           items: { $ref: '#/components/schemas/DeliveryId' }
         skipped:
@@ -3200,6 +3437,39 @@ components:
         messages:
           type: array
           items: { $ref: '#/components/schemas/DeadLetter' }
+    ResetRequest:
+      type: object
+      additionalProperties: false
+      oneOf: [{ required: [from] }, { required: [since] }]
+      properties:
+        from:
+          description: The first seq to deliver, or `end` for new messages only
+          anyOf:
+            - $ref: '#/components/schemas/Position'
+            - { type: string, enum: [end] }
+        since:
+          description: >-
+            Continue at the first retained message with this time or a later one. A time as in `GET /messages`, such as
+            `2026-12-24T18:00:00Z` or `10m`.
+          type: string
+        newKeys:
+          description: Whether every message gets a new `idempotencyKey`, so that its result is appended again
+          type: boolean
+    ResetPreview:
+      description: >-
+        Both counts end at 100,000. With `orderBy`, they are estimates if the position is among the unfinished messages.
+      type: object
+      required: [from, replayed, dropped]
+      properties:
+        from:
+          description: The seq at which the consumer would continue
+          $ref: '#/components/schemas/Position'
+        replayed:
+          description: Messages that would be delivered again
+          $ref: '#/components/schemas/Count'
+        dropped:
+          description: Unfinished messages, including dead letters, that would be passed over
+          $ref: '#/components/schemas/Count'
     RetryRequest:
       type: object
       additionalProperties: false
@@ -3718,7 +3988,7 @@ components:
         writer: { type: string }
         count: { $ref: '#/components/schemas/Count' }
         definedAt:
-          description: Changes whenever a consumer is created, changed or deleted
+          description: Changes whenever a consumer is created, changed, paused, resumed, reset or deleted
           type: string
         epochs:
           description: The newest epochs of the writer's log
@@ -3903,6 +4173,9 @@ components:
         type: { const: /problems/bad-request }
         title: { type: string, examples: [The request is not valid] }
         status: { const: 400 }
+        limit:
+          description: For a `delayMs` that retention would overtake, the value of `RETAIN_MS`
+          $ref: '#/components/schemas/Count'
     BadWProblem:
       type: object
       allOf: [{ $ref: '#/components/schemas/Problem' }]
@@ -4346,6 +4619,13 @@ components:
         seq:
           description: The seq of the message that has this key
           $ref: '#/components/schemas/Position'
+    ResetKeyReusedProblem:
+      type: object
+      allOf: [{ $ref: '#/components/schemas/Problem' }]
+      properties:
+        type: { const: /problems/idempotency-key-reused }
+        title: { type: string, examples: [The idempotency key belongs to another message] }
+        status: { const: 422 }
     HeadersTooLargeProblem:
       type: object
       allOf: [{ $ref: '#/components/schemas/Problem' }]

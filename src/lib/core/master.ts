@@ -114,16 +114,17 @@ export class Master extends Role {
     // During shutdown, treat every entry as awaited so that no frame lingers.
     const lastAwaited = () =>
       this.#drain === null ? this.#tracker.lastAwaited : Number.POSITIVE_INFINITY;
+    const { retention = KEEP_ALL } = config;
     this.consumers = new Coordinator(replica, {
       replicated: (own) => this.#cluster.replicatedTable(own),
       supports: (feature) =>
         !this.#cluster.members.some(({ progress }) => lacksFeature(progress.features, feature)),
       logEvent: (event) => effects.logEvent(event),
+      retainMs: retention.ms,
     });
     this.#cluster = new Cluster(config, replica, voters, lastAwaited, effects, this.consumers.feed);
     this.#leadershipChecks = new LeadershipChecks(this.#cluster, config.waitingMax);
     this.#changes = member && new MemberChanges(member.membership, this.#cluster);
-    const { retention = KEEP_ALL } = config;
     const { trimGate } = this.consumers;
     const lagBytes = allowedLagBytes(config);
     this.#retention = new Retention(retention, replica, trimGate, member === null, lagBytes);
@@ -573,6 +574,7 @@ export class Master extends Role {
   }
 
   #mayHandOverTo(peer: Peer, length: number): boolean {
+    if (!this.consumerTable.isSupportedBy(peer.progress.features)) return false;
     return peer.mayTakeOver(length) && this.listHoldersAgainst(peer.id).length === 0;
   }
 

@@ -345,9 +345,11 @@ export class Node extends Role {
     this.#adoptMemberList(request.list);
     const rejection = membership.checkSender(request);
     if (rejection !== null) return rejection;
-    // An older candidate cannot fetch this log, and its attempts would keep others from winning.
+    // An older candidate cannot fetch this log or table, and its attempts would keep others from winning.
     if (request.isCandidate && lacksFeature(request.features, 'tags') && this.log.tagBytes > 0)
       return { kind: 'rejected', problem: 'old-member', feature: 'tags' };
+    if (request.isCandidate && !this.consumerTable.isSupportedBy(request.features))
+      return { kind: 'rejected', problem: 'old-member', feature: 'delays' };
     const response = this.#respond(request, membership);
     const { list, digest: members, disk } = membership;
     return { ...response, members, list, disk, ...this.#reachability.report(request) };

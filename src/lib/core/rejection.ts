@@ -44,6 +44,9 @@ export type Rejection = { readonly kind: 'rejected' } & (
   | { readonly problem: 'not-replicated' }
   | { readonly problem: 'consumer-differs'; readonly setting: string }
   | { readonly problem: 'too-many-consumers'; readonly limit: number }
+  | { readonly problem: 'delay-exceeds-retention'; readonly limit: number }
+  | { readonly problem: 'reset-key-reused' }
+  | { readonly problem: 'trimmed'; readonly start: number }
   | { readonly problem: 'no-such-reader'; readonly id: string }
   | { readonly problem: 'reader-behind'; readonly length: number; readonly needed: number }
   | { readonly problem: 'too-few-members'; readonly required: number; readonly available: number }

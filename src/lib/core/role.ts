@@ -23,6 +23,11 @@ export abstract class Role {
     return this.replica.keys;
   }
 
+  /** The log's start once a pending trim is durable. */
+  get trimmedStart(): number {
+    return this.replica.trimmedStart;
+  }
+
   get consumerTable(): ConsumerTable {
     return this.replica.consumers;
   }

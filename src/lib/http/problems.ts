@@ -136,9 +136,19 @@ export function problemHeaders(status: number, requestId: string): Record<string
 /** Converts a rejection of the core into a problem. */
 export function toHttpProblem(rejection: Rejection): HttpProblem {
   const { kind: _, problem, ...fields } = rejection;
-  // Clients see a full disk as a full log.
-  const name = problem === 'disk-full' ? 'log-full' : problem;
+  const name = isRenamed(problem) ? PUBLIC_NAMES[problem] : problem;
   return new HttpProblem(name, describeRejection(rejection), fields);
+}
+
+/** The rejections that clients see under the name of a more general problem. */
+const PUBLIC_NAMES = {
+  'disk-full': 'log-full',
+  'delay-exceeds-retention': 'bad-request',
+  'reset-key-reused': 'idempotency-key-reused',
+} as const;
+
+function isRenamed(problem: string): problem is keyof typeof PUBLIC_NAMES {
+  return problem in PUBLIC_NAMES;
 }
 
 const CONFLICTS = {
@@ -179,6 +189,8 @@ function describeRejection(rejection: Rejection): string {
     case 'is-master':
       return 'this node is the master: transfer leadership first (POST /handover), then send this request to the new master';
     case 'old-member':
+      if (rejection.feature === 'delays')
+        return 'a member runs a version that does not support delays, snoozes, permanent nacks, pauses and resets: upgrade all members first';
       return `a member runs a version that does not support ${rejection.feature ?? 'membership changes'}: upgrade all members first`;
     case 'conflict':
       return `${rejection.reason === 'match' ? `the message at seq ${rejection.seq} matches 'unless'` : CONFLICTS[rejection.reason]}; nothing was appended`;
@@ -194,6 +206,12 @@ function describeRejection(rejection: Rejection): string {
       return `this consumer exists with another value of '${rejection.setting}', which cannot change; delete it first, or use another name`;
     case 'too-many-consumers':
       return `the limit of ${rejection.limit} consumers is reached; delete one first`;
+    case 'delay-exceeds-retention':
+      return `'delayMs' is above RETAIN_MS (${rejection.limit}), so retention would remove the messages before they are due; set 'holdRetention', or lower 'delayMs'`;
+    case 'reset-key-reused':
+      return 'this key was used for another reset of this consumer';
+    case 'trimmed':
+      return `this log begins at seq ${rejection.start}; older messages are trimmed`;
     case 'no-such-reader':
       return `no read replica has the id ${rejection.id}: start it with --join, and check GET /members`;
     case 'reader-behind':

@@ -4,6 +4,7 @@
  * that, a patch (`consumer-patch.ts`) is stored beside it in the same way.
  */
 import { crc32 } from 'node:zlib';
+import { usesDelays } from '../core/consumers/state.ts';
 import type { TableSnapshot, TableStore } from '../core/consumers/table.ts';
 import { decodeTable, encodeTable, PLAIN_JSON } from '../wire/table-bytes.ts';
 import {
@@ -19,6 +20,8 @@ import { RESERVE_BYTES, type ReservedSpace } from './reserved-space.ts';
 
 export const CONSUMERS_NAME = 'consumers.json';
 const FORMAT = 'replicated-log-consumers/1';
+/** The same layout, while a consumer uses the feature `delays`. Older versions must not open it. */
+const DELAYS_FORMAT = 'replicated-log-consumers/2';
 const PATCH_NAME = 'consumers.patch.json';
 const PATCH_FORMAT = 'replicated-log-consumers-patch/1';
 /** Differs from the temporary name of `save`, which may run during a background write. */
@@ -34,6 +37,11 @@ function encode(format: string, json: readonly Uint8Array[]): { bytes: Buffer; c
   const crc = json.reduce((sum, chunk) => crc32(chunk, sum), 0);
   const first = Buffer.from(JSON.stringify({ format, crc }));
   return { bytes: Buffer.concat([first, NEWLINE, ...json, NEWLINE]), crc };
+}
+
+function encodeSnapshot(snapshot: TableSnapshot): ReturnType<typeof encode> {
+  const format = snapshot.consumers.some(usesDelays) ? DELAYS_FORMAT : FORMAT;
+  return encode(format, encodeTable(snapshot, PLAIN_JSON));
 }
 
 function parsePatch(json: Buffer): ConsumerPatch {
@@ -60,10 +68,12 @@ export class ConsumerFile implements TableStore {
   constructor(directory: Directory, reserve: Pick<ReservedSpace, 'ensure' | 'release'>) {
     this.#reserve = reserve;
     this.#directory = directory;
-    const base = this.#read(CONSUMERS_NAME, FORMAT, (json) => decodeTable(json, PLAIN_JSON));
+    const base = this.#read(CONSUMERS_NAME, [FORMAT, DELAYS_FORMAT], (json) =>
+      decodeTable(json, PLAIN_JSON),
+    );
     this.restored = base?.value ?? null;
     this.#base = base && buildPatchBase(base.crc, base.value);
-    const patch = base && this.#read(PATCH_NAME, PATCH_FORMAT, parsePatch)?.value;
+    const patch = base && this.#read(PATCH_NAME, [PATCH_FORMAT], parsePatch)?.value;
     if (!patch || patch.base !== base.crc) {
       // A crash can leave the patch of an older table.
       directory.remove(PATCH_NAME);
@@ -80,7 +90,7 @@ export class ConsumerFile implements TableStore {
   }
 
   /** Returns null if the file does not exist. */
-  #read<Value>(name: string, format: string, parse: (json: Buffer) => Value | null) {
+  #read<Value>(name: string, formats: readonly string[], parse: (json: Buffer) => Value | null) {
     const bytes = this.#directory.readBytes(name);
     if (bytes === null) return null;
     const start = bytes.indexOf(NEWLINE) + 1;
@@ -88,11 +98,12 @@ export class ConsumerFile implements TableStore {
     const first = bytes.toString('utf8', 0, start - 1);
     const json = bytes.subarray(start, end < 0 ? bytes.length : end);
     const crc = crc32(json);
-    const value = first === JSON.stringify({ format, crc }) ? parse(json) : null;
+    const isIntact = formats.some((format) => first === JSON.stringify({ format, crc }));
+    const value = isIntact ? parse(json) : null;
     if (value !== null) return { value, crc };
     const files = name === CONSUMERS_NAME ? 'it' : `it and ${CONSUMERS_NAME}`;
     const advice = `Move ${files} out of this directory and restart the node, which then gets the consumers from the others`;
-    const problem = `damaged, or not of the format "${format}"`;
+    const problem = `damaged, or not of the format "${formats.join('" or "')}"`;
     throw new StorageError(EXIT_DAMAGED, `${this.#directory.pathOf(name)}: ${problem}. ${advice}.`);
   }
 
@@ -102,7 +113,7 @@ export class ConsumerFile implements TableStore {
    */
   save(snapshot: TableSnapshot): boolean {
     this.#directory.assertInPlace(null, '');
-    const { bytes, crc } = encode(FORMAT, encodeTable(snapshot, PLAIN_JSON));
+    const { bytes, crc } = encodeSnapshot(snapshot);
     const writeTable = () => {
       this.#directory.writeBytes(CONSUMERS_NAME, bytes);
       this.#onReplaced(crc, snapshot);
@@ -154,7 +165,7 @@ export class ConsumerFile implements TableStore {
     const unsaved = this.#unsaved;
     if (unsaved === null) return;
     const snapshot = unsaved();
-    const { bytes, crc } = encode(FORMAT, encodeTable(snapshot, PLAIN_JSON));
+    const { bytes, crc } = encodeSnapshot(snapshot);
     // Progress must not use up the space that was freed for trims and deletions.
     if (bytes.length > SMALL_TABLE_BYTES && !this.#reserve.ensure()) return;
     const saves = this.#saves;

@@ -3,7 +3,7 @@
  * for a second copy of it. A consumer whose definition is unchanged is only named, and keeps the
  * older progress of that file. Older progress is safe: some messages are delivered again.
  */
-import type { Definition } from '../core/consumers/state.ts';
+import { type Definition, pickDefinition } from '../core/consumers/state.ts';
 import type { TableSnapshot } from '../core/consumers/table.ts';
 
 export interface ConsumerPatch {
@@ -18,20 +18,17 @@ export interface ConsumerPatch {
 /** What a patch needs to know about the table in the file. */
 export interface PatchBase {
   readonly crc: number;
-  readonly definitions: ReadonlyMap<string, Omit<Definition, 'name' | 'id'>>;
+  readonly definitions: ReadonlyMap<string, Definition>;
 }
 
 export function buildPatchBase(crc: number, { consumers }: TableSnapshot): PatchBase {
-  const pairs = consumers.map(({ id, generation, settings, epochKeysFrom }) => {
-    return [id, { generation, settings, epochKeysFrom }] as const;
-  });
+  const pairs = consumers.map((row) => [row.id, pickDefinition(row)] as const);
   return { crc, definitions: new Map(pairs) };
 }
 
 export function buildPatch(base: PatchBase, table: TableSnapshot): ConsumerPatch {
-  const isUnchanged = ({ id, generation, settings, epochKeysFrom }: Definition) =>
-    JSON.stringify(base.definitions.get(id)) ===
-    JSON.stringify({ generation, settings, epochKeysFrom });
+  const isUnchanged = (row: Definition) =>
+    JSON.stringify(base.definitions.get(row.id)) === JSON.stringify(pickDefinition(row));
   const kept = table.consumers.filter(isUnchanged).map(({ id }) => id);
   const consumers = table.consumers.filter(({ id }) => !kept.includes(id));
   return { base: base.crc, kept, table: { ...table, consumers } };

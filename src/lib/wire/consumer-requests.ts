@@ -1,18 +1,21 @@
 /** Parses the requests of the consumer API, and encodes delivery ids. */
-import type { DeliveryId, Nack } from '../core/consumers/delivery.ts';
+import type { DeliveryId, Nack, Snooze } from '../core/consumers/delivery.ts';
 import type { PollOptions, PullRequest } from '../core/consumers/pull.ts';
+import type { ResetRequest, ResetTarget } from '../core/consumers/reset.ts';
 import {
   type ConsumerSettings,
   DEAD_MAX,
   DEFAULT_SETTINGS,
   DELAY_MS_MAX,
   IN_FLIGHT_MAX,
+  NACK_DELAY_MS_MAX,
   type SettingsRequest,
 } from '../core/consumers/settings.ts';
 import { brokenTagRule } from '../core/tags/tags.ts';
 import { splitPreferences } from '../http/headers.ts';
 import { HttpProblem } from '../http/problems.ts';
-import { badRequest, describeType, isSeq, isWithin, requireObject } from './fields.ts';
+import { requireTime } from '../http/server/query.ts';
+import { badRequest, describeType, type Fields, isSeq, isWithin, requireObject } from './fields.ts';
 import { parseFilter } from './tags.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
@@ -45,28 +48,39 @@ export function parseSettingsRequest(body: unknown): SettingsRequest {
   return { ...parseSettings({ ...fields, holdRetention: null }), holdRetention: 'keep' };
 }
 
-/** An absent or null setting has its default. */
+/** An absent or null setting has its default, but `delayMs` and `retryMs` stay absent. */
 export function parseSettings(body: unknown): ConsumerSettings {
   const fields = requireObject(body, 'PUT /consumers/{name}');
   const value = (name: keyof ConsumerSettings) => fields[name] ?? DEFAULT_SETTINGS[name];
   const tags = value('tags');
   const from = value('from');
   const holdRetention = value('holdRetention');
-  if (from !== null && from !== 'end' && !isSeq(from))
-    throw badRequest('\'from\' must be a seq from 1, or "end"');
+  const { delayMs = null, retryMs = null } = fields;
   if (typeof holdRetention !== 'boolean')
     throw badRequest(
       `'holdRetention' must be true or false, or "keep", not ${describeType(holdRetention)}`,
     );
   return {
     tags: tags === null ? null : sorted(parseFilter(tags, 'tags').alternatives),
-    from,
+    from: from === null ? null : parseFrom(from),
     orderBy: parseOrderBy(value('orderBy')),
     ackTimeoutMs: parseInteger(value('ackTimeoutMs'), 'ackTimeoutMs', 1, DAY_MS),
     maxAttempts: parseInteger(value('maxAttempts'), 'maxAttempts', 1, ATTEMPTS_MAX),
     maxInFlight: parseInteger(value('maxInFlight'), 'maxInFlight', 1, IN_FLIGHT_MAX),
     holdRetention,
+    ...(delayMs !== null && { delayMs: parseInteger(delayMs, 'delayMs', 0, DELAY_MS_MAX) }),
+    ...(retryMs !== null && { retryMs: parseInteger(retryMs, 'retryMs', 0, NACK_DELAY_MS_MAX) }),
   };
+}
+
+function parseFrom(value: unknown): number | 'end' {
+  if (value === 'end' || isSeq(value)) return value;
+  throw badRequest('\'from\' must be a seq from 1, or "end"');
+}
+
+function parseFlag(value: unknown, name: string): boolean {
+  if (value === undefined || typeof value === 'boolean') return value === true;
+  throw badRequest(`'${name}' must be true or false, not ${describeType(value)}`);
 }
 
 /** Normalizes a filter, so that settings can be compared however the filter was written. */
@@ -108,12 +122,14 @@ export function parsePull(body: unknown): PullRequest {
   const fields = requireObject(body, 'POST /consumers/{name}/pull');
   const ids = (name: string) =>
     parseList(fields[name], name).map((id) => parseDeliveryId(id, name));
+  const snooze = parseList(fields.snooze, 'snooze').map(parseSnooze);
   return {
     max: parseInteger(fields.max ?? 1, 'max', 0, IN_FLIGHT_MAX),
     ack: ids('ack'),
     nack: parseList(fields.nack, 'nack').map(parseNack),
     extend: ids('extend'),
     release: ids('release'),
+    ...(snooze.length > 0 && { snooze }),
   };
 }
 
@@ -123,19 +139,30 @@ function parseList(value: unknown, name: string, lengthMax = IN_FLIGHT_MAX): rea
   throw badRequest(`'${name}' must be a list of at most ${lengthMax} items`);
 }
 
+function requireItem(value: unknown, list: 'nack' | 'snooze'): Fields {
+  const item = `an item of '${list}'` as const;
+  if (typeof value === 'object' && value !== null) return requireObject(value, item);
+  throw badRequest(`${item} must be an object with an 'id', not ${describeType(value)}`);
+}
+
+function parseSnooze(value: unknown): Snooze {
+  const { id, retryMs } = requireItem(value, 'snooze');
+  return {
+    id: parseDeliveryId(id, 'snooze'),
+    retryMs: parseInteger(retryMs, 'retryMs', 0, DELAY_MS_MAX),
+  };
+}
+
 function parseNack(value: unknown): Nack {
-  if (typeof value !== 'object' || value === null)
-    throw badRequest(
-      `an item of 'nack' must be an object with an 'id', not ${describeType(value)}`,
-    );
-  const { id, error = '', retryMs } = requireObject(value, "an item of 'nack'");
+  const { id, error = '', retryMs, permanent } = requireItem(value, 'nack');
   if (typeof error !== 'string')
     throw badRequest(`'error' must be a string, not ${describeType(error)}`);
   return {
     id: parseDeliveryId(id, 'nack'),
     // JSON takes six bytes for most control characters, and the table must fit in a frame.
     error: error.replace(/[^\P{Cc}\n\t]/gu, ' '),
-    retryMs: retryMs === undefined ? null : parseInteger(retryMs, 'retryMs', 0, DELAY_MS_MAX),
+    retryMs: retryMs === undefined ? null : parseInteger(retryMs, 'retryMs', 0, NACK_DELAY_MS_MAX),
+    ...(parseFlag(permanent, 'permanent') && { isPermanent: true }),
   };
 }
 
@@ -156,4 +183,23 @@ export function parseRetry(body: unknown): readonly number[] | null {
   const list = parseList(seqs, 'seqs', DEAD_MAX);
   if (list.every(isSeq)) return list;
   throw badRequest("'seqs' must be a list of integers from 1");
+}
+
+/** Parses the body of `POST /consumers/{name}/reset`. */
+export function parseReset(body: unknown): Omit<ResetRequest, 'key'> {
+  const { from, since, newKeys } = requireObject(body, 'POST /consumers/{name}/reset');
+  const target = parseResetTarget(from, since);
+  const hasNewKeys = parseFlag(newKeys, 'newKeys');
+  return { target, hasNewKeys, fingerprint: JSON.stringify([from, since, hasNewKeys]) };
+}
+
+/** Parses the fields or the query parameters that name the position of a reset. */
+export function parseResetTarget(from: unknown, since: unknown): ResetTarget {
+  if ((from === undefined) === (since === undefined))
+    throw badRequest("a reset needs either 'from', a seq or \"end\", or 'since', a time");
+  if (from !== undefined) return { from: parseFrom(from) };
+  if (typeof since === 'string') return { since: requireTime(since, 'since', 'bad-request') };
+  throw badRequest(
+    `'since' must be a string, such as "2026-12-24T18:00:00Z" or "10m", not ${describeType(since)}`,
+  );
 }

@@ -17,25 +17,31 @@ export function isTableVersion(value: unknown): value is TableVersion {
 
 function isChange(change: Fields): boolean {
   const { name, next, skipped, reported, open, errors, finished } = change;
-  const { countedTo = 0, ahead = 0, waiting = 0, due = [] } = change;
+  const { countedTo = 0, ahead = 0, waiting = 0, acked = 0, due = [], snoozed = [] } = change;
   const isCell = (cell: unknown, at: number) =>
     isCount(cell) && (at % OPEN_ROW !== 1 || cell <= DEAD);
   return (
     isString(name) &&
     isConsumerName(name) &&
     isSeq(next) &&
-    [skipped, reported, countedTo, ahead, waiting].every(isCount) &&
+    [skipped, reported, countedTo, ahead, waiting, acked].every(isCount) &&
     isListOf(open, isCell) &&
     (open as unknown[]).length % OPEN_ROW === 0 &&
     isListOf(errors, (pair) => isSeq(pair[0]) && isString(pair[1])) &&
     isListOf(due, isCount) &&
+    isListOf(snoozed, isCount) &&
     isListOf(finished, isSeq)
   );
 }
 
+function isResetRecord(value: unknown): boolean {
+  const { from, keySalt, requests } = (value ?? {}) as Fields;
+  return isSeq(from) && isString(keySalt) && isListOf(requests, isString);
+}
+
 /** @param hasValidSettings whether the settings are known to be valid */
 export function isConsumerRow(row: Fields, hasValidSettings: boolean): boolean {
-  const { id, generation, settings, epochKeysFrom = 1 } = row;
+  const { id, generation, settings, epochKeysFrom = 1, paused = true, reset } = row;
   const isCanonical =
     hasValidSettings || JSON.stringify(parseSettings(settings)) === JSON.stringify(settings);
   return (
@@ -43,6 +49,8 @@ export function isConsumerRow(row: Fields, hasValidSettings: boolean): boolean {
     /^[\w-]+$/.test(id) &&
     isCount(generation) &&
     isSeq(epochKeysFrom) &&
+    paused === true &&
+    (reset === undefined || isResetRecord(reset)) &&
     isCanonical &&
     isChange(row)
   );

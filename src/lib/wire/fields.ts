@@ -100,13 +100,19 @@ const BODIES = {
     'maxAttempts',
     'maxInFlight',
     'holdRetention',
+    'delayMs',
+    'retryMs',
   ],
-  'POST /consumers/{name}/pull': ['max', 'ack', 'nack', 'extend', 'release'],
-  "an item of 'nack'": ['id', 'error', 'retryMs'],
+  'POST /consumers/{name}/pull': ['max', 'ack', 'nack', 'extend', 'release', 'snooze'],
+  "an item of 'nack'": ['id', 'error', 'retryMs', 'permanent'],
+  "an item of 'snooze'": ['id', 'retryMs'],
+  'POST /consumers/{name}/pause': [] as string[],
+  'POST /consumers/{name}/resume': [] as string[],
+  'POST /consumers/{name}/reset': ['from', 'since', 'newKeys'],
   'POST /consumers/{name}/retry': ['seqs'],
   'POST /replicate': ['logId', 'epoch', 'from'],
 };
-const CONSUMER_BODY = /consumers|nack/;
+const CONSUMER_BODY = /consumers|nack|snooze/;
 export type BodyOf = Exclude<keyof typeof BODIES, 'POST /replicate'>;
 
 /** Whether the body of this route may have this field. */
@@ -142,7 +148,7 @@ export function requireObject(value: unknown, route?: BodyOf): Fields {
     else if (looksLikePayload && route === 'POST /messages')
       hint = `; if this is the message, ${STRINGIFY_HINT}`;
     throw badRequest(
-      `unknown field '${unknown.slice(0, 100)}'; known fields: ${known?.join(', ')}${hint}`,
+      `unknown field '${unknown.slice(0, 100)}'; known fields: ${known?.join(', ') || 'none'}${hint}`,
     );
   }
   return value as Fields;

@@ -106,7 +106,7 @@ export class PullServer {
     this.#log.beginTurn(this.#workload.turnWork);
     const { result: stop, blocks } = countBlocks(() =>
       catchStop(() => {
-        next = this.#pull.step(this.#log, machine.clock);
+        next = this.#pull.step(this.#log, machine.clock, Math.floor(this.#workload.world.now));
       }),
     );
     must('bounded-work', blocks <= LOADS_MAX + 1, `a turn of a pull loaded ${blocks} blocks`);

@@ -104,6 +104,7 @@ async function runPull(
     const report = await runRequest<PullReport>(port, (now, onEnd) => pull.confirm(now, onEnd));
     const rest = JSON.stringify({
       expired: report.expired.map(deliveryIdText),
+      superseded: report.superseded.length > 0 ? report.superseded.map(deliveryIdText) : undefined,
       skipped: report.skipped || undefined,
       stopped: report.isStopped ? STOPPED : undefined,
     });
@@ -130,12 +131,14 @@ function undo(port: NodePort, pull: Pull, writer: ResponseWriter): void {
 }
 
 async function runSteps(port: NodePort, res: ServerResponse, pull: Pull): Promise<void> {
-  for (let isFirst = true; ; isFirst = false) {
-    const next = await port.consumerViews.turns.run((log) => pull.step(log, port.now()));
+  for (;;) {
+    const next = await port.consumerViews.turns.run((log) =>
+      pull.step(log, port.now(), Date.now()),
+    );
     if (next === null) return;
     if ('problem' in next) throw toHttpProblem(next);
-    // The first step has applied the acks.
-    if (isFirst) port.flushSoon();
+    // The step may have applied acks, or set the timer for a due time.
+    port.flushSoon();
     if (await awaitWork(port, res, pull, next)) return;
   }
 }

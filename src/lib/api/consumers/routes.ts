@@ -2,29 +2,41 @@
  * The routes under `/consumers`. With elections, every node forwards them to the master. With a fixed
  * master, the other nodes serve the reads from their own copy, and reject the rest with 405.
  */
-import { randomBytes } from 'node:crypto';
+import { randomBytes, randomUUID } from 'node:crypto';
 import {
+  type Changed,
   deleteConsumer,
   noSuchConsumer,
   putConsumer,
+  resetConsumer,
   retryDead,
   type Stored,
+  setPaused,
 } from '../../core/consumers/access.ts';
 import type { PullRequest } from '../../core/consumers/pull.ts';
 import type { ConsumerState } from '../../core/consumers/state.ts';
+import type { Feature } from '../../core/features.ts';
 import type { Rejection } from '../../core/rejection.ts';
+import { parseIdempotencyKey } from '../../http/headers.ts';
 import { HttpProblem, toHttpProblem } from '../../http/problems.ts';
-import { decodePathSegment, parseQuery, positiveParameter } from '../../http/server/query.ts';
+import {
+  decodePathSegment,
+  parsePosition,
+  parseQuery,
+  positiveParameter,
+} from '../../http/server/query.ts';
 import { type RequestContext, sendJson } from '../../http/server/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../../http/server/server.ts';
 import {
   parseConsumerName,
   parsePollNames,
   parsePull,
+  parseReset,
+  parseResetTarget,
   parseRetry,
   parseSettingsRequest,
 } from '../../wire/consumer-requests.ts';
-import { parseJson } from '../../wire/fields.ts';
+import { parseJson, requireObject } from '../../wire/fields.ts';
 import { ForwardedRequest } from '../forward/forwarded-request.ts';
 import {
   confirmUnlessReplaced,
@@ -43,8 +55,19 @@ import type { ConsumerViews } from './views.ts';
 /** Twelve characters in base64, the prefix length of a key with a counter (`key-parts.ts`). */
 const ID_BYTES = 9;
 const NO_BODY = Buffer.from('{}');
+const ROUTES_WITH_QUERY = ['/{}/dead', '/{}/reset-preview'];
 
 type Serve = () => Promise<void>;
+
+/** What a member needs to forward a request, beyond its path and body. */
+interface Forwarding {
+  /** What an older master lacks if it does not know the request; default `consumers`. */
+  readonly feature?: Feature;
+  readonly poll?: Poll;
+  readonly idempotencyKey?: string;
+}
+
+const DELAYS: Forwarding = { feature: 'delays' };
 
 /** @param electionWaitMs how long a request waits for a master; null if the master is fixed */
 export function consumerRoutes(
@@ -56,7 +79,7 @@ export function consumerRoutes(
   const one = (method: Route['method'], path: string, handle: Route['handle']) =>
     route(method, `/consumers${path}`, 'client', JSON_ONLY, (context) => {
       context.log = port.core;
-      if (path !== '/{}/dead') parseQuery(context.query, []);
+      if (!ROUTES_WITH_QUERY.includes(path)) parseQuery(context.query, []);
       return handle(context);
     });
   return [
@@ -67,6 +90,10 @@ export function consumerRoutes(
     one('DELETE', '/{}', (context) => api.delete(context)),
     { ...one('POST', '/{}/pull', (context) => api.pull(context)), grantedTo: 'append' },
     one('POST', '/{}/retry', (context) => api.retry(context)),
+    one('POST', '/{}/pause', (context) => api.setPaused(context, 'pause')),
+    one('POST', '/{}/resume', (context) => api.setPaused(context, 'resume')),
+    one('POST', '/{}/reset', (context) => api.reset(context)),
+    one('GET', '/{}/reset-preview', (context) => api.previewReset(context)),
   ];
 }
 
@@ -129,7 +156,7 @@ class ConsumerApi {
     const poll = { wait, ...parsePollNames(context.req.headers.prefer) };
     const serve = (name: string, request: PullRequest) =>
       servePull(port, context, name, request, poll);
-    this.#write(context, 'max=10', parsePull, serve, poll);
+    this.#write(context, 'max=10', parsePull, serve, { poll });
   }
 
   retry(context: RequestContext): void {
@@ -142,6 +169,42 @@ class ConsumerApi {
     });
   }
 
+  setPaused(context: RequestContext, action: 'pause' | 'resume'): void {
+    const port = this.#port;
+    const parse = (body: unknown) => requireObject(body, `POST /consumers/{name}/${action}`);
+    const serve = async (name: string) => {
+      const { state } = await runRequest<Changed>(port, (now, onEnd) =>
+        setPaused(port.core, name, action === 'pause', now, onEnd),
+      );
+      respond(context, 200, await this.#views.describe(state));
+    };
+    this.#write(context, '', parse, serve, DELAYS);
+  }
+
+  reset(context: RequestContext): void {
+    const port = this.#port;
+    // This node may retry the request at the next master, so it needs a key even if the client has sent none.
+    const key = parseIdempotencyKey(context.req) ?? randomUUID();
+    const serve = async (name: string, body: ReturnType<typeof parseReset>) => {
+      const { state } = await runRequest<Changed>(port, (now, onEnd) =>
+        resetConsumer(port.core, name, { ...body, key }, now, onEnd),
+      );
+      respond(context, 200, await this.#views.describe(state));
+    };
+    const idempotencyKey = String(context.req.headers['idempotency-key'] ?? key);
+    this.#write(context, 'from=1', parseReset, serve, { ...DELAYS, idempotencyKey });
+  }
+
+  previewReset(context: RequestContext): Promise<void> {
+    const name = consumerName(context);
+    const parameters = parseQuery(context.query, ['from', 'since']);
+    const from = parameters.get('from');
+    const target = parseResetTarget(from && (parsePosition(from) ?? from), parameters.get('since'));
+    const serve = async () =>
+      respond(context, 200, await this.#views.previewReset(this.#requireState(name), target));
+    return this.#read(context, serve, DELAYS);
+  }
+
   #requireState(name: string): ConsumerState {
     const state = this.#port.core.consumerTable.consumers.get(name);
     if (state === undefined) throw toHttpProblem(noSuchConsumer(name));
@@ -152,9 +215,9 @@ class ConsumerApi {
     return usesElections(this.#port, this.#electionWaitMs);
   }
 
-  #read(context: RequestContext, serve: Serve): Promise<void> {
+  #read(context: RequestContext, serve: Serve, forwarding?: Forwarding): Promise<void> {
     const port = this.#port;
-    return this.#serveAtMaster(context, null, async () => {
+    const confirmAndServe = async () => {
       if (this.#usesElections) {
         await confirmUnlessReplaced(port);
         requireMaster(port);
@@ -163,7 +226,8 @@ class ConsumerApi {
       const { activeMaster: master } = port.core;
       if (master?.leadership === null) throw toHttpProblem(master.writeRejection() as Rejection);
       await serve();
-    });
+    };
+    return this.#serveAtMaster(context, null, confirmAndServe, forwarding);
   }
 
   /** Reads and validates the body, which may be absent, and serves the request at the master. */
@@ -172,7 +236,7 @@ class ConsumerApi {
     example: string,
     parse: (body: unknown) => Body,
     serve: (name: string, body: Body) => Promise<void>,
-    poll: Poll | null = null,
+    forwarding?: Forwarding,
   ): void {
     this.#requireWritesHere(context);
     const name = consumerName(context);
@@ -180,7 +244,7 @@ class ConsumerApi {
       const body = parse(parseJson(bytes));
       // The buffer is reused after this call.
       const copy = this.#usesElections ? Buffer.from(bytes) : null;
-      return this.#serveAtMaster(context, copy, () => serve(name, body), poll);
+      return this.#serveAtMaster(context, copy, () => serve(name, body), forwarding);
     };
     const { 'content-length': length = '0', 'transfer-encoding': encoding } = context.req.headers;
     // CSRF protection: a web page can send a POST without a body to any site, but not a POST with a
@@ -206,7 +270,7 @@ class ConsumerApi {
     context: RequestContext,
     body: Uint8Array | null,
     serve: Serve,
-    poll: Poll | null = null,
+    forwarding: Forwarding = {},
   ): Promise<void> {
     const port = this.#port;
     if (!this.#usesElections || isForwarded(context)) return serve();
@@ -218,18 +282,18 @@ class ConsumerApi {
     }
     // A pull whose wait has run out is forwarded like any other request, so it may still wait for
     // an election.
-    const wait = poll?.wait ?? null;
+    const wait = forwarding.poll?.wait ?? null;
     const waitMs = wait === null ? 0 : Math.ceil(wait.deadline - port.now());
     const left = wait !== null && waitMs > 0 ? { ...wait.preference, waitMs } : null;
     const retry = new MasterRetry(port, context, left, this.#electionWaitMs as number, false);
     context.res.once('close', () => retry.cancel());
     // If this node is elected meanwhile, it may also step down again before the response.
-    const serveHere = () => this.#serveAtMaster(context, body, serve, poll);
+    const serveHere = () => this.#serveAtMaster(context, body, serve, forwarding);
     const serveIfFixed = () => {
       if (!['GET', 'HEAD'].includes(context.req.method as string)) this.#requireWritesHere(context);
       return serve();
     };
-    const options = { body, feature: 'consumers', serveIfFixed, poll } as const;
+    const options = { body, feature: 'consumers', serveIfFixed, ...forwarding } as const;
     await retry.run(new ForwardedRequest(context, wait?.preference ?? null, serveHere, options));
   }
 }

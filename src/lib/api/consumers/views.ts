@@ -1,8 +1,15 @@
 /** Describes the consumers, on any node: their settings and counts, and their dead letters. */
 import type { Consumer } from '../../core/consumers/consumer.ts';
+import { DelayedCount } from '../../core/consumers/delayed-count.ts';
 import { deriveIdPrefix } from '../../core/consumers/delivery-keys.ts';
 import type { MeteredLog } from '../../core/consumers/metered-log.ts';
-import { DEAD_MAX } from '../../core/consumers/settings.ts';
+import {
+  beginPreview,
+  type ResetPreview,
+  type ResetTarget,
+  resolveTarget,
+} from '../../core/consumers/reset.ts';
+import { addDelaySettings, DEAD_MAX } from '../../core/consumers/settings.ts';
 import { type ConsumerState, DEAD, type OpenMessage } from '../../core/consumers/state.ts';
 import {
   type ConsumerCounts,
@@ -12,6 +19,8 @@ import {
 } from '../../core/consumers/status.ts';
 import { unlessDamaged } from '../../core/log/cold-log.ts';
 import type { Node } from '../../core/node.ts';
+import { TagFilter } from '../../core/tags/tags.ts';
+import { toHttpProblem } from '../../http/problems.ts';
 import type { RequestContext } from '../../http/server/request-context.ts';
 import { deliveryIdText } from '../../wire/consumer-requests.ts';
 import { yieldToOthers } from '../read/read-queue.ts';
@@ -67,19 +76,24 @@ export class ConsumerViews {
 
   /** @param deadline when to stop counting; null to wait for the exact backlog */
   async describe(state: ConsumerState, deadline: number | null = null) {
-    const { name, settings } = state;
-    const { oldestTime, ...counts } = await this.#count(state, deadline);
+    const { name, acked, paused = false } = state;
+    const settings = addDelaySettings(state.settings);
+    const { oldestTime, delayed, ...counts } = await this.#count(state, deadline);
     const lagMs = oldestTime === 0 ? 0 : Math.max(0, Date.now() - oldestTime);
     // One alternative is shown in the short form, as it is usually written.
     const tags = settings.tags?.length === 1 ? settings.tags[0] : settings.tags;
     const stopped = counts.dead >= DEAD_MAX ? { stopped: STOPPED } : {};
-    return { name, ...settings, tags, ...counts, lagMs, ...stopped };
+    return { name, ...settings, tags, ...counts, lagMs, delayed, acked, paused, ...stopped };
   }
 
   /** On the master, all requests and its own background work advance the same count. */
-  #count(state: ConsumerState, deadline: number | null): Promise<ConsumerCounts> {
+  async #count(
+    state: ConsumerState,
+    deadline: number | null,
+  ): Promise<ConsumerCounts & { readonly delayed: number }> {
     const core = this.#core;
     const { committed } = core;
+    const early = await this.turns.run((log) => DelayedCount.moveTo(state, Date.now(), log));
     let copy: Consumer | undefined;
     return this.turns.run((log) => {
       const master = core.activeMaster;
@@ -87,12 +101,22 @@ export class ConsumerViews {
       const own = coordinator?.get(state.name);
       if (own?.state !== state) copy ??= copyConsumer(state, log);
       const consumer = copy ?? (own as Consumer);
-      const count = () => completeCount(consumer, Math.min(committed, core.committed), log);
+      const count = () => completeCount(consumer, Math.min(committed, core.committed), log, early);
       if (deadline === null) count();
       else if (performance.now() < deadline) unlessDamaged(count, () => {});
       if (consumer === own) coordinator?.saveIfAlone();
-      return readCounts(consumer, core.committed, log);
+      const counts = readCounts(consumer, core.committed, log);
+      const delayed = Math.min(early.read(consumer.filter, core.committed, log), counts.backlog);
+      return { ...counts, delayed };
     });
+  }
+
+  async previewReset(state: ConsumerState, target: ResetTarget): Promise<ResetPreview> {
+    const { committed } = this.#core;
+    const from = resolveTarget(target, this.#core);
+    if (typeof from !== 'number') throw toHttpProblem(from);
+    const { tags } = state.settings;
+    return this.turns.run(beginPreview(state, tags && new TagFilter(tags), from, committed));
   }
 
   /** Responds with the dead letters in log order: at most `limit`, beginning at seq `from`. */

@@ -76,6 +76,8 @@ interface ForwardOptions {
   readonly body?: Uint8Array | null;
   /** The feature that a master lacks if it does not know the route. */
   readonly feature?: Feature;
+  /** Makes the retries of a reset take effect once. */
+  readonly idempotencyKey?: string | undefined;
   readonly serveIfFixed?: Forwardable['serveIfFixed'];
   /** Only for a pull. */
   readonly poll?: Omit<PollOptions, 'deadline'> | null;
@@ -126,9 +128,12 @@ export class ForwardedRequest implements Forwardable {
       return 'done';
     }
     const body = await readResponseBody(response, signal, SMALL_BODY_BYTES_MAX);
-    const problem = parseProblemName(tryParseObject(body) ?? {});
-    const { feature } = this.#options;
-    if (problem === 'not-found' && feature !== undefined) {
+    const fields = tryParseObject(body) ?? {};
+    const problem = parseProblemName(fields);
+    // This node has accepted the body, and only the fields of delays are newer than their routes.
+    const hasUnknownField = status === 400 && String(fields.detail).startsWith('unknown field');
+    const feature = hasUnknownField ? 'delays' : this.#options.feature;
+    if ((problem === 'not-found' || hasUnknownField) && feature !== undefined) {
       this.#context.fail(toHttpProblem({ kind: 'rejected', problem: 'old-member', feature }));
       return 'done';
     }
@@ -151,6 +156,8 @@ export class ForwardedRequest implements Forwardable {
       const value = req.headers[name];
       if (typeof value === 'string') headers[name] = value;
     }
+    const { idempotencyKey } = this.#options;
+    if (idempotencyKey !== undefined) headers['idempotency-key'] = idempotencyKey;
     const { name, ends } = this.#options.poll ?? {};
     const preferences = [
       waitMs !== null && `wait=${waitMs / 1000}`,

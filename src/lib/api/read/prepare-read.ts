@@ -41,7 +41,5 @@ function needsLease(block: BlockInfo | null): boolean {
 
 /** A seq of the block that `log.firstSince(time)` reads; 0 if it reads none. */
 export function findTimeBlock(log: Log, time: number | null): number {
-  const { cold, coldLength } = log;
-  if (time === null || cold === null || coldLength < log.start) return 0;
-  return log.newestTimeAt(coldLength) >= time ? cold.blockSince(time) : 0;
+  return time === null ? 0 : log.findTimeBlock(time);
 }

@@ -5,7 +5,7 @@
 import type { ServerResponse } from 'node:http';
 import type { ReadEnd } from '../../core/concerns/read-barrier.ts';
 import { type ReadConcern, visibleLengthFor } from '../../core/concerns/read-concern.ts';
-import { HttpProblem } from '../../http/problems.ts';
+import { HttpProblem, toHttpProblem } from '../../http/problems.ts';
 import type { HeaderList, RequestContext } from '../../http/server/request-context.ts';
 import type { LogView, NodePort } from '../ports.ts';
 import { getReadIndex, type MasterLength } from './linearizable.ts';
@@ -92,7 +92,5 @@ export function awaitVisible(
 /** Throws 410 `trimmed` if the log starts after `seq`. */
 export function requireNotTrimmed({ log: { start } }: LogView, seq: number): void {
   if (seq >= start) return;
-  throw new HttpProblem('trimmed', `this log begins at seq ${start}; older messages are trimmed`, {
-    start,
-  });
+  throw toHttpProblem({ kind: 'rejected', problem: 'trimmed', start });
 }

@@ -9,14 +9,19 @@ import type { Master } from '../master.ts';
 import type { Node } from '../node.ts';
 import type { Rejection } from '../rejection.ts';
 import type { Consumer } from './consumer.ts';
+import type { ResetRequest } from './reset.ts';
 import { MAJORITY_WAIT_MS, type SettingsRequest } from './settings.ts';
 import type { ConsumerState } from './state.ts';
 
 type OnEnd<Result> = (outcome: Result | Rejection) => void;
 
-/** The outcome of a `PUT`. */
-export interface Stored {
+/** The outcome of a pause, a resume or a reset. */
+export interface Changed {
   readonly state: ConsumerState;
+}
+
+/** The outcome of a `PUT`. */
+export interface Stored extends Changed {
   readonly isCreated: boolean;
 }
 
@@ -90,6 +95,44 @@ export function retryDead(
     master.consumers.changed(consumer);
     const retried = consumer.retry(seqs, now);
     awaitMajority(master, now, (rejection) => onEnd(rejection ?? { retried }));
+  });
+}
+
+export function setPaused(
+  node: Node,
+  name: string,
+  isPaused: boolean,
+  now: number,
+  onEnd: OnEnd<Changed>,
+): void {
+  change(node, name, now, onEnd, (consumer, { consumers }) =>
+    consumers.setPaused(consumer, isPaused),
+  );
+}
+
+export function resetConsumer(
+  node: Node,
+  name: string,
+  request: ResetRequest,
+  now: number,
+  onEnd: OnEnd<Changed>,
+): void {
+  change(node, name, now, onEnd, (consumer, { consumers }) =>
+    consumers.reset(consumer, request, now),
+  );
+}
+
+function change(
+  node: Node,
+  name: string,
+  now: number,
+  onEnd: OnEnd<Changed>,
+  apply: (consumer: Consumer, master: Master) => Rejection | null,
+): void {
+  withConsumer(node, name, now, onEnd, (consumer, master) => {
+    const rejection = apply(consumer, master);
+    if (rejection !== null) rejectConfirmed(node, rejection, now, onEnd);
+    else awaitMajority(master, now, (failure) => onEnd(failure ?? { state: consumer.state }));
   });
 }
 

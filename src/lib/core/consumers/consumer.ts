@@ -1,7 +1,8 @@
 /**
  * One consumer on the master: which messages a pull gets, and what acks, nacks and timeouts do. It
  * changes the replicated state in place, and records the changed seqs for the next version of the
- * table. Ack deadlines are not replicated, so a new master restarts them.
+ * table. Ack deadlines are not replicated, so a new master restarts them. `now` is the core's monotonic
+ * clock, and `time` is the wall clock in ms since 1970; see `schedule.ts`.
  *
  * A method that takes a `MeteredLog` may throw `Paused` or a `DamagedError`. Each message is then either
  * handled completely or not at all, and the next call continues.
@@ -12,14 +13,8 @@ import { Cursor } from './cursor.ts';
 import type { Delivery, DeliveryId, Settled, Settlement } from './delivery.ts';
 import type { MeteredLog } from './metered-log.ts';
 import { NO_SUCCESSOR, OpenKeys } from './open-keys.ts';
-import {
-  DEAD_MAX,
-  DELAY_MS_MAX,
-  ERROR_LENGTH_MAX,
-  OPEN_MAX,
-  RETRY_BASE_MS,
-  RETRY_MAX_MS,
-} from './settings.ts';
+import { Schedule } from './schedule.ts';
+import { computeRetryDelay, DEAD_MAX, ERROR_LENGTH_MAX, OPEN_MAX } from './settings.ts';
 import {
   type ConsumerState,
   DEAD,
@@ -48,8 +43,6 @@ export interface ConsumerHost {
   scheduleTick(at: number): void;
 }
 
-/** Delayed messages are checked at most this often, in ms. */
-const DELAY_RESOLUTION_MS = 10;
 const TIMED_OUT = 'the ack timeout has passed';
 const NOT_KEPT = '(not kept: the dead letters have too much error text)';
 
@@ -72,10 +65,7 @@ export class Consumer {
    * The ack deadlines. All messages have the same timeout, so insertion order is deadline order.
    */
   readonly #inFlight = new Map<OpenMessage, number>();
-  readonly #delayed = new Map<OpenMessage, number>();
-  #delayedDueAt = Number.POSITIVE_INFINITY;
-  /** Whether the delays that an earlier master has begun are running on this master's clock. */
-  #areDelaysResumed = false;
+  #schedule: Schedule;
   /** The messages whose last failed attempt has timed out. */
   readonly #timedOut = new WeakSet<OpenMessage>();
   #dead = 0;
@@ -89,13 +79,13 @@ export class Consumer {
     this.#cursor = new Cursor(state, () => host.changed(this));
     this.#keys = this.#createKeys();
     this.#host = host;
+    this.#schedule = new Schedule(state, now);
     for (const message of [...state.open.values()].sort((a, b) => a.seq - b.seq)) {
       host.addOpen(1);
       host.addErrorLength(message.error.length);
       // The table does not record why an attempt has failed.
       if (message.status === READY && message.attempts > 0) this.#timedOut.add(message);
-      const delayMs = message.dueAt > 0 ? Number.POSITIVE_INFINITY : retryDelayMs(message);
-      this.#enter(message, now, delayMs);
+      this.#enter(message, now);
     }
   }
 
@@ -115,14 +105,16 @@ export class Consumer {
   }
 
   /**
-   * Whether the consumer has reached a limit, so that a new message in the log cannot be delivered.
+   * Whether a new message in the log cannot be delivered: the consumer is paused, has reached a limit, or
+   * waits for an earlier match to be due.
    */
   get isBlocked(): boolean {
-    return !this.#mayDeliver || !this.#mayOpen;
+    return !this.#mayDeliver || !this.#mayOpen || this.#schedule.holdsNextMatch;
   }
 
   get #mayDeliver(): boolean {
-    return !this.isStopped && this.#inFlight.size < this.state.settings.maxInFlight;
+    const { paused, settings } = this.state;
+    return !paused && !this.isStopped && this.#inFlight.size < settings.maxInFlight;
   }
 
   get #mayOpen(): boolean {
@@ -132,39 +124,32 @@ export class Consumer {
 
   // --- workers ---------------------------------------------------------------------------------
 
-  /**
-   * Converts the due times that an earlier master has stored. The core's clock is monotonic, so this waits
-   * for the first pull, which brings the wall-clock `time`.
-   */
-  resumeDelays(now: number, time: number): void {
-    if (this.#areDelaysResumed) return;
-    this.#areDelaysResumed = true;
-    for (const [message, dueAt] of this.#delayed) {
-      if (dueAt === Number.POSITIVE_INFINITY)
-        this.#enter(message, now, Math.min(message.dueAt - time, DELAY_MS_MAX));
-    }
-  }
-
-  /**
-   * Applies the part of a worker's report that needs no read of the log.
-   * @param time the wall-clock time in ms since 1970
-   */
-  settle({ ack, nack, extend, release }: Settlement, now: number, time: number): Settled {
+  /** Applies the part of a worker's report that needs no read of the log. */
+  settle(settlement: Settlement, now: number, time: number): Settled {
+    const { ack, nack, extend, release, snooze = [] } = settlement;
     this.expire(now);
     const settled: Settled = { expired: [], pendingAcks: [] };
     const inFlight = (id: DeliveryId, apply: (message: OpenMessage) => void) => {
-      const message = this.#isOwn(id) ? this.state.open.get(id.seq) : undefined;
+      const message = this.isOwn(id) ? this.state.open.get(id.seq) : undefined;
       const isCurrent = message?.status === IN_FLIGHT && message.serial === id.serial;
       if (isCurrent && !this.#acked.has(message)) apply(message);
       else settled.expired.push(id);
     };
     for (const id of ack) this.#ack(id, settled);
-    for (const { id, error, retryMs } of nack) {
+    for (const { id, error, retryMs, isPermanent } of nack) {
       inFlight(id, (message) => {
-        const delayMs = retryMs ?? retryDelayMs(message);
-        message.dueAt = Math.ceil(time + delayMs);
         this.#timedOut.delete(message);
-        this.#fail(message, error, delayMs, now);
+        const delayMs = retryMs ?? computeRetryDelay(this.state.settings, message.attempts);
+        if (isPermanent || !this.#hasAttempts(message)) this.#moveToDead(message, error, now);
+        else this.#postpone(message, delayMs, now, time);
+      });
+    }
+    for (const { id, retryMs } of snooze) {
+      inFlight(id, (message) => {
+        this.#timedOut.delete(message);
+        message.attempts -= 1;
+        message.snoozedUntil = Math.ceil(time + retryMs);
+        this.#postpone(message, retryMs, now, time);
       });
     }
     for (const id of extend) inFlight(id, (message) => this.#restartTimeout(message, now));
@@ -174,17 +159,18 @@ export class Consumer {
         this.#move(message, READY, now);
       });
     }
-    if (ack.length + nack.length + release.length > 0) this.wake();
+    if (ack.length + nack.length + release.length + snooze.length > 0) this.wake();
     settled.pendingAcks.sort((a, b) => b.seq - a.seq);
     return settled;
   }
 
-  #isOwn({ prefix, seq }: DeliveryId): boolean {
+  /** Whether the id is of this generation of this consumer. */
+  isOwn({ prefix, seq }: DeliveryId): boolean {
     return prefix === this.#host.deriveIdPrefix(this.state, seq);
   }
 
   #ack(id: DeliveryId, { expired, pendingAcks }: Settled): void {
-    if (!this.#isOwn(id)) {
+    if (!this.isOwn(id)) {
       expired.push(id);
       return;
     }
@@ -196,8 +182,11 @@ export class Consumer {
     if (message === undefined) return;
     const isAwaited = message.status === IN_FLIGHT || message.status === DEAD;
     if (!isAwaited || message.serial !== id.serial) expired.push(id);
-    if (this.#keys === null) this.#close(message);
-    else this.#acked.add(message);
+    if (this.#keys !== null) this.#acked.add(message);
+    else {
+      this.#close(message);
+      this.state.acked += 1;
+    }
   }
 
   /**
@@ -211,15 +200,25 @@ export class Consumer {
     try {
       for (; pendingAcks.length > 0; pendingAcks.pop()) {
         const id = pendingAcks.at(-1) as DeliveryId;
+        // A reset may have come between two turns.
+        if (!this.isOwn(id)) {
+          if (!expired.includes(id)) expired.push(id);
+          continue;
+        }
         while (state.next <= id.seq && id.seq <= committed && this.#mayOpen) {
-          this.#openNext(id.seq, log);
+          const seq = this.#cursor.seek(id.seq, log);
+          if (seq !== undefined) this.#passMatch(seq, log);
           // Only afterwards, so that every turn makes progress.
           log.spend(1);
         }
         const message = state.open.get(id.seq);
-        if (message !== undefined) this.#finish(message, 0, log);
+        if (message !== undefined) {
+          this.#finish(message, 0, log);
+          state.acked += 1;
+          continue;
+        }
         // An earlier message of its key is delivered again, and this one must follow it.
-        else if (this.#keys?.isWaiting(id.seq, log) && !expired.includes(id)) expired.push(id);
+        if (this.#keys?.isWaiting(id.seq, log) && !expired.includes(id)) expired.push(id);
       }
     } catch (error) {
       if (error instanceof DamagedError)
@@ -232,8 +231,9 @@ export class Consumer {
 
   /** Whether `take` has anything to deliver or to search. */
   hasWork(committed: number): boolean {
-    const hasNew = this.#mayOpen && this.state.next <= committed;
-    return this.#mayDeliver && (this.#ready.size > 0 || hasNew);
+    const { holdsNextMatch, hasFired } = this.#schedule;
+    const hasNew = this.#mayOpen && !holdsNextMatch && this.state.next <= committed;
+    return this.#mayDeliver && (this.#ready.size > 0 || hasNew || hasFired);
   }
 
   /**
@@ -244,21 +244,45 @@ export class Consumer {
   take(
     committed: number,
     now: number,
+    time: number,
     log: MeteredLog,
     deliver: (delivery: Delivery) => boolean,
     hasOthers = false,
   ): void {
     this.expire(now);
+    if (this.#schedule.advance(now, time, (message) => this.#move(message, READY, now)))
+      this.wake();
+    try {
+      this.#takeReady(committed, now, time, log, deliver, hasOthers);
+    } finally {
+      this.#setTimer(now, time);
+    }
+  }
+
+  #takeReady(
+    committed: number,
+    now: number,
+    time: number,
+    log: MeteredLog,
+    deliver: (delivery: Delivery) => boolean,
+    hasOthers: boolean,
+  ): void {
     for (let isFirst = !hasOthers; this.hasWork(committed); ) {
       const message = this.#pickReady(log);
       if (message === undefined) {
-        this.#openNext(committed, log);
+        const next = this.#cursor.seek(committed, log);
+        if (next !== undefined && this.#schedule.admitMatch(next, time, log))
+          this.#passMatch(next, log);
         continue;
       }
       const { seq } = message;
       const timedOut = this.#timedOut.has(message);
       if (timedOut && !isFirst) return;
       log.access(seq);
+      if (!this.#schedule.admitReady(message, time, log)) {
+        this.#leaveReady(message);
+        continue;
+      }
       const prefix = this.#host.deriveIdPrefix(this.state, seq);
       const attempt = message.attempts + 1;
       const serial = message.serial + 1;
@@ -315,13 +339,33 @@ export class Consumer {
     for (const message of [...this.#inFlight.keys()]) this.#restartTimeout(message, now);
   }
 
+  /** Call after `delayMs` has changed. */
+  reschedule(now: number): void {
+    this.#schedule.forgetNextMatch();
+    for (const message of this.#schedule.queue.list())
+      if (message.status === READY) this.#move(message, READY, now);
+  }
+
+  /**
+   * Call after a reset has replaced the position and the open messages. The consumer itself stays, so that
+   * its long polls keep waiting.
+   */
+  restart(now: number): void {
+    for (const set of [this.changedSeqs, this.#ready, this.#inFlight, this.#acked]) set.clear();
+    this.#lastSorted = null;
+    this.#dead = 0;
+    this.#schedule = new Schedule(this.state, now);
+    this.#keys = this.#createKeys();
+    this.#cursor.jumpTo(this.state.next);
+  }
+
   wake(): void {
     const listeners = [...this.listeners];
     this.listeners.clear();
     for (const listener of listeners) listener();
   }
 
-  /** Ends the deliveries and delays that are due, and schedules the next timer. */
+  /** Ends the deliveries that have timed out, wakes the long polls if a message may be due, and sets the timer. */
   expire(now: number): void {
     const before = this.#ready.size + this.#dead;
     for (const [message, deadline] of this.#inFlight) {
@@ -330,21 +374,14 @@ export class Consumer {
         break;
       }
       if (this.#acked.has(message)) this.#restartTimeout(message, now);
-      else {
+      else if (this.#hasAttempts(message)) {
         this.#timedOut.add(message);
-        this.#fail(message, TIMED_OUT, 0, now);
-      }
+        this.#move(message, READY, now);
+      } else this.#moveToDead(message, TIMED_OUT, now);
     }
-    if (now >= this.#delayedDueAt) {
-      let next = Number.POSITIVE_INFINITY;
-      for (const [message, dueAt] of this.#delayed) {
-        if (dueAt <= now) this.#move(message, READY, now);
-        else next = Math.min(next, dueAt);
-      }
-      this.#delayedDueAt = Math.max(next, now + DELAY_RESOLUTION_MS);
-    }
-    this.#host.scheduleTick(this.#delayedDueAt);
-    if (this.#ready.size + this.#dead > before) this.wake();
+    const hasFired = this.#schedule.fire(now);
+    this.#host.scheduleTick(this.#schedule.timerAt);
+    if (hasFired || this.#ready.size + this.#dead > before) this.wake();
   }
 
   // --- counts ----------------------------------------------------------------------------------
@@ -428,6 +465,7 @@ export class Consumer {
     this.#cursor.jumpTo(isRestarted ? start : Math.max(start, state.next));
     if (isRestarted) {
       state.waiting = 0;
+      this.#schedule.forgetNextMatch();
       this.#keys = this.#createKeys();
     }
     this.wake();
@@ -435,19 +473,23 @@ export class Consumer {
 
   // --- internals -------------------------------------------------------------------------------
 
-  /**
-   * Advances past the next match and opens it. If its key has an open message, it waits instead.
-   */
-  #openNext(committed: number, log: MeteredLog): void {
-    const seq = this.#cursor.seek(committed, log);
-    if (seq === undefined) return;
+  /** Advances past the next match, at `seq`, and opens it. If its key has an open message, it waits instead. */
+  #passMatch(seq: number, log: MeteredLog): void {
     const mayOpen = this.#keys?.admit(seq, log) ?? true;
     this.#cursor.pass();
     if (mayOpen) this.#open(seq);
   }
 
   #open(seq: number): void {
-    const message = { seq, status: READY, attempts: 0, serial: 0, error: '', dueAt: 0 };
+    const message = {
+      seq,
+      status: READY,
+      attempts: 0,
+      serial: 0,
+      error: '',
+      dueAt: 0,
+      snoozedUntil: 0,
+    };
     this.state.open.set(seq, message);
     this.#host.addOpen(1);
     this.changedSeqs.add(seq);
@@ -473,11 +515,22 @@ export class Consumer {
     this.#host.addOpen(-1);
   }
 
-  #fail(message: OpenMessage, error: string, delayMs: number, now: number): void {
-    if (message.attempts < this.state.settings.maxAttempts) {
-      this.#move(message, delayMs === 0 ? READY : DELAYED, now, delayMs);
-      return;
-    }
+  #hasAttempts({ attempts }: OpenMessage): boolean {
+    return attempts < this.state.settings.maxAttempts;
+  }
+
+  #postpone(message: OpenMessage, delayMs: number, now: number, time: number): void {
+    message.dueAt = Math.ceil(time + delayMs);
+    this.#move(message, delayMs === 0 ? READY : DELAYED, now);
+    this.#setTimer(now, time);
+  }
+
+  #setTimer(now: number, time: number): void {
+    this.#schedule.setTimer(now, time);
+    this.#host.scheduleTick(this.#schedule.timerAt);
+  }
+
+  #moveToDead(message: OpenMessage, error: string, now: number): void {
     this.#move(message, DEAD, now);
     this.#timedOut.delete(message);
     // A dead letter has an id of its own, so that a late ack of its delivery is reported as
@@ -490,45 +543,41 @@ export class Consumer {
 
   #restartTimeout(message: OpenMessage, now: number): void {
     this.#inFlight.delete(message);
-    this.#enter(message, now, 0);
+    this.#enter(message, now);
   }
 
-  #move(message: OpenMessage, status: number, now: number, delayMs = 0): void {
+  #move(message: OpenMessage, status: number, now: number): void {
     this.#leave(message);
     message.status = status;
     if (status !== DELAYED) message.dueAt = 0;
-    this.#enter(message, now, delayMs);
+    this.#enter(message, now);
   }
 
   #leave(message: OpenMessage): void {
     this.#host.changed(this);
     this.changedSeqs.add(message.seq);
-    if (message === this.#lastSorted) this.#lastSorted = null;
-    if (message.status === READY) this.#ready.delete(message);
+    this.#schedule.queue.delete(message);
+    if (message.status === READY) this.#leaveReady(message);
     else if (message.status === IN_FLIGHT) this.#inFlight.delete(message);
-    else if (message.status === DELAYED) this.#delayed.delete(message);
-    else {
+    else if (message.status === DEAD) {
       this.#dead -= 1;
       this.#host.addErrorLength(-message.error.length);
       message.error = '';
     }
   }
 
-  #enter(message: OpenMessage, now: number, delayMs: number): void {
+  #leaveReady(message: OpenMessage): void {
+    if (message === this.#lastSorted) this.#lastSorted = null;
+    this.#ready.delete(message);
+  }
+
+  #enter(message: OpenMessage, now: number): void {
     if (message.status === READY) this.#ready.add(message);
     else if (message.status === DEAD) this.#dead += 1;
     else if (message.status === IN_FLIGHT) {
       const deadline = now + this.state.settings.ackTimeoutMs;
       this.#inFlight.set(message, deadline);
       this.#host.scheduleTick(deadline);
-    } else {
-      this.#delayed.set(message, now + delayMs);
-      this.#delayedDueAt = Math.min(this.#delayedDueAt, now + delayMs);
-      this.#host.scheduleTick(this.#delayedDueAt);
-    }
+    } else this.#schedule.queue.set(message, message.dueAt);
   }
-}
-
-function retryDelayMs({ attempts }: OpenMessage): number {
-  return Math.min(RETRY_MAX_MS, RETRY_BASE_MS * 2 ** (attempts - 1));
 }

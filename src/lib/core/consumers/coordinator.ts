@@ -1,28 +1,33 @@
 /**
- * Manages the consumers on a master. The coordinator takes over the consumer table, creates and
- * deletes consumers, and runs their timers. It completes a request once a majority has the version
+ * Manages the consumers on a master. The coordinator takes over the consumer table, changes the
+ * definitions of consumers, and runs their timers. It completes a request once a majority has the version
  * of the table with that request's changes. See `table.ts` for the replicated state, and
  * `consumer.ts` for one consumer.
  */
 import type { Feature } from '../features.ts';
+import { unlessDamaged } from '../log/cold-log.ts';
 import { sharedLength } from '../log/epochs.ts';
 import type { Replica } from '../log/replica.ts';
 import type { Prepare } from '../protocol.ts';
-import type { LogEvent, Rejection } from '../rejection.ts';
+import { damageRejection, type LogEvent, type Rejection } from '../rejection.ts';
 import { BackgroundWork } from './background-work.ts';
 import { Consumer, type ConsumerHost } from './consumer.ts';
+import type { Settlement } from './delivery.ts';
 import { deriveIdPrefix, isOpenKey } from './delivery-keys.ts';
+import { buildReset, findEarlierReset, type ResetRequest, resolveTarget } from './reset.ts';
 import {
+  addDelaySettings,
   CONSUMERS_MAX,
   type ConsumerSettings,
   differingSetting,
+  dropDelaySettings,
   OPEN_GUARANTEED,
   pickChangeable,
   type SettingsRequest,
   TABLE_ERRORS_LENGTH_MAX,
   TABLE_OPEN_MAX,
 } from './settings.ts';
-import type { ConsumerState } from './state.ts';
+import { type ConsumerState, needsDelays, usesDelays } from './state.ts';
 import { newState } from './table.ts';
 import { NO_VERSION, TableFeed } from './table-feed.ts';
 import { TrimGate } from './trim-gate.ts';
@@ -30,6 +35,7 @@ import { TrimGate } from './trim-gate.ts';
 /** How many of the log's newest epochs the table records. */
 const EPOCHS_KEPT = 32;
 const DISK_FULL: Rejection = { kind: 'rejected', problem: 'disk-full' };
+const OLD_MEMBER: Rejection = { kind: 'rejected', problem: 'old-member', feature: 'delays' };
 
 export type ReplicatedEnd = 'acked' | 'timeout' | 'fenced' | 'stopping';
 
@@ -46,6 +52,8 @@ export interface CoordinatorHost {
   /** Whether the last known version of every member has this feature. */
   supports(feature: Feature): boolean;
   logEvent(event: LogEvent): void;
+  /** `RETAIN_MS`; 0 if retention has no age limit. */
+  readonly retainMs: number;
 }
 
 export class Coordinator implements ConsumerHost {
@@ -122,9 +130,10 @@ export class Coordinator implements ConsumerHost {
     now: number,
   ): 'created' | 'existing' | Rejection {
     const existing = this.#consumers.get(name);
-    const isHeld = existing?.state.settings.holdRetention ?? false;
+    const before = existing?.state.settings;
+    const isHeld = before?.holdRetention ?? false;
     const holdRetention = request.holdRetention === 'keep' ? isHeld : request.holdRetention;
-    const settings = { ...request, holdRetention };
+    const settings = addDelaySettings({ ...before, ...request, holdRetention });
     if (existing !== undefined) return this.#update(existing, settings, now) ?? 'existing';
     if (this.#consumers.size >= CONSUMERS_MAX)
       return { kind: 'rejected', problem: 'too-many-consumers', limit: CONSUMERS_MAX };
@@ -132,32 +141,123 @@ export class Coordinator implements ConsumerHost {
     const next = settings.from === 'end' ? log.length + 1 : (settings.from ?? trimmedStart);
     const epochKeysFrom = this.#host.supports('epoch-keys') ? 1 : undefined;
     const state = newState({ name, id, generation: 0, settings, epochKeysFrom }, next);
+    if (!needsDelays(state)) state.settings = dropDelaySettings(settings);
+    else if (!this.#host.supports('delays')) return OLD_MEMBER;
+    const rejection = this.#checkRetention(settings);
+    if (rejection !== null) return rejection;
     if (!this.#define((states) => states.set(name, state))) return DISK_FULL;
     this.#start(state, now);
-    this.#logDefinition('consumer-created', name, pickChangeable(settings));
+    this.#logDefinition('consumer-created', name, pickChangeable(state.settings));
     return 'created';
   }
 
-  #update(consumer: Consumer, settings: ConsumerSettings, now: number): Rejection | null {
+  #update(consumer: Consumer, settings: Required<ConsumerSettings>, now: number): Rejection | null {
     const { state } = consumer;
-    const before = state.settings;
+    const before = addDelaySettings(state.settings);
     const setting = differingSetting(before, settings);
     if (setting !== undefined) return { kind: 'rejected', problem: 'consumer-differs', setting };
-    if (JSON.stringify(before) === JSON.stringify(settings)) {
-      // A new version makes a majority confirm that this node is still the master.
-      this.changed(consumer);
-      return null;
-    }
-    state.settings = settings;
-    if (!this.#define(() => {})) {
-      state.settings = before;
-      return DISK_FULL;
-    }
-    if (settings.ackTimeoutMs !== before.ackTimeoutMs) consumer.restartTimeouts(now);
-    consumer.wake();
     const fields = { from: pickChangeable(before, settings), to: pickChangeable(settings, before) };
+    if (Object.keys(fields.to).length === 0) return this.#confirmUnchanged(consumer);
+    // If only `RETAIN_MS` has changed, workers must still be able to start.
+    const affectsRetention = 'delayMs' in fields.to || 'holdRetention' in fields.to;
+    const rejection =
+      (affectsRetention ? this.#checkRetention(settings) : null) ??
+      this.#redefine(consumer, { settings });
+    if (rejection !== null) return rejection;
+    if (settings.ackTimeoutMs !== before.ackTimeoutMs) consumer.restartTimeouts(now);
+    if (settings.delayMs !== before.delayMs) consumer.reschedule(now);
+    consumer.wake();
     this.#logDefinition('consumer-changed', state.name, fields);
     return null;
+  }
+
+  /** A new version makes a majority confirm that this node is still the master. */
+  #confirmUnchanged(consumer: Consumer): null {
+    this.changed(consumer);
+    return null;
+  }
+
+  /** Rejects a delay after which retention would have removed every message. */
+  #checkRetention({ delayMs, holdRetention }: Required<ConsumerSettings>): Rejection | null {
+    const limit = this.#host.retainMs;
+    if (limit === 0 || delayMs <= limit || holdRetention) return null;
+    return { kind: 'rejected', problem: 'delay-exceeds-retention', limit };
+  }
+
+  setPaused(consumer: Consumer, isPaused: boolean): Rejection | null {
+    const { state } = consumer;
+    const paused = isPaused || undefined;
+    if (state.paused === paused)
+      return this.#checkDelaysSupported(state) ?? this.#confirmUnchanged(consumer);
+    const rejection = this.#redefine(consumer, { paused });
+    if (rejection !== null) return rejection;
+    consumer.wake();
+    this.#logDefinition(isPaused ? 'consumer-paused' : 'consumer-resumed', state.name, {});
+    return null;
+  }
+
+  /** Moves a consumer, and forgets its open messages. A repeated request changes nothing. */
+  reset(consumer: Consumer, request: ResetRequest, now: number): Rejection | null {
+    const { state } = consumer;
+    const earlier = findEarlierReset(state, request);
+    if (earlier === 'applied') return this.#confirmUnchanged(consumer);
+    if (earlier === 'reused') return { kind: 'rejected', problem: 'reset-key-reused' };
+    const next = unlessDamaged(() => resolveTarget(request.target, this.#replica), damageRejection);
+    if (typeof next !== 'number') return next;
+    const { open } = state;
+    const previous = consumer.floor;
+    // After the move, an upgrade of the keys could not tell which messages were delivered with the old ones.
+    const epochKeysFrom = state.epochKeysFrom ?? this.#findFirstUndelivered(state);
+    const rejection = this.#redefine(consumer, {
+      ...buildReset(state, request, next),
+      epochKeysFrom,
+    });
+    if (rejection !== null) return rejection;
+    this.#subtractOpen(open);
+    consumer.restart(now);
+    consumer.wake();
+    const fields = { from: previous, to: next, newKeys: request.hasNewKeys };
+    this.#logDefinition('consumer-reset', state.name, fields);
+    return null;
+  }
+
+  /**
+   * Call before a settlement is applied; it must not be applied after a rejection. Keeps the table from
+   * older versions before the first snooze, because they would end it early.
+   */
+  prepareSettlement(consumer: Consumer, { nack, snooze = [] }: Settlement): Rejection | null {
+    const { state } = consumer;
+    if (usesDelays(state)) return null;
+    if (snooze.length > 0) return this.#redefine(consumer, {}, true);
+    return nack.some(({ isPermanent }) => isPermanent) ? this.#checkDelaysSupported(state) : null;
+  }
+
+  /** A consumer that already uses the feature stays under control if an older member returns. */
+  #checkDelaysSupported(state: ConsumerState): Rejection | null {
+    return usesDelays(state) || this.#host.supports('delays') ? null : OLD_MEMBER;
+  }
+
+  /**
+   * Replaces these fields of a consumer durably, or returns a rejection and changes nothing. A consumer that no
+   * longer needs the feature `delays` is stored in the older form again, so that a downgrade is possible.
+   */
+  #redefine(
+    { state }: Consumer,
+    fields: Partial<ConsumerState>,
+    willSnooze = false,
+  ): Rejection | null {
+    const after = { ...state, ...fields };
+    const isNeeded = willSnooze || needsDelays(after);
+    const rejection = isNeeded ? this.#checkDelaysSupported(state) : null;
+    if (rejection !== null) return rejection;
+    after.settings = (isNeeded ? addDelaySettings : dropDelaySettings)(after.settings);
+    // The pending changes describe the state before this one.
+    this.feed.endVersion();
+    const before = { epochKeysFrom: undefined, paused: undefined, reset: undefined, ...state };
+    Object.assign(state, after);
+    if (this.#define(() => {})) return null;
+    Object.assign(state, before);
+    return DISK_FULL;
   }
 
   /** Deletes an existing consumer. */
@@ -166,11 +266,15 @@ export class Coordinator implements ConsumerHost {
     if (!this.#define((states) => states.delete(name))) return DISK_FULL;
     this.#consumers.delete(name);
     this.#background.remove(consumer);
-    this.addOpen(-open.size);
-    for (const { error } of open.values()) this.addErrorLength(-error.length);
+    this.#subtractOpen(open);
     consumer.wake();
     this.#logDefinition('consumer-deleted', name, {});
     return null;
+  }
+
+  #subtractOpen(open: ConsumerState['open']): void {
+    this.addOpen(-open.size);
+    for (const { error } of open.values()) this.addErrorLength(-error.length);
   }
 
   #logDefinition(event: string, consumer: string, fields: object): void {
@@ -194,9 +298,14 @@ export class Coordinator implements ConsumerHost {
     if (state.epochKeysFrom !== undefined || !this.#host.supports('epoch-keys')) return;
     const states = [...this.#replica.consumers.consumers.values()];
     const older = states.filter(({ epochKeysFrom }) => epochKeysFrom === undefined);
-    for (const one of older) one.epochKeysFrom = Math.max(one.next, this.#firstOwnSeq);
+    for (const one of older) one.epochKeysFrom = this.#findFirstUndelivered(one);
     if (this.#define(() => {})) return;
     for (const one of older) one.epochKeysFrom = undefined;
+  }
+
+  /** No master has delivered this seq, or a later one, to the consumer. */
+  #findFirstUndelivered({ next }: ConsumerState): number {
+    return Math.max(next, this.#firstOwnSeq);
   }
 
   /** Whether this is the idempotency key of an open message of a consumer with `holdRetention`. */
@@ -342,7 +451,7 @@ export class Coordinator implements ConsumerHost {
  * differ only after a forced takeover has lost data.
  */
 function rewind(state: ConsumerState, shared: number): void {
-  const { from } = state.settings;
+  const { from } = state.reset ?? state.settings;
   const next = Math.max(shared + 1, typeof from === 'number' ? from : 1);
   if (state.countedTo > shared) Object.assign(state, { countedTo: 0, ahead: 0 });
   if (state.next <= next) return;

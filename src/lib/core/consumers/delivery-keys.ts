@@ -1,6 +1,7 @@
 /**
  * The idempotency key and the delivery id of a message. After a restore or an accepted loss, a new message
  * takes the seq of a lost one, but never its epoch. Both therefore depend on the epoch that wrote the entry.
+ * A reset keeps the keys, unless it asks for new ones.
  *
  * Other systems store these keys, so the derivation must never change.
  */
@@ -19,7 +20,7 @@ const CHARACTERS_PER_HASH = 4;
 
 type Epochs = readonly EpochStart[];
 
-const lastUsed = new WeakMap<ConsumerState, { start: EpochStart; prefix: string }>();
+const lastUsed = new WeakMap<ConsumerState, { start: EpochStart; salt: string; prefix: string }>();
 
 export function deriveKey(state: ConsumerState, epochs: Epochs, seq: number): string {
   return deriveKeyPrefix(state, epochs, seq) + seq.toString(36);
@@ -41,16 +42,18 @@ export function isOpenKey(state: ConsumerState, epochs: Epochs, key: string): bo
 
 function deriveKeyPrefix(state: ConsumerState, epochs: Epochs, seq: number): string {
   const { id, epochKeysFrom = Number.POSITIVE_INFINITY } = state;
-  const start = seq < epochKeysFrom ? undefined : findEpochStart(epochs, seq);
+  const salt = state.reset?.keySalt ?? '';
+  const start = seq < epochKeysFrom && salt === '' ? undefined : findEpochStart(epochs, seq);
   if (start === undefined) return id;
   const last = lastUsed.get(state);
-  if (last?.start === start) return last.prefix;
-  const prefix = hashToPrefix(`${id}/${start.epoch}/${start.writer}`);
-  lastUsed.set(state, { start, prefix });
+  if (last?.start === start && last.salt === salt) return last.prefix;
+  const prefix = hashToPrefix(`${id}${salt}/${start.epoch}/${start.writer}`);
+  lastUsed.set(state, { start, salt, prefix });
   return prefix;
 }
 
-function hashToPrefix(text: string): string {
+/** A hash of `PREFIX_LENGTH` letters and digits. */
+export function hashToPrefix(text: string): string {
   const bytes = new TextEncoder().encode(text);
   let prefix = '';
   while (prefix.length < PREFIX_LENGTH) {

@@ -18,6 +18,14 @@ export interface Nack {
   readonly error: string;
   /** The delay before the next delivery; null for the default backoff. */
   readonly retryMs: number | null;
+  /** Whether the message becomes a dead letter, even if it has attempts left. */
+  readonly isPermanent?: boolean;
+}
+
+export interface Snooze {
+  readonly id: DeliveryId;
+  /** The delay before the next delivery. */
+  readonly retryMs: number;
 }
 
 /** What a worker reports about its deliveries. */
@@ -27,6 +35,8 @@ export interface Settlement {
   readonly extend: readonly DeliveryId[];
   /** Deliveries that the worker has not begun. They become ready at once, and count as no attempt. */
   readonly release: readonly DeliveryId[];
+  /** Deliveries that must be repeated later. They count as no attempt either. */
+  readonly snooze?: readonly Snooze[];
 }
 
 export interface Settled {

@@ -5,7 +5,7 @@
  * Code that reads through this class must therefore read first and change its state afterwards, and
  * must keep the progress of a long search. The same rule makes a `DamagedError` harmless.
  */
-import { DamagedError } from '../log/cold-log.ts';
+import { DamagedError, unlessDamaged } from '../log/cold-log.ts';
 import type { Log } from '../log/log.ts';
 import { TagSearch } from '../tags/tag-search.ts';
 import type { TagFilter } from '../tags/tags.ts';
@@ -93,6 +93,16 @@ export class MeteredLog {
     this.spend(1);
     this.#allowLoad(seq);
     return this.log;
+  }
+
+  /** As `Log.firstSince`. If that entry is in a damaged block, returns the block's first seq. */
+  firstSince(time: number): number {
+    const block = this.log.findTimeBlock(time);
+    if (block > 0) this.access(block);
+    return unlessDamaged(
+      () => this.log.firstSince(time),
+      () => block,
+    );
   }
 
   /**

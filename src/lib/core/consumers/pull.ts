@@ -49,6 +49,8 @@ export interface PullWait {
 /** What the response reports beside its messages. */
 export interface PullReport {
   readonly expired: readonly DeliveryId[];
+  /** The expired ids that are from before a reset, or of a deleted consumer. */
+  readonly superseded: readonly DeliveryId[];
   readonly skipped: number;
   readonly isStopped: boolean;
 }
@@ -60,7 +62,11 @@ export class Pull {
   readonly #poll: PollOptions;
   readonly #settled: Settled;
   readonly #taken: Delivery[] = [];
+  /** Why the pull has been rejected before it settled anything. */
+  readonly #rejection: Rejection | null;
   #max: number;
+  /** The consumer's generation when the pull took its first message. */
+  #generation = 0;
   #skipped = 0;
   /** When the pull stops taking messages, so that those it has do not time out before the response. */
   #collectUntil = Number.POSITIVE_INFINITY;
@@ -81,28 +87,30 @@ export class Pull {
     this.#response = response;
     this.#poll = poll;
     this.#max = request.max;
-    const { ack, nack, extend, release } = request;
     master.consumers.upgradeKeys(consumer);
+    this.#rejection = master.consumers.prepareSettlement(consumer, request);
+    const settlement = this.#rejection === null ? request : NO_SETTLEMENT;
+    const { ack, nack, extend, release, snooze = [] } = settlement;
     // Even a settlement that changes nothing here must reach a majority. The delivery may come from
     // a newer master that this node does not know about.
-    if (ack.length + nack.length + extend.length + release.length > 0)
+    if (ack.length + nack.length + extend.length + release.length + snooze.length > 0)
       master.consumers.changed(consumer);
-    consumer.resumeDelays(now, time);
-    this.#settled = consumer.settle(request, now, time);
+    this.#settled = consumer.settle(settlement, now, time);
     if (poll.ends !== undefined) consumer.polls.get(poll.ends)?.();
     if (poll.name !== undefined) consumer.polls.set(poll.name, this.#endPoll);
   }
 
   /** Whether the pull has anything to do before `confirm`. */
   get needsStep(): boolean {
-    return this.#max > 0 || this.#settled.pendingAcks.length > 0;
+    return this.#max > 0 || this.#settled.pendingAcks.length > 0 || this.#rejection !== null;
   }
 
   /**
    * Applies the pending acks, and takes messages. Returns null when the response is complete. May throw
    * `Paused` or a `DamagedError`.
    */
-  step(log: MeteredLog, now: number): PullWait | Rejection | null {
+  step(log: MeteredLog, now: number, time: number): PullWait | Rejection | null {
+    if (this.#rejection !== null) return this.#rejection;
     const master = this.#master;
     const consumer = this.#consumer;
     // Acks take effect even if the master is stopping, or the worker has disconnected.
@@ -115,12 +123,17 @@ export class Pull {
     // The next master serves this pull. A message taken now might never reach the worker.
     if (master.consumers.isHandingOver)
       return this.#taken.length > 0 ? null : { deadline: Number.POSITIVE_INFINITY, entry: null };
-    this.#take(log, now);
-    const { state, filter, isBlocked } = consumer;
+    this.#take(log, now, time);
+    const { state } = consumer;
     const hasReport = this.#settled.expired.length > 0 || state.skipped > state.reported;
     const { deadline } = this.#poll;
     if (this.#taken.length > 0 || hasReport || now >= deadline) return null;
-    return { deadline, entry: isBlocked ? null : (filter ?? state.next) };
+    return { deadline, entry: this.#awaitedEntry };
+  }
+
+  get #awaitedEntry(): PullWait['entry'] {
+    const { state, filter, isBlocked } = this.#consumer;
+    return isBlocked ? null : (filter ?? state.next);
   }
 
   /**
@@ -129,8 +142,12 @@ export class Pull {
    */
   beginWait(wait: PullWait, onWake: () => void): boolean {
     const { consumers, committed } = this.#master;
-    const isPaused = wait.deadline === Number.POSITIVE_INFINITY;
-    const isDue = isPaused ? !consumers.isHandingOver : this.#consumer.hasWork(committed);
+    const awaitsHandover = wait.deadline === Number.POSITIVE_INFINITY;
+    // A resume, a reset or a due time may have changed which entry the pull must await.
+    const isOutdated = wait.entry !== this.#awaitedEntry;
+    const isDue = awaitsHandover
+      ? !consumers.isHandingOver
+      : isOutdated || this.#consumer.hasWork(committed);
     if (isDue || !this.#isActive || this.#max === 0) return false;
     this.#onWake = onWake;
     this.#consumer.listeners.add(onWake);
@@ -148,7 +165,9 @@ export class Pull {
     if (this.#isActive) this.#skipped = consumer.reportSkipped();
     awaitMajority(this.#master, now, (rejection) => {
       const { expired } = this.#settled;
-      onEnd(rejection ?? { expired, skipped: this.#skipped, isStopped: consumer.isStopped });
+      const superseded = expired.filter((id) => !consumer.isOwn(id));
+      const { isStopped } = consumer;
+      onEnd(rejection ?? { expired, superseded, skipped: this.#skipped, isStopped });
     });
   }
 
@@ -185,21 +204,24 @@ export class Pull {
     return fencedBy === null && consumers.get(this.#consumer.state.name) === this.#consumer;
   }
 
-  #take(log: MeteredLog, now: number): void {
-    if (now > this.#collectUntil) return;
+  #take(log: MeteredLog, now: number, time: number): void {
     const consumer = this.#consumer;
     const taken = this.#taken;
+    // After a reset, the response could have the same message twice.
+    const isReset = taken.length > 0 && this.#generation !== consumer.state.generation;
+    if (isReset || now > this.#collectUntil) return;
     const collectMs = COLLECT_SHARE_MAX * consumer.state.settings.ackTimeoutMs;
     const deliver = (delivery: Delivery) => {
       const hasRoom = this.#response.add(delivery);
       if (taken.push(delivery) === 1) {
         this.#collectUntil = now + collectMs;
+        this.#generation = consumer.state.generation;
         this.#master.consumers.unsent.add(this);
       }
       return hasRoom && taken.length < this.#max;
     };
     try {
-      consumer.take(this.#master.committed, now, log, deliver, taken.length > 0);
+      consumer.take(this.#master.committed, now, time, log, deliver, taken.length > 0);
     } catch (error) {
       // The messages before the damage are delivered, and the next pull reports it.
       if (!(error instanceof DamagedError) || taken.length === 0) throw error;

@@ -13,9 +13,19 @@ export interface ConsumerSettings {
   readonly maxAttempts: number;
   readonly maxInFlight: number;
   readonly holdRetention: boolean;
+  /**
+   * How long after its append a match is due. This and `retryMs` are stored only while the consumer needs
+   * the feature `delays`, because an older version rejects a table that has them; see `usesDelays`.
+   */
+  readonly delayMs?: number;
+  /** The default delay after a nack of the first attempt. It doubles with each further attempt. */
+  readonly retryMs?: number;
 }
 
-/** The settings in a `PUT`. With `keep`, an existing consumer keeps its `holdRetention`. */
+/**
+ * The settings in a `PUT`. An existing consumer keeps its `holdRetention` with `keep`, and its `delayMs` and
+ * `retryMs` if they are absent.
+ */
 export type SettingsRequest = Omit<ConsumerSettings, 'holdRetention'> & {
   readonly holdRetention: boolean | 'keep';
 };
@@ -49,12 +59,14 @@ export const ERROR_LENGTH_MAX = 1000;
  * kept.
  */
 export const TABLE_ERRORS_LENGTH_MAX = 4_000_000;
-/** The default delay after a nack of the first attempt. It doubles with each further attempt. */
+/** The default of `retryMs`. */
 export const RETRY_BASE_MS = 1000;
-/** The longest default delay after a nack. */
+/** The delay after a nack doubles up to this. */
 export const RETRY_MAX_MS = 60 * 60 * 1000;
 /** The longest delay that a nack can request. */
-export const DELAY_MS_MAX = 24 * 60 * 60 * 1000;
+export const NACK_DELAY_MS_MAX = 24 * 60 * 60 * 1000;
+/** The limit of `delayMs`, and of a snooze. */
+export const DELAY_MS_MAX = 366 * 24 * 60 * 60 * 1000;
 /** How long a request waits for a majority, in ms. */
 export const MAJORITY_WAIT_MS = 5000;
 
@@ -66,9 +78,36 @@ export function differingSetting(a: ConsumerSettings, b: ConsumerSettings) {
   return fixed.find((name) => JSON.stringify(a[name]) !== JSON.stringify(b[name]));
 }
 
+const CHANGEABLE = [
+  'ackTimeoutMs',
+  'maxAttempts',
+  'maxInFlight',
+  'holdRetention',
+  'delayMs',
+  'retryMs',
+] as const;
+
 /** The settings that a `PUT` can change, without those that are equal in `other`. */
 export function pickChangeable(settings: ConsumerSettings, other?: ConsumerSettings) {
-  const names = ['ackTimeoutMs', 'maxAttempts', 'maxInFlight', 'holdRetention'] as const;
-  const changed = names.filter((name) => settings[name] !== other?.[name]);
+  const changed = CHANGEABLE.filter((name) => settings[name] !== other?.[name]);
   return Object.fromEntries(changed.map((name) => [name, settings[name]]));
+}
+
+/** Adds the defaults of `delayMs` and `retryMs`, in the order in which they are stored. */
+export function addDelaySettings(settings: ConsumerSettings): Required<ConsumerSettings> {
+  const { delayMs = 0, retryMs = RETRY_BASE_MS } = settings;
+  return { ...dropDelaySettings(settings), delayMs, retryMs };
+}
+
+export function dropDelaySettings(settings: ConsumerSettings): ConsumerSettings {
+  const { delayMs: _delayMs, retryMs: _retryMs, ...others } = settings;
+  return others;
+}
+
+/** The default delay after a nack of this attempt. */
+export function computeRetryDelay(settings: ConsumerSettings, attempt: number): number {
+  const { retryMs = RETRY_BASE_MS } = settings;
+  // A larger power would be Infinity, and 0 times that is NaN.
+  const doubled = retryMs * 2 ** Math.min(attempt - 1, 32);
+  return Math.min(doubled, Math.max(retryMs, RETRY_MAX_MS));
 }

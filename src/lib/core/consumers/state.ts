@@ -6,7 +6,7 @@
  * key wait for it, and are found again in the log when it is finished. The state therefore stays
  * small however many messages wait.
  */
-import type { ConsumerSettings } from './settings.ts';
+import { addDelaySettings, type ConsumerSettings, RETRY_BASE_MS } from './settings.ts';
 
 // The statuses of an open message. The numbers are stored in `consumers.json` and sent in frames.
 
@@ -14,7 +14,7 @@ import type { ConsumerSettings } from './settings.ts';
 export const READY = 0;
 /** A worker has received the message, and its ack timeout is running. */
 export const IN_FLIGHT = 1;
-/** The message was nacked, and becomes ready when its delay has passed. */
+/** The message was nacked or snoozed, and becomes ready when its delay has passed. */
 export const DELAYED = 2;
 /** A dead letter: all attempts have failed. Pulls skip it until it is retried. */
 export const DEAD = 3;
@@ -29,6 +29,18 @@ export interface OpenMessage {
   error: string;
   /** When a delayed message becomes ready, in ms since 1970; 0 if an older version has delayed it. */
   dueAt: number;
+  /** The end of its last snooze, from which its lag counts; 0 if it was never snoozed. */
+  snoozedUntil: number;
+}
+
+/** What the resets of a consumer have left in its definition; see `reset.ts`. */
+export interface ResetRecord {
+  /** Replaces the setting `from` as the earliest seq to which a lost log can rewind the consumer. */
+  readonly from: number;
+  /** Part of each idempotency key since the last reset with `newKeys`; empty if there was none. */
+  readonly keySalt: string;
+  /** For each of the newest resets: the hash of its idempotency key, followed by that of its request. */
+  readonly requests: readonly string[];
 }
 
 export interface Definition {
@@ -38,8 +50,8 @@ export interface Definition {
    */
   readonly id: string;
   /**
-   * Incremented when the log has lost entries that the consumer had passed. Part of each delivery
-   * id.
+   * Incremented by a reset, and when the log has lost entries that the consumer had passed. Part of each
+   * delivery id.
    */
   generation: number;
   settings: ConsumerSettings;
@@ -48,6 +60,31 @@ export interface Definition {
    * the keys that an older version may have delivered. Absent until all members support such keys.
    */
   epochKeysFrom?: number | undefined;
+  paused?: true | undefined;
+  reset?: ResetRecord | undefined;
+}
+
+/** Copies the definition, without its absent fields. */
+export function pickDefinition(source: Definition): Definition {
+  const { name, id, generation, settings, epochKeysFrom, paused, reset } = source;
+  const optional = {
+    ...(epochKeysFrom !== undefined && { epochKeysFrom }),
+    ...(paused && { paused }),
+    ...(reset && { reset }),
+  };
+  return { id, generation, settings, ...optional, name };
+}
+
+/** Whether the consumer is stored in a form that versions without the feature `delays` reject. */
+export function usesDelays({ settings }: Definition): boolean {
+  return settings.delayMs !== undefined;
+}
+
+/** Whether a version without the feature `delays` would run this consumer incorrectly. */
+export function needsDelays({ settings, paused, reset, open }: ConsumerState): boolean {
+  const { delayMs, retryMs } = addDelaySettings(settings);
+  if (delayMs > 0 || retryMs !== RETRY_BASE_MS || paused || reset) return true;
+  return [...open.values()].some(({ snoozedUntil }) => snoozedUntil > 0);
 }
 
 export interface ConsumerState extends Definition {
@@ -57,6 +94,8 @@ export interface ConsumerState extends Definition {
   skipped: number;
   /** How many of the skipped matches pulls have reported. */
   reported: number;
+  /** How many messages have been acknowledged. An older version as the master restarts this count. */
+  acked: number;
   readonly open: Map<number, OpenMessage>;
   /** With a filter: `next..countedTo` has `ahead` matches. Both are 0 if nothing is counted. */
   countedTo: number;
@@ -77,6 +116,9 @@ export interface ConsumerChange {
   readonly finished: readonly number[];
   /** The `dueAt` of each delayed message in `open`. An older version ignores them, and sends none. */
   readonly due?: readonly number[];
+  /** The `snoozedUntil` of each message in `open`; absent if all are 0. */
+  readonly snoozed?: readonly number[];
+  readonly acked?: number;
   /**
    * The counts, where they are known. An older version ignores them and sends none, so they never
    * outlive the position that they belong to.
@@ -101,16 +143,23 @@ export function buildChange(state: ConsumerState, seqs: Iterable<number>): Consu
   const finished: number[] = [];
   const errors: [number, string][] = [];
   const due: number[] = [];
+  const snoozed: number[] = [];
   for (const seq of seqs) {
     const message = state.open.get(seq);
-    if (message === undefined) finished.push(seq);
-    else open.push(seq, message.status, message.attempts, message.serial);
-    if (message?.error) errors.push([seq, message.error]);
-    if (message?.status === DELAYED) due.push(message.dueAt);
+    if (message === undefined) {
+      finished.push(seq);
+      continue;
+    }
+    open.push(seq, message.status, message.attempts, message.serial);
+    snoozed.push(message.snoozedUntil);
+    if (message.error) errors.push([seq, message.error]);
+    if (message.status === DELAYED) due.push(message.dueAt);
   }
-  const { name, next, skipped, reported, countedTo, ahead, waiting } = state;
+  const { name, next, skipped, reported, acked, countedTo, ahead, waiting } = state;
   const optional = {
     ...(due.length > 0 && { due }),
+    ...(snoozed.some((until) => until > 0) && { snoozed }),
+    ...(acked > 0 && { acked }),
     ...(countedTo > 0 && { countedTo, ahead }),
     ...(waiting !== null && { waiting }),
   };
@@ -118,11 +167,12 @@ export function buildChange(state: ConsumerState, seqs: Iterable<number>): Consu
 }
 
 export function applyChange(state: ConsumerState, change: ConsumerChange): void {
-  const { open, due = [] } = change;
+  const { open, due = [], snoozed = [] } = change;
   const errors = new Map(change.errors);
   state.next = change.next;
   state.skipped = change.skipped;
   state.reported = change.reported;
+  state.acked = change.acked ?? 0;
   state.countedTo = change.countedTo ?? 0;
   state.ahead = change.ahead ?? 0;
   state.waiting = change.waiting ?? null;
@@ -138,6 +188,7 @@ export function applyChange(state: ConsumerState, change: ConsumerChange): void 
       serial: open[at + 3] as number,
       error: errors.get(seq) ?? '',
       dueAt: status === DELAYED ? (due[delayed++] ?? 0) : 0,
+      snoozedUntil: snoozed[at / OPEN_ROW] ?? 0,
     });
   }
 }

@@ -1,6 +1,7 @@
 /** Computes what `GET /consumers` reports, from the replicated state and the log, on any node. */
 import { unlessDamaged } from '../log/cold-log.ts';
 import { Consumer, type ConsumerHost } from './consumer.ts';
+import type { DelayedCount } from './delayed-count.ts';
 import type { MeteredLog } from './metered-log.ts';
 import { BACKLOG_MAX } from './settings.ts';
 import type { ConsumerState } from './state.ts';
@@ -11,7 +12,10 @@ export interface ConsumerCounts {
   readonly inFlight: number;
   readonly dead: number;
   readonly skipped: number;
-  /** The timestamp of the oldest unfinished message; 0 if there is none, or it has none. */
+  /**
+   * The earliest time at which an unfinished message was or will be due, apart from the delays after nacks;
+   * 0 if there is none.
+   */
   readonly oldestTime: number;
 }
 
@@ -35,9 +39,17 @@ export function copyConsumer(state: ConsumerState, log: MeteredLog): Consumer {
  * Counts the matches up to `committed` that are not counted yet, but none after a damaged range. Throws
  * a `DamagedError` only if it is transient.
  */
-export function completeCount(consumer: Consumer, committed: number, log: MeteredLog): void {
+export function completeCount(
+  consumer: Consumer,
+  committed: number,
+  log: MeteredLog,
+  delayed?: DelayedCount,
+): void {
   unlessDamaged(
-    () => consumer.count(committed, log),
+    () => {
+      consumer.count(committed, log);
+      delayed?.complete(consumer.filter, committed, log);
+    },
     (damage) => {
       if (damage.isTransient) throw damage;
     },
@@ -51,9 +63,21 @@ export function readCounts(consumer: Consumer, committed: number, log: MeteredLo
   const first = Math.max(next, log.log.start);
   const ahead =
     consumer.filter === null ? Math.max(0, committed + 1 - first) : consumer.state.ahead;
-  const oldest = open.size > 0 ? consumer.floor : ahead > 0 ? first : 0;
-  const oldestTime = log.isRetained(oldest) ? log.access(oldest).newestTimeAt(oldest) : 0;
+  const oldestTime = findOldestDueTime(consumer.state, ahead > 0 ? first : 0, log);
   log.countVisits(open.size);
   const backlog = Math.min(open.size - inFlight - dead + waiting + ahead, BACKLOG_MAX);
   return { backlog, inFlight, dead, skipped, oldestTime };
+}
+
+/** @param nextMatch the first match that the consumer has not passed; 0 if there is none */
+function findOldestDueTime(state: ConsumerState, nextMatch: number, log: MeteredLog): number {
+  let oldest = nextMatch || Number.POSITIVE_INFINITY;
+  let dueAt = Number.POSITIVE_INFINITY;
+  for (const { seq, snoozedUntil } of state.open.values()) {
+    if (snoozedUntil > 0) dueAt = Math.min(dueAt, snoozedUntil);
+    else oldest = Math.min(oldest, seq);
+  }
+  const time = log.isRetained(oldest) ? log.access(oldest).newestTimeAt(oldest) : 0;
+  if (time > 0) dueAt = Math.min(dueAt, time + (state.settings.delayMs ?? 0));
+  return Number.isFinite(dueAt) ? dueAt : 0;
 }

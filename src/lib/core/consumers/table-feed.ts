@@ -2,6 +2,7 @@
  * Turns the master's changes of the consumer table into versions and updates for its streams.
  * Changes accumulate until a stream can send them, so one version covers many pulls.
  */
+import { lacksFeature } from '../features.ts';
 import type { Consumer } from './consumer.ts';
 import { buildChange, type ConsumerChange } from './state.ts';
 import type { ConsumerTable, TableUpdate } from './table.ts';
@@ -20,6 +21,8 @@ export class TableFeed {
   #history: (readonly ConsumerChange[])[] = [];
   /** The newest version that nodes must save before they acknowledge it. */
   #checkpoint = NO_VERSION;
+  /** The version of the last definition; 0 if there was none since the takeover. */
+  #definedVersion = 0;
 
   constructor(table: ConsumerTable) {
     this.#table = table;
@@ -32,6 +35,16 @@ export class TableFeed {
 
   get #endedVersion(): number {
     return this.#table.head?.count ?? NO_VERSION;
+  }
+
+  /** The first version that has all current definitions. */
+  get definedVersion(): number {
+    return Math.min(this.#definedVersion, this.version);
+  }
+
+  /** Whether a node that announces these features may be sent the table. */
+  maySendTo(features: readonly string[] | undefined): boolean {
+    return !lacksFeature(features, 'consumers') && this.#table.isSupportedBy(features);
   }
 
   changed(consumer: Consumer): void {
@@ -69,6 +82,7 @@ export class TableFeed {
    */
   reset(): void {
     this.#history = [];
+    this.#definedVersion = this.#endedVersion;
   }
 
   /** The update for a node that has version `base`, which must be below `version`. */

@@ -3,12 +3,14 @@
  *
  * Consumers receive only committed messages. Every version of the table therefore stays valid, and
  * falling back to an older version only delivers some messages again. For that reason, updates of
- * the table need not be ordered with the entries of the log.
+ * the table need not be ordered with the entries of the log. A version from before a reset would omit
+ * messages instead, so a reset is a definition.
  *
  * Definitions are written to disk before they are acknowledged. Progress is written in the
  * background, and at once before a trim that depends on it (`trim-gate.ts`).
  */
 import { type Ballot, compareBallots, isSameBallot } from '../ballot.ts';
+import { lacksFeature } from '../features.ts';
 import type { EpochStart } from '../log/epochs.ts';
 import {
   applyChange,
@@ -17,6 +19,8 @@ import {
   type ConsumerState,
   type Definition,
   findFloor,
+  pickDefinition,
+  usesDelays,
 } from './state.ts';
 
 /** The ballot of the master that wrote a table, and how many changes it has made. */
@@ -26,7 +30,7 @@ export interface TableVersion extends Ballot {
 
 export interface TableHead extends TableVersion {
   readonly logId: string;
-  /** Changes whenever a consumer is created, changed or deleted. */
+  /** Changes whenever a consumer is created, changed, paused, resumed, reset or deleted. */
   readonly definedAt: string;
   /** The newest epochs of that master's log, which show where another log diverges from it. */
   readonly epochs: readonly EpochStart[];
@@ -65,11 +69,10 @@ export function compareVersions(a: TableVersion, b: TableVersion): number {
 
 export function buildSnapshot(head: TableHead, consumers: Iterable<ConsumerState>): TableSnapshot {
   const { logId, epoch, writer, count, definedAt, epochs } = head;
-  const rows = Array.from(consumers, (state) => {
-    const { id, generation, settings, epochKeysFrom } = state;
-    const keys = epochKeysFrom !== undefined && { epochKeysFrom };
-    return { id, generation, settings, ...keys, ...buildChange(state, state.open.keys()) };
-  });
+  const rows = Array.from(consumers, (state) => ({
+    ...pickDefinition(state),
+    ...buildChange(state, state.open.keys()),
+  }));
   return { logId, epoch, writer, count, definedAt, epochs, consumers: rows };
 }
 
@@ -107,6 +110,11 @@ export class ConsumerTable {
   get heldFrom(): number {
     const states = [...this.consumers.values()];
     return Math.min(...states.filter(({ settings }) => settings.holdRetention).map(findFloor));
+  }
+
+  /** Whether a node that announces these features can store this table, and lead with it. */
+  isSupportedBy(features: readonly string[] | undefined): boolean {
+    return !lacksFeature(features, 'delays') || ![...this.consumers.values()].some(usesDelays);
   }
 
   /** Requires a `head`. */
@@ -182,10 +190,9 @@ export class ConsumerTable {
     this.#head = head;
     this.#consumers = new Map();
     for (const row of consumers) {
-      const { name, id, generation, settings, epochKeysFrom } = row;
-      const state = newState({ name, id, generation, settings, epochKeysFrom }, row.next);
+      const state = newState(pickDefinition(row), row.next);
       applyChange(state, row);
-      this.#consumers.set(name, state);
+      this.#consumers.set(row.name, state);
     }
   }
 }
@@ -196,5 +203,5 @@ export function newState(definition: Definition, next: number): ConsumerState {
     ahead: 0,
     waiting: definition.settings.orderBy === null ? null : 0,
   };
-  return { ...definition, next, skipped: 0, reported: 0, open: new Map(), ...counts };
+  return { ...definition, next, skipped: 0, reported: 0, acked: 0, open: new Map(), ...counts };
 }

@@ -7,7 +7,8 @@
  * - store the log that this master took over and all committed entries, so that any master they
  *   elect has them.
  *
- * A disk's report remains valid after the disk is lost.
+ * A disk's report remains valid after the disk is lost. An operator's change also waits until a majority
+ * has the definitions of the consumers, so that two changes in a row cannot undo a confirmed reset.
  *
  * The new list must also be able to elect a master. A majority of it, and every disk that it adds,
  * must respond to a heartbeat sent after the change was proposed, because a disk may have been lost
@@ -188,6 +189,7 @@ export class MemberChanges {
     const others = [withNewDisk(members, this.#cluster), this.#withNewAddress()];
     const [request] = this.#requests;
     if (request === undefined || this.#isApplied(request)) return others;
+    if (!this.#cluster.areDefinitionsReplicated) return others;
     const reader = this.#cluster.peerOf(request.id);
     const isReady = reader?.hasDisk === true && this.#cluster.hasCommitted(reader);
     if (request.isMember && !isReady) return others;

@@ -402,6 +402,13 @@ export class Log {
     return Math.max(0, chunk.times.at(seq - chunk.firstSeq));
   }
 
+  /** A seq in the block that `firstSince` loads; 0 if it loads none. */
+  findTimeBlock(time: number): number {
+    const { cold, coldLength } = this;
+    if (cold === null || coldLength < this.#start) return 0;
+    return this.newestTimeAt(coldLength) >= time ? cold.blockSince(time) : 0;
+  }
+
   /** The first seq with a timestamp at or after `time`; `length + 1` if there is none. */
   firstSince(time: number): number {
     let low = this.#memoryStart;

@@ -5,6 +5,7 @@
  */
 
 import { NO_VERSION, type TableFeed } from '../consumers/table-feed.ts';
+import { lacksFeature } from '../features.ts';
 import type { Replica } from '../log/replica.ts';
 import type { Member } from '../member-list.ts';
 import type { Ack, HeartbeatResponse, Prepare } from '../protocol.ts';
@@ -234,6 +235,17 @@ export class Cluster {
       peer.counts ? peer.progress.tableVersion : NO_VERSION,
     );
     return [own, ...others].sort((a, b) => b - a)[majorityOf(this.nodes) - 1] as number;
+  }
+
+  /**
+   * Whether a majority has the current definitions of the consumers. A version without consumers never gets
+   * them, and is not waited for.
+   */
+  get areDefinitionsReplicated(): boolean {
+    const { table } = this.#context;
+    if (this.#members.some(({ progress }) => lacksFeature(progress.features, 'consumers')))
+      return true;
+    return this.replicatedTable(table.version) >= table.definedVersion;
   }
 
   /** The length that covers all committed entries and the whole log that this master took over. */

@@ -5,7 +5,6 @@
  * window of consecutive frames.
  */
 import type { TableFeed } from '../consumers/table-feed.ts';
-import { lacksFeature } from '../features.ts';
 import { type DamagedError, unlessDamaged } from '../log/cold-log.ts';
 import {
   countStarts,
@@ -43,7 +42,7 @@ export function lacksTable(
   { features, bootId }: Progress,
   version: number,
 ): boolean {
-  return version < table.version && bootId !== null && !lacksFeature(features, 'consumers');
+  return version < table.version && bootId !== null && table.maySendTo(features);
 }
 
 /** A frame in flight: `from..to` was sent and is not acknowledged yet. */

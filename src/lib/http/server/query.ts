@@ -49,14 +49,22 @@ export function countParameter(values: ReadonlyMap<string, string>, name: string
  */
 export function timeParameter(values: ReadonlyMap<string, string>, name: string): number | null {
   const text = values.get(name);
-  if (text === undefined) return null;
+  return text === undefined ? null : requireTime(text, name, 'bad-range');
+}
+
+/** As `timeParameter`, for the value of any field. */
+export function requireTime(
+  text: string,
+  name: string,
+  problem: 'bad-range' | 'bad-request',
+): number {
   const parsed = parseTime(text, 'Z');
   if (parsed?.isUnambiguous) return parsed.time;
   const detail =
     parsed === null
       ? 'must be a time, such as 2026-12-24T18:00:00Z, 10m, 1h or seconds since 1970'
       : `must include a time zone; in UTC it would be ${new Date(parsed.time).toISOString()}`;
-  throw new HttpProblem('bad-range', `'${name}' ${detail}`);
+  throw new HttpProblem(problem, `'${name}' ${detail}`);
 }
 
 /**

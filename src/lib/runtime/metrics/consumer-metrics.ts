@@ -17,12 +17,24 @@ const CONSUMER_METRICS: Readonly<
   ],
   replicated_log_consumer_dead_letters: ['Dead letters of a consumer.', ({ dead }) => dead],
   replicated_log_consumer_lag_seconds: [
-    'Age of the oldest unfinished message of a consumer, which may be a dead letter.',
+    'Time since the oldest unfinished message of a consumer, which may be a dead letter, became due.',
     ({ lagMs }) => lagMs / 1000,
   ],
   replicated_log_consumer_skipped_messages_total: [
     'Matches that retention removed before the consumer had finished them.',
     ({ skipped }) => skipped,
+  ],
+  replicated_log_consumer_delayed_messages: [
+    'Unfinished messages of a consumer that are not due yet, counted up to 100,000.',
+    ({ delayed }) => delayed,
+  ],
+  replicated_log_consumer_acked_messages_total: [
+    'Messages of a consumer that were acknowledged.',
+    ({ acked }) => acked,
+  ],
+  replicated_log_consumer_paused: [
+    '1 while a consumer is paused, otherwise 0.',
+    ({ paused }) => Number(paused),
   ],
 };
 

@@ -84,6 +84,8 @@ export class ConsumerHarness {
   majority = Number.POSITIVE_INFINITY;
   /** What the oldest member lacks. */
   lackedFeatures: Feature[] = [];
+  /** Takes effect at the next takeover. */
+  retainMs = 0;
   readonly events: LogEvent[] = [];
   /** The wall-clock time at which `now` is 0. */
   wallOffset = 1_000_000;
@@ -109,6 +111,7 @@ export class ConsumerHarness {
       replicated: (own) => Math.min(own, this.majority),
       supports: (feature) => !this.lackedFeatures.includes(feature),
       logEvent: (event) => this.events.push(event),
+      retainMs: this.retainMs,
     });
     this.coordinator.takeOver({ logId: 'L', ...this.#ballot }, this.now);
     return this;
@@ -139,6 +142,11 @@ export class ConsumerHarness {
   put(...request: Parameters<ConsumerHarness['tryPut']>): this {
     assert.equal(typeof this.tryPut(...request), 'string');
     return this;
+  }
+
+  /** The wall-clock time. */
+  get time(): number {
+    return this.wallOffset + this.now;
   }
 
   /** The consumer `c`, which all methods use by default. */
@@ -178,9 +186,8 @@ export class ConsumerHarness {
       this.#deliveries.set(delivery.seq, delivery);
       return taken.push(delivery) < max;
     };
-    consumer.resumeDelays(this.now, this.wallOffset + this.now);
     this.run((log) =>
-      consumer.take(this.replica.committed, this.now, log, deliver, taken.length > 0),
+      consumer.take(this.replica.committed, this.now, this.time, log, deliver, taken.length > 0),
     );
     return taken;
   }
@@ -205,7 +212,7 @@ export class ConsumerHarness {
   /** Returns the seqs of the expired ids. */
   settle(report: Partial<Settlement>, consumer = this.consumer): number[] {
     const settlement = { ack: [], nack: [], extend: [], release: [], ...report };
-    const settled = consumer.settle(settlement, this.now, this.wallOffset + this.now);
+    const settled = consumer.settle(settlement, this.now, this.time);
     this.run((log) => consumer.applyAcks(settled, this.replica.committed, log));
     return seqsOf(settled.expired);
   }

@@ -95,7 +95,7 @@ describe('a consumer with orderBy', () => {
     const harness = consumerOf([...repeat(2 * WORK_MAX, 'k:a'), 'k:b'], BY_KEY);
     const { log, committed } = harness.replica;
     assert.throws(
-      () => harness.consumer.take(committed, 0, new MeteredLog(log), () => true),
+      () => harness.consumer.take(committed, 0, 0, new MeteredLog(log), () => true),
       Paused,
     );
     assert.ok(harness.consumer.state.next <= WORK_MAX);

@@ -151,10 +151,6 @@ class Comparison {
     else this.#harness.takeOverOldTable();
     const { open } = this.#harness.consumer.state;
     for (const match of this.#matches) if (!open.get(match.seq)?.dueAt) this.#restartTimer(match);
-    this.#harness.consumer.resumeDelays(
-      this.#harness.now,
-      this.#harness.wallOffset + this.#harness.now,
-    );
   }
 
   compareCounts(): void {

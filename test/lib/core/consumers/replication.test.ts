@@ -23,7 +23,7 @@ class TableHarness extends MasterHarness {
   /** Takes one message, and waits for a majority. */
   pull(deadline = NEVER): this {
     const { consumers, committed, log } = this.master;
-    (consumers.get('c') as Consumer).take(committed, this.now, new MeteredLog(log), () => false);
+    (consumers.get('c') as Consumer).take(committed, this.now, 0, new MeteredLog(log), () => false);
     return this.#await('pull', deadline);
   }
 

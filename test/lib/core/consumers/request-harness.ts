@@ -20,6 +20,11 @@ export class RequestHarness extends NodeHarness {
     this.outcomes.push(outcome !== null && 'problem' in outcome ? outcome.problem : outcome);
   };
 
+  /** The wall-clock time. */
+  get time(): number {
+    return 1_000_000 + this.now;
+  }
+
   /** Asserts the outcomes since the last call. */
   ended(...expected: unknown[]): this {
     assert.deepEqual(this.outcomes.splice(0), expected);
@@ -57,7 +62,7 @@ export class RequestHarness extends NodeHarness {
       const whole = { max: 10, ack: [], nack: [], extend: [], release: [], ...request };
       pull = new TestPull(
         this,
-        (response) => new Pull(master, consumer, whole, poll, response, this.now, 0),
+        (response) => new Pull(master, consumer, whole, poll, response, this.now, this.time),
       );
     });
     return pull as TestPull;
@@ -99,7 +104,7 @@ export class TestPull {
   step(work?: number) {
     const log = new MeteredLog(this.#harness.node.log);
     log.beginTurn(work);
-    return this.core.step(log, this.#harness.now);
+    return this.core.step(log, this.#harness.now, this.#harness.time);
   }
 
   confirm(): this {
