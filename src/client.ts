@@ -19,6 +19,7 @@ import { AppendQueue } from './lib/client/append/append-queue.ts';
 import type { Retry } from './lib/client/backoff.ts';
 import { CancelScope } from './lib/client/cancel-scope.ts';
 import { ConsumerRequests } from './lib/client/consume/requests.ts';
+import type { ResetOptions, ResetPreview } from './lib/client/consume/reset.ts';
 import type {
   AbortableHandler,
   ConsumeOptions,
@@ -89,6 +90,8 @@ export type {
   ListedMember,
   MemberList,
 } from './lib/client/admin/members.ts';
+export { PermanentError, Snooze } from './lib/client/consume/handler-errors.ts';
+export type { ResetOptions, ResetPreview } from './lib/client/consume/reset.ts';
 export type {
   AbortableHandler,
   ConsumeOptions,
@@ -333,7 +336,8 @@ export class ReplicatedLogClient {
   /**
    * Runs a worker of the consumer `name`, which it creates if necessary. Calls `handler` for each
    * message that the cluster delivers to this worker, at least once. Returning acknowledges the
-   * message, after a returned `{ message, tags }` has been appended exactly once. Throwing is a nack.
+   * message, after a returned `{ message, tags }` has been appended exactly once. Throwing is a nack,
+   * but a `Snooze` postpones the message, and a `PermanentError` makes it a dead letter at once.
    *
    * Retries without limit while no master responds. Resolves when `signal` has stopped the worker
    * and its running handlers have finished. The signal of the client rejects the call at once.
@@ -404,6 +408,47 @@ export class ReplicatedLogClient {
     const body = { ack: letters.map(({ id }) => id), max: 0 };
     await this.#call('discardDeadLetters', options, (scope) =>
       this.#consumers.pull(scope, 'discardDeadLetters', name, body),
+    );
+  }
+
+  /**
+   * Stops the deliveries of a consumer. Its workers keep waiting, and finish the messages that are
+   * in flight. Waits for a master as `append` does.
+   * @throws ProblemError `no-such-consumer`, or `old-member` until all nodes are upgraded
+   */
+  async pauseConsumer(name: string, options: CallOptions = {}): Promise<ConsumerInfo> {
+    return this.#call('pauseConsumer', options, (scope) =>
+      this.#consumers.setPaused(scope, name, 'pause'),
+    );
+  }
+
+  /** Resumes the deliveries of a paused consumer. Throws as `pauseConsumer` does. */
+  async resumeConsumer(name: string, options: CallOptions = {}): Promise<ConsumerInfo> {
+    return this.#call('resumeConsumer', options, (scope) =>
+      this.#consumers.setPaused(scope, name, 'resume'),
+    );
+  }
+
+  /**
+   * Moves a consumer to a seq or a time, and forgets its messages that are in flight, delayed or
+   * dead. Its workers keep running. The reset takes effect once, however often the client retries it.
+   * @throws TrimmedError if `from` is before the start of the log
+   * @throws TypeError or RangeError unless exactly one of `from` and `since` is given, and is valid
+   * @throws the errors of `pauseConsumer`
+   */
+  async resetConsumer(name: string, options: ResetOptions): Promise<ConsumerInfo> {
+    const given = options ?? {};
+    return this.#call('resetConsumer', given, (scope) => this.#consumers.reset(scope, name, given));
+  }
+
+  /**
+   * Counts the messages that `resetConsumer` with these options would deliver again or pass over,
+   * and changes nothing. Reads as `consumer` does, and throws as `resetConsumer` does.
+   */
+  async previewConsumerReset(name: string, options: ResetOptions): Promise<ResetPreview> {
+    const given = options ?? {};
+    return this.#call('previewConsumerReset', given, (scope) =>
+      this.#consumers.previewReset(scope, name, given),
     );
   }
 

@@ -21,6 +21,11 @@ const CALLS: Record<Exclude<keyof ReplicatedLogClient, 'nodes' | 'lastWritten' |
   deadLetters: (client, options) => client.deadLetters('jobs', options),
   retryDeadLetters: (client, options) => client.retryDeadLetters('jobs', options),
   discardDeadLetters: (client, options) => client.discardDeadLetters('jobs', [], options),
+  pauseConsumer: (client, options) => client.pauseConsumer('jobs', options),
+  resumeConsumer: (client, options) => client.resumeConsumer('jobs', options),
+  resetConsumer: (client, options) => client.resetConsumer('jobs', { from: 1, ...options }),
+  previewConsumerReset: (client, options) =>
+    client.previewConsumerReset('jobs', { from: 1, ...options }),
   deleteConsumer: (client, options) => client.deleteConsumer('jobs', options),
   trim: (client, options) => client.trim(3, options),
   health: (client, options) => client.health(undefined, options),
@@ -59,6 +64,9 @@ describe('unknown options', () => {
       ['consume', 'tag', 'tags'],
       ['consume', 'ackTimeout', 'ackTimeoutMs'],
       ['consume', 'handlerTimeout', 'handlerTimeoutMs'],
+      ['consume', 'delay_ms', 'delayMs'],
+      ['createConsumer', 'retryMS', 'retryMs'],
+      ['resetConsumer', 'newKey', 'newKeys'],
       ['retryDeadLetters', 'seq', 'seqs'],
     ] as [keyof typeof CALLS, string, string][];
     for (const [method, name, meant] of [...cases, ...cases]) {
@@ -74,6 +82,14 @@ describe('unknown options', () => {
     const { client, seen } = await start(t);
     for (const name of ['tags', 'tag', 'filter'])
       await assert.rejects(CALLS.trim(client, { [name]: ['a'] }), /deletes all messages before/);
+    assert.equal(seen.length, 0);
+  });
+
+  it('throw if they would restrict a reset', async (t) => {
+    const { client, seen } = await start(t);
+    for (const call of [CALLS.resetConsumer, CALLS.previewConsumerReset])
+      for (const options of [{ tags: ['a'] }, { until: new Date() }, { dryRun: true }])
+        await assert.rejects(call(client, options), /a reset moves the position for all/);
     assert.equal(seen.length, 0);
   });
 

@@ -4,6 +4,7 @@
  */
 import type { HandoverOptions } from './admin/handover.ts';
 import type { ChangeOptions } from './admin/members.ts';
+import type { ResetOptions } from './consume/reset.ts';
 import type {
   ConsumeOptions,
   ConsumerOptions,
@@ -50,7 +51,13 @@ const CONSUMER = {
   maxAttempts: 1,
   maxInFlight: 1,
   holdRetention: 1,
+  delayMs: 1,
+  retryMs: 1,
 } as const;
+const RESET = { ...CALL, from: 1, since: 1, newKeys: 1 } as const;
+
+/** A reset that ignored one of these would affect more messages than its caller expects. */
+const RESET_RESTRICTIONS = ['tags', 'tag', 'filter', 'seqs', 'until', 'limit', 'dryRun'];
 
 const OPTIONS = {
   ReplicatedLogClient: listNames<ClientOptions>({
@@ -92,6 +99,10 @@ const OPTIONS = {
   deadLetters: listNames<DeadLetterOptions>({ ...CALL, from: 1, limit: 1 }),
   retryDeadLetters: listNames<RetryDeadOptions>({ ...CALL, seqs: 1 }),
   discardDeadLetters: listNames<CallOptions>(CALL),
+  pauseConsumer: listNames<CallOptions>(CALL),
+  resumeConsumer: listNames<CallOptions>(CALL),
+  resetConsumer: listNames<ResetOptions>(RESET),
+  previewConsumerReset: listNames<ResetOptions>(RESET),
   deleteConsumer: listNames<CallOptions>(CALL),
   trim: listNames<TrimOptions>({ ...CALL, logId: 1, onHeld: 1 }),
   health: listNames<CallOptions>(CALL),
@@ -111,7 +122,7 @@ const warned = new Map<Method, Map<string, string | null>>();
 
 /**
  * Warns once about each option that `method` does not have. Options that are undefined or null are ignored.
- * @throws TypeError for a misspelled option, or a filter on `trim`
+ * @throws TypeError for a misspelled option, a filter on `trim`, or a restriction of a reset
  */
 export function checkOptionNames(method: Method, options: object): void {
   // `messages.map(append)` passes an index.
@@ -126,6 +137,11 @@ function checkUnknown(method: Method, options: Record<string, unknown>, name: st
   if (method === 'trim' && (name === 'filter' || isMisspelling(name, 'tags')))
     throw new TypeError(
       `trim() has no option '${name}': it deletes all messages before a seq, whatever their tags`,
+    );
+  const isReset = method === 'resetConsumer' || method === 'previewConsumerReset';
+  if (isReset && RESET_RESTRICTIONS.includes(name))
+    throw new TypeError(
+      `${method}() has no option '${name}': a reset moves the position for all of the consumer's messages, and previewConsumerReset() only counts them`,
     );
   const names = warned.get(method) ?? new Map<string, string | null>();
   const cached = names.get(name);

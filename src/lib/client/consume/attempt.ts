@@ -1,5 +1,6 @@
 /** One run of a handler for one delivery, from its start until its settlement is in the outbox. */
 import type { CancelScope } from '../cancel-scope.ts';
+import { findOutcome, isHandlerError } from './handler-errors.ts';
 import type { Outbox } from './outbox.ts';
 import type { Reports } from './reports.ts';
 import {
@@ -61,6 +62,8 @@ export class Attempt {
     try {
       const value = await this.#callHandler();
       if (this.phase === 'abandoned') return;
+      // Like any error it has a `message`, so it would be appended as a result.
+      if (isHandlerError(value)) throw value;
       const ignored = describeIgnoredWork(value);
       if (ignored !== null) this.#report(() => reports.ignoredWork(this.#entry, ignored));
       const isDone = !isResult(value) || (await this.#append(value, message, idempotencyKey, info));
@@ -68,7 +71,7 @@ export class Attempt {
     } catch (error) {
       if (this.phase === 'abandoned') return;
       if (this.#isInterruption(error)) outbox.release.push(this.id);
-      else this.#nack(error);
+      else this.#settleThrown(error);
     }
   }
 
@@ -104,9 +107,10 @@ export class Attempt {
   }
 
   /** Call when the master has reported the delivery as expired. */
-  expire(): void {
+  expire(isSuperseded: boolean): void {
     this.#extendedAt = Number.POSITIVE_INFINITY;
-    this.abort(createError('AbortError', 'the delivery has expired; another worker may have it'));
+    const cause = isSuperseded ? 'the consumer was reset' : 'another worker may have it';
+    this.abort(createError('AbortError', `the delivery has expired; ${cause}`));
   }
 
   /** Aborts the handler's signal, unless the handler has returned. */
@@ -168,8 +172,15 @@ export class Attempt {
     return Boolean(scope.isOver || isReason(signal) || isReason(this.#controller?.signal));
   }
 
-  #nack(error: unknown): void {
-    this.#host.outbox.nack(this.id, error);
+  #settleThrown(error: unknown): void {
+    const outcome = findOutcome(error);
+    if (outcome.kind === 'snooze')
+      this.#host.outbox.snooze.push({ id: this.id, retryMs: outcome.ms });
+    else this.#nack(error, outcome.kind === 'permanent');
+  }
+
+  #nack(error: unknown, isPermanent = false): void {
+    this.#host.outbox.nack(this.id, error, isPermanent);
     this.#report(() => this.#host.reports.failed(error, this.#entry));
   }
 

@@ -1,6 +1,6 @@
 /** One pull that requests messages: how long its response may have waited, and how a stop ends it. */
 import { CancelScope } from '../cancel-scope.ts';
-import type { ConsumerRequests, Pulled, Settlement } from './requests.ts';
+import type { ConsumerRequests, PullBody, Pulled } from './requests.ts';
 import type { ConsumerInfo } from './types.ts';
 
 /**
@@ -38,7 +38,8 @@ export class Fetch {
     this.#pollId = waits ? generatePollId() : undefined;
   }
 
-  async send(body: Settlement & { readonly max: number }): Promise<Pulled> {
+  /** @param onDowngrade as in `ConsumerRequests.pull` */
+  async send(body: PullBody, onDowngrade: () => void): Promise<Pulled> {
     const intervalMs = this.#info.ackTimeoutMs / 6;
     let checkedAt = this.#sentAt;
     const check = () => {
@@ -52,7 +53,15 @@ export class Fetch {
     };
     const timer = setInterval(check, intervalMs);
     try {
-      const options = { pollId: this.#pollId, onFailure };
+      const options = {
+        pollId: this.#pollId,
+        onFailure,
+        onDowngrade: () => {
+          // A new long poll follows, which a stop must end at the master.
+          this.#hasFailed = false;
+          onDowngrade();
+        },
+      };
       return await this.#requests.pull(this.scope, 'consume', this.#info.name, body, options);
     } finally {
       clearInterval(timer);

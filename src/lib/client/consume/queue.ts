@@ -30,6 +30,22 @@ export class PrefetchQueue {
     this.#size += fetched.messages.length;
   }
 
+  /** Removes and returns the messages that pass the test. */
+  remove(test: (entry: Delivery) => boolean): Delivery[] {
+    const removed: Delivery[] = [];
+    const all = this.#fetched.splice(0);
+    let start = this.#next;
+    this.#next = 0;
+    this.#size = 0;
+    for (const fetched of all) {
+      const kept: Delivery[] = [];
+      for (const entry of fetched.messages.slice(start)) (test(entry) ? removed : kept).push(entry);
+      this.add({ ...fetched, messages: kept });
+      start = 0;
+    }
+    return removed;
+  }
+
   /** Removes the next message. The queue must not be empty. */
   shift(): Delivery {
     const { messages } = this.#fetched[0] as Fetched;

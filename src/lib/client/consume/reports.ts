@@ -28,6 +28,7 @@ export class Reports {
   #isStopped = false;
   #hasWarnedOfFields = false;
   #hasWarnedOfWork = false;
+  #hasWarnedOfDowngrade = false;
 
   constructor(name: string, options: ConsumeOptions) {
     const { onError, onSkipped, onStopped, onExpired, onWarning } = options;
@@ -45,6 +46,19 @@ export class Reports {
   holdKept(): void {
     this.#warn(
       'it holds retention, and this worker leaves that unchanged; set holdRetention to true to confirm the hold, or to false to end it',
+    );
+  }
+
+  joinedPaused(): void {
+    this.#warn('it is paused, so this worker gets no messages until it is resumed');
+  }
+
+  /** Warns once that the cluster has rejected a snooze or a permanent nack. */
+  downgraded(): void {
+    if (this.#hasWarnedOfDowngrade) return;
+    this.#hasWarnedOfDowngrade = true;
+    this.#warn(
+      'a node runs an older version, so snoozes and permanent errors count as ordinary failed attempts, and a snooze lasts at most a day; upgrade all nodes',
     );
   }
 
@@ -72,7 +86,7 @@ export class Reports {
   }
 
   /** Reports the skipped messages, the stop and the expired acks in the response to a pull. */
-  pulled({ expired, skipped, stopped }: Pulled, { ack }: Settlement): void {
+  pulled({ expired, superseded = [], skipped, stopped }: Pulled, { ack }: Settlement): void {
     const wasStopped = this.#isStopped;
     this.#isStopped = stopped !== undefined;
     if (skipped) this.#skipped(skipped);
@@ -81,6 +95,8 @@ export class Reports {
     // Only acks are counted. The master also lists other ids as expired, if their request was
     // retried or their ack arrived first.
     const ids = new Set(expired);
+    // These acks were not late: a reset has discarded their deliveries.
+    for (const id of superseded) ids.delete(id);
     const count = ack.filter((id) => ids.has(id)).length;
     if (count > 0) this.#expired(count);
   }

@@ -1,4 +1,5 @@
 /** The requests under `/consumers`. Changes go to the master, and are retried without limit because all are idempotent. */
+import { newKey } from '../append/idempotency-key.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { isRetryable, ProblemError } from '../errors.ts';
 import { readFromAny } from '../read/read-failover.ts';
@@ -12,6 +13,14 @@ import {
 import type { NodePool } from '../routing/node-pool.ts';
 import { copyFilter } from '../tags.ts';
 import { isUnsent, type NodeRequest, type Transport } from '../transport.ts';
+import {
+  addStatusDefaults,
+  downgrade,
+  explainUnknownField,
+  explainUnknownRoute,
+  needsDowngrade,
+} from './older-nodes.ts';
+import { encodePosition, type ResetOptions, type ResetPreview } from './reset.ts';
 import type {
   ConsumerInfo,
   ConsumerOptions,
@@ -22,10 +31,12 @@ import type {
 
 const JSON_BODY = { 'content-type': 'application/json' };
 
-/** The ids of the deliveries that a worker acknowledges, nacks, extends or releases. */
+/** The ids of the deliveries that a worker acknowledges, nacks, snoozes, extends or releases. */
 export interface Settlement {
   readonly ack: readonly string[];
   readonly nack: readonly Nack[];
+  /** Missing instead of empty, because older nodes reject the field. */
+  readonly snooze?: readonly Snoozed[];
   readonly extend: readonly string[];
   readonly release: readonly string[];
 }
@@ -36,11 +47,21 @@ export interface Nack {
   readonly id: string;
   readonly error: string;
   readonly retryMs?: number | undefined;
+  readonly permanent?: true;
 }
+
+export interface Snoozed {
+  readonly id: string;
+  readonly retryMs: number;
+}
+
+export type PullBody = Partial<Settlement> & { readonly max: number };
 
 export interface Pulled {
   readonly messages: readonly Delivery[];
   readonly expired: readonly string[];
+  /** The expired ids that predate a reset, or belong to a deleted consumer. */
+  readonly superseded?: readonly string[];
   readonly skipped?: number;
   readonly stopped?: string;
 }
@@ -54,6 +75,11 @@ interface SendOptions {
   readonly pollId?: string | undefined;
   /** Called after each failed attempt. `mayHaveApplied` is false if no node can have executed it. */
   readonly onFailure?: ((mayHaveApplied: boolean) => void) | undefined;
+}
+
+interface PullOptions extends SendOptions {
+  /** Called before the pull is sent again with ordinary nacks, because of an older node. */
+  readonly onDowngrade?: () => void;
 }
 
 // biome-ignore lint/suspicious/noExplicitAny: unvalidated JSON
@@ -73,22 +99,19 @@ export class ConsumerRequests {
   }
 
   create(scope: CancelScope, call: string, name: string, options: Settings) {
-    const { from, orderBy, ackTimeoutMs, maxAttempts, maxInFlight, holdRetention } = options;
-    const tags = options.tags === undefined ? undefined : copyFilter(options.tags);
-    const settings = { tags, from, orderBy, ackTimeoutMs, maxAttempts, maxInFlight, holdRetention };
+    const settings = copySettings(options);
     for (const [setting, value] of Object.entries(settings)) {
       // JSON would turn NaN or Infinity into null, which selects the default.
       if (typeof value === 'number' && !Number.isFinite(value))
         throw new RangeError(`${setting} must be an integer; got ${value}`);
     }
-    return this.#sendToMaster(scope, call, withBody('PUT', consumerPath(name), settings), readInfo);
+    const request = withBody('PUT', consumerPath(name), settings);
+    return this.#sendToMaster(scope, call, request, readInfo).catch(explainUnknownField);
   }
 
   /** As `create`, but an existing consumer keeps its `holdRetention` if the options omit it. */
   async join(scope: CancelScope, name: string, options: ConsumerOptions): Promise<ConsumerInfo> {
-    const { tags, from, orderBy, ackTimeoutMs, maxAttempts, maxInFlight } = options;
-    const copy = tags === undefined ? undefined : copyFilter(tags);
-    const settings = { tags: copy, from, orderBy, ackTimeoutMs, maxAttempts, maxInFlight };
+    const settings = copySettings(options);
     const create = (holdRetention: boolean | 'keep') =>
       this.create(scope, 'consume', name, { ...settings, holdRetention });
     const wanted = options.holdRetention ?? 'keep';
@@ -105,15 +128,25 @@ export class ConsumerRequests {
     return create(existing?.holdRetention ?? false);
   }
 
-  pull(
+  /** Every pull tries its snoozes and permanent nacks first, so they work as soon as the cluster is upgraded. */
+  async pull(
     scope: CancelScope,
     call: string,
     name: string,
-    body: Partial<Settlement> & { readonly max: number },
-    options?: SendOptions,
+    body: PullBody,
+    options?: PullOptions,
   ): Promise<Pulled> {
-    const request = withBody('POST', `${consumerPath(name)}/pull`, body);
-    return this.#sendToMaster(scope, call, request, readPulled, options);
+    const send = (fields: object) => {
+      const request = withBody('POST', `${consumerPath(name)}/pull`, fields);
+      return this.#sendToMaster(scope, call, request, readPulled, options);
+    };
+    try {
+      return await send(body).catch(explainUnknownField);
+    } catch (error) {
+      if (!needsDowngrade(body, error)) throw error;
+    }
+    options?.onDowngrade?.();
+    return send(downgrade(body));
   }
 
   /** Makes the long poll `pollId` return, if it is waiting. Older masters do not apply that. */
@@ -135,6 +168,35 @@ export class ConsumerRequests {
     return this.#sendToMaster(scope, 'retryDeadLetters', request, (body) =>
       required(Number.isInteger(body?.retried), body?.retried),
     );
+  }
+
+  setPaused(scope: CancelScope, name: string, action: 'pause' | 'resume'): Promise<ConsumerInfo> {
+    const call = `${action}Consumer`;
+    const request = withBody('POST', `${consumerPath(name)}/${action}`, {});
+    return this.#sendToMaster(scope, call, request, readInfo).catch((error) =>
+      explainUnknownRoute(call, error),
+    );
+  }
+
+  /** All attempts have the same key and body, so the reset takes effect once. */
+  reset(scope: CancelScope, name: string, options: ResetOptions): Promise<ConsumerInfo> {
+    const call = 'resetConsumer';
+    const body = { ...encodePosition(call, options), newKeys: options.newKeys ?? undefined };
+    const headers = { ...JSON_BODY, 'idempotency-key': newKey() };
+    const request = { ...withBody('POST', `${consumerPath(name)}/reset`, body), headers };
+    return this.#sendToMaster(scope, call, request, readInfo).catch((error) =>
+      explainUnknownRoute(call, error),
+    );
+  }
+
+  previewReset(scope: CancelScope, name: string, options: ResetOptions): Promise<ResetPreview> {
+    const call = 'previewConsumerReset';
+    const position = encodePosition(call, options);
+    const query = new URLSearchParams(
+      'from' in position ? { from: String(position.from) } : position,
+    );
+    const path = `${consumerPath(name)}/reset-preview?${query}`;
+    return this.#read(scope, path, readPreview).catch((error) => explainUnknownRoute(call, error));
   }
 
   async delete(scope: CancelScope, name: string): Promise<void> {
@@ -233,6 +295,14 @@ function consumerPath(name: string): string {
   throw new TypeError(`a consumer needs a name, such as 'mailer'; got '${String(name)}'`);
 }
 
+function copySettings(options: Settings): Settings {
+  const { from, orderBy, ackTimeoutMs, maxAttempts, maxInFlight } = options;
+  const { holdRetention, delayMs, retryMs } = options;
+  const tags = options.tags === undefined ? undefined : copyFilter(options.tags);
+  const limits = { ackTimeoutMs, maxAttempts, maxInFlight };
+  return { tags, from, orderBy, ...limits, holdRetention, delayMs, retryMs };
+}
+
 function isMissing(error: unknown): boolean {
   return error instanceof ProblemError && error.problem === 'no-such-consumer';
 }
@@ -247,12 +317,17 @@ function required(isValid: boolean, value: Json): Json {
 }
 
 function readInfo(body: Json): ConsumerInfo {
-  return required(body?.ackTimeoutMs > 0 && body.maxInFlight > 0, body);
+  return addStatusDefaults(required(body?.ackTimeoutMs > 0 && body.maxInFlight > 0, body));
+}
+
+function readPreview(body: Json): ResetPreview {
+  return required([body?.from, body?.replayed, body?.dropped].every(Number.isInteger), body);
 }
 
 function readPulled(body: Json): Pulled {
-  const hasLists = Array.isArray(body?.messages) && Array.isArray(body.expired);
-  return required(hasLists && body.messages.every(isDelivery), body);
+  const { messages, expired, superseded = [] } = body ?? {};
+  const hasLists = [messages, expired, superseded].every(Array.isArray);
+  return required(hasLists && messages.every(isDelivery), body);
 }
 
 function isDelivery(item: Json): boolean {

@@ -6,7 +6,7 @@ import type { TagFilter, Unless } from '../tags.ts';
 
 /**
  * The settings of a consumer. `tags`, `from` and `orderBy` are fixed when it is created. Each call
- * sets the other four, and resets omitted ones to their defaults.
+ * sets the others. It keeps an omitted `delayMs` or `retryMs`, and resets the rest to their defaults.
  */
 export interface ConsumerOptions extends CallOptions {
   /** Only the messages that match this filter. */
@@ -26,6 +26,10 @@ export interface ConsumerOptions extends CallOptions {
   readonly maxInFlight?: number | undefined;
   /** Whether retention waits for this consumer; default false. */
   readonly holdRetention?: boolean | undefined;
+  /** A message is not delivered until this long after its append, in ms; up to 366 days, initially 0. */
+  readonly delayMs?: number | undefined;
+  /** The delay after a first failed attempt, which doubles with each further one, in ms; up to a day, initially 1000. */
+  readonly retryMs?: number | undefined;
 }
 
 /** A callback that is missing is replaced by a `ReplicatedLogWarning`. One that throws stops the worker. */
@@ -42,7 +46,7 @@ export interface ConsumeOptions extends ConsumerOptions {
    * which may be `Infinity`, does the handler get its second argument.
    */
   readonly handlerTimeoutMs?: number | undefined;
-  /** Called when a handler has thrown or timed out, or its result was rejected. */
+  /** Called when a handler has thrown or timed out, or its result was rejected; not for a Snooze. */
   readonly onError?: ((error: unknown, entry: Delivery) => void) | undefined;
   /** Called with the number of matches that retention removed before they were processed. */
   readonly onSkipped?: ((count: number) => void) | undefined;
@@ -72,13 +76,16 @@ export type Result = Decision & { readonly unless?: Unless | undefined };
 // biome-ignore lint/suspicious/noConfusingVoidType: a handler need not return anything
 type HandlerResult = Result | null | undefined | void;
 
-/** Processes one message. Returning acknowledges it, and throwing is a nack. A result is appended exactly once. */
+/**
+ * Processes one message. Returning acknowledges it, and throwing is a nack; see also `Snooze` and
+ * `PermanentError`. A result is appended exactly once.
+ */
 export type Handler = (entry: Delivery) => HandlerResult | PromiseLike<HandlerResult>;
 
 /** The second argument of a handler. */
 export interface HandlerContext {
   /**
-   * Aborts after `handlerTimeoutMs`, when the delivery has expired, and with the client's signal.
+   * Aborts after `handlerTimeoutMs`, when the delivery has expired or predates a reset, and with the client's signal.
    * If that timeout is `Infinity`, it also aborts when a stopping worker has waited for 5 s.
    */
   readonly signal: AbortSignal;
@@ -87,7 +94,11 @@ export interface HandlerContext {
 /** The handler of a worker with `handlerTimeoutMs`. */
 export type AbortableHandler = (entry: Delivery, context: HandlerContext) => ReturnType<Handler>;
 
-/** The settings and the progress of a consumer. */
+/**
+ * The settings and the progress of a consumer. The client always sets `delayMs`, `retryMs`, `paused`,
+ * `delayed` and `acked`, to their initial values for an older node. They are optional only because
+ * programs construct this type in their tests.
+ */
 export interface ConsumerInfo {
   readonly name: string;
   readonly tags: TagFilter | null;
@@ -97,19 +108,26 @@ export interface ConsumerInfo {
   readonly maxAttempts: number;
   readonly maxInFlight: number;
   readonly holdRetention: boolean;
+  readonly delayMs?: number;
+  readonly retryMs?: number;
+  readonly paused?: boolean;
   /** Unfinished messages that are neither in flight nor dead, counted up to 100,000. */
   readonly backlog: number;
+  /** The part of `backlog` that is not due yet, because of `delayMs`, a snooze or a retry delay. */
+  readonly delayed?: number;
   readonly inFlight: number;
   readonly dead: number;
+  /** The messages acknowledged since the consumer was created. A reset keeps the count, and a crash may lower it. */
+  readonly acked?: number;
   /** Matches that retention removed before they were processed. */
   readonly skipped: number;
-  /** The age of the oldest unfinished message, in ms. */
+  /** How long the oldest unfinished message has been due, in ms. */
   readonly lagMs: number;
   /** Why the consumer delivers nothing; missing while it runs. */
   readonly stopped?: string;
 }
 
-/** A message that has used up its attempts. The fields of its entry are missing if the node cannot read it. */
+/** A message that has used up its attempts, or has failed permanently. The fields of its entry are missing if the node cannot read it. */
 export interface DeadLetter extends Partial<Delivery> {
   readonly id: string;
   readonly seq: number;

@@ -75,6 +75,7 @@ export async function consume(
     });
     if (info === undefined || running.isOver) return scope.throwIfOver();
     if (info.holdRetention && !holdRetention) reports.holdKept();
+    if (info.paused) reports.joinedPaused();
     const parts = { requests, log, reports, concurrency, scope, signal };
     await new Worker({ ...parts, handler, handlerTimeoutMs }, running, info).run();
   } finally {
@@ -348,7 +349,7 @@ class Worker {
     this.#fetch = fetch;
     const body = { ...this.#takeSettlement(), max };
     try {
-      const pulled = await fetch.send(body);
+      const pulled = await fetch.send(body, this.#onDowngrade);
       const { length } = pulled.messages;
       this.#lastFetch = length >= max ? 'full' : length > 0 ? 'partial' : 'empty';
       await this.#receive(fetch, pulled, body);
@@ -369,7 +370,7 @@ class Worker {
     const { messages } = pulled;
     const receivedAt = performance.now();
     this.#report(pulled, sent);
-    const prefix = messages[0]?.id.split('.')[0] ?? this.#idPrefix;
+    const prefix = messages[0] === undefined ? this.#idPrefix : parseIdPrefix(messages[0].id);
     const isReplaced = this.#idPrefix !== null && prefix !== this.#idPrefix;
     this.#idPrefix = prefix;
     try {
@@ -414,7 +415,9 @@ class Worker {
     try {
       const body = { ...this.#takeSettlement(), max: 0 };
       const { requests } = this.#parts;
-      this.#report(await requests.pull(this.#scope, 'consume', this.#info.name, body), body);
+      const { name } = this.#info;
+      const options = { onDowngrade: this.#onDowngrade };
+      this.#report(await requests.pull(this.#scope, 'consume', name, body, options), body);
     } catch (error) {
       this.#fail(error);
     }
@@ -430,12 +433,32 @@ class Worker {
     return this.#outbox.take();
   }
 
+  readonly #onDowngrade = () => {
+    try {
+      this.#parts.reports.downgraded();
+    } catch (error) {
+      this.#fail(error);
+    }
+  };
+
+  /**
+   * One delivery from before a reset shows that all others with its id prefix are obsolete too. Those
+   * that have not started would be processed twice, or although the reset has passed over them.
+   */
+  #dropSuperseded(ids: readonly string[]): void {
+    const prefixes = new Set(ids.map(parseIdPrefix));
+    const isSuperseded = ({ id }: { readonly id: string }) => prefixes.has(parseIdPrefix(id));
+    for (const { attempt } of this.#slots) if (isSuperseded(attempt)) attempt.expire(true);
+    for (const { id } of this.#queue.remove(isSuperseded)) this.#outbox.release.push(id);
+  }
+
   #report(pulled: Pulled, sent: Settlement): void {
+    if (pulled.superseded !== undefined) this.#dropSuperseded(pulled.superseded);
     if (pulled.expired.length > 0) {
       // Another worker may have lowered the ack timeout.
       this.#isInfoStale = true;
       const expired = new Set(pulled.expired);
-      for (const { attempt } of this.#slots) if (expired.has(attempt.id)) attempt.expire();
+      for (const { attempt } of this.#slots) if (expired.has(attempt.id)) attempt.expire(false);
     }
     try {
       this.#parts.reports.pulled(pulled, sent);
@@ -443,4 +466,9 @@ class Worker {
       this.#fail(error);
     }
   }
+}
+
+/** The part of a delivery id that changes when the consumer is reset or created again, and with the message's epoch. */
+function parseIdPrefix(id: string): string {
+  return id.split('.', 1)[0] as string;
 }
