@@ -328,9 +328,103 @@ tests:
           - exp_labels: {"severity": "warning", "consumer": "mailer"}
             exp_annotations:
               summary: "Consumer mailer is lagging"
-              description: "The oldest unfinished message of mailer is 10m 0s old."
+              description: "The oldest unfinished message of mailer has been due for 10m 0s."
               runbook: docs/operations.md#consumer-lagging
       - { alertname: ReplicatedLogConsumerLagging, eval_time: 10m, exp_alerts: [] }
+  - name: messages that are not due raise no alert, and hide no lag
+    interval: 1m
+    input_series:
+      # A million messages wait for `delayMs`. Both counts stop at 100,000.
+      - { series: 'replicated_log_consumer_lag_seconds{instance="a:8080",consumer="waiting"}', values: "0x30" }
+      - { series: 'replicated_log_consumer_backlog_messages{instance="a:8080",consumer="waiting"}', values: "100000x30" }
+      - { series: 'replicated_log_consumer_in_flight_messages{instance="a:8080",consumer="waiting"}', values: "2x30" }
+      - { series: 'replicated_log_consumer_delayed_messages{instance="a:8080",consumer="waiting"}', values: "100000x30" }
+      - { series: 'replicated_log_consumer_dead_letters{instance="a:8080",consumer="waiting"}', values: "0x30" }
+      - { series: 'replicated_log_consumer_paused{instance="a:8080",consumer="waiting"}', values: "0x30" }
+      # The lag is that of a dead letter.
+      - { series: 'replicated_log_consumer_lag_seconds{instance="a:8080",consumer="dead"}', values: "600x30" }
+      - { series: 'replicated_log_consumer_backlog_messages{instance="a:8080",consumer="dead"}', values: "100000x30" }
+      - { series: 'replicated_log_consumer_in_flight_messages{instance="a:8080",consumer="dead"}', values: "0x30" }
+      - { series: 'replicated_log_consumer_delayed_messages{instance="a:8080",consumer="dead"}', values: "100000x30" }
+      - { series: 'replicated_log_consumer_dead_letters{instance="a:8080",consumer="dead"}', values: "1x30" }
+      - { series: 'replicated_log_consumer_paused{instance="a:8080",consumer="dead"}', values: "0x30" }
+      # The workers are down, so due messages are overdue, although the counts are equal.
+      - { series: 'replicated_log_consumer_lag_seconds{instance="a:8080",consumer="overdue"}', values: "600x30" }
+      - { series: 'replicated_log_consumer_backlog_messages{instance="a:8080",consumer="overdue"}', values: "100000x30" }
+      - { series: 'replicated_log_consumer_in_flight_messages{instance="a:8080",consumer="overdue"}', values: "0x30" }
+      - { series: 'replicated_log_consumer_delayed_messages{instance="a:8080",consumer="overdue"}', values: "100000x30" }
+      - { series: 'replicated_log_consumer_dead_letters{instance="a:8080",consumer="overdue"}', values: "0x30" }
+      - { series: 'replicated_log_consumer_paused{instance="a:8080",consumer="overdue"}', values: "0x30" }
+      # Due messages wait beside a dead letter.
+      - { series: 'replicated_log_consumer_lag_seconds{instance="a:8080",consumer="mixed"}', values: "600x30" }
+      - { series: 'replicated_log_consumer_backlog_messages{instance="a:8080",consumer="mixed"}', values: "50x30" }
+      - { series: 'replicated_log_consumer_in_flight_messages{instance="a:8080",consumer="mixed"}', values: "0x30" }
+      - { series: 'replicated_log_consumer_delayed_messages{instance="a:8080",consumer="mixed"}', values: "40x30" }
+      - { series: 'replicated_log_consumer_dead_letters{instance="a:8080",consumer="mixed"}', values: "1x30" }
+      - { series: 'replicated_log_consumer_paused{instance="a:8080",consumer="mixed"}', values: "0x30" }
+      # An older master has neither of the newer metrics.
+      - { series: 'replicated_log_consumer_lag_seconds{instance="a:8080",consumer="older"}', values: "600x30" }
+      - { series: 'replicated_log_consumer_backlog_messages{instance="a:8080",consumer="older"}', values: "50x30" }
+      - { series: 'replicated_log_consumer_in_flight_messages{instance="a:8080",consumer="older"}', values: "0x30" }
+      - { series: 'replicated_log_consumer_dead_letters{instance="a:8080",consumer="older"}', values: "1x30" }
+    alert_rule_test:
+      - alertname: ReplicatedLogConsumerLagging
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "consumer": "overdue"}
+            exp_annotations:
+              summary: "Consumer overdue is lagging"
+              description: "The oldest unfinished message of overdue has been due for 10m 0s."
+              runbook: docs/operations.md#consumer-lagging
+          - exp_labels: {"severity": "warning", "consumer": "mixed"}
+            exp_annotations:
+              summary: "Consumer mixed is lagging"
+              description: "The oldest unfinished message of mixed has been due for 10m 0s."
+              runbook: docs/operations.md#consumer-lagging
+          - exp_labels: {"severity": "warning", "consumer": "older"}
+            exp_annotations:
+              summary: "Consumer older is lagging"
+              description: "The oldest unfinished message of older has been due for 10m 0s."
+              runbook: docs/operations.md#consumer-lagging
+  - name: a paused consumer is lagging only five minutes after its resume
+    interval: 1m
+    input_series:
+      - { series: 'replicated_log_consumer_lag_seconds{instance="a:8080",consumer="mailer"}', values: "600x30" }
+      - { series: 'replicated_log_consumer_backlog_messages{instance="a:8080",consumer="mailer"}', values: "50x30" }
+      - { series: 'replicated_log_consumer_in_flight_messages{instance="a:8080",consumer="mailer"}', values: "0x30" }
+      - { series: 'replicated_log_consumer_delayed_messages{instance="a:8080",consumer="mailer"}', values: "0x30" }
+      - { series: 'replicated_log_consumer_dead_letters{instance="a:8080",consumer="mailer"}', values: "0x30" }
+      - { series: 'replicated_log_consumer_paused{instance="a:8080",consumer="mailer"}', values: "1x19 0x10" }
+    alert_rule_test:
+      - { alertname: ReplicatedLogConsumerLagging, eval_time: 19m, exp_alerts: [] }
+      - { alertname: ReplicatedLogConsumerLagging, eval_time: 24m, exp_alerts: [] }
+      - alertname: ReplicatedLogConsumerLagging
+        eval_time: 26m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "consumer": "mailer"}
+            exp_annotations:
+              summary: "Consumer mailer is lagging"
+              description: "The oldest unfinished message of mailer has been due for 10m 0s."
+              runbook: docs/operations.md#consumer-lagging
+  - name: ReplicatedLogConsumerPaused
+    interval: 1m
+    input_series:
+      # Paused from minute 10 to minute 80. There is no master for three minutes, and then b takes over.
+      - { series: 'replicated_log_consumer_paused{instance="a:8080",consumer="mailer"}', values: "0x9 1x29 stale" }
+      - { series: 'replicated_log_consumer_paused{instance="b:8080",consumer="mailer"}', values: "_x43 1x36 0x10" }
+      # Two pauses of 40 minutes each.
+      - { series: 'replicated_log_consumer_paused{instance="b:8080",consumer="twice"}', values: "1x39 0 1x39 0x10" }
+    alert_rule_test:
+      - { alertname: ReplicatedLogConsumerPaused, eval_time: 68m, exp_alerts: [] }
+      - alertname: ReplicatedLogConsumerPaused
+        eval_time: 71m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "consumer": "mailer"}
+            exp_annotations:
+              summary: "Consumer mailer is still paused"
+              description: "mailer has been paused for an hour, and delivers nothing until it is resumed."
+              runbook: docs/operations.md#consumer-paused
+      - { alertname: ReplicatedLogConsumerPaused, eval_time: 80m, exp_alerts: [] }
   - name: ReplicatedLogDeadLetters
     interval: 10s
     input_series:

@@ -172,16 +172,32 @@ groups:
           runbook: docs/operations.md#segment-repaired
       # Only the master exports the metrics of consumers. Dropping `instance` keeps an alert active across a failover.
       - alert: ReplicatedLogConsumerLagging
-        # A dead letter counts as lag too. The second half leaves that case to the next alert if nothing else is waiting.
+        # A dead letter counts as lag too. It is left to its own alert if the rest of the backlog is empty or not due yet.
+        # Older nodes export neither `delayed` nor `paused`, so both appear only after `unless`.
         expr: |
           max by (job, consumer) (replicated_log_consumer_lag_seconds) > 300
           and max by (job, consumer) (replicated_log_consumer_backlog_messages + replicated_log_consumer_in_flight_messages) > 0
+          unless on (job, consumer) (
+            replicated_log_consumer_dead_letters > 0
+            and replicated_log_consumer_backlog_messages + replicated_log_consumer_in_flight_messages
+              <= replicated_log_consumer_delayed_messages
+          )
+          unless on (job, consumer) replicated_log_consumer_paused == 1
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "Consumer {{ $labels.consumer }} is lagging"
-          description: "The oldest unfinished message of {{ $labels.consumer }} is {{ $value | humanizeDuration }} old."
+          description: "The oldest unfinished message of {{ $labels.consumer }} has been due for {{ $value | humanizeDuration }}."
           runbook: docs/operations.md#consumer-lagging
+      - alert: ReplicatedLogConsumerPaused
+        # The range bridges a restart of the master, which would otherwise restart the hour. A resume ends the alert at once.
+        expr: min by (job, consumer) (min_over_time(replicated_log_consumer_paused[5m])) == 1
+        for: 55m
+        labels: { severity: warning }
+        annotations:
+          summary: "Consumer {{ $labels.consumer }} is still paused"
+          description: "{{ $labels.consumer }} has been paused for an hour, and delivers nothing until it is resumed."
+          runbook: docs/operations.md#consumer-paused
       - alert: ReplicatedLogDeadLetters
         expr: max by (job, consumer) (replicated_log_consumer_dead_letters) > 0
         for: 1m
