@@ -1,7 +1,7 @@
 /**
  * The history of a run, which is the checker's input: client requests and responses, reads, and
  * faults. It is plain data, so that tests can build histories and a failing one can be written to a
- * file. All times are in ms, from one clock.
+ * file. All times are in ms, from one clock, unless they are marked as times since 1970.
  */
 
 import { type Mode, RETAIN_MESSAGES } from './clusters/cluster-kinds.ts';
@@ -117,11 +117,53 @@ export interface Delivery {
   /** When the pull was sent, and when it returned. */
   readonly sentAt: number;
   readonly at: number;
+  /** The entry's `time`, and the true time at which the pull returned, both in ms since 1970. */
+  readonly time: number;
+  readonly wallTime: number;
+  snooze?: Snooze;
   /** The append of the result, which is also in `appends`. */
   result?: Append;
   /** When the ack was first sent, and when a pull with the ack returned 200. */
   ackSentAt?: number;
   ackedAt?: number;
+}
+
+export interface Snooze {
+  readonly retryMs: number;
+  /** When the worker decided on it, just before it was first sent. */
+  readonly sentAt: number;
+  /** When a pull with the snooze returned 200, and did not report it as expired. */
+  confirmedAt?: number;
+}
+
+/** From the confirmation of a pause until the resume was first sent. */
+export interface Pause {
+  readonly from: number;
+  to: number;
+}
+
+/** A confirmed reset. */
+export interface Reset {
+  /** When it was first sent, and when it was confirmed. */
+  readonly sentAt: number;
+  readonly at: number;
+  /** The bounds of the new position. They differ for `since` and for `"end"`. */
+  readonly low: number;
+  readonly high: number;
+  readonly hasNewKeys: boolean;
+}
+
+/** At this time the consumer reported that no message before this seq was unfinished. */
+export interface Checkpoint {
+  readonly at: number;
+  readonly before: number;
+}
+
+/** An operator's request that failed, but may still be on its way to the master. */
+export interface Stray {
+  readonly path: string;
+  readonly sentAt: number;
+  readonly at: number;
 }
 
 export interface Consumer {
@@ -130,13 +172,23 @@ export interface Consumer {
     readonly tags: Filter;
     readonly orderBy: string | null;
     readonly holdRetention: boolean;
+    readonly delayMs?: number;
   };
   /** In the order of their arrival. */
   readonly deliveries: Delivery[];
+  readonly pauses: Pause[];
+  readonly resets: Reset[];
+  readonly checkpoints: Checkpoint[];
+  readonly strays: Stray[];
   /** How many dead letters were retried. */
   retried: number;
   /** The count that the consumer reported at the end. */
   skipped: number;
+}
+
+export function emptyConsumer(name: string, settings: Consumer['settings']): Consumer {
+  const lists = { deliveries: [], pauses: [], resets: [], checkpoints: [], strays: [] };
+  return { name, settings, ...lists, retried: 0, skipped: 0 };
 }
 
 /** All events of one tail, across reconnects. */
@@ -163,6 +215,11 @@ export interface Interval {
   readonly from: number;
   /** Infinity while it lasts. */
   to: number;
+}
+
+/** A period during which a node's wall clock was ahead by `offsetMs`, or behind if that is negative. */
+export interface Skew extends Interval {
+  readonly offsetMs: number;
 }
 
 /** A member list, and the earliest time at which it may have taken effect. */
@@ -216,6 +273,7 @@ export interface History {
   readonly outages: Interval[];
   /** Faults of disks: `what` is `wiped`, `full`, or `failed sync`, which lasts until the restart. */
   readonly diskFaults: Interval[];
+  readonly skews: Skew[];
   /** Recoveries of a fixed master. */
   readonly recoveries: Recovery[];
   /** Times of convergence: all nodes had the same log and were complete, and the master knew it. */
@@ -252,6 +310,7 @@ export function emptyHistory(
     kills: [],
     outages: [],
     diskFaults: [],
+    skews: [],
     recoveries: [],
     agreements: [],
     voids: [],
@@ -308,4 +367,8 @@ export function acknowledgedUpTo(history: History): number {
 export function brief(text: string | undefined): string {
   if (text === undefined) return 'nothing';
   return `'${text.length > 40 ? `${text.slice(0, 40)}...` : text}'`;
+}
+
+export function describeEntry({ text, seq }: Pick<TaggedEntry, 'text' | 'seq'>): string {
+  return `${brief(text)} at seq ${seq}`;
 }

@@ -2,8 +2,9 @@
 import { closeSync, mkdtempSync, openSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Append, Finding, History } from './history.ts';
+import type { Append, Consumer, Finding, History } from './history.ts';
 import { collectEpochs, coverage, finalLog } from './rules/checker.ts';
+import { listBindingPauses } from './rules/schedule-rules.ts';
 
 /** The maximum number of findings printed per name. */
 const PRINTED_MAX = 5;
@@ -65,6 +66,8 @@ function collectFigures({
   const conditional = appends.filter(({ unless }) => unless !== undefined);
   const deliveries = consumers.flatMap((consumer) => consumer.deliveries);
   const sum = (name: 'retried' | 'skipped') => consumers.reduce((all, one) => all + one[name], 0);
+  const count = (list: (consumer: Consumer) => readonly unknown[]) =>
+    consumers.flatMap(list).length;
   const { acknowledged, strict, strictAcrossMasters, lostAsAllowed } = coverage(history);
   const events = tails.flatMap((tail) => tail.received);
   const counted = (what: string, numbers: ReadonlyMap<string, number>) =>
@@ -90,6 +93,16 @@ function collectFigures({
       '  with an earlier result',
       deliveries.filter(({ result }) => result?.outcome === 'conflict').length,
     ],
+    [
+      '  of them after delayMs',
+      count(({ settings, deliveries }) => (settings.delayMs ? deliveries : [])),
+    ],
+    ['  of them snoozed', deliveries.filter(({ snooze }) => snooze?.confirmedAt).length],
+    ['pauses of consumers', count(({ pauses }) => pauses)],
+    ['  required to hold', count((consumer) => listBindingPauses(history, consumer))],
+    ['resets of consumers', count(({ resets }) => resets)],
+    ['  with new keys', count(({ resets }) => resets.filter(({ hasNewKeys }) => hasNewKeys))],
+    ['checkpoints of consumers', count(({ checkpoints }) => checkpoints)],
     ['dead letters retried', sum('retried')],
     ['messages skipped by consumers', sum('skipped')],
     ['completed trims', trims.filter(({ isDone }) => isDone).length],

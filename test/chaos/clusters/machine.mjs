@@ -5,6 +5,7 @@
  *   full       contains the number of free bytes on the disk
  *   sync       the next sync fails, once; `unwritten` then records what did not reach the disk
  *   nameless   DNS lookups fail
+ *   clock      contains the offset of the wall clock, in ms
  *
  * The rest of the query (`&8081=23001`) redirects connections from one port to another. This gives
  * each link its own faulty proxy, although all nodes have the same list of addresses.
@@ -14,9 +15,13 @@ import { syncBuiltinESMExports } from 'node:module';
 import { Socket } from 'node:net';
 
 const query = new URL(import.meta.url).searchParams;
-const [full, sync, unwritten, nameless] = ['full', 'sync', 'unwritten', 'nameless'].map(
-  (name) => `${query.get('state')}/${name}`,
-);
+const [full, sync, unwritten, nameless, clock] = [
+  'full',
+  'sync',
+  'unwritten',
+  'nameless',
+  'clock',
+].map((name) => `${query.get('state')}/${name}`);
 
 function systemError(code, syscall) {
   return Object.assign(new Error(`${code}: simulated, ${syscall}`), { code, syscall });
@@ -117,6 +122,14 @@ for (const name of ['fdatasync', 'fsync']) {
   };
 }
 syncBuiltinESMExports();
+
+// --- clock skew: log lines keep the true time, because `new Date()` does not call `Date.now` ---
+
+const { now: readTrueTime } = Date;
+
+Date.now = function readSkewedTime() {
+  return readTrueTime() + (fs.existsSync(clock) ? Number(fs.readFileSync(clock, 'utf8')) : 0);
+};
 
 // --- port redirects and DNS failure ---
 

@@ -38,6 +38,18 @@ describe('simulated OS failures', () => {
     assert.deepEqual(printed, ['3 ENOSPC', '3']);
   });
 
+  it('shift the wall clock by the current offset', async (t) => {
+    const { printed } = await runWithFaults(
+      t,
+      { clock: '-3600000' },
+      `const printHours = () => console.log(Math.round((Date.now() - new Date()) / 3_600_000));
+      printHours();
+      fs.writeFileSync(path.replace(/file$/, 'clock'), '7200000');
+      printHours();`,
+    );
+    assert.deepEqual(printed, ['-1', '2']);
+  });
+
   it('fail one sync with EIO and record the synced size', async (t) => {
     const { printed, directory } = await runWithFaults(
       t,

@@ -45,6 +45,14 @@ export class Machines {
     fs.writeFileSync(this.#statePath(node, fault), String(bytes));
   }
 
+  /** Sets the node's wall clock ahead of the true time, or behind it. It survives restarts. */
+  setClock(node: string, offsetMs: number): void {
+    const path = this.#statePath(node, 'clock');
+    // The node reads the file at any moment, so it is replaced atomically.
+    fs.writeFileSync(`${path}.new`, String(offsetMs));
+    fs.renameSync(`${path}.new`, path);
+  }
+
   /** Ends a fault. False if a one-shot fault has already fired. */
   repair(node: string, fault: 'full' | 'sync' | 'nameless'): boolean {
     try {

@@ -19,6 +19,9 @@ const CHANGE_MS = 60_000;
 /** Deadline for clearing injected faults on a node that is down, frozen or partitioned, in ms. */
 const INJECTION_END_MS = 60_000;
 
+/** The largest offset of a wall clock, in ms. It exceeds the delays of the consumers. */
+const SKEW_MS = 2000;
+
 /** Ends a fault. */
 export type Heal = () => Promise<unknown>;
 
@@ -27,7 +30,7 @@ export interface Fault {
   /** The relative probability of this fault. */
   readonly weight: number;
   /** The resource that the fault locks. Only one fault at a time may use a resource of a node. */
-  readonly resource: 'process' | 'links' | 'frames' | 'disk' | 'names';
+  readonly resource: 'process' | 'links' | 'frames' | 'disk' | 'names' | 'clock';
   /** `one`: the master half of the time, otherwise another node. `most`: a random subset. */
   readonly target: 'one' | 'master' | 'secondary' | 'member' | 'reader' | 'most' | 'all';
   readonly appliesTo: (control: NodeControl) => boolean;
@@ -51,7 +54,7 @@ const isFixed = ({ run }: NodeControl) => run.history.master !== null;
 const isElected = (control: NodeControl) => !isFixed(control);
 const isOnDisk = ({ cluster }: NodeControl) => cluster.mode === 'disk';
 const isFixedOnDisk = (control: NodeControl) => isFixed(control) && isOnDisk(control);
-/** Disk and DNS faults can only be simulated for local processes. */
+/** Disk, DNS and clock faults can only be simulated for local processes. */
 const isLocal = ({ cluster }: NodeControl) => cluster instanceof LocalCluster;
 const local = ({ cluster }: NodeControl) => cluster as LocalCluster;
 const hasLocalDisks = (control: NodeControl) => isOnDisk(control) && isLocal(control);
@@ -72,6 +75,8 @@ const canRunSecondMaster = (control: NodeControl) => mayBreachInMemory(control) 
  *   link            traffic of a node is delayed, dropped or     same as freeze
  *                   corrupted, in one direction or both
  *   no name server  DNS lookups fail on most nodes               same as freeze
+ *   clock skew      the wall clock of a node jumps, and later    none; due times shift by as much
+ *                   jumps back
  *   second master   a new master starts while the old is frozen  all since the last convergence
  *   injected        a secondary is slow, fails, or drops acks    none
  *   hand over       leadership transfer                          none
@@ -95,6 +100,7 @@ export const FAULTS: readonly Fault[] = [
   fault('freeze', 3, 'process', 'one', always, freeze),
   fault('link', 5, 'links', 'one', always, breakLinks, linkFaults),
   fault('no name server', 2, 'names', 'most', isLocal, breakDns),
+  fault('clock skew', 3, 'clock', 'one', isLocal, skewClock),
   fault('second master', 1, 'process', 'master', canRunSecondMaster, startSecondMaster),
   fault('injected', 2, 'frames', 'secondary', isFixed, inject, () => Object.keys(INJECTED)),
   fault('hand over', 2, 'process', 'master', isElected, handOver),
@@ -142,6 +148,20 @@ async function freeze(control: NodeControl, [node]: Nodes): Promise<Heal> {
   return async () => {
     await cluster.thaw(node);
     endOutage();
+  };
+}
+
+async function skewClock(
+  control: NodeControl,
+  [node]: Nodes,
+  { dice }: FaultParams,
+): Promise<Heal> {
+  const offsetMs = dice.integer(-SKEW_MS, SKEW_MS);
+  const endSkew = control.skew(node, offsetMs);
+  local(control).machines.setClock(node, offsetMs);
+  return async () => {
+    local(control).machines.setClock(node, 0);
+    endSkew();
   };
 }
 

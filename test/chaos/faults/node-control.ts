@@ -108,6 +108,15 @@ export class NodeControl {
     };
   }
 
+  /** Records that a node's clock is off until the returned function is called. */
+  skew(node: string, offsetMs: number): () => void {
+    const skew = { ...this.#interval(node, 'skew'), offsetMs };
+    this.run.history.skews.push(skew);
+    return () => {
+      skew.to = this.run.now();
+    };
+  }
+
   #interval(node: string, what: string): Interval {
     return { node, what, from: this.run.now(), to: Number.POSITIVE_INFINITY };
   }

@@ -1,149 +1,5 @@
 /** Handcrafted histories of a consumer, each with the violations that the checker must report. */
-import assert from 'node:assert/strict';
-import { describe, it } from 'node:test';
-import type { Mode } from '../clusters/cluster-kinds.ts';
-import {
-  type Append,
-  type Consumer,
-  type Delivery,
-  emptyHistory,
-  type History,
-  TRIMMED,
-} from '../history.ts';
-import { check } from './checker.ts';
-
-const NODES = ['a', 'b', 'c'];
-/** Longer than any allowance for saving progress or for noticing a restart, in ms. */
-const LONG_MS = 60_000;
-
-interface Setup extends Partial<Consumer['settings']> {
-  readonly mode?: Mode;
-  readonly master?: string;
-}
-
-/**
- * Builds a history on a clock that advances with every step. Seqs 1 and 2 of its log are matches
- * with the same key, and seq 3 is no match.
- */
-class HistoryBuilder {
-  readonly #history: History;
-  readonly #consumer: Consumer;
-  readonly #log: string[] = [];
-  #now = 0;
-
-  constructor({ mode = 'disk', master, ...changes }: Setup) {
-    this.#history = emptyHistory(mode, NODES, master ?? null);
-    const settings = { tags: [['job']], orderBy: null, holdRetention: false, ...changes };
-    this.#consumer = { name: 'jobs', settings, deliveries: [], retried: 0, skipped: 0 };
-    this.#history.consumers.push(this.#consumer);
-    for (const tag of ['job', 'job', 'other']) this.#append(['key:1', tag]);
-  }
-
-  wait(ms: number): this {
-    this.#now += ms;
-    return this;
-  }
-
-  /** Delivers these seqs. Their worker reports nothing. */
-  deliver(...seqs: number[]): this {
-    for (const seq of seqs) {
-      const text = this.#log[seq - 1] ?? 'uncommitted';
-      this.#consumer.deliveries.push({ seq, text, sentAt: this.#tick(), at: this.#tick() });
-    }
-    return this;
-  }
-
-  /** Appends a result of the last delivery. */
-  result(): this {
-    this.#last.result = this.#append(['result']);
-    return this;
-  }
-
-  /** Acknowledges the last delivery. Without `isConfirmed`, the response is lost. */
-  ack(isConfirmed = true): this {
-    this.#last.ackSentAt = this.#tick();
-    if (isConfirmed) this.#last.ackedAt = this.#tick();
-    return this;
-  }
-
-  /** Delivers each seq, appends its result, and acknowledges it. */
-  finish(...seqs: number[]): this {
-    for (const seq of seqs) this.deliver(seq).result().ack();
-    return this;
-  }
-
-  trim(before: number, skipped = 0): this {
-    this.#history.trims.push({ sentAt: this.#tick(), before, isDone: true });
-    this.#consumer.skipped += skipped;
-    return this;
-  }
-
-  /** Like `trim`, for entries that no client has read. */
-  trimUnread(before: number): this {
-    this.#log.fill(TRIMMED, 0, before - 1);
-    return this.trim(before);
-  }
-
-  kill(node: string, downMs = 10): this {
-    const from = this.#tick();
-    this.#history.kills.push({ node, what: 'kill', from, to: from + 1 });
-    this.#history.outages.push({ node, what: 'down', from, to: from + downMs });
-    return this;
-  }
-
-  fault(list: 'outages' | 'diskFaults', node: string, what: string): this {
-    this.#history[list].push({ node, what, from: this.#tick(), to: this.#tick() });
-    return this;
-  }
-
-  /** Faults exceed the fault model, and the cluster then converges. */
-  breach(): this {
-    this.#history.voids.push(this.#tick());
-    this.#history.agreements.push(this.#tick());
-    return this;
-  }
-
-  findings(): string[] {
-    this.#history.final.set('a', this.#log);
-    return check(this.#history).map(({ name }) => name);
-  }
-
-  get #last(): Delivery {
-    return this.#consumer.deliveries.at(-1) as Delivery;
-  }
-
-  #tick(): number {
-    return this.wait(10).#now;
-  }
-
-  #append(tags: string[]): Append {
-    const text = `m${this.#log.length + 1}`;
-    const seq = this.#log.push(text);
-    const request = { key: text, texts: [text], tags: [tags], w: 1, firstSentAt: this.#tick() };
-    const by = { epoch: 1, acked: NODES, pending: [], node: 'a', incarnation: 1 };
-    const receipts = [{ status: 201, seq, count: 1, at: this.#tick(), ...by }];
-    const append: Append = { ...request, receipts, outcome: 'acknowledged' };
-    this.#history.appends.push(append);
-    return append;
-  }
-}
-
-const run = (setup: Setup = {}) => new HistoryBuilder(setup);
-const ordered = (setup: Setup = {}) => run({ orderBy: 'key:', ...setup });
-
-/** Tests that the checker accepts some histories, and reports exactly `finding` for the others. */
-function rule(
-  finding: string,
-  accepts: Record<string, HistoryBuilder>,
-  rejects: Record<string, HistoryBuilder>,
-): void {
-  describe(`the rule '${finding}'`, () => {
-    for (const [name, history] of Object.entries(accepts))
-      it(`accepts ${name}`, () => assert.deepEqual(history.findings(), []));
-    for (const [name, history] of Object.entries(rejects))
-      it(`rejects ${name}`, () => assert.deepEqual(history.findings(), [finding]));
-  });
-}
+import { LONG_MS, ordered, rule, run, type Setup } from './consumer-history.ts';
 
 rule(
   'missed message',
@@ -273,4 +129,68 @@ rule(
     'a second result before the first was trimmed': run().deliver(1).result().finish(1, 2).trim(5),
     'a second result after a restart': finished().kill('a').finish(2),
   },
+);
+
+const checked = (setup: Setup = {}) => finished(setup).checkpoint(3);
+
+rule(
+  'undone reset',
+  {
+    'a replay without new results': checked().reset(1).replay(1, 2),
+    'a replay in order': checked({ orderBy: 'key:' }).reset(1).replay(1, 2),
+    'messages that a reset passes over': run().deliver(1).reset(3),
+    'a replay that the next reset ends': checked().reset(1).replay(1).checkpoint(2).reset(3),
+    'a delivery that overlaps the reset': run().deliver(1).reset(2).late().finish(2),
+    'a replay that overlaps the reset': finished().replay(2).reset(2).late(),
+    'either position of a reset to a time': finished().reset(1, { high: 2 }).replay(2),
+    'a reset before an accepted loss': run().reset(3).breach().finish(1, 2),
+    'a replay that a trim overtakes': finished().reset(1).trim(2, 1).replay(2),
+  },
+  {
+    'a delivery before the new position': run().reset(2).finish(1, 2),
+    'the old position after a restart': run().reset(2).kill('a').finish(1, 2),
+    'a replay that never happens': finished().reset(2),
+    'a replay that a restart ends': finished().reset(1).replay(1).kill('a'),
+    'a replay that is missing at a checkpoint': finished().reset(2).checkpoint(3).reset(3),
+    'a lost reset after an earlier accepted loss': run().breach().reset(2).finish(1, 2),
+  },
+);
+
+rule(
+  'missed message',
+  { 'an unfinished message after the checkpoint': run().finish(1).checkpoint(2).reset(3) },
+  {
+    'an unfinished message before the checkpoint': run().finish(1).checkpoint(3).reset(3),
+    'a snoozed message that never returns': run().finish(1).deliver(2).snooze(100),
+    'a new message after a reset': run().finish(1).reset(2),
+    'an ack from before a reset that counts': run().finish(1).deliver(2).reset(2).deliver(2),
+  },
+);
+
+rule(
+  'acknowledged message returned',
+  { 'one replay per reset': finished().reset(2).replay(2).reset(2).replay(2) },
+  { 'a reset that takes effect twice': finished().reset(2).replay(2).replay(2) },
+);
+
+rule(
+  'key out of order',
+  { 'the first message of a key after a reset': ordered().reset(2).finish(2) },
+  { 'a replay out of order': finished({ orderBy: 'key:' }).reset(1).replay(2, 1) },
+);
+
+const NEW_KEYS = { hasNewKeys: true };
+
+rule(
+  'duplicate result',
+  { 'a second result with new keys': finished().reset(2, NEW_KEYS).finish(2) },
+  { 'a second result after a replay': finished().reset(2).finish(2) },
+);
+
+rule(
+  'lost result',
+  {
+    'a replay after one with new keys': finished().reset(2, NEW_KEYS).finish(2).reset(2).replay(2),
+  },
+  { 'no second result with new keys': finished().reset(2, NEW_KEYS).replay(2) },
 );

@@ -1,28 +1,34 @@
 /**
  * Checker rules for consumers, which are drained before the final log is read. Each rule checks one
- * guarantee.
+ * guarantee. Most guarantees hold from one reset to the next, so they are checked per generation.
  */
 import {
-  brief,
   type Consumer,
   type Delivery,
+  describeEntry,
   type Finding,
   type History,
+  type Reset,
   type TaggedEntry,
   TRIMMED,
 } from '../history.ts';
+import { isWithinFaultModel } from './durability.ts';
+import { type Generation, indexBySeq, splitAtResets } from './generations.ts';
 import { mayLoseProgress } from './progress-loss.ts';
+import { findBrokenSnoozes, findEarlyDeliveries, findPausedDeliveries } from './schedule-rules.ts';
 import { matches, mayBeTrimmed, placedBy, taggedEntries } from './tag-rules.ts';
 
-/** The part of a consumer's history that the guarantees cover. */
-interface Covered {
+/** The part of a consumer's generation that the guarantees cover. */
+interface Covered extends Pick<Generation, 'reset' | 'endsAt'> {
   readonly history: History;
   readonly consumer: Consumer;
   readonly log: readonly string[];
-  /** The known entries of the log that match the consumer's filter. */
+  /** The known entries of the log that match the consumer's filter, from the reset's position on. */
   readonly inputs: readonly TaggedEntry[];
   readonly deliveries: readonly Delivery[];
   readonly deliveriesOf: (seq: number) => readonly Delivery[];
+  /** Includes the deliveries that overlap a reset. */
+  readonly possibleDeliveriesOf: (seq: number) => readonly Delivery[];
 }
 
 export function consumerViolations(
@@ -37,16 +43,32 @@ export function consumerViolations(
       ({ seq, tags }) => seq > exempt && matches(consumer.settings.tags, tags),
     );
     const deliveries = consumer.deliveries.filter(({ seq }) => seq > exempt);
-    const bySeq = new Map<number, Delivery[]>();
-    for (const one of deliveries) bySeq.set(one.seq, [...(bySeq.get(one.seq) ?? []), one]);
-    const deliveriesOf = (seq: number) => bySeq.get(seq) ?? [];
-    const covered = { history, consumer, log, inputs, deliveries, deliveriesOf };
+    const cover = ({ reset, endsAt, certain, possible }: Generation): Covered => ({
+      ...{ history, consumer, log, reset, endsAt },
+      inputs: inputs.filter(({ seq }) => seq >= (reset?.high ?? 1)),
+      deliveries: certain,
+      deliveriesOf: indexBySeq(certain),
+      possibleDeliveriesOf: indexBySeq(possible),
+    });
+    const generations = splitAtResets(deliveries, consumer.resets)
+      .filter(({ reset, endsAt }) => !reset || isWithinFaultModel(history, reset.sentAt, endsAt))
+      .map(cover);
+    // A replay repeats no result, unless its reset has asked for new keys.
+    const keyChanges = consumer.resets.filter(({ hasNewKeys }) => hasNewKeys);
     const findings = [
-      ...wrongDeliveries(covered),
-      ...missedMessages(covered),
-      ...keysOutOfOrder(covered),
-      ...returnedMessages(covered),
-      ...wrongResultCounts(covered, seqOf),
+      ...wrongDeliveries(log, inputs, deliveries),
+      ...findEarlyDeliveries(history, consumer),
+      ...findPausedDeliveries(history, consumer),
+      ...generations.flatMap((covered) => [
+        ...missedMessages(covered),
+        ...findDeliveriesBeforeReset(covered),
+        ...keysOutOfOrder(covered),
+        ...returnedMessages(covered),
+        ...findBrokenSnoozes(history, consumer, covered.deliveries),
+      ]),
+      ...splitAtResets(deliveries, keyChanges).flatMap((generation) =>
+        wrongResultCounts(cover(generation), seqOf),
+      ),
     ];
     return findings.map(({ name, detail }) => ({ name, detail: `${consumer.name}: ${detail}` }));
   });
@@ -67,48 +89,80 @@ function lastExemptSeq({ voids, agreements }: History, { deliveries }: Consumer)
   );
 }
 
-function describe({ text, seq }: Pick<Delivery, 'text' | 'seq'>): string {
-  return `${brief(text)} at seq ${seq}`;
-}
-
 /** Only committed matches are delivered. */
-function wrongDeliveries({ log, inputs, deliveries }: Covered): Finding[] {
+function wrongDeliveries(
+  log: readonly string[],
+  inputs: readonly TaggedEntry[],
+  deliveries: readonly Delivery[],
+): Finding[] {
   const textAt = new Map(inputs.map(({ seq, text }) => [seq, text]));
   return deliveries
     .filter(({ seq, text }) => textAt.get(seq) !== text && log[seq - 1] !== TRIMMED)
     .map((delivery) => ({
       name: 'wrong delivery',
-      detail: `${describe(delivery)} was delivered, but is not a match in the log`,
+      detail: `${describeEntry(delivery)} was delivered, but is not a match in the log`,
     }));
 }
 
 /**
  * Every match is delivered until a worker acknowledges it, because all dead letters are retried.
- * Without `holdRetention`, a trim may remove it first, and `skipped` then counts it.
+ * Without `holdRetention`, a trim may remove it first, and `skipped` then counts it. A generation
+ * that a reset has ended is checked up to its last checkpoint.
  */
-function missedMessages({ history, consumer, inputs, deliveriesOf }: Covered): Finding[] {
-  const missed = inputs.filter(({ seq }) =>
-    deliveriesOf(seq).every(({ ackSentAt }) => ackSentAt === undefined),
+function missedMessages(covered: Covered): Finding[] {
+  const { history, consumer, reset, endsAt, inputs, possibleDeliveriesOf } = covered;
+  const checkpoint = Number.isFinite(endsAt)
+    ? consumer.checkpoints.findLast(({ at }) => at > (reset?.at ?? 0) && at < endsAt)
+    : { at: Number.POSITIVE_INFINITY, before: Number.POSITIVE_INFINITY };
+  if (checkpoint === undefined) return [];
+  const isAcked = ({ ackSentAt }: Delivery) => ackSentAt !== undefined && ackSentAt < checkpoint.at;
+  const missed = inputs.filter(
+    ({ seq }) => seq < checkpoint.before && !possibleDeliveriesOf(seq).some(isAcked),
   );
   const maySkip = ({ seq }: TaggedEntry) =>
-    !consumer.settings.holdRetention && mayBeTrimmed(history, seq, Number.POSITIVE_INFINITY);
+    !consumer.settings.holdRetention && mayBeTrimmed(history, seq, checkpoint.at);
   const findings = missed
     .filter((input) => !maySkip(input))
-    .map((input) => ({
-      name: 'missed message',
-      detail: `${describe(input)} was not acknowledged, and had ${deliveriesOf(input.seq).length} deliveries`,
-    }));
+    .map((input) => {
+      const count = possibleDeliveriesOf(input.seq).length;
+      if (
+        reset !== null &&
+        count === 0 &&
+        consumer.deliveries.some(({ seq }) => seq === input.seq)
+      ) {
+        const detail = `${describeEntry(input)} was not delivered again after ${describeReset(reset)}`;
+        return { name: 'undone reset', detail };
+      }
+      const detail = `${describeEntry(input)} was not acknowledged, and had ${count} deliveries`;
+      return { name: 'missed message', detail };
+    });
   const skipped = missed.length - findings.length;
   if (skipped <= consumer.skipped) return findings;
   const detail = `${skipped} trimmed matches were not acknowledged, but 'skipped' is ${consumer.skipped}`;
   return [...findings, { name: 'missed message', detail }];
 }
 
+/** After a reset, no message before its position is delivered. */
+function findDeliveriesBeforeReset({ reset, deliveries }: Covered): Finding[] {
+  if (reset === null) return [];
+  return deliveries
+    .filter(({ seq }) => seq < reset.low)
+    .map((delivery) => ({
+      name: 'undone reset',
+      detail: `${describeEntry(delivery)} was delivered at ${Math.round(delivery.at)} ms, after ${describeReset(reset)}`,
+    }));
+}
+
+function describeReset({ low, high, at }: Reset): string {
+  return `the reset to seq ${low === high ? low : `${low}..${high}`} at ${Math.round(at)} ms`;
+}
+
 /**
  * A message is delivered only after the ack of the previous message of its key was sent. That
  * previous message is then not delivered again, unless progress was lost.
  */
-function keysOutOfOrder({ history, consumer, inputs, deliveriesOf }: Covered): Finding[] {
+function keysOutOfOrder(covered: Covered): Finding[] {
+  const { history, consumer, inputs, deliveriesOf, possibleDeliveriesOf } = covered;
   const { orderBy, holdRetention } = consumer.settings;
   const newest = new Map<string, TaggedEntry>();
   return inputs.flatMap((input) => {
@@ -118,17 +172,18 @@ function keysOutOfOrder({ history, consumer, inputs, deliveriesOf }: Covered): F
     newest.set(key, input);
     const [first] = deliveriesOf(input.seq);
     if (previous === undefined || first === undefined) return [];
-    const earlier = deliveriesOf(previous.seq);
     const isFinished =
-      earlier.some(({ ackSentAt }) => ackSentAt !== undefined && ackSentAt <= first.at) ||
+      possibleDeliveriesOf(previous.seq).some(
+        ({ ackSentAt }) => ackSentAt !== undefined && ackSentAt <= first.at,
+      ) ||
       (!holdRetention && mayBeTrimmed(history, previous.seq, first.at));
-    const hasReturned = earlier.some(
+    const hasReturned = deliveriesOf(previous.seq).some(
       ({ sentAt, at }) =>
         sentAt > first.at && !mayLoseProgress(history, consumer, first.sentAt, first.at, at),
     );
     if (isFinished && !hasReturned) return [];
     const when = isFinished ? 'was delivered again' : 'was acknowledged';
-    const detail = `${describe(input)} was delivered at ${Math.round(first.at)} ms, before ${describe(previous)} ${when}; both have the key ${key}`;
+    const detail = `${describeEntry(input)} was delivered at ${Math.round(first.at)} ms, before ${describeEntry(previous)} ${when}; both have the key ${key}`;
     return [{ name: 'key out of order', detail }];
   });
 }
@@ -145,7 +200,7 @@ function returnedMessages({ history, consumer, deliveries, deliveriesOf }: Cover
     );
     if (acked?.ackedAt === undefined) return [];
     const [then, now] = [acked.ackedAt, again.at].map(Math.round);
-    const detail = `${describe(again)} was acknowledged at ${then} ms, and delivered at ${now} ms`;
+    const detail = `${describeEntry(again)} was acknowledged at ${then} ms, and delivered at ${now} ms`;
     return [{ name: 'acknowledged message returned', detail }];
   });
 }
@@ -155,13 +210,13 @@ function returnedMessages({ history, consumer, deliveries, deliveriesOf }: Cover
  * the key with the result, so a worker that is still running may then append a second result.
  */
 function wrongResultCounts(
-  { history, log, deliveries, deliveriesOf }: Covered,
+  { history, log, deliveries, deliveriesOf, possibleDeliveriesOf }: Covered,
   seqOf: ReadonlyMap<string, number>,
 ): Finding[] {
   const lastUnknown = log.lastIndexOf(TRIMMED) + 1;
   return [...new Set(deliveries.map(({ seq }) => seq))].flatMap((seq) => {
     const attempts = deliveriesOf(seq);
-    const input = describe(attempts[0] as Delivery);
+    const input = describeEntry(attempts[0] as Delivery);
     const results = attempts
       .flatMap(({ result }) => {
         const resultSeq = seqOf.get(result?.texts[0] as string);
@@ -169,7 +224,10 @@ function wrongResultCounts(
       })
       .sort((a, b) => a.seq - b.seq);
     const isAcked = attempts.some(({ ackSentAt }) => ackSentAt !== undefined);
-    if (isAcked && results.length === 0 && lastUnknown <= seq)
+    const hasResult = possibleDeliveriesOf(seq).some(({ result }) =>
+      seqOf.has(result?.texts[0] as string),
+    );
+    if (isAcked && !hasResult && lastUnknown <= seq)
       return [{ name: 'lost result', detail: `${input} was acknowledged, but has no result` }];
     const isRepeated = results.some(({ at }, index) => {
       const before = results[index - 1];

@@ -24,6 +24,19 @@ import {
   type Recovery,
 } from '../history.ts';
 
+/**
+ * Whether the faults stayed within the fault model for changes committed at `at`, from the last
+ * convergence before `at` up to `until`.
+ */
+export function isWithinFaultModel(
+  { agreements, voids }: History,
+  at: number,
+  until = Number.POSITIVE_INFINITY,
+): boolean {
+  const since = agreements.findLast((moment) => moment <= at) ?? 0;
+  return !voids.some((moment) => moment >= since && moment <= until);
+}
+
 export class Durability {
   readonly #history: History;
   /** By master incarnation after the first: the last seq that it must recover. */
@@ -60,14 +73,8 @@ export class Durability {
     return isAckedByMajority(receipt) && this.isWithinFaultModel(firstSentAt);
   }
 
-  /**
-   * Whether the faults stayed within the fault model for entries committed at `at`, from the last
-   * convergence before `at` up to `until`.
-   */
-  isWithinFaultModel(at: number, until = Number.POSITIVE_INFINITY): boolean {
-    const { agreements, voids } = this.#history;
-    const since = agreements.findLast((moment) => moment <= at) ?? 0;
-    return !voids.some((moment) => moment >= since && moment <= until);
+  isWithinFaultModel(at: number, until?: number): boolean {
+    return isWithinFaultModel(this.#history, at, until);
   }
 
   /** The majority and linearizable reads that the guarantee covers. */
