@@ -8,8 +8,10 @@
 from __future__ import annotations
 
 import atexit
+import builtins
 import inspect
 import json
+import math
 import os
 import random
 import re
@@ -24,13 +26,14 @@ import warnings
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar, copy_context
+from datetime import datetime, timedelta, timezone
 from functools import partial
 from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
 from io import BytesIO
 from queue import SimpleQueue
 from typing import Any
 from urllib.error import HTTPError
-from urllib.parse import quote, urlsplit
+from urllib.parse import quote, urlencode, urlsplit
 
 # The wait of one long poll, in seconds. Short polls let the client detect a dead connection.
 WAIT_S = 3
@@ -66,7 +69,11 @@ ERROR_LENGTH_MAX = 1000
 DETAIL_LENGTH_MAX = 160
 # The most causes in a nack's error. It also ends a cycle.
 CAUSES_MAX = 3
+# How far down a chain of causes a worker looks for a Snooze or a PermanentError.
+WRAPPERS_MAX = 10
+# The longest delay of a nack, and the longest snooze.
 RETRY_MS_MAX = 24 * 60 * 60 * 1000
+SNOOZE_MS_MAX = 366 * RETRY_MS_MAX
 # The fields of a handler's result. A value with other fields was probably returned by accident.
 RESULT_FIELDS = {"message", "messages", "tags", "unless", "expectedLength", "w", "timeout"}
 # The statuses with which every result would be rejected, whatever its content.
@@ -91,6 +98,25 @@ class ConflictError(HTTPError):
 
 class Cancelled(Exception):
     """A handler raises this to release its message when its worker is stopping. No attempt is counted."""
+
+
+class Snooze(Exception):
+    """A handler raises this to get its message again after `ms` milliseconds, or a timedelta. No attempt is counted.
+
+    A negative wait is 0, and the longest is 366 days.
+    """
+
+    def __init__(self, ms: float | timedelta) -> None:
+        wait_ms = ms / timedelta(milliseconds=1) if isinstance(ms, timedelta) else ms
+        try:
+            self.ms: int = math.ceil(min(max(wait_ms, 0), SNOOZE_MS_MAX))
+        except (TypeError, ValueError):
+            raise TypeError(f"Snooze needs a number of milliseconds or a timedelta; got {ms!r}") from None
+        super().__init__(self.ms)
+
+
+class PermanentError(Exception):
+    """A handler raises this when no retry can succeed. Its message becomes a dead letter at once."""
 
 
 class _Fatal(Exception):
@@ -264,12 +290,14 @@ class Log:
         handlerTimeoutMs: float | None = None,
         **settings: object,
     ) -> None:
-        """Runs a worker of the consumer `name`, which it creates with `settings` such as `tags=["paid"]` or
-        `orderBy="order:"`. Calls `handler` with one entry at a time; call `consume` in several threads for more.
+        """Runs a worker of the consumer `name`, which it creates with `settings` such as `tags=["paid"]`,
+        `orderBy="order:"`, `delayMs=60_000` or `from_="end"`. Calls `handler` with one entry at a time; call `consume`
+        in several threads for more.
 
         Returning acknowledges the entry, after a returned `{"message": ..., "tags": [...]}` has been appended exactly
         once. An exception is a nack, with a warning. SystemExit is a nack too, and propagates. KeyboardInterrupt,
         SystemExit from the handler of a signal such as SIGTERM, and `sys.exit(0)` after `stop` release the entry.
+        Snooze postpones the entry, and PermanentError makes it a dead letter.
 
         `handler` may be async, but not a generator. With `handlerTimeoutMs` it runs in another thread, and a call that
         takes longer is a nack.
@@ -278,7 +306,51 @@ class Log:
         Raises HTTPError if the consumer is deleted (404) or has other settings (409).
         """
         runner = _Runner(handler, handlerTimeoutMs)
+        if "from_" in settings and "from" not in settings:
+            settings["from"] = settings.pop("from_")
+        for setting in ("delayMs", "retryMs"):
+            if settings.get(setting) is None:
+                settings.pop(setting, None)  # Older nodes reject these fields even if they are null.
         _Worker(self, name, runner, stop or threading.Event()).run(settings)
+
+    def pause_consumer(self, name: str, *, timeout: float | None = None) -> dict:
+        """Stops the deliveries of a consumer, and returns its status. Its workers keep waiting, and their acks count."""
+        return self._change_consumer(name, "pause", {}, timeout)
+
+    def resume_consumer(self, name: str, *, timeout: float | None = None) -> dict:
+        """Resumes the deliveries of a paused consumer, and returns its status."""
+        return self._change_consumer(name, "resume", {}, timeout)
+
+    def reset_consumer(
+        self,
+        name: str,
+        *,
+        from_: int | str | None = None,
+        since: datetime | str | None = None,
+        newKeys: bool = False,
+        timeout: float | None = None,
+    ) -> dict:
+        """Moves a consumer to `from_`, a seq or "end", or to the time `since`, and returns its status.
+
+        The consumer forgets what is in flight, delayed or dead, and its workers keep running. A replay appends no
+        second result, unless `newKeys` changes the idempotency keys. Raises HTTPError (410) for a trimmed seq.
+        """
+        fields = {**_format_target(from_, since), **({"newKeys": newKeys} if newKeys else {})}
+        return self._change_consumer(name, "reset", fields, timeout, {"Idempotency-Key": f'"{uuid.uuid4()}"'})
+
+    def preview_consumer_reset(
+        self,
+        name: str,
+        *,
+        from_: int | str | None = None,
+        since: datetime | str | None = None,
+        timeout: float | None = None,
+    ) -> dict:
+        """Changes nothing, and returns what such a reset would do: the new position in `from`, how many messages would
+        be delivered again in `replayed`, and how many unfinished ones would be passed over in `dropped`.
+        """
+        path = f"{_consumer_path(name)}/reset-preview?{urlencode(_format_target(from_, since))}"
+        return self._request(_Attempts(self, timeout), path, {}, None, "GET")[1]
 
     @staticmethod
     def cancellation() -> threading.Event:
@@ -290,6 +362,15 @@ class Log:
             return _cancellation.get()
         except LookupError:
             raise RuntimeError("cancellation() must be called in a handler of consume") from None
+
+    def _change_consumer(
+        self, name: str, action: str, fields: dict, timeout: float | None, headers: dict | None = None
+    ) -> dict:
+        path, body = f"{_consumer_path(name)}/{action}", json.dumps(fields).encode()
+        try:
+            return self._request(_Attempts(self, timeout), path, {**JSON, **(headers or {})}, body)[1]
+        except TimeoutError as error:
+            raise TimeoutError(f"{error}; the {action} may have taken effect") from None
 
     def _read(self, attempts: _Attempts, path: str, headers: dict) -> Page:
         self._end_detour()
@@ -544,6 +625,7 @@ class _Worker:
         self.has_reported_stop = False
         self.has_reported_accident = False
         self.has_reported_ignored_work = False
+        self.has_reported_old_node = False
 
     def is_stopping(self) -> bool:
         return self.is_failing or self.stop.is_set()
@@ -588,6 +670,9 @@ class _Worker:
                     "it holds retention, and this worker leaves that unchanged; "
                     "set holdRetention to True to confirm the hold, or to False to end it"
                 )
+        if info.get("paused"):
+            with suppress(Warning):  # Under `-W error`, a pause would keep the worker from starting.
+                self._warn("it is paused, so this worker gets no messages until it is resumed")
         tags = info.get("tags") or []
         self.filter = tags if _is_nested(tags) else [tags]
 
@@ -608,6 +693,9 @@ class _Worker:
         sent_at, sent_at_wall = time.monotonic(), time.time()
         self.pull = self.puller.submit(self._send, "POST", self.due, None, 0 if self.gate.owner is self else POLL_S)
         self.pull.wait()
+        if self._fall_back_to_nack(self.pull.error):
+            self.pull = None
+            return
         sent, response = self.due, self.pull.result()
         self.due, self.pull = _release_all(response), None
         self._report(response, sent)
@@ -632,10 +720,35 @@ class _Worker:
             self.due = _release_all(self.pull.result())
 
     def _settle(self, timeout: float | None = None) -> None:
-        if self.due:
-            response = self._send("POST", {**self.due, "max": 0}, timeout)
+        while self.due:
+            try:
+                response = self._send("POST", {**self.due, "max": 0}, timeout)
+            except HTTPError as error:
+                if self._fall_back_to_nack(error):
+                    continue
+                raise
             sent, self.due = self.due, {}
             self._report(response, sent)
+
+    def _fall_back_to_nack(self, error: BaseException | None) -> bool:
+        """If an older node has caused the rejection of a snooze or a permanent nack, makes it an ordinary nack."""
+        # An older master rejects the unknown field with 400. A newer one returns 409 while a member is older.
+        if not (isinstance(error, HTTPError) and error.code in (400, 409)):
+            return False
+        if "snooze" in self.due:
+            [snooze] = self.due["snooze"]
+            text = "snoozed, but a node runs a version without snoozes"
+            self.due = {"nack": [{**snooze, "retryMs": min(snooze["retryMs"], RETRY_MS_MAX), "error": text}]}
+        elif not ("nack" in self.due and self.due["nack"][0].pop("permanent", False)):
+            return False
+        if not self.has_reported_old_node:
+            self.has_reported_old_node = True
+            with suppress(Warning):  # Under `-W error`, the worker would end.
+                self._warn(
+                    "a node runs an older version, so snoozes and permanent errors count as ordinary failed attempts, "
+                    "and a snooze lasts at most a day; upgrade all nodes"
+                )
+        return True
 
     def _extend(self, entry: dict, timeout: float | None = None) -> bool:
         """Restarts the ack timeout. Returns False if the delivery has expired."""
@@ -644,13 +757,15 @@ class _Worker:
         return not response["expired"]
 
     def _handle(self, entry: dict) -> None:
-        """Runs the handler and appends its result. Replaces the release in `due` with an ack or a nack."""
+        """Runs the handler and appends its result. Replaces the release in `due` with an ack, a nack or a snooze."""
         cancellation, returned, done = threading.Event(), threading.Event(), threading.Event()
         try:
             threading.Thread(target=self._watch, args=(entry, cancellation, returned, done), daemon=True).start()
             try:
                 value = self.runner.run(dict(entry), cancellation)
                 returned.set()
+                if isinstance(value, (Snooze, PermanentError)):
+                    raise value  # An ack would lose the message.
                 if isinstance(value, dict) and value.keys() & {"message", "messages"}:
                     self._append_result(dict(value), entry)
                 elif not self.has_reported_ignored_work and (ignored := _describe_ignored_work(value)):
@@ -666,17 +781,23 @@ class _Worker:
                     raise
                 is_cancelled = _is_cancellation(error)
                 if not (is_cancelled and self.is_stopping()):
-                    self._nack(entry, error)
+                    self._settle_raised(entry, error)
                 if not (is_cancelled or isinstance(error, Exception)):
                     raise
         finally:
             done.set()
 
-    def _nack(self, entry: dict, error: BaseException) -> None:
+    def _settle_raised(self, entry: dict, error: BaseException) -> None:
+        outcome = _find_outcome(error)
+        if isinstance(outcome, Snooze):
+            self.due = {"snooze": [{"id": entry["id"], "retryMs": outcome.ms}]}
+            return
         nack = {"id": entry["id"], "error": _format_error(error)}
         with suppress(Exception):  # Most errors have no `retryMs`.
             if error.retryMs >= 0:
                 nack["retryMs"] = round(min(error.retryMs, RETRY_MS_MAX))
+        if outcome is not None:
+            nack["permanent"] = True
         self.due = {"nack": [nack]}
         self._warn(f"attempt {entry['attempt']} of message {entry['seq']} failed: {nack['error']}")
 
@@ -773,7 +894,7 @@ class _Worker:
         attempts = _Attempts(
             self.log, timeout, asked_wait_s=wait_s, is_stopping=is_stopping, node_timeout_s=node_timeout_s
         )
-        path = "/consumers/" + quote(self.name, safe="") + ("/pull" if method == "POST" else "")
+        path = _consumer_path(self.name) + ("/pull" if method == "POST" else "")
         body = None if fields is None else json.dumps(fields).encode()
         response = self.log._request(attempts, path, JSON if body else {}, body, method)[1]
         if "ackTimeoutMs" in response:
@@ -788,7 +909,8 @@ class _Worker:
             self._warn(f"retention removed {response['skipped']} unprocessed messages")
         if response.get("stopped") and not had_stopped:
             self._warn(response["stopped"])
-        if set(sent.get("ack", ())) & set(response["expired"]):
+        # After a reset, earlier deliveries are expired too, but their acks were not late.
+        if set(sent.get("ack", ())) & (set(response["expired"]) - set(response.get("superseded", ()))):
             text = "a message was acknowledged after the ack timeout, and may be processed twice"
             self._warn_throttled("expired", text)
 
@@ -1068,6 +1190,17 @@ def _is_cancellation(error: BaseException) -> bool:
     return isinstance(error, (Cancelled, getattr(sys.modules.get("asyncio"), "CancelledError", Cancelled)))
 
 
+def _find_outcome(error: BaseException | None) -> Snooze | PermanentError | None:
+    """The outermost Snooze or PermanentError that an error wraps, as its explicit cause or as a group of one."""
+    for _ in range(WRAPPERS_MAX + 1):
+        if error is None or isinstance(error, (Snooze, PermanentError)):
+            return error
+        # The implicit context does not count: an error in a `finally` block is a failure of its own.
+        is_group = isinstance(error, getattr(builtins, "BaseExceptionGroup", ()))
+        error = error.exceptions[0] if is_group and len(error.exceptions) == 1 else error.__cause__
+    return None
+
+
 def _format_error(error: BaseException) -> str:
     """The type, text, code, causes and frame of an error. A long text is shortened to leave room for the rest."""
     details = _format_code(error)
@@ -1193,12 +1326,20 @@ def _parsed(text: bytes, kind: Any) -> Any:
     return content
 
 
+# What nodes reject if they predate delays, pauses and resets.
+_NEWER_ROUTES = re.compile(r"/consumers/[^/]+/(pause|resume|reset)")
+_NEWER_FIELDS = re.compile("unknown field '(delayMs|retryMs)'")
+
+
 def _http_error(url: str, response: HTTPResponse) -> HTTPError:
     """An HTTPError with the title and detail of the problem. The body can be read from the error."""
     body = response.read(65536)
     try:
         problem = json.loads(body)
         reason = f"{problem['title']}: {problem['detail']}"
+        is_unknown_route = problem.get("type") == "/problems/not-found" and _NEWER_ROUTES.search(url)
+        if is_unknown_route or _NEWER_FIELDS.match(str(problem["detail"])):
+            reason += "; the node runs an older version, so upgrade all nodes first"
         if problem.get("type") == "/problems/conflict":
             conflict = ConflictError(url, response.status, reason, response.headers, BytesIO(body))
             conflict.reason, conflict.seq = problem["reason"], problem.get("seq")
@@ -1249,6 +1390,25 @@ def _path(query: str, tags: Sequence | None) -> str:
                 raise ValueError(f"a filter must be a list of tags without commas, or several lists; got {tags!r}")
             parts.append("tags=" + quote(",".join(names), safe=":,"))
     return "/messages?" + "&".join(parts)
+
+
+def _consumer_path(name: str) -> str:
+    return "/consumers/" + quote(name, safe="")
+
+
+def _format_target(from_: object, since: object) -> dict:
+    """The field of a reset that gives its position. A datetime without a zone is local time."""
+    if (from_ is None) == (since is None):
+        raise ValueError("a reset needs exactly one of from_ and since")
+    if since is None:
+        if from_ != "end" and not (type(from_) is int and from_ >= 1):
+            raise ValueError(f'from_ must be a seq of at least 1, or "end"; got {from_!r}')
+        return {"from": from_}
+    if isinstance(since, datetime):
+        return {"since": since.astimezone(timezone.utc).isoformat(timespec="milliseconds")}
+    if not isinstance(since, str):
+        raise ValueError(f'since must be a datetime, or a string such as "10m"; got {since!r}')
+    return {"since": since}
 
 
 def _url(node: str) -> str:
