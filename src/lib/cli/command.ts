@@ -1,8 +1,9 @@
 /** Command definitions. One option table per command drives both argument parsing and `--help`. */
 import { parseArgs } from 'node:util';
-import { isDate, parseTime } from '../http/parse-time.ts';
+import { isDate, parseTime, UNITS_MS } from '../http/parse-time.ts';
 import { formatColumns, wrapText } from '../runtime/config/help/columns.ts';
 import { didYouMean } from './did-you-mean.ts';
+import { parseDuration } from './duration.ts';
 import { UsageError } from './errors.ts';
 
 export interface Option {
@@ -147,6 +148,25 @@ export class Call {
   seconds(name: string): number | undefined {
     const seconds = this.#number(name, /^[0-9]{1,6}(\.[0-9]+)?$/, 'a number of seconds');
     return seconds === undefined ? undefined : seconds * 1000;
+  }
+
+  /** A duration in seconds or with units, converted to whole ms. `maxMs` is a whole number of days. */
+  duration(name: string, maxMs: number): number | undefined {
+    const text = this.text(name);
+    if (text === undefined) return undefined;
+    const ms = parseDuration(text);
+    if (ms !== null && ms <= maxMs) return ms;
+    const rule =
+      ms === null
+        ? 'a duration, such as 90 (seconds), 500ms, 30m, 1h30m or 2d'
+        : `at most ${maxMs / UNITS_MS.d}d`;
+    throw new UsageError(`--${name} must be ${rule}; got '${text}'`);
+  }
+
+  /** A seq, or `end` for the end of the log. */
+  seqOrEnd(name: string): number | 'end' | undefined {
+    if (this.text(name) === 'end') return 'end';
+    return this.#number(name, /^[1-9][0-9]{0,14}$/, "a positive integer or 'end'");
   }
 
   #number(name: string, pattern: RegExp, rule: string): number | undefined {

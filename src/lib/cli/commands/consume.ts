@@ -2,6 +2,7 @@
 import type { ConsumeOptions, ReplicatedLogClient } from '../../../client.ts';
 import { expiredText, failedText, skippedText } from '../../client/consume/reports.ts';
 import type { Delivery, HandlerContext } from '../../client/consume/types.ts';
+import { DELAY_MS_MAX, NACK_DELAY_MS_MAX } from '../../core/consumers/settings.ts';
 import { printableJson } from '../../runtime/logging/printable.ts';
 import { supportNohup } from '../../runtime/process/signals.ts';
 import { exitOnBrokenPipe } from '../broken-pipe.ts';
@@ -30,6 +31,14 @@ export const consume: Command = {
       value: 'PREFIX',
       help: 'process messages in order if their first tag with this prefix is the same',
     },
+    delay: {
+      value: 'DURATION',
+      help: 'deliver each message this long after its append, such as 30m; default 0',
+    },
+    'retry-delay': {
+      value: 'DURATION',
+      help: 'wait this long after the first failure, and twice as long after each further one; default 1s',
+    },
     concurrency: { value: 'N', help: 'run up to N commands at once; default 1' },
     'ack-timeout': {
       value: 'SECONDS',
@@ -53,8 +62,10 @@ export const consume: Command = {
   },
   notes: `Creates the consumer NAME if necessary, and runs until Ctrl-C, which lets running commands finish. A second Ctrl-C interrupts them.
 COMMAND runs without a shell, and gets the message on stdin. Exit code 0 acknowledges the message; otherwise it is retried. If COMMAND cannot be started, or its output is a broken pipe, the worker releases the message and exits.
+COMMAND can override its exit code by writing to the file $REPLICATED_LOG_OUTCOME: 'snooze DURATION' postpones the message without using an attempt, and 'permanent [REASON]' makes it a dead letter at once.
+A DURATION is in seconds, or has units: 500ms, 30m, 1h30m, 2d. Without --delay or --retry-delay, an existing consumer keeps its value.
 The message has no final newline, so a shell script reads it with message=$(cat), not with read.
-The environment of COMMAND has REPLICATED_LOG_CONSUMER, REPLICATED_LOG_SEQ, REPLICATED_LOG_TIME, REPLICATED_LOG_TAGS, REPLICATED_LOG_ATTEMPT and REPLICATED_LOG_IDEMPOTENCY_KEY.
+The environment of COMMAND also has REPLICATED_LOG_CONSUMER, REPLICATED_LOG_SEQ, REPLICATED_LOG_TIME, REPLICATED_LOG_TAGS, REPLICATED_LOG_ATTEMPT and REPLICATED_LOG_IDEMPOTENCY_KEY.
 ${TOKEN_NOTE}`,
 
   async run(call) {
@@ -101,8 +112,10 @@ function pickSettings(call: Call): ConsumeOptions {
     throw new UsageError('--handler-timeout must be above 0; omit it for no limit');
   return {
     tags: parseFilterFlag(call, 'tags'),
-    from: call.text('from') === 'end' ? 'end' : call.positiveInt('from'),
+    from: call.seqOrEnd('from'),
     orderBy: call.text('order-by'),
+    delayMs: call.duration('delay', DELAY_MS_MAX),
+    retryMs: call.duration('retry-delay', NACK_DELAY_MS_MAX),
     concurrency: call.positiveInt('concurrency'),
     ackTimeoutMs: timeoutMs && Math.round(timeoutMs),
     maxAttempts: call.positiveInt('max-attempts'),

@@ -1,9 +1,10 @@
-/** `replicated-log consumers`: lists the consumers and their dead letters, retries or discards those, and deletes a consumer. */
+/** `replicated-log consumers`: lists the consumers, handles their dead letters, and pauses, resumes, resets or deletes one. */
 import type { ConsumerInfo, ReplicatedLogClient, Retry } from '../../../client.ts';
 import { escapeControls, printableJson } from '../../runtime/logging/printable.ts';
 import { parseConsumerName } from '../../wire/consumer-requests.ts';
 import { createClient, NODES, THRESHOLDS, TOKEN_NOTE } from '../cluster.ts';
 import type { Call, Command } from '../command.ts';
+import { RESET_OPTIONS, reset } from '../consumer-reset.ts';
 import { EXIT, note, UsageError } from '../errors.ts';
 import { Output, printResult } from '../output.ts';
 import { table } from '../table.ts';
@@ -11,19 +12,25 @@ import { table } from '../table.ts';
 /** How much of a message or an error the table of dead letters shows, in characters. */
 const CELL_LENGTH_MAX = 60;
 const USAGE =
-  'expected consumers, or consumers followed by dead NAME, retry NAME [SEQ...], discard NAME SEQ... or delete NAME';
+  'expected consumers, or consumers followed by dead NAME, retry NAME [SEQ...], discard NAME SEQ..., pause NAME, resume NAME, reset NAME or delete NAME';
 
 export const consumers: Command = {
   name: 'consumers',
-  summary: 'list the consumers, handle their dead letters, or delete a consumer',
-  operands: '[dead|retry|discard|delete NAME [SEQ...]]',
-  options: NODES,
-  notes: `A dead letter is a message that has used up its attempts. dead lists them, retry delivers them again (all, if no SEQ is given), and discard acknowledges them without a delivery.
-To process the log again, delete the consumer and restart its workers.
+  summary: 'list the consumers, handle dead letters, or pause, reset or delete a consumer',
+  operands: '[ACTION NAME [SEQ...]]',
+  options: { ...RESET_OPTIONS, ...NODES },
+  notes: `ACTION is dead, retry, discard, pause, resume, reset or delete. Without one, the consumers are listed.
+A dead letter is a message that has used up its attempts, or has failed permanently. dead lists them, retry delivers them again (all, if no SEQ is given), and discard acknowledges them without a delivery.
+pause stops the deliveries until resume. Workers keep waiting, and their running commands finish.
+reset moves the consumer to --from or --since, and forgets what is in flight, delayed or dead. Workers keep running. To process the log again: consumers reset NAME --from 1
 ${TOKEN_NOTE}`,
 
   async run(call) {
     const [action, name, ...rest] = call.operands;
+    // Otherwise `delete NAME --dry-run` would delete.
+    const misplaced = Object.keys(RESET_OPTIONS).find((option) => call.has(option));
+    if (misplaced !== undefined && action !== 'reset')
+      throw new UsageError(`--${misplaced} applies only to consumers reset NAME`);
     const onRetry = ({ failingMs, pauseMs, error }: Retry) => {
       if (failingMs + pauseMs > THRESHOLDS.unreachableMs) throw error;
     };
@@ -63,6 +70,13 @@ async function act(
     await client.discardDeadLetters(name, letters);
     const discarded = letters.length;
     await printResult(call, { name, discarded }, `dead letters discarded: ${discarded}`);
+  } else if (action === 'pause' && !hasSeqs) {
+    await printResult(call, await client.pauseConsumer(name), `paused the consumer ${name}`);
+  } else if (action === 'resume' && !hasSeqs) {
+    await printResult(call, await client.resumeConsumer(name), `resumed the consumer ${name}`);
+  } else if (action === 'reset') {
+    if (hasSeqs) throw new UsageError(`reset takes its seq as an option: --from ${seqs[0]}`);
+    await reset(call, client, name);
   } else if (action === 'delete' && !hasSeqs) {
     await client.deleteConsumer(name);
     await printResult(call, { name, deleted: true }, `deleted the consumer ${name}`);
@@ -71,6 +85,7 @@ async function act(
 
 async function list(call: Call, client: ReplicatedLogClient): Promise<void> {
   const all = await client.consumers();
+  // New columns go last, because scripts may select columns by position.
   const fields = [
     'name',
     'backlog',
@@ -80,6 +95,8 @@ async function list(call: Call, client: ReplicatedLogClient): Promise<void> {
     'lag',
     'tags',
     'order-by',
+    'delayed',
+    'paused',
   ] as const;
   await printList(call, all, table(all.map(formatRow), fields));
   for (const { name, stopped } of call.isJson ? [] : all)
@@ -90,7 +107,8 @@ function formatRow(info: ConsumerInfo) {
   const { tags, inFlight, lagMs, orderBy } = info;
   const filter = tags?.join(Array.isArray(tags[0]) ? ' or ' : ',');
   const lag = `${(lagMs / 1000).toFixed(1)}s`;
-  return { ...info, tags: filter, 'in-flight': inFlight, lag, 'order-by': orderBy };
+  const paused = info.paused ? 'yes' : 'no';
+  return { ...info, tags: filter, 'in-flight': inFlight, lag, 'order-by': orderBy, paused };
 }
 
 async function listDead(call: Call, client: ReplicatedLogClient, name: string): Promise<void> {

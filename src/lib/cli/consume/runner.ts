@@ -1,4 +1,4 @@
-/** Runs the program for each message, and decides whether its end is an ack, a nack or a release. */
+/** Runs the program for each message, and decides whether its end is an ack, a nack, a snooze or a release. */
 import type { ChildProcess } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
 import { constants } from 'node:os';
@@ -7,6 +7,7 @@ import type { Delivery } from '../../../client.ts';
 import { CommandError, EXIT } from '../errors.ts';
 import { signalTree, startChild } from './child.ts';
 import { isOutputClosed } from './closed-output.ts';
+import { chooseOutcomePath, takeOutcome } from './outcome.ts';
 import { StartFailures } from './start-failures.ts';
 
 /** What a shell or `env` means by these exit codes. */
@@ -24,6 +25,11 @@ const IDLE_MS = 2000;
 interface Exit {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
+}
+
+interface Run extends Exit {
+  /** What the program's outcome file asks for, as the error to throw; null if the exit decides. */
+  readonly outcome: Error | null;
 }
 
 export class Runner {
@@ -79,27 +85,30 @@ export class Runner {
   }
 
   /**
-   * Resolves if the program exits with 0.
+   * Resolves if the program exits with 0, and has written no outcome.
    * @param timeout kills the program
    */
   async run(entry: Delivery, timeout: AbortSignal | null): Promise<void> {
-    const exit = await this.#spawn(entry, timeout).catch((error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT')
-        this.#stopNotStarted('it or its interpreter was not found', EXIT.notFound);
-      else
-        this.#stopNotStarted(
-          error.code === 'EACCES' ? 'it is not executable' : error.message,
-          EXIT.notExecutable,
-        );
-      throw this.signal.reason;
-    });
+    const { outcome, ...exit } = await this.#spawn(entry, timeout).catch(
+      (error: NodeJS.ErrnoException) => {
+        if (error.code === 'ENOENT')
+          this.#stopNotStarted('it or its interpreter was not found', EXIT.notFound);
+        else
+          this.#stopNotStarted(
+            error.code === 'EACCES' ? 'it is not executable' : error.message,
+            EXIT.notExecutable,
+          );
+        throw this.signal.reason;
+      },
+    );
+    if (outcome !== null) throw removeStack(outcome);
     if (exit.code === 0) return;
     if (await this.#isBlameless(exit)) throw this.signal.reason;
-    // The worker's stack says nothing about the program.
-    throw Object.assign(new Error(describeExit(exit)), { stack: '' });
+    throw removeStack(new Error(describeExit(exit)));
   }
 
-  async #spawn(entry: Delivery, timeout: AbortSignal | null): Promise<Exit> {
+  async #spawn(entry: Delivery, timeout: AbortSignal | null): Promise<Run> {
+    const outcomePath = chooseOutcomePath();
     const env = {
       ...process.env,
       REPLICATED_LOG_CONSUMER: this.#name,
@@ -108,6 +117,7 @@ export class Runner {
       REPLICATED_LOG_TAGS: entry.tags?.join() ?? '',
       REPLICATED_LOG_ATTEMPT: String(entry.attempt),
       REPLICATED_LOG_IDEMPOTENCY_KEY: entry.idempotencyKey,
+      REPLICATED_LOG_OUTCOME: outcomePath,
     };
     const child = startChild(this.#line, env, entry.message);
     // The message is delivered again without waiting for the program, so the program gets no time to clean up.
@@ -116,9 +126,10 @@ export class Runner {
     this.#children.add(child);
     try {
       const [code, signal] = await once(child, 'exit');
-      if (!(code in NOT_STARTED)) this.#startFailures.noteRun();
+      const outcome = takeOutcome(outcomePath);
+      if (outcome !== null || !(code in NOT_STARTED)) this.#startFailures.noteRun();
       else if (this.#startFailures.noteFailure(entry)) this.#restartIdleTimer(code);
-      return { code, signal };
+      return { code, signal, outcome };
     } finally {
       timeout?.removeEventListener('abort', kill);
       this.#children.delete(child);
@@ -173,6 +184,11 @@ export class Runner {
     this.startError ??= new CommandError(`cannot run ${this.#line[0]}: ${cause}`, exitCode);
     this.#stop.abort();
   }
+}
+
+/** The worker's stack says nothing about the program. */
+function removeStack(error: Error): Error {
+  return Object.assign(error, { stack: '' });
 }
 
 /** The signal that has killed the program, or the last command of a script; null if there is none. */

@@ -1,0 +1,37 @@
+/** Durations in flags and in snoozes. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { parseCall } from '../../../src/lib/cli/command.ts';
+import { consume } from '../../../src/lib/cli/commands/consume.ts';
+import { parseDuration } from '../../../src/lib/cli/duration.ts';
+
+const DAY_MS = 86_400_000;
+
+describe('a duration', () => {
+  it('is in seconds or has units, and is rounded up to ms', () => {
+    const expected = {
+      '0': 0,
+      '90': 90_000,
+      '2.007': 2007,
+      '0.0001': 1,
+      '500ms': 500,
+      '1h30m': 5_400_000,
+      '1m1ms': 60_001,
+      '1.5d': 1.5 * DAY_MS,
+      '1w': 7 * DAY_MS,
+    };
+    for (const [text, ms] of Object.entries(expected)) assert.equal(parseDuration(text), ms, text);
+  });
+
+  it('is null for any other text', () => {
+    for (const text of ['', 'm', '-1', '1h30', '1M', '1y', '1e3', '1 h', 'x1h', '1hx', '1,5s'])
+      assert.equal(parseDuration(text), null, text);
+  });
+
+  it('in a flag is rejected with its forms, or with its limit', () => {
+    const parse = (text: string) => parseCall(consume, ['--delay', text]).duration('delay', DAY_MS);
+    assert.equal(parse('24h'), DAY_MS);
+    assert.throws(() => parse('1d1ms'), /--delay must be at most 1d; got '1d1ms'/);
+    assert.throws(() => parse('soon'), /--delay must be a duration, such as 90 \(seconds\)/);
+  });
+});

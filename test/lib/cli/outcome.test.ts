@@ -1,0 +1,68 @@
+/** The file through which a command of `consume` snoozes or fails permanently. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { PermanentError, Snooze } from '../../../src/client.ts';
+import { parseOutcome, takeOutcome } from '../../../src/lib/cli/consume/outcome.ts';
+import { newDirectory } from '../../support/directory.ts';
+
+describe('the text of an outcome', () => {
+  it('snoozes for 0 to 366 days', () => {
+    const longestMs = 366 * 86_400_000;
+    for (const [text, ms] of [
+      ['snooze 30m\n', 1_800_000],
+      ['\uFEFF snooze\t1.5\r\n', 1500],
+      ['snooze -7', 0],
+      ['snooze 400d', longestMs],
+      [`snooze ${'9'.repeat(400)}`, longestMs],
+    ] as const)
+      assert.deepEqual(parseOutcome(text), new Snooze(ms), text);
+  });
+
+  it('fails permanently, with an optional reason', () => {
+    for (const [text, reason] of [
+      ['permanent\n', 'permanent failure'],
+      ['permanent no such user\n', 'no such user'],
+      ['permanent: two\nlines', 'two\nlines'],
+    ] as const)
+      assert.deepEqual(parseOutcome(text), new PermanentError(reason), text);
+  });
+
+  it('is an ordinary failure if it is invalid', () => {
+    for (const text of ['snooze', 'snooze soon', 'snooze 5 m', 'snoze 5', 'permanently']) {
+      const error = parseOutcome(text);
+      assert.equal(error?.constructor, Error);
+      assert.match(error.message, new RegExp(`must contain 'snooze DURATION'.*; got '${text}'$`));
+    }
+  });
+});
+
+describe('an outcome file', () => {
+  it('leaves the decision to the exit code if it is missing or empty', (t) => {
+    const path = join(newDirectory(t), 'outcome');
+    assert.equal(takeOutcome(path), null);
+    writeFileSync(path, '\n');
+    assert.equal(takeOutcome(path), null);
+  });
+
+  it('is read up to 4096 bytes, and deleted', (t) => {
+    const path = join(newDirectory(t), 'outcome');
+    writeFileSync(path, `permanent ${'x'.repeat(10_000)}`);
+    assert.equal(takeOutcome(path)?.message.length, 4096 - 'permanent '.length);
+    assert.equal(existsSync(path), false);
+  });
+
+  it('is a failure if it cannot be read', (t) => {
+    const path = join(newDirectory(t), 'outcome');
+    mkdirSync(path);
+    assert.match(takeOutcome(path)?.message ?? '', /cannot read \$REPLICATED_LOG_OUTCOME: EISDIR/);
+  });
+
+  it('does not block the worker if it is a FIFO', { skip: process.platform === 'win32' }, (t) => {
+    const path = join(newDirectory(t), 'outcome');
+    execFileSync('mkfifo', [path]);
+    assert.equal(takeOutcome(path), null);
+  });
+});
