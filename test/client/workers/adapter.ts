@@ -11,6 +11,8 @@ export type WorkerKind = 'typescript' | 'python' | 'command';
  * |---|---|
  * | `fail` | throws an error with the message `no luck`, or exits with 3 |
  * | `fail-with-cause` | throws `no luck`, with the code `E_LUCK` and a cause with the message `bad day` |
+ * | `fail-permanently` | fails permanently, with the reason `no such user` |
+ * | `snooze MS` | snoozes for that many ms |
  * | `crash` | sends SIGKILL to the worker's process |
  * | `suspend` | sends SIGSTOP to the worker's process, and succeeds once that is resumed |
  * | `exit` | calls `process.exit(3)` or `sys.exit(3)`, or exits with 127 |
@@ -23,6 +25,8 @@ export type Behaviour =
   | 'succeed'
   | 'fail'
   | 'fail-with-cause'
+  | 'fail-permanently'
+  | `snooze ${number}`
   | 'crash'
   | 'suspend'
   | 'exit'
@@ -36,6 +40,8 @@ export interface WorkerSettings {
   readonly tags?: readonly string[];
   readonly ackTimeoutMs?: number;
   readonly maxAttempts?: number;
+  readonly delayMs?: number;
+  readonly retryMs?: number;
   readonly holdRetention?: boolean;
   readonly handlerTimeoutMs?: number;
 }

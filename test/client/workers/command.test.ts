@@ -6,7 +6,10 @@ import { runScenarios } from './runner.ts';
 
 /** `$0` is the notes file. A script that hangs ends with its worker, which the test kills. */
 const SCRIPT = `echo $REPLICATED_LOG_SEQ >>"$0"
-case $(cat) in
+message=$(cat)
+case $message in
+  fail-permanently) echo permanent no such user >"$REPLICATED_LOG_OUTCOME" ;;
+  snooze*) echo "$message"ms >"$REPLICATED_LOG_OUTCOME" ;;
   fail*) exit 3 ;;
   crash) kill -KILL $PPID ;;
   suspend) kill -STOP $PPID ;;
@@ -16,10 +19,13 @@ esac`;
 
 function formatFlags(settings: WorkerSettings): string[] {
   const { tags, ackTimeoutMs, maxAttempts, holdRetention, handlerTimeoutMs } = settings;
+  const formatMs = (ms?: number) => (ms === undefined ? undefined : `${ms}ms`);
   const values = {
     tags: tags?.join(),
     'ack-timeout': ackTimeoutMs && ackTimeoutMs / 1000,
     'max-attempts': maxAttempts,
+    delay: formatMs(settings.delayMs),
+    'retry-delay': formatMs(settings.retryMs),
     'handler-timeout': handlerTimeoutMs && handlerTimeoutMs / 1000,
   };
   const flags = Object.entries(values).flatMap(([name, value]) =>

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import type { ReplicatedLogClient } from '../../../src/client.ts';
+import { isDeepStrictEqual } from 'node:util';
+import type { ConsumerInfo, ReplicatedLogClient } from '../../../src/client.ts';
 import type { CommandRun } from '../../support/command.ts';
 import { newDirectory } from '../../support/directory.ts';
 import { NEVER_MS } from '../../support/time.ts';
@@ -81,6 +82,14 @@ export class Fixture {
   async isDrained(): Promise<boolean> {
     const info = await this.client.consumer(JOBS).catch(() => null);
     return info?.backlog === 0 && info.inFlight === 0;
+  }
+
+  /** Waits until the consumer exists, and its status has these values. */
+  async waitForStatus(expected: Partial<ConsumerInfo>): Promise<void> {
+    await waitFor(`the status ${JSON.stringify(expected)}`, async () => {
+      const info = await this.client.consumer(JOBS).catch(() => null);
+      return info !== null && isDeepStrictEqual(info, { ...info, ...expected });
+    });
   }
 
   /** Makes all deliveries time out now, so that no scenario needs a short ack timeout for that. */

@@ -6,7 +6,7 @@ import signal
 import sys
 import threading
 
-from log import Log
+from log import Log, PermanentError, Snooze
 
 
 class NoLuck(Exception):
@@ -21,6 +21,10 @@ def handle(entry: dict) -> object:
         raise ValueError("no luck")
     if message == "fail-with-cause":
         raise NoLuck("no luck") from ValueError("bad day")
+    if message == "fail-permanently":
+        raise PermanentError("no such user")
+    if message.startswith("snooze "):
+        raise Snooze(float(message[len("snooze ") :]))
     if message == "crash":
         os.kill(os.getpid(), signal.SIGKILL)
     if message == "suspend":

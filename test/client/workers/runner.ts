@@ -1,13 +1,15 @@
-/** Runs the table of scenarios with one kind of worker, each against a master of its own. */
+/** Runs the tables of scenarios with one kind of worker, each against a master of its own. */
 import { describe, it } from 'node:test';
 import { startMaster } from '../../support/nodes/local.ts';
 import type { Adapter } from './adapter.ts';
+import { DELAY_SCENARIOS } from './delay-scenarios.ts';
 import { Fixture } from './fixture.ts';
+import { RESET_SCENARIOS } from './reset-scenarios.ts';
 import { SCENARIOS } from './scenarios.ts';
 
 export function runScenarios(adapter: Adapter): void {
   describe(`a ${adapter.kind} worker`, () => {
-    for (const scenario of SCENARIOS) {
+    for (const scenario of [...SCENARIOS, ...DELAY_SCENARIOS, ...RESET_SCENARIOS]) {
       it(scenario.name, { skip: scenario.except?.[adapter.kind] ?? false }, async (t) => {
         const master = await startMaster(t, [], scenario.master);
         const fixture = new Fixture(t, adapter, master.url, scenario.settings);

@@ -19,11 +19,11 @@ export interface Scenario {
   run(fixture: Fixture): Promise<void>;
 }
 
-const NO_RESULTS = { command: 'a command returns only an exit code' };
+export const NO_RESULTS = { command: 'a command returns only an exit code' };
 
 const succeed = (count: number) => range(1, count).map((): Behaviour => 'succeed');
-const returning = (value: object): Behaviour => `return ${JSON.stringify(value)}`;
-const countMatches = (text: string, pattern: RegExp) => text.split(pattern).length - 1;
+export const returning = (value: object): Behaviour => `return ${JSON.stringify(value)}`;
+export const countMatches = (text: string, pattern: RegExp) => text.split(pattern).length - 1;
 
 export const SCENARIOS: readonly Scenario[] = [
   {

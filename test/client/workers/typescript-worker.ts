@@ -1,6 +1,6 @@
 /** The TypeScript worker of the scenarios. Arguments: the master's URL, the settings as JSON, the notes file. */
 import { appendFileSync } from 'node:fs';
-import { type Delivery, ReplicatedLogClient } from '../../../src/client.ts';
+import { type Delivery, PermanentError, ReplicatedLogClient, Snooze } from '../../../src/client.ts';
 
 const [url, settings, notes] = process.argv.slice(2) as [string, string, string];
 
@@ -10,6 +10,8 @@ function handle(entry: Delivery) {
   if (message === 'fail') throw new Error('no luck');
   if (message === 'fail-with-cause')
     throw Object.assign(new Error('no luck', { cause: new Error('bad day') }), { code: 'E_LUCK' });
+  if (message === 'fail-permanently') throw new PermanentError('no such user');
+  if (message.startsWith('snooze ')) throw new Snooze(Number(message.slice('snooze '.length)));
   if (message === 'crash') process.kill(process.pid, 'SIGKILL');
   if (message === 'suspend') process.kill(process.pid, 'SIGSTOP');
   if (message === 'exit') process.exit(3);
