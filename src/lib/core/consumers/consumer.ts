@@ -66,6 +66,11 @@ export class Consumer {
    */
   readonly #inFlight = new Map<OpenMessage, number>();
   #schedule: Schedule;
+  /**
+   * Whether to open a new message before the next delivery. Set after each delivery of a snoozed message,
+   * because no attempt limit ends its snoozes, and they could otherwise keep the workers busy forever.
+   */
+  #mustOpenNew = false;
   /** The messages whose last failed attempt has timed out. */
   readonly #timedOut = new WeakSet<OpenMessage>();
   #dead = 0;
@@ -231,9 +236,12 @@ export class Consumer {
 
   /** Whether `take` has anything to deliver or to search. */
   hasWork(committed: number): boolean {
-    const { holdsNextMatch, hasFired } = this.#schedule;
-    const hasNew = this.#mayOpen && !holdsNextMatch && this.state.next <= committed;
-    return this.#mayDeliver && (this.#ready.size > 0 || hasNew || hasFired);
+    const { hasFired } = this.#schedule;
+    return this.#mayDeliver && (this.#ready.size > 0 || this.#hasNew(committed) || hasFired);
+  }
+
+  #hasNew(committed: number): boolean {
+    return this.#mayOpen && !this.#schedule.holdsNextMatch && this.state.next <= committed;
   }
 
   /**
@@ -254,6 +262,10 @@ export class Consumer {
       this.wake();
     try {
       this.#takeReady(committed, now, time, log, deliver, hasOthers);
+    } catch (error) {
+      // Damage ahead must not block the ready messages.
+      if (error instanceof DamagedError) this.#mustOpenNew = false;
+      throw error;
     } finally {
       this.#setTimer(now, time);
     }
@@ -268,7 +280,8 @@ export class Consumer {
     hasOthers: boolean,
   ): void {
     for (let isFirst = !hasOthers; this.hasWork(committed); ) {
-      const message = this.#pickReady(log);
+      const opensNew = this.#mustOpenNew && this.#hasNew(committed);
+      const message = opensNew ? undefined : this.#pickReady(log);
       if (message === undefined) {
         const next = this.#cursor.seek(committed, log);
         if (next !== undefined && this.#schedule.admitMatch(next, time, log))
@@ -290,6 +303,7 @@ export class Consumer {
       message.attempts = attempt;
       message.serial = serial;
       this.#move(message, IN_FLIGHT, now);
+      this.#mustOpenNew ||= message.snoozedUntil > 0;
       if (timedOut || !wantsMore) return;
       isFirst = false;
     }
@@ -477,7 +491,9 @@ export class Consumer {
   #passMatch(seq: number, log: MeteredLog): void {
     const mayOpen = this.#keys?.admit(seq, log) ?? true;
     this.#cursor.pass();
-    if (mayOpen) this.#open(seq);
+    if (!mayOpen) return;
+    this.#open(seq);
+    this.#mustOpenNew = false;
   }
 
   #open(seq: number): void {
