@@ -2753,7 +2753,6 @@ components:
       headers:
         Log-Committed: { $ref: '#/components/headers/LogCommittedAlways' }
         Log-Id: { $ref: '#/components/headers/LogId' }
-        Log-Start: { $ref: '#/components/headers/LogStartAlways' }
       content:
         application/json:
           schema: { $ref: '#/components/schemas/Consumer' }

@@ -99,6 +99,10 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
       'test/lib/core/consumers/coordinator.test.ts: ends when a majority has its version',
     'A result is in the log exactly once':
       'test/client/consume.test.ts: continues through a failover, with each result in the log once',
+    'No message is delivered before it is due':
+      'test/processes/consumers/delays.test.ts: a snooze keeps its due time through a failover',
+    'A pause and a reset survive a crash':
+      'test/processes/consumers/delays.test.ts: a forwarded pause and reset survive a crash of all members, and a retry changes nothing',
     'Consumers write no entries':
       'test/lib/api/consumers.test.ts: delivers one message by default, and writes nothing to the log',
   },

@@ -38,6 +38,7 @@ export const FORMATS = {
   'replicated-log-consumers/1': '27ad72c8',
   'replicated-log-index/2 and replicated-log-lookup/1': 'c435f7b3',
   'replicated-log-checkpoint/1 and replicated-log-scrub/1': '0a301b3e',
+  'replicated-log-consumers/2': '15898f0b',
 } as const;
 
 /** The reason to skip tests of earlier releases, or false if their commits are available. */

@@ -50,7 +50,8 @@ describe('PUT /consumers/{name}', () => {
     const limits = { ackTimeoutMs: 30_000, maxAttempts: 5, maxInFlight: 1000 };
     const counts = { backlog: 0, inFlight: 0, dead: 0, skipped: 0, lagMs: 0 };
     const fixed = { name: 'mailer', tags: null, from: null, orderBy: null };
-    const described = { ...fixed, ...limits, holdRetention: false, ...counts };
+    const delays = { delayMs: 0, retryMs: 1000, delayed: 0, acked: 0, paused: false };
+    const described = { ...fixed, ...limits, holdRetention: false, ...counts, ...delays };
     assert.deepEqual(
       await assertStatus('201 ok', request(mailer.url, { method: 'PUT' })),
       described,
@@ -127,6 +128,28 @@ describe('a bad request to a consumer', () => {
         /4194304|4 MiB/,
       ],
       ['POST /mailer/retry', '{"seqs":[0]}', '400 bad-request', /'seqs'/],
+      ['PUT /mailer', '{"delayMs":-1}', '400 bad-request', /'delayMs'/],
+      ['PUT /mailer', '{"delayMs":"30m"}', '400 bad-request', /'delayMs'/],
+      ['PUT /mailer', '{"delayMs":31622400001}', '400 bad-request', /'delayMs'/],
+      ['PUT /mailer', '{"retryMs":0.5}', '400 bad-request', /'retryMs'/],
+      ['POST /mailer/pull', `{${ack},"snooze":["${id}"]}`, '400 bad-request', /'snooze'.*object/],
+      ['POST /mailer/pull', `{${ack},"snooze":[{"id":"${id}"}]}`, '400 bad-request', /'retryMs'/],
+      [
+        'POST /mailer/pull',
+        `{"nack":[{"id":"${id}","permanent":1}]}`,
+        '400 bad-request',
+        /'permanent' must be true or false/,
+      ],
+      ['POST /mailer/pause', '{"for":"1h"}', '400 bad-request', /unknown field 'for'/],
+      ['POST /mailer/reset', null, '400 bad-request', /either 'from'/],
+      ['POST /mailer/reset', '{"from":1,"since":"1h"}', '400 bad-request', /either 'from'/],
+      ['POST /mailer/reset', '{"from":0}', '400 bad-request', /'from' must be a seq/],
+      ['POST /mailer/reset', '{"since":1}', '400 bad-request', /'since' must be a string/],
+      ['POST /mailer/reset', '{"since":"2026-12-24T18:00"}', '400 bad-request', /time zone/],
+      ['POST /mailer/reset', '{"from":1,"newKeys":"no"}', '400 bad-request', /'newKeys'/],
+      ['POST /mailer/reset?from=1', '{"from":1}', '400 bad-request', /query parameter 'from'/],
+      ['GET /mailer/reset-preview', null, '400 bad-request', /either 'from'/],
+      ['GET /mailer/reset-preview?from=first', null, '400 bad-request', /'from' must be a seq/],
       ['GET /mailer/dead?limit=0', null, '400 bad-range', /limit/],
       ['GET /mailer/pull', null, '405 method-not-allowed', /POST/],
       ['GET /mailer/other', null, '404 not-found', /./],
@@ -135,6 +158,9 @@ describe('a bad request to a consumer', () => {
       ['DELETE /other', null, '404 no-such-consumer', /other/],
       ['POST /other/pull', '{}', '404 no-such-consumer', /other/],
       ['POST /other/retry', '{}', '404 no-such-consumer', /other/],
+      ['POST /other/pause', '{}', '404 no-such-consumer', /other/],
+      ['POST /other/reset', '{"from":1}', '404 no-such-consumer', /other/],
+      ['GET /other/reset-preview?from=1', null, '404 no-such-consumer', /other/],
     ];
     for (const [target, body, status, detail] of cases) {
       const [method, path] = target.split(' ') as [string, string];
@@ -493,7 +519,8 @@ describe('the consumers of a fixed master', () => {
     await waitFor('a lag', async () => (await samplesOf(master)).lag_seconds > 0);
     const { lag_seconds: _, ...counts } = await samplesOf(master);
     const expected = { backlog_messages: 3, in_flight_messages: 2, dead_letters: 1 };
-    assert.deepEqual(counts, { ...expected, skipped_messages_total: 1 });
+    const zeros = { delayed_messages: 0, acked_messages_total: 0, paused: 0 };
+    assert.deepEqual(counts, { ...expected, ...zeros, skipped_messages_total: 1 });
     await new ConsumerAt(s1).until({ dead: 1 });
     assert.deepEqual(await samplesOf(s1), {});
   });

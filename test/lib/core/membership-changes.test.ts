@@ -1,6 +1,7 @@
 /** Membership changes and read replicas, from the view of the master of a, b and c. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { settingsOf } from './consumers/consumer-harness.ts';
 import { MasterHarness } from './master-harness.ts';
 import { NodeHarness } from './node-harness.ts';
 
@@ -164,6 +165,18 @@ describe('Master: a membership change', () => {
       ['bc'],
       'removing a non-member is a no-op',
     );
+  });
+
+  it('does not start until a majority has the definitions of the consumers', () => {
+    const harness = settled();
+    const { master } = harness;
+    assert.equal(master.putConsumer('c', settingsOf(), 'ID', harness.now), 'created');
+    harness.setMember('a', false);
+    respondTwice(harness, 'a', 'c');
+    assert.equal(memberIds(harness), 'abc');
+    for (let round = 0; round < 3; round += 1)
+      harness.tick(harness.now).ack('c', 0, { consumers: master.consumers.feed.version });
+    respondUntil(harness, 'bc', 'c');
   });
 
   it('does not start until a majority has the previous list', () => {

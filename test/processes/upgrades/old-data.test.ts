@@ -82,7 +82,8 @@ async function checkFixedMaster(t: TestContext, commit: string): Promise<void> {
   await log.record(third);
   await log.assertServedBy(oldSecondary);
   const hasConsumers = contains(commit, FORMATS['replicated-log-consumers/1']);
-  const consumers = hasConsumers ? await writeConsumers(third) : null;
+  const hasDelays = contains(commit, FORMATS['replicated-log-consumers/2']);
+  const consumers = hasConsumers ? await writeConsumers(third, hasDelays) : null;
   const hasIndexes = contains(commit, FORMATS['replicated-log-index/1 and tags']);
   const indexes = hasIndexes ? await listIndexes(cluster) : [];
   await kill(third, oldSecondary);

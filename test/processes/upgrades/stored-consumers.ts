@@ -1,7 +1,7 @@
 /** Leaves consumers in every state with an earlier version, and resumes them with current nodes. */
 import assert from 'node:assert/strict';
 import { dropAddedFields } from '../../releases/added-fields.ts';
-import { type HasUrl, request } from '../../support/http/client.ts';
+import { assertStatus, type HasUrl, request } from '../../support/http/client.ts';
 import { ConsumerAt, type Delivery } from '../../support/http/consumers.ts';
 import { waitFor } from '../../support/wait.ts';
 
@@ -40,8 +40,18 @@ function takeNext(consumer: ConsumerAt): Promise<Delivery[]> {
   });
 }
 
+/** Leaves a delayed consumer, and a paused one that was reset and has a snoozed message. */
+async function writeDelays(master: HasUrl): Promise<void> {
+  await new ConsumerAt(master, 'later').create({ delayMs: 24 * HOUR_MS, retryMs: 5 });
+  const replayed = await new ConsumerAt(master, 'replayed').create();
+  await assertStatus('200 ok', replayed.reset({ since: '1d', newKeys: true }));
+  const [{ id }] = (await replayed.take()) as [Delivery];
+  await replayed.take({ snooze: [{ id, retryMs: HOUR_MS }], max: 0 });
+  await assertStatus('200 ok', replayed.pause());
+}
+
 /** Leaves one message acknowledged, one in flight, one delayed and one dead. */
-export async function writeConsumers(master: HasUrl): Promise<StoredConsumers> {
+export async function writeConsumers(master: HasUrl, hasDelays: boolean): Promise<StoredConsumers> {
   const billing = await new ConsumerAt(master, 'billing').create(SETTINGS);
   const deliveries = await billing.take({ max: 4 });
   const [acked, inFlight, delayed, failed] = deliveries as [Delivery, Delivery, Delivery, Delivery];
@@ -55,6 +65,7 @@ export async function writeConsumers(master: HasUrl): Promise<StoredConsumers> {
   await billing.take({ ack: [acked.id], nack, max: 0 });
   // It begins in the trimmed part, and so has skipped messages.
   await new ConsumerAt(master, 'audit').create({ from: 1 });
+  if (hasDelays) await writeDelays(master);
   // Creating a consumer also saves the progress of the others.
   await new ConsumerAt(master, 'live').create({ from: 'end' });
   const described = await describeConsumers(master);

@@ -55,6 +55,18 @@ export class ConsumerAt {
     return post(`${this.url}/retry`, body);
   }
 
+  pause(headers = {}): Promise<TestResponse> {
+    return post(`${this.url}/pause`, {}, headers);
+  }
+
+  resume(headers = {}): Promise<TestResponse> {
+    return post(`${this.url}/resume`, {}, headers);
+  }
+
+  reset(body: object, headers = {}): Promise<TestResponse> {
+    return post(`${this.url}/reset`, body, headers);
+  }
+
   /** Waits until the consumer's description has these field values. */
   async until(fields: object): Promise<void> {
     await waitFor(`${this.url} to report ${JSON.stringify(fields)}`, async () => {

@@ -5,12 +5,14 @@
 import assert from 'node:assert/strict';
 import type { Consumer } from '../../../../src/lib/core/consumers/consumer.ts';
 import { Coordinator } from '../../../../src/lib/core/consumers/coordinator.ts';
+import { DelayedCount } from '../../../../src/lib/core/consumers/delayed-count.ts';
 import type {
   Delivery,
   DeliveryId,
   Settlement,
 } from '../../../../src/lib/core/consumers/delivery.ts';
 import { MeteredLog, Paused, WORK_MAX } from '../../../../src/lib/core/consumers/metered-log.ts';
+import type { ResetRequest, ResetTarget } from '../../../../src/lib/core/consumers/reset.ts';
 import {
   type ConsumerSettings,
   DEFAULT_SETTINGS,
@@ -75,6 +77,8 @@ export function tableOf(by: string, count: number, next = 1, definedAt = 'first'
 
 export type { Delivery };
 
+export const NO_SETTLEMENT: Settlement = { ack: [], nack: [], extend: [], release: [] };
+
 export class ConsumerHarness {
   readonly store = new ManualStore();
   readonly replica: Replica;
@@ -96,6 +100,7 @@ export class ConsumerHarness {
   /** The newest delivery of each seq. */
   readonly #deliveries = new Map<number, Delivery>();
   #ballot = ballotOf('0W');
+  #resets = 0;
 
   constructor(cold?: SimColdLog) {
     this.replica = new Replica(journalWith(this.store, cold));
@@ -117,12 +122,12 @@ export class ConsumerHarness {
     return this;
   }
 
-  /** Appends one message for each tag string, without committing. Its timestamp is `now`. */
+  /** Appends one message for each tag string, without committing. Its timestamp is `time`. */
   write(tags: readonly string[]): this {
     const messages = {
       ...packMessages(tags.map(() => 'm')),
       tags,
-      times: [[0, this.now] as const],
+      times: [[0, this.time] as const],
     };
     assert.ok(this.replica.append(messages, this.#ballot, []));
     return this;
@@ -211,7 +216,7 @@ export class ConsumerHarness {
 
   /** Returns the seqs of the expired ids. */
   settle(report: Partial<Settlement>, consumer = this.consumer): number[] {
-    const settlement = { ack: [], nack: [], extend: [], release: [], ...report };
+    const settlement = { ...NO_SETTLEMENT, ...report };
     const settled = consumer.settle(settlement, this.now, this.time);
     this.run((log) => consumer.applyAcks(settled, this.replica.committed, log));
     return seqsOf(settled.expired);
@@ -224,6 +229,30 @@ export class ConsumerHarness {
 
   nack(seq: number, retryMs: number | null = null, error = 'failed'): this {
     assert.deepEqual(this.settle({ nack: [{ id: this.id(seq), error, retryMs }] }), []);
+    return this;
+  }
+
+  snooze(seq: number, retryMs: number): this {
+    const settlement = { ...NO_SETTLEMENT, snooze: [{ id: this.id(seq), retryMs }] };
+    assert.equal(this.coordinator.prepareSettlement(this.consumer, settlement), null);
+    assert.deepEqual(this.settle(settlement), []);
+    return this;
+  }
+
+  setPaused(isPaused: boolean): this {
+    assert.equal(this.coordinator.setPaused(this.consumer, isPaused), null);
+    return this;
+  }
+
+  tryReset(target: ResetTarget, more: Partial<ResetRequest> = {}) {
+    const fingerprint = JSON.stringify(target);
+    const key = `reset ${this.#resets++}`;
+    const request = { target, hasNewKeys: false, key, fingerprint, ...more };
+    return this.coordinator.reset(this.consumer, request, this.now);
+  }
+
+  reset(...request: Parameters<ConsumerHarness['tryReset']>): this {
+    assert.equal(this.tryReset(...request), null);
     return this;
   }
 
@@ -256,6 +285,22 @@ export class ConsumerHarness {
       completeCount(consumer, committed, log);
       return readCounts(consumer, committed, log);
     });
+  }
+
+  /** The status field `delayed`. */
+  countDelayed(): number {
+    const { consumer, replica } = this;
+    const count = this.run((log) => DelayedCount.moveTo(consumer.state, this.time, log));
+    return this.run((log) => {
+      count.complete(consumer.filter, replica.committed, log);
+      return count.read(consumer.filter, replica.committed, log);
+    });
+  }
+
+  /** Starts a new master with only what the file has. */
+  restart(): this {
+    this.replica.consumers.replace(structuredClone(this.store.restored as TableSnapshot));
+    return this.takeOver();
   }
 
   /** The counts that a node with this log and this state reports if it is not the master. */

@@ -5,9 +5,9 @@ import { MeteredLog, Paused, WORK_MAX } from '../../../../src/lib/core/consumers
 import {
   BACKLOG_MAX,
   DEAD_MAX,
-  DELAY_MS_MAX,
   ERROR_LENGTH_MAX,
   IN_FLIGHT_MAX,
+  NACK_DELAY_MS_MAX,
   OPEN_GUARANTEED,
   OPEN_MAX,
   RETRY_MAX_MS,
@@ -165,7 +165,7 @@ describe('a nack', () => {
     const harness = consumerOf(1).delivers(1);
     for (const delayMs of [1000, 2000, 4000, 8000]) {
       const dueAt = harness.nack(1).now + delayMs;
-      harness.tick(dueAt - 1).delivers();
+      assert.ok(!harness.wakes(() => harness.tick(dueAt - 1)));
       assert.ok(harness.wakes(() => harness.tick(dueAt)));
       harness.delivers(1);
     }
@@ -202,8 +202,8 @@ describe('a nack', () => {
     const harness = consumerOf(1).delivers(1).nack(1, 8000);
     harness.wallOffset += 8000;
     harness.takeOver().delivers(1).nack(1, 8000);
-    harness.wallOffset -= 10 * DELAY_MS_MAX;
-    harness.takeOver().delivers().tick(DELAY_MS_MAX).delivers(1);
+    harness.wallOffset -= 10 * NACK_DELAY_MS_MAX;
+    harness.takeOver().delivers().tick(NACK_DELAY_MS_MAX).delivers(1);
   });
 
   it('is followed by the usual delay if an older version has stored it', () => {
@@ -353,9 +353,9 @@ describe('the counts of a consumer', () => {
   it('include the time of the oldest unfinished message', () => {
     for (const tags of [null, [['x']]]) {
       const harness = new ConsumerHarness().put({ tags }).has({ oldestTime: 0 });
-      harness.tick(10).append(['x']).tick(20).append(['x']).has({ oldestTime: 10 });
+      harness.tick(10).append(['x']).tick(20).append(['x']).has({ oldestTime: 1_000_010 });
       harness.pull(1);
-      harness.has({ oldestTime: 10 }).ack(1).has({ oldestTime: 20 });
+      harness.has({ oldestTime: 1_000_010 }).ack(1).has({ oldestTime: 1_000_020 });
       harness.delivers(2).ack(2).has({ oldestTime: 0 });
     }
   });

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { catchStop, MeteredLog, WORK_MAX } from '../../../../src/lib/core/consumers/metered-log.ts';
 import type { ConsumerSettings } from '../../../../src/lib/core/consumers/settings.ts';
+import { DELAYED } from '../../../../src/lib/core/consumers/state.ts';
 import { ConsumerTable, type TableHead } from '../../../../src/lib/core/consumers/table.ts';
 import { NO_VERSION } from '../../../../src/lib/core/consumers/table-feed.ts';
 import { Dice, seeds } from '../../support.ts';
@@ -14,9 +15,10 @@ import { ConsumerHarness, type Delivery, settingsOf } from './consumer-harness.t
 
 const TAGS = ['', 'x', 'k:a', 'k:a,x', 'x,k:a', 'k:b,x', 'k:b,k:a,x', 'k:c', 'k:c,x'];
 
-/** An unfinished match. */
 interface Match {
   readonly seq: number;
+  /** When it was appended. */
+  readonly at: number;
   readonly key: string | undefined;
   status: 'ready' | 'in-flight' | 'delayed' | 'dead';
   attempts: number;
@@ -27,10 +29,14 @@ interface Match {
 class Comparison {
   readonly #dice: Dice;
   readonly #harness: ConsumerHarness;
-  readonly #settings: ConsumerSettings;
+  #settings: ConsumerSettings;
   readonly #copy = new ConsumerTable(null, () => 'L');
   readonly #deliveries: Delivery[] = [];
+  /** All matches, as they were appended. */
+  readonly #appended: Match[] = [];
+  /** The unfinished matches. */
   #matches: Match[] = [];
+  #isPaused = false;
   #skipped = 0;
 
   constructor(seed: number) {
@@ -43,6 +49,7 @@ class Comparison {
       maxAttempts: dice.integer(1, 3),
       maxInFlight: dice.pick([3, 1000]),
       holdRetention: dice.chance(0.3),
+      delayMs: dice.pick([0, 0, 1500]),
     });
     const cold = dice.chance(0.5) ? new CachingColdLog(8, 3, 2) : undefined;
     this.#harness = new ConsumerHarness(cold).put(this.#settings);
@@ -57,7 +64,10 @@ class Comparison {
       if (tags !== null && !list.includes('x')) continue;
       const key = list.find((tag) => orderBy !== null && tag.startsWith(orderBy));
       const seq = this.#harness.replica.log.length + 1 + index;
-      this.#matches.push({ seq, key, status: 'ready', attempts: 0, dueAt: 0 });
+      const at = this.#harness.now;
+      const match = { seq, at, key, status: 'ready', attempts: 0, dueAt: 0 } as const;
+      this.#appended.push(match);
+      this.#matches.push({ ...match });
     }
     this.#harness.write(batch);
     if (this.#dice.chance(0.7)) this.#harness.replica.commit(Number.POSITIVE_INFINITY);
@@ -69,6 +79,8 @@ class Comparison {
     const eligible = committed.filter(
       (match) =>
         match.status === 'ready' &&
+        !this.#isPaused &&
+        !this.#isEarly(match) &&
         (match.key === undefined || committed.find(({ key }) => key === match.key) === match),
     );
     const room = this.#settings.maxInFlight - this.#count('in-flight');
@@ -95,8 +107,13 @@ class Comparison {
     const id = this.#dice.pick(this.#deliveries.slice(-6));
     const match = this.#matches.find(({ seq }) => seq === id.seq);
     const isCurrent = match?.status === 'in-flight' && match.delivery === id;
-    const kind = this.#dice.pick(['ack', 'ack', 'nack', 'extend', 'release']);
-    const report = { [kind]: [kind === 'nack' ? { id, error: 'failed', retryMs: null } : id] };
+    const kind = this.#dice.pick(['ack', 'ack', 'nack', 'extend', 'release', 'snooze']);
+    const items = { nack: { id, error: 'failed', retryMs: null }, snooze: { id, retryMs: 700 } };
+    const report = { [kind]: [kind in items ? items[kind as keyof typeof items] : id] };
+    if (!this.#harness.consumer.isOwn(id)) {
+      assert.deepEqual(this.#harness.settle(report), [id.seq]);
+      return;
+    }
     const isExpired = !isCurrent && (kind !== 'ack' || match !== undefined);
     const expired = this.#harness.settle(report);
     // An id depends on the epoch of its message, which the log may have forgotten after a trim.
@@ -106,7 +123,26 @@ class Comparison {
     else if (!isCurrent) return;
     else if (kind === 'nack') this.#fail(match, 'delayed');
     else if (kind === 'extend') this.#restartTimer(match);
-    else Object.assign(match, { status: 'ready', attempts: match.attempts - 1 });
+    else if (kind === 'release') Object.assign(match, { status: 'ready' });
+    else Object.assign(match, { status: 'delayed', dueAt: this.#harness.now + 700 });
+    if (match && ['release', 'snooze'].includes(kind)) match.attempts -= 1;
+  }
+
+  togglePause(): void {
+    this.#isPaused = !this.#isPaused && this.#dice.chance(0.3);
+    this.#harness.setPaused(this.#isPaused);
+  }
+
+  changeDelay(): void {
+    this.#settings = { ...this.#settings, delayMs: this.#dice.pick([0, 0, 1500, 5000]) };
+    this.#harness.put(this.#settings);
+  }
+
+  reset(): void {
+    const { log } = this.#harness.replica;
+    const from = this.#dice.integer(log.start, log.length + 1);
+    this.#harness.reset({ from });
+    this.#matches = this.#appended.filter(({ seq }) => seq >= from).map((match) => ({ ...match }));
   }
 
   wait(): void {
@@ -141,7 +177,11 @@ class Comparison {
     const base = this.#copy.countUnder(head) ?? NO_VERSION;
     if (base < coordinator.feed.version)
       this.#copy.apply(structuredClone(coordinator.feed.updateFrom(base)), head);
-    assert.deepEqual(this.#copy.consumers, replica.consumers.consumers);
+    const readState = ({ consumers }: ConsumerTable) => ({
+      paused: undefined,
+      ...consumers.get('c'),
+    });
+    assert.deepEqual(readState(this.#copy), readState(replica.consumers));
   }
 
   failOver(): void {
@@ -150,7 +190,12 @@ class Comparison {
     if (this.#dice.chance(0.5)) this.#harness.takeOver();
     else this.#harness.takeOverOldTable();
     const { open } = this.#harness.consumer.state;
-    for (const match of this.#matches) if (!open.get(match.seq)?.dueAt) this.#restartTimer(match);
+    for (const match of this.#matches) {
+      const message = open.get(match.seq);
+      if (message?.dueAt) continue;
+      if (message?.status === DELAYED) match.status = 'delayed';
+      this.#restartTimer(match);
+    }
   }
 
   compareCounts(): void {
@@ -162,6 +207,23 @@ class Comparison {
     if (this.#dice.chance(0.1)) catchStop(() => this.#countOneStep());
     const counts = this.#dice.chance(0.05) ? harness.counts() : harness.countsOfCopy();
     assert.deepEqual(counts, { ...counts, backlog, inFlight, dead, skipped: this.#skipped });
+    this.#compareDelayed();
+  }
+
+  #compareDelayed(): void {
+    const { open, next } = this.#harness.consumer.state;
+    // Without a due time from an older master, only the next pull knows when a message is due.
+    if ([...open.values()].some(({ status, dueAt }) => status === DELAYED && dueAt === 0)) return;
+    const delayed = this.#committed.filter(
+      (match) => match.status === 'delayed' || (match.status === 'ready' && this.#isEarly(match)),
+    );
+    // The seqs of the messages that wait for their key are not stored.
+    const known = delayed.filter(({ seq }) => seq >= next || open.has(seq));
+    assert.equal(this.#harness.countDelayed(), known.length);
+  }
+
+  #isEarly({ at }: Match): boolean {
+    return at + (this.#settings.delayMs ?? 0) > this.#harness.now;
   }
 
   #countOneStep(): void {
@@ -191,14 +253,17 @@ class Comparison {
   }
 }
 
-it('a consumer behaves like a naive model through random failovers and trims', () => {
+it('a consumer behaves like a naive model through random failovers, trims and resets', () => {
   const often = ['append', 'pull', 'settle', 'settle', 'wait'] as const;
   const rarely = ['retry', 'trim', 'replicate', 'failOver'] as const;
+  const operations = ['togglePause', 'changeDelay', 'reset'] as const;
   for (const seed of seeds(200)) {
     const comparison = new Comparison(seed);
     const dice = new Dice(seed + 1000);
     for (let step = 0; step < 300; step += 1) {
-      const action = dice.chance(0.8) ? dice.pick(often) : dice.pick(rarely);
+      const action = dice.chance(0.8)
+        ? dice.pick(often)
+        : dice.pick(dice.chance(0.8) ? rarely : operations);
       try {
         comparison[action]();
         comparison.compareCounts();

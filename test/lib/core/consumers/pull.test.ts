@@ -8,7 +8,7 @@ import { DamagedError } from '../../../../src/lib/core/log/cold-log.ts';
 import type { Prepare } from '../../../../src/lib/core/protocol.ts';
 import { consuming, type RequestHarness, type TestPull } from './request-harness.ts';
 
-const NOTHING = { expired: [], skipped: 0, isStopped: false };
+const NOTHING = { expired: [], superseded: [], skipped: 0, isStopped: false };
 const LONG = { deadline: 99_000 };
 
 const getProblem = (pull: TestPull) => (pull.step() as { problem?: string }).problem;

@@ -104,7 +104,7 @@ describe('the updates of the consumer table', () => {
     const harness = consumerOf(3, { maxAttempts: 1 }).delivers(1, 2, 3).ack(1).nack(2);
     const open = [2, 3, 1, 2, 3, 1, 1, 1];
     const progress = { next: 4, skipped: 0, reported: 0, errors: [[2, 'failed']], finished: [1] };
-    const changes = [{ name: 'c', open, ...progress }];
+    const changes = [{ name: 'c', open, acked: 1, ...progress }];
     assert.deepEqual(harness.coordinator.feed.updateFrom(0), { base: 0, count: 1, changes });
     assert.equal(harness.delivers().coordinator.feed.version, 1, 'an empty pull changes nothing');
   });

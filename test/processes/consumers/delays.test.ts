@@ -1,0 +1,133 @@
+/** Delays, pauses and resets on real members: forwarding, failovers, restarts and older versions. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { missingHistory } from '../../releases/history.ts';
+import { assertStatus, health, mustAppend, post } from '../../support/http/client.ts';
+import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../support/http/consumers.ts';
+import { FAST, kill, startCluster } from '../../support/nodes/cluster.ts';
+import { type Member, startMembers } from '../../support/nodes/members.ts';
+import { PROCESSES } from '../../support/nodes/node-process.ts';
+import { OldRelease } from '../../support/nodes/old-release.ts';
+import { waitFor } from '../../support/wait.ts';
+import { startElected } from '../elections/support.ts';
+
+/** The last release without delays. */
+const WITHOUT_DELAYS = 'f08605e8';
+const HOUR_MS = 3_600_000;
+const THREE = { messages: ['m1', 'm2', 'm3'], w: 'majority' };
+
+function readFormat({ directory }: Member): string {
+  const [first] = readFileSync(join(directory, 'consumers.json'), 'utf8').split('\n');
+  return JSON.parse(first as string).format;
+}
+
+describe('with an elected master', () => {
+  it('a forwarded pause and reset survive a crash of all members, and a retry changes nothing', async (t) => {
+    const [members, master, other] = await startElected(t);
+    await mustAppend(master, THREE);
+    const mailer = await new ConsumerAt(other).create();
+    await mailer.take({ ack: idsOf(await mailer.take({ max: 3 })), max: 0 });
+    assert.equal((await mailer.get('/reset-preview?from=2')).body.replayed, 2);
+    const key = { 'idempotency-key': '"replay 1"' };
+    await assertStatus('200 ok', mailer.pause());
+    await assertStatus('200 ok', mailer.reset({ from: 2 }, key));
+    await Promise.all(members.nodes.map((member) => member.kill()));
+    await Promise.all(members.nodes.map((member) => member.start()));
+
+    const direct = new ConsumerAt(await members.master());
+    await direct.until({ paused: true, backlog: 2 });
+    await assertStatus('200 ok', mailer.resume());
+    assert.deepEqual(seqsOf(await mailer.take({ max: 9 })), [2, 3]);
+    assert.equal((await assertStatus('200 ok', direct.reset({ from: 2 }, key))).inFlight, 2);
+  });
+
+  it('a snooze keeps its due time through a failover', async (t) => {
+    const [members, master, other] = await startElected(t);
+    await mustAppend(master, THREE);
+    const mailer = await new ConsumerAt(other).create();
+    const [first, second] = idsOf(await mailer.take({ max: 3 }));
+    const dueAt = Date.now() + 2500;
+    const snooze = [
+      { id: first, retryMs: HOUR_MS },
+      { id: second, retryMs: 2500 },
+    ];
+    await mailer.take({ snooze, max: 0 });
+    await master.kill();
+    await members.master();
+    const [again, ...others] = await mailer.take({ max: 9 }, LONG_POLL);
+    assert.ok(Date.now() >= dueAt);
+    assert.deepEqual([again?.seq, again?.attempt, others], [2, 1, []]);
+    await mailer.until({ delayed: 1 });
+  });
+});
+
+describe('a member of a release without delays', { skip: missingHistory }, () => {
+  it('makes their first use fail with 409, whether it is the master or not', async (t) => {
+    const release = await OldRelease.of(t, WITHOUT_DELAYS);
+    const members = await startMembers(t, 3, {}, { runtime: release });
+    const [upgraded] = members.others(await members.master()) as [Member];
+    upgraded.runtime = PROCESSES;
+    await upgraded.restart();
+    await members.waitUntilHealthy();
+    await mustAppend(upgraded, THREE);
+    const old = members.others(upgraded)[0] as Member;
+    const worker = await new ConsumerAt(old).create();
+    const [id] = idsOf(await worker.take());
+    const mailer = new ConsumerAt(upgraded);
+    for (const master of [old, upgraded]) {
+      if (master !== (await members.master())) await members.changeMaster(master);
+      await members.waitUntilHealthy();
+      const requests = [
+        () => mailer.put({ delayMs: 1 }),
+        () => mailer.pull({ snooze: [{ id, retryMs: 1 }] }),
+        () => mailer.pull({ nack: [{ id, permanent: true }] }),
+        () => mailer.pause(),
+        () => mailer.reset({ from: 1 }),
+      ];
+      for (const send of requests)
+        assert.equal((await assertStatus('409 old-member', send())).feature, 'delays');
+    }
+    await worker.until({ inFlight: 1, backlog: 2, dead: 0 });
+    assert.equal(readFormat(upgraded), 'replicated-log-consumers/1');
+  });
+
+  it('never becomes the master of a delayed consumer', async (t) => {
+    const release = await OldRelease.of(t, WITHOUT_DELAYS);
+    const [members, first, old] = await startElected(t);
+    await mustAppend(first, THREE);
+    await new ConsumerAt(first).create();
+    await waitFor('the table at every member', () => readFormat(old) !== undefined);
+    await old.kill();
+    await new ConsumerAt(await members.master()).create({ delayMs: HOUR_MS });
+    old.runtime = release;
+    await old.start();
+    await members.waitUntilHealthy();
+    const master = await members.master();
+    assert.equal(readFormat(master), 'replicated-log-consumers/2');
+    const handover = await post(`${master.url}/handover`, { to: old.id });
+    assert.notEqual(handover.status, 200);
+
+    const other = members.others(master).find((member) => member !== old) as Member;
+    await master.kill();
+    await waitFor('a new master', async () => (await health(other)).role === 'master');
+    assert.equal(readFormat(old), 'replicated-log-consumers/1');
+    old.runtime = PROCESSES;
+    await old.restart();
+    await new ConsumerAt(old).until({ delayed: 3 });
+  });
+
+  it('stays recovering as the fixed master of a paused consumer', async (t) => {
+    const release = await OldRelease.of(t, WITHOUT_DELAYS);
+    const { master, s1 } = await startCluster(t, { count: 1 });
+    await mustAppend(master, THREE);
+    await assertStatus('200 ok', (await new ConsumerAt(master).create()).pause());
+    await kill(master);
+    const old = await release.starters.startMaster(t, [s1.port], FAST);
+    await waitFor('a failed fetch of the table', async () =>
+      /consumer/.test((await health(old)).reason),
+    );
+    await assertStatus('503 recovering', new ConsumerAt(old).pull());
+  });
+});
