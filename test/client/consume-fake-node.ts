@@ -52,6 +52,8 @@ export async function scriptedNode(t: TestContext, script: Script, options = {})
     (pulls.at(-1)?.max === 0 ? settle : (fetches[fetched++] ?? idle))?.(res, seen, index);
   };
   const node = await fakeNode(t, respond, { signal: t.signal, ...options });
-  const sent = (list: string) => [...new Set(pulls.flatMap((pull) => pull[list] as string[]))];
+  const sent = (list: string) => [
+    ...new Set(pulls.flatMap((pull) => (pull[list] ?? []) as string[])),
+  ];
   return { ...node, pulls, sent };
 }

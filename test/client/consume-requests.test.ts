@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it } from 'node:test';
 import { CONSUMER_BODY_BYTES_MAX } from '../../src/lib/api/limits.ts';
+import { downgrade } from '../../src/lib/client/consume/older-nodes.ts';
 import { Outbox } from '../../src/lib/client/consume/outbox.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
@@ -187,12 +188,15 @@ describe('the outbox of a worker', () => {
     const outbox = new Outbox();
     for (const seq of range(1, 10_001)) {
       const id = `${'c'.repeat(32)}.${10 ** 14 + seq}.${10 ** 14}`;
-      outbox.restore({ ack: [id], nack: [], extend: [id], release: [id] });
+      const snooze = [{ id, retryMs: 10 ** 10 }];
+      outbox.restore({ ack: [id], nack: [], snooze, extend: [id], release: [id] });
       outbox.nack(id, seq === 1 ? Object.create(null) : new Error('\0'.repeat(2000)));
     }
     const settlement = outbox.take();
     assert.ok(JSON.stringify(settlement).length < CONSUMER_BODY_BYTES_MAX);
     assert.deepEqual([settlement.ack.length, outbox.ack.length], [10_000, 1]);
     assert.match(settlement.nack[0]?.error ?? '', /cannot be converted/);
+    assert.deepEqual([settlement.snooze?.length, outbox.snooze.length], [2500, 7501]);
+    assert.ok(JSON.stringify(downgrade(settlement)).length < CONSUMER_BODY_BYTES_MAX);
   });
 });

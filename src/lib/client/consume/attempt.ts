@@ -1,5 +1,6 @@
 /** One run of a handler for one delivery, from its start until its settlement is in the outbox. */
 import type { CancelScope } from '../cancel-scope.ts';
+import { readProperty } from './error-text.ts';
 import { findOutcome, isHandlerError } from './handler-errors.ts';
 import type { Outbox } from './outbox.ts';
 import type { Reports } from './reports.ts';
@@ -166,7 +167,7 @@ export class Attempt {
   /** Whether the handler has thrown because a signal asked it to stop. */
   #isInterruption(error: unknown): boolean {
     // Node's own functions wrap the reason of an abort in an AbortError, as its `cause`.
-    const causes = [error, (error as Error | null | undefined)?.cause];
+    const causes = [error, readProperty(error, 'cause')];
     const isReason = (signal?: AbortSignal) => signal?.aborted && causes.includes(signal.reason);
     const { scope, signal } = this.#host;
     return Boolean(scope.isOver || isReason(signal) || isReason(this.#controller?.signal));

@@ -30,6 +30,11 @@ export function formatError(error: unknown, { hasFrame }: { hasFrame: boolean })
   return (message.slice(0, ERROR_LENGTH_MAX - details.length) + details).toWellFormed();
 }
 
+/** A property of a thrown value; undefined if it cannot be read. */
+export function readProperty(error: unknown, name: string): unknown {
+  return attempt(() => (error as Record<string, unknown> | null | undefined)?.[name]);
+}
+
 /** Getters, proxies and `toString` may throw. */
 function attempt<Value>(work: () => Value): Value | undefined {
   try {

@@ -1,6 +1,6 @@
 /** The acks, nacks, snoozes, extensions and releases that a worker has not sent yet. */
 import { IN_FLIGHT_MAX, NACK_DELAY_MS_MAX } from '../../core/consumers/settings.ts';
-import { formatError } from './error-text.ts';
+import { formatError, readProperty } from './error-text.ts';
 import type { Nack, Settlement, Snoozed } from './requests.ts';
 
 /**
@@ -26,7 +26,7 @@ export class Outbox {
 
   /** Adds a nack with the text of the error, and with its `retryMs` if it has one. */
   nack(id: string, error: unknown, isPermanent = false): void {
-    const wanted = (error as { retryMs?: unknown } | null | undefined)?.retryMs;
+    const wanted = readProperty(error, 'retryMs');
     const isValid = typeof wanted === 'number' && wanted >= 0;
     const retryMs = isValid ? Math.min(Math.ceil(wanted), NACK_DELAY_MS_MAX) : undefined;
     const nack = { id, error: formatError(error, { hasFrame: true }), retryMs };

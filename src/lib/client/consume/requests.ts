@@ -182,7 +182,7 @@ export class ConsumerRequests {
   reset(scope: CancelScope, name: string, options: ResetOptions): Promise<ConsumerInfo> {
     const call = 'resetConsumer';
     const body = { ...encodePosition(call, options), newKeys: options.newKeys ?? undefined };
-    const headers = { ...JSON_BODY, 'idempotency-key': newKey() };
+    const headers = { ...JSON_BODY, 'idempotency-key': `"${newKey()}"` };
     const request = { ...withBody('POST', `${consumerPath(name)}/reset`, body), headers };
     return this.#sendToMaster(scope, call, request, readInfo).catch((error) =>
       explainUnknownRoute(call, error),
