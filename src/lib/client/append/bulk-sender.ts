@@ -24,9 +24,9 @@ import {
 } from '../../wire/bulk-request.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { NoAnswerError } from '../errors.ts';
+import { afterRealMs } from '../real-timers.ts';
 import { errorText, isUnsent, toClientError } from '../transport.ts';
 import { BulkStream, type Post, type StreamTimes } from './bulk-stream.ts';
-import { afterRealMs } from './real-timer.ts';
 import { RouteHealth } from './route-health.ts';
 
 /** `POST /messages`, `POST /appends`, or lines on the bulk stream. */

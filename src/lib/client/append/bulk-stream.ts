@@ -7,7 +7,7 @@
 import { readLines } from '../../http/outbound/chunks.ts';
 import { type AppendResult, readResultLine } from '../../wire/append-result.ts';
 import { encodeCancel, encodeLines } from '../../wire/bulk-request.ts';
-import { afterRealMs } from './real-timer.ts';
+import { afterRealMs } from '../real-timers.ts';
 
 /** Cancels an append that does not exist, so its only effect is the blank line in response. */
 const PING = encodeCancel(Number.MAX_SAFE_INTEGER);

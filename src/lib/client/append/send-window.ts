@@ -2,10 +2,11 @@
  * Decides when the next request may be sent. It tracks the attempts whose appends may not have their positions yet. Plain
  * requests can overtake each other, so only one is unplaced at a time; lines on the bulk stream are pipelined.
  */
+
+import { afterRealMs } from '../real-timers.ts';
 import type { Attempt } from './attempt.ts';
 import type { BulkSender } from './bulk-sender.ts';
 import type { PendingAppend } from './pending-append.ts';
-import { afterRealMs } from './real-timer.ts';
 
 /**
  * The limit of unplaced bytes on the bulk stream. Any more would only queue in the client while

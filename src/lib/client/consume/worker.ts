@@ -13,9 +13,9 @@
 import { IN_FLIGHT_MAX } from '../../core/consumers/settings.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { NoAnswerError, ProblemError } from '../errors.ts';
+import { nextTurn } from '../real-timers.ts';
 import { Attempt, type AttemptHost } from './attempt.ts';
 import { Fetch } from './fetch.ts';
-import { nextTurn } from './next-turn.ts';
 import { Outbox } from './outbox.ts';
 import { type Fetched, PrefetchQueue } from './queue.ts';
 import { Reports } from './reports.ts';

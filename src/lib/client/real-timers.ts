@@ -1,4 +1,7 @@
-/** Schedules work for the next turn of the event loop, even while a program's tests fake the timers. */
+/** Timers for the client's housekeeping, which has to run even while a program's tests fake the timers. */
+
+/** Jest does not replace this function, and `node:test` replaces it only after it has been captured here. */
+const timeout = globalThis.AbortSignal?.timeout?.bind(AbortSignal);
 
 /** Captured at load time, because fake timers replace it. Browsers do not have it. */
 const immediate: ((run: () => void) => unknown) | undefined = globalThis.setImmediate;
@@ -6,6 +9,13 @@ const immediate: ((run: () => void) => unknown) | undefined = globalThis.setImme
 /** The captured function is itself a fake if the timers were faked before this module was loaded. */
 let immediateState: 'untested' | 'testing' | 'works' = 'untested';
 
+/** Calls `work` after `ms`. The timer cannot be cancelled, and keeps no process alive. */
+export function afterRealMs(ms: number, work: () => void): void {
+  if (timeout === undefined) setTimeout(work, ms);
+  else timeout(Math.ceil(ms)).addEventListener('abort', work, { once: true });
+}
+
+/** Calls `run` in the next turn of the event loop. */
 export function nextTurn(run: () => void): void {
   if (immediateState === 'works') {
     immediate?.(run);
