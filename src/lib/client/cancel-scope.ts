@@ -4,7 +4,7 @@
  * `AbortSignal.any` over an `AbortSignal.timeout` may be garbage-collected before it fires. It also
  * does not rely on `fetch` to notice an abort.
  */
-import { NoAnswerError } from './errors.ts';
+import { DeadlineError } from './errors.ts';
 
 /** Shared, because creating an Error captures a stack trace. */
 const CLOSED = new Error('the operation was cancelled');
@@ -76,10 +76,7 @@ export class CancelScope {
   /** Ends the scope after `ms`, unless `expireIn` or `clearDeadline` is called first. */
   expireIn(ms: number): void {
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(
-      () => this.#end(new NoAnswerError(`timed out after ${Math.round(ms)} ms`)),
-      Math.min(ms, DELAY_MS_MAX),
-    );
+    this.#timer = setTimeout(() => this.#end(new DeadlineError(ms)), Math.min(ms, DELAY_MS_MAX));
   }
 
   /** Stops the timer of `expireIn`. */

@@ -104,7 +104,7 @@ export async function decide(
       if (!(error instanceof ConflictError) || attempts >= maxAttempts) throw error;
       // The next read must include the match. Any other conflict shows that the read node is stale.
       minSeq = error.seq ?? 0;
-      if (error.reason !== 'match') nodes.rotateReadNode(nodes.readOrder()[0] as string);
+      if (error.reason !== 'match') nodes.reads.leave(nodes.reads.current);
       await scope.sleep(transport.backoffMs(attempts));
     }
   }

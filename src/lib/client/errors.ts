@@ -94,6 +94,13 @@ export class OtherLogError extends NoAnswerError {
   }
 }
 
+/** The deadline of a scope has passed. */
+export class DeadlineError extends NoAnswerError {
+  constructor(ms: number) {
+    super(`timed out after ${Math.round(ms)} ms`);
+  }
+}
+
 /** The error for a call that no node responded to. `last` is the failure of one of the nodes. */
 export function allNodesUnreachable(urls: readonly string[], last: NoAnswerError): NoAnswerError {
   const message = `no response from any of ${urls.join(', ')}; last error: ${last.message}`;

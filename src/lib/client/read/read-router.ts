@@ -5,7 +5,7 @@
  */
 import type { Health } from '../admin/health.ts';
 import { CancelScope } from '../cancel-scope.ts';
-import { NoAnswerError } from '../errors.ts';
+import { DeadlineError, NoAnswerError } from '../errors.ts';
 import type { Transport } from '../transport.ts';
 import { HEDGE_MS, type SkippedNode } from './hedge.ts';
 import { fetchPosition } from './position.ts';
@@ -169,7 +169,7 @@ export class ReadRouter {
 /** Whether the deadline of a scope has caused this error. */
 function isTimeout(error: unknown): boolean {
   if (!(error instanceof NoAnswerError)) return false;
-  return error.message.startsWith('timed out') || isTimeout(error.cause);
+  return error instanceof DeadlineError || isTimeout(error.cause);
 }
 
 async function waitAtMost(outer: CancelScope, ms: number, work: Promise<void>): Promise<void> {

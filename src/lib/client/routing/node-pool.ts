@@ -98,16 +98,6 @@ export class NodePool {
     const master = this.reads.isOnDetour ? this.#router.cached(false) : null;
     if (master !== null) this.reads.noteAppend(master.url);
   }
-
-  /** All URLs, starting with the current read node. */
-  readOrder(): string[] {
-    return this.reads.order();
-  }
-
-  /** Moves reads to the next node, if `url` is still the read node. */
-  rotateReadNode(url: string): void {
-    this.reads.leave(url);
-  }
 }
 
 /**
