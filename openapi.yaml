@@ -790,7 +790,6 @@ paths:
         '415': { $ref: '#/components/responses/UnsupportedMediaType' }
         '421': { $ref: '#/components/responses/NotMaster' }
         '503': { $ref: '#/components/responses/ConsumersUnavailable' }
-        '507': { $ref: '#/components/responses/ConsumersNotStored' }
         default: { $ref: '#/components/responses/AnyRequest' }
 
   /consumers/{name}/dead:

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { missingHistory } from '../../releases/history.ts';
+import { CommandRun, runCommand } from '../../support/command.ts';
 import { assertStatus, health, mustAppend, post } from '../../support/http/client.ts';
 import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../support/http/consumers.ts';
 import { FAST, kill, startCluster } from '../../support/nodes/cluster.ts';
@@ -129,5 +130,30 @@ describe('a member of a release without delays', { skip: missingHistory }, () =>
       /consumer/.test((await health(old)).reason),
     );
     await assertStatus('503 recovering', new ConsumerAt(old).pull());
+  });
+});
+
+describe('a worker of a release without delays', { skip: missingHistory }, () => {
+  it('keeps the delay, and runs beside a new worker through a pause and a reset', async (t) => {
+    const release = await OldRelease.of(t, WITHOUT_DELAYS);
+    const { master } = await startCluster(t, { count: 1 });
+    const mailer = await new ConsumerAt(master).create({ delayMs: HOUR_MS, retryMs: 5 });
+    await mustAppend(master, THREE);
+    const args = ['consume', 'mailer', '--max-attempts', '2', '--', 'cat'];
+    const env = { REPLICATED_LOG_NODES: master.url };
+    const old = new CommandRun(t, [process.execPath, release.program('cli'), ...args], env);
+    await mailer.until({ maxAttempts: 2, delayMs: HOUR_MS, retryMs: 5, delayed: 3 });
+    await mailer.create({ delayMs: 1 });
+    await mailer.until({ acked: 3 });
+
+    await assertStatus('200 ok', mailer.pause());
+    await assertStatus('200 ok', mailer.reset({ from: 2 }));
+    const current = runCommand(t, [master], args);
+    await mailer.until({ maxAttempts: 2, paused: true, backlog: 2 });
+    await assertStatus('200 ok', mailer.resume());
+    await mailer.until({ acked: 5, backlog: 0 });
+    for (const { child } of [old, current]) child.kill('SIGTERM');
+    const output = (await old.succeeded()) + (await current.succeeded());
+    assert.deepEqual(output.match(/m\d/g)?.sort(), ['m1', 'm2', 'm2', 'm3', 'm3']);
   });
 });

@@ -228,8 +228,11 @@ export class Coordinator implements ConsumerHost {
   prepareSettlement(consumer: Consumer, { nack, snooze = [] }: Settlement): Rejection | null {
     const { state } = consumer;
     if (usesDelays(state)) return null;
-    if (snooze.length > 0) return this.#redefine(consumer, {}, true);
-    return nack.some(({ isPermanent }) => isPermanent) ? this.#checkDelaysSupported(state) : null;
+    if (snooze.length === 0 && !nack.some(({ isPermanent }) => isPermanent)) return null;
+    const rejection = this.#checkDelaysSupported(state);
+    // Only the workers can free a full disk, so a failed write is left to the next snooze.
+    if (rejection === null && snooze.length > 0) this.#redefine(consumer, {}, true);
+    return rejection;
   }
 
   /** A consumer that already uses the feature stays under control if an older member returns. */

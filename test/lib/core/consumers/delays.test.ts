@@ -133,6 +133,14 @@ describe('a snooze', () => {
     harness.tick(DELAY_MS_MAX).delivers(1);
   });
 
+  it('works on a full disk, and the next one stores the form that older versions reject', () => {
+    const harness = consumerOf(2).delivers(1, 2);
+    harness.store.isFull = true;
+    assert.equal(harness.snooze(1, 500).delivers().countDelayed(), 1);
+    harness.store.isFull = false;
+    assert.ok(usesDelays(harness.snooze(2, 500).consumer.state));
+  });
+
   it('is expired after the ack timeout', () => {
     const harness = consumerOf(1, { ackTimeoutMs: 10 }).delivers(1).tick(10);
     assert.deepEqual(harness.settle({ snooze: [{ id: harness.id(1), retryMs: 500 }] }), [1]);
