@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
+import { FORWARDED } from '../../../src/lib/api/forward/master-retry.ts';
 import { openRaw } from '../../support/http/raw.ts';
 import { waitFor } from '../../support/wait.ts';
 import { FaultyProxy, type LinkFault, reset, type Strength } from './proxy.ts';
@@ -125,6 +126,13 @@ describe('the faulty proxy', () => {
     assert.throws(() => new TextDecoder('utf-8', { fatal: true }).decode(Buffer.concat(chunks)));
     proxy.heal();
     await waitFor('the connection to close', () => client.isClosed);
+  });
+
+  it('closes a connection with a forwarded request instead of corrupting it', async (t) => {
+    const { seen, client } = await connectWithFault(t, 'garbage', { garbageRate: 1 });
+    client.send(`${FORWARDED}: 1`);
+    await waitFor('the connection to close', () => client.isClosed);
+    assert.equal(seen(), 'before.');
   });
 
   it('forwards new connections unchanged after heal', async (t) => {

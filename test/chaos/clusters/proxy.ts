@@ -5,11 +5,14 @@
  *
  * TCP without TLS does not protect integrity: a flipped bit could turn one valid frame into
  * another, which no protocol above it could detect. So corruption uses bytes that are never valid
- * UTF-8 (0xff, 0xfe), and the affected data is neither valid JSON nor valid HTTP.
+ * UTF-8 (0xff, 0xfe), and the affected data is neither valid JSON nor valid HTTP. A member relays the
+ * response to a forwarded request without parsing it, so the client would get the garbage, or a 400.
+ * A connection with forwarded requests is therefore closed instead of corrupted.
  */
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { FORWARDED } from '../../../src/lib/api/forward/master-retry.ts';
 import { seededRandom } from '../../../src/lib/runtime/random.ts';
 import type { Dice } from '../../lib/support.ts';
 import { freePort } from '../../support/nodes/port.ts';
@@ -62,6 +65,8 @@ export class FaultyProxy {
   #targetPort: number;
   readonly #random: () => number;
   readonly #pairs = new Set<Pair>();
+  /** Both sockets of each connection that has carried a forwarded request. */
+  readonly #forwarding = new WeakSet<Socket>();
   readonly #server: Server;
   #fault: LinkFault | null = null;
   #strength = DEFAULT_STRENGTH;
@@ -152,6 +157,7 @@ export class FaultyProxy {
     };
     from.on('data', (chunk: Buffer) => {
       const arrivedAt = performance.now();
+      if (direction === 'there' && chunk.includes(FORWARDED)) this.#forwarding.add(from).add(to);
       enqueue(() => this.#forward(chunk, arrivedAt, to, direction));
     });
     const forwardEnd = () => {
@@ -175,7 +181,8 @@ export class FaultyProxy {
       await this.#drip(chunk, to);
     } else if (!to.destroyed) {
       const isCorrupted = this.#fault === 'garbage' && this.#random() < this.#strength.garbageRate;
-      await write(to, isCorrupted ? this.#corrupt(chunk) : chunk);
+      if (isCorrupted && this.#forwarding.has(to)) this.#end(to);
+      else await write(to, isCorrupted ? this.#corrupt(chunk) : chunk);
     }
   }
 

@@ -450,6 +450,14 @@ checkCases(
         .append('b', 2, ALL, { node: 's2' })
         .append('y', 3, ALONE)
         .final('a', 'b'),
+    'a 201 from the next master for a forwarded append of the previous master': (s) =>
+      s
+        .append('a', 1)
+        .sent('b')
+        .append('c', 3)
+        .append('d', 4, ALL, { node: 's2', epoch: 2 })
+        .respond('b', 2, ALL, { node: 's2' })
+        .final('a', 'b', 'c', 'd'),
     'a new master that returns 200 for an append of the previous master': (s) =>
       s.append('a', 1).append('b', 2, ALL, { node: 's2', status: 200 }).final('a', 'b'),
   },

@@ -6,6 +6,7 @@ import {
   type Finding,
   findDifference,
   type History,
+  type Receipt,
   requiredNodes,
   TRIMMED,
 } from '../history.ts';
@@ -83,11 +84,26 @@ export function badReceipts({ lists }: History, append: Append): Finding[] {
  * Masters assign seqs one after the other (status 201; a deduplicated retry gets 200). Two masters
  * that were elected without seeing each other may share an epoch. But a majority that has accepted
  * the second rejects the first, so the committed entries of each master are contiguous.
+ *
+ * A member that retries a forwarded append at the next master returns 201 too. That receipt has the
+ * old master's epoch and the new master's name, so it does not show who assigned the seq.
  */
 export function twoMasters({ appends }: History, durability: Durability): Finding[] {
+  // By master and epoch: when the first append that it served was sent.
+  const firsts = new Map<string, { node: string; epoch: number; sentAt: number }>();
+  for (const { receipts, firstSentAt: sentAt } of appends) {
+    for (const { node, epoch, acked } of receipts) {
+      const master = `${epoch} ${node}`;
+      if (acked.length > 0 && !firsts.has(master)) firsts.set(master, { node, epoch, sentAt });
+    }
+  }
+  const terms = [...firsts.values()];
+  const mayBeFromSuccessor = ({ node, epoch, at }: Receipt) =>
+    terms.some((term) => term.node === node && term.epoch > epoch && term.sentAt <= at);
   const assigned = appends.flatMap((append) =>
     append.receipts
       .filter((receipt) => receipt.status === 201 && durability.isCommitted(append, receipt))
+      .filter((receipt) => !mayBeFromSuccessor(receipt))
       .map((receipt) => ({ ...receipt, text: append.texts[0] })),
   );
   assigned.sort((a, b) => a.epoch - b.epoch || a.seq - b.seq);
