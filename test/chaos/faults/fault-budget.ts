@@ -39,6 +39,8 @@ export class FaultBudget {
     const isMember = members.includes(node);
     const next = isMember ? members.filter((member) => member !== node) : [...members, node];
     if (this.#lists.length > 1 || next.length < cluster.members.length) return null;
+    // A node with an empty disk is rejected as `other-cluster` unless two of its `MEMBERS` remain.
+    if (cluster.members.filter((member) => next.includes(member)).length < 2) return null;
     // The new list will refer to the read replica's current disk.
     if (!isMember) this.#completeIn.set(node, cluster.incarnation(node));
     if (!this.#isWithin(next)) return null;
