@@ -4,6 +4,7 @@ import { batches } from './batches.ts';
 import { catchUp } from './catch-up.ts';
 import { connections } from './connections.ts';
 import { consumers } from './consumers.ts';
+import { delays } from './delays.ts';
 import { disk } from './disk.ts';
 import { failover } from './failover.ts';
 import { followers } from './followers.ts';
@@ -48,6 +49,7 @@ export const SCENARIOS: readonly Scenario[] = [
   growth,
   tags,
   consumers,
+  delays,
   recovery,
   comeBack,
   failover,

@@ -1,0 +1,68 @@
+/** The time from when a message is due until the handler of an idle worker runs. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Snooze } from '../../src/client.ts';
+import { createClient } from '../consumers/log-queue.ts';
+import { MESSAGE } from '../large-log/disk-log.ts';
+import { Latencies } from '../load/latencies.ts';
+import { until } from '../measure/processes.ts';
+import { numberText } from '../report/table.ts';
+import { settings } from '../settings.ts';
+import type { Aim, Part } from '../tags/compare.ts';
+import { DelayCluster, NAME } from './cluster.ts';
+
+const SAMPLES = settings.isQuick ? 30 : 500;
+const DELAY_MS = 250;
+/** The pauses between appends cycle through 1 to this many ms, so that due times are close and far apart. */
+const PAUSE_MS_MAX = 50;
+
+export async function measureLateness(): Promise<Part> {
+  const cluster = await DelayCluster.start();
+  const results = [
+    { name: 'delayMs', ...(await sample(cluster, false)) },
+    { name: 'a snooze', ...(await sample(cluster, true)) },
+  ];
+  const table = {
+    title: `ms from the due time to the handler of an idle worker, for ${numberText(SAMPLES)} messages`,
+    columns: ['', 'median', 'p99', 'maximum'],
+    rows: results.map(({ name, p50, p99, max }) => [`after ${name}`, p50, p99, max]),
+  };
+  const aims = results.map(
+    ({ name, p99 }): Aim => [
+      `p99 ms from the due time to the handler of an idle worker, after ${name}`,
+      p99,
+      'at most 50',
+    ],
+  );
+  return { aims, tables: [table] };
+}
+
+/** Rejects if a message arrives early. The servers and the worker share one wall clock. */
+async function sample({ log, port }: DelayCluster, isSnoozed: boolean) {
+  const options = { from: 'end', delayMs: isSnoozed ? 0 : DELAY_MS } as const;
+  await log.createConsumer(NAME, options);
+  const latencies = new Latencies();
+  const snoozedUntil = new Map<number, number>();
+  let leastMs = 0;
+  const stopping = new AbortController();
+  const { signal } = stopping;
+  const worker = createClient(port).consume(NAME, { ...options, signal }, ({ seq, time }) => {
+    if (isSnoozed && !snoozedUntil.has(seq)) {
+      snoozedUntil.set(seq, Date.now() + DELAY_MS);
+      throw new Snooze(DELAY_MS);
+    }
+    const lateMs = Date.now() - (snoozedUntil.get(seq) ?? new Date(time ?? 0).getTime() + DELAY_MS);
+    leastMs = Math.min(leastMs, lateMs);
+    latencies.add(lateMs);
+  });
+  const appendAll = async () => {
+    for (let i = 0; i < SAMPLES; i += 1) {
+      await log.append(MESSAGE, { w: 'majority' });
+      await sleep(1 + ((17 * i) % PAUSE_MS_MAX));
+    }
+    await until('the last delayed message', async () => latencies.count >= SAMPLES);
+  };
+  await Promise.all([appendAll().finally(() => stopping.abort()), worker]);
+  await log.deleteConsumer(NAME);
+  if (leastMs < 0) throw new Error(`a message was delivered ${-leastMs} ms before it was due`);
+  return latencies.percentiles();
+}
