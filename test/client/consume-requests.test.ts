@@ -179,7 +179,8 @@ describe('the consumer calls', () => {
     const other = await fakeNode(t, (res, { url }) =>
       url === '/consumers' ? json(res, 200, { consumers: [INFO] }) : res.destroy(),
     );
-    assert.equal((await clientOf([down, other]).consumers())[0]?.name, 'jobs');
+    const defaults = { delayMs: 0, retryMs: 1000, paused: false, delayed: 0, acked: 0 };
+    assert.deepEqual(await clientOf([down, other]).consumers(), [{ ...INFO, ...defaults }]);
   });
 });
 

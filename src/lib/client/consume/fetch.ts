@@ -1,6 +1,7 @@
 /** One pull that requests messages: how long its response may have waited, and how a stop ends it. */
 import { CancelScope } from '../cancel-scope.ts';
-import type { ConsumerRequests, PullBody, Pulled } from './requests.ts';
+import type { PullBody, Pulled } from './pull.ts';
+import type { ConsumerRequests } from './requests.ts';
 import type { ConsumerInfo } from './types.ts';
 
 /**

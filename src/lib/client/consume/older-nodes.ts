@@ -1,7 +1,7 @@
 /** What the client does if a master or a member predates delays, pauses and resets. */
 import { NACK_DELAY_MS_MAX, RETRY_BASE_MS } from '../../core/consumers/settings.ts';
 import { isBadRequest, ProblemError } from '../errors.ts';
-import type { Settlement } from './requests.ts';
+import type { Settlement } from './pull.ts';
 
 /** How an older master rejects the newer fields. It has been released, so its wording is fixed. */
 const UNKNOWN_FIELD = /^unknown field '(delayMs|retryMs|snooze|permanent)'/;

@@ -1,7 +1,7 @@
 /** The acks, nacks, snoozes, extensions and releases that a worker has not sent yet. */
 import { IN_FLIGHT_MAX, NACK_DELAY_MS_MAX } from '../../core/consumers/settings.ts';
 import { formatError, readProperty } from './error-text.ts';
-import type { Nack, Settlement, Snoozed } from './requests.ts';
+import type { Nack, Settlement, Snoozed } from './pull.ts';
 
 /**
  * The most nacks in one pull. With errors of the maximum length, they still fit in its body

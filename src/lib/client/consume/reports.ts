@@ -1,7 +1,7 @@
 /** Passes a worker's events to the program's callbacks, or turns them into warnings. */
 import { emitWarning } from '../stall-warning.ts';
 import { formatError } from './error-text.ts';
-import type { Pulled, Settlement } from './requests.ts';
+import type { Pulled, Settlement } from './pull.ts';
 import type { ConsumeOptions, Delivery } from './types.ts';
 
 /** A recurring warning is emitted at most this often, in ms. */

@@ -20,51 +20,11 @@ import {
   explainUnknownRoute,
   needsDowngrade,
 } from './older-nodes.ts';
+import { NO_SETTLEMENT, type PullBody, type Pulled } from './pull.ts';
 import { encodePosition, type ResetOptions, type ResetPreview } from './reset.ts';
-import type {
-  ConsumerInfo,
-  ConsumerOptions,
-  DeadLetter,
-  DeadLetterOptions,
-  Delivery,
-} from './types.ts';
+import type { ConsumerInfo, ConsumerOptions, DeadLetter, DeadLetterOptions } from './types.ts';
 
 const JSON_BODY = { 'content-type': 'application/json' };
-
-/** The ids of the deliveries that a worker acknowledges, nacks, snoozes, extends or releases. */
-export interface Settlement {
-  readonly ack: readonly string[];
-  readonly nack: readonly Nack[];
-  /** Missing instead of empty, because older nodes reject the field. */
-  readonly snooze?: readonly Snoozed[];
-  readonly extend: readonly string[];
-  readonly release: readonly string[];
-}
-
-export const NO_SETTLEMENT: Settlement = { ack: [], nack: [], extend: [], release: [] };
-
-export interface Nack {
-  readonly id: string;
-  readonly error: string;
-  readonly retryMs?: number | undefined;
-  readonly permanent?: true;
-}
-
-export interface Snoozed {
-  readonly id: string;
-  readonly retryMs: number;
-}
-
-export type PullBody = Partial<Settlement> & { readonly max: number };
-
-export interface Pulled {
-  readonly messages: readonly Delivery[];
-  readonly expired: readonly string[];
-  /** The expired ids that predate a reset, or belong to a deleted consumer. */
-  readonly superseded?: readonly string[];
-  readonly skipped?: number;
-  readonly stopped?: string;
-}
 
 type Settings = Omit<ConsumerOptions, 'holdRetention'> & {
   readonly holdRetention?: boolean | 'keep' | undefined;

@@ -17,9 +17,10 @@ import { nextTurn } from '../real-timers.ts';
 import { Attempt, type AttemptHost } from './attempt.ts';
 import { Fetch } from './fetch.ts';
 import { Outbox } from './outbox.ts';
+import { NO_SETTLEMENT, type Pulled, type Settlement } from './pull.ts';
 import { type Fetched, PrefetchQueue } from './queue.ts';
 import { Reports } from './reports.ts';
-import { type ConsumerRequests, NO_SETTLEMENT, type Pulled, type Settlement } from './requests.ts';
+import type { ConsumerRequests } from './requests.ts';
 import { isGenerator, type ResultLog } from './result.ts';
 import type { AbortableHandler, ConsumeOptions, ConsumerInfo, Delivery } from './types.ts';
 

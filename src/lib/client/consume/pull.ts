@@ -1,0 +1,37 @@
+/** The bodies of a pull and of its response. */
+import type { Delivery } from './types.ts';
+
+/** The ids of the deliveries that a worker acknowledges, nacks, snoozes, extends or releases. */
+export interface Settlement {
+  readonly ack: readonly string[];
+  readonly nack: readonly Nack[];
+  /** Missing instead of empty, because older nodes reject the field. */
+  readonly snooze?: readonly Snoozed[];
+  readonly extend: readonly string[];
+  readonly release: readonly string[];
+}
+
+export const NO_SETTLEMENT: Settlement = { ack: [], nack: [], extend: [], release: [] };
+
+export interface Nack {
+  readonly id: string;
+  readonly error: string;
+  readonly retryMs?: number | undefined;
+  readonly permanent?: true;
+}
+
+export interface Snoozed {
+  readonly id: string;
+  readonly retryMs: number;
+}
+
+export type PullBody = Partial<Settlement> & { readonly max: number };
+
+export interface Pulled {
+  readonly messages: readonly Delivery[];
+  readonly expired: readonly string[];
+  /** The expired ids that predate a reset, or belong to a deleted consumer. */
+  readonly superseded?: readonly string[];
+  readonly skipped?: number;
+  readonly stopped?: string;
+}
