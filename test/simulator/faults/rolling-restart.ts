@@ -90,6 +90,9 @@ function until(world: World, condition: () => boolean, label: string): void {
       world.now < deadline,
       `timed out after ${READY_MS_MAX} ms waiting until ${label}`,
     );
-    world.clock.runUntil(world.now + 1);
+    const { events } = world.clock;
+    // Only an event can change the condition.
+    do world.clock.runUntil(world.now + 1);
+    while (world.clock.events === events && world.now < deadline);
   }
 }

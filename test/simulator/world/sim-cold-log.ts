@@ -24,6 +24,7 @@ interface KeyedAppend {
   readonly first: number;
   readonly last: number;
   readonly key: Buffer;
+  readonly keyBytes: number;
 }
 
 interface Block {
@@ -72,7 +73,8 @@ export class SimColdLog implements ColdLog {
       chunk.count = fill(chunk, messages, 0, log.newestTimeAt(first - 1));
       const runs: KeyedAppend[] = [];
       keys.forEachWithin(first, last, (from, to, bytes, start, end) => {
-        runs.push({ first: from, last: to, key: Buffer.from(bytes.subarray(start, end)) });
+        const key = Buffer.from(bytes.subarray(start, end));
+        runs.push({ first: from, last: to, key, keyBytes: bytesOfKey(key.toString()) });
       });
       this.#blocks.push({ first, last, chunk, runs, state: 'intact' });
       first = last + 1;
@@ -109,8 +111,10 @@ export class SimColdLog implements ColdLog {
   }
 
   get keyBytes(): number {
-    const runs = this.#blocks.flatMap(({ runs }) => runs).filter(({ last }) => last >= this.#start);
-    return runs.reduce((sum, { key }) => sum + bytesOfKey(key.toString()), 0);
+    let sum = 0;
+    for (const { runs } of this.#blocks)
+      for (const { last, keyBytes } of runs) if (last >= this.#start) sum += keyBytes;
+    return sum;
   }
 
   #find(seq: number): Block {
