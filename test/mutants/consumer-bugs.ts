@@ -4,7 +4,7 @@ import type { Bugs } from './mutant.ts';
 export const CONSUMER_BUGS: Bugs = {
   'consumers/pull.ts': {
     'consumers: a settlement does not wait for a majority': {
-      text: 'if (ack.length + nack.length + extend.length + release.length > 0)',
+      text: 'if (ack.length + nack.length + extend.length + release.length + snooze.length > 0)',
       replacement: 'if (false)',
       breaks: ['acks-are-final', 'attempts-reach-workers'],
       seed: 10_225,
@@ -21,15 +21,13 @@ export const CONSUMER_BUGS: Bugs = {
       breaks: ['matches-are-delivered', 'keys-in-order'],
     },
     'consumers: an uncommitted message is delivered': {
-      text: 'this.expire(now); for (let isFirst',
-      replacement:
-        'this.expire(now); committed = Math.min(committed + 1, log.log.length); for (let isFirst',
+      text: 'for (let isFirst',
+      replacement: 'committed = Math.min(committed + 1, log.log.length); for (let isFirst',
       breaks: ['matches-are-delivered'],
     },
     'consumers: a failed message without a key is dropped': {
-      text: 'if (message.attempts < this.state.settings.maxAttempts) {',
-      replacement: `if (this.#keys === null) return this.#close(message);
-        if (message.attempts < this.state.settings.maxAttempts) {`,
+      text: 'if (isPermanent ||',
+      replacement: 'if (this.#keys === null) this.#close(message); else if (isPermanent ||',
       breaks: ['matches-are-delivered'],
     },
   },
@@ -66,8 +64,9 @@ export const CONSUMER_BUGS: Bugs = {
 export const CONSUMER_FAILOVER_BUGS: Bugs = {
   'consumers/consumer.ts': {
     'pulls: a new master forgets the delay of a nack': {
-      text: 'message.dueAt > 0 ?',
-      replacement: 'false ?',
+      text: '#schedule = new Schedule(state, now);',
+      replacement: `#schedule = new Schedule(state, now);
+        for (const message of state.open.values()) message.dueAt = 0;`,
       breaks: ['retry-delay-holds'],
     },
     'pulls: an ack that is ahead of the table is confirmed and ignored': {
@@ -83,7 +82,7 @@ export const CONSUMER_FAILOVER_BUGS: Bugs = {
       breaks: ['keys-identify-messages', 'exactly-once-results'],
     },
     'pulls: a new message gets the key of a lost one': {
-      text: 'seq < epochKeysFrom ? undefined : findEpochStart(epochs, seq)',
+      text: "seq < epochKeysFrom && salt === '' ? undefined : findEpochStart(epochs, seq)",
       replacement: 'undefined',
       breaks: ['keys-identify-messages'],
     },
