@@ -1,11 +1,12 @@
 /** All mutants, each with the simulator that must kill it. */
-import { workloadSeeds } from '../simulator/clients/workloads.ts';
+import { delaySeeds, workloadSeeds } from '../simulator/clients/workloads.ts';
 import { consumerFailoverSeeds } from '../simulator/faults/consumer-failovers.ts';
 import { consumerTrimSeeds } from '../simulator/faults/consumer-trims.ts';
 import type { KindName } from '../simulator/kinds.ts';
 import { COLD_LOG_BUGS } from './cold-log-bugs.ts';
 import { COMPLETENESS_BUGS } from './completeness-bugs.ts';
 import { CONSUMER_BUGS, CONSUMER_FAILOVER_BUGS } from './consumer-bugs.ts';
+import { DELAY_BUGS } from './delay-bugs.ts';
 import { ELECTION_BUGS } from './election-bugs.ts';
 import { MASTER_BUGS } from './master-bugs.ts';
 import { MEMBERSHIP_BUGS } from './membership-bugs.ts';
@@ -32,6 +33,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...withSeeds(workloadSeeds, mutantsFor('elections', PLACEMENT_BUGS, CONSUMER_BUGS)),
   ...withSeeds(consumerTrimSeeds, mutantsFor('elections', CONSUMER_TRIM_BUGS)),
   ...withSeeds(consumerFailoverSeeds, mutantsFor('elections', CONSUMER_FAILOVER_BUGS)),
+  ...withSeeds(delaySeeds, mutantsFor('elections', DELAY_BUGS)),
 ];
 
 function withSeeds(listSeeds: (count: number) => number[], mutants: readonly Mutant[]): Mutant[] {

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 
 /** They run on a virtual clock and keep all cores busy, so they have a step of their own. */
 const LONG_SIMULATIONS = [
+  'test/simulator/delays.test.ts',
   'test/simulator/exhaustive.test.ts',
   'test/simulator/elections/small/',
   'test/simulator/seeds.test.ts',

@@ -9,6 +9,7 @@ import { readLinearizably } from './clients/reads.ts';
 import { findFailoverProfile, scheduleConsumerFailovers } from './faults/consumer-failovers.ts';
 import { scheduleConsumerTrims } from './faults/consumer-trims.ts';
 import { scheduleCorrelatedFaults } from './faults/correlated-faults.ts';
+import { findDelayProfile, scheduleDelayFaults } from './faults/delay-faults.ts';
 import { injectFaults } from './faults/nemesis.ts';
 import { trimAll, trimSometimes } from './faults/retention.ts';
 import { rollingRestart } from './faults/rolling-restart.ts';
@@ -39,7 +40,10 @@ const CATCH_UP_MS = 6000;
  * Runs the simulation of this seed. Throws an `AssertionError` that names the violated invariant.
  */
 export function simulate(kind: ClusterKind, seed: number, onWorld?: (world: World) => void): World {
-  const world = new World(kind, seed, findFailoverProfile(seed));
+  const world = new World(kind, seed, {
+    ...findFailoverProfile(seed),
+    ...findDelayProfile(kind, seed),
+  });
   onWorld?.(world);
   const random = seededRandom(seed + 1_000_000_007);
   const isSlow = random() < 0.3;
@@ -54,6 +58,7 @@ export function simulate(kind: ClusterKind, seed: number, onWorld?: (world: Worl
   trimSometimes(world, seed);
   scheduleConsumerTrims(world, seed);
   scheduleConsumerFailovers(world, seed);
+  scheduleDelayFaults(world, seed);
   scheduleCorrelatedFaults(world, seed);
   world.clock.runUntil(FAULTS_MS);
   healAndSettle(world, OPERATOR_MS);

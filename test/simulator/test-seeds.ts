@@ -3,7 +3,7 @@
  * test run has each simulation in one file only. Fresh seeds are left to `make simulate`.
  */
 import { range } from '../support/range.ts';
-import { workloadSeeds } from './clients/workloads.ts';
+import { delaySeeds, workloadSeeds } from './clients/workloads.ts';
 
 const QUICK_SEED_MAX = 2;
 
@@ -13,3 +13,5 @@ export const QUICK_SEEDS = range(1, QUICK_SEED_MAX);
 export const THOROUGH_SEEDS = range(QUICK_SEED_MAX + 1, 150);
 /** For `workloads.test.ts`: seeds with tags and consumers. */
 export const WORKLOAD_SEEDS = workloadSeeds(30);
+/** For `delays.test.ts`: seeds with delays, pauses and resets. */
+export const DELAY_SEEDS = delaySeeds(9);

@@ -118,7 +118,7 @@ export class Checker {
     this.observers = [
       ...world.cluster.createObservers(this),
       new NodeChecks(world),
-      ...(world.consumers === null ? [] : [world.consumers.checks, world.consumers.deliveryChecks]),
+      ...(world.consumers?.observers ?? []),
       this.logs,
       this.masters,
       this.recoveries,

@@ -5,6 +5,7 @@
 import type { Accepted } from '../../../src/lib/core/appends.ts';
 import type { DeliveryId } from '../../../src/lib/core/consumers/delivery.ts';
 import { deriveIdPrefix } from '../../../src/lib/core/consumers/delivery-keys.ts';
+import type { PullReport } from '../../../src/lib/core/consumers/pull.ts';
 import { type ConsumerState, DEAD } from '../../../src/lib/core/consumers/state.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
 import type {
@@ -15,6 +16,7 @@ import type {
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { Call, Observer, SentAppends } from './checker.ts';
+import type { DefinitionChecks, Model, Pass } from './definition-checks.ts';
 import { must } from './invariant-ids.ts';
 import { readMessages, textAt } from './log-checks.ts';
 import { isNewer, matchesFilter } from './oracle.ts';
@@ -23,14 +25,14 @@ import { isNewer, matchesFilter } from './oracle.ts';
 export interface PullRecord {
   readonly state: ConsumerState;
   readonly master: Master;
-  /** When it arrived, and the number of crashes before. */
-  readonly at: number;
+  /** The consumer when the pull arrived, and the number of crashes before. */
+  readonly model: Model;
   readonly crashes: number;
   /** Its acks for this consumer, and those among them whose message was open. */
   readonly acks: readonly DeliveryId[];
   readonly openAcks: readonly DeliveryId[];
   /** The messages that it delivers, each with the number of pulls whose acks were applied before. */
-  readonly taken: (readonly [seq: number, after: number])[];
+  readonly taken: (readonly [seq: number, after: number, pass: Pass])[];
   /** Set when its acks are applied: its number among all pulls, and the version of the table with them. */
   number: number;
   version: number;
@@ -43,10 +45,8 @@ interface ConfirmedAck {
   readonly holders: readonly string[];
 }
 
-/** The history of one consumer. */
+/** The history of one pass of a consumer. */
 interface Tracked {
-  /** Its position at creation. */
-  readonly first: number;
   /** False once it has delivered a message that the durability guarantee did not cover. */
   isCovered: boolean;
   /** Whether it may have begun again at the log start; see `Consumer.dropBefore`. */
@@ -56,9 +56,9 @@ interface Tracked {
   readonly confirmed: Map<number, ConfirmedAck>;
 }
 
-/** The text of a worker's result, which is the same in every attempt. */
-export function resultText(consumerId: string, seq: number, message: string): string {
-  return `result ${consumerId}${seq} ${message}`;
+/** The text of a worker's result, which is the same whenever the message has the same key. */
+export function resultText({ keysName }: Pass, seq: number, message: string): string {
+  return `result ${keysName}${seq} ${message}`;
 }
 
 export function isResult(text: string): boolean {
@@ -67,8 +67,10 @@ export function isResult(text: string): boolean {
 
 export class ConsumerChecks implements Observer {
   readonly #world: World;
-  /** By consumer id. */
-  readonly #consumers = new Map<string, Tracked>();
+  readonly #definitions: DefinitionChecks;
+  readonly #passes = new Map<Pass, Tracked>();
+  /** The pass in which each delivery was taken. */
+  readonly #deliveries = new WeakMap<DeliveryId, Pass>();
   /** By candidate and peer: the incarnation that responded last. */
   readonly #responders = new WeakMap<Master, Map<string, string>>();
   /** Every takeover, with the incarnations whose tables were compared. */
@@ -76,16 +78,25 @@ export class ConsumerChecks implements Observer {
   #pulls = 0;
   #crashes = 0;
 
-  constructor(world: World) {
+  constructor(world: World, definitions: DefinitionChecks) {
     this.#world = world;
+    this.#definitions = definitions;
   }
 
-  #getTracked({ id }: ConsumerState): Tracked {
-    return this.#consumers.get(id) as Tracked;
+  #getPass(state: ConsumerState): Pass {
+    return this.#definitions.get(state).pass;
+  }
+
+  #getTracked(pass: Pass): Tracked {
+    const flags = { isCovered: true, isRestarted: false };
+    const tracked = this.#passes.get(pass) ?? { ...flags, acked: new Set(), confirmed: new Map() };
+    this.#passes.set(pass, tracked);
+    return tracked;
   }
 
   #isCovered(state: ConsumerState, logId: string | null): boolean {
-    return this.#getTracked(state).isCovered && this.#world.checker.durability.holds(logId);
+    const { isCovered } = this.#getTracked(this.#getPass(state));
+    return isCovered && this.#definitions.isIntact(state, logId);
   }
 
   #isMatch({ settings }: ConsumerState, text: string): boolean {
@@ -98,22 +109,18 @@ export class ConsumerChecks implements Observer {
 
   // --- pulls -------------------------------------------------------------------------------------
 
-  created(id: string, first: number): void {
-    const flags = { isCovered: true, isRestarted: false };
-    this.#consumers.set(id, { first, ...flags, acked: new Set(), confirmed: new Map() });
-  }
-
   /** Call before the master applies the acks of a pull. */
   received({ id, node }: Machine, state: ConsumerState, ids: readonly DeliveryId[]): PullRecord {
+    const model = this.#definitions.get(state);
     const acks = ids.filter(
       ({ prefix, seq }) => prefix === deriveIdPrefix(state, node.log.epochs, seq),
     );
     const openAcks = acks.filter(({ seq }) => state.open.has(seq));
-    for (const { seq } of acks) this.#getTracked(state).acked.add(seq);
+    for (const { seq } of acks) this.#getTracked(model.pass).acked.add(seq);
     if (acks.length > 0)
       this.#world.log(`${id}: ${state.id} gets acks for ${acks.map(({ seq }) => seq)}`);
     if (acks.some(({ seq }) => seq >= state.next)) this.#world.reached('ack-ahead-of-table');
-    const arrival = { at: this.#world.now, crashes: this.#crashes };
+    const arrival = { model, crashes: this.#crashes };
     const master = node.master as Master;
     return { state, master, ...arrival, acks, openAcks, taken: [], number: 0, version: 0 };
   }
@@ -125,34 +132,45 @@ export class ConsumerChecks implements Observer {
     pull.version = pull.master.consumers.feed.version;
     if (pull.master.fencedBy === null) this.#checkCounts(machine, pull.state);
     for (const { seq } of pull.openAcks) {
-      const isRetaken = pull.taken.some(([taken]) => taken === seq);
+      const isRetaken = pull.taken.some(
+        ([taken, , pass]) => taken === seq && pass === pull.model.pass,
+      );
       must('acks-are-final', !isRetaken, `${machine.id}: a pull gets seq ${seq} with its ack`);
     }
   }
 
   /** Checks a message that a master is about to deliver. */
-  taken({ id, node }: Machine, { state, taken }: PullRecord, seq: number): void {
+  taken({ id, node }: Machine, { state, taken }: PullRecord, delivery: DeliveryId): void {
     const { log, committed, logId } = node;
-    const tracked = this.#getTracked(state);
+    const { seq } = delivery;
+    const pass = this.#getPass(state);
+    const tracked = this.#getTracked(pass);
     const text = textAt(log, seq);
-    taken.push([seq, this.#pulls]);
-    this.#world.log(`${id}: ${state.id} delivers ${seq}`);
+    taken.push([seq, this.#pulls, pass]);
+    this.#deliveries.set(delivery, pass);
+    this.#world.log(`${id}: ${pass.name} delivers ${seq}`);
     // A new master redelivers messages before it learns that they are committed.
     const known = Math.max(committed, this.#world.checker.durability.maxCommittedLength(logId));
     const isDue = seq <= known && this.#isMatch(state, text);
     tracked.isCovered = this.#isCovered(state, logId);
     if (!tracked.isCovered) return;
     must('matches-are-delivered', isDue, `${id}: seq ${seq} is uncommitted, or does not match`);
+    const isPassedOver = seq < pass.first - pass.uncommitted.length;
+    must(
+      'reset-is-exact',
+      !isPassedOver,
+      `${id}: ${pass.name} delivers seq ${seq}, before its start`,
+    );
     const key = this.#findKey(state, text);
     if (key === undefined) return;
-    const from = Math.max(tracked.first, log.start);
+    const from = Math.max(pass.first, log.start);
     const overtaken = readMessages(log, from)
       .slice(0, Math.max(0, seq - from))
       .filter((other, index) => !tracked.acked.has(from + index) && this.#isMatch(state, other))
       .filter((other) => this.#findKey(state, other) === key);
     // Messages are counted as skipped some time before they are trimmed.
     const message = `${id}: ${state.id} delivers seq ${seq} before ${overtaken} of the same key`;
-    must('keys-in-order', overtaken.length <= state.skipped, message);
+    must('keys-in-order', overtaken.length <= state.skipped - pass.skippedBefore, message);
   }
 
   /** Compares the counts in a master's table with a count of its log. */
@@ -176,12 +194,12 @@ export class ConsumerChecks implements Observer {
   }
 
   /** A majority has the state after this pull, so the master responds. */
-  confirmed({ id }: Machine, pull: PullRecord, expired: readonly DeliveryId[]): void {
+  confirmed({ id }: Machine, pull: PullRecord, { expired }: PullReport): void {
     const { state, master, version } = pull;
     const ballot = master.leadership as Prepare;
     if (!this.#isCovered(state, ballot.logId)) return;
-    const { confirmed, isRestarted } = this.#getTracked(state);
-    for (const [seq, after] of pull.taken) {
+    for (const [seq, after, pass] of pull.taken) {
+      const { confirmed, isRestarted } = this.#getTracked(pass);
       const ack = confirmed.get(seq);
       if (ack === undefined) continue;
       const earlier = ack.pull.master.leadership as Prepare;
@@ -198,7 +216,19 @@ export class ConsumerChecks implements Observer {
       .filter(({ node }) => node.logId === ballot.logId)
       .filter(({ node }) => (node.secondary.consumerTable.countUnder(ballot) ?? -1) >= version)
       .map(({ node }) => node.bootId);
+    const { confirmed } = this.#getTracked(pull.model.pass);
     for (const { seq } of acks) confirmed.set(seq, { pull, holders });
+  }
+
+  /** The response to a pull must report each of its ids that is from before a reset. */
+  checkSuperseded(pull: PullRecord, ids: readonly DeliveryId[], report: PullReport): void {
+    if (!this.#isCovered(pull.state, (pull.master.leadership as Prepare).logId)) return;
+    const { pass } = pull.model;
+    for (const id of ids.filter((one) => this.#deliveries.get(one) !== pass)) {
+      const isReported = report.expired.includes(id) && report.superseded.includes(id);
+      must('reset-is-exact', isReported, `${pass.name} accepts an earlier id of seq ${id.seq}`);
+      this.#world.reached('delivery-superseded');
+    }
   }
 
   /**
@@ -233,7 +263,7 @@ export class ConsumerChecks implements Observer {
     const ballot = master.leadership as Prepare;
     this.#takeovers.push({ ballot, bootIds: [node.bootId, ...bootIds] });
     for (const state of master.consumerTable.consumers.values()) {
-      const tracked = this.#getTracked(state);
+      const tracked = this.#getTracked(this.#getPass(state));
       if (tracked.confirmed.size > 0) this.#world.reached('acks-taken-over');
       const { settings, open, skipped, next } = state;
       const isAtStart = open.size === 0 && skipped > 0 && next >= node.log.start;
@@ -258,8 +288,14 @@ export class ConsumerChecks implements Observer {
     const { log, logId, secondary } = node;
     for (const state of secondary.consumerTable.consumers.values()) {
       if (!this.#isCovered(state, logId)) continue;
-      const { first, acked, isRestarted } = this.#getTracked(state);
-      const texts = this.#world.checker.logs.fullHistory(log, log.length).map(({ text }) => text);
+      const pass = this.#getPass(state);
+      const { acked, isRestarted } = this.#getTracked(pass);
+      const history = this.#world.checker.logs.fullHistory(log, log.length);
+      const texts = history.map(({ text }) => text);
+      const lost = pass.uncommitted.filter((entry) => !history.some((one) => one.id === entry));
+      const first = pass.first - lost.length;
+      const skipped = state.skipped - pass.skippedBefore;
+      if (lost.length > 0) this.#world.reached('reset-past-lost-entries');
       const blockedKeys = new Set<string | undefined>();
       const missed: number[] = [];
       for (let seq = first; seq <= texts.length; seq += 1) {
@@ -270,7 +306,7 @@ export class ConsumerChecks implements Observer {
           blockedKeys.add(key);
           this.#world.reached('dead-letter');
         } else if (acked.has(seq)) {
-          const hasResult = isResult(text) || texts.includes(resultText(state.id, seq, text), seq);
+          const hasResult = isResult(text) || texts.includes(resultText(pass, seq, text), seq);
           must(
             'exactly-once-results',
             hasResult,
@@ -280,8 +316,8 @@ export class ConsumerChecks implements Observer {
         // An old table does not show how many trimmed messages waited for their key.
         else if (seq >= log.start || !isRestarted) missed.push(seq);
       }
-      const message = `${id}: ${state.id} has not finished ${missed}, and counts ${state.skipped} as skipped`;
-      must('matches-are-delivered', missed.length <= state.skipped, message);
+      const message = `${id}: ${pass.name} has not finished ${missed}, and counts ${skipped} as skipped`;
+      must('matches-are-delivered', missed.length <= skipped, message);
       if (missed.length > 0) this.#world.reached('matches-skipped');
     }
   }

@@ -1,6 +1,6 @@
-/** Checks what a worker is promised about each delivery: its attempts, its delay and its key. */
+/** Checks what a worker is promised about each delivery: its attempts and its key. */
 import type { Consumer } from '../../../src/lib/core/consumers/consumer.ts';
-import type { DeliveryId, Nack } from '../../../src/lib/core/consumers/delivery.ts';
+import type { DeliveryId } from '../../../src/lib/core/consumers/delivery.ts';
 import { type ConsumerState, IN_FLIGHT } from '../../../src/lib/core/consumers/state.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
 import type { Prepare } from '../../../src/lib/core/protocol.ts';
@@ -8,34 +8,35 @@ import type { Received } from '../clients/pull-server.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { Observer } from './checker.ts';
-import type { PullRecord } from './consumer-checks.ts';
+import type { DefinitionChecks, Pass } from './definition-checks.ts';
 import { must } from './invariant-ids.ts';
 import { isNewer } from './oracle.ts';
 
-const nameDelivery = (consumerId: string, { seq, serial }: Omit<DeliveryId, 'prefix'>) =>
-  `${consumerId}${seq}.${serial}`;
+export function nameDelivery({ name }: Pass, { seq, serial }: Omit<DeliveryId, 'prefix'>): string {
+  return `${name}${seq}.${serial}`;
+}
 
 export class DeliveryChecks implements Observer {
   readonly #world: World;
+  readonly #definitions: DefinitionChecks;
   /** The deliveries that a master has taken and not sent, with the number of crashes before. */
   readonly #unsent = new Map<string, { readonly master: Master; readonly crashes: number }>();
   /** By machine: the master of its last transfer. */
   readonly #handingOver = new Map<Machine, Master>();
   readonly #failedHandovers = new WeakSet<Master>();
-  /** By the delivery that follows a confirmed nack: its earliest time, and the crashes before the nack. */
-  readonly #due = new Map<string, { readonly at: number; readonly crashes: number }>();
   /** The message of each idempotency key, and the key of each message. */
   readonly #messages = new Map<string, string>();
   readonly #keys = new Map<string, string>();
   #deletion: { readonly ballot: Prepare; readonly name: string } | null = null;
   #crashes = 0;
 
-  constructor(world: World) {
+  constructor(world: World, definitions: DefinitionChecks) {
+    this.#definitions = definitions;
     this.#world = world;
   }
 
   /** Whether a version of the table that a majority had after this many crashes cannot have been lost. */
-  #isKept(crashes: number): boolean {
+  isKept(crashes: number): boolean {
     const { misrouteRate, membershipRate } = this.#world.profile;
     return crashes === this.#crashes && misrouteRate + membershipRate === 0;
   }
@@ -46,33 +47,20 @@ export class DeliveryChecks implements Observer {
 
   /** A master has added the last of these messages to a response. */
   taken(master: Master, messages: readonly Received[]): void {
-    const { id, consumerId } = messages.at(-1) as Received;
-    this.#unsent.set(nameDelivery(consumerId, id), { master, crashes: this.#crashes });
+    const { id, model } = messages.at(-1) as Received;
+    this.#unsent.set(nameDelivery(model.pass, id), { master, crashes: this.#crashes });
     const isAlone = messages.length === 1 || messages.every((one) => !one.id.timedOut);
-    must('timed-out-alone', isAlone, `${consumerId} delivers seq ${id.seq} with others`);
+    must('timed-out-alone', isAlone, `${model.id} delivers seq ${id.seq} with others`);
   }
 
-  sent(master: Master, state: ConsumerState, messages: readonly Received[]): void {
-    const { logId } = master.leadership as Prepare;
-    for (const received of messages) {
-      const name = nameDelivery(state.id, received.id);
-      this.#unsent.delete(name);
-      this.#checkDue(name);
-      this.#checkKey(received, logId);
-    }
-  }
-
-  #checkDue(name: string): void {
-    const { now, profile } = this.#world;
-    const due = this.#due.get(name);
-    if (due === undefined || !this.#isKept(due.crashes)) return;
-    if (profile.jumpRate + profile.driftRate > 0) return;
-    must('retry-delay-holds', now >= due.at, `${name} is delivered ${due.at - now} ms early`);
+  sent(master: Master, received: Received): void {
+    this.#unsent.delete(nameDelivery(received.model.pass, received.id));
+    this.#checkKey(received, (master.leadership as Prepare).logId);
   }
 
   /** Keys differ even after a loss of committed entries. */
-  #checkKey({ id, consumerId, message, idempotencyKey: key }: Received, logId: string): void {
-    const name = `${consumerId}${id.seq} '${message}'`;
+  #checkKey({ id, model, message, idempotencyKey: key }: Received, logId: string): void {
+    const name = `${model.pass.keysName}${id.seq} '${message}'`;
     const other = this.#messages.get(key) ?? name;
     must('keys-identify-messages', other === name, `${name} has the key of ${other}`);
     const isStable = (this.#keys.get(name) ?? key) === key;
@@ -85,20 +73,11 @@ export class DeliveryChecks implements Observer {
   /** A pull has failed, or its worker has disconnected. */
   undone(master: Master, state: ConsumerState, messages: readonly Received[]): void {
     if (master.fencedBy !== null) return;
-    for (const { id } of messages) {
+    for (const { id, model } of messages) {
+      if (model.pass !== this.#definitions.get(state).pass) continue;
       const { status, serial } = state.open.get(id.seq) ?? {};
       const isInFlight = status === IN_FLIGHT && serial === id.serial;
       must('attempts-reach-workers', !isInFlight, `${state.id} keeps seq ${id.seq} in flight`);
-    }
-  }
-
-  /** A majority has these nacks. */
-  nacked(nacks: readonly Nack[], expired: readonly DeliveryId[], pull: PullRecord): void {
-    for (const { id, retryMs } of nacks) {
-      if (retryMs === null || expired.includes(id)) continue;
-      // A dead letter has the next serial itself, so its retry is not mistaken for this delivery.
-      const next = nameDelivery(pull.state.id, { seq: id.seq, serial: id.serial + 1 });
-      this.#due.set(next, { at: Math.floor(pull.at) + retryMs - 1, crashes: pull.crashes });
     }
   }
 
@@ -143,10 +122,10 @@ export class DeliveryChecks implements Observer {
     const { handover } = successor.config;
     for (const state of successor.consumerTable.consumers.values()) {
       for (const message of state.open.values()) {
-        const name = nameDelivery(state.id, message);
+        const name = nameDelivery(this.#definitions.get(state).pass, message);
         const unsent = message.status === IN_FLIGHT ? this.#unsent.get(name) : undefined;
         if (unsent === undefined || handover?.writer !== unsent.master.leadership?.writer) continue;
-        const isExcused = this.#failedHandovers.has(unsent.master) || !this.#isKept(unsent.crashes);
+        const isExcused = this.#failedHandovers.has(unsent.master) || !this.isKept(unsent.crashes);
         must(
           'attempts-reach-workers',
           isExcused,

@@ -74,10 +74,21 @@ export const INVARIANTS = {
   'attempts-reach-workers':
     'neither a failed pull nor a leadership transfer leaves a message in flight that was not sent',
   'retry-delay-holds': 'a message is not delivered before the delay of its nack has passed',
+  'delay-holds':
+    "a message is not delivered before its time plus delayMs, by the master's wall clock",
+  'snooze-holds': 'a message is not delivered before the end of its snooze',
+  'snooze-is-free': 'a snoozed message returns with the same attempt number',
+  'permanent-nack-holds': 'a permanent nack makes its message a dead letter',
+  'delayed-is-exact': 'at every node, the number of delayed messages equals a count of its log',
+  'pause-holds': 'a paused consumer delivers nothing',
+  'definitions-are-final': 'every later master has a confirmed pause, resume, reset or PUT',
+  'reset-is-exact':
+    'a reset continues at the requested position, and reports the ids of earlier deliveries as superseded',
+  'reset-applies-once': 'a reset that is retried with its idempotency key changes nothing',
   'timed-out-alone': 'a message whose last attempt has timed out is the only one in its response',
-  'polls-wake': 'no long poll keeps waiting while a message is ready',
+  'polls-wake': 'no long poll keeps waiting while a message is ready or due',
   'keys-identify-messages':
-    'a message keeps its idempotency key, and no other message gets it, even after a loss',
+    'a message keeps its idempotency key until a reset with newKeys, and no other message gets it, even after a loss',
   'deleted-stays-deleted': 'a consumer does not return after its DELETE got 200 or 404',
   'acks-are-final':
     'an acknowledged message is not delivered again, unless nodes restarted and none that had the ack took part in a takeover',

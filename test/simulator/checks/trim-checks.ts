@@ -30,11 +30,16 @@ function findFloor({ next, open }: ConsumerState): number {
 export class TrimChecks implements Observer {
   readonly #world: World;
   readonly #seen = new WeakMap<ConsumerState, Seen & { readonly master: Master }>();
-  /** By consumer id. */
+  /** By `#nameHistory`. */
   readonly #histories = new Map<string, History>();
 
   constructor(world: World) {
     this.#world = world;
+  }
+
+  /** A reset may move a consumer back before the trim of a deposed master, so it begins a new history. */
+  #nameHistory(state: ConsumerState): string {
+    return this.#world.consumers?.definitions.get(state).pass.name ?? state.id;
   }
 
   afterEvent({ id, node, replica }: Machine): void {
@@ -46,7 +51,7 @@ export class TrimChecks implements Observer {
     const heldFrom = Math.min(...holders.map(findFloor));
     for (const state of states) {
       const { skipped } = state;
-      const history = this.#histories.get(state.id) ?? { trimmedTo: 1, skipped };
+      const history = this.#histories.get(this.#nameHistory(state)) ?? { trimmedTo: 1, skipped };
       const before = this.#seen.get(state);
       if (before?.master === master) {
         const isAllowed = skipped - before.skipped <= Math.max(0, heldFrom - before.floor);
@@ -55,7 +60,7 @@ export class TrimChecks implements Observer {
         if (start > before.start) history.trimmedTo = Math.max(history.trimmedTo, start);
       }
       history.skipped = Math.max(history.skipped, skipped);
-      this.#histories.set(state.id, history);
+      this.#histories.set(this.#nameHistory(state), history);
       this.#seen.set(state, { master, floor: findFloor(state), skipped, start });
     }
   }
@@ -65,7 +70,7 @@ export class TrimChecks implements Observer {
     if (!this.#world.checker.durability.holds(node.logId)) return;
     const start = replica.trimmedStart;
     for (const state of master.consumerTable.consumers.values()) {
-      const history = this.#histories.get(state.id);
+      const history = this.#histories.get(this.#nameHistory(state));
       if (history === undefined) continue;
       const hasSkipped = state.skipped > history.skipped;
       const isBehind = findFloor(state) < history.trimmedTo;

@@ -210,10 +210,8 @@ export class AppendAttempt implements PlacementHost<null>, PlacementClient<null>
     if (master === null) return this.core.notMasterRejection(this.now());
     const at = Math.max(0, this.#client.keys.indexOf(request.key as string));
     const before = { length, status: master.status() };
-    // The wall clocks of the machines differ by seconds.
-    const time = Math.ceil(this.now()) + 1000 * machine.id.charCodeAt(machine.id.length - 1);
     const outcome = this.#track(master, listener, (onEnd) =>
-      master.append(request, this.now(), onEnd, time),
+      master.append(request, this.now(), onEnd, machine.time),
     );
     uncounted(() => this.#checks.decided(at, request, outcome, before));
     if (outcome.kind === 'rejected') return outcome;

@@ -14,7 +14,7 @@ const RETRY_MS = 400;
 const ISOLATED_MS = 6000;
 
 export function runOperator(workload: ConsumerWorkload): void {
-  const { world, choices, checks, deliveryChecks } = workload;
+  const { world, choices, definitions, deliveryChecks } = workload;
   const isPutLost = choices.happens(0.5);
   let isPut = false;
   let hasIsolated = isPutLost;
@@ -23,7 +23,7 @@ export function runOperator(workload: ConsumerWorkload): void {
     if (master.writeRejection() !== null) return;
     isPut = true;
     const id = workload.newConsumerId();
-    checks.created(id, Number.POSITIVE_INFINITY);
+    definitions.created(id, Number.POSITIVE_INFINITY);
     if (isPutLost) world.isolate(machine, ISOLATED_MS);
     putConsumer(
       machine.node,

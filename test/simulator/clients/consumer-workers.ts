@@ -1,27 +1,31 @@
 /**
  * Workers that share the messages of a few consumers. A worker pulls from any master, appends a result
  * for each message under its idempotency key, and acknowledges it. Until the faults end, workers
- * crash, hang, fail and lose responses.
+ * crash, hang, fail and lose responses. In the seeds with delays they also snooze, and fail permanently.
  */
 import { putConsumer, retryDead, withConsumer } from '../../../src/lib/core/consumers/access.ts';
-import type { DeliveryId, Nack } from '../../../src/lib/core/consumers/delivery.ts';
+import type { DeliveryId, Nack, Snooze } from '../../../src/lib/core/consumers/delivery.ts';
 import { WORK_MAX } from '../../../src/lib/core/consumers/metered-log.ts';
 import {
   type ConsumerSettings,
   DEFAULT_SETTINGS,
 } from '../../../src/lib/core/consumers/settings.ts';
 import type { Rejection } from '../../../src/lib/core/rejection.ts';
+import type { Observer } from '../checks/checker.ts';
 import { ConsumerChecks, isResult, resultText } from '../checks/consumer-checks.ts';
+import { DefinitionChecks } from '../checks/definition-checks.ts';
+import { DelayChecks } from '../checks/delay-checks.ts';
 import { DeliveryChecks } from '../checks/delivery-checks.ts';
 import type { Operation } from '../checks/linearizer.ts';
 import { findFailoverKind } from '../faults/consumer-failovers.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { AppendClient } from './append-client.ts';
+import { ConsumerController } from './consumer-controller.ts';
 import { runOperator } from './consumer-operator.ts';
 import { type Connection, PullServer, type Received } from './pull-server.ts';
 import { KEY_PREFIX } from './tag-workload.ts';
-import { Choices } from './workloads.ts';
+import { Choices, hasDelays } from './workloads.ts';
 
 /** The longest wait of a long poll, in ms. */
 const POLL_WAIT_MS_MAX = 1000;
@@ -32,6 +36,10 @@ const POLL_MS = 30;
 /** The work of a pull in one turn. With the small one, other events come between any two reads. */
 const TURN_WORKS = [1, WORK_MAX];
 const HANG_MS_MAX = 5000;
+/** The longest snooze, and the longest `delayMs` that remains at the end. */
+export const DELAY_MS_MAX = 3000;
+/** With delays, workers and operators go on for this long after the faults, in ms. */
+const OVERTIME_MS = 12_000;
 /** Longer than any hang, retry delay or timeout together with the next pull, in ms. */
 const IDLE_MS = 9000;
 const DRAIN_MS_MAX = 120_000;
@@ -42,25 +50,34 @@ interface Report {
   readonly nack: Nack[];
   readonly extend: DeliveryId[];
   readonly release: DeliveryId[];
+  readonly snooze: Snooze[];
 }
 
 export class ConsumerWorkload {
   readonly world: World;
   readonly choices: Choices;
+  /** Whether the consumers are delayed, paused and reset. */
+  readonly hasDelays: boolean;
+  readonly definitions: DefinitionChecks;
+  readonly delayChecks: DelayChecks;
   readonly checks: ConsumerChecks;
   readonly deliveryChecks: DeliveryChecks;
   readonly turnWork: number;
   /** By result text: the operation of its first append. Later appends of that text are retries. */
   readonly #operations = new Map<string, Operation>();
   #ids = 0;
+  #settlesAt = Number.POSITIVE_INFINITY;
   /** When a worker last received or reported anything, or got no response. */
   busyAt = 0;
 
   constructor(world: World, seed: number) {
     this.world = world;
     this.choices = new Choices(seed + 10_000_019);
-    this.checks = new ConsumerChecks(world);
-    this.deliveryChecks = new DeliveryChecks(world);
+    this.hasDelays = hasDelays(seed);
+    this.definitions = new DefinitionChecks(world);
+    this.delayChecks = new DelayChecks(world, this.definitions);
+    this.checks = new ConsumerChecks(world, this.definitions);
+    this.deliveryChecks = new DeliveryChecks(world, this.definitions);
     this.turnWork = TURN_WORKS[seed % TURN_WORKS.length] as number;
     const { choices } = this;
     const hasOperator = findFailoverKind(seed) === 'deletion';
@@ -76,10 +93,14 @@ export class ConsumerWorkload {
         tags: choices.pick([null, [['red']], [['big', 'red'], [`${KEY_PREFIX}1`]]]),
         orderBy: choices.happens(0.7) ? KEY_PREFIX : null,
         ackTimeoutMs: 200 + choices.upTo(1800),
-        maxAttempts: choices.upTo(3),
+        maxAttempts: Math.max(choices.upTo(3), this.hasDelays ? 2 : 1),
         maxInFlight: choices.pick([2, 5, 1000]),
         holdRetention: choices.happens(0.25),
       };
+      if (this.hasDelays) {
+        Object.assign(settings, choices.happens(0.8) && this.chooseDelays(settings));
+        new ConsumerController(this, name, settings).begin();
+      }
       for (let workers = 1 + choices.upTo(2); workers > 0; workers -= 1) {
         const worker = new Worker(this, name, settings);
         world.after(choices.upTo(4000), () => start(worker));
@@ -87,9 +108,45 @@ export class ConsumerWorkload {
     }
   }
 
+  /** The model must come first, because the other checks read it. */
+  get observers(): readonly Observer[] {
+    return [this.definitions, this.checks, this.deliveryChecks];
+  }
+
+  /** Generates the settings `delayMs` and `retryMs`. A master rejects a delay that retention would overtake. */
+  chooseDelays(
+    { holdRetention }: ConsumerSettings,
+    msMax = DELAY_MS_MAX,
+  ): { delayMs: number; retryMs: number } {
+    const { choices, world } = this;
+    const delayMsMax = Math.min(msMax, (!holdRetention && world.retention.ms) || msMax);
+    const delayMs = choices.happens(0.25) ? 0 : choices.upTo(delayMsMax);
+    return { delayMs, retryMs: choices.pick([0, 200, 1000, 2500]) };
+  }
+
+  /** The wall-clock time of a pull. Without delays it has no skew, which would change the regression seeds. */
+  readTime(machine: Machine): number {
+    return this.hasDelays ? machine.time : Math.floor(this.world.now);
+  }
+
+  /** Whether workers only acknowledge from now on, and operators only let them finish. */
+  get isSettling(): boolean {
+    return this.world.now >= this.#settlesAt;
+  }
+
+  /** Moves all wall clocks to the latest time, so that every message becomes due soon. */
+  heal(): void {
+    this.#settlesAt = this.world.now + (this.hasDelays ? OVERTIME_MS : 0);
+    if (!this.hasDelays) return;
+    const { machines, running } = this.world;
+    const times = [...machines.map(({ time }) => time), this.delayChecks.latestTime];
+    const latest = Math.max(...times, ...running.map(({ node }) => node.log.newestTime));
+    for (const machine of machines) machine.wallOffsetMs += latest - machine.time;
+  }
+
   /** Whether a worker has this fault now. */
   fails(probability: number): boolean {
-    return !this.world.isHealed && this.choices.happens(probability);
+    return !this.isSettling && this.choices.happens(probability);
   }
 
   /** Runs until the workers have processed their backlog. */
@@ -105,9 +162,9 @@ export class ConsumerWorkload {
     return `c${this.#ids}-`;
   }
 
-  appendResult({ consumerId, id, message, idempotencyKey }: Received): AppendClient {
+  appendResult({ model, id, message, idempotencyKey }: Received): AppendClient {
     const { world } = this;
-    const text = resultText(consumerId, id.seq, message);
+    const text = resultText(model.pass, id.seq, message);
     const operation = this.#operations.get(text) ?? world.linearizer.begin();
     this.#operations.set(text, operation);
     const client = new AppendClient(world, [text], [idempotencyKey], 'majority', operation);
@@ -149,8 +206,9 @@ class Worker {
       const unfinished = world.isHealed ? this.#running.size + this.#report.ack.length : 0;
       const isBusy = deliveries !== null && deliveries.length + report.ack.length + unfinished > 0;
       if (isBusy || deliveries === null) this.#workload.busyAt = world.now;
-      world.after(isBusy ? POLL_MS + 10 : choices.upTo(world.isHealed ? 2000 : 600), () =>
-        this.pull(),
+      world.after(
+        isBusy ? POLL_MS + 10 : choices.upTo(this.#workload.isSettling ? 2000 : 600),
+        () => this.pull(),
       );
     };
     const masters = world.running.filter(({ node }) => node.activeMaster !== null);
@@ -191,13 +249,14 @@ class Worker {
     };
     withConsumer(node, this.#name, clock, onRejected, (consumer) => {
       // A dead letter would hold retention forever, so the operator retries it after the faults.
-      const mustRetry = this.#world.isHealed && this.#settings.holdRetention;
+      const mustRetry = workload.isSettling && this.#settings.holdRetention;
       if (consumer.dead > 0 && (mustRetry || workload.fails(0.03))) {
         retryDead(node, this.#name, null, clock, () => {});
         this.#world.reached('dead-letter-retried');
       }
       const request = { ...report, max: choices.upTo(7) - 1 || (this.#world.isHealed ? 1 : 0) };
-      const deadline = choices.happens(0.3) ? clock + choices.upTo(POLL_WAIT_MS_MAX) : 0;
+      const isLongPoll = choices.happens(workload.hasDelays ? 0.6 : 0.3);
+      const deadline = isLongPoll ? clock + choices.upTo(POLL_WAIT_MS_MAX) : 0;
       new PullServer(workload, machine, consumer, request, { deadline }, connection).run();
     });
     node.master?.flush(clock);
@@ -210,7 +269,7 @@ class Worker {
     const state = node.master?.consumers.get(this.#name)?.state;
     if (state?.id !== id) return;
     this.#world.log(`${nodeId}: creates ${this.#name} as ${id} ${JSON.stringify(this.#settings)}`);
-    this.#workload.checks.created(id, state.next);
+    this.#workload.definitions.created(id, state.next, this.#settings);
   }
 
   #handle(delivery: Received): void {
@@ -220,6 +279,18 @@ class Worker {
     const hangMs = () => (workload.fails(0.08) ? choices.upTo(HANG_MS_MAX) : 0);
     if (workload.fails(0.03)) {
       this.#report.release.push(id);
+      return;
+    }
+    if (workload.hasDelays && workload.fails(0.2)) {
+      this.#report.snooze.push({
+        id,
+        retryMs: choices.upTo(choices.pick([1, 800, DELAY_MS_MAX])) - 1,
+      });
+      return;
+    }
+    if (workload.hasDelays && workload.fails(0.15)) {
+      const isPermanent = choices.happens(0.3);
+      this.#report.nack.push({ id, error: 'failed', retryMs: null, isPermanent });
       return;
     }
     const finish = () => {
@@ -251,5 +322,5 @@ class Worker {
 }
 
 function emptyReport(): Report {
-  return { ack: [], nack: [], extend: [], release: [] };
+  return { ack: [], nack: [], extend: [], release: [], snooze: [] };
 }

@@ -11,12 +11,14 @@ import {
 import {
   type PollOptions,
   Pull,
+  type PullReport,
   type PullRequest,
   type PullWait,
 } from '../../../src/lib/core/consumers/pull.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
 import type { Rejection } from '../../../src/lib/core/rejection.ts';
 import type { PullRecord } from '../checks/consumer-checks.ts';
+import type { Model } from '../checks/definition-checks.ts';
 import { must } from '../checks/invariant-ids.ts';
 import { textAt } from '../checks/log-checks.ts';
 import { countBlocks, uncounted } from '../world/block-meter.ts';
@@ -25,11 +27,15 @@ import type { ConsumerWorkload } from './consumer-workers.ts';
 
 /** How often a waiting pull looks for its entry, in ms. A real node is woken by the commit. */
 const WATCH_MS = 50;
+/** A long poll must be woken before it has seen a due message this often in a row. */
+const DUE_WATCHES_MAX = 3;
 
 /** A message as a worker receives it. */
 export interface Received {
   readonly id: Delivery;
-  readonly consumerId: string;
+  /** The consumer when the message was taken, and the number of steps of all pulls up to then. */
+  readonly model: Model;
+  readonly steps: number;
   readonly message: string;
   readonly idempotencyKey: string;
 }
@@ -51,6 +57,7 @@ export class PullServer {
   readonly #log: MeteredLog;
   readonly #pull: Pull;
   readonly #record: PullRecord;
+  readonly #arrival: { readonly steps: number; readonly time: number };
   readonly #messages: Received[] = [];
 
   constructor(
@@ -76,7 +83,8 @@ export class PullServer {
       },
       add: (delivery: Delivery) => this.#add(delivery),
     };
-    const time = Math.floor(workload.world.now);
+    const time = workload.readTime(machine);
+    this.#arrival = { steps: workload.delayChecks.steps, time };
     this.#pull = new Pull(master, consumer, request, poll, response, machine.clock, time);
   }
 
@@ -87,14 +95,21 @@ export class PullServer {
   }
 
   #add(id: Delivery): boolean {
-    const { checks, deliveryChecks } = this.#workload;
+    const { checks, deliveryChecks, delayChecks, definitions } = this.#workload;
     const { log } = this.#master;
     const { state } = this.#consumer;
     const idempotencyKey = deriveKey(state, log.epochs, id.seq);
-    const received = { id, consumerId: state.id, message: textAt(log, id.seq), idempotencyKey };
+    const received = {
+      id,
+      model: definitions.get(state),
+      steps: delayChecks.steps,
+      message: textAt(log, id.seq),
+      idempotencyKey,
+    };
     this.#messages.push(received);
     uncounted(() => {
-      checks.taken(this.#machine, this.#record, id.seq);
+      checks.taken(this.#machine, this.#record, id);
+      delayChecks.taken(this.#master, received);
       deliveryChecks.taken(this.#master, this.#messages);
     });
     return true;
@@ -102,11 +117,13 @@ export class PullServer {
 
   #step(): void {
     const machine = this.#machine;
+    const time = this.#workload.readTime(machine);
+    this.#workload.delayChecks.stepped(time);
     let next = null as PullWait | Rejection | null;
     this.#log.beginTurn(this.#workload.turnWork);
     const { result: stop, blocks } = countBlocks(() =>
       catchStop(() => {
-        next = this.#pull.step(this.#log, machine.clock, Math.floor(this.#workload.world.now));
+        next = this.#pull.step(this.#log, machine.clock, time);
       }),
     );
     must('bounded-work', blocks <= LOADS_MAX + 1, `a turn of a pull loaded ${blocks} blocks`);
@@ -115,13 +132,20 @@ export class PullServer {
       machine.later(1, () => this.#resume());
     } else if (stop !== null || (next !== null && 'problem' in next)) this.#fail();
     else if (next === null) this.#confirm();
-    else this.#wait(next);
+    else if (!this.#workload.hasDelays) this.#wait(next, machine.wallOffsetMs);
+    else {
+      // On a real node too, other requests may come between a step and its wait.
+      const [wait, { wallOffsetMs }] = [next, machine];
+      machine.later(this.#workload.choices.pick([0, 100]), () => this.#wait(wait, wallOffsetMs));
+    }
   }
 
-  #wait(wait: PullWait): void {
+  /** @param wallOffsetMs the machine's offset in the last step */
+  #wait(wait: PullWait, wallOffsetMs: number): void {
     const machine = this.#machine;
     const { committed } = this.#master;
     let isOver = false;
+    let dueWatches = 0;
     const wake = () => {
       if (isOver) return;
       isOver = true;
@@ -134,6 +158,10 @@ export class PullServer {
       if (hasEntry || this.#connection.isGone || machine.clock >= wait.deadline) wake();
       else {
         this.#workload.deliveryChecks.waiting(this.#master, this.#consumer);
+        // After a jump of the wall clock, the timer may be late by up to `TIMER_MAX_MS`.
+        dueWatches = machine.wallOffsetMs === wallOffsetMs && this.#hasDue ? dueWatches + 1 : 0;
+        const message = `a pull of ${this.#consumer.state.id} waits beside a due message`;
+        must('polls-wake', dueWatches < DUE_WATCHES_MAX, message);
         machine.later(WATCH_MS, watch);
       }
     };
@@ -142,30 +170,49 @@ export class PullServer {
     else wake();
   }
 
+  get #hasDue(): boolean {
+    const { hasDelays, delayChecks } = this.#workload;
+    if (!hasDelays || this.#master.consumers.isHandingOver) return false;
+    const { state } = this.#consumer;
+    return uncounted(() => delayChecks.hasDue(this.#master, state, this.#machine.time));
+  }
+
   #resume(): void {
     this.#step();
     this.#master.flush(this.#machine.clock);
   }
 
   #confirm(): void {
-    const { checks, deliveryChecks, world } = this.#workload;
+    const { checks, deliveryChecks, delayChecks, definitions } = this.#workload;
     const machine = this.#machine;
     const master = this.#master;
-    const { state } = this.#consumer;
     uncounted(() => checks.applied(machine, this.#record));
+    const model = definitions.get(this.#consumer.state);
     this.#pull.confirm(machine.clock, (outcome) => {
       // A real node continues in a later step, too.
       if ('problem' in outcome) return machine.later(0, () => this.#fail());
-      if (outcome.expired.length > 0) world.reached('delivery-expired');
-      uncounted(() => checks.confirmed(machine, this.#record, outcome.expired));
-      deliveryChecks.nacked(this.#request.nack, outcome.expired, this.#record);
+      definitions.confirmed(master, model);
+      uncounted(() => this.#checkReport(outcome));
       machine.later(0, () => {
         if (this.#connection.isGone) return this.#fail();
         this.#pull.finish();
-        deliveryChecks.sent(master, state, this.#messages);
+        for (const received of this.#messages) {
+          deliveryChecks.sent(master, received);
+          delayChecks.sent(master, received, (crashes) => deliveryChecks.isKept(crashes));
+        }
         this.#connection.respond(this.#messages);
       });
     });
+  }
+
+  #checkReport(report: PullReport): void {
+    const { checks, delayChecks, world } = this.#workload;
+    const { ack, nack, extend, release, snooze = [] } = this.#request;
+    const ids = [...ack, ...extend, ...release, ...[...nack, ...snooze].map(({ id }) => id)];
+    if (report.expired.length > 0) world.reached('delivery-expired');
+    checks.checkSuperseded(this.#record, ids, report);
+    checks.confirmed(this.#machine, this.#record, report);
+    delayChecks.settled(this.#request, report.expired, this.#record, this.#arrival);
   }
 
   #fail(): void {

@@ -8,15 +8,31 @@ import { seededRandom } from '../../../src/lib/runtime/random.ts';
 export const FIRST_WORKLOAD_SEED = 10_000;
 /** The seeds with tags and consumers, modulo 7. Other remainders would change the regression seeds. */
 const REMAINDERS = [2, 3, 5];
+/** Further seeds, modulo 21, whose consumers are also delayed, paused and reset. None is a regression seed. */
+const DELAY_REMAINDERS = [4, 8, 20];
 
 export function hasWorkloads(seed: number): boolean {
   return seed >= FIRST_WORKLOAD_SEED && REMAINDERS.includes(seed % 7);
 }
 
-/** The first `count` seeds with tags and consumers, starting at `from`. */
-export function workloadSeeds(count: number, from = FIRST_WORKLOAD_SEED): number[] {
+export function hasDelays(seed: number): boolean {
+  return seed >= FIRST_WORKLOAD_SEED && DELAY_REMAINDERS.includes(seed % 21);
+}
+
+/** The first `count` seeds with tags and consumers, but without delays. */
+export function workloadSeeds(count: number): number[] {
+  return listSeeds(count, hasWorkloads);
+}
+
+/** The first `count` seeds with delays, pauses and resets. */
+export function delaySeeds(count: number): number[] {
+  return listSeeds(count, hasDelays);
+}
+
+function listSeeds(count: number, isListed: (seed: number) => boolean): number[] {
   const seeds: number[] = [];
-  for (let seed = from; seeds.length < count; seed += 1) if (hasWorkloads(seed)) seeds.push(seed);
+  for (let seed = FIRST_WORKLOAD_SEED; seeds.length < count; seed += 1)
+    if (isListed(seed)) seeds.push(seed);
   return seeds;
 }
 

@@ -46,7 +46,8 @@ export function scheduleConsumerFailovers(world: World, seed: number): void {
   else repeat(world, 1500, handOver);
 }
 
-function repeat(world: World, intervalMsMax: number, fault: (world: World) => void): void {
+/** Injects a fault at random intervals, until the faults end. */
+export function repeat(world: World, intervalMsMax: number, fault: (world: World) => void): void {
   world.after(world.random() * intervalMsMax, () => {
     if (world.isHealed) return;
     fault(world);
@@ -54,7 +55,7 @@ function repeat(world: World, intervalMsMax: number, fault: (world: World) => vo
   });
 }
 
-function handOver(world: World): void {
+export function handOver(world: World): void {
   const { master } = world;
   if (master === undefined) return;
   const to = world.pick(world.machines.filter((other) => other !== master));
@@ -65,7 +66,7 @@ function handOver(world: World): void {
 }
 
 /** The nodes return while the workers still have their deliveries. */
-function crashAll(world: World): void {
+export function crashAll(world: World): void {
   if (world.master === undefined) return;
   for (const machine of world.running) restart(world, machine, false, world.random() * 100);
 }

@@ -60,6 +60,8 @@ export class Machine {
   pendingAcceptLoss = 0;
   /** Appends waiting for a leadership transfer to end. */
   afterHandover: (() => void)[] = [];
+  /** How far its wall clock is ahead of `clock`, in ms. It differs by seconds between machines. */
+  wallOffsetMs: number;
   readonly #world: World;
   /** The clock shows `#clockBase` until the simulation time `#runsFrom`, and then runs at `#rate`. */
   #clockBase = 0;
@@ -70,6 +72,7 @@ export class Machine {
   constructor(world: World, id: string) {
     this.#world = world;
     this.id = id;
+    this.wallOffsetMs = 1000 * id.charCodeAt(id.length - 1);
   }
 
   get isPaused(): boolean {
@@ -105,6 +108,11 @@ export class Machine {
   /** The time on this machine's clock, in ms. Like `performance.now()`, it never decreases. */
   get clock(): number {
     return this.#clockBase + Math.max(0, this.#world.now - this.#runsFrom) * this.#rate;
+  }
+
+  /** The time on this machine's wall clock, in ms. Like `Date.now()`, it may go back. */
+  get time(): number {
+    return Math.ceil(this.clock) + this.wallOffsetMs;
   }
 
   /** Moves the clock forward by `aheadMs`, and sets its rate. A stopped clock stays stopped. */

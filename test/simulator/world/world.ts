@@ -12,7 +12,7 @@ import { AppendClient } from '../clients/append-client.ts';
 import { ConsumerWorkload } from '../clients/consumer-workers.ts';
 import { TagWorkload } from '../clients/tag-workload.ts';
 import { Tail } from '../clients/tail.ts';
-import { hasWorkloads } from '../clients/workloads.ts';
+import { hasDelays, hasWorkloads } from '../clients/workloads.ts';
 import { CacheMisses } from '../faults/cache-misses.ts';
 import {
   FAULT_FREE,
@@ -72,8 +72,9 @@ export class World {
     this.tails = (['local', 'local', 'majority', 'majority'] as const).map(
       (concern, index) => new Tail(this, seed + (1 + index) * 1_000_003, concern),
     );
-    this.tags = hasWorkloads(seed) ? new TagWorkload(this, seed) : null;
-    this.consumers = hasWorkloads(seed) ? new ConsumerWorkload(this, seed) : null;
+    const hasConsumers = hasWorkloads(seed) || hasDelays(seed);
+    this.tags = hasConsumers ? new TagWorkload(this, seed) : null;
+    this.consumers = hasConsumers ? new ConsumerWorkload(this, seed) : null;
     this.checker = new Checker(this);
     this.cluster.begin(seed);
   }
@@ -244,6 +245,7 @@ export class World {
       machine.setClock(0, 1);
       machine.correctList();
     }
+    this.consumers?.heal();
     this.cluster.heal();
     for (const machine of this.running) {
       machine.now(() => machine.node.secondary.setFaults(this.faults));

@@ -1,0 +1,232 @@
+/**
+ * An operator who pauses, resumes and resets a consumer, changes its delays and reads its status. Requests go
+ * to any master, also a deposed one. A reset is retried with its key, sometimes after it has succeeded.
+ */
+import {
+  type Changed,
+  putConsumer,
+  resetConsumer,
+  setPaused,
+} from '../../../src/lib/core/consumers/access.ts';
+import type { ResetRequest, ResetTarget } from '../../../src/lib/core/consumers/reset.ts';
+import {
+  type ConsumerSettings,
+  dropDelaySettings,
+} from '../../../src/lib/core/consumers/settings.ts';
+import type { ConsumerState } from '../../../src/lib/core/consumers/state.ts';
+import type { Master } from '../../../src/lib/core/master.ts';
+import type { Rejection } from '../../../src/lib/core/rejection.ts';
+import type { Model } from '../checks/definition-checks.ts';
+import { must } from '../checks/invariant-ids.ts';
+import { idAt } from '../checks/log-checks.ts';
+import { disruptChange } from '../faults/delay-faults.ts';
+import { uncounted } from '../world/block-meter.ts';
+import type { Machine } from '../world/machine.ts';
+import type { World } from '../world/world.ts';
+import { type ConsumerWorkload, DELAY_MS_MAX } from './consumer-workers.ts';
+
+/** The longest pause between two requests, in ms. */
+const INTERVAL_MS_MAX = 2000;
+/** A `delayMs` that holds back messages which have been delivered already. */
+const LONG_DELAY_MS_MAX = 30_000;
+const STATUS_INTERVAL_MS_MAX = 600;
+/** Few enough attempts that the master still remembers the key at the last one. */
+const RESET_ATTEMPTS_MAX = 4;
+
+/** The consumer at the master that has received a request. */
+interface Target {
+  readonly machine: Machine;
+  readonly master: Master;
+  readonly state: ConsumerState;
+}
+
+interface Change {
+  readonly description: string;
+  send(onEnd: (outcome: Changed | Rejection) => void): void;
+  /** The fields of the model that the request sets; none if it must change nothing. */
+  readonly fields: Partial<Model>;
+}
+
+export class ConsumerController {
+  readonly #workload: ConsumerWorkload;
+  readonly #world: World;
+  readonly #name: string;
+  readonly #settings: ConsumerSettings;
+  #resets = 0;
+  #passes = 0;
+
+  constructor(workload: ConsumerWorkload, name: string, settings: ConsumerSettings) {
+    this.#workload = workload;
+    this.#world = workload.world;
+    this.#name = name;
+    this.#settings = settings;
+  }
+
+  begin(): void {
+    this.#world.after(0, () => this.#act());
+    this.#world.after(0, () => this.#readStatus());
+  }
+
+  /** At the end it only resumes the consumer and shortens its delay, so that the workers can finish. */
+  #act(): void {
+    const { choices } = this.#workload;
+    this.#world.after(choices.upTo(INTERVAL_MS_MAX), () => this.#act());
+    this.#atMaster((target) => {
+      const { isPaused, delayMs } = this.#workload.definitions.get(target.state);
+      const { isSettling } = this.#workload;
+      const mustRelease = isSettling || choices.happens(0.6);
+      if (isPaused && mustRelease) this.#setPaused(target, false);
+      else if (delayMs > DELAY_MS_MAX && mustRelease) this.#put(target, DELAY_MS_MAX);
+      else if (isSettling) return;
+      else if (choices.happens(0.25)) this.#setPaused(target, choices.happens(0.85));
+      else if (choices.happens(0.5))
+        this.#put(target, choices.pick([null, DELAY_MS_MAX, LONG_DELAY_MS_MAX]));
+      else this.#reset(this.#newReset(target), RESET_ATTEMPTS_MAX);
+    });
+  }
+
+  #atMaster(run: (target: Target) => void): void {
+    const masters = this.#world.running.filter(({ node }) => node.activeMaster !== null);
+    if (masters.length === 0) return;
+    const machine = this.#workload.choices.pick(masters);
+    machine.now(() => {
+      const master = machine.node.activeMaster;
+      const state = master?.consumers.get(this.#name)?.state;
+      if (master?.writeRejection() === null && state !== undefined) run({ machine, master, state });
+    });
+  }
+
+  #readStatus(): void {
+    const world = this.#world;
+    const { choices, delayChecks } = this.#workload;
+    if (this.#workload.isSettling) return;
+    world.after(choices.upTo(STATUS_INTERVAL_MS_MAX), () => this.#readStatus());
+    for (const machine of world.running) {
+      const state = machine.node.consumerTable.consumers.get(this.#name);
+      if (state !== undefined) delayChecks.checkCount(machine, state, machine.time);
+    }
+  }
+
+  /** Sends a request, and returns whether the master has changed the definition. */
+  #send({ machine, master, state }: Target, change: Change, onSuccess = () => {}): boolean {
+    const { definitions, choices } = this.#workload;
+    const { description, fields } = change;
+    const readDefinition = () =>
+      JSON.stringify([state.paused, state.settings, state.reset, state.generation]);
+    const before = readDefinition();
+    const afterSuccess = disruptChange(this.#world, choices, machine);
+    const outcomes: (Changed | Rejection)[] = [];
+    // The outcome may come at once, before the model has the change.
+    let onEnd = (outcome: Changed | Rejection) => void outcomes.push(outcome);
+    change.send((outcome) => onEnd(outcome));
+    const isChanged = readDefinition() !== before;
+    if (isChanged) definitions.changed(state, fields);
+    const model = definitions.get(state);
+    this.#world.log(
+      `${machine.id}: ${state.id} gets ${description}${isChanged ? '' : ', unchanged'}`,
+    );
+    onEnd = (outcome) => {
+      if ('problem' in outcome) {
+        this.#world.reached(`change-${outcome.problem}`);
+        return;
+      }
+      this.#world.log(`${machine.id}: ${state.id} confirms ${description}`);
+      const isApplied = Object.entries(fields).every(([name, to]) => model[name as 'id'] === to);
+      must('definitions-are-final', isApplied, `${machine.id} has ignored ${description}`);
+      definitions.confirmed(master, model);
+      onSuccess();
+      afterSuccess();
+    };
+    outcomes.forEach(onEnd);
+    master.flush(machine.clock);
+    return isChanged;
+  }
+
+  #setPaused(target: Target, isPaused: boolean): void {
+    const { node, clock } = target.machine;
+    this.#send(target, {
+      description: isPaused ? 'a pause' : 'a resume',
+      send: (onEnd) => setPaused(node, this.#name, isPaused, clock, onEnd),
+      fields: { isPaused },
+    });
+  }
+
+  /** @param delayMsMax null to omit the delays, as an older worker does. They must then stay as they are. */
+  #put(target: Target, delayMsMax: number | null): void {
+    const { node, clock } = target.machine;
+    const fields =
+      delayMsMax === null ? {} : this.#workload.chooseDelays(this.#settings, delayMsMax);
+    const settings = { ...dropDelaySettings(this.#settings), ...fields };
+    this.#send(target, {
+      description: `a PUT with ${JSON.stringify(fields)}`,
+      send: (onEnd) => putConsumer(node, { name: this.#name, id: '', settings }, clock, onEnd),
+      fields,
+    });
+  }
+
+  #newReset({ machine: { node, time } }: Target): ResetRequest {
+    const { choices } = this.#workload;
+    const { start, length } = node.log;
+    const target = choices.pick<ResetTarget>([
+      { from: 'end' },
+      // Also before the start of the log, and beyond its end.
+      { from: Math.max(1, start - choices.pick([0, 0, 1])) },
+      { from: start + choices.upTo(length + 4 - start) },
+      { since: time + 1000 - choices.upTo(12_000) },
+    ]);
+    const body = { target, hasNewKeys: choices.happens(0.3) };
+    this.#resets += 1;
+    return { ...body, key: `reset${this.#resets}`, fingerprint: JSON.stringify(body) };
+  }
+
+  #reset(request: ResetRequest, attempts: number): void {
+    const world = this.#world;
+    let isDone = false;
+    this.#atMaster((target) =>
+      this.#sendReset(target, request, () => {
+        isDone = !this.#workload.fails(0.4);
+      }),
+    );
+    world.after(this.#workload.choices.upTo(2500), () => {
+      if (!isDone && attempts > 1 && !this.#workload.isSettling) this.#reset(request, attempts - 1);
+    });
+  }
+
+  #sendReset(target: Target, request: ResetRequest, onSuccess: () => void): void {
+    const { machine, state } = target;
+    const { node, clock, id } = machine;
+    const before = this.#workload.definitions.get(state);
+    const isRepeated = before.resetKeys.includes(request.key);
+    const fields = isRepeated ? {} : uncounted(() => this.#modelReset(target, before, request));
+    const change: Change = {
+      description: `${request.key} ${request.fingerprint} as ${(fields.pass ?? before.pass).name}`,
+      send: (onEnd) => resetConsumer(node, this.#name, request, clock, onEnd),
+      fields,
+    };
+    const isChanged = this.#send(target, change, onSuccess);
+    if (isRepeated) this.#world.reached('reset-repeated');
+    must('reset-applies-once', !(isRepeated && isChanged), `${id} applies ${request.key} again`);
+    if (!isChanged) return;
+    const first = fields.pass?.first as number;
+    const isExact = state.next === first && state.open.size === 0 && first >= node.trimmedStart;
+    const message = `${id}: ${change.description} continues at seq ${state.next}, not ${first}, in a log from ${node.trimmedStart}`;
+    must('reset-is-exact', isExact, message);
+  }
+
+  #modelReset({ machine, state }: Target, before: Model, request: ResetRequest): Partial<Model> {
+    const { log, committed, trimmedStart } = machine.node;
+    const { target, hasNewKeys, key } = request;
+    const from = 'from' in target && target.from !== 'end' ? target.from : null;
+    let first = from ?? log.length + 1;
+    while ('since' in target && first > trimmedStart && log.timeAt(first - 1) >= target.since)
+      first -= 1;
+    const uncommitted = [];
+    for (let seq = Math.max(committed + 1, log.start); from === null && seq < first; seq += 1)
+      uncommitted.push(idAt(log, seq));
+    this.#passes += 1;
+    const name = `${state.id}pass${this.#passes}-`;
+    const keysName = hasNewKeys ? `${state.id}${key}/${state.generation}-` : before.pass.keysName;
+    const pass = { name, keysName, first, uncommitted, skippedBefore: state.skipped };
+    return { pass, resetKeys: [...before.resetKeys, key] };
+  }
+}
