@@ -314,7 +314,7 @@ class Log:
         _Worker(self, name, runner, stop or threading.Event()).run(settings)
 
     def pause_consumer(self, name: str, *, timeout: float | None = None) -> dict:
-        """Stops the deliveries of a consumer, and returns its status. Its workers keep waiting, and their acks count."""
+        """Stops the deliveries of a consumer, and returns its status. Its workers keep waiting, and acks count."""
         return self._change_consumer(name, "pause", {}, timeout)
 
     def resume_consumer(self, name: str, *, timeout: float | None = None) -> dict:

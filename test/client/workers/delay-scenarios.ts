@@ -26,13 +26,14 @@ export const DELAY_SCENARIOS: readonly Scenario[] = [
   {
     name: 'snoozes without an attempt or a warning, and continues with other messages',
     settings: { maxAttempts: 1 },
-    messages: [`snooze ${2 * DAY_MS}`, 'succeed', 'snooze 20.5', 'snooze -5'],
+    messages: [`snooze ${2 * DAY_MS}`, 'snooze 20.5', 'snooze -5', 'succeed'],
     async run(f) {
       const worker = f.start();
       const countStarts = (seq: number) => f.started.filter((one) => one === seq).length;
-      await waitFor('redeliveries', () => countStarts(3) > 1 && countStarts(4) > 1);
+      await waitFor('redeliveries', () => countStarts(2) > 1 && countStarts(3) > 1);
+      await f.waitForStatus({ acked: 1 });
       assert.equal(await f.stop(worker), '');
-      await f.waitForStatus({ acked: 1, backlog: 3, inFlight: 0, dead: 0 });
+      await f.waitForStatus({ backlog: 3, inFlight: 0, dead: 0 });
       assert.equal(countStarts(1), 1);
     },
   },

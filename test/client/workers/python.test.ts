@@ -5,7 +5,8 @@ import { CommandRun } from '../../support/command.ts';
 import { EXAMPLES, PYTHON, skip } from '../python-support.ts';
 import { runScenarios } from './runner.ts';
 
-const COMMAND = [PYTHON, '-B', fileURLToPath(new URL('python-worker.py', import.meta.url))];
+/** Without `-u`, Python 3.8 buffers its warnings until it exits. */
+const COMMAND = [PYTHON, '-Bu', fileURLToPath(new URL('python-worker.py', import.meta.url))];
 /** By default Python drops a repeated warning, which would hide a worker that warns more than once. */
 const ENV = { PYTHONPATH: EXAMPLES, PYTHONWARNINGS: 'always::RuntimeWarning' };
 
