@@ -947,8 +947,8 @@ paths:
       operationId: resetConsumer
       summary: Move a consumer's position
       description: |
-        Forgets the messages that are in flight, delayed or dead, and continues at the new position. Workers keep running,
-        and a paused consumer stays paused. Messages keep their `idempotencyKey`, unless the request has `newKeys`. Returns
+        Delivers every match from the new position on, and drops the unfinished ones before it. Workers keep running, and
+        a paused consumer stays paused. Messages keep their `idempotencyKey`, unless the request has `newKeys`. Returns
         once a majority has stored the reset, on disk where there are disks.
       security: [{}, { apiToken: [] }]
       parameters:
@@ -3441,7 +3441,7 @@ components:
       oneOf: [{ required: [from] }, { required: [since] }]
       properties:
         from:
-          description: The first seq to deliver, or `end` for new messages only
+          description: The first seq to deliver, at most the log's length plus 1, or `end` for new messages only
           anyOf:
             - $ref: '#/components/schemas/Position'
             - { type: string, enum: [end] }
@@ -4173,6 +4173,9 @@ components:
         status: { const: 400 }
         limit:
           description: For a `delayMs` that retention would overtake, the value of `RETAIN_MS`
+          $ref: '#/components/schemas/Count'
+        length:
+          description: For a reset beyond the end of the log, the log's length
           $ref: '#/components/schemas/Count'
     BadWProblem:
       type: object

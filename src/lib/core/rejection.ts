@@ -46,6 +46,7 @@ export type Rejection = { readonly kind: 'rejected' } & (
   | { readonly problem: 'too-many-consumers'; readonly limit: number }
   | { readonly problem: 'delay-exceeds-retention'; readonly limit: number }
   | { readonly problem: 'reset-key-reused' }
+  | { readonly problem: 'reset-beyond-end'; readonly length: number }
   | { readonly problem: 'trimmed'; readonly start: number }
   | { readonly problem: 'no-such-reader'; readonly id: string }
   | { readonly problem: 'reader-behind'; readonly length: number; readonly needed: number }

@@ -144,6 +144,7 @@ export function toHttpProblem(rejection: Rejection): HttpProblem {
 const PUBLIC_NAMES = {
   'disk-full': 'log-full',
   'delay-exceeds-retention': 'bad-request',
+  'reset-beyond-end': 'bad-request',
   'reset-key-reused': 'idempotency-key-reused',
 } as const;
 
@@ -208,6 +209,8 @@ function describeRejection(rejection: Rejection): string {
       return `the limit of ${rejection.limit} consumers is reached; delete one first`;
     case 'delay-exceeds-retention':
       return `'delayMs' is above RETAIN_MS (${rejection.limit}), so retention would remove the messages before they are due; set 'holdRetention', or lower 'delayMs'`;
+    case 'reset-beyond-end':
+      return `'from' is beyond the end of the log, whose length is ${rejection.length}; use "end" for new messages only, or 'since' for a time`;
     case 'reset-key-reused':
       return 'this key was used for another reset of this consumer';
     case 'trimmed':

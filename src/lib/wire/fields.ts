@@ -207,6 +207,7 @@ export function isWithin(value: number, min: number, max: number): boolean {
 
 /** The type of a JSON value, in words. */
 export function describeType(value: unknown): string {
+  if (value === undefined) return 'nothing';
   if (value === null) return 'null';
   if (typeof value === 'object') return Array.isArray(value) ? 'a list' : 'an object';
   return `a ${typeof value}`;

@@ -133,7 +133,12 @@ describe('a bad request to a consumer', () => {
       ['PUT /mailer', '{"delayMs":31622400001}', '400 bad-request', /'delayMs'/],
       ['PUT /mailer', '{"retryMs":0.5}', '400 bad-request', /'retryMs'/],
       ['POST /mailer/pull', `{${ack},"snooze":["${id}"]}`, '400 bad-request', /'snooze'.*object/],
-      ['POST /mailer/pull', `{${ack},"snooze":[{"id":"${id}"}]}`, '400 bad-request', /'retryMs'/],
+      [
+        'POST /mailer/pull',
+        `{${ack},"snooze":[{"id":"${id}"}]}`,
+        '400 bad-request',
+        /'retryMs'.*got nothing/,
+      ],
       [
         'POST /mailer/pull',
         `{"nack":[{"id":"${id}","permanent":1}]}`,
@@ -144,6 +149,7 @@ describe('a bad request to a consumer', () => {
       ['POST /mailer/reset', null, '400 bad-request', /either 'from'/],
       ['POST /mailer/reset', '{"from":1,"since":"1h"}', '400 bad-request', /either 'from'/],
       ['POST /mailer/reset', '{"from":0}', '400 bad-request', /'from' must be a seq/],
+      ['POST /mailer/reset', '{"from":4}', '400 bad-request', /beyond the end.*length is 2/],
       ['POST /mailer/reset', '{"since":1}', '400 bad-request', /'since' must be a string/],
       ['POST /mailer/reset', '{"since":"2026-12-24T18:00"}', '400 bad-request', /time zone/],
       ['POST /mailer/reset', '{"from":1,"newKeys":"no"}', '400 bad-request', /'newKeys'/],

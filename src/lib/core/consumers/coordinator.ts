@@ -27,7 +27,7 @@ import {
   TABLE_ERRORS_LENGTH_MAX,
   TABLE_OPEN_MAX,
 } from './settings.ts';
-import { type ConsumerState, needsDelays, usesDelays } from './state.ts';
+import { type ConsumerState, DEAD, needsDelays, usesDelays } from './state.ts';
 import { newState } from './table.ts';
 import { NO_VERSION, TableFeed } from './table-feed.ts';
 import { TrimGate } from './trim-gate.ts';
@@ -216,7 +216,13 @@ export class Coordinator implements ConsumerHost {
     this.#subtractOpen(open);
     consumer.restart(now);
     consumer.wake();
-    const fields = { from: previous, to: next, newKeys: request.hasNewKeys };
+    const dropped = [...open.values()].filter(({ seq, status }) => seq < next && status === DEAD);
+    const fields = {
+      from: previous,
+      to: next,
+      newKeys: request.hasNewKeys,
+      deadDropped: dropped.length,
+    };
     this.#logDefinition('consumer-reset', state.name, fields);
     return null;
   }

@@ -29,6 +29,9 @@ export function resolveTarget(
 ): number | Rejection {
   if ('since' in target) return Math.max(start, log.firstSince(target.since));
   if (target.from === 'end') return log.length + 1;
+  // Such a seq is usually a mistake, and the consumer would look healthy while it delivers nothing.
+  if (target.from > log.length + 1)
+    return { kind: 'rejected', problem: 'reset-beyond-end', length: log.length };
   return target.from < start ? { kind: 'rejected', problem: 'trimmed', start } : target.from;
 }
 

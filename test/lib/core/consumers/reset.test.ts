@@ -68,8 +68,20 @@ describe('a reset', () => {
     harness.has({ backlog: 4, inFlight: 0, dead: 0 }).delivers(1, 2, 3, 4);
     assert.deepEqual(harness.settle({ ack: [earlier] }), [4]);
     harness.tick(500).delivers().has({ inFlight: 4 });
-    const fields = { consumer: 'c', from: 2, to: 1, newKeys: false };
+    const fields = { consumer: 'c', from: 2, to: 1, newKeys: false, deadDropped: 0 };
     assert.deepEqual(harness.events.at(-1), { level: 'info', event: 'consumer-reset', fields });
+  });
+
+  it('drops the dead letters before its position, and logs their number', () => {
+    const harness = consumerOf(3, { maxAttempts: 1 }).delivers(1, 2, 3).nack(1).nack(2).ack(3);
+    harness.reset({ from: 2 }).delivers(2, 3).has({ dead: 0 });
+    assert.equal(harness.events.at(-1)?.fields?.deadDropped, 1);
+  });
+
+  it('is rejected for a seq beyond the next one', () => {
+    const harness = consumerOf(3).reset({ from: 4 });
+    const rejection = { kind: 'rejected', problem: 'reset-beyond-end', length: 3 };
+    assert.deepEqual(harness.tryReset({ from: 5 }), rejection);
   });
 
   it('returns its open messages to the limit of all consumers', () => {
