@@ -38,10 +38,11 @@ export class ConsumerApi {
     const url = `${cluster.url(dice.pick(candidates))}/consumers/${this.#consumer.name}${path}`;
     const response = await call(url, options);
     const { status, body } = response;
-    // Only faults beyond the fault model may lose a consumer.
+    // Only faults beyond the fault model may lose a consumer, or the entry that a request names.
+    const isSeqGone = status === 410 || (status === 400 && history.voids.length > 0);
     if (status === 404 && options.method !== 'PUT' && history.voids.length > 0)
       await this.put(dice);
-    else if (isImpossible(status) && !(status === 410 && options.mayBeTrimmed)) {
+    else if (isImpossible(status) && !(isSeqGone && options.mayBeTrimmed)) {
       const detail = `HTTP ${status} from ${url}: ${JSON.stringify(body)}`;
       history.findings.push({ name: 'bad response', detail });
     }

@@ -130,13 +130,15 @@ export class ConsumerOperator {
       const low = findNewestSeq(recent.filter((delivery) => delivery.time < time)) + 1;
       return { body: { since: new Date(time).toISOString() }, low, high: seq };
     }
-    const from = dice.chance(0.25) ? undelivered + dice.integer(0, 300) : seq;
+    // A seq beyond the log's end gets 400, so a forward reset goes to where the fastest consumer is.
+    const all = this.#run.history.consumers.flatMap((each) => this.#listRecentDeliveries(each));
+    const from = dice.chance(0.25) ? findNewestSeq(all) + 1 : seq;
     return { body: { from }, low: from, high: from };
   }
 
   /** The newest deliveries, except those of messages that may have been lost. */
-  #listRecentDeliveries(): Delivery[] {
-    return this.#consumer.deliveries
+  #listRecentDeliveries({ deliveries } = this.#consumer): Delivery[] {
+    return deliveries
       .slice(-RECENT_DELIVERIES)
       .filter(({ sentAt }) => isWithinFaultModel(this.#run.history, sentAt));
   }
@@ -145,7 +147,7 @@ export class ConsumerOperator {
     return this.#retry(path, { method: 'POST', body: {}, ...options });
   }
 
-  /** Sends a request until it gets 200 or 410. Null if the run ends first. */
+  /** Sends a request until it gets 200, 400 or 410. Null if the run ends first. */
   async #retry(path: string, options: RequestOptions): Promise<JsonResponse | null> {
     const run = this.#run;
     while (!run.isOver) {
@@ -155,7 +157,7 @@ export class ConsumerOperator {
       try {
         const timed = { ...options, timeoutMs: TIMEOUT_MS };
         const response = await this.#api.sendOrThrow(path, timed, this.#dice);
-        if (response.status === 200 || response.status === 410) return response;
+        if ([200, 400, 410].includes(response.status)) return response;
       } catch (error) {
         isStray = (error as NodeJS.ErrnoException).code !== 'ECONNREFUSED';
       }
