@@ -22,6 +22,8 @@ export interface StoredConsumers {
   readonly described: object;
   readonly inFlight: Delivery;
   readonly dead: Delivery;
+  /** Whether the earlier version has stored when the nacked message is due. */
+  readonly hasDueTime: boolean;
 }
 
 /** The settings, counts and dead letters. The lag is left out, because it grows with time. */
@@ -70,7 +72,7 @@ export async function writeConsumers(master: HasUrl, hasDelays: boolean): Promis
   await new ConsumerAt(master, 'live').create({ from: 'end' });
   const described = await describeConsumers(master);
   assert.equal(described.deadLetters.length, 1);
-  return { described, inFlight, dead };
+  return { described, inFlight, dead, hasDueTime: hasDelays };
 }
 
 export async function assertSameConsumers(node: HasUrl, { described }: StoredConsumers) {
@@ -78,19 +80,21 @@ export async function assertSameConsumers(node: HasUrl, { described }: StoredCon
 }
 
 /** Asserts that an old delivery can be acknowledged, and that a dead letter keeps its key. */
-export async function assertConsumersResume(master: HasUrl, { inFlight, dead }: StoredConsumers) {
+export async function assertConsumersResume(master: HasUrl, stored: StoredConsumers) {
+  const { inFlight, dead, hasDueTime } = stored;
   const billing = new ConsumerAt(master, 'billing');
   assert.equal((await billing.retry()).body.retried, 1);
-  const deliveries = await billing.take({ ack: [inFlight.id], max: 7 });
-  // A new master restarts the delay of a nack with the default backoff.
-  while (deliveries.length < 4) deliveries.push(...(await takeNext(billing)));
   // The delayed message, the dead letter, and the successors of the two acknowledged messages.
-  assert.deepEqual(deliveries.map(({ message, attempt }) => [message, attempt]).sort(), [
-    ['event 2', 2],
+  // Without a due time, a new master restarts the delay of a nack with the default backoff.
+  const expected = [
+    ...(hasDueTime ? [] : [['event 2', 2]]),
     ['event 3', 1],
     ['event 4', 1],
     ['event 5', 1],
-  ]);
+  ];
+  const deliveries = await billing.take({ ack: [inFlight.id], max: 7 });
+  while (deliveries.length < expected.length) deliveries.push(...(await takeNext(billing)));
+  assert.deepEqual(deliveries.map(({ message, attempt }) => [message, attempt]).sort(), expected);
   const retried = deliveries.find(({ seq }) => seq === dead.seq);
   assert.equal(retried?.idempotencyKey, dead.idempotencyKey);
 }
