@@ -31,7 +31,8 @@ export class ElectionStats {
 
   /** A node may campaign several times a second, so a repeated reason is logged at debug level. */
   recordLostElection(reason: string, epoch: number): void {
-    const level = reason === this.lastFailure ? 'debug' : 'warn';
+    const isRepeated = this.lastFailure !== null && haveSameWords(reason, this.lastFailure);
+    const level = isRepeated ? 'debug' : 'warn';
     this.elections.lost += 1;
     this.lastFailure = reason;
     this.#logEvent({ level, event: 'not-elected', fields: { reason, epoch } });
@@ -52,4 +53,10 @@ export class ElectionStats {
     this.#hadMaster = hasMaster;
     return this.#withoutMasterMs;
   }
+}
+
+/** A reason lists the members in the order of their responses, which varies. */
+function haveSameWords(a: string, b: string): boolean {
+  const sortWords = (text: string) => text.split(/\W+/).sort().join();
+  return sortWords(a) === sortWords(b);
 }
