@@ -55,7 +55,8 @@ export async function fetchPeer(url: string, options: RequestInit): Promise<Resp
 
 /** Why the name in `url` cannot be resolved now; null if it can. */
 export function findDnsError(url: string): NameError | null {
-  const name = parseDnsName(url);
+  // A master that is not in this node's member list has an empty URL.
+  const name = URL.canParse(url) ? parseDnsName(url) : null;
   return name === null ? null : PEER_DNS_CACHE.findError(name);
 }
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { RequestListener } from 'node:http';
 import { describe, it } from 'node:test';
 import { sendHeartbeat } from '../../../src/lib/replication/heartbeat-client.ts';
-import { readProblem } from '../../../src/lib/replication/peer-rpc.ts';
+import { callPeer, readProblem } from '../../../src/lib/replication/peer-rpc.ts';
 import { ReplicationStream } from '../../../src/lib/replication/stream-client.ts';
 import { isDown } from '../../../src/lib/replication/unreachable.ts';
 import { freePort } from '../../support/nodes/port.ts';
@@ -24,6 +24,16 @@ function failed(cause: unknown): Error {
 function several(...codes: string[]): Error {
   return Object.assign(new AggregateError(codes.map((code) => coded(code))), { code: codes[0] });
 }
+
+describe('callPeer', () => {
+  it('rejects for a master without a URL, and its later timeout throws nothing', async () => {
+    const timeout = new AbortController();
+    await assert.rejects(callPeer('/read-index', null, timeout.signal), TypeError);
+    timeout.abort();
+    // Node rethrows the error of a listener in the next tick.
+    await new Promise(setImmediate);
+  });
+});
 
 describe('isDown', () => {
   const down =
