@@ -60,6 +60,29 @@ describe('the web UI with elections', { skip, concurrency: 2 }, () => {
     await untilMaster(page, next.id);
   });
 
+  browserTest('points the curl commands of open panels at the new master', async (t) => {
+    const { members, master, one, two } = await cluster(t, { CLUSTER_TOKEN: 'a-token-of-nodes' });
+    const options = { ...TOLERATED, mode: 'ok' };
+    const [reads, ofOne, ofTwo] = await Promise.all([
+      open(t, master, options),
+      open(t, master, options),
+      open(t, master, options),
+    ]);
+    await reads.click('#curl-open');
+    await ofOne.openNode(one.id);
+    await ofTwo.openNode(two.id);
+    for (const page of [reads, ofOne, ofTwo]) await page.until('#panel code', master.url);
+    await master.kill();
+    const next = await members.master();
+    const [ofMaster, ofSecondary] = next === one ? [ofOne, ofTwo] : [ofTwo, ofOne];
+    await reads.until('#panel code', `${next.url}/messages?last=10`);
+    await ofSecondary.until('#panel code', `-X POST ${next.url}/handover`);
+    await ofMaster.until('#panel', 'Master: writes are available');
+    assert.doesNotMatch(await ofMaster.innerText('#panel'), /curl/);
+    for (const page of [reads, ofSecondary])
+      assert(!(await page.innerText('#panel')).includes(master.url));
+  });
+
   browserTest('transfers leadership with a button and switches to the new master', async (t) => {
     const { master, one } = await cluster(t);
     const page = await open(t, master, { mode: 'ok' });

@@ -1,31 +1,27 @@
-/** The append form and the dead letters with a token that lacks a right. */
+/** The append form and the controls of a consumer with a token that lacks a right. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { assertStatus, mustAppend, post, put } from '../support/http/client.ts';
 import { startCluster } from '../support/nodes/local.ts';
 import { browserTest, open, skip } from './browser.ts';
+import type { LogPage } from './page.ts';
 
 const TOKENS = { API_TOKEN: 'may-all', APPEND_TOKEN: 'may-append', READ_TOKEN: 'may-read' };
 const AUTH = { authorization: 'Bearer may-all' };
 const DEAD = '{"total":10.10,"id":1234567890123456789}';
 
+async function useToken(page: LogPage, token: string) {
+  await page.enter('#token', token);
+  await page.locator('#token-form').waitFor({ state: 'hidden' });
+}
+
 describe('the web UI with a token that lacks a right', { skip }, () => {
   browserTest('reports the 403 once, keeps reading, and offers another token', async (t) => {
     const { master } = await startCluster(t, { count: 0, master: TOKENS });
-    await mustAppend(master, { message: DEAD }, AUTH);
-    const url = `${master.url}/consumers/mailer`;
-    await assertStatus('201 ok', put(url, { maxAttempts: 1, ackTimeoutMs: 600_000 }, AUTH));
-    const { messages } = await assertStatus('200 ok', post(`${url}/pull`, { max: 1 }, AUTH));
-    const nack = [{ id: messages[0].id, error: 'bounced' }];
-    await assertStatus('200 ok', post(`${url}/pull`, { max: 0, nack }, AUTH));
     const page = await open(t, master, { mode: 'ok', tolerated: /403/ });
     const posts = () => page.requests.filter((line) => line.startsWith('POST'));
-    const useToken = async (token: string) => {
-      await page.enter('#token', token);
-      await page.locator('#token-form').waitFor({ state: 'hidden' });
-    };
 
-    await useToken('may-read');
+    await useToken(page, 'may-read');
     await page.submit('mine');
     await page.until('#composer-note', /^Nothing was appended.*needs APPEND_TOKEN.*got READ_TOKEN/);
     assert.equal(await page.inputValue('#text'), 'mine');
@@ -36,21 +32,45 @@ describe('the web UI with a token that lacks a right', { skip }, () => {
     assert.deepEqual(posts(), ['POST /messages']);
 
     await page.button('Use another token').click();
-    await useToken('may-append');
+    await useToken(page, 'may-append');
     assert.equal(await page.textContent('#composer-note'), '');
     await page.click('#append');
     await page.untilAppend('mine', 'acked');
+  });
 
-    await page.click('#consumers-toggle');
-    await page.button('1 dead letter of mailer').click();
+  browserTest('disables the controls of a consumer, and names the token they need', async (t) => {
+    const { master } = await startCluster(t, { count: 0, master: TOKENS });
+    await mustAppend(master, { message: DEAD }, AUTH);
+    const url = `${master.url}/consumers/mailer`;
+    await assertStatus('201 ok', put(url, { maxAttempts: 1, ackTimeoutMs: 600_000 }, AUTH));
+    const { messages } = await assertStatus('200 ok', post(`${url}/pull`, { max: 1 }, AUTH));
+    const nack = [{ id: messages[0].id, error: 'bounced' }];
+    await assertStatus('200 ok', post(`${url}/pull`, { max: 0, nack }, AUTH));
+    const view = { url: `${master.url}/#consumer=mailer` };
+    const page = await open(t, view, { mode: 'ok', tolerated: /40[03].*consumers\/-\/retry/ });
+    const findEnabled = async () => {
+      const names = ['Pause', 'Reset…', 'Retry message 1', 'Discard message 1'];
+      const states = await Promise.all(names.map((name) => page.button(name).isEnabled()));
+      return names.filter((_, i) => states[i]);
+    };
+
+    await useToken(page, 'may-read');
+    await page.until('#consumer-obstacle', 'needs the API_TOKEN; this tab has the READ_TOKEN');
     assert.equal(await page.textContent('.dead-letters .json'), DEAD);
+    assert.deepEqual(await findEnabled(), []);
+    const reason = await page.button('Discard message 1').getAttribute('title');
+    assert.match(String(reason), /^Discarding needs the APPEND_TOKEN/);
+
+    await page.button('Use another token').first().click();
+    await useToken(page, 'may-append');
+    await page.until('#consumer-dead', 'Retrying needs the API_TOKEN; this tab has the APPEND');
+    assert.deepEqual(await findEnabled(), ['Discard message 1']);
+
+    await page.button('Use another token').first().click();
+    await useToken(page, 'may-all');
     await page.button('Retry message 1').click();
-    await page.until('#panel', /The retry failed.*needs API_TOKEN; got APPEND_TOKEN/);
-    assert.equal(await page.isVisible('#token-form'), false);
-    await page.button('Use another token').click();
-    await useToken('may-all');
-    await page.button('Retry message 1').click();
-    await page.until('#panel', 'Retried 1 message.');
-    assert.deepEqual(posts().slice(2), Array(2).fill('POST /consumers/mailer/retry'));
+    await page.until('#consumer-dead', 'Retried 1 message.');
+    assert.equal(await page.isEnabled('#consumer-pause'), true);
+    assert.equal(await page.textContent('#consumer-obstacle'), '');
   });
 });

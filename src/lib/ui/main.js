@@ -12,19 +12,21 @@ import {
   nodeViews,
   onCluster,
 } from './data/cluster.js';
-import { endpointUrl, findEndpoint } from './data/endpoint.js';
+import { findEndpoint } from './data/endpoint.js';
 import { monitorHealth, switchEndpoint } from './data/health-monitor.js';
 import { takeSample } from './data/samples.js';
-import { hasFaultInjection, needsToken } from './data/setup.js';
+import { hasFaultInjection } from './data/setup.js';
 import { startStreamsDetection } from './data/streams-log.js';
 import { throttled } from './data/throttle.js';
 import { startOutbox } from './views/appends.js';
-import { openCharts } from './views/chart.js';
+import { openCharts } from './views/cluster-charts.js';
 import { showClusterStatus } from './views/cluster-status.js';
-import { copyableCommand, runInstructions } from './views/commands.js';
+import { runInstructions } from './views/commands.js';
 import { startComposer } from './views/composer.js';
-import { startConsumers } from './views/consumers.js';
-import { byId, element, smallButton } from './views/dom.js';
+import { startConsumerList } from './views/consumer-list.js';
+import { startConsumerView } from './views/consumer-view.js';
+import { openCurl } from './views/curl-panel.js';
+import { byId, smallButton } from './views/dom.js';
 import { reportChanges } from './views/history.js';
 import { openNode } from './views/node-panel.js';
 import { openPanel, startPanel } from './views/panel.js';
@@ -94,22 +96,6 @@ function showFaultButtons() {
   row.replaceChildren('Inject faults into', ...buttons);
 }
 
-/** Opens a panel with the curl equivalents of the web UI. */
-function openCurl() {
-  const token = needsToken ? ' -H "authorization: Bearer $API_TOKEN"' : '';
-  const events = "curl -N -H 'accept: text/event-stream'";
-  const commands = {
-    'Tail the log': `${events}${token} ${endpointUrl}/messages`,
-    'Watch the cluster health': `${events} ${endpointUrl}/health`,
-    'Read the last ten messages': `curl${token} '${endpointUrl}/messages?last=10'`,
-    'Get the OpenAPI description': `curl ${endpointUrl}/openapi.json`,
-  };
-  const items = Object.entries(commands).map(([label, command]) => {
-    return element('p', '', `${label}: `, ...copyableCommand(command));
-  });
-  openPanel('curl commands', items);
-}
-
 // On a phone, the log fills the part of the first screen below the cluster status.
 new ResizeObserver(() => {
   document.body.style.setProperty('--top', `${byId('mode').offsetHeight}px`);
@@ -126,7 +112,8 @@ onCluster(reportChanges);
 startRetries();
 onCluster(discoverMaster);
 startComposer();
-startConsumers();
+startConsumerList();
+startConsumerView();
 // Only a cluster with fault injection is meant for experiments.
 if (hasFaultInjection) {
   byId('try').hidden = false;

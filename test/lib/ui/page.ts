@@ -16,6 +16,7 @@ register(`data:text/javascript,${encodeURIComponent(NUMBERED)}`);
 interface Modules {
   'data/appends.js': typeof import('../../../src/lib/ui/data/appends.js');
   'data/cluster.js': typeof import('../../../src/lib/ui/data/cluster.js');
+  'data/consumer-monitor.js': typeof import('../../../src/lib/ui/data/consumer-monitor.js');
   'data/json-tokens.js': typeof import('../../../src/lib/ui/data/json-tokens.js');
   'data/samples.js': typeof import('../../../src/lib/ui/data/samples.js');
   'data/search.js': typeof import('../../../src/lib/ui/data/search.js');

@@ -143,3 +143,9 @@ export async function useToken(token) {
   else if (status === 401) setToken(null, WRONG_TOKEN);
   else setToken(token, null);
 }
+
+/** Generates an idempotency key. Browsers provide `randomUUID` only in secure contexts. */
+export function newKey() {
+  const bytes = crypto.getRandomValues(new Uint8Array(16));
+  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
+}

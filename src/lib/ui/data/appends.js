@@ -6,7 +6,7 @@
  */
 
 /** @import { Receipt, WriteConcern } from './responses.d.ts' */
-import { callApi, ResponseError } from './api.js';
+import { callApi, newKey, ResponseError } from './api.js';
 import { acksFor, health, isMaster, mayAppend, nodesFor } from './cluster.js';
 import { recordLatency } from './samples.js';
 
@@ -52,12 +52,6 @@ const RESPONSE_TIMEOUT_MS = 15_000;
 export let trackedAppends = [];
 /** @type {(() => void)[]} */
 export const appendListeners = [];
-
-/** Generates an idempotency key. Browsers provide `randomUUID` only in secure contexts. */
-function newKey() {
-  const bytes = crypto.getRandomValues(new Uint8Array(16));
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
-}
 
 /**
  * Builds the body of an append request.

@@ -1,12 +1,14 @@
-/** Fetches the consumers and their dead letters, only from an endpoint that can serve them. */
+/** The requests to `/consumers`. The list is fetched only from an endpoint that can serve it. */
 
-/** @import { ConsumerStatus, DeadLetter } from './responses.d.ts' */
+/** @import { ConsumerStatus, DeadLetter, ResetPreview } from './responses.d.ts' */
 import { callApi, isAuthorized, ResponseError } from './api.js';
 import { hasElections, health, isConnected, isMaster, isWritable } from './cluster.js';
 import { endpointUrl } from './endpoint.js';
 
 /** The timeout of a request, in ms. A master waits 5 s for a majority. */
 const CONSUMERS_TIMEOUT_MS = 8000;
+/** How many dead letters are discarded per request. Their ids come with their messages, which may be large. */
+const DISCARD_PAGE = 100;
 const NO_CONSUMER_ROUTES = 'This node runs an older version without consumers.';
 
 /** The `endpointKey` of the last node that returned 404 for the list. */
@@ -27,7 +29,7 @@ function consumersObstacle() {
   return needsMaster && !isWritable() ? 'Waiting for a writable master.' : '';
 }
 
-/** @param {string} path @param {{method?: string, body?: object}} [options] */
+/** @param {string} path @param {{method?: string, body?: object, key?: string}} [options] */
 async function callConsumers(path, options = {}) {
   const signal = AbortSignal.timeout(CONSUMERS_TIMEOUT_MS);
   return (await callApi(`/consumers${path}`, { ...options, signal })).json();
@@ -52,11 +54,11 @@ export async function fetchConsumers() {
 }
 
 /**
- * The oldest dead letters of a consumer.
- * @param {string} name @param {number} limit @returns {Promise<DeadLetter[]>}
+ * The oldest dead letters of a consumer from a seq on.
+ * @param {string} name @param {number} from @param {number} limit @returns {Promise<DeadLetter[]>}
  */
-export async function fetchDeadLetters(name, limit) {
-  return (await callConsumers(`/${name}/dead?limit=${limit}`)).messages;
+export async function fetchDeadLetters(name, from, limit) {
+  return (await callConsumers(`/${name}/dead?from=${from}&limit=${limit}`)).messages;
 }
 
 /**
@@ -66,4 +68,45 @@ export async function fetchDeadLetters(name, limit) {
 export async function retryDeadLetters(name, seq) {
   const body = seq === null ? {} : { seqs: [seq] };
   return (await callConsumers(`/${name}/retry`, { method: 'POST', body })).retried;
+}
+
+/** Discards dead letters by acknowledging them. @param {string} name @param {DeadLetter[]} letters */
+export async function discardDeadLetters(name, letters) {
+  const body = { max: 0, ack: letters.map(({ id }) => id) };
+  await callConsumers(`/${name}/pull`, { method: 'POST', body });
+}
+
+/**
+ * Discards the oldest dead letters, but no more than the user has confirmed. Yields the size of
+ * each discarded page.
+ * @param {string} name @param {number} count
+ */
+export async function* discardOldest(name, count) {
+  let from = 1;
+  for (let left = count; left > 0; ) {
+    const letters = await fetchDeadLetters(name, from, Math.min(left, DISCARD_PAGE));
+    if (letters.length === 0) return;
+    await discardDeadLetters(name, letters);
+    from = letters[letters.length - 1].seq + 1;
+    left -= letters.length;
+    yield letters.length;
+  }
+}
+
+/** @param {string} name @param {'pause' | 'resume'} action */
+export async function pauseOrResume(name, action) {
+  await callConsumers(`/${name}/${action}`, { method: 'POST', body: {} });
+}
+
+/** @param {string} name @param {Record<string, string>} target @returns {Promise<ResetPreview>} */
+export function previewReset(name, target) {
+  return callConsumers(`/${name}/reset-preview?${new URLSearchParams(target)}`);
+}
+
+/**
+ * @param {string} name @param {{from: number | 'end', newKeys: boolean}} body
+ * @param {string} key the same for each retry of this body
+ */
+export async function resetConsumer(name, body, key) {
+  await callConsumers(`/${name}/reset`, { method: 'POST', body, key });
 }

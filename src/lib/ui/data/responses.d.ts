@@ -71,10 +71,29 @@ export interface ConsumerStatus {
   skipped: number;
   lagMs: number;
   stopped?: string;
+  ackTimeoutMs: number;
+  maxAttempts: number;
+  maxInFlight: number;
+  holdRetention: boolean;
+  /** Older nodes send neither this field nor the following ones. */
+  paused?: boolean;
+  delayMs?: number;
+  retryMs?: number;
+  /** The part of the backlog that is not due yet. */
+  delayed?: number;
+  acked?: number;
+}
+
+/** The body of `GET /consumers/{name}/reset-preview`. */
+export interface ResetPreview {
+  from: number;
+  replayed: number;
+  dropped: number;
 }
 
 /** An item of `GET /consumers/{name}/dead`. `message` is absent if the node cannot read it. */
 export interface DeadLetter {
+  id: string;
   seq: number;
   attempt: number;
   error: string;

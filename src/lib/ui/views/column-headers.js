@@ -1,4 +1,7 @@
-/** The header of each node's column: its status and lag. A click opens the node's panel. */
+/**
+ * The header of each node's column: its status and lag. A click opens the node's panel. The column
+ * of a healthy node is narrow, with an icon for its status.
+ */
 
 /** @import { NodeView } from '../data/cluster.js' */
 import { health, isLengthKnown, isWritable } from '../data/cluster.js';
@@ -6,7 +9,7 @@ import { byId, element, setChildren, setData, setText } from './dom.js';
 import { number } from './format.js';
 import { openNode } from './node-panel.js';
 
-/** With more columns than this, an icon replaces the status text. */
+/** With more columns than this, a node that needs attention gets no wider column. */
 const LABELLED_COLUMNS_MAX = 5;
 const STATUS_ICONS = { Healthy: '✓', Suspected: '!', Unhealthy: '✕', unknown: '?' };
 
@@ -32,6 +35,13 @@ function updateHeader(header, node) {
   // The icon for narrow columns.
   setData(badge, 'sign', role === 'master' && status === 'Healthy' ? '★' : STATUS_ICONS[status]);
   setText(lag, lagText(node));
+  setData(lag, 'behind', String(isLengthKnown() && progress.visible < length));
+  // A voter is the normal case, so the role of a read replica is spelled out.
+  setData(
+    header,
+    'labelled',
+    String(status !== 'Healthy' || (role !== 'master' && role !== 'secondary')),
+  );
   const hasShare = isLengthKnown() && node.lastSeenAt !== null;
   bar.style.visibility = hasShare ? '' : 'hidden';
   bar.style.setProperty('--share', String(length === 0 ? 1 : progress.visible / length));

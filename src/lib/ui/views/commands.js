@@ -25,6 +25,18 @@ export function copyableCommand(command) {
   return [element('span', 'command', element('code', '', command), copy)];
 }
 
+/**
+ * Replaces a list of commands only if its text differs, so that a copy button keeps the focus.
+ * @param {HTMLElement} list @param {HTMLElement[]} items
+ */
+export function showCommands(list, items) {
+  const text = items.map(({ textContent }) => textContent).join();
+  list.hidden = items.length === 0;
+  if (list.dataset.of === text) return;
+  list.dataset.of = text;
+  list.replaceChildren(...items);
+}
+
 /** Returns false if the browser denies clipboard access. @param {string} text */
 async function copyToClipboard(text) {
   try {

@@ -20,6 +20,17 @@ export function formatTime(at) {
   return `${day.format(at)} ${isThisYear ? minute.format(at) : at.getFullYear()}`;
 }
 
+/**
+ * Adds the browser's time zone to a typed time without one, because the node's zone may differ.
+ * @param {string} text
+ */
+export function addTimeZone(text) {
+  const minutes = -new Date().getTimezoneOffset();
+  const offset = new Date(Math.abs(minutes) * 60_000).toISOString().slice(11, 16);
+  const isLocal = /:|-\d\d|day$/.test(text) && !/z$|[+-]\d\d:?\d\d$/i.test(text);
+  return isLocal ? `${text} ${minutes < 0 ? '-' : '+'}${offset}` : text;
+}
+
 /** `12,345` @param {number} value */
 export function number(value) {
   return grouped.format(value);

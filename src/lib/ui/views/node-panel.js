@@ -14,7 +14,7 @@ import {
 } from '../data/cluster.js';
 import { endpointUrl } from '../data/endpoint.js';
 import { hasFaultInjection, heartbeatOnTimeMs, needsClusterToken } from '../data/setup.js';
-import { copyableCommand, runInstructions } from './commands.js';
+import { copyableCommand, runInstructions, showCommands } from './commands.js';
 import { element, setData, setText, smallButton } from './dom.js';
 import { FaultPanel } from './faults.js';
 import { offerOtherToken } from './forbidden.js';
@@ -156,11 +156,15 @@ function operations(id) {
 /**
  * The same operations as curl commands, for clusters with a `CLUSTER_TOKEN`, which must stay out of
  * browsers.
- * @param {string} id @param {boolean} isReader
+ * @param {NodeView | undefined} node
  */
-function operationCommands(id, isReader) {
-  if (!needsClusterToken || !hasElections() || !hasFaultInjection || id === health?.nodeId)
-    return [];
+function operationCommands(node) {
+  if (!needsClusterToken || !hasElections() || !hasFaultInjection) return [];
+  if (node === undefined || node.role === 'master') return [];
+  if (!isConnected || (!isMaster() && health?.master === null))
+    return [element('p', 'muted', 'Membership commands appear when there is a master.')];
+  const { id } = node;
+  const isReader = node.role === 'reader';
   const shown = OPERATIONS.filter(({ role }) => (role === 'reader') === isReader).map(
     ({ request }) => {
       const { method, path, body } = request(id);
@@ -178,17 +182,18 @@ export function openNode(id) {
   const currentNode = () => nodeViews().find((node) => node.id === id);
   const state = element('p', '');
   const run = element('div', '');
-  const { url = '', role } = currentNode() ?? {};
+  const { url = '' } = currentNode() ?? {};
   const link = element('a', { href: `${url}/` }, `Open the web UI of ${id}`);
   link.hidden = url === '';
-  const commands = operationCommands(id, role === 'reader');
+  const commands = element('div', 'commands');
   const { root, refresh } = operations(id);
   const panel = hasFaultInjection ? new FaultPanel(id) : null;
   const hint =
     'Start the nodes with FAULT_INJECTION=true, including the master, to inject delays and errors here.';
   const faults = element('div', '', panel?.root ?? hint);
-  openPanel(id, [state, run, root, faults, ...commands, link], () => {
+  openPanel(id, [state, run, root, faults, commands, link], () => {
     const node = currentNode();
+    showCommands(commands, operationCommands(node));
     refresh(node);
     // Only the master forwards fault settings.
     faults.hidden = !node?.peer || !isAuthorized();

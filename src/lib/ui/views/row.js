@@ -18,6 +18,10 @@ import { openPanel } from './panel.js';
 const PREVIEW_LENGTH = 300;
 /** A row shows this many tags, and counts the others. */
 const ROW_TAGS_MAX = 3;
+/** The estimated width of a character of a tag. Measuring each row would force a layout. */
+const TAG_CHARACTER_PX = 7;
+/** The padding of a tag, and the gap to the next. */
+const TAG_PADDING_PX = 20;
 
 /** The seq of the message that was last opened in the panel. */
 let openedSeq = 0;
@@ -25,6 +29,8 @@ let openedSeq = 0;
 export class Row {
   root;
   seq;
+  /** The estimated width of the tags. */
+  tagsPx = 0;
   /** Opens the message. */
   button = element('button', { class: 'text', type: 'button', dir: 'auto' });
   #time = element('td', 'time');
@@ -40,8 +46,8 @@ export class Row {
   /** @param {number} seq */
   constructor(seq) {
     this.seq = seq;
-    const parts = element('div', '', this.#epoch, this.button, this.#note, this.#tags);
-    const message = element('td', 'message', parts);
+    const line = element('span', 'text-line', this.#epoch, this.button, this.#note);
+    const message = element('td', 'message', element('div', '', line, this.#tags));
     this.root = element('tr', '', element('td', 'seq', number(seq)), this.#time, message);
   }
 
@@ -62,6 +68,7 @@ export class Row {
       // Keyboard users reach the tags in the panel, so that the table stays one tab stop.
       for (const tag of tags) tag.tabIndex = -1;
       this.#tags.replaceChildren(...tags);
+      this.tagsPx = this.#tags.textContent.length * TAG_CHARACTER_PX + tags.length * TAG_PADDING_PX;
       const others = text?.tags.slice(ROW_TAGS_MAX) ?? [];
       if (others.length > 0)
         this.#tags.append(element('span', { title: others.join(', ') }, `+${others.length}`));

@@ -16,7 +16,16 @@ import {
   seqSince,
 } from '../data/message-cache.js';
 import { showHeaders } from './column-headers.js';
-import { byId, element, inputById, onSubmit, setChildren, setText, smallButton } from './dom.js';
+import {
+  byId,
+  element,
+  inputById,
+  onSubmit,
+  setChildren,
+  setData,
+  setText,
+  smallButton,
+} from './dom.js';
 import {
   emptyFilterText,
   filtered,
@@ -24,7 +33,7 @@ import {
   setFilter,
   startFilterBar,
 } from './filter-bar.js';
-import { number } from './format.js';
+import { addTimeZone, number } from './format.js';
 import { Row, showMessage } from './row.js';
 import {
   activeSearch,
@@ -34,10 +43,14 @@ import {
   showResult,
   startSearchBar,
 } from './search-bar.js';
-import { onFragment } from './url-fragment.js';
+import { onFragment, setFragment } from './url-fragment.js';
 
-/** Must match the row height in `styles/log.css`. */
+/** The height of a row with one line. */
 const ROW_PX = 34;
+/** The height of a row whose tags are below its text. */
+const STACKED_ROW_PX = 48;
+/** Tags move below the text if they would take more than this share of the message column. */
+const INLINE_TAGS_SHARE_MAX = 0.3;
 /** Browsers limit the height of an element to about this. A longer log scrolls in larger steps. */
 const HEIGHT_MAX_PX = 15_000_000;
 /** Extra rows rendered above and below the viewport. */
@@ -54,6 +67,9 @@ let isFollowing = true;
 let lastTopPx = 0;
 let isReading = false;
 let nextFrame = 0;
+let rowPx = ROW_PX;
+/** The widest tags of any row so far. It never falls, so scrolling does not switch the layout back and forth. */
+let tagsPxMax = 0;
 
 /** The rows of a search or a filter; null if the table shows the whole log. */
 function listedRows() {
@@ -79,16 +95,36 @@ function visibleRange() {
   const box = byId('scroll');
   const count = rowCount();
   const viewPx = box.clientHeight - byId('heads').offsetHeight;
-  const fullPx = count * ROW_PX;
-  const heightPx = Math.min(count * ROW_PX, HEIGHT_MAX_PX);
+  const fullPx = count * rowPx;
+  const heightPx = Math.min(count * rowPx, HEIGHT_MAX_PX);
   const scale = heightPx === fullPx ? 1 : (fullPx - viewPx) / (heightPx - viewPx);
   // The number of rows may have shrunk.
   const scrolledPx = Math.min(box.scrollTop, Math.max(0, heightPx - viewPx));
   const topPx = scrolledPx * scale;
-  const first = Math.max(0, Math.floor(topPx / ROW_PX) - OVERSCAN_ROWS);
-  const end = Math.min(count, Math.ceil((topPx + viewPx) / ROW_PX) + OVERSCAN_ROWS);
-  const abovePx = scrolledPx - (topPx - first * ROW_PX);
+  const first = Math.max(0, Math.floor(topPx / rowPx) - OVERSCAN_ROWS);
+  const end = Math.min(count, Math.ceil((topPx + viewPx) / rowPx) + OVERSCAN_ROWS);
+  const abovePx = scrolledPx - (topPx - first * rowPx);
   return { first, end, abovePx, heightPx, scale, viewPx };
+}
+
+/** Puts the tags of all rows beside or below their text. Returns true if the row height has changed. */
+function layOutTags() {
+  tagsPxMax = Math.max(tagsPxMax, ...[...rows.values()].map(({ tagsPx }) => tagsPx));
+  const isStacked = tagsPxMax > INLINE_TAGS_SHARE_MAX * byId('message-head').offsetWidth;
+  const nextPx = isStacked ? STACKED_ROW_PX : ROW_PX;
+  if (nextPx === rowPx) return false;
+  const box = byId('scroll');
+  const { viewPx, heightPx: heightBeforePx } = visibleRange();
+  const middle = (box.scrollTop + viewPx / 2) / Math.max(1, heightBeforePx);
+  rowPx = nextPx;
+  setData(byId('log'), 'tags', isStacked ? 'below' : 'beside');
+  byId('log').style.setProperty('--row-height', `${rowPx}px`);
+  // Keep the same message in the middle of the view.
+  const { heightPx } = visibleRange();
+  spaceBelow.style.height = `${heightPx}px`;
+  box.scrollTop = middle * heightPx - viewPx / 2;
+  lastTopPx = 0;
+  return true;
 }
 
 function requestTable() {
@@ -100,7 +136,7 @@ function showTable() {
   refreshSearch();
   const isEmpty = health === null || rowCount() === 0;
   setText(byId('no-rows'), isEmpty ? emptyTableText() : '');
-  if (health === null) return;
+  if (health === null || byId('log').hidden) return;
   const nodes = nodeViews();
   showHeaders(nodes);
   const box = byId('scroll');
@@ -125,7 +161,7 @@ function showTable() {
   const shown = [...rows.values()].map(({ root }) => root);
   setChildren(byId('rows'), [spaceAbove, ...shown, spaceBelow]);
   spaceAbove.style.height = `${abovePx}px`;
-  spaceBelow.style.height = `${Math.max(0, heightPx - abovePx - shown.length * ROW_PX)}px`;
+  spaceBelow.style.height = `${Math.max(0, heightPx - abovePx - shown.length * rowPx)}px`;
   if (isFollowing) box.scrollTop = heightPx;
   byId('table').ariaRowCount = String(rowCount() + 1);
   const length = health.length;
@@ -136,6 +172,7 @@ function showTable() {
   setText(byId('latest'), `↓ Jump to latest, ${number(length)}`);
   readRows(first, end).catch(() => {});
   refreshMatches(isFollowing);
+  if (layOutTags()) showTable();
 }
 
 function emptyTableText() {
@@ -170,7 +207,7 @@ function goToSeq(seq) {
   const { scale, viewPx, heightPx } = visibleRange();
   // The table may have had fewer rows until now.
   spaceBelow.style.height = `${heightPx}px`;
-  byId('scroll').scrollTop = (index * ROW_PX - viewPx / 2) / scale;
+  byId('scroll').scrollTop = (index * rowPx - viewPx / 2) / scale;
   showTable();
   for (const row of rows.values()) row.root.classList.toggle('aim', row.seq === seqAt(index));
   return rows.get(seqAt(index));
@@ -185,13 +222,8 @@ async function goToSeqOrTime(text) {
     goToSeq(typedSeq);
     return showResult('');
   }
-  // A time without a zone is in the browser's time zone, which may differ from the node's.
-  const minutes = -new Date().getTimezoneOffset();
-  const offset = new Date(Math.abs(minutes) * 60_000).toISOString().slice(11, 16);
-  const zone = `${minutes < 0 ? '-' : '+'}${offset}`;
-  const isLocal = /:|-\d\d|day$/.test(text) && !/z$|[+-]\d\d:?\d\d$/i.test(text);
   try {
-    const seq = await seqSince(isLocal ? `${text} ${zone}` : text);
+    const seq = await seqSince(addTimeZone(text));
     if (seq === null) return showResult(`No messages since ${text}.`);
     goToSeq(seq);
     showResult(`Seq ${number(seq)} is the first message since ${text}.`);
@@ -211,6 +243,7 @@ function showAll() {
  * @param {string[]} [tags] of a message that is about to be appended; a filter that hides it ends
  */
 export function followEnd(tags = []) {
+  if (byId('log').hidden) setFragment('');
   if (filtered?.accepts(tags) === false) setFilter([]);
   setSearch('');
   isFollowing = true;
@@ -250,7 +283,7 @@ function openRow({ target }) {
 export function startTable() {
   const box = byId('scroll');
   box.addEventListener('scroll', () => {
-    const isAtEnd = box.scrollTop + box.clientHeight >= box.scrollHeight - ROW_PX / 2;
+    const isAtEnd = box.scrollTop + box.clientHeight >= box.scrollHeight - rowPx / 2;
     // Stop following only if the user scrolled up. A resize can also move the end out of view.
     isFollowing = isAtEnd || (isFollowing && box.scrollTop >= lastTopPx);
     lastTopPx = box.scrollTop;

@@ -9,7 +9,7 @@ export function startToken() {
   tokenListeners.push((problem) => {
     setText(byId('token-note'), problem ?? '');
     byId('token-form').hidden = problem === null;
-    if (problem === null) byId('text').focus();
+    if (problem === null) byId(byId('log').hidden ? 'consumer-title' : 'text').focus();
   });
   onSubmit('token-form', () => {
     useToken(inputById('token').value);

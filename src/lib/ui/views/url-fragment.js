@@ -1,6 +1,7 @@
 /**
- * The fragment of the URL holds the search (`#search=loaf`) or the tag filter (`#tags=paid`), so that
- * links, reloads and the back button work. Browsers do not send a fragment to the server.
+ * The fragment of the URL holds the search (`#search=loaf`), the tag filter (`#tags=paid`) or a
+ * consumer's view (`#consumer=mailer`), so that links, reloads and the back button work. Browsers do
+ * not send a fragment to the server.
  */
 
 /** @type {((fragment: string) => void)[]} */
@@ -28,4 +29,9 @@ export function onFragment(listener) {
 /** The search term in a fragment; empty if there is none. @param {string} fragment */
 export function parseSearchTerm(fragment) {
   return new URLSearchParams(fragment).get('search') ?? '';
+}
+
+/** The consumer in a fragment; empty if there is none. @param {string} fragment */
+export function parseConsumerName(fragment) {
+  return new URLSearchParams(fragment).get('consumer') ?? '';
 }

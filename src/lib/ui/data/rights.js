@@ -1,0 +1,54 @@
+/**
+ * Which changes of a consumer the token permits. No route reports that, but a node checks the token
+ * before the request. So the web UI sends one request that no node can carry out, and reads the 403.
+ */
+
+import { callApi, isAuthorized, ResponseError, tokenListeners } from './api.js';
+import { isWritable } from './cluster.js';
+import { needsToken } from './setup.js';
+
+/** @typedef {'READ_TOKEN' | 'APPEND_TOKEN' | 'API_TOKEN'} TokenKind */
+/** Why a control is disabled, and whether another token would help. @typedef {{text: string, isToken?: boolean}} Obstacle */
+
+/** It needs `API_TOKEN`, and no consumer can have this name. */
+const RIGHTS_PROBE_PATH = '/consumers/-/retry';
+const RIGHTS_TIMEOUT_MS = 5000;
+
+/** What is known about the current token. A new token gets a new object, which a late response cannot change. */
+let tokenRights = createRights();
+
+/** @returns {{kind: TokenKind | null, isProbing: boolean}} */
+function createRights() {
+  return { kind: needsToken ? null : 'API_TOKEN', isProbing: false };
+}
+
+tokenListeners.push(() => {
+  tokenRights = createRights();
+});
+
+/** Determines the kind of the token, unless it is known. Never rejects. */
+export async function probeRights() {
+  const rights = tokenRights;
+  if (rights.kind !== null || rights.isProbing || !isAuthorized()) return;
+  rights.isProbing = true;
+  const request = { method: 'POST', body: {}, signal: AbortSignal.timeout(RIGHTS_TIMEOUT_MS) };
+  const error = await callApi(RIGHTS_PROBE_PATH, request).catch((thrown) => thrown);
+  rights.isProbing = false;
+  if (!(error instanceof ResponseError) || error.status === 401 || error.status >= 500) return;
+  if (error.status !== 403) rights.kind = 'API_TOKEN';
+  else rights.kind = error.message.includes('got APPEND_TOKEN') ? 'APPEND_TOKEN' : 'READ_TOKEN';
+}
+
+/**
+ * Why a consumer cannot be changed now; null if it can.
+ * @param {string} action such as "Retrying" @param {'APPEND_TOKEN' | 'API_TOKEN'} needed
+ * @returns {Obstacle | null}
+ */
+export function findObstacle(action, needed) {
+  const { kind } = tokenRights;
+  if (!isWritable()) return { text: `${action} needs a writable master.` };
+  if (!isAuthorized()) return { text: `${action} needs the ${needed}.` };
+  if (kind === null) return { text: 'Checking what the token permits.' };
+  if (kind === 'API_TOKEN' || kind === needed) return null;
+  return { text: `${action} needs the ${needed}; this tab has the ${kind}.`, isToken: true };
+}
