@@ -10,8 +10,9 @@ import { launch } from '../browser.ts';
 import { type LogPage, logPage } from '../page.ts';
 
 /** An ffmpeg filter that reduces the colours to a palette, because the package contains the pictures. */
-export const PALETTE =
-  'split[a][b];[a]palettegen=reserve_transparent=0[p];[b][p]paletteuse=dither=none';
+export function paletteFilter(colours: number): string {
+  return `split[a][b];[a]palettegen=max_colors=${colours}:reserve_transparent=0[p];[b][p]paletteuse=dither=none`;
+}
 
 const VIEWPORT = { width: 1280, height: 720 };
 const CAPTION_STYLE = `
@@ -114,6 +115,6 @@ function writeAnimation(shots: readonly Shot[], folder: string): void {
     return `file ${i}.png\nduration ${((different[i + 1]?.atMs ?? atMs) - atMs) / 1000}\n`;
   });
   writeFileSync(`${folder}/list`, list.join(''));
-  const output = `-vsync vfr -v error -vf ${PALETTE} -plays 0 -final_delay ${LAST_MS / 1000} -f apng docs/page.png`;
+  const output = `-vsync vfr -v error -vf ${paletteFilter(64)} -plays 0 -final_delay ${LAST_MS / 1000} -f apng docs/page.png`;
   execFileSync('ffmpeg', ['-y', '-f', 'concat', '-i', `${folder}/list`, ...output.split(' ')]);
 }

@@ -5,13 +5,15 @@
 import { execFileSync } from 'node:child_process';
 import { after, it } from 'node:test';
 import type { BrowserContextOptions } from 'playwright-core';
-import { mustAppend, post, put, setFaults } from '../../support/http/client.ts';
+import { mustAppend, setFaults } from '../../support/http/client.ts';
 import { type NodeProcess, startCluster } from '../../support/nodes/cluster.ts';
 import type { Cluster } from '../../support/nodes/starters.ts';
 import { range } from '../../support/range.ts';
 import { launch, quit, skip } from '../browser.ts';
 import { type LogPage, logPage } from '../page.ts';
-import { film, PALETTE } from './film.ts';
+import { shopEvents } from '../shop.ts';
+import { film, paletteFilter } from './film.ts';
+import { openShop } from './shop-traffic.ts';
 
 interface Shot {
   readonly options?: BrowserContextOptions;
@@ -19,18 +21,7 @@ interface Shot {
   readonly play: (cluster: Cluster<NodeProcess>, page: LogPage) => Promise<void>;
 }
 
-const ITEMS = ['apples', 'bread', 'tea', 'coffee'];
-
-/** The order at this seq, as JSON with tags. */
-function order(seq: number, item = ITEMS[seq % ITEMS.length]) {
-  const isPaid = seq % 3 !== 0;
-  const message = JSON.stringify({ order: seq, item, paid: isPaid });
-  return { message, tags: [isPaid ? 'paid' : 'open'] };
-}
-
-function batchOf(orders: readonly ReturnType<typeof order>[]) {
-  return { messages: orders.map(({ message }) => message), tags: orders.map(({ tags }) => tags) };
-}
+const DESKTOP = { width: 1440, height: 860 };
 
 const SHOTS: Readonly<Record<string, Shot>> = {
   'page-dark': {
@@ -38,7 +29,7 @@ const SHOTS: Readonly<Record<string, Shot>> = {
     play: async ({ master, secondaries, s2 }, page) => {
       for (const node of secondaries)
         await setFaults(node, { errorRate: 0.25, errorAfterApplyRate: 0.5 });
-      for (const seq of range(1, 8)) await mustAppend(master, { ...order(seq), w: 'all' });
+      for (const seq of range(1, 8)) await mustAppend(master, { ...shopEvents([seq]), w: 'all' });
       await setFaults(s2, { errorRate: 1 });
       await page.openNode('s2');
       await page.compose('Needs all three nodes', 'all', 'waiting');
@@ -48,30 +39,28 @@ const SHOTS: Readonly<Record<string, Shot>> = {
   'page-phone': {
     options: { viewport: { width: 390, height: 844 }, deviceScaleFactor: 2, isMobile: true },
     play: async ({ master, s2 }, page) => {
-      await mustAppend(master, { ...batchOf(range(1, 10).map((seq) => order(seq))), w: 'all' });
+      await mustAppend(master, { ...shopEvents(range(1, 10)), w: 'all' });
       await setFaults(s2, { errorRate: 1 });
       await page.compose('for all', 'all', 'waiting');
       await page.compose('for two', 'majority', 'acked');
       await page.until('[data-retries="s2"]', /retry in [1-9]/);
     },
   },
-  'page-search': {
+  'page-log': {
+    options: { viewport: DESKTOP },
     play: async ({ master }, page) => {
-      for (const from of range(0, 9)) {
-        const seqs = range(from * 10_000 + 1, (from + 1) * 10_000);
-        const orders = seqs.map((seq) => order(seq, seq % 11_003 === 0 ? 'a loaf' : undefined));
-        await mustAppend(master, batchOf(orders));
-      }
-      const consumers = `${master.url}/consumers`;
-      await put(`${consumers}/mailer`, { tags: ['paid'], maxAttempts: 1 });
-      await put(`${consumers}/reminders`, { tags: ['open'] });
-      const pull = (body: object) => post(`${consumers}/mailer/pull`, body, { prefer: 'wait=30' });
-      const [first] = (await pull({ max: 20 })).body.messages;
-      await pull({ max: 0, nack: [{ id: first.id, error: 'no such mailbox' }] });
+      const runSecond = await openShop(master);
       await page.click('#consumers-toggle');
-      await page.button('1 dead letter of mailer').waitFor();
-      await page.enter('#search', 'loaf');
-      await page.until('#found', '9 messages found.');
+      for (const second of range(1, 3)) await runSecond(second);
+      await page.until('[data-consumer="warehouse"]', 'idle');
+    },
+  },
+  'page-consumer': {
+    options: { viewport: DESKTOP },
+    play: async ({ master }, page) => {
+      const runSecond = await openShop(master);
+      await page.goto(`${master.url}/#consumer=mailer`);
+      for (const second of range(1, 55)) await runSecond(second);
     },
   },
 };
@@ -96,7 +85,9 @@ for (const [name, { options, play }] of Object.entries(SHOTS)) {
     await page.evaluate('document.activeElement.blur()');
     await page.mouse.move(0, 0);
     const input = await page.screenshot({ fullPage: folder !== undefined });
-    execFileSync('ffmpeg', ['-v', 'error', '-y', '-i', '-', '-vf', PALETTE, path], { input });
+    execFileSync('ffmpeg', ['-v', 'error', '-y', '-i', '-', '-vf', paletteFilter(256), path], {
+      input,
+    });
     await page.close();
   });
 }
