@@ -70,7 +70,7 @@ describe('web UI accessibility', { skip, concurrency: 2 }, () => {
     await mustAppend(master, { messages: MESSAGES, tags: ['order:17', 'paid'] });
     const viewport = { width: 390, height: 844 };
     const page = await open(t, master, { ...OPTIONS, viewport, isMobile: true });
-    await page.row('300').waitFor();
+    await page.until('#rows td.seq', '300');
     await page.compose('from a phone', 'all', 'acked');
     const isSeen = `[...document.querySelectorAll('#mode-word, th.node, #rows tr:nth-last-child(2), #text, #append')]
       .every((one) => {

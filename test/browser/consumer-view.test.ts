@@ -45,11 +45,11 @@ describe("a consumer's view", { skip, concurrency: 2 }, () => {
     assert.equal((await status()).paused, false);
 
     await page.click('#consumer-back');
-    await page.row('order:10402').waitFor();
+    await page.until('#rows tr', 'order:10402');
     await page.getByRole('link', { name: 'mailer' }).click();
     await page.until('#consumer-title', 'mailer');
     await page.goBack();
-    await page.row('order:10402').waitFor();
+    await page.until('#rows tr', 'order:10402');
     await page.goForward();
     await assertStatus('200 ok', request(url, { method: 'DELETE' }));
     await page.until('#consumer-problem', 'No consumer has this name.');
