@@ -74,6 +74,8 @@ WRAPPERS_MAX = 10
 # The longest delay of a nack, and the longest snooze.
 RETRY_MS_MAX = 24 * 60 * 60 * 1000
 SNOOZE_MS_MAX = 366 * RETRY_MS_MAX
+# A snooze of more than 50 years is a Unix time that was passed by mistake.
+UNIX_TIME_MS_MIN = 50 * 365 * RETRY_MS_MAX
 # The fields of a handler's result. A value with other fields was probably returned by accident.
 RESULT_FIELDS = {"message", "messages", "tags", "unless", "expectedLength", "w", "timeout"}
 # The statuses with which every result would be rejected, whatever its content.
@@ -103,15 +105,17 @@ class Cancelled(Exception):
 class Snooze(Exception):
     """A handler raises this to get its message again after `ms` milliseconds, or a timedelta. No attempt is counted.
 
-    A negative wait is 0, and the longest is 366 days.
+    A negative wait is 0, and the longest is 366 days. Raises ValueError above 50 years, as for a Unix time.
     """
 
     def __init__(self, ms: float | timedelta) -> None:
-        wait_ms = ms / timedelta(milliseconds=1) if isinstance(ms, timedelta) else ms
+        wait_ms = _convert_to_ms(ms)
         try:
             self.ms: int = math.ceil(min(max(wait_ms, 0), SNOOZE_MS_MAX))
         except (TypeError, ValueError):
             raise TypeError(f"Snooze needs a number of milliseconds or a timedelta; got {ms!r}") from None
+        if UNIX_TIME_MS_MIN < wait_ms < math.inf:
+            raise ValueError(f"Snooze takes a wait, not a time; got {ms!r}, which is more than 50 years")
         super().__init__(self.ms)
 
 
@@ -287,7 +291,7 @@ class Log:
         handler: Callable[[dict], object],
         *,
         stop: threading.Event | None = None,
-        handlerTimeoutMs: float | None = None,
+        handlerTimeoutMs: float | timedelta | None = None,
         **settings: object,
     ) -> None:
         """Runs a worker of the consumer `name`, which it creates with `settings` such as `tags=["paid"]`,
@@ -305,7 +309,8 @@ class Log:
         Returns within a second of `stop` being set, once the running handler has finished and is acknowledged.
         Raises HTTPError if the consumer is deleted (404) or has other settings (409).
         """
-        runner = _Runner(handler, handlerTimeoutMs)
+        runner = _Runner(handler, _convert_to_ms(handlerTimeoutMs))
+        settings = {key: _convert_to_ms(value) if key.endswith("Ms") else value for key, value in settings.items()}
         if "from_" in settings and "from" not in settings:
             settings["from"] = settings.pop("from_")
         for setting in ("delayMs", "retryMs"):
@@ -326,11 +331,11 @@ class Log:
         name: str,
         *,
         from_: int | str | None = None,
-        since: datetime | str | None = None,
+        since: datetime | timedelta | str | None = None,
         newKeys: bool = False,
         timeout: float | None = None,
     ) -> dict:
-        """Moves a consumer to `from_`, a seq or "end", or to the time `since`, and returns its status.
+        """Moves a consumer to `from_`, a seq or "end", or to `since`, a time or an age, and returns its status.
 
         The consumer forgets what is in flight, delayed or dead, and its workers keep running. A replay appends no
         second result, unless `newKeys` changes the idempotency keys. Raises HTTPError (410) for a trimmed seq.
@@ -343,7 +348,7 @@ class Log:
         name: str,
         *,
         from_: int | str | None = None,
-        since: datetime | str | None = None,
+        since: datetime | timedelta | str | None = None,
         timeout: float | None = None,
     ) -> dict:
         """Changes nothing, and returns what such a reset would do: the new position in `from`, how many messages would
@@ -766,6 +771,8 @@ class _Worker:
                 returned.set()
                 if isinstance(value, (Snooze, PermanentError)):
                     raise value  # An ack would lose the message.
+                if isinstance(value, type) and issubclass(value, (Snooze, PermanentError)):
+                    raise TypeError(f"the handler returned the class {value.__name__}; raise {value.__name__}(...)")
                 if isinstance(value, dict) and value.keys() & {"message", "messages"}:
                     self._append_result(dict(value), entry)
                 elif not self.has_reported_ignored_work and (ignored := _describe_ignored_work(value)):
@@ -794,8 +801,8 @@ class _Worker:
             return
         nack = {"id": entry["id"], "error": _format_error(error)}
         with suppress(Exception):  # Most errors have no `retryMs`.
-            if error.retryMs >= 0:
-                nack["retryMs"] = round(min(error.retryMs, RETRY_MS_MAX))
+            if (retry_ms := _convert_to_ms(error.retryMs)) >= 0:
+                nack["retryMs"] = round(min(retry_ms, RETRY_MS_MAX))
         if outcome is not None:
             nack["permanent"] = True
         self.due = {"nack": [nack]}
@@ -1396,6 +1403,11 @@ def _consumer_path(name: str) -> str:
     return "/consumers/" + quote(name, safe="")
 
 
+def _convert_to_ms(value: Any) -> Any:
+    """Converts a timedelta to milliseconds, rounded up. Returns any other value unchanged."""
+    return -(-value // timedelta(milliseconds=1)) if isinstance(value, timedelta) else value
+
+
 def _format_target(from_: object, since: object) -> dict:
     """The field of a reset that gives its position. A datetime without a zone is local time."""
     if (from_ is None) == (since is None):
@@ -1406,8 +1418,10 @@ def _format_target(from_: object, since: object) -> dict:
         return {"from": from_}
     if isinstance(since, datetime):
         return {"since": since.astimezone(timezone.utc).isoformat(timespec="milliseconds")}
+    if isinstance(since, timedelta) and since >= timedelta(0):
+        return {"since": f"{since.total_seconds():.3f}s"}
     if not isinstance(since, str):
-        raise ValueError(f'since must be a datetime, or a string such as "10m"; got {since!r}')
+        raise ValueError(f'since must be a datetime, a positive timedelta, or a string such as "10m"; got {since!r}')
     return {"since": since}
 
 

@@ -31,7 +31,7 @@ print(log.pause_consumer("jobs")["paused"])
 print(log.preview_consumer_reset("jobs", from_="end"))
 print([log.reset_consumer("jobs", from_=3)[name] for name in ("backlog", "paused")])
 east = timezone(timedelta(hours=5))
-for since in "1h", datetime.now() - timedelta(hours=1), datetime.now(east) + timedelta(hours=1):
+for since in "1h", timedelta(hours=1), datetime.now() - timedelta(hours=1), datetime.now(east) + timedelta(hours=1):
     print(log.preview_consumer_reset("jobs", since=since)["from"], log.reset_consumer("jobs", since=since)["backlog"])
 print(log.resume_consumer("jobs")["paused"])`;
     // A datetime without a zone would be in the future if it were taken for UTC.
@@ -40,6 +40,7 @@ print(log.resume_consumer("jobs")["paused"])`;
       'True',
       "{'from': 4, 'replayed': 0, 'dropped': 3}",
       '[1, True]',
+      '1 3',
       '1 3',
       '1 3',
       '4 0',
@@ -66,20 +67,20 @@ for _ in range(2): print(log.reset_consumer("jobs", from_=2, newKeys=True)["back
     assert.equal((await client.consumer('jobs')).backlog, 2);
   });
 
-  it('raises ValueError for an invalid position, and HTTPError for a rejection', async (t) => {
+  it('rejects an invalid position or an unknown argument, and raises HTTPError for a rejection', async (t) => {
     const { master, client } = await start(t);
     await client.trim(2);
     const program = `
 for call in log.reset_consumer, log.preview_consumer_reset:
-    for target in {}, {"from_": 1, "since": "1h"}, {"from_": 0}, {"from_": True}, {"from_": "2"}, {"since": 5}:
+    for target in {}, {"from_": 1, "since": "1h"}, {"from_": 0}, {"from_": True}, {"from_": "2"}, {"since": 5}, {"since": -timedelta(1)}, {"from_": 2, "dry_run": True}:
         try: call("jobs", **target)
-        except ValueError: print("invalid", end=" ")
+        except (TypeError, ValueError): print("invalid", end=" ")
     for name, target in ("jobs", {"from_": 1}), ("jobs", {"since": "soon"}), ("other", {"from_": 2}):
         try: call(name, **target)
         except HTTPError as error: print(error.code, json.load(error).get("start"), end=" ")`;
     assert.equal(
       await python(t, [master], PRELUDE + program).succeeded(),
-      `${'invalid '.repeat(6)}410 2 400 None 404 None `.repeat(2),
+      `${'invalid '.repeat(8)}410 2 400 None 404 None `.repeat(2),
     );
   });
 
@@ -95,12 +96,12 @@ for call in log.reset_consumer, log.preview_consumer_reset:
 from datetime import timedelta
 from log import Snooze
 print([Snooze(wait).ms for wait in (1.2, -5, timedelta(minutes=1), timedelta(days=-1), float("inf"))])
-for wait in "5", None, float("nan"):
+for wait in "5", None, float("nan"), 1798501552000:
     try: Snooze(wait)
-    except TypeError as error: print(str(error).split("; ")[1])`;
+    except Exception as error: print(type(error).__name__, end=" ")`;
     assert.equal(
       await python(t, [], program).succeeded(),
-      "[2, 0, 60000, 0, 31622400000]\ngot '5'\ngot None\ngot nan\n",
+      '[2, 0, 60000, 0, 31622400000]\nTypeError TypeError TypeError ValueError ',
     );
   });
 
@@ -143,6 +144,27 @@ log.consume("jobs", handle, stop=stop, maxAttempts=1)`;
     await python(t, [master], PRELUDE + program).succeeded();
     assert.equal((await client.consumer('jobs')).delayed, 3);
     assert.deepEqual(seqsOf(await client.deadLetters('jobs')), [4, 5, 6]);
+  });
+
+  it('accepts a timedelta for every wait, and fails if a handler returns the class Snooze', async (t) => {
+    const { master, client } = await start(t);
+    const proxy = await startOlderProxy(t, master.url, 'master');
+    const program = `
+class Busy(Exception): retryMs = timedelta(hours=2)
+stop = threading.Event()
+def handle(entry):
+    if entry["seq"] == 1: raise Busy
+    if entry["seq"] == 2: return Snooze
+    stop.set()
+    return PermanentError
+hour = timedelta(hours=1)
+log.consume("jobs", handle, stop=stop, delayMs=timedelta(microseconds=1), retryMs=hour, handlerTimeoutMs=hour)`;
+    const run = python(t, [proxy], PRELUDE + program);
+    await run.succeeded();
+    assert.match(run.errors, /returned the class Snooze.*returned the class PermanentError/s);
+    const { delayMs, retryMs, acked } = await client.consumer('jobs');
+    assert.deepEqual([delayMs, retryMs, acked], [1, 3_600_000, 0]);
+    assert.equal(proxy.nacks[0]?.retryMs, 7_200_000);
   });
 
   it('advises an upgrade if a node lacks a route or a setting, and omits settings that are None', async (t) => {
