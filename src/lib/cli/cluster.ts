@@ -81,6 +81,17 @@ export function fetchAllHealth(call: Call): Promise<NodeResponse[]> {
   );
 }
 
+/**
+ * A member without a master holds a request until the client times out, and so looks unresponsive.
+ * Replaces that error with the reason in the member's health, and returns any other error unchanged.
+ */
+export async function explainNoAnswer(call: Call, error: unknown): Promise<unknown> {
+  if (!(error instanceof NoAnswerError)) return error;
+  const { url, health } = (await fetchAllHealth(call)).find((node) => node.health?.reason) ?? {};
+  if (!health) return error;
+  return new NoAnswerError(`no master is available; ${url} reports: ${health.reason}`);
+}
+
 /** Returns an `onRetry` that reports the nodes and the error once per series of failures. */
 function warnOnce(report: (text: string) => void): (retry: Retry) => void {
   let hasWarned = false;

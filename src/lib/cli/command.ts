@@ -25,6 +25,8 @@ export interface Command {
   /** The operands in the usage line, such as `[MESSAGE...]`; empty if the command takes none. */
   readonly operands: string;
   readonly options: Options;
+  /** Advice for options that the command lacks but users expect, by name. */
+  readonly hints?: Readonly<Record<string, string>>;
   /** The help text below the options. */
   readonly notes: string;
   /** Runs the command and resolves with the exit code. */
@@ -55,18 +57,35 @@ export function parseCall(command: Command, args: readonly string[]): Call {
     return new Call(values, positionals, terminator ? args.length - terminator.index - 1 : null);
   } catch (error) {
     const { message } = error as Error;
-    throw new UsageError(`${message}${hintFor(message, Object.fromEntries(all))}`);
+    throw new UsageError(
+      `${tidyMessage(message)}${hintFor(message, Object.fromEntries(all), command.hints)}`,
+    );
   }
+}
+
+/**
+ * `parseArgs` explains every unknown option as an operand that begins with a dash, and leaves a
+ * quote unclosed. That is a likely cause only for a single dash, as in `append -5`.
+ */
+function tidyMessage(message: string): string {
+  const [, start, dashes] = /^(Unknown option '(-+).*?')\. To specify/s.exec(message) ?? [];
+  if (start === undefined) return message;
+  return dashes === '-' ? `${start}; put -- before an argument that begins with a dash` : start;
 }
 
 /**
  * A "did you mean" suffix for the unknown option in a `parseArgs` error message; empty if nothing
  * is similar.
  */
-function hintFor(message: string, options: Options): string {
+function hintFor(message: string, options: Options, hints: Command['hints'] = {}): string {
   const [, number, name] = /^Unknown option '-(?:(\d+)|-([^']+))'/.exec(message) ?? [];
   const isCount = Object.values(options).some(({ short }) => short === 'n');
   if (number !== undefined && isCount) return `; did you mean -n ${number}?`;
+  // A unit belongs in the value: `--delay-ms 500` is `--delay 500ms`.
+  const stem = name?.replace(/-?ms$/i, '') ?? '';
+  if (Object.hasOwn(hints, stem)) return `; ${hints[stem]}`;
+  if (stem !== name && options[stem]?.value === 'DURATION')
+    return `; did you mean --${stem} with a unit, such as 500ms?`;
   const suggestion = didYouMean(name ?? '', Object.keys(options));
   return suggestion === null ? '' : `; did you mean --${suggestion}?`;
 }
@@ -163,10 +182,11 @@ export class Call {
     throw new UsageError(`--${name} must be ${rule}; got '${text}'`);
   }
 
-  /** A seq, or `end` for the end of the log. */
-  seqOrEnd(name: string): number | 'end' | undefined {
-    if (this.text(name) === 'end') return 'end';
-    return this.#number(name, /^[1-9][0-9]{0,14}$/, "a positive integer or 'end'");
+  /** A seq, or one of these names of a position. */
+  seqOr<Word extends string>(name: string, ...words: Word[]): number | Word | undefined {
+    const rule = ['a positive integer', ...words.map((word) => `'${word}'`)].join(' or ');
+    const word = words.find((one) => one === this.text(name));
+    return word ?? this.#number(name, /^[1-9][0-9]{0,14}$/, rule);
   }
 
   #number(name: string, pattern: RegExp, rule: string): number | undefined {

@@ -1,4 +1,4 @@
-/** Parses the durations of `consume`: its delays, and the snoozes of its commands. */
+/** Parses and formats the durations of `consume`: its delays, and the snoozes of its commands. */
 import { UNITS_MS } from '../http/parse-time.ts';
 
 const UNITS = { ms: 1, ...UNITS_MS };
@@ -15,4 +15,15 @@ export function parseDuration(text: string): number | null {
   });
   // 2.007 * 1000 is slightly above 2007 in floating point.
   return text === '' || rest !== '' ? null : Math.ceil(Number(ms.toFixed(4)));
+}
+
+/** Formats whole ms as `parseDuration` reads them, such as `20d20h`. */
+export function formatDuration(ms: number): string {
+  let text = '';
+  let rest = ms;
+  for (const unit of ['d', 'h', 'm', 's', 'ms'] as const) {
+    if (rest >= UNITS[unit]) text += `${Math.floor(rest / UNITS[unit])}${unit}`;
+    rest %= UNITS[unit];
+  }
+  return text || '0s';
 }

@@ -69,6 +69,22 @@ describe('argument parsing', () => {
     });
   }
 
+  for (const [line, message] of [
+    [
+      'consume --delay-ms',
+      "Unknown option '--delay-ms'; did you mean --delay with a unit, such as 500ms?",
+    ],
+    ['append --delay', /^Unknown option '--delay'; a delay belongs to the consumer/],
+    ['append --colour', "Unknown option '--colour'"],
+    ['append -5', "Unknown option '-5'; put -- before an argument that begins with a dash"],
+  ] as const) {
+    it(`explains the unknown option of ${line}`, () => {
+      const [name, ...args] = line.split(' ');
+      const command = COMMANDS.find((one) => one.name === name) as Command;
+      assert.throws(() => parseCall(command, args), { message });
+    });
+  }
+
   it('rejects operands if the command takes none', () => {
     assert.throws(() => parseCall({ ...sing, operands: '' }, ['la']), UsageError);
   });

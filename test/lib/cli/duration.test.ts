@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseCall } from '../../../src/lib/cli/command.ts';
 import { consume } from '../../../src/lib/cli/commands/consume.ts';
-import { parseDuration } from '../../../src/lib/cli/duration.ts';
+import { formatDuration, parseDuration } from '../../../src/lib/cli/duration.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -26,6 +26,11 @@ describe('a duration', () => {
   it('is null for any other text', () => {
     for (const text of ['', 'm', '-1', '1h30', '1M', '1y', '1e3', '1 h', 'x1h', '1hx', '1,5s'])
       assert.equal(parseDuration(text), null, text);
+  });
+
+  it('is formatted as it is parsed', () => {
+    for (const text of ['0s', '1ms', '1m30s', '20d20h', '366d', '1d1h1m1s1ms'])
+      assert.equal(formatDuration(parseDuration(text) as number), text);
   });
 
   it('in a flag is rejected with its forms, or with its limit', () => {

@@ -16,9 +16,14 @@ describe('the text of an outcome', () => {
       ['\uFEFF snooze\t1.5\r\n', 1500],
       ['snooze -7', 0],
       ['snooze 400d', longestMs],
-      [`snooze ${'9'.repeat(400)}`, longestMs],
     ] as const)
       assert.deepEqual(parseOutcome(text), new Snooze(ms), text);
+  });
+
+  it('is an ordinary failure if it snoozes for a Unix time', () => {
+    const error = parseOutcome('snooze 1798501552');
+    assert.equal(error?.constructor, Error);
+    assert.match(error.message, /takes a wait, not a time/);
   });
 
   it('fails permanently, with an optional reason', () => {

@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
-import { clientOf } from '../../client/support.ts';
-import { runCommand } from '../../support/command.ts';
+import { clientOf, fakeNode, json, rejectWith } from '../../client/support.ts';
+import { CommandRun, runCommand } from '../../support/command.ts';
 import { startMaster } from '../../support/nodes/local.ts';
+import { programOf } from '../../support/runtime.ts';
 import { waitFor } from '../../support/wait.ts';
 
 async function start(t: TestContext, messages: readonly string[]) {
@@ -14,7 +15,7 @@ async function start(t: TestContext, messages: readonly string[]) {
   const run = (line: string, ...rest: string[]) =>
     runCommand(t, [master], [...line.split(' '), ...rest]);
   const output = (line: string) => run(`consumers ${line}`.trim()).succeeded();
-  return { client, run, output };
+  return { master, client, run, output };
 }
 
 describe('the controls of a consumer in the command', { concurrency: 2 }, () => {
@@ -41,11 +42,16 @@ describe('the controls of a consumer in the command', { concurrency: 2 }, () => 
     assert.deepEqual([paths.size, [...paths].filter(existsSync)], [5, []]);
   });
 
-  it('pauses and resumes, and lists the delayed messages and the pause', async (t) => {
-    const { client, output } = await start(t, ['a', 'b']);
-    await client.createConsumer('jobs', { delayMs: 3_600_000 });
+  it('pauses and resumes, and shows the delay, the delayed messages and the pause', async (t) => {
+    const { client, run, output } = await start(t, ['a', 'b']);
+    await client.createConsumer('jobs', { delayMs: 5_400_000 });
+    const worker = run('consume jobs -- cat');
+    await waitFor('the notice', () => worker.errors.includes('delivered 1h30m after its append'));
     assert.equal(await output('pause jobs'), 'paused the consumer jobs\n');
-    assert.match(await output(''), / ORDER-BY +DELAYED +PAUSED\njobs +2 .* - +2 +yes\n$/);
+    assert.match(
+      await output(''),
+      / ORDER-BY +DELAY +DELAYED +PAUSED\njobs +2 .* - +1h30m +2 +yes\n$/,
+    );
     const { name, paused } = JSON.parse(await output('resume jobs --json'));
     assert.deepEqual([name, paused], ['jobs', false]);
   });
@@ -58,7 +64,10 @@ describe('the controls of a consumer in the command', { concurrency: 2 }, () => 
       'a reset would move the consumer jobs to seq 4\nmessages delivered again: 0\nunfinished messages dropped: 3\n',
     );
     assert.equal((await client.consumer('jobs')).backlog, 3);
-    assert.equal(await output('reset jobs --from end'), 'reset the consumer jobs; backlog: 0\n');
+    assert.equal(
+      await output('reset jobs --from end'),
+      'reset the consumer jobs to seq 4\nmessages delivered again: 0\nunfinished messages dropped: 3\nbacklog: 0\n',
+    );
     assert.equal(
       await output('reset jobs --since 1h --dry-run --json'),
       '{"name":"jobs","from":1,"replayed":3,"dropped":0}\n',
@@ -66,7 +75,49 @@ describe('the controls of a consumer in the command', { concurrency: 2 }, () => 
     await client.trim(2);
     const { code, errors } = await run('consumers reset jobs --from 1').ended;
     assert.equal(code, 1);
-    assert.match(errors, /410 trimmed/);
+    assert.match(errors, /410 trimmed(?!.*may have)/);
+    const { backlog, preview } = JSON.parse(await output('reset jobs --from start --json'));
+    assert.deepEqual([backlog, preview], [2, { from: 2, replayed: 2, dropped: 0 }]);
+  });
+
+  it('reports that an unconfirmed change may have taken effect', async (t) => {
+    // A long Retry-After makes the command give up at once.
+    const node = await fakeNode(t, rejectWith(503, 'not-replicated', {}, { 'retry-after': '60' }));
+    for (const line of ['pause jobs', 'reset jobs --from 1']) {
+      const { code, errors } = await runCommand(t, [node], ['consumers', ...line.split(' ')]).ended;
+      assert.equal(code, 69);
+      assert.match(errors, /not-replicated.*; the (pause|reset) may have taken effect\n$/);
+    }
+  });
+
+  it('reports the reason of a member that is up but does not serve the request', async (t) => {
+    const { client } = await start(t, ['a']);
+    const log = await client.health();
+    const health = {
+      ...log,
+      secondaries: undefined,
+      role: 'candidate',
+      master: null,
+      reason: 'missing: b and c',
+    };
+    const node = await fakeNode(t, (res, { url }) =>
+      url === '/health' ? json(res, 200, health) : res.destroy(),
+    );
+    const { code, errors } = await runCommand(t, [node], ['consumers']).ended;
+    assert.equal(code, 69);
+    assert.match(errors, /no master is available; http:\S+ reports: missing: b and c\n$/);
+  });
+
+  it("suggests --new-keys if append reuses a delivery's key for another result", async (t) => {
+    const { master, client } = await start(t, ['a']);
+    await client.append('result', { key: 'k' });
+    const { command, env } = programOf('cli');
+    const line = [...command, 'append', '--nodes', master.url, '--key', 'k', 'corrected'];
+    for (const key of ['k', 'other']) {
+      const run = new CommandRun(t, line, { ...env, REPLICATED_LOG_IDEMPOTENCY_KEY: key });
+      const { code, errors } = await run.ended;
+      assert.deepEqual([code, errors.includes('--new-keys')], [1, key === 'k'], errors);
+    }
   });
 
   it('changes the idempotency keys of a running worker only with --new-keys', async (t) => {
@@ -87,7 +138,7 @@ describe('the controls of a consumer in the command', { concurrency: 2 }, () => 
     const before = await client.createConsumer('jobs', {});
     for (const [line, error] of [
       ['consumers delete jobs --dry-run', /--dry-run applies only to consumers reset/],
-      ['consumers reset jobs', /needs --from SEQ, --from end or --since TIME/],
+      ['consumers reset jobs', /needs --from SEQ, --from start, --from end or --since TIME/],
       ['consumers reset jobs 2', /as an option: --from 2/],
       ['consumers reset jobs --from end --since 1h', /mutually exclusive/],
       ['consume jobs --retry-delay 2d -- cat', /--retry-delay must be at most 1d/],

@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import type { Receipt, WriteConcern } from '../../../client.ts';
+import { ProblemError, type Receipt, type WriteConcern } from '../../../client.ts';
 import { isIdempotencyKey } from '../../core/keys/idempotency.ts';
 import { printableJson } from '../../runtime/logging/printable.ts';
 import { Appender } from '../appender.ts';
@@ -19,6 +19,8 @@ import { parseTagFlags, parseUnlessFlags } from '../tags.ts';
 const KEY_LENGTH_MAX = 240;
 /** The maximum backoff, in ms. It is short because the command is interactive. */
 const BACKOFF_MS_MAX = 500;
+const SECOND_RESULT_HINT =
+  'an earlier attempt or run has appended another result for this message; to append corrected results, reset the consumer with --new-keys';
 
 export const append: Command = {
   name: 'append',
@@ -57,6 +59,7 @@ export const append: Command = {
     },
     ...NODES,
   },
+  hints: { delay: 'a delay belongs to the consumer: see --delay and snooze in consume --help' },
   notes: `Without arguments, or with only -, each line of stdin is a message, including empty lines. Up to 1000 messages are appended atomically.
 After --, every argument is a message, even if it starts with a dash: append -- -5
 To append a JSON object, put it in single quotes: append '{"user":"anna"}'
@@ -92,11 +95,18 @@ ${TOKEN_NOTE}`,
       const facts = { stored: appender.stored, unsure: appender.unsure, key };
       const exitCode = reportError(interrupt.signal.reason ?? error, call.isJson, facts);
       if (!call.isJson) note(describeOutcome(input, appender, key));
+      if (!call.isJson && isSecondResult(error, key)) note(SECOND_RESULT_HINT);
       suggestDemo(call, error);
       return exitCode;
     }
   },
 };
+
+/** Whether a command of `consume` has used the key of its delivery for a different text. */
+function isSecondResult(error: unknown, key: string): boolean {
+  const isReused = error instanceof ProblemError && error.problem === 'idempotency-key-reused';
+  return isReused && key === process.env.REPLICATED_LOG_IDEMPOTENCY_KEY;
+}
 
 /** The messages to append. */
 interface Input {

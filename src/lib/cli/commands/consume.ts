@@ -10,6 +10,7 @@ import { createClient, NODES, TOKEN_NOTE } from '../cluster.ts';
 import type { Call, Command } from '../command.ts';
 import { Runner } from '../consume/runner.ts';
 import { handleStopSignals } from '../consume/stop-signals.ts';
+import { formatDuration } from '../duration.ts';
 import { EXIT, note, UsageError } from '../errors.ts';
 import { FILTER, parseFilterFlag } from '../tags.ts';
 import { requireName } from './consumers.ts';
@@ -81,6 +82,7 @@ ${TOKEN_NOTE}`,
     supportNohup();
     // Fails fast if no node responds at startup. After that, the worker retries without limit.
     await client.health();
+    void reportDelay(client, name, options, report);
     const runner = new Runner(name, [program, ...args]);
     handleStopSignals({
       stop: (signal) => runner.stop(signal),
@@ -112,7 +114,7 @@ function pickSettings(call: Call): ConsumeOptions {
     throw new UsageError('--handler-timeout must be above 0; omit it for no limit');
   return {
     tags: parseFilterFlag(call, 'tags'),
-    from: call.seqOrEnd('from'),
+    from: call.seqOr('from', 'end'),
     orderBy: call.text('order-by'),
     delayMs: call.duration('delay', DELAY_MS_MAX),
     retryMs: call.duration('retry-delay', NACK_DELAY_MS_MAX),
@@ -153,6 +155,18 @@ function createCallbacks(report: Report): ConsumeOptions {
     onExpired: (expired) => report(expiredText(expired), { expired }),
     onWarning: (text) => report(nameFlags(text), { warning: nameFlags(text) }),
   };
+}
+
+/** A delay makes a worker look idle, and may be a mistake: `--delay 1800000` is in seconds. */
+async function reportDelay(
+  client: ReplicatedLogClient,
+  name: string,
+  options: ConsumeOptions,
+  report: Report,
+): Promise<void> {
+  const delayMs = options.delayMs ?? (await client.consumer(name).catch(() => null))?.delayMs;
+  if (delayMs)
+    report(`each message is delivered ${formatDuration(delayMs)} after its append`, { delayMs });
 }
 
 /** Retries those of these messages that are dead letters. */

@@ -1,10 +1,12 @@
 /** `replicated-log consumers`: lists the consumers, handles their dead letters, and pauses, resumes, resets or deletes one. */
 import type { ConsumerInfo, ReplicatedLogClient, Retry } from '../../../client.ts';
+import { isRetryable } from '../../client/errors.ts';
 import { escapeControls, printableJson } from '../../runtime/logging/printable.ts';
 import { parseConsumerName } from '../../wire/consumer-requests.ts';
-import { createClient, NODES, THRESHOLDS, TOKEN_NOTE } from '../cluster.ts';
+import { createClient, explainNoAnswer, NODES, THRESHOLDS, TOKEN_NOTE } from '../cluster.ts';
 import type { Call, Command } from '../command.ts';
-import { RESET_OPTIONS, reset } from '../consumer-reset.ts';
+import { RESET_OPTIONS, reset, setPaused } from '../consumer-controls.ts';
+import { formatDuration } from '../duration.ts';
 import { EXIT, note, UsageError } from '../errors.ts';
 import { Output, printResult } from '../output.ts';
 import { table } from '../table.ts';
@@ -22,7 +24,7 @@ export const consumers: Command = {
   notes: `ACTION is dead, retry, discard, pause, resume, reset or delete. Without one, the consumers are listed.
 A dead letter is a message that has used up its attempts, or has failed permanently. dead lists them, retry delivers them again (all, if no SEQ is given), and discard acknowledges them without a delivery.
 pause stops the deliveries until resume. Workers keep waiting, and their running commands finish.
-reset moves the consumer to --from or --since, and forgets what is in flight, delayed or dead. Workers keep running. To process the log again: consumers reset NAME --from 1
+reset moves the consumer to --from or --since, and forgets what is in flight, delayed or dead. Workers keep running. To process the log again: consumers reset NAME --from start
 ${TOKEN_NOTE}`,
 
   async run(call) {
@@ -36,10 +38,18 @@ ${TOKEN_NOTE}`,
     };
     const client = createClient(call, { onRetry });
     const seqs = rest.map(Number);
-    if (action === undefined) await list(call, client);
-    else if (name === undefined || !rest.every((seq) => /^[1-9]\d{0,14}$/.test(seq)))
-      throw new UsageError(USAGE);
-    else await act(call, client, action, requireName(name), seqs);
+    try {
+      if (action === undefined) await list(call, client);
+      else if (name === undefined || !rest.every((seq) => /^[1-9]\d{0,14}$/.test(seq)))
+        throw new UsageError(USAGE);
+      else await act(call, client, action, requireName(name), seqs);
+    } catch (cause) {
+      const error = await explainNoAnswer(call, cause);
+      // A master may have applied a change that it could not confirm.
+      const isChange = ['pause', 'resume', 'reset'].includes(action ?? '') && !call.has('dry-run');
+      if (isChange && isRetryable(error)) error.message += `; the ${action} may have taken effect`;
+      throw error;
+    }
     return EXIT.done;
   },
 };
@@ -70,10 +80,8 @@ async function act(
     await client.discardDeadLetters(name, letters);
     const discarded = letters.length;
     await printResult(call, { name, discarded }, `dead letters discarded: ${discarded}`);
-  } else if (action === 'pause' && !hasSeqs) {
-    await printResult(call, await client.pauseConsumer(name), `paused the consumer ${name}`);
-  } else if (action === 'resume' && !hasSeqs) {
-    await printResult(call, await client.resumeConsumer(name), `resumed the consumer ${name}`);
+  } else if ((action === 'pause' || action === 'resume') && !hasSeqs) {
+    await setPaused(call, client, name, action);
   } else if (action === 'reset') {
     if (hasSeqs) throw new UsageError(`reset takes its seq as an option: --from ${seqs[0]}`);
     await reset(call, client, name);
@@ -95,6 +103,7 @@ async function list(call: Call, client: ReplicatedLogClient): Promise<void> {
     'lag',
     'tags',
     'order-by',
+    'delay',
     'delayed',
     'paused',
   ] as const;
@@ -108,7 +117,8 @@ function formatRow(info: ConsumerInfo) {
   const filter = tags?.join(Array.isArray(tags[0]) ? ' or ' : ',');
   const lag = `${(lagMs / 1000).toFixed(1)}s`;
   const paused = info.paused ? 'yes' : 'no';
-  return { ...info, tags: filter, 'in-flight': inFlight, lag, 'order-by': orderBy, paused };
+  const delay = info.delayMs ? formatDuration(info.delayMs) : null;
+  return { ...info, tags: filter, 'in-flight': inFlight, lag, 'order-by': orderBy, delay, paused };
 }
 
 async function listDead(call: Call, client: ReplicatedLogClient, name: string): Promise<void> {

@@ -7,12 +7,15 @@ import { accessSync, closeSync, constants, openSync, readSync, unlinkSync } from
 import { tmpdir } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import { PermanentError, Snooze } from '../../../client.ts';
+import { UNITS_MS } from '../../http/parse-time.ts';
 import { parseDuration } from '../duration.ts';
 
 /** How much of the file is read. It is enough for the longest error of a dead letter. */
 const BYTES_MAX = 4096;
 /** How much of an invalid outcome its error quotes, in characters. */
 const QUOTE_LENGTH_MAX = 60;
+/** A snooze of more than 50 years is a Unix time that was written by mistake. */
+const UNIX_TIME_MS_MIN = 50 * 365 * UNITS_MS.d;
 
 /** A path for one run of the program. It is random, so that another user cannot create the file first. */
 export function chooseOutcomePath(): string {
@@ -65,8 +68,12 @@ export function parseOutcome(content: string): Error | null {
   // A wait that a script computes is negative once its time has passed.
   const [, sign, duration = ''] = /^snooze\s+(-?)(\S+)$/.exec(text) ?? [];
   const ms = parseDuration(duration);
-  if (ms !== null) return new Snooze(sign ? 0 : ms);
+  if (ms !== null && (sign || ms <= UNIX_TIME_MS_MIN)) return new Snooze(sign ? 0 : ms);
   const quote = text.slice(0, QUOTE_LENGTH_MAX).replace(/\s/g, ' ');
+  if (ms !== null)
+    return new Error(
+      `snooze takes a wait, not a time; got '${quote}', which is more than 50 years`,
+    );
   return new Error(
     `$REPLICATED_LOG_OUTCOME must contain 'snooze DURATION', such as 'snooze 30m', or 'permanent [REASON]'; got '${quote}'`,
   );
