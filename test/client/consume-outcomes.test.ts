@@ -63,6 +63,14 @@ describe('a Snooze', () => {
       assert.throws(() => new Snooze(ms as never), { name: 'TypeError', message });
   });
 
+  it("throws a RangeError for a time, whose first frame is the caller's", () => {
+    const snoozeUntil = () => new Snooze(Date.now() + 1000);
+    assert.throws(snoozeUntil, {
+      name: 'RangeError',
+      stack: /takes a wait, not a time.*\n +at snoozeUntil /,
+    });
+  });
+
   it('is sent as a snooze, without onError or a warning', async (t) => {
     assert.deepEqual(await settle(t, throwing(new Snooze(500))), SNOOZED);
   });
@@ -147,6 +155,32 @@ describe('a worker', () => {
     t.mock.timers.reset();
     await worker.stop();
     assert.deepEqual([node.sent('snooze'), node.sent('ack')], [SNOOZED.snooze, ['c.1.2']]);
+  });
+
+  it('sends a nack if the handler returns or throws a class instead of an instance', async (t) => {
+    for (const handler of [() => Snooze, () => class extends PermanentError {}, throwing(Snooze)]) {
+      const { nack } = await settle(t, handler as Handler);
+      assert.match(
+        JSON.stringify(nack),
+        /"the handler used a class instead of an instance[^"]*"}]$/,
+      );
+    }
+  });
+
+  it("warns once if an error's retryMs is not a number", async (t) => {
+    const node = await scriptedNode(t, { fetches: [deliver([1, 2])] });
+    const warnings: string[] = [];
+    const options = { onError() {}, onWarning: (text: string) => warnings.push(text) };
+    startWorker(
+      t,
+      node.client,
+      { ...options, concurrency: 2 },
+      throwing({ message: 'busy', retryMs: '5' }),
+    );
+    await waitFor('two nacks', () => node.sent('nack').length === 2);
+    assert.deepEqual(warnings, [
+      'the retryMs of the error of message 1 is ignored: it must be a number of ms; got string',
+    ]);
   });
 
   it("limits an error's retryMs to a day", async (t) => {

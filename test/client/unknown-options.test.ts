@@ -35,6 +35,8 @@ const CALLS: Record<Exclude<keyof ReplicatedLogClient, 'nodes' | 'lastWritten' |
   removeMember: (client, options) => client.removeMember('d', options),
 };
 
+const { resetConsumer, previewConsumerReset, ...LENIENT_CALLS } = CALLS;
+
 /** A client whose node rejects every request, which shows that a call has got past its options. */
 async function start(t: TestContext) {
   const { client, seen } = await fakeNode(t, rejectWith(400, 'bad-request'));
@@ -85,11 +87,20 @@ describe('unknown options', () => {
     assert.equal(seen.length, 0);
   });
 
-  it('throw if they would restrict a reset', async (t) => {
+  it('always throw for a reset', async (t) => {
     const { client, seen } = await start(t);
-    for (const call of [CALLS.resetConsumer, CALLS.previewConsumerReset])
-      for (const options of [{ tags: ['a'] }, { until: new Date() }, { dryRun: true }])
-        await assert.rejects(call(client, options), /a reset moves the position for all/);
+    for (const call of [resetConsumer, previewConsumerReset])
+      for (const options of [
+        { tags: ['a'] },
+        { until: new Date() },
+        { dry_run: true },
+        { to: 5 },
+        { label: 'a' },
+      ])
+        await assert.rejects(
+          call(client, options),
+          /^TypeError.*previewConsumerReset\(\) only counts/,
+        );
     assert.equal(seen.length, 0);
   });
 
@@ -97,9 +108,9 @@ describe('unknown options', () => {
     const { warnings, accepts } = await start(t);
     const options = { nodes: ['8080'], label: 'a' };
     for (const _ of [1, 2]) new ReplicatedLogClient(options);
-    for (const call of Object.values(CALLS))
+    for (const call of Object.values(LENIENT_CALLS))
       for (const _ of [1, 2]) await accepts(call, { label: 'a' });
-    const methods = ['ReplicatedLogClient', ...Object.keys(CALLS)];
+    const methods = ['ReplicatedLogClient', ...Object.keys(LENIENT_CALLS)];
     assert.deepEqual(
       warnings,
       methods.map((name) => `${name}() ignores the unknown option 'label'`),
@@ -110,9 +121,19 @@ describe('unknown options', () => {
     const { warnings, accepts } = await start(t);
     const shared = { w: 1, waitMs: 0, timeoutMs: 1, onRetry() {}, maxAttempts: 1, concurrency: 1 };
     const own = { id: 1, x: 1, timeout: 1, onEvent() {}, flags: 1, maxSeq: 1 };
-    for (const call of Object.values(CALLS)) await accepts(call, { ...shared, ...own });
+    for (const call of Object.values(LENIENT_CALLS)) await accepts(call, { ...shared, ...own });
     await accepts(CALLS.append, { tags: ['a'], tag: 'a' });
     assert.equal(warnings.at(-1), "append() ignores the unknown option 'tag'");
+  });
+
+  it('that ask for a delay get a warning that names delayMs', async (t) => {
+    const { accepts } = await start(t);
+    const { mock } = t.mock.method(process, 'emitWarning', () => {});
+    await accepts(CALLS.append, { delayMs: 5 });
+    await accepts(CALLS.consume, { delay: 5 });
+    const [append, consume] = mock.calls.map((call) => String(call.arguments[0]));
+    assert.match(append ?? '', /set the consumer's delayMs, or throw a Snooze/);
+    assert.match(consume ?? '', /'delay'; did you mean 'delayMs'/);
   });
 
   it('are harmless if they are undefined or null', async (t) => {

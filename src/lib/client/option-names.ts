@@ -56,9 +56,6 @@ const CONSUMER = {
 } as const;
 const RESET = { ...CALL, from: 1, since: 1, newKeys: 1 } as const;
 
-/** A reset that ignored one of these would affect more messages than its caller expects. */
-const RESET_RESTRICTIONS = ['tags', 'tag', 'filter', 'seqs', 'until', 'limit', 'dryRun'];
-
 const OPTIONS = {
   ReplicatedLogClient: listNames<ClientOptions>({
     ...CALL,
@@ -122,7 +119,7 @@ const warned = new Map<Method, Map<string, string | null>>();
 
 /**
  * Warns once about each option that `method` does not have. Options that are undefined or null are ignored.
- * @throws TypeError for a misspelled option, a filter on `trim`, or a restriction of a reset
+ * @throws TypeError for a misspelled option, a filter on `trim`, or any unknown option of a reset
  */
 export function checkOptionNames(method: Method, options: object): void {
   // `messages.map(append)` passes an index.
@@ -138,21 +135,32 @@ function checkUnknown(method: Method, options: Record<string, unknown>, name: st
     throw new TypeError(
       `trim() has no option '${name}': it deletes all messages before a seq, whatever their tags`,
     );
-  const isReset = method === 'resetConsumer' || method === 'previewConsumerReset';
-  if (isReset && RESET_RESTRICTIONS.includes(name))
-    throw new TypeError(
-      `${method}() has no option '${name}': a reset moves the position for all of the consumer's messages, and previewConsumerReset() only counts them`,
-    );
   const names = warned.get(method) ?? new Map<string, string | null>();
   const cached = names.get(name);
   const meant = cached === undefined ? findMeant(method, name) : cached;
   // Beside the real option, a similar name is a field of the program's own.
   if (meant !== null && options[meant] === undefined)
     throw new TypeError(`${method}() has no option '${name}'; did you mean '${meant}'?`);
+  // A reset that ignored `dryRun` or `until` would do more than its caller expects.
+  if (method === 'resetConsumer' || method === 'previewConsumerReset')
+    throw new TypeError(
+      `${method}() has no option '${name}': a reset moves the position for all of the consumer's messages, and previewConsumerReset() only counts them`,
+    );
   if (cached !== undefined || names.size >= WARNINGS_MAX) return;
   warned.set(method, names.set(name, meant));
   const known = [...OPTIONS[method]].sort().join(', ');
-  emitWarning(`${method}() ignores the unknown option '${name}'; its options are ${known}`);
+  emitWarning(
+    `${method}() ignores the unknown option '${name}'; ${suggestDelay(method, name)}its options are ${known}`,
+  );
+}
+
+/** The part of a warning for an option that asks for a delay; empty for any other. */
+function suggestDelay(method: Method, name: string): string {
+  if (!/^delay/i.test(name)) return '';
+  if (OPTIONS[method].has('delayMs')) return "did you mean 'delayMs'? If not, ";
+  return method === 'append'
+    ? "to delay messages, set the consumer's delayMs, or throw a Snooze in its handler; "
+    : '';
 }
 
 /** The option of `method` that `name` misspells; null if there is none, or `name` is an option of another method. */

@@ -1,7 +1,7 @@
 /** One run of a handler for one delivery, from its start until its settlement is in the outbox. */
 import type { CancelScope } from '../cancel-scope.ts';
 import { readProperty } from './error-text.ts';
-import { findOutcome, isHandlerError } from './handler-errors.ts';
+import { findOutcome, isHandlerError, replaceClass } from './handler-errors.ts';
 import type { Outbox } from './outbox.ts';
 import type { Reports } from './reports.ts';
 import {
@@ -63,7 +63,7 @@ export class Attempt {
     try {
       const value = await this.#callHandler();
       if (this.phase === 'abandoned') return;
-      // Like any error it has a `message`, so it would be appended as a result.
+      // Otherwise the message would be acknowledged, and an error's `message` appended as a result.
       if (isHandlerError(value)) throw value;
       const ignored = describeIgnoredWork(value);
       if (ignored !== null) this.#report(() => reports.ignoredWork(this.#entry, ignored));
@@ -72,7 +72,7 @@ export class Attempt {
     } catch (error) {
       if (this.phase === 'abandoned') return;
       if (this.#isInterruption(error)) outbox.release.push(this.id);
-      else this.#settleThrown(error);
+      else this.#settleThrown(replaceClass(error));
     }
   }
 
@@ -181,8 +181,12 @@ export class Attempt {
   }
 
   #nack(error: unknown, isPermanent = false): void {
-    this.#host.outbox.nack(this.id, error, isPermanent);
-    this.#report(() => this.#host.reports.failed(error, this.#entry));
+    const { outbox, reports } = this.#host;
+    outbox.nack(this.id, error, isPermanent);
+    const retryMs = readProperty(error, 'retryMs') ?? 0;
+    if (typeof retryMs !== 'number' || Number.isNaN(retryMs))
+      this.#report(() => reports.ignoredRetryMs(this.#entry, retryMs));
+    this.#report(() => reports.failed(error, this.#entry));
   }
 
   /** A callback that throws stops the worker. */

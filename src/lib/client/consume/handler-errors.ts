@@ -8,6 +8,8 @@ import { DELAY_MS_MAX } from '../../core/consumers/settings.ts';
 const KIND = Symbol.for('replicated-log.handler-error');
 /** A worker looks this far down a chain of causes. The limit also ends a cycle. */
 const CAUSES_MAX = 10;
+/** A wait above 50 years is taken for a time since 1970, in ms. */
+const TIMESTAMP_MS_MIN = 50 * 365.25 * 24 * 60 * 60 * 1000;
 
 /**
  * A handler throws this to get its message again later. It is no failure, so no attempt is counted
@@ -21,9 +23,10 @@ export class Snooze extends Error {
   /**
    * @param ms is rounded up. A negative wait is 0, and a longer wait than 366 days is shortened to that
    * @throws TypeError if `ms` is not a number, or is NaN
+   * @throws RangeError if it is finite and above 50 years, as `Date.now()` is
    */
   constructor(ms: number) {
-    const waitMs = normalizeWait(ms);
+    const waitMs = normalizeWait(ms, new.target);
     super(`snoozed for ${waitMs} ms`);
     this.ms = waitMs;
     Object.defineProperty(this, KIND, { value: 'snooze' });
@@ -40,13 +43,34 @@ export class PermanentError extends Error {
   }
 }
 
-function normalizeWait(ms: unknown): number {
-  if (typeof ms === 'number' && !Number.isNaN(ms))
-    return Math.ceil(Math.min(Math.max(ms, 0), DELAY_MS_MAX));
+for (const type of [Snooze, PermanentError]) Object.defineProperty(type, KIND, { value: 'class' });
+
+/** @param caller the stack of an error begins at the call of this class, so that a dead letter names the handler */
+function normalizeWait(ms: unknown, caller: typeof Snooze = Snooze): number {
+  const error = findWaitError(ms);
+  if (error === null) return Math.ceil(Math.min(Math.max(ms as number, 0), DELAY_MS_MAX));
+  Error.captureStackTrace?.(error, caller);
+  throw error;
+}
+
+function findWaitError(ms: unknown): Error | null {
   if (ms instanceof Date)
-    throw new TypeError('Snooze needs a wait in ms, not a Date; pass date.getTime() - Date.now()');
-  const got = typeof ms === 'number' || ms === null ? ms : typeof ms;
-  throw new TypeError(`Snooze needs a wait in ms, as a number; got ${got}`);
+    return new TypeError('Snooze needs a wait in ms, not a Date; pass date.getTime() - Date.now()');
+  if (typeof ms !== 'number' || Number.isNaN(ms)) {
+    const got = typeof ms === 'number' || ms === null ? ms : typeof ms;
+    return new TypeError(`Snooze needs a wait in ms, as a number; got ${got}`);
+  }
+  if (ms <= TIMESTAMP_MS_MIN || !Number.isFinite(ms)) return null;
+  return new RangeError(`Snooze takes a wait, not a time; got ${ms}, so subtract Date.now()`);
+}
+
+/** A handler that omits `new` returns or throws the class. Returns a TypeError for that, and any other value unchanged. */
+export function replaceClass(value: unknown): unknown {
+  if (typeof value !== 'function' || (value as Thrown)[KIND] !== 'class') return value;
+  const message =
+    'the handler used a class instead of an instance; throw new Snooze(ms) or new PermanentError(message)';
+  // The frames would show only the worker.
+  return Object.assign(new TypeError(message), { stack: `TypeError: ${message}` });
 }
 
 /** What a handler's error asks for. */
@@ -61,8 +85,9 @@ interface Thrown {
   readonly cause?: unknown;
 }
 
-/** Whether this is a Snooze or a PermanentError of any copy of the package. */
+/** Whether this is a Snooze or a PermanentError of any copy of the package, or one of those classes. */
 export function isHandlerError(value: unknown): boolean {
+  if (typeof value === 'function') return (value as Thrown)[KIND] === 'class';
   return typeof value === 'object' && value !== null && Object.hasOwn(value, KIND);
 }
 

@@ -29,6 +29,7 @@ export class Reports {
   #hasWarnedOfFields = false;
   #hasWarnedOfWork = false;
   #hasWarnedOfDowngrade = false;
+  #hasWarnedOfRetryMs = false;
 
   constructor(name: string, options: ConsumeOptions) {
     const { onError, onSkipped, onStopped, onExpired, onWarning } = options;
@@ -59,6 +60,16 @@ export class Reports {
     this.#hasWarnedOfDowngrade = true;
     this.#warn(
       'a node runs an older version, so snoozes and permanent errors count as ordinary failed attempts, and a snooze lasts at most a day; upgrade all nodes',
+    );
+  }
+
+  /** Warns once that the `retryMs` of a handler's error is not a number. */
+  ignoredRetryMs({ seq }: Delivery, value: unknown): void {
+    if (this.#hasWarnedOfRetryMs) return;
+    this.#hasWarnedOfRetryMs = true;
+    const got = typeof value === 'number' ? value : typeof value;
+    this.#warn(
+      `the retryMs of the error of message ${seq} is ignored: it must be a number of ms; got ${got}`,
     );
   }
 
