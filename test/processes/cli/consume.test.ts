@@ -93,7 +93,7 @@ describe('replicated-log consume', { concurrency: 2 }, () => {
     const output = (...args: string[]) => run('consumers', ...args).succeeded();
     assert.match(
       await output(),
-      /^NAME +BACKLOG +IN-FLIGHT +DEAD .*\njobs +0 +0 +2 +0 +[\d.]+s +job +key: +- +0 +no\n$/,
+      /^NAME +BACKLOG +IN-FLIGHT +DEAD .*\njobs +0 +0 +2 +0 +[\d.]+s +job +key:\n$/,
     );
     assert.match(
       await output('dead', 'jobs'),

@@ -13,6 +13,17 @@ import { table } from '../table.ts';
 
 /** How much of a message or an error the table of dead letters shows, in characters. */
 const CELL_LENGTH_MAX = 60;
+const COLUMNS = [
+  'name',
+  'backlog',
+  'in-flight',
+  'dead',
+  'skipped',
+  'lag',
+  'tags',
+  'order-by',
+] as const;
+const DELAY_COLUMNS = ['delay', 'delayed', 'paused'] as const;
 const USAGE =
   'expected consumers, or consumers followed by dead NAME, retry NAME [SEQ...], discard NAME SEQ..., pause NAME, resume NAME, reset NAME or delete NAME';
 
@@ -93,20 +104,9 @@ async function act(
 
 async function list(call: Call, client: ReplicatedLogClient): Promise<void> {
   const all = await client.consumers();
-  // New columns go last, because scripts may select columns by position.
-  const fields = [
-    'name',
-    'backlog',
-    'in-flight',
-    'dead',
-    'skipped',
-    'lag',
-    'tags',
-    'order-by',
-    'delay',
-    'delayed',
-    'paused',
-  ] as const;
+  // Scripts select the columns by position, also from the end, so the newer ones appear only when they are used.
+  const usesDelays = all.some(({ delayMs, paused }) => delayMs || paused);
+  const fields = [...COLUMNS, ...(usesDelays ? DELAY_COLUMNS : [])];
   await printList(call, all, table(all.map(formatRow), fields));
   for (const { name, stopped } of call.isJson ? [] : all)
     if (stopped !== undefined) note(`consumer ${name}: ${stopped}`);
