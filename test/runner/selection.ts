@@ -19,6 +19,7 @@ const SLOW = [
   'test/client/append-order.test.ts',
   'test/client/bulk-stream.test.ts',
   'test/client/cluster.test.ts',
+  'test/client/consume-reset.test.ts',
   'test/client/consume.test.ts',
   'test/client/elections.test.ts',
   'test/client/examples.test.ts',
