@@ -105,6 +105,8 @@ export class LocalCluster extends Cluster {
       return false;
     }
     const code = await child.exited();
+    // A failed save of a consumer's definition ends the node too, and leaves the trigger.
+    this.machines.repair(node, 'sync');
     if (code !== EXIT_IO) this.recordBadExit(node, `exited with ${code} after a failed sync`);
     return true;
   }

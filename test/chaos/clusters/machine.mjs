@@ -92,8 +92,8 @@ function beginSync(fd) {
   const recordSize = () => synced.set(ino, size);
   if (!stats.isFile() || !fs.existsSync(sync)) return recordSize;
   const path = fs.readlinkSync(`/proc/self/fd/${fd}`);
-  // A node survives a failed repair, and a failed save of its consumers, so the trigger stays for
-  // the next sync of its log.
+  // A node survives a failed repair, and a failed save of its consumers' progress, so the trigger
+  // stays for the next sync of its log.
   if (/\/(repair\.ndjson\.new|consumers\.json[^/]*)$/.test(path))
     throw systemError('EIO', 'fdatasync');
   if (!consumeTrigger(sync)) return recordSize;
