@@ -20,7 +20,8 @@ async function openMailer(t: TestContext, count: number) {
   const pull = async (body: object): Promise<{ id: string; idempotencyKey: string }[]> =>
     (await assertStatus('200 ok', post(`${url}/pull`, body))).messages;
   const delivered = await pull({ max: count });
-  const page = await open(t, { url: `${master.url}/#consumer=mailer` }, OPTIONS);
+  const view = { url: `${master.url}/#consumer=mailer` };
+  const page = await open(t, view, { ...OPTIONS, timezoneId: 'Asia/Kolkata' });
   const status = async () => (await request(url)).body;
   return { page, url, pull, status, delivered, ids: delivered.map(({ id }) => id) };
 }
@@ -43,6 +44,11 @@ describe("a consumer's view", { skip, concurrency: 2 }, () => {
     await page.keyboard.press('Enter');
     await page.until('#consumer-badges', 'waiting');
     assert.equal((await status()).paused, false);
+    await page.keyboard.press('Enter');
+    await page.until('#consumer-outcome', 'Paused mailer.');
+    await assertStatus('200 ok', post(`${url}/resume`, {}));
+    await page.until('#consumer-badges', 'waiting');
+    assert.equal(await page.textContent('#consumer-outcome'), '');
 
     await page.click('#consumer-back');
     await page.until('#rows tr', 'order:10402');
@@ -65,9 +71,15 @@ describe("a consumer's view", { skip, concurrency: 2 }, () => {
     await page.keyboard.press('Enter');
     await assertAccessible(page, 'reset dialog');
     await page.getByLabel('the end of the log').check();
-    await page.until('#reset-preview', /^0 messages will be.*\n2 messages will be skipped/);
+    await page.until(
+      '#reset-preview',
+      /^Warning: 2 messages will be skipped unfinished.\nThe consumer/,
+    );
+    await page.until('#reset-preview[data-kind="bad"] strong', '2 messages will be skipped');
+    await page.fill('[name="since"]', '2020-02-03 4:05');
+    await page.until('#reset-preview[data-kind=""]', 'seq 1, the first since 3 Feb 2020, 04:05:00');
     await page.fill('[name="since"]', 'never');
-    await page.until('#reset-preview', 'must be a time');
+    await page.until('#reset-preview', /^This is not a valid time. Enter a time, such as/);
     await page.fill('[name="seq"]', '12');
     await page.until('#reset-preview', 'Enter a seq from 1 to 11.');
     assert.equal(await page.isDisabled('dialog [type="submit"]'), true);
@@ -109,7 +121,7 @@ describe("a consumer's view", { skip, concurrency: 2 }, () => {
     await page.button('Next').click();
     await page.button('Discard message 23').click();
     await confirm();
-    await page.until('#consumer-dead', /122 dead letters.*page 2.*Discarded message 23/);
+    await page.until('#consumer-dead', /122 dead letters.*page 2 of 7.*Discarded message 23/);
     await page.button('Previous').click();
     await page.button('Retry message 3').click();
     await page.until('#consumer-dead', '121 dead letters');
@@ -124,11 +136,79 @@ describe("a consumer's view", { skip, concurrency: 2 }, () => {
     assert.deepEqual({ dead, backlog, acked }, { dead: 0, backlog: 3, acked: 122 });
   });
 
+  browserTest('does not discard a message that was retried during the confirmation', async (t) => {
+    const { page, url, pull, status, ids } = await openMailer(t, 1);
+    await pull({ max: 0, nack: [{ id: ids[0] }] });
+    await page.button('Discard message 1').click();
+    await assertStatus('200 ok', post(`${url}/retry`, {}));
+    await page.click('dialog[open] [type="submit"]');
+    await page.until('#consumer-dead', 'message 1 was retried, reset or discarded meanwhile');
+    const { backlog, acked } = await status();
+    assert.deepEqual({ backlog, acked }, { backlog: 1, acked: 0 });
+  });
+
+  browserTest(
+    'collapses a stack trace, and leaves an emptied page for the one before',
+    async (t) => {
+      const { page, pull, ids } = await openMailer(t, 41);
+      const error = ['Error: bounced', ...range(1, 9).map((i) => `    at step${i}`)].join('\n');
+      await pull({ max: 0, nack: ids.map((id) => ({ id, error })) });
+      for (const number of [1, 2]) {
+        await page.until('#consumer-dead', `page ${number} of 3`);
+        await page.button('Next').click();
+      }
+      await page.button('Retry message 41').waitFor();
+      assert.equal(
+        await page.innerText('.dead-error'),
+        'Error: bounced\n    at step1\n    at step2…',
+      );
+      await page.button('Show the whole error').click();
+      assert.equal(await page.innerText('.dead-error'), error);
+      await page.button('Retry message 41').click();
+      await page.button('Retry message 21').waitFor();
+      await page.until('#consumer-dead', 'page 2 of 2');
+    },
+  );
+
+  browserTest(
+    'shows what a reset does to dead letters, and clears outdated outcomes',
+    async (t) => {
+      const { page, pull, ids } = await openMailer(t, 4);
+      const readOutcome = () => page.textContent('#consumer-dead [role="status"]');
+      const discard = async (seq: number, left: string) => {
+        await page.button(`Discard message ${seq}`).click();
+        await page.click('dialog[open] [type="submit"]');
+        await page.until('#consumer-dead', new RegExp(`${left}.*Discarded message ${seq}`));
+      };
+      await pull({ max: 0, nack: [{ id: ids[0] }] });
+      await discard(1, 'No dead letters');
+      await pull({ max: 0, nack: ids.slice(1).map((id) => ({ id })) });
+      await page.until('#consumer-dead', '3 dead letters');
+      assert.equal(await readOutcome(), '');
+
+      await discard(2, '2 dead letters');
+      await page.click('#consumer-reset');
+      await page.until('#reset-preview', 'Its dead letters are delivered again.');
+      await page.fill('[name="seq"]', '4');
+      await page.until(
+        '#reset-preview',
+        'before seq 4 are dropped; the others are delivered again.',
+      );
+      await page.getByLabel('the end of the log').check();
+      await page.until('#reset-preview', 'Its dead letters are dropped.');
+      await assertAccessible(page, 'reset dialog with a warning');
+      await page.click('dialog[open] [type="submit"]');
+      await page.until('#consumer-outcome', 'Reset to the end');
+      assert.equal(await readOutcome(), '');
+    },
+  );
+
   browserTest('shows the worst fact in the list, and no pause on an older node', async (t) => {
     const { page, status } = await openMailer(t, 1);
     const idle = { ...(await status()), inFlight: 0, lagMs: 0 };
     const late = { backlog: 9, lagMs: 47 * 60_000 };
     const facts = {
+      'stopped, bad': { dead: 10_000, stopped: 'the consumer has 10000 dead letters' },
       '1 dead letter, bad': { dead: 1, lagMs: late.lagMs },
       '2 dead letters, bad': { ...late, dead: 2, paused: true },
       'paused, warn': { ...late, paused: true },
@@ -140,7 +220,8 @@ describe("a consumer's view", { skip, concurrency: 2 }, () => {
     const consumers = Object.values(facts).map((fact, i) => ({ ...idle, name: `c${i}`, ...fact }));
     const headers = { [MOCKED]: 'true' };
     await page.route('**/consumers', (route) => route.fulfill({ headers, json: { consumers } }));
-    await page.until('[data-consumer="c0"]', '47 min');
+    await page.until('[data-consumer="c0"]', /Stopped at 10,000 dead letters.*or discarded/);
+    await page.until('[data-consumer="c1"]', '47 min');
     const badges = `[...document.querySelectorAll('#consumer-list .consumer-state')]
       .map(({ textContent, dataset }) => textContent + ', ' + dataset.tone)`;
     assert.deepEqual(await page.evaluate(badges), Object.keys(facts));

@@ -33,7 +33,8 @@ describe('consumers in the web UI', { skip }, () => {
     await page.until(item, /Backlog3In flight1Lag[\d.]+ \w+Dead2/);
     await page.until(item, 'Tagged paid, ordered by "order:"');
     await page.button('2 dead letters of mailer').click();
-    await page.until('.dead-letters li', `Message 2, 1 attemptRetryreceipt for order:2${ERROR}`);
+    await page.until('.dead-letters li', /Message 2, 1 attempt, appended .*\d\d:\d\d/);
+    await page.until('.dead-letters li', `Retrypaidorder:2receipt for order:2${ERROR}`);
     await assertAccessible(page, 'dead letters');
 
     await page.button('Retry message 2').click();

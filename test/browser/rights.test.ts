@@ -58,6 +58,10 @@ describe('the web UI with a token that lacks a right', { skip }, () => {
     await page.until('#consumer-obstacle', 'needs the API_TOKEN; this tab has the READ_TOKEN');
     assert.equal(await page.textContent('.dead-letters .json'), DEAD);
     assert.deepEqual(await findEnabled(), []);
+    await page.until(
+      '#consumer-dead',
+      'Retrying needs the API_TOKEN. Discarding needs the APPEND_TOKEN;',
+    );
     const reason = await page.button('Discard message 1').getAttribute('title');
     assert.match(String(reason), /^Discarding needs the APPEND_TOKEN/);
 

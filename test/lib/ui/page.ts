@@ -22,6 +22,8 @@ interface Modules {
   'data/search.js': typeof import('../../../src/lib/ui/data/search.js');
   'data/message-cache.js': typeof import('../../../src/lib/ui/data/message-cache.js');
   'data/tag-filter.js': typeof import('../../../src/lib/ui/data/tag-filter.js');
+  'data/typed-time.js': typeof import('../../../src/lib/ui/data/typed-time.js');
+  'views/format.js': typeof import('../../../src/lib/ui/views/format.js');
   'views/curl.js': typeof import('../../../src/lib/ui/views/curl.js');
   'views/history.js': typeof import('../../../src/lib/ui/views/history.js');
   'data/setup.js': typeof import('../../../src/lib/ui/data/setup.js');

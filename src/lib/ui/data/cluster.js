@@ -287,6 +287,12 @@ export function mayAppend() {
   return isConnected && (isMaster() || hasElections());
 }
 
+/** Whether the endpoint is a writable master, or forwards requests to an elected master. */
+export function reachesMaster() {
+  if (isMaster()) return isWritable();
+  return isConnected && hasElections() && Boolean(health?.master);
+}
+
 /** The seq of the first retained message. */
 export function logStart() {
   return health?.start ?? 1;

@@ -2,7 +2,7 @@
 
 /** @import { ConsumerStatus, DeadLetter, ResetPreview } from './responses.d.ts' */
 import { callApi, isAuthorized, ResponseError } from './api.js';
-import { hasElections, health, isConnected, isMaster, isWritable } from './cluster.js';
+import { hasElections, health, isConnected, isMaster, reachesMaster } from './cluster.js';
 import { endpointUrl } from './endpoint.js';
 
 /** The timeout of a request, in ms. A master waits 5 s for a majority. */
@@ -26,7 +26,7 @@ function consumersObstacle() {
   if (endpointKey() === keyWithoutConsumers) return NO_CONSUMER_ROUTES;
   // The secondary of a fixed master lists its own copy.
   const needsMaster = hasElections() || isMaster();
-  return needsMaster && !isWritable() ? 'Waiting for a writable master.' : '';
+  return needsMaster && !reachesMaster() ? 'Waiting for a writable master.' : '';
 }
 
 /** @param {string} path @param {{method?: string, body?: object, key?: string}} [options] */
@@ -71,9 +71,21 @@ export async function retryDeadLetters(name, seq) {
 }
 
 /** Discards dead letters by acknowledging them. @param {string} name @param {DeadLetter[]} letters */
-export async function discardDeadLetters(name, letters) {
+async function discardDeadLetters(name, letters) {
   const body = { max: 0, ack: letters.map(({ id }) => id) };
   await callConsumers(`/${name}/pull`, { method: 'POST', body });
+}
+
+/**
+ * Discards a dead letter, unless it has changed since it was listed: after a retry, the ack of its
+ * old id would still drop the message. Resolves with whether it was discarded.
+ * @param {string} name @param {DeadLetter} letter
+ */
+export async function discardIfStillDead(name, letter) {
+  const [current] = await fetchDeadLetters(name, letter.seq, 1);
+  if (current?.id !== letter.id) return false;
+  await discardDeadLetters(name, [letter]);
+  return true;
 }
 
 /**

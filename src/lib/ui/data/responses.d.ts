@@ -98,4 +98,6 @@ export interface DeadLetter {
   attempt: number;
   error: string;
   message?: string;
+  time?: string;
+  tags?: string[];
 }

@@ -4,7 +4,7 @@
  */
 
 import { callApi, isAuthorized, ResponseError, tokenListeners } from './api.js';
-import { isWritable } from './cluster.js';
+import { hasElections, health, isConnected, isMaster, reachesMaster } from './cluster.js';
 import { needsToken } from './setup.js';
 
 /** @typedef {'READ_TOKEN' | 'APPEND_TOKEN' | 'API_TOKEN'} TokenKind */
@@ -46,7 +46,9 @@ export async function probeRights() {
  */
 export function findObstacle(action, needed) {
   const { kind } = tokenRights;
-  if (!isWritable()) return { text: `${action} needs a writable master.` };
+  if (isConnected && !isMaster() && !hasElections())
+    return { text: `${action} needs the master; node ${health?.nodeId} shows its own copy.` };
+  if (!reachesMaster()) return { text: `${action} needs a writable master.` };
   if (!isAuthorized()) return { text: `${action} needs the ${needed}.` };
   if (kind === null) return { text: 'Checking what the token permits.' };
   if (kind === 'API_TOKEN' || kind === needed) return null;

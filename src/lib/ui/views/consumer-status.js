@@ -43,9 +43,11 @@ export function describeSelection({ tags, orderBy }, lengthMax = 120) {
 }
 
 /** Empty if there is nothing to warn about. @param {ConsumerStatus} consumer */
-export function describeWarnings({ stopped, skipped }) {
+export function describeWarnings({ stopped, dead, skipped }) {
   const warnings = [
-    stopped === undefined ? '' : `Stopped: ${stopped}.`,
+    stopped === undefined
+      ? ''
+      : `Stopped at ${counted(dead, 'dead letter')}: nothing is delivered until some are retried or discarded.`,
     skipped === 0 ? '' : `Retention has skipped ${counted(skipped, 'message')}.`,
   ];
   return warnings.join(' ').trim();

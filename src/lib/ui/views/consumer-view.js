@@ -28,6 +28,7 @@ import { DeadLetterList } from './dead-letters.js';
 import { byId, element, inputById, setData, setText } from './dom.js';
 import { disableFor, reportOutcome, showObstacle } from './forbidden.js';
 import { number, shortened } from './format.js';
+import { OutcomeNote } from './outcome-note.js';
 import { closePanel } from './panel.js';
 import { ResetDialog } from './reset-dialog.js';
 import { onFragment, parseConsumerName } from './url-fragment.js';
@@ -44,6 +45,8 @@ let viewedName = '';
 /** @type {DeadLetterList | null} */
 let viewedLetters = null;
 let isPausing = false;
+/** A success is shown until the consumer is paused, resumed or deleted. */
+const consumerOutcome = new OutcomeNote(byId('consumer-outcome'));
 
 const consumerCharts = [
   createChart('Throughput', 'acknowledged/s', listThroughputLines),
@@ -144,6 +147,7 @@ function showConsumer() {
   if (viewedName === '') return;
   const consumer = findConsumer(viewedName);
   setText(byId('consumer-problem'), describeProblem(consumer));
+  if (consumersProblem === '') consumerOutcome.clearIfOutdated(consumer?.paused);
   showConsumerControls(consumer);
   const badges = (consumer === undefined ? [] : listBadges(consumer)).map(({ label, tone }) => {
     return element('span', { class: 'consumer-state', 'data-tone': tone }, label);
@@ -173,7 +177,7 @@ function switchView(name) {
   viewedLetters = isLog ? null : new DeadLetterList(name, byId('consumer-dead-title'));
   byId('consumer-dead').replaceChildren(viewedLetters?.root ?? '');
   setText(byId('consumer-title'), shortened(name, NAME_LENGTH_MAX));
-  setText(byId('consumer-outcome'), '');
+  consumerOutcome.clear();
   // On a phone the panel would cover the view.
   if (!isLog) closePanel();
   showConsumer();
@@ -186,11 +190,13 @@ async function togglePause() {
   isPausing = true;
   const name = viewedName;
   const isPaused = findConsumer(name)?.paused;
-  await reportOutcome(byId('consumer-outcome'), isPaused ? 'Resuming' : 'Pausing', async () => {
+  consumerOutcome.clear();
+  await reportOutcome(consumerOutcome.root, isPaused ? 'Resuming' : 'Pausing', async () => {
     await pauseOrResume(name, isPaused ? 'resume' : 'pause');
     await reloadConsumers();
     return isPaused ? `Resumed ${name}.` : `Paused ${name}. Messages in flight can still finish.`;
   });
+  consumerOutcome.keepWhile(!isPaused);
   isPausing = false;
 }
 
@@ -199,8 +205,10 @@ export function startConsumerView() {
   byId('consumer-pause').addEventListener('click', togglePause);
   byId('consumer-reset').addEventListener('click', () => {
     new ResetDialog(viewedName, (outcome, kind) => {
-      setData(byId('consumer-outcome'), 'kind', kind);
-      setText(byId('consumer-outcome'), outcome);
+      setData(consumerOutcome.root, 'kind', kind);
+      setText(consumerOutcome.root, outcome);
+      consumerOutcome.keepWhile(findConsumer(viewedName)?.paused);
+      viewedLetters?.clearOutcome();
       reloadConsumers();
     });
   });

@@ -1,28 +1,33 @@
 /** The dead letters of a consumer, a page at a time, with buttons to retry or discard them. */
 
 /** @import { ConsumerStatus, DeadLetter } from '../data/responses.d.ts' */
+/** @import { Obstacle } from '../data/rights.js' */
 import { consumerList, findConsumer, reloadConsumers } from '../data/consumer-monitor.js';
 import {
-  discardDeadLetters,
+  discardIfStillDead,
   discardOldest,
   fetchDeadLetters,
   retryDeadLetters,
 } from '../data/consumers.js';
-import { cutExcerpt } from '../data/message-cache.js';
 import { findObstacle } from '../data/rights.js';
 import { openConfirmation } from './confirmation.js';
+import { createDeadLetterRow } from './dead-letter-row.js';
 import { element, setChildren, setData, setText, smallButton } from './dom.js';
 import { disableFor, reportOutcome, showObstacle } from './forbidden.js';
 import { counted, number } from './format.js';
-import { showExcerpt } from './message-text.js';
-import { showMessage } from './row.js';
+import { OutcomeNote } from './outcome-note.js';
 
 /** Dead letters come with their messages, which may be large. */
 const DEAD_LETTERS_SHOWN = 20;
-/** The number of characters shown of each. */
-const DEAD_LETTER_LENGTH = 200;
 
 /** @typedef {{letter: DeadLetter, root: Element, retry: HTMLButtonElement, discard: HTMLButtonElement}} DeadLetterItem */
+
+/** One note for both kinds of buttons. @param {Obstacle | null} toRetry @param {Obstacle | null} toDiscard */
+function combineObstacles(toRetry, toDiscard) {
+  if (toDiscard === null) return toRetry;
+  if (!toDiscard.isToken) return findObstacle('Retrying or discarding', 'API_TOKEN');
+  return { ...toDiscard, text: `Retrying needs the API_TOKEN. ${toDiscard.text}` };
+}
 
 /** The page is fetched again whenever the number of dead letters changes. */
 export class DeadLetterList {
@@ -30,7 +35,7 @@ export class DeadLetterList {
   #heading;
   #summary = element('p', '');
   #obstacle = element('p', 'note');
-  #outcome = element('p', { class: 'note', role: 'status' });
+  #outcome = new OutcomeNote(element('p', { class: 'note', role: 'status' }));
   #listNote = element('p', 'note');
   #list = element('ul', 'dead-letters');
   #retryAll = smallButton('Retry all', () => this.#retry(null));
@@ -56,7 +61,7 @@ export class DeadLetterList {
     const actions = element('p', 'operations', this.#retryAll, this.#discardAll);
     const head = element('div', 'dead-head', this.#summary, actions);
     const pager = element('p', 'operations', this.#previous, this.#next);
-    const notes = [this.#obstacle, this.#outcome, this.#listNote];
+    const notes = [this.#obstacle, this.#outcome.root, this.#listNote];
     this.root = element('div', 'dead-list', head, ...notes, this.#list, pager);
   }
 
@@ -64,11 +69,20 @@ export class DeadLetterList {
     return findConsumer(this.#name)?.dead ?? 0;
   }
 
+  clearOutcome() {
+    this.#outcome.clear();
+  }
+
   refresh() {
     const dead = this.#count;
+    this.#outcome.clearIfOutdated(dead);
     const page = this.#pageStarts.length;
-    const isPaged = page > 1 || this.#nextStart > 0;
-    const part = isPaged ? `, oldest first; page ${page}` : '';
+    // Earlier pages may have shrunk since they were shown.
+    const pages = Math.max(
+      Math.ceil(dead / DEAD_LETTERS_SHOWN),
+      this.#nextStart > 0 ? page + 1 : page,
+    );
+    const part = pages > 1 ? `, oldest first; page ${page} of ${pages}` : '';
     setText(
       this.#summary,
       dead === 0 ? 'No dead letters.' : `${counted(dead, 'dead letter')}${part}.`,
@@ -86,9 +100,7 @@ export class DeadLetterList {
       disableFor(retry, toRetry);
       disableFor(discard, toDiscard);
     }
-    const toChange =
-      toDiscard === null ? toRetry : findObstacle('Changing dead letters', 'API_TOKEN');
-    showObstacle(this.#obstacle, dead === 0 ? null : toChange);
+    showObstacle(this.#obstacle, dead === 0 ? null : combineObstacles(toRetry, toDiscard));
     // At most one fetch per successful poll, so none while the endpoint is down.
     if (dead !== this.#fetchedCount && consumerList !== this.#fetchedFor && !this.#isFetching)
       this.#fetch(dead);
@@ -115,7 +127,8 @@ export class DeadLetterList {
       const from = starts[starts.length - 1];
       const letters =
         dead === 0 ? [] : await fetchDeadLetters(this.#name, from, DEAD_LETTERS_SHOWN + 1);
-      if (letters.length === 0 && starts.length > 1) this.#turnTo([1]);
+      if (starts === this.#pageStarts && letters.length === 0 && starts.length > 1)
+        this.#turnTo(dead === 0 ? [1] : starts.slice(0, -1));
       if (starts === this.#pageStarts) this.#showPage(letters);
       setText(this.#listNote, '');
     } catch (error) {
@@ -141,33 +154,14 @@ export class DeadLetterList {
 
   /** @param {DeadLetter} letter @returns {DeadLetterItem} */
   #createItem(letter) {
-    const { seq, attempt, error, message } = letter;
+    const { seq } = letter;
     const retry = smallButton('Retry', () => this.#retry(seq), `Retry message ${seq}`);
     const discard = smallButton(
       'Discard',
       () => this.#confirmDiscard(letter),
       `Discard message ${seq}`,
     );
-    const title = element('button', { class: 'link', type: 'button' }, `Message ${number(seq)}`);
-    title.addEventListener('click', () => showMessage(seq));
-    const excerpt = element('p', 'excerpt', '(not readable on this node)');
-    if (message !== undefined)
-      showExcerpt(
-        excerpt,
-        cutExcerpt({ text: message, length: message.length }, 0),
-        DEAD_LETTER_LENGTH,
-      );
-    const reason = element('bdi', '', error || 'no error was reported');
-    const root = element(
-      'li',
-      '',
-      element('p', '', title, ', ', element('span', 'attempts', counted(attempt, 'attempt'))),
-      retry,
-      excerpt,
-      element('p', { class: 'note', 'data-kind': 'bad' }, reason),
-      discard,
-    );
-    return { letter, root, retry, discard };
+    return { letter, root: createDeadLetterRow(letter, retry, discard), retry, discard };
   }
 
   /** @param {number | null} seq null for all */
@@ -196,13 +190,14 @@ export class DeadLetterList {
   /** @param {DeadLetter | null} letter @param {number} count */
   async #discard(letter, count) {
     if (letter !== null) {
-      await discardDeadLetters(this.#name, [letter]);
-      return `Discarded message ${number(letter.seq)}.`;
+      const what = `message ${number(letter.seq)}`;
+      if (await discardIfStillDead(this.#name, letter)) return `Discarded ${what}.`;
+      throw new Error(`${what} was retried, reset or discarded meanwhile. Nothing was changed.`);
     }
     let discarded = 0;
     for await (const size of discardOldest(this.#name, count)) {
       discarded += size;
-      setText(this.#outcome, `Discarding: ${number(discarded)} of ${number(count)}.`);
+      setText(this.#outcome.root, `Discarding: ${number(discarded)} of ${number(count)}.`);
     }
     return `Discarded ${counted(discarded, 'message')}.`;
   }
@@ -210,10 +205,12 @@ export class DeadLetterList {
   /** @param {string} what @param {() => Promise<string>} request */
   async #change(what, request) {
     this.#heading.focus({ preventScroll: true });
-    await reportOutcome(this.#outcome, what, request);
+    this.#outcome.clear();
+    await reportOutcome(this.#outcome.root, what, request);
     // A retried message may be dead again by the next poll, which leaves the number unchanged.
     this.#fetchedCount = -1;
     await reloadConsumers();
+    this.#outcome.keepWhile(this.#count);
     this.refresh();
   }
 }

@@ -27,7 +27,7 @@ export function formatTime(at) {
 export function addTimeZone(text) {
   const minutes = -new Date().getTimezoneOffset();
   const offset = new Date(Math.abs(minutes) * 60_000).toISOString().slice(11, 16);
-  const isLocal = /:|-\d\d|day$/.test(text) && !/z$|[+-]\d\d:?\d\d$/i.test(text);
+  const isLocal = /:|\d-\d\d|(?:to|yester)day$/.test(text) && !/z$|[+-]\d\d:?\d\d$/i.test(text);
   return isLocal ? `${text} ${minutes < 0 ? '-' : '+'}${offset}` : text;
 }
 

@@ -6,6 +6,7 @@ import { health, logStart } from '../data/cluster.js';
 import { findConsumer } from '../data/consumer-monitor.js';
 import { previewReset, resetConsumer } from '../data/consumers.js';
 import { throttled } from '../data/throttle.js';
+import { resolveTypedTime } from '../data/typed-time.js';
 import { openConfirmation } from './confirmation.js';
 import { formatCount } from './consumer-status.js';
 import { byId, element, setData, setText } from './dom.js';
@@ -16,21 +17,41 @@ const PREVIEW_REFRESH_MS = 3000;
 /** The least time between two previews while the user types, in ms. */
 const PREVIEW_THROTTLE_MS = 250;
 
+const TIME_HINT = 'Enter a time, such as 10m (ago), 17:30, yesterday or 2026-12-24 18:00.';
+/** `24 Dec 2026, 17:03:59 CET` */
+const zonedTime = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'long' });
+
 /** @param {number} count */
 function countMessages(count) {
   return `${formatCount(count)} message${count === 1 ? '' : 's'}`;
 }
 
-/** @param {string} name @param {ResetPreview} preview */
-function describePreview(name, { from, replayed, dropped }) {
+/** @param {ResetPreview} preview */
+function describeDeadLetters({ from, dropped }) {
+  if (dropped === 0) return 'Its dead letters are delivered again.';
+  if (from > (health?.length ?? from)) return 'Its dead letters are dropped.';
+  return `Dead letters before seq ${number(from)} are dropped; the others are delivered again.`;
+}
+
+/**
+ * The first line is the headline: the loss if there is one, and otherwise the replay.
+ * @param {string} name @param {ResetPreview} preview @param {string | undefined} since the typed time
+ */
+function describePreview(name, preview, since) {
+  const { from, replayed, dropped } = preview;
   const consumer = findConsumer(name);
-  const sentences = [
-    dropped === 0 ? '' : `${countMessages(dropped)} will be skipped unfinished.`,
-    `The consumer ${consumer?.paused ? 'stays paused, and then ' : ''}continues at seq ${number(from)}.`,
-    consumer?.dead ? 'Its list of dead letters is cleared.' : '',
+  const time =
+    since === undefined
+      ? ''
+      : `, the first since ${zonedTime.format(resolveTypedTime(since, Date.now()))}`;
+  const [headline, ...details] = [
+    dropped === 0 ? '' : `Warning: ${countMessages(dropped)} will be skipped unfinished.`,
+    dropped > 0 && replayed === 0 ? '' : `${countMessages(replayed)} will be delivered again.`,
+    `The consumer ${consumer?.paused ? 'stays paused, and then ' : ''}continues at seq ${number(from)}${time}.`,
+    consumer?.dead ? describeDeadLetters(preview) : '',
     consumer?.orderBy ? 'With orderBy, the counts can be estimates.' : '',
-  ];
-  return `${countMessages(replayed)} will be delivered again.\n${sentences.filter(Boolean).join(' ')}`;
+  ].filter(Boolean);
+  return `${headline}\n${details.join(' ')}`;
 }
 
 export class ResetDialog {
@@ -90,7 +111,7 @@ export class ResetDialog {
     if (target === 'start') return { from: String(logStart()) };
     if (target === 'end') return { from: 'end' };
     const text = this.#field(target).value.trim();
-    if (target === 'since') return text === '' ? 'Enter a time.' : { since: addTimeZone(text) };
+    if (target === 'since') return text === '' ? TIME_HINT : { since: addTimeZone(text) };
     const seq = /^[\d,]+$/.test(text) ? Number(text.replaceAll(',', '')) : 0;
     const last = (health?.length ?? 0) + 1;
     if (seq >= logStart() && seq <= last) return { from: String(seq) };
@@ -106,9 +127,12 @@ export class ResetDialog {
       (/** @type {Error} */ error) => error,
     );
     if (changes !== this.#changes || !this.#parts.dialog.open) return;
-    if (result instanceof Error)
-      this.#show(null, `Cannot count the messages: ${result.message}`, 'bad');
-    else this.#show(result, describePreview(this.#name, result));
+    if (!(result instanceof Error)) {
+      const text = describePreview(this.#name, result, target.since);
+      this.#show(result, text, result.dropped > 0 ? 'bad' : '');
+    } else if (result instanceof ResponseError && result.message.includes("'since' must"))
+      this.#show(null, `This is not a valid time. ${TIME_HINT}`, 'bad');
+    else this.#show(null, `Cannot count the messages: ${result.message}`, 'bad');
   }
 
   /** @param {ResetPreview | null} preview @param {string} text @param {'bad' | ''} [kind] */
@@ -118,7 +142,10 @@ export class ResetDialog {
     note.ariaLive = this.#preview === null ? 'polite' : 'off';
     this.#preview = preview;
     this.#parts.submit.disabled = preview === null;
-    setText(note, text);
+    const [headline, details] = text.split('\n');
+    if (preview === null) setText(note, text);
+    else if (note.textContent !== text)
+      note.replaceChildren(element('strong', '', headline), `\n${details}`);
     setData(note, 'kind', kind);
     setData(note, 'counted', String(preview !== null));
   }
