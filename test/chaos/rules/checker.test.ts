@@ -458,6 +458,13 @@ checkCases(
         .append('d', 4, ALL, { node: 's2', epoch: 2 })
         .respond('b', 2, ALL, { node: 's2' })
         .final('a', 'b', 'c', 'd'),
+    'a forwarded bulk append that the next master stores again after the headers were sent': (s) =>
+      s
+        .sent('a')
+        .sent('b', { firstSentAt: 25 })
+        .respond('b', 1)
+        .respond('a', 2, ALL, { takenAt: 22, node: 's2', epoch: 2 })
+        .final('b', 'a'),
     'a new master that returns 200 for an append of the previous master': (s) =>
       s.append('a', 1).append('b', 2, ALL, { node: 's2', status: 200 }).final('a', 'b'),
   },

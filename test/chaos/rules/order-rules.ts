@@ -44,8 +44,17 @@ function collectSends({ appends }: History, seqOf: ReadonlyMap<string, number>):
   });
 }
 
+/** When a client first saw each epoch; 0 for the first epoch. */
+function findEpochsSeenAt({ appends }: History): Map<number, number> {
+  const seenAt = new Map<number, number>();
+  for (const { epoch, at } of appends.flatMap(({ receipts }) => receipts))
+    seenAt.set(epoch, Math.min(at, seenAt.get(epoch) ?? at));
+  return seenAt.set(Math.min(...seenAt.keys()), 0);
+}
+
 /** If an append returned before another was sent, it comes first in the log. */
 export function reorders(history: History, seqOf: ReadonlyMap<string, number>): Finding[] {
+  const epochsSeenAt = findEpochsSeenAt(history);
   const responses = history.appends.flatMap(({ texts, receipts }) => {
     const seq = seqOf.get(texts[0] as string);
     // An entry that was lost before its acknowledgement may get the same seq again in a later epoch.
@@ -53,7 +62,9 @@ export function reorders(history: History, seqOf: ReadonlyMap<string, number>): 
     const first = receipts.find((receipt) => receipt.seq === seq && receipt.epoch === last?.epoch);
     if (first === undefined) return [];
     const { takenAt = first.at } = first;
-    return [{ seq: first.seq, at: takenAt, what: `${brief(texts[0])} got its seq` }];
+    // After the headers of a bulk response, a forwarding member may append again at the next master.
+    const at = takenAt >= (epochsSeenAt.get(first.epoch) as number) ? takenAt : first.at;
+    return [{ seq: first.seq, at, what: `${brief(texts[0])} got its seq` }];
   });
   return contradictions('reorder', responses, collectSends(history, seqOf));
 }
