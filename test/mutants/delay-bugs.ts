@@ -4,8 +4,8 @@ import type { Bugs } from './mutant.ts';
 export const DELAY_BUGS: Bugs = {
   'consumers/schedule.ts': {
     'delays: a message is due 100 ms early': {
-      text: 'entryTime + (this.#state.settings.delayMs ?? 0)',
-      replacement: 'entryTime + (this.#state.settings.delayMs ?? 0) - 100',
+      text: 'entryTime + (this.#state.settings.delayMs as number)',
+      replacement: 'entryTime + (this.#state.settings.delayMs as number) - 100',
       breaks: ['delay-holds'],
     },
     'delays: an open message ignores a raised delayMs': {

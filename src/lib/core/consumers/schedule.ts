@@ -9,7 +9,7 @@
 import { DueQueue } from './due-queue.ts';
 import type { MeteredLog } from './metered-log.ts';
 import { computeRetryDelay, DELAY_MS_MAX, NACK_DELAY_MS_MAX } from './settings.ts';
-import { type ConsumerState, DELAYED, type OpenMessage } from './state.ts';
+import type { ConsumerState, OpenMessage } from './state.ts';
 
 /** The timer fires at most this often, in ms. */
 export const TIMER_MIN_MS = 10;
@@ -75,7 +75,7 @@ export class Schedule {
 
   /** An entry without a time is due at once. */
   #addDelay(entryTime: number): number {
-    return entryTime === 0 ? 0 : entryTime + (this.#state.settings.delayMs ?? 0);
+    return entryTime === 0 ? 0 : entryTime + (this.#state.settings.delayMs as number);
   }
 
   /** Call when `delayMs` has changed, or the position has moved back. */
@@ -98,8 +98,7 @@ export class Schedule {
   #checkInherited(startTime: number, time: number): void {
     this.#startedAt = null;
     for (const message of this.queue.list()) {
-      const { status, dueAt, snoozedUntil, attempts } = message;
-      if (status !== DELAYED) continue;
+      const { dueAt, snoozedUntil, attempts } = message;
       const latest = time + (dueAt === snoozedUntil ? DELAY_MS_MAX : NACK_DELAY_MS_MAX);
       if (dueAt === 0)
         this.queue.set(message, startTime + computeRetryDelay(this.#state.settings, attempts));

@@ -287,12 +287,12 @@ export class ConsumerHarness {
     });
   }
 
-  /** The status field `delayed`. */
-  countDelayed(): number {
+  /** The status field `delayed`. With a copy as `counted`, the master's backlog count stays as it is. */
+  countDelayed(counted = this.consumer): number {
     const { consumer, replica } = this;
     const count = this.run((log) => DelayedCount.moveTo(consumer.state, this.time, log));
     return this.run((log) => {
-      count.complete(consumer.filter, replica.committed, log);
+      completeCount(counted, replica.committed, log, count);
       return count.read(consumer.filter, replica.committed, log);
     });
   }

@@ -7,6 +7,7 @@ import { it } from 'node:test';
 import { catchStop, MeteredLog, WORK_MAX } from '../../../../src/lib/core/consumers/metered-log.ts';
 import type { ConsumerSettings } from '../../../../src/lib/core/consumers/settings.ts';
 import { DELAYED } from '../../../../src/lib/core/consumers/state.ts';
+import { copyConsumer } from '../../../../src/lib/core/consumers/status.ts';
 import { ConsumerTable, type TableHead } from '../../../../src/lib/core/consumers/table.ts';
 import { NO_VERSION } from '../../../../src/lib/core/consumers/table-feed.ts';
 import { Dice, seeds } from '../../support.ts';
@@ -219,7 +220,8 @@ class Comparison {
     );
     // The seqs of the messages that wait for their key are not stored.
     const known = delayed.filter(({ seq }) => seq >= next || open.has(seq));
-    assert.equal(this.#harness.countDelayed(), known.length);
+    const copy = this.#harness.run((log) => copyConsumer(this.#harness.consumer.state, log));
+    assert.equal(this.#harness.countDelayed(copy), known.length);
   }
 
   #isEarly({ at }: Match): boolean {

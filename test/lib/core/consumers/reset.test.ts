@@ -4,7 +4,11 @@ import { describe, it } from 'node:test';
 import { resetConsumer, setPaused } from '../../../../src/lib/core/consumers/access.ts';
 import { deriveKey } from '../../../../src/lib/core/consumers/delivery-keys.ts';
 import type { PullWait } from '../../../../src/lib/core/consumers/pull.ts';
-import { beginPreview, RESETS_KEPT } from '../../../../src/lib/core/consumers/reset.ts';
+import {
+  beginPreview,
+  RESETS_KEPT,
+  resolveTarget,
+} from '../../../../src/lib/core/consumers/reset.ts';
 import { BACKLOG_MAX, TABLE_OPEN_MAX } from '../../../../src/lib/core/consumers/settings.ts';
 import { ConsumerHarness, consumerOf, NO_SETTLEMENT, repeat, seqsOf } from './consumer-harness.ts';
 import { consuming, type RequestHarness } from './request-harness.ts';
@@ -199,6 +203,28 @@ describe('an older member', () => {
     assert.equal(harness.master.consumers.get('c')?.inFlight, 2);
   });
 
+  it('is offered no leadership transfer while a consumer is paused', () => {
+    const isOffered = (features: string[]) => {
+      const harness = requestPause(consuming(0)).replicate();
+      const respond = () => harness.tick(harness.now + 1000).reply('a', 0, { features });
+      respond().handOver('a');
+      return respond().tick(harness.now).requests.get('a')?.handover !== undefined;
+    };
+    assert.deepEqual([isOffered(OLDER), isOffered([...OLDER, 'delays'])], [false, true]);
+  });
+
+  it('without consumers never gets their definitions, and delays no membership change', () => {
+    const harness = consuming(0);
+    for (let round = 0; round < 2; round += 1)
+      harness
+        .tick(harness.now + 1000)
+        .reply('a', 0)
+        .reply('c', 0, { features: [] });
+    harness.put({ maxAttempts: 1 }).setMember('a', false);
+    harness.tick(harness.now).reply('c', 0, { features: [] });
+    assert.equal(harness.node.memberList?.members.length, 2);
+  });
+
   it('gets no vote while a consumer is paused', () => {
     const harness = requestPause(consuming(0)).replicate();
     const prepare = { logId: 'L', epoch: 9, writer: 'a9' };
@@ -214,6 +240,10 @@ describe('the preview of a reset', () => {
     const { replayed, dropped } = harness.run(count);
     return [replayed, dropped];
   }
+
+  it('resolves a time on any node', () => {
+    assert.equal(resolveTarget({ since: 0 }, consuming(2).node), 1);
+  });
 
   it('counts the matches that would be delivered again, and those that would be passed over', () => {
     for (const tags of [null, [['x']]]) {
