@@ -142,21 +142,6 @@ describe('a worker', () => {
     }
   });
 
-  it('gets a snoozed message again while the timers are faked', async (t) => {
-    const node = await scriptedNode(t, {
-      fetches: [deliver([1]), deliver([1], 'c', { id: 'c.1.2' })],
-    });
-    t.mock.timers.enable({ apis: ['setTimeout', 'setInterval', 'Date'] });
-    const again = gate();
-    const worker = startWorker(t, node.client, {}, ({ id }) =>
-      id === 'c.1.1' ? new Snooze(500) : again.open(),
-    );
-    await again.opened;
-    t.mock.timers.reset();
-    await worker.stop();
-    assert.deepEqual([node.sent('snooze'), node.sent('ack')], [SNOOZED.snooze, ['c.1.2']]);
-  });
-
   it('sends a nack if the handler returns or throws a class instead of an instance', async (t) => {
     for (const handler of [() => Snooze, () => class extends PermanentError {}, throwing(Snooze)]) {
       const { nack } = await settle(t, handler as Handler);

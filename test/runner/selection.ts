@@ -87,8 +87,8 @@ const FIRST = [
   'test/simulator/simulator.test.ts',
 ];
 
-/** Files that need their own process, because the web UI's timers keep running after the test. */
-const ISOLATED = ['test/lib/ui/'];
+/** Files that need their own process, because their timers keep running after the test, or are faked beside sockets. */
+const ISOLATED = ['test/lib/ui/', 'test/client/consume-fake-timers.test.ts'];
 
 /** Files without sockets and real timers. If one fails only sometimes, a rerun would hide a bug. */
 const DETERMINISTIC = [
