@@ -37,15 +37,16 @@ const READER_LINGER_MS_MAX = 1000;
  * @param readers the number of read replicas if the frame is for one, otherwise 0; together they
  *   get no more frames than one member
  * @param inFlight the number of unacknowledged frames
+ * @param isSpare called only if the result depends on it, because it compares all members
  */
 export function lingerMs(
   linger: Linger,
   readers: number,
   inFlight: number,
   isAwaited: boolean,
-  isSpare = false,
+  isSpare: () => boolean,
 ): number {
   if (readers > 0) return Math.min(readers * linger.unawaitedMs, READER_LINGER_MS_MAX);
   if (!isAwaited) return linger.unawaitedMs;
-  return inFlight === 0 && !isSpare ? 0 : linger.awaitedMs;
+  return inFlight === 0 && !isSpare() ? 0 : linger.awaitedMs;
 }

@@ -60,8 +60,8 @@ export interface SentFrame {
 
 /** What a stream needs from its peer and its master. */
 export interface StreamContext extends PeerContext {
-  /** The number of the peer. */
-  readonly secondary: number;
+  /** As in `PeerContext`, for the secondary of this stream. */
+  isSpare(): boolean;
   readonly leadership: Prepare;
   readonly progress: Progress;
   /**
@@ -302,11 +302,11 @@ export class OutgoingStream {
 
   /** When a frame that is not full may be sent. */
   #lingersUntil(): number {
-    const { config, lastAwaited, isSpare, readers, secondary } = this.#context;
+    const { config, lastAwaited, isSpare, readers } = this.#context;
     const linger = config.linger ?? LINGER;
     const isAwaited = lastAwaited() >= this.next;
     const inFlight = this.inFlight.length;
-    return this.#sentAt + lingerMs(linger, readers(), inFlight, isAwaited, isSpare(secondary));
+    return this.#sentAt + lingerMs(linger, readers(), inFlight, isAwaited, isSpare);
   }
 
   /**

@@ -81,12 +81,14 @@ function countNaively(dice: Dice): void {
       over.map(({ name }) => `${name} ${why}`).sort(),
     );
   };
+  let lastAwaited = 0;
   for (let step = 0; step < 80; step += 1) {
     const act = dice.pick(['wait', 'wait', 'update', 'update', 'expire', 'remove'] as const);
     if (act === 'wait') {
       const deadline = dice.chance(0.5) ? step + dice.integer(1, 20) : NEVER;
       const seq = dice.integer(1, 20);
       const w = dice.integer(1, nodes);
+      lastAwaited = Math.max(lastAwaited, seq);
       waiters.push({ name: `${step}`, waiter: harness.wait(`${step}`, seq, w, deadline, step) });
     } else if (act === 'update') {
       lengths[dice.integer(0, nodes - 1)] = dice.integer(0, 20);
@@ -109,6 +111,7 @@ function countNaively(dice: Dice): void {
     const largest = Math.max(0, ...waiters.map(({ waiter }) => waiter.w));
     const expected = [waiters.length, first('deadline'), first('since'), first('seq'), largest];
     assert.deepEqual([waiting, nextDeadline, oldestSince, firstAwaited, largestW], expected);
+    assert.equal(harness.tracker.lastAwaited, lastAwaited);
   }
   harness.tracker.endAll('stopping');
   end('stopping', () => true);

@@ -6,7 +6,10 @@ import { type HarnessOptions, MasterHarness } from '../master-harness.ts';
 const { awaitedMs, unawaitedMs } = LINGER;
 
 it('a frame lingers for at most 1000 ms, even with 1000 read replicas', () => {
-  assert.equal(lingerMs(LINGER, 1000, 0, false), 1000);
+  assert.equal(
+    lingerMs(LINGER, 1000, 0, false, () => false),
+    1000,
+  );
 });
 
 describe('Master: lingering entries', () => {
