@@ -73,7 +73,8 @@ export interface WaitPreference {
  */
 export function parsePrefer(header: string | string[] | undefined): WaitPreference | null {
   if (header === undefined) return null;
-  if (header !== lastPrefer.header) lastPrefer = { header, parsed: findWait(header) };
+  if (header !== lastPrefer.header)
+    lastPrefer = { header, parsed: findWait(splitPreferences(header)) };
   return lastPrefer.parsed;
 }
 
@@ -83,8 +84,8 @@ let lastPrefer: { header: string | string[]; parsed: WaitPreference | null } = {
   parsed: null,
 };
 
-function findWait(header: string | string[]): WaitPreference | null {
-  const names = splitPreferences(header);
+/** As `parsePrefer`, for the result of `splitPreferences`. */
+export function findWait(names: readonly string[]): WaitPreference | null {
   const wait = names.find((name) => WAIT.test(name));
   // A program that means "no limit" may send its infinity value.
   if (wait !== undefined && !/=\s*infinity$/.test(wait)) return parseWait(wait.replace(WAIT, ''));
@@ -93,7 +94,8 @@ function findWait(header: string | string[]): WaitPreference | null {
 
 /** The preferences of a `Prefer` header, each with its value, in lower case. */
 export function splitPreferences(header: string | string[] | undefined): string[] {
-  const text = [header].flat().join(',').toLowerCase();
+  if (header === undefined) return [];
+  const text = (typeof header === 'string' ? header : header.join(',')).toLowerCase();
   return (text.match(PREFERENCE) ?? []).map((name) => name.trim());
 }
 

@@ -12,7 +12,6 @@ import {
   type SettingsRequest,
 } from '../core/consumers/settings.ts';
 import { brokenTagRule } from '../core/tags/tags.ts';
-import { splitPreferences } from '../http/headers.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { requireTime } from '../http/server/query.ts';
 import { badRequest, describeType, type Fields, isSeq, isWithin, requireObject } from './fields.ts';
@@ -108,15 +107,12 @@ export interface PollPreferences extends Omit<PollOptions, 'deadline'> {
   readonly lost?: string | undefined;
 }
 
-/** Parses the preferences `poll`, `end-poll`, `lost-poll` and `max-after-wait`. */
-export function parsePollPreferences(header: string | string[] | undefined): PollPreferences {
-  if (header === undefined) return {};
-  const byToken = new Map<string, string>();
-  // The first of two preferences with the same token applies.
-  for (const text of splitPreferences(header).reverse())
-    byToken.set((text.split('=', 1)[0] as string).trim(), text);
+/** Parses `poll`, `end-poll`, `lost-poll` and `max-after-wait` in the result of `splitPreferences`. */
+export function parsePollPreferences(preferences: readonly string[]): PollPreferences {
+  const tokens = preferences.map((text) => (text.split('=', 1)[0] as string).trim());
   const parse = (token: string, rule = POLL_NAME_RULE) => {
-    const found = byToken.get(token);
+    // The first of two preferences with the same token applies.
+    const found = preferences[tokens.indexOf(token)];
     if (found === undefined) return undefined;
     const value = POLL_PREFERENCE.exec(found)?.[2];
     if (value !== undefined) return value;

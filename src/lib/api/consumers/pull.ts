@@ -9,10 +9,10 @@ import {
   type PullResponse,
   type PullWait,
 } from '../../core/consumers/pull.ts';
-import { parsePrefer, type WaitPreference } from '../../http/headers.ts';
+import { findWait, splitPreferences, type WaitPreference } from '../../http/headers.ts';
 import { toHttpProblem } from '../../http/problems.ts';
 import type { RequestContext } from '../../http/server/request-context.ts';
-import type { PollPreferences } from '../../wire/consumer-requests.ts';
+import { type PollPreferences, parsePollPreferences } from '../../wire/consumer-requests.ts';
 import { isForwarded } from '../forward/master-retry.ts';
 import { PULL_BYTES_MAX, PULL_WAIT_MS_MAX } from '../limits.ts';
 import type { NodePort } from '../ports.ts';
@@ -27,18 +27,23 @@ export interface PollWait {
   readonly deadline: number;
 }
 
-/** The wait that a pull asks for, up to `PULL_WAIT_MS_MAX`; null without a preference. */
-export function parsePullWait({ req }: RequestContext, now: number): PollWait | null {
-  const asked = parsePrefer(req.headers.prefer);
-  if (asked === null) return null;
-  const longest = { waitMs: PULL_WAIT_MS_MAX, applied: `wait=${PULL_WAIT_MS_MAX / 1000}` };
-  const preference = asked.waitMs > PULL_WAIT_MS_MAX ? longest : asked;
-  return { preference, deadline: now + preference.waitMs };
-}
-
 /** The preferences of a pull. */
 export interface Poll extends PollPreferences {
   readonly wait: PollWait | null;
+}
+
+const LONGEST_WAIT: WaitPreference = {
+  waitMs: PULL_WAIT_MS_MAX,
+  applied: `wait=${PULL_WAIT_MS_MAX / 1000}`,
+};
+
+/** Parses the `Prefer` header of a pull. The wait is limited to `PULL_WAIT_MS_MAX`. */
+export function parsePoll({ req }: RequestContext, now: number): Poll {
+  const preferences = splitPreferences(req.headers.prefer);
+  const asked = findWait(preferences);
+  const preference = asked !== null && asked.waitMs > PULL_WAIT_MS_MAX ? LONGEST_WAIT : asked;
+  const wait = preference && { preference, deadline: now + preference.waitMs };
+  return { wait, ...parsePollPreferences(preferences) };
 }
 
 /** The response of a pull: a whole HTTP response, or a line of a pull stream. */

@@ -30,7 +30,6 @@ import { JSON_ONLY, type Route, route } from '../../http/server/server.ts';
 import { NDJSON } from '../../wire/bulk-request.ts';
 import {
   parseConsumerName,
-  parsePollPreferences,
   parsePull,
   parseReset,
   parseResetTarget,
@@ -51,7 +50,7 @@ import { CONSUMER_BODY_BYTES_MAX } from '../limits.ts';
 import { type NodePort, requireMaster } from '../ports.ts';
 import { runRequest } from './access.ts';
 import { NamedLines } from './named-lines.ts';
-import { type Poll, parsePullWait, servePull } from './pull.ts';
+import { type Poll, parsePoll, servePull } from './pull.ts';
 import { PullStreamRequest } from './pull-stream.ts';
 import type { ConsumerViews } from './views.ts';
 
@@ -161,11 +160,10 @@ class ConsumerApi {
 
   pull(context: RequestContext): void {
     const port = this.#port;
-    const wait = parsePullWait(context, port.now());
-    const poll = { wait, ...parsePollPreferences(context.req.headers.prefer) };
+    const poll = parsePoll(context, port.now());
     const serve = (name: string, request: PullRequest) => {
-      const lost = poll.lost === undefined ? [] : this.#namedLines.reclaim(name, poll.lost);
-      const release = request.release.concat(lost);
+      if (poll.lost === undefined) return servePull(port, context, name, request, poll);
+      const release = request.release.concat(this.#namedLines.reclaim(name, poll.lost));
       return servePull(port, context, name, { ...request, release }, poll);
     };
     this.#write(context, 'max=10', parsePull, serve, { poll });
