@@ -4,9 +4,8 @@
  * every encoding. It makes one attempt; its callers retry.
  */
 
-import { sendWithToken } from '../../http/outbound/bearer-token.ts';
 import { readLines } from '../../http/outbound/chunks.ts';
-import { IS_BROWSER, oneShotBody } from '../../replication/one-shot-body.ts';
+import { IS_BROWSER } from '../../replication/one-shot-body.ts';
 import {
   type AppendResult,
   parseProblemName,
@@ -26,6 +25,7 @@ import { CancelScope } from '../cancel-scope.ts';
 import { NoAnswerError } from '../errors.ts';
 import { errorText, isUnsent, toClientError } from '../transport.ts';
 import type { BulkStream, Post, StreamTimes } from './bulk-stream.ts';
+import { postOnce } from './post.ts';
 import { RouteHealth } from './route-health.ts';
 import { StreamOpener } from './stream-opener.ts';
 
@@ -261,10 +261,7 @@ export class BulkSender {
     const all: Record<string, string> = { ...this.#options.headers, ...request.headers };
     // Older nodes and CORS proxies would fail the preflight of a request with this header.
     if (IS_BROWSER) delete all[AFTER_KEY];
-    const init = { method: 'POST', redirect: 'error', signal } as const;
-    const send = (headers: Readonly<Record<string, string>>) =>
-      fetch(url + request.path, { ...init, headers, ...oneShotBody(body) });
-    return sendWithToken(url, all, send, typeof body !== 'string');
+    return postOnce(fetch, url, request.path, all, body, signal);
   };
 
   get #isIdle(): boolean {

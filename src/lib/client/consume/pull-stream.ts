@@ -4,8 +4,6 @@
  * A stream may be cut while a result is on its way. The worker then repeats the pull as a plain request that
  * names the lost one, whose messages the master releases.
  */
-import { sendWithToken } from '../../http/outbound/bearer-token.ts';
-import { oneShotBody } from '../../replication/one-shot-body.ts';
 import { type AppendResult, findHeader } from '../../wire/append-result.ts';
 import {
   encodePullLine,
@@ -16,6 +14,7 @@ import {
 } from '../../wire/pull-stream.ts';
 import { utf8Length } from '../append/bulk-sender.ts';
 import type { BulkStream, Post } from '../append/bulk-stream.ts';
+import { postOnce } from '../append/post.ts';
 import { RouteHealth } from '../append/route-health.ts';
 import { StreamOpener } from '../append/stream-opener.ts';
 import type { CancelScope } from '../cancel-scope.ts';
@@ -45,13 +44,15 @@ export class PullStream {
   constructor(transport: Transport, url: string, pullPath: string) {
     this.url = url;
     this.#timeoutMs = transport.timeoutMs;
-    const post: Post = ({ headers }, body, signal) => {
-      const init = { method: 'POST', redirect: 'error', signal } as const;
-      const send = (headers: Readonly<Record<string, string>>) =>
-        fetch(`${url}${pullPath}-stream`, { ...init, headers, ...oneShotBody(body) });
-      const all = { ...transport.headers, ...headers };
-      return sendWithToken(url, all, send, typeof body !== 'string');
-    };
+    const post: Post = ({ headers }, body, signal) =>
+      postOnce(
+        fetch,
+        url,
+        `${pullPath}-stream`,
+        { ...transport.headers, ...headers },
+        body,
+        signal,
+      );
     const times = { idleMs: STREAM_IDLE_MS, silenceMs: transport.timeoutMs + PULL_LINE_WAIT_MS };
     this.#opener = new StreamOpener(post, times, this.#health);
   }
