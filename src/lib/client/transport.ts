@@ -197,13 +197,15 @@ async function readText(
   scope: CancelScope,
   idleTimeoutMs: number,
 ): Promise<string> {
-  const decoder = new TextDecoder();
-  let text = '';
+  const chunks: Uint8Array[] = [];
   for await (const chunk of readChunks(response, scope.signal)) {
-    text += decoder.decode(chunk, { stream: true });
+    chunks.push(chunk);
     scope.expireIn(idleTimeoutMs);
   }
-  return text + decoder.decode();
+  const decoder = new TextDecoder();
+  // Most responses are one chunk, and a streaming decoder is slow to set up.
+  if (chunks.length === 1) return decoder.decode(chunks[0]);
+  return chunks.map((chunk) => decoder.decode(chunk, { stream: true })).join('') + decoder.decode();
 }
 
 /**

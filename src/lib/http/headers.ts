@@ -45,7 +45,7 @@ export function preferredType<Type extends string>(
 
 /** The quality, 0 to 1, that an `Accept` header gives `type`; a more specific range wins (RFC 9110, 12.5.1). */
 function acceptQuality(accept: string | undefined, type: string): number {
-  if (accept === undefined || accept.trim() === '') return 1;
+  if (accept === undefined || accept === '*/*' || accept.trim() === '') return 1;
   let specificity = -1;
   let quality = 0;
   for (const item of accept.split(',')) {

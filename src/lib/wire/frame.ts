@@ -67,7 +67,8 @@ export function encodeFrame(
     ...startJson(frame.log),
     // An older node ignores unknown fields, and would acknowledge the entries without their tags.
     // Without `from`, it rejects the frame.
-    [tags.length === 0 ? 'from' : 'taggedFrom']: from,
+    from: tags.length === 0 ? from : undefined,
+    taggedFrom: tags.length === 0 ? undefined : from,
     ...(epochs === null ? {} : epochsJson(epochs, part)),
     trimmedTime: (epochs !== null && frame.log.trimmedTime) || undefined,
   }).slice(0, -1);

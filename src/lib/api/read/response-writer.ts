@@ -13,6 +13,7 @@ import { memoryBudget, responseAllowance } from '../../http/memory-budget.ts';
 import {
   endWith,
   type HeaderList,
+  sendJson,
   writeAll,
   writeCompleteHead,
 } from '../../http/server/request-context.ts';
@@ -62,8 +63,7 @@ export class ResponseWriter {
 
   /** The exact size of the chunk. */
   countBytes(): number {
-    this.#encodeText();
-    return this.#bytes;
+    return this.#bytes + Buffer.byteLength(this.#text);
   }
 
   addText(text: string): void {
@@ -148,6 +148,11 @@ export class ResponseWriter {
 
   /** Sends the chunk as a complete response, with the same headers and newline as `sendJson`. */
   endAsJson(status: number, headers: HeaderList): Promise<void> {
+    if (this.#bytes === 0) {
+      // Node writes a string together with the headers, which is faster.
+      sendJson(this.#res, status, this.#text, headers);
+      return Promise.resolve();
+    }
     this.addText('\n');
     headers.push('Content-Type', 'application/json');
     writeCompleteHead(this.#res, status, this.countBytes(), headers);
