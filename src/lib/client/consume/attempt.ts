@@ -42,6 +42,9 @@ export class Attempt {
   phase: 'handling' | 'appending' | 'abandoned' = 'handling';
   readonly #host: AttemptHost;
   readonly #entry: Delivery;
+  /** Copies, as `id` is. */
+  readonly #message: string;
+  readonly #idempotencyKey: string;
   /** Created lazily, because it costs more than a fast handler. */
   #controller: AbortController | undefined;
   /** When the ack timeout began; Infinity once the delivery has expired. */
@@ -52,28 +55,53 @@ export class Attempt {
     this.id = entry.id;
     this.#host = host;
     this.#entry = entry;
+    this.#message = entry.message;
+    this.#idempotencyKey = entry.idempotencyKey;
     this.#extendedAt = deliveredAt;
     this.startedAt = now;
   }
 
-  /** Runs the handler, appends its result, and settles the delivery. Never rejects. */
-  async run(info: ConsumerInfo): Promise<void> {
-    const { outbox, reports } = this.#host;
-    const { message, idempotencyKey } = this.#entry;
+  /**
+   * Turns a synchronous throw into a rejection, so that the caller always yields. Otherwise a worker
+   * could fail its whole queue in one step.
+   */
+  callHandler(): ReturnType<Handler> {
+    const { handler, handlerTimeoutMs } = this.#host;
     try {
-      const value = await this.#callHandler();
-      if (this.phase === 'abandoned') return;
-      // Otherwise the message would be acknowledged, and an error's `message` appended as a result.
-      if (isHandlerError(value)) throw value;
-      const ignored = describeIgnoredWork(value);
-      if (ignored !== null) this.#report(() => reports.ignoredWork(this.#entry, ignored));
-      const isDone = !isResult(value) || (await this.#append(value, message, idempotencyKey, info));
-      (isDone ? outbox.ack : outbox.release).push(this.id);
+      // The handler of an older program may have an optional second parameter for another purpose.
+      if (handlerTimeoutMs === undefined) return (handler as Handler)(this.#entry);
+      const getController = () => this.#getController();
+      return handler(this.#entry, {
+        get signal() {
+          return getController().signal;
+        },
+      });
     } catch (error) {
-      if (this.phase === 'abandoned') return;
-      if (this.#isInterruption(error)) outbox.release.push(this.id);
-      else this.#settleThrown(replaceClass(error));
+      return Promise.reject(error);
     }
+  }
+
+  /**
+   * Settles the delivery with the handler's value. Returns a promise only if it must first append a
+   * result, because a promise costs more than a fast handler. Any error must go to `settleError`.
+   */
+  settleValue(value: unknown, info: ConsumerInfo): Promise<void> | null {
+    if (this.phase === 'abandoned') return null;
+    const { outbox, reports } = this.#host;
+    // Otherwise the message would be acknowledged, and an error's `message` appended as a result.
+    if (isHandlerError(value)) throw value;
+    const ignored = describeIgnoredWork(value);
+    if (ignored !== null) this.#report(() => reports.ignoredWork(this.#entry, ignored));
+    if (isResult(value)) return this.#appendAndSettle(value, info);
+    outbox.ack.push(this.id);
+    return null;
+  }
+
+  /** Settles the delivery after an error of the handler, or of the append of its result. */
+  settleError(error: unknown): void {
+    if (this.phase === 'abandoned') return;
+    if (this.#isInterruption(error)) this.#host.outbox.release.push(this.id);
+    else this.#settleThrown(replaceClass(error));
   }
 
   /**
@@ -124,36 +152,22 @@ export class Attempt {
     return this.#controller;
   }
 
-  /**
-   * Turns a synchronous throw into a rejection, so that `run` always yields. Otherwise a worker could
-   * fail its whole queue in one step.
-   */
-  #callHandler(): ReturnType<Handler> {
-    const { handler, handlerTimeoutMs } = this.#host;
-    try {
-      // The handler of an older program may have an optional second parameter for another purpose.
-      if (handlerTimeoutMs === undefined) return (handler as Handler)(this.#entry);
-      const getController = () => this.#getController();
-      return handler(this.#entry, {
-        get signal() {
-          return getController().signal;
-        },
-      });
-    } catch (error) {
-      return Promise.reject(error);
-    }
+  async #appendAndSettle(result: Result, info: ConsumerInfo): Promise<void> {
+    const isDone = await this.#append(result, info);
+    const { outbox } = this.#host;
+    (isDone ? outbox.ack : outbox.release).push(this.id);
   }
 
   /** Returns false if no result can be appended, which stops the worker. */
-  async #append(result: Result, input: string, key: string, info: ConsumerInfo): Promise<boolean> {
+  async #append(result: Result, info: ConsumerInfo): Promise<boolean> {
     const { log, reports, scope } = this.#host;
     this.phase = 'appending';
     const unknownFields = listUnknownFields(result);
     const isAccidental = unknownFields.length > 0;
     if (isAccidental) this.#report(() => reports.unknownFields(this.#entry, unknownFields));
     try {
-      if (!(isAccidental && repeatsInput(result, input, info.tags)))
-        await appendResult(log, result, key, scope.signal);
+      if (!(isAccidental && repeatsInput(result, this.#message, info.tags)))
+        await appendResult(log, result, this.#idempotencyKey, scope.signal);
     } catch (error) {
       // The handler has succeeded, and another attempt would only repeat its side effects.
       if (isAccidental && isInvalidResult(error)) return true;

@@ -270,8 +270,14 @@ class Worker {
   async #runSlot(slot: Slot): Promise<void> {
     this.#slots.add(slot);
     for (let beganAt = performance.now(); ; ) {
-      await slot.attempt.run(this.#info);
-      if (slot.attempt.phase === 'abandoned') return;
+      const { attempt } = slot;
+      try {
+        const appending = attempt.settleValue(await attempt.callHandler(), this.#info);
+        if (appending !== null) await appending;
+      } catch (error) {
+        attempt.settleError(error);
+      }
+      if (attempt.phase === 'abandoned') return;
       const now = performance.now();
       const tookMs = Math.max(now - beganAt, 0.001);
       const isKnown = this.#meanMs !== Number.POSITIVE_INFINITY;
