@@ -29,6 +29,8 @@ const PANELS = ['memory', 'files'] as const;
 export const retention: Scenario = {
   name: 'retention',
   shows: `memory and disk usage of nodes that retain ${RETAIN_BYTES / MEBIBYTE} MiB, while 100-byte messages are appended in batches of 1000`,
+  // A slow machine appends 100 million messages to three disks in about 20 minutes.
+  timeoutFactor: 3,
   async run({ load }) {
     const cost = await measureCost(load);
     await endAll();
