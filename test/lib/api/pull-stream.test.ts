@@ -163,6 +163,18 @@ describe('a pull stream', () => {
     assert.deepEqual(seqsOf(await mailer.take()), [2]);
   });
 
+  it('is closed by a line that arrives after its lost-poll, and that line takes no message', async (t) => {
+    const { master, mailer, req, pull } = await start(t, ['a']);
+    const ack = idsOf((await pull({})).body.messages);
+    await mailer.take({ ack }, { prefer: 'lost-poll=late' });
+    await mustAppend(master, { message: 'b', w: 'all' });
+    await pull({ pull: { ack }, poll: 'late' });
+    await mailer.until({ inFlight: 0 });
+    await waitFor('the stream to close', () => req.destroyed);
+    const [next] = await mailer.take();
+    assert.deepEqual([next?.seq, next?.attempt], [2, 1]);
+  });
+
   it('rejects one pull, and serves the next', async (t) => {
     const { mailer, pull } = await start(t, ['a']);
     await mailer.delete();

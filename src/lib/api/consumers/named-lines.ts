@@ -7,6 +7,8 @@ import type { DeliveryId } from '../../core/consumers/delivery.ts';
 
 /** How long the last pull of a closed stream is remembered, in ms. */
 const KEEP_MS = 10_000;
+/** How many pulls are remembered that were reported as lost before their line arrived. */
+const OVERTAKEN_MAX = 1000;
 
 interface NamedLine {
   /** The response of its stream. */
@@ -16,8 +18,10 @@ interface NamedLine {
 }
 
 export class NamedLines {
-  /** By the names of the consumer and the pull. */
+  /** The key has the names of the consumer and the pull. */
   readonly #lines = new Map<string, NamedLine>();
+  /** The keys of unknown lost pulls, oldest first. A proxy may still deliver their lines. */
+  readonly #overtaken = new Set<string>();
 
   /** Returns a function that records the next named pull of this stream, in place of the previous one. */
   watch(consumer: string, res: ServerResponse): (name: string) => NamedLine {
@@ -32,6 +36,8 @@ export class NamedLines {
     return (name) => {
       forget();
       key = `${consumer} ${name}`;
+      // The worker no longer reads this stream. A pull without a response releases its messages.
+      if (this.#overtaken.delete(key)) res.destroy();
       const line = { res, sent: [] };
       this.#lines.set(key, line);
       return line;
@@ -43,8 +49,14 @@ export class NamedLines {
    * so a pull that is still waiting sends nothing. A retry gets the same ids, whose second release has no effect.
    */
   reclaim(consumer: string, name: string): readonly DeliveryId[] {
-    const line = this.#lines.get(`${consumer} ${name}`);
-    line?.res.destroy();
-    return line?.sent ?? [];
+    const key = `${consumer} ${name}`;
+    const line = this.#lines.get(key);
+    if (line !== undefined) {
+      line.res.destroy();
+      return line.sent;
+    }
+    const overtaken = this.#overtaken.add(key);
+    if (overtaken.size > OVERTAKEN_MAX) overtaken.delete(overtaken.values().next().value as string);
+    return [];
   }
 }
