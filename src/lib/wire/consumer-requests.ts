@@ -23,6 +23,7 @@ const NAME = /^\w[\w.:-]{0,99}$/;
 const POLL_PREFERENCE = /^[^=]*=\s*("?)([\w-]{1,64})\1$/;
 const POLL_NAME = /^[\w-]{1,64}$/;
 const POLL_NAME_RULE = 'a name of 1 to 64 letters, digits, dashes or underscores';
+const MAX_AFTER_WAIT_RULE = `an integer from 1 to ${IN_FLIGHT_MAX}`;
 const DELIVERY_ID = /^([\w-]{1,32})\.([1-9]\d{0,14})\.([1-9]\d{0,14})$/;
 
 export function isConsumerName(name: string): boolean {
@@ -118,9 +119,10 @@ export function parsePollPreferences(preferences: readonly string[]): PollPrefer
     if (value !== undefined) return value;
     throw badRequest(`the preference '${token}' needs ${rule}`);
   };
-  const max = parse('max-after-wait', 'a number');
-  const maxAfterWait =
-    max === undefined ? undefined : parseInteger(Number(max), 'max-after-wait', 1, IN_FLIGHT_MAX);
+  const max = parse('max-after-wait', MAX_AFTER_WAIT_RULE);
+  const maxAfterWait = max === undefined ? undefined : Number(max);
+  if (maxAfterWait !== undefined && !(isSeq(maxAfterWait) && maxAfterWait <= IN_FLIGHT_MAX))
+    throw badRequest(`the preference 'max-after-wait' needs ${MAX_AFTER_WAIT_RULE}`);
   return { name: parse('poll'), ends: parse('end-poll'), lost: parse('lost-poll'), maxAfterWait };
 }
 
