@@ -10,7 +10,7 @@ import { newDirectory } from '../support/directory.ts';
 import { startCluster } from '../support/nodes/cluster.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import { checkShop, NPM_ENV, runIn } from './shop.ts';
-import { packCopy } from './tarball.ts';
+import { copyProject } from './tarball.ts';
 
 /** Runs the command of `npm start`, with the shop's own log. */
 async function startShop(t: TestContext, directory: string) {
@@ -35,9 +35,7 @@ it('pins the tools of the shop to the versions of this project', () => {
 });
 
 it('runs the examples from an installed package', async (suite) => {
-  const project = newDirectory(suite);
-  fs.writeFileSync(join(project, 'package.json'), '{}');
-  await runIn(project, `npm install '${packCopy(suite)}'`);
+  const project = await copyProject(newDirectory(suite));
   const installed = join(project, 'node_modules/replicated-log');
 
   await suite.test('the small programs, with Node alone and with tsx', async (t) => {

@@ -1,4 +1,5 @@
 /** The package as its users get it: packed, installed into an empty project, imported with its types, and run. */
+
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
@@ -7,11 +8,13 @@ import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { CommandRun } from '../support/command.ts';
+import { isInDepth } from '../support/depth.ts';
 import { newDirectory } from '../support/directory.ts';
 import { startCluster } from '../support/nodes/cluster.ts';
 import { freePorts } from '../support/nodes/port.ts';
 import { RUNTIME } from '../support/runtime.ts';
 import { waitFor } from '../support/wait.ts';
+import { copyProject, copySources, packedTarball } from './tarball.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 /** Limits on compressed sizes: of `dist/`, and of the whole package, which is mostly the manual's pictures. */
@@ -77,35 +80,39 @@ function run(folder: string, program: string, ...args: string[]): string {
 }
 
 describe('the package', () => {
-  it('can be built with deploy/package/build.sh', () => {
-    fs.rmSync(join(ROOT, 'dist'), { recursive: true, force: true });
-    run(tmpdir(), 'sh', join(ROOT, 'deploy/package/build.sh'));
-    assert.match(run(ROOT, PROGRAM, 'dist/cli.js', '--help'), /^Usage: /);
-  });
+  if (isInDepth) {
+    it('can be built with deploy/package/build.sh', (t) => {
+      const clone = copySources(newDirectory(t));
+      run(tmpdir(), 'sh', join(clone, 'deploy/package/build.sh'));
+      assert.match(run(clone, PROGRAM, 'dist/cli.js', '--help'), /^Usage: /);
+    });
 
-  it('leaves package.json unchanged if `npm pack` fails', (t) => {
-    const manifest = fs.readFileSync(join(ROOT, 'package.json'), 'utf8');
-    const missing = join(newDirectory(t), 'missing');
-    assert.throws(() => run(ROOT, 'npm', 'pack', '--pack-destination', missing), /ENOENT/);
-    assert.equal(fs.readFileSync(join(ROOT, 'package.json'), 'utf8'), manifest);
-  });
+    it('leaves package.json unchanged if `npm pack` fails', (t) => {
+      const clone = copySources(newDirectory(t));
+      const manifest = fs.readFileSync(join(clone, 'package.json'), 'utf8');
+      const missing = join(newDirectory(t), 'missing');
+      assert.throws(() => run(clone, 'npm', 'pack', '--pack-destination', missing), /ENOENT/);
+      assert.equal(fs.readFileSync(join(clone, 'package.json'), 'utf8'), manifest);
+    });
+  }
 
   it('stays within its size limits and installs without dependencies', async (suite) => {
-    const folder = newDirectory(suite);
-    const pack = join(ROOT, 'deploy/package/pack.mjs');
-    const [packed] = JSON.parse(run(folder, process.execPath, pack, '--json', '--silent'));
-    assert(packed.size < PACKAGE_BYTES_MAX, `the package has ${packed.size} bytes`);
-    const codeBytes = execFileSync('tar', ['-cz', 'dist'], { cwd: ROOT }).length;
+    const tarball = await packedTarball();
+    const folder = await copyProject(newDirectory(suite));
+    const installed = join(folder, 'node_modules/replicated-log');
+    const { size } = fs.statSync(tarball);
+    assert(size < PACKAGE_BYTES_MAX, `the package has ${size} bytes`);
+    const codeBytes = execFileSync('tar', ['-cz', 'dist'], { cwd: installed }).length;
     assert(codeBytes < CODE_BYTES_MAX, `the code has ${codeBytes} bytes`);
-    const paths: string[] = packed.files.map(({ path }: { path: string }) => path);
+    const paths = run(folder, 'tar', '-tzf', tarball)
+      .replaceAll(/^package\//gm, '')
+      .split('\n');
     assert(paths.includes('LICENSE') && paths.every((path) => !/^(src|test)\//.test(path)));
     for (const name of ['prometheus-alerts.yml', 'prometheus.yml', 'grafana-dashboard.json']) {
       assert(paths.includes(`deploy/${name}`), name);
     }
     assert(paths.every((path) => !path.includes('node_modules')));
 
-    fs.writeFileSync(join(folder, 'package.json'), '{"type":"module"}');
-    run(folder, 'npm', 'install', '--offline', '--no-audit', '--no-fund', packed.filename);
     assert.deepEqual(
       fs.readdirSync(join(folder, 'node_modules')).filter((name) => !name.startsWith('.')),
       ['replicated-log'],
@@ -117,7 +124,6 @@ describe('the package', () => {
     });
 
     await suite.test('contains every file that its pages link to', () => {
-      const installed = join(folder, 'node_modules/replicated-log');
       const links = paths
         .filter((path) => path.endsWith('.md'))
         .flatMap((page) => {

@@ -9,7 +9,7 @@ import { ROOT } from '../docs/pages.ts';
 import { CommandRun } from '../support/command.ts';
 import { newDirectory } from '../support/directory.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
-import { packCopy } from './tarball.ts';
+import { packedTarball } from './tarball.ts';
 
 /** A nested npm would read the outer npm's variables as options, and a nested test its context. */
 const ENV = { HOME: process.env.HOME, PATH: process.env.PATH, NODE_V8_COVERAGE: '', NO_COLOR: '1' };
@@ -52,7 +52,7 @@ it('startLog works in a project that has installed the tarball', async (suite) =
   const project = newDirectory(suite);
   fs.cpSync(join(ROOT, 'test/deploy/test-runners'), project, { recursive: true });
   run(project, 'npm', 'ci', ...NPM_OPTIONS);
-  run(project, 'npm', 'install', '--no-save', ...NPM_OPTIONS, packCopy(suite));
+  run(project, 'npm', 'install', '--no-save', ...NPM_OPTIONS, await packedTarball());
   const node = process.execPath;
   const bun = run(ROOT, 'make', '-s', 'print-bun').trim();
   // Bun would load this into the nodes, if they ran in the project's directory.
