@@ -123,7 +123,7 @@ class ConsumerApi {
   describe(context: RequestContext): Promise<void> {
     const name = consumerName(context);
     return this.#read(context, async () => {
-      respond(context, 200, await this.#views.describe(this.#requireState(name)));
+      await respondCounted(context, 200, this.#views.describe(this.#requireState(name)));
     });
   }
 
@@ -144,7 +144,7 @@ class ConsumerApi {
       const { state, isCreated } = await runRequest<Stored>(port, (now, onEnd) =>
         putConsumer(port.core, request, now, onEnd),
       );
-      respond(context, isCreated ? 201 : 200, await this.#views.describe(state));
+      await respondCounted(context, isCreated ? 201 : 200, this.#views.describe(state));
     });
   }
 
@@ -193,7 +193,7 @@ class ConsumerApi {
       const { state } = await runRequest<Changed>(port, (now, onEnd) =>
         setPaused(port.core, name, action === 'pause', now, onEnd),
       );
-      respond(context, 200, await this.#views.describe(state));
+      await respondCounted(context, 200, this.#views.describe(state));
     };
     this.#write(context, '', parse, serve, DELAYS);
   }
@@ -206,7 +206,7 @@ class ConsumerApi {
       const { state } = await runRequest<Changed>(port, (now, onEnd) =>
         resetConsumer(port.core, name, { ...body, key }, now, onEnd),
       );
-      respond(context, 200, await this.#views.describe(state));
+      await respondCounted(context, 200, this.#views.describe(state));
     };
     const idempotencyKey = String(context.req.headers['idempotency-key'] ?? key);
     this.#write(context, 'from=1', parseReset, serve, { ...DELAYS, idempotencyKey });
@@ -217,8 +217,8 @@ class ConsumerApi {
     const parameters = parseQuery(context.query, ['from', 'since']);
     const from = parameters.get('from');
     const target = parseResetTarget(from && (parsePosition(from) ?? from), parameters.get('since'));
-    const serve = async () =>
-      respond(context, 200, await this.#views.previewReset(this.#requireState(name), target));
+    const serve = () =>
+      respondCounted(context, 200, this.#views.previewReset(this.#requireState(name), target));
     return this.#read(context, serve, DELAYS);
   }
 
@@ -326,4 +326,14 @@ function consumerName({ parameter }: RequestContext): string {
 
 function respond(context: RequestContext, status: number, body: object): void {
   sendJson(context.res, status, JSON.stringify(body), context.logHeaders());
+}
+
+/** Takes the headers as the count begins, so that the body covers all entries up to `Log-Committed`. */
+async function respondCounted(
+  context: RequestContext,
+  status: number,
+  body: Promise<object>,
+): Promise<void> {
+  const headers = context.logHeaders();
+  sendJson(context.res, status, JSON.stringify(await body), headers);
 }

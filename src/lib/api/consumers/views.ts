@@ -21,7 +21,7 @@ import { unlessDamaged } from '../../core/log/cold-log.ts';
 import type { Node } from '../../core/node.ts';
 import { TagFilter } from '../../core/tags/tags.ts';
 import { toHttpProblem } from '../../http/problems.ts';
-import type { RequestContext } from '../../http/server/request-context.ts';
+import type { HeaderList, RequestContext } from '../../http/server/request-context.ts';
 import { deliveryIdText } from '../../wire/consumer-requests.ts';
 import { yieldToOthers } from '../read/read-queue.ts';
 import { ResponseWriter } from '../read/response-writer.ts';
@@ -60,8 +60,9 @@ export class ConsumerViews {
 
   /** Responds with all consumers by name, with their exact backlogs. */
   async sendList(context: RequestContext): Promise<void> {
+    const headers = context.logHeaders();
     const views = await this.#list(null);
-    await this.#sendItems(context, 'consumers', views, (writer, separator, view) =>
+    await this.#sendItems(context, headers, 'consumers', views, (writer, separator, view) =>
       writer.addText(separator + JSON.stringify(view)),
     );
   }
@@ -131,17 +132,26 @@ export class ConsumerViews {
       .map((message) => ({ ...message }))
       .sort((a, b) => a.seq - b.seq)
       .slice(0, limit);
-    await this.#sendItems(context, 'messages', dead, this.#createDeadFormat(state));
+    await this.#sendItems(
+      context,
+      context.logHeaders(),
+      'messages',
+      dead,
+      this.#createDeadFormat(state),
+    );
   }
 
-  /** Responds with an object that has one list. A long list is sent in chunks, as the client reads them. */
+  /**
+   * Responds with an object that has one list. A long list is sent in chunks, as the client reads them.
+   * @param headers the log's headers from before the items were collected
+   */
   async #sendItems<Item>(
-    context: RequestContext,
+    { res }: RequestContext,
+    headers: HeaderList,
     name: string,
     items: readonly Item[],
     addItem: AddItem<Item>,
   ): Promise<void> {
-    const { res } = context;
     const writer = new ResponseWriter(res, this.#core.log);
     writer.addText(`{"${name}":[`);
     let index = 0;
@@ -153,12 +163,12 @@ export class ConsumerViews {
       await this.turns.run(fillChunk);
       if (res.destroyed) return;
       if (index === items.length) break;
-      if (!res.headersSent) res.writeHead(200, [...JSON_HEADERS, ...context.logHeaders()]);
+      if (!res.headersSent) res.writeHead(200, [...JSON_HEADERS, ...headers]);
       await writer.flush();
       await yieldToOthers();
     }
     writer.addText(res.headersSent ? ']}\n' : ']}');
-    await (res.headersSent ? writer.end() : writer.endAsJson(200, context.logHeaders()));
+    await (res.headersSent ? writer.end() : writer.endAsJson(200, headers));
   }
 
   /** If this node lags or has damage, a dead letter is listed without its message. */

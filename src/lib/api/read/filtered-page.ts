@@ -11,6 +11,7 @@ import { createListFormat, LIST_END, LIST_START, MatchEncoder } from './encoders
 import { READ_CHUNK_BYTES, SEARCH_ATTEMPTS_MAX } from './limits.ts';
 import { addLine } from './lines.ts';
 import {
+  buildReadHeaders,
   checkPageConditions,
   JSON_LIST,
   prepareRange,
@@ -52,9 +53,12 @@ async function trySendPage(
   const { lastN, limit } = request;
   await prepareRange(view, res, request);
   const { first, end } = resolveRange(view, request);
+  // Clients use these as the condition of an append, so they must cover no entry that arrives during the search.
+  const logEnd = { length: view.length, logEpoch: view.logEpoch, committed: view.committed };
   const from = lastN === null ? first : await findLastMatchesStart(res, log, filter, end, lastN);
-  if (from === null) return false;
+  if (from === null || log.start > logEnd.length + 1) return false;
   requireNotTrimmed(view, from);
+  const readHeaders = buildReadHeaders(logEnd, context, request.applied);
 
   const isList = mediaType === JSON_LIST;
   const addMatch = isList ? createListFormat() : addLine;
@@ -73,7 +77,14 @@ async function trySendPage(
   }
   const to = scan.remaining === 0 ? scan.lastYielded : end;
 
-  const headers = checkPageConditions(view, context, { from, to }, request, '.matches');
+  const headers = checkPageConditions(
+    view,
+    context,
+    { from, to },
+    request,
+    '.matches',
+    readHeaders,
+  );
   if (headers === null) return true;
   const closing = isList ? LIST_END : '';
   if (hasAllMatches) {

@@ -64,19 +64,23 @@ export async function prepareRange(
   return prepareRead(res, log, [...timeSeqs, ...listSeqs(first, end)]);
 }
 
+/** Where the log ended when the range of a read was resolved. */
+type LogEnd = Pick<LogView, 'length' | 'logEpoch' | 'committed'>;
+
 /** The headers that pages and tails have in common. */
 export function buildReadHeaders(
-  view: LogView,
+  { length, logEpoch, committed }: LogEnd,
   context: RequestContext,
   applied: HeaderList,
 ): HeaderList {
-  const position = ['Log-Length', String(view.length), 'Log-Epoch', String(view.logEpoch)];
-  return [...position, ...context.logHeaders(), ...applied];
+  const position = ['Log-Length', String(length), 'Log-Epoch', String(logEpoch)];
+  return [...position, ...context.logHeaders(committed), ...applied];
 }
 
 /**
  * Returns the headers of the page's 200 response. If the client has the page already, responds with
  * 304 and returns null. Throws a 412 if another condition of the request is not met.
+ * @param headers the read headers, if the range was resolved in an earlier turn
  */
 export function checkPageConditions(
   view: LogView,
@@ -84,11 +88,11 @@ export function checkPageConditions(
   range: SeqRange,
   { concern, applied }: ReadRequest,
   etagSuffix = '',
+  headers = buildReadHeaders(view, context, applied),
 ): HeaderList | null {
   const { req, res, mediaType } = context;
   const variant = formatEtagVariant(mediaType === JSON_LIST, concern) + etagSuffix;
   const etag = buildEtag(view, range, variant);
-  const headers = buildReadHeaders(view, context, applied);
   headers.push('Log-Position', formatPosition(view, range.to));
   headers.push('ETag', etag, 'Cache-Control', 'no-cache');
   requireConditions(req, [etag]);

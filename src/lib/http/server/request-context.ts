@@ -60,10 +60,11 @@ export class RequestContext implements Origin {
   /**
    * The headers with the log's id, its commit index and, except for POST, its start. Returns a new
    * list that the caller may extend.
+   * @param committed the commit index that the body describes, if it took several turns to build
    */
-  logHeaders(): HeaderList {
+  logHeaders(committed = this.log?.committed): HeaderList {
     if (this.log === null) return [];
-    const { logId, committed, log } = this.log;
+    const { logId, log } = this.log;
     const headers = ['Log-Committed', String(committed)];
     if (logId !== null) headers.push('Log-Id', encodeURIComponent(logId));
     if (this.req.method !== 'POST') headers.push('Log-Start', String(log.start));
@@ -215,7 +216,6 @@ export function endWith(res: ServerResponse, chunks: readonly Uint8Array[]): voi
     res.end(chunks.length === 1 ? chunks[0] : Buffer.concat(chunks));
     return;
   }
-  res.cork();
   for (const chunk of chunks) res.write(chunk);
   res.end();
 }
@@ -237,6 +237,9 @@ export async function readyForMore(res: ServerResponse): Promise<void> {
 /**
  * Writes the chunks at once, and resolves when the process no longer buffers them. If the
  * connection closes first, the response is destroyed.
+ *
+ * Never cork a response: several versions of Node 22, 24 and 26 then lose `drain`, or the end of a
+ * chunked body (nodejs/node#60432). Node joins the writes of one tick by itself.
  */
 export async function writeAll(res: ServerResponse, chunks: readonly Uint8Array[]): Promise<void> {
   if (chunks.length > 0 && !isClosed(res)) {
@@ -245,10 +248,9 @@ export async function writeAll(res: ServerResponse, chunks: readonly Uint8Array[
         res.removeListener('close', done);
         resolve();
       };
-      res.on('close', done).cork();
+      res.on('close', done);
       for (const [index, chunk] of chunks.entries())
         res.write(chunk, index === chunks.length - 1 ? done : undefined);
-      res.uncork();
     });
   }
   // Bun may call back while it still buffers the bytes.
