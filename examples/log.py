@@ -1550,7 +1550,9 @@ def _http_error(url: str, response: HTTPResponse) -> HTTPError:
 def _is_retryable(error: Exception) -> bool:
     """Whether the request may succeed later or at another node. 507 (log full) is the only permanent 5xx."""
     wrong_node = _choose_setting(WRONG_NODE, ELSEWHERE, _DEFAULT_WRONG_NODE)
-    return not isinstance(error, HTTPError) or error.code in wrong_node or (error.code >= 500 and error.code != 507)
+    if not isinstance(error, HTTPError):
+        return True
+    return error.code in wrong_node or error.code == 408 or (error.code >= 500 and error.code != 507)
 
 
 def _choose_setting(value: Any, alias: Any, default: Any) -> Any:

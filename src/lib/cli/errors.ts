@@ -1,5 +1,7 @@
 /** Error reporting of the CLI: messages on stderr, and exit codes for scripts. */
+
 import { ConflictError, NoAnswerError, ProblemError } from '../../client.ts';
+import { isRetryable } from '../client/errors.ts';
 import { escapeControls, printableJson } from '../runtime/logging/printable.ts';
 import { StorageError } from '../storage/disk.ts';
 
@@ -85,5 +87,5 @@ function chooseExitCode(error: unknown): number {
   if (error instanceof NoAnswerError) return EXIT.unavailable;
   if (error instanceof ConflictError) return EXIT.conflict;
   if (!(error instanceof ProblemError)) return EXIT.internalError;
-  return error.status >= 500 && error.problem !== 'log-full' ? EXIT.unavailable : EXIT.rejected;
+  return isRetryable(error) ? EXIT.unavailable : EXIT.rejected;
 }

@@ -144,13 +144,14 @@ const RESET_MESSAGES = {
 } as const satisfies Record<LogReset['reason'], (from: number) => string>;
 
 /**
- * Whether the request may succeed later or at another node: there was no response, or a 5xx. A full
- * log is not retryable, because it needs an operator. Neither is a different log, which is
- * permanent.
+ * Whether the request may succeed later or at another node: there was no response, a 5xx, or a 408,
+ * which follows a pause of this process in the middle of a request. A full log is not retryable,
+ * because it needs an operator. Neither is a different log, which is permanent.
  */
 export function isRetryable(error: unknown): error is ProblemError | NoAnswerError {
   if (error instanceof NoAnswerError) return !(error instanceof OtherLogError);
-  return error instanceof ProblemError && error.status >= 500 && error.problem !== 'log-full';
+  if (!(error instanceof ProblemError)) return false;
+  return error.status === 408 || (error.status >= 500 && error.problem !== 'log-full');
 }
 
 /**

@@ -138,7 +138,9 @@ export class MasterRouter {
       await this.#transport.open(scope, url, FORWARDING_PROBE);
       return true;
     } catch (error) {
-      return error instanceof ProblemError && error.status < 500 && error.status !== 421;
+      return (
+        error instanceof ProblemError && error.status < 500 && ![408, 421].includes(error.status)
+      );
     } finally {
       scope.close();
     }
