@@ -1,7 +1,9 @@
 /** A server as a child process, with its log parsed into lines. It never outlives this process. */
+
 import { type ChildProcess, type StdioOptions, spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { createInterface, type Interface } from 'node:readline';
+import { HAS_JOB_CONTROL } from '../platform/os.ts';
 import type { Environment } from './topology.ts';
 import { waitFor } from './wait.ts';
 
@@ -151,8 +153,8 @@ export class ServerProcess<Line extends LogLine = LogLine> {
   /** Sends the signal and waits for the exit. */
   stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<number | null> {
     this.signal(signal);
-    // A suspended process could not handle the signal. Windows has no SIGCONT.
-    if (process.platform !== 'win32') this.resume();
+    // A suspended process could not handle the signal.
+    if (HAS_JOB_CONTROL) this.resume();
     return this.#exit;
   }
 

@@ -2,9 +2,11 @@
  * File operations in the data directory. A created or renamed file is durable only after the
  * directory itself is synced. With `FSYNC=never` the log's files and names are not synced.
  */
+
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { CAN_SYNC_DIRECTORY } from '../platform/os.ts';
 import {
   closeQuietly,
   DISK,
@@ -337,12 +339,13 @@ export class Directory {
 
   /** Like `sync`, even with `FSYNC=never`. */
   syncAlways(): void {
-    this.disk.fsyncSync(this.#open());
+    if (CAN_SYNC_DIRECTORY) this.disk.fsyncSync(this.#open());
   }
 
   /** Like `syncAlways`, but non-blocking. */
   syncAsync(done: (error: Error | null) => void): void {
-    this.disk.fsync(this.#open(), done);
+    if (CAN_SYNC_DIRECTORY) this.disk.fsync(this.#open(), done);
+    else setImmediate(done, null);
   }
 
   #create(name: string, flags: 'w' | 'w+' | 'wx'): LogFile {
@@ -387,6 +390,7 @@ export function findNestedLog(path: string): string | undefined {
 
 /** Syncs the directory at `path`. */
 export function syncDirectory(disk: Disk, path: string): void {
+  if (!CAN_SYNC_DIRECTORY) return;
   const fd = disk.openSync(path, 'r');
   try {
     disk.fsyncSync(fd);

@@ -1,5 +1,5 @@
 /**
- * An exclusive lock on a directory, implemented as a listening Unix domain socket inside it. The
+ * An exclusive lock on a directory, implemented as a listening local socket inside it. The
  * kernel tracks the listener, so a killed process loses the lock and a suspended one keeps it. No
  * PIDs are involved, so the lock also works across containers that share the directory.
  *
@@ -12,22 +12,22 @@
  * reads the log. A process whose owner file has been replaced is fenced: none of its later writes
  * count.
  */
+
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import * as net from 'node:net';
 import { setTimeout } from 'node:timers/promises';
+import { openSocketDirectory, type SocketDirectory } from '../platform/local-sockets.ts';
 import { EXIT_CANNOT_WRITE, EXIT_IN_USE, errorCode, StorageError } from './disk.ts';
 
 /** Matches the name of a lock socket. */
 const LOCK_NAME = /^lock-[0-9a-f]{16}\.sock$/;
 /** Matches the name of an owner file. */
 const OWNER_NAME = /^owner-[0-9a-f]{16}$/;
-/**
- * The kernel's limit on socket paths is 108 bytes on Linux and 104 elsewhere, including the
- * terminating NUL.
- */
-const SOCKET_PATH_BYTES_MAX = 103;
+const LOCK_NAME_BYTES = 'lock-0123456789abcdef.sock'.length;
+/** The errors of a connection attempt that prove that no process listens. macOS reports ENOTSOCK for a plain file. */
+const STALE_CODES = ['ECONNREFUSED', 'ENOENT', 'ENOTSOCK'];
 /** Processes that start at the same time may all back off, so each one retries. */
 const ATTEMPTS = 5;
 const PAUSE_MS_MAX = 50;
@@ -45,18 +45,16 @@ export interface Lock {
  * Locks the directory for this process. Throws a `StorageError` if another process holds the lock.
  */
 export async function lockDirectory(directory: string): Promise<Lock> {
-  const fd = fs.openSync(directory, 'r');
+  const sockets = openSocketDirectory(directory, LOCK_NAME_BYTES);
   try {
-    const socketDir = socketDirectory(directory, fd);
     for (let attempt = 1; attempt <= ATTEMPTS; attempt += 1) {
       if (attempt > 1) await setTimeout(Math.random() * PAUSE_MS_MAX);
-      const lock = await tryLock(directory, socketDir, fd);
+      const lock = await tryLock(directory, sockets);
       if (lock !== null) return lock;
     }
     throw new StorageError(EXIT_IN_USE, `${directory}: is in use by another process`);
-  } catch (error) {
-    fs.closeSync(fd);
-    throw error;
+  } finally {
+    sockets.close();
   }
 }
 
@@ -65,15 +63,15 @@ export async function lockDirectory(directory: string): Promise<Lock> {
  * this user may not connect to does not count, because it may be stale.
  */
 export async function isLocked(directory: string): Promise<boolean> {
-  const fd = fs.openSync(directory, 'r');
+  const sockets = openSocketDirectory(directory, LOCK_NAME_BYTES);
   try {
     for (const name of fs.readdirSync(directory).filter((file) => LOCK_NAME.test(file))) {
-      const code = await probe(`${socketDirectory(directory, fd)}/${name}`);
+      const code = await probe(sockets.pathOf(name));
       if (code === null || code === 'EAGAIN') return true;
     }
     return false;
   } finally {
-    fs.closeSync(fd);
+    sockets.close();
   }
 }
 
@@ -82,31 +80,16 @@ export function isLockFile(name: string): boolean {
   return LOCK_NAME.test(name) || OWNER_NAME.test(name);
 }
 
-/**
- * Returns a path to the directory that is short enough for a socket. `fd` is the open directory.
- */
-function socketDirectory(directory: string, fd: number): string {
-  const name = `lock-${'0'.repeat(16)}.sock`;
-  if (Buffer.byteLength(`${directory}/${name}`) <= SOCKET_PATH_BYTES_MAX) return directory;
-  const socketDir = `/proc/self/fd/${fd}`;
-  if (fs.existsSync(socketDir)) return socketDir;
-  const bytesMax = SOCKET_PATH_BYTES_MAX - name.length - 1;
-  throw new StorageError(
-    EXIT_CANNOT_WRITE,
-    `${directory}: the path is longer than ${bytesMax} bytes, the limit for the lock socket on this OS`,
-  );
-}
-
-async function tryLock(directory: string, socketDir: string, fd: number): Promise<Lock | null> {
-  if ((await probeOtherSockets(directory, socketDir, '')).hasLiveHolder) return null;
+async function tryLock(directory: string, sockets: SocketDirectory): Promise<Lock | null> {
+  if ((await probeOtherSockets(directory, sockets, '')).hasLiveHolder) return null;
   const id = randomBytes(8).toString('hex');
   const name = `lock-${id}.sock`;
-  const server = await listen(directory, `${socketDir}/${name}`);
+  const server = await listen(directory, sockets, name);
   const release = async (): Promise<void> => {
     remove(`${directory}/${name}`);
     await new Promise((resolve) => server.close(resolve));
   };
-  const others = await probeOtherSockets(directory, socketDir, name);
+  const others = await probeOtherSockets(directory, sockets, name);
   // A holder may have removed this socket as stale before it was listening.
   if (others.hasLiveHolder || !fs.existsSync(`${directory}/${name}`)) {
     await release();
@@ -121,7 +104,6 @@ async function tryLock(directory: string, socketDir: string, fd: number): Promis
     release: async () => {
       remove(`${directory}/${owner}`);
       await release();
-      fs.closeSync(fd);
     },
   };
 }
@@ -149,25 +131,31 @@ function assertOwner(directory: string, name: string): void {
  * Probes the sockets of other processes. Returns whether any is live, and the names of the stale
  * ones.
  */
-async function probeOtherSockets(directory: string, socketDir: string, ownName: string) {
+async function probeOtherSockets(directory: string, sockets: SocketDirectory, ownName: string) {
   const dead: string[] = [];
   for (const name of fs.readdirSync(directory)) {
     if (!LOCK_NAME.test(name) || name === ownName) continue;
-    if (await isListening(`${socketDir}/${name}`)) return { hasLiveHolder: true, dead };
+    if (await isListening(sockets.pathOf(name))) return { hasLiveHolder: true, dead };
     dead.push(name);
   }
   return { hasLiveHolder: false, dead };
 }
 
 /**
- * Listens at `path`. The server closes connections immediately and does not keep the process alive.
+ * Listens as `name`. The server closes connections immediately and does not keep the process alive.
  */
-async function listen(directory: string, path: string): Promise<net.Server> {
+async function listen(
+  directory: string,
+  sockets: SocketDirectory,
+  name: string,
+): Promise<net.Server> {
   const server = net.createServer((socket) => socket.destroy());
   server.unref();
   try {
-    await once(server.listen({ path, backlog: BACKLOG }), 'listening');
+    await once(server.listen({ path: sockets.pathOf(name), backlog: BACKLOG }), 'listening');
+    sockets.publish(name);
   } catch (error) {
+    server.close();
     throw new StorageError(
       EXIT_CANNOT_WRITE,
       `${directory}: cannot create the Unix domain socket that locks it: ${errorCode(error)}`,
@@ -177,13 +165,10 @@ async function listen(directory: string, path: string): Promise<net.Server> {
   return server;
 }
 
-/**
- * Whether a process may be listening at `path`. Only ECONNREFUSED and ENOENT prove that none is; a
- * full backlog or a permission error does not.
- */
+/** Whether a process may be listening at `path`, as after a full backlog or a permission error. */
 async function isListening(path: string): Promise<boolean> {
   const code = await probe(path);
-  return code !== 'ECONNREFUSED' && code !== 'ENOENT';
+  return code === null || !STALE_CODES.includes(code);
 }
 
 /** Connects to the socket at `path`. Resolves with the error code, or with null on success. */

@@ -2,11 +2,13 @@
  * Opens a node's `DATA_DIR`: locks it, replays the open segment, and loads the indexes of the
  * sealed ones. A torn tail left by a crash is truncated.
  */
+
 import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { Journal } from '../core/log/journal.ts';
 import type { Restored } from '../core/log/replica.ts';
+import { CAN_SYNC_DIRECTORY, readBootId } from '../platform/os.ts';
 import { removeCheckpoint } from './checkpoint.ts';
 import { Directory, syncDirectory } from './directory.ts';
 import { cannotUse, DISK, type Disk, EXIT_IO, isSystemError, StorageError } from './disk.ts';
@@ -168,7 +170,7 @@ function makeDirectory(directory: Directory): void {
   try {
     const firstMade = fs.mkdirSync(directory.path, { recursive: true });
     fs.accessSync(directory.path, fs.constants.R_OK | fs.constants.W_OK | fs.constants.X_OK);
-    if (firstMade === undefined || !directory.isSynced) return;
+    if (firstMade === undefined || !directory.isSynced || !CAN_SYNC_DIRECTORY) return;
     // A new directory is durable only after a sync of its parent.
     for (let made = directory.path; made !== dirname(firstMade); made = dirname(made)) {
       syncDirectory(directory.disk, dirname(made));
@@ -183,10 +185,6 @@ function makeDirectory(directory: Directory): void {
  * crash but not a reboot, so with `FSYNC=never` a node can vouch for its entries only while the
  * boot id is unchanged.
  */
-export function machineRun(path = '/proc/sys/kernel/random/boot_id'): string {
-  try {
-    return fs.readFileSync(path, 'utf8').trim() || randomUUID();
-  } catch {
-    return randomUUID();
-  }
+export function machineRun(path?: string): string {
+  return readBootId(path) ?? randomUUID();
 }

@@ -106,10 +106,6 @@ describe('the directory lock', () => {
 
   it('works if the directory path exceeds the socket path limit', async (t) => {
     const path = join(newDirectory(t), 'd'.repeat(150), 'é'.repeat(60));
-    if (process.platform !== 'linux') {
-      assert.match((await openError(path)).message, /longer than/);
-      return;
-    }
     await using(path, async () => {
       assert.equal((await openError(path)).exitCode, 75);
       assert.equal((await holder(t, path))[1], '75');

@@ -3,9 +3,9 @@ import type { ConsumeOptions, ReplicatedLogClient } from '../../../client.ts';
 import { expiredText, failedText, skippedText } from '../../client/consume/reports.ts';
 import type { Delivery, HandlerContext } from '../../client/consume/types.ts';
 import { DELAY_MS_MAX, NACK_DELAY_MS_MAX } from '../../core/consumers/settings.ts';
+import { watchPipeReader } from '../../platform/broken-pipe.ts';
 import { printableJson } from '../../runtime/logging/printable.ts';
 import { supportNohup } from '../../runtime/process/signals.ts';
-import { exitOnBrokenPipe } from '../broken-pipe.ts';
 import { createClient, NODES, TOKEN_NOTE } from '../cluster.ts';
 import type { Call, Command } from '../command.ts';
 import { Runner } from '../consume/runner.ts';
@@ -92,7 +92,7 @@ ${TOKEN_NOTE}`,
           note('waiting for the running commands; press Ctrl-C again to interrupt them');
       },
     });
-    exitOnBrokenPipe(() => runner.stopForBrokenPipe());
+    watchPipeReader(() => runner.stopForBrokenPipe());
     process.stderr.on('error', (error: NodeJS.ErrnoException) => {
       if (error.code === 'EPIPE') runner.stopForBrokenPipe();
     });

@@ -4,9 +4,10 @@ import { EventEmitter, once } from 'node:events';
 import { constants } from 'node:os';
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import type { Delivery } from '../../../client.ts';
+import { isOutputClosed } from '../../platform/closed-output.ts';
+import { signalTree } from '../../platform/process-tree.ts';
 import { CommandError, EXIT } from '../errors.ts';
-import { signalTree, startChild } from './child.ts';
-import { isOutputClosed } from './closed-output.ts';
+import { startChild } from './child.ts';
 import { chooseOutcomePath, takeOutcome } from './outcome.ts';
 import { StartFailures } from './start-failures.ts';
 

@@ -3,19 +3,21 @@
  * and `"data dir"` verbatim. An earlier release used such paths literally, so data already stored
  * under the literal path stays in use.
  */
+
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
+import { HAS_DRIVE_LETTERS } from '../../platform/os.ts';
 import { containsLog } from '../../storage/directory.ts';
 import type { EnvParser } from './env-parser.ts';
 
 /** Patterns that are almost certainly mistakes, each with its error message. */
 const INVALID_FORMS: readonly (readonly [form: RegExp, rule: string])[] = [
-  [/^~[^/]/, 'must not start with ~user: write the full path'],
+  [HAS_DRIVE_LETTERS ? /^~[^/\\]/ : /^~[^/]/, 'must not start with ~user: write the full path'],
   [/^["']/, 'must not start with an unclosed quote'],
   [/\$[({]/, 'must not contain unset variables or shell syntax other than $NAME'],
   [/\s#/, 'must not have a trailing comment'],
-  [/^[a-z]:[\\/]/i, 'must not be a Windows path'],
+  ...(HAS_DRIVE_LETTERS ? [] : [[/^[a-z]:[\\/]/i, 'must not be a Windows path'] as const]),
   [/\p{Cc}/u, 'must not contain control characters'],
 ];
 

@@ -2,8 +2,10 @@
  * Opens a node's data directory, if it has one, as the first step of startup. Exits with a message
  * on failure.
  */
+
 import { type Journal, MEMORY } from '../../core/log/journal.ts';
 import type { Restored } from '../../core/log/replica.ts';
+import { readBootId } from '../../platform/os.ts';
 import { findNestedLog } from '../../storage/directory.ts';
 import { EXIT_IN_USE, EXIT_IO, StorageError } from '../../storage/disk.ts';
 import type { Repairer } from '../../storage/sealed/repair.ts';
@@ -34,8 +36,9 @@ export async function openStorageOrExit(
   logger: Logger,
   onSynced: () => void,
 ): Promise<NodeStorage> {
-  const { dataDir, dataDirMeant, fsync, membersText = null } = config;
+  const { dataDir, dataDirMeant, membersText = null } = config;
   if (dataDir === null) return IN_MEMORY;
+  const fsync = chooseFsync(config, logger);
   try {
     const storage = await openStorage(dataDir, {
       fsync,
@@ -64,6 +67,18 @@ export async function openStorageOrExit(
     process.stderr.write(`${kind}: ${error.message}\n`);
     process.exit(error.exitCode);
   }
+}
+
+/**
+ * Without a boot id, each start with unsynced writes would count as a machine crash, and a
+ * restarted cluster could elect no master.
+ */
+function chooseFsync({ fsync }: NodeConfig, logger: Logger): NodeConfig['fsync'] {
+  if (fsync === 'always' || readBootId() !== null) return fsync;
+  const reason =
+    'this node syncs as with FSYNC=always: the OS has no boot id, which FSYNC=never needs to detect a machine crash';
+  logger.warn('fsync-never-ignored', { reason });
+  return 'always';
 }
 
 /**

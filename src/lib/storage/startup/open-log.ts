@@ -3,7 +3,9 @@
  * cleans up after a crash. A trimmed log can start at any segment, because each header contains the
  * state needed from earlier segments.
  */
+
 import type { LogEvent } from '../../core/rejection.ts';
+import { CAN_REPLACE_OPEN_FILE } from '../../platform/os.ts';
 import {
   type Directory,
   REPAIR_NAME,
@@ -256,7 +258,9 @@ class LogOpener {
    */
   #replaceWithCopy(name: SegmentName, fd: number, end: number): LogFile {
     const { disk } = this.#directory;
-    const copy = this.#directory.replace(segmentFile(name), this.#readChunks(fd, end));
+    const copy = CAN_REPLACE_OPEN_FILE
+      ? this.#directory.replace(segmentFile(name), this.#readChunks(fd, end))
+      : null;
     if (copy !== null) {
       closeQuietly(disk, fd);
       return copy;
@@ -266,7 +270,7 @@ class LogOpener {
     return new LogFile(disk, fd, end);
   }
 
-  /** The fallback when there is no space for a copy: writes every byte back to its own offset. */
+  /** The fallback when a copy is not possible: writes every byte back to its own offset. */
   #rewriteInPlace(fd: number, end: number): void {
     const { disk } = this.#directory;
     let at = 0;
