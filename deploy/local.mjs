@@ -4,7 +4,7 @@
  * (NODE.log).
  *   local.mjs up | down | ps | runs | start NODE | stop NODE
  */
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import * as fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
@@ -12,6 +12,8 @@ import { withEnvFile } from './env-file.mjs';
 import { describePortConflicts } from './ports.mjs';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
+/** Every node preloads this module. */
+const LOG_LIMIT = new URL('log-limit.mjs', import.meta.url).href;
 const STATE = '.cluster';
 /** The Authorization header for the commands that `ready.mjs` prints, if API_TOKEN is set. */
 const AUTHORIZATION = `${STATE}/authorization`;
@@ -90,12 +92,21 @@ function pidOf(name) {
   const pid = savedState(name)?.pid ?? null;
   try {
     process.kill(pid, 0);
-    if (!fs.existsSync('/proc/self')) return pid;
     // The pid may have been reused after a reboot, or may belong to a zombie.
-    return fs.readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes(ROOT) ? pid : null;
+    return isNodeCommand(readCommandLine(pid)) ? pid : null;
   } catch {
     return null;
   }
+}
+
+/** An editor or a test may have this checkout's sources in its arguments too, but not the preload. */
+function isNodeCommand(line) {
+  return line.includes(LOG_LIMIT);
+}
+
+function readCommandLine(pid) {
+  if (fs.existsSync('/proc/self')) return fs.readFileSync(`/proc/${pid}/cmdline`, 'utf8');
+  return execFileSync('ps', ['-ww', '-o', 'command=', '-p', String(pid)], { encoding: 'utf8' });
 }
 
 /** The port that a node was started with, or else the port that it would get. */
@@ -171,8 +182,7 @@ function launch(name) {
       : [`${ROOT}src/${name.startsWith('s') ? 'secondary' : 'master'}.ts`];
   // Node 22.18 and later read TypeScript by themselves.
   const loader = process.features.typescript ? [] : ['--import', 'tsx'];
-  const logLimit = new URL('log-limit.mjs', import.meta.url).href;
-  const child = spawn(process.execPath, [...loader, '--import', logLimit, ...program], {
+  const child = spawn(process.execPath, [...loader, '--import', LOG_LIMIT, ...program], {
     env,
     detached: true,
     stdio: ['ignore', log, log],
