@@ -36,7 +36,7 @@ describe('the guarantees', () => {
   });
 
   it('each name exactly one test, in a file that CI runs', () => {
-    const filesInCi = (['--quick', '--rest', '--simulations'] as const).flatMap(selectFiles);
+    const filesInCi = (['--quick', '--gate', '--simulations'] as const).flatMap(selectFiles);
     for (const proof of Object.values(GUARANTEES).flatMap((section) => Object.values(section))) {
       const [, file = '', name = ''] = /^([^:]+): (.+)$/.exec(proof) ?? [];
       assert(filesInCi.includes(file), `CI does not run ${proof}`);

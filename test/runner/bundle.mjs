@@ -1,5 +1,7 @@
 /** Bundles a program into one file, which starts several times as fast. */
+
 import { readFileSync } from 'node:fs';
+import { normalize } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 
@@ -11,7 +13,7 @@ export const besideSources = {
   setup({ onLoad }) {
     onLoad({ filter: /\.ts$/ }, ({ path }) => {
       // `startLog` then runs the compiled node next to it, which needs no loader.
-      if (path.endsWith('src/lib/launcher/testing/test-process.ts')) return undefined;
+      if (path.endsWith(normalize('src/lib/launcher/testing/test-process.ts'))) return undefined;
       const url = JSON.stringify(pathToFileURL(path).href);
       const contents = readFileSync(path, 'utf8').replaceAll('import.meta.url', url);
       return { contents, loader: 'ts' };

@@ -1,14 +1,15 @@
 /**
  * Compiles the sources for `npm test`: Node 20 cannot run TypeScript, and a loader would dominate
  * the run time of short-lived processes. Each source is compiled to its own file, because coverage
- * is per source. The nodes and the command, which tests start about a thousand times, are also
+ * is per source. The nodes and the command, which tests start hundreds of times, are also
  * bundled, since a bundle starts several times as fast.
  */
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, extname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
-import { besideSources, bundlePrograms, options } from './bundle.mjs';
+import { besideSources, options } from './bundle.mjs';
+import { bundleWithCache } from './code-cache.mjs';
 
 const OUT = 'node_modules/.cache/compiled';
 
@@ -17,7 +18,7 @@ function sourcesIn(folder) {
   const isSource = (name) => name.endsWith('.ts') && !name.endsWith('.d.ts');
   const paths = names.filter(isSource).map((name) => join(folder, name));
   // The shop is a project of its own.
-  return paths.filter((path) => !path.startsWith('examples/shop/'));
+  return paths.filter((path) => !path.startsWith(join('examples/shop/')));
 }
 
 /**
@@ -48,6 +49,6 @@ await Promise.all([
     sourcesContent: false,
     plugins: [eachByItself, besideSources],
   }),
-  bundlePrograms('src', ['master', 'secondary', 'cli'], `${OUT}/whole`),
+  ...['master', 'secondary', 'cli'].map((name) => bundleWithCache(name, `${OUT}/whole`)),
 ]);
 writeFileSync(`${OUT}/package.json`, '{ "type": "module" }\n');

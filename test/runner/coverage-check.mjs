@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
 const { total, ...files } = JSON.parse(readFileSync('coverage/coverage-summary.json', 'utf8'));
-const CORE = '/src/lib/core/';
+const CORE = join('/src/lib/core/');
 
 /** Requires a minimum line and branch coverage over these files together. */
 function requireCoverage(what, paths, percentMin) {

@@ -19,6 +19,8 @@ function endGroup(leader) {
  * exits for any reason. Returns only in the new process.
  */
 export async function endTogether() {
+  // Windows has no process groups, but ends the children of a Node process together with it.
+  if (process.platform === 'win32') return;
   if (process.env[IS_INSIDE] !== undefined) {
     delete process.env[IS_INSIDE];
     process.stdin.resume().on('close', () => endGroup(process.pid));

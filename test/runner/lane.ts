@@ -1,10 +1,10 @@
 /**
- * A worker process of the test runner. It takes test files from a shared queue until the queue is
+ * The file that `node --test` runs. It takes test files from a shared queue until the queue is
  * empty, so that modules are loaded and JIT-compiled once for many files.
  */
 import { existsSync, readFileSync } from 'node:fs';
-import { dirname } from 'node:path';
 import { test } from 'node:test';
+import { pathToFileURL } from 'node:url';
 import { beginFile } from '../support/runtime.ts';
 import { takeOverCleanup } from './at-end.ts';
 import { compiledPath, FILE_ENDS, FileQueue } from './queue.ts';
@@ -49,7 +49,7 @@ function exitAsHung(file: string): never {
 }
 
 const end = takeOverCleanup();
-const queue = new FileQueue(dirname(process.argv[1] as string));
+const queue = new FileQueue(process.env.TEST_QUEUE as string);
 let restoreGlobals = () => {};
 for (const file of queue.claimEach()) {
   const begin = performance.now();
@@ -59,7 +59,7 @@ for (const file of queue.claimEach()) {
   // Not earlier, because the last file may still have timers that use its globals.
   restoreGlobals();
   restoreGlobals = snapshotGlobals();
-  await import(compiledPath(file)).catch((error) => {
+  await import(pathToFileURL(compiledPath(file)).href).catch((error) => {
     test('the file loads', () => Promise.reject(error));
   });
   await new Promise<void>((done) => {
@@ -69,7 +69,7 @@ for (const file of queue.claimEach()) {
   clearTimeout(watchdog);
   const seconds = ((performance.now() - begin) / 1000).toFixed(1);
   const cpu = (cpuSeconds() - cpuBefore).toFixed(1);
-  await test(`${FILE_ENDS} ${file} ${seconds} s, ${cpu} s CPU`, () => {});
+  await test(`${FILE_ENDS} ${file} ${seconds} ${cpu}`, () => {});
 }
 await end();
 // Exit even if a test has left a connection open, after time to flush the results.

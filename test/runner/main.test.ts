@@ -6,7 +6,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { CommandRun } from '../support/command.ts';
 import { newDirectory } from '../support/directory.ts';
 import { compiledPath } from './queue.ts';
-import { mayRerun, selectFiles } from './selection.ts';
+import { resolveArguments, selectFiles } from './selection.ts';
 
 const RUNNER = compiledPath('test/runner/main.ts');
 const FIXTURE = 'test/runner/fixtures/scripted.ts';
@@ -43,20 +43,9 @@ describe('the test runner', { skip }, () => {
     assert.deepEqual(await runScript(t, 'throw exit'), { code: 1, summary, unused: '' });
   });
 
-  it('never reruns a deterministic file', () => {
-    assert(!mayRerun('test/simulator/simulator.test.ts'));
-    assert(!mayRerun('test/lib/core/master.test.ts'));
-  });
-
-  it('puts each file into exactly one of the parts that CI and `make soak` run', () => {
-    const parts = [
-      '--quick',
-      '--rest',
-      '--simulations',
-      '--releases',
-      '--docker',
-      '--soak',
-    ] as const;
-    assert.deepEqual(parts.flatMap(selectFiles).sort(), selectFiles('--all').sort());
+  it('runs each file in exactly one step of the release check', () => {
+    const steps = readFileSync('.ci/release-check', 'utf8').matchAll(/\bin_depth (--[\w-]+)/g);
+    const files = [...steps].flatMap(([, part = '']) => resolveArguments([part]));
+    assert.deepEqual(files.sort(), selectFiles('--all'));
   });
 });

@@ -1,15 +1,17 @@
 /**
- * The test runner. Runs the compiled tests of `make test`, of another part of the suite (see
- * `selection.ts`), or the given files. Prints one line per finished file, with the elapsed time and
- * the file's duration. Individual tests are printed only if they fail or are skipped.
+ * `npm test`: selects test files, runs `node --test` on them, and prints one line per file.
+ * Individual tests are printed only if they fail or are skipped. The arguments are files, folders
+ * or a part from `selection.ts`; `--record` also updates `durations.json`.
  *
  * A failed file that depends on real time is rerun once, alone. If it passes then, the run passes,
  * and the summary lists the file as flaky.
  */
-import { relative } from 'node:path';
+import { recordDurations, sortLongestFirst } from './durations.ts';
 import { endTogether } from './end-together.mjs';
-import { type FileResult, runFiles } from './run-files.ts';
-import { isIsolated, isPart, mayRerun, selectFiles } from './selection.ts';
+import { findGateGroup, GATE } from './gate.ts';
+import type { FileResult } from './reporter.ts';
+import { runFiles } from './run-files.ts';
+import { isIsolated, mayRerun, resolveArguments } from './selection.ts';
 
 /** If more files fail, chance is not the cause, and none is rerun. */
 const RERUNS_MAX = 8;
@@ -19,8 +21,7 @@ const FLAKY = 'flaky: ';
 await endTogether();
 
 const args = process.argv.slice(2);
-const given = args.filter((arg) => !isPart(arg)).map((file) => relative('', file));
-const files = given.length > 0 ? [...new Set(given)] : selectFiles(args.find(isPart) ?? '--quick');
+const files = sortLongestFirst(resolveArguments(args.filter((arg) => arg !== '--record')));
 
 const results = new Map<string, FileResult>();
 const laneFailures = await runFiles(files, files.filter(isIsolated), record);
@@ -32,6 +33,8 @@ if (failed.length <= RERUNS_MAX) {
     laneFailures.push(...(await runFiles([file], [file], record)));
   }
 }
+if (args.includes('--record')) recordDurations([...results.values()]);
+if (args.includes('--gate')) printBudgets();
 printSummary();
 
 function hasFailed(file: string): boolean {
@@ -40,14 +43,28 @@ function hasFailed(file: string): boolean {
 
 /** Prints the result of a file. It replaces the result of an earlier run. */
 function record(result: FileResult): void {
-  const { file, times, skipped, failures, diagnostics } = result;
+  const { file, seconds, cpuSeconds, skipped, failures, diagnostics } = result;
   results.set(file, result);
   const count = `${results.size}`.padStart(`${files.length}`.length);
   const mark = failures.length > 0 ? '✖' : '✔';
-  console.log(`${count}/${files.length}  ${formatElapsed()}  ${mark} ${file} (${times})`);
+  console.log(
+    `${count}/${files.length}  ${formatElapsed()}  ${mark} ${file} (${seconds} s, ${cpuSeconds} s CPU)`,
+  );
   for (const text of diagnostics) console.log(indent(`ℹ ${text}`));
   for (const text of skipped) console.log(indent(`skipped: ${text}`));
   for (const text of failures) console.log(indent(`✖ ${text}`));
+}
+
+/** The groups share the lanes, so each is charged its share of the lanes' time. */
+function printBudgets(): void {
+  const all = [...results.values()];
+  const sumSeconds = (some: FileResult[]) => some.reduce((sum, { seconds }) => sum + seconds, 0);
+  for (const group of GATE) {
+    const share =
+      sumSeconds(all.filter(({ file }) => findGateGroup(file) === group)) / sumSeconds(all);
+    const seconds = Math.round((share * performance.now()) / 1000);
+    console.log(`time: ${seconds} of ${group.budgetSeconds} s: ${group.name}`);
+  }
 }
 
 function printSummary(): void {

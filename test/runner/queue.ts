@@ -1,10 +1,8 @@
 /** The queue of test files that the lanes share. It is a directory, with one file per claim. */
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { pathToFileURL } from 'node:url';
 
 const COMPILED = resolve('node_modules/.cache/compiled');
-const ENTRY_POINT = 'lane.js';
 /** With more browsers at once, nodes stall for seconds and the web UI reports them as down. */
 const BROWSER_SLOTS = ['browser-1', 'browser-2'];
 
@@ -17,29 +15,22 @@ export function compiledPath(source: string): string {
 }
 
 export class FileQueue {
-  readonly #path: string;
+  readonly path: string;
 
   constructor(path: string) {
-    this.#path = path;
+    this.path = path;
   }
 
   /** No cleanup is needed: the next compilation removes the directory. */
   static create(files: readonly string[]): FileQueue {
     const path = mkdtempSync(join(COMPILED, 'queue-'));
     writeFileSync(join(path, 'files'), JSON.stringify(files));
-    const lane = pathToFileURL(compiledPath('test/runner/lane.ts'));
-    writeFileSync(join(path, ENTRY_POINT), `import '${lane}';\n`);
     return new FileQueue(path);
-  }
-
-  /** The program of this queue's lanes. On Node 20, its path is all that `run()` can pass to one. */
-  get entryPoint(): string {
-    return join(this.#path, ENTRY_POINT);
   }
 
   /** Yields each file that no other lane has claimed. */
   *claimEach(): Generator<string> {
-    const files: string[] = JSON.parse(readFileSync(join(this.#path, 'files'), 'utf8'));
+    const files: string[] = JSON.parse(readFileSync(join(this.path, 'files'), 'utf8'));
     let hasBrowserSlot = false;
     for (const [index, file] of files.entries()) {
       if (file.startsWith('test/browser/')) {
@@ -53,7 +44,7 @@ export class FileQueue {
 
   #claim(name: string): boolean {
     try {
-      writeFileSync(join(this.#path, name), '', { flag: 'wx' });
+      writeFileSync(join(this.path, name), '', { flag: 'wx' });
       return true;
     } catch {
       return false;

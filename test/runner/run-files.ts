@@ -1,34 +1,25 @@
-/** Runs compiled test files in parallel lanes, and collects the result of each file. */
+/**
+ * Runs compiled test files in parallel lanes. Each lane has its own `node --test`, because one for
+ * all would print the results of a lane only after the previous lane has ended.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { availableParallelism } from 'node:os';
-import { run } from 'node:test';
-import type { TestEvent } from 'node:test/reporters';
-import { inspect } from 'node:util';
-import { FILE_ENDS, FileQueue } from './queue.ts';
+import { createInterface } from 'node:readline';
+import { pathToFileURL } from 'node:url';
+import { compiledPath, FileQueue } from './queue.ts';
+import { createResult, type FileResult, type Report } from './reporter.ts';
 
 /** More lanes than cores, because tests spend much of their time waiting. */
 const LANES = availableParallelism() + 2;
-const FILE_REPORT = new RegExp(`^${FILE_ENDS} (\\S+) (.+)$`);
-/** The totals with which `node:test` ends a run. The runner counts for itself. */
-const TOTAL = /^(?:tests|suites|pass|fail|cancelled|skipped|todo|duration_ms) [\d.]+$/;
-
-export interface FileResult {
-  readonly file: string;
-  /** Wall-clock and CPU time, as text. */
-  readonly times: string;
-  readonly passed: number;
-  /** The name and the reason of each skipped test. */
-  readonly skipped: readonly string[];
-  /** The name and the error of each failed test. */
-  readonly failures: readonly string[];
-  readonly diagnostics: readonly string[];
-}
-
-const emptyResult = () => ({
-  passed: 0,
-  skipped: [] as string[],
-  failures: [] as string[],
-  diagnostics: [] as string[],
-});
+const LANE_ARGUMENTS = [
+  '--enable-source-maps',
+  // The code cache is valid only if `npm run compile` has the same V8 flags.
+  '--wasm-tiering-budget=1000000000',
+  '--test',
+  `--test-reporter=${pathToFileURL(compiledPath('test/runner/reporter.ts'))}`,
+  compiledPath('test/runner/lane.ts'),
+];
 
 /**
  * Runs the files, and calls `onResult` once for each. A file that did not finish has failed.
@@ -57,39 +48,29 @@ export async function runFiles(
   await Promise.all(lanes);
   if (unfinished.size === 0) return laneFailures;
   const failures = [['the file did not finish', ...laneFailures].join('\n')];
-  for (const file of unfinished)
-    onResult({ ...emptyResult(), file, times: 'unfinished', failures });
+  for (const file of unfinished) onResult({ ...createResult(), file, failures });
   return [];
 }
 
 /** Runs one lane until the queue is empty. Returns the failures after its last finished file. */
 async function runLane(queue: FileQueue, onResult: (result: FileResult) => void) {
-  let current = emptyResult();
-  const path: string[] = [];
-  const events: AsyncIterable<TestEvent> = run({ files: [queue.entryPoint] });
-  for await (const event of events) {
-    if (event.type === 'test:start') path.splice(event.data.nesting, path.length, event.data.name);
-    else if (event.type === 'test:stdout' || event.type === 'test:stderr') {
-      process.stdout.write(event.data.message);
-    } else if (event.type === 'test:diagnostic') {
-      if (!TOTAL.test(event.data.message)) current.diagnostics.push(event.data.message);
-    } else if (event.type === 'test:pass' || event.type === 'test:fail') {
-      const { name, nesting, skip, todo, details } = event.data;
-      const title = [...path.slice(0, nesting), name].join(' > ');
-      const [, file, times = ''] = FILE_REPORT.exec(name) ?? [];
-      if (file !== undefined) {
-        onResult({ ...current, file, times });
-        current = emptyResult();
-      } else if (skip || todo) current.skipped.push(`${title} (${skip || todo})`);
-      else if ('error' in details) current.failures.push(...formatFailure(title, details.error));
-      else if (details.type !== 'suite' && name !== FILE_ENDS) current.passed += 1;
+  const child = spawn(process.execPath, LANE_ARGUMENTS, {
+    env: { ...process.env, TEST_QUEUE: queue.path },
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  const closed = once(child, 'close');
+  const failures: string[] = [];
+  let hasFailedFile = false;
+  for await (const line of createInterface({ input: child.stdout })) {
+    const report: Report = JSON.parse(line);
+    if ('output' in report) process.stdout.write(report.output);
+    else if ('laneFailure' in report) failures.push(report.laneFailure);
+    else {
+      hasFailedFile ||= report.result.failures.length > 0;
+      onResult(report.result);
     }
   }
-  return current.failures.map((failure) => [failure, ...current.diagnostics].join('\n'));
-}
-
-/** Empty for a suite that failed only because a test in it did. */
-function formatFailure(title: string, error: Error & { failureType?: string }): string[] {
-  if (error.failureType === 'subtestsFailed') return [];
-  return [`${title}\n${inspect(error.cause ?? error, { depth: 4 })}`];
+  const [code, signal] = await closed;
+  const isExplained = code === 0 || hasFailedFile || failures.length > 0;
+  return isExplained ? failures : [`node --test exited with ${code ?? signal}`];
 }

@@ -1,6 +1,7 @@
 /** Which test files each part of the suite runs, and how. The lists contain path prefixes. */
-import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { readdirSync, statSync } from 'node:fs';
+import { join, relative, sep } from 'node:path';
+import { findGateGroup } from './gate.ts';
 
 /** They run on a virtual clock and keep all cores busy, so they have a step of their own. */
 const LONG_SIMULATIONS = [
@@ -53,6 +54,7 @@ const SLOW = [
   'test/lib/wire/fast-path.test.ts',
   'test/openapi/description.test.ts',
   'test/openapi/members.test.ts',
+  'test/platforms/',
   'test/processes/',
   'test/runner/',
   'test/streams/',
@@ -78,16 +80,8 @@ const RELEASES = ['test/releases/'];
 /** Needs a Docker engine. It runs by itself, because a new network fails a browser's requests. */
 const DOCKER = ['test/deploy/docker.test.ts'];
 
-/** Too slow for CI; `make soak` runs them. */
+/** The Compose variants and an install from a git URL, which are too slow to share the lanes. */
 const SOAK = ['test/deploy/docker-variants.test.ts', 'test/deploy/git-address.test.ts'];
-
-/** Slow files, which start first so that none of them runs alone at the end. */
-const FIRST = [
-  'test/processes/cli/command.test.ts',
-  'test/processes/storage/disk.test.ts',
-  'test/processes/elections/handover.test.ts',
-  'test/simulator/simulator.test.ts',
-];
 
 /** Files that need their own process, because their timers keep running after the test, or are faked beside sockets. */
 const ISOLATED = ['test/lib/ui/', 'test/client/consume-fake-timers.test.ts'];
@@ -102,12 +96,23 @@ const DETERMINISTIC = [
 ];
 
 /** `make test-all` runs these without coverage, because other tests cover the same lines. */
-const UNCOUNTED = ['test/compatibility/', 'test/deploy/', 'test/docs/'];
+const UNCOUNTED = ['test/compatibility/', 'test/deploy/', 'test/docs/', 'test/platforms/'];
 
-/**
- * The parts of the suite. Each file is in exactly one of the first six, and CI runs the first five.
- * The others are for measuring coverage.
- */
+/** The steps of `make release-check` that run test files, besides those above. A file is in the first that matches. */
+const AREAS = {
+  '--storage': ['test/lib/storage/', 'test/processes/storage/', 'test/processes/backup/'],
+  '--compatibility': ['test/compatibility/', 'test/processes/upgrades/'],
+  '--clients': ['test/client/', 'test/processes/cli/', 'test/processes/testing/'],
+  '--processes': ['test/processes/', 'test/streams/'],
+  '--browser': ['test/browser/'],
+  '--manual': ['test/docs/'],
+  '--deployment': ['test/deploy/'],
+  '--platforms': ['test/platforms/'],
+  '--units': ['test/'],
+};
+type Area = keyof typeof AREAS;
+
+/** The other selections. Each file is in exactly one of the first six. */
 const PARTS = {
   '--quick': (file) => isRegular(file) && isQuick(file),
   '--rest': (file) => isRegular(file) && !isQuick(file),
@@ -116,23 +121,51 @@ const PARTS = {
   '--docker': (file) => isListed(file, DOCKER),
   '--soak': (file) => isListed(file, SOAK),
   '--all': () => true,
-  '--core': (file) => file.startsWith('test/lib/core/'),
+  '--gate': (file) => isRegular(file) && !isQuick(file) && findGateGroup(file) !== undefined,
+  '--core': isCore,
+  '--quick-without-core': (file) => isRegular(file) && isQuick(file) && !isCore(file),
   '--counted': (file) => isRegular(file) && !isListed(file, UNCOUNTED),
   '--uncounted': (file) => isRegular(file) && isListed(file, UNCOUNTED),
 } satisfies Record<string, (file: string) => boolean>;
-type Part = keyof typeof PARTS;
+type Part = keyof typeof PARTS | Area;
 
-export function isPart(argument: string): argument is Part {
-  return Object.hasOwn(PARTS, argument);
+/** The files that the arguments of `npm test` select. Throws for an unknown part or a path without tests. */
+export function resolveArguments(args: readonly string[]): string[] {
+  if (args.length === 0) return selectFiles('--quick');
+  return [...new Set(args.flatMap(resolveArgument))];
 }
 
-/** The files of a part, in the order in which they start. */
+function resolveArgument(argument: string): string[] {
+  const parts = Object.keys({ ...PARTS, ...AREAS });
+  if (parts.includes(argument)) return selectFiles(argument as Part);
+  const stats = statSync(argument, { throwIfNoEntry: false });
+  if (stats?.isFile()) return [normalizePath(argument)];
+  const files = stats === undefined ? [] : listTests(argument);
+  if (files.length > 0) return files;
+  throw new Error(
+    `'${argument}' has no tests; name a file, a folder, or one of ${parts.join(' ')}`,
+  );
+}
+
 export function selectFiles(part: Part): string[] {
-  const names = readdirSync('test', { recursive: true, encoding: 'utf8' });
-  const all = names.filter((name) => name.endsWith('.test.ts')).map((name) => join('test', name));
-  const files = all.filter(PARTS[part]).sort();
-  const first = FIRST.flatMap((prefix) => files.filter((file) => file.startsWith(prefix)));
-  return [...new Set([...first, ...files])];
+  const all = listTests('test');
+  if (part in PARTS) return all.filter(PARTS[part as keyof typeof PARTS]);
+  return all.filter((file) => isRegular(file) && findArea(file) === part);
+}
+
+function findArea(file: string): string | undefined {
+  return Object.entries(AREAS).find(([, prefixes]) => isListed(file, prefixes))?.[0];
+}
+
+function listTests(folder: string): string[] {
+  const names = readdirSync(folder, { recursive: true, encoding: 'utf8' });
+  const tests = names.filter((name) => name.endsWith('.test.ts'));
+  return tests.map((name) => normalizePath(join(folder, name))).sort();
+}
+
+/** The form of the lists above, on every OS. */
+function normalizePath(path: string): string {
+  return relative('', path).replaceAll(sep, '/');
 }
 
 export function isIsolated(file: string): boolean {
@@ -151,6 +184,10 @@ export function minutesMax(file: string): number {
 
 function isRegular(file: string): boolean {
   return !isListed(file, [...LONG_SIMULATIONS, ...RELEASES, ...DOCKER, ...SOAK]);
+}
+
+function isCore(file: string): boolean {
+  return file.startsWith('test/lib/core/');
 }
 
 function isQuick(file: string): boolean {

@@ -1,2 +1,2 @@
-/** Whether open-ended tests run in full (`make test-all`) or only a sample (`make test`). */
+/** Whether open-ended tests run in full, as in the release check, or only a sample, as in the gate. */
 export const isInDepth = process.env.TEST_ALL === '1';

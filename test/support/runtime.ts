@@ -70,7 +70,7 @@ export function programOf(entry: 'master' | 'secondary' | 'cli'): Program {
   const isMeasured = Boolean(env.NODE_V8_COVERAGE) && coverageBudget[entry] > 0;
   if (isMeasured) coverageBudget[entry] -= 1;
   if (isMeasured || !isCompiled) return { command: commandOf(join(ROOT, `src/${entry}.ts`)), env };
-  const bundle = join(COMPILED, 'whole', `${entry}.js`);
+  const bundle = join(COMPILED, 'whole', `${entry}.cjs`);
   return {
     command: [process.execPath, ...SHORT_LIVED_FLAGS, bundle],
     env: { ...env, NODE_V8_COVERAGE: undefined },

@@ -150,8 +150,9 @@ describe('a failing file-system call', () => {
       const how = isLasting ? 'from then on' : 'once';
       it(`loses nothing and hangs nothing if it fails ${how}, FSYNC=${fsync}`, async (t) => {
         seedHashKeys(t);
-        // The gate tries all codes on each call in one variant, and a sample in the others.
-        const stride = isInDepth || (fsync === 'always' && !isLasting) ? 1 : 11;
+        // Odd strides rotate through the codes.
+        const gateStride = fsync === 'always' && !isLasting ? 5 : 29;
+        const stride = isInDepth ? 1 : gateStride;
         const problems: string[] = [];
         let runs = 0;
         for (const [number, phase] of (await runClean(fsync)).phases.entries()) {

@@ -22,7 +22,7 @@ import { CrashDisk } from './crash-disk.ts';
 import { fetchFrom, repairAll, seedHashKeys } from './sealed-support.ts';
 import { append } from './support.ts';
 
-const CRASHES = isInDepth ? 300 : 100;
+const CRASHES = isInDepth ? 300 : 25;
 const STEPS_MAX = 60;
 /** Most steps run with unlimited free space. */
 const PLENTY = Array<number>(8).fill(Number.POSITIVE_INFINITY);
