@@ -1,5 +1,4 @@
 /** Simulates macOS on Linux: its name, no /proc or /sys, and its shorter limit on socket paths. */
-const fs = require('node:fs');
 const { Server } = require('node:net');
 
 const SOCKET_PATH_BYTES_MAX = 103;
@@ -10,12 +9,7 @@ process.env.ESBUILD_BINARY_PATH ??= require.resolve(
 );
 Object.defineProperty(process, 'platform', { value: 'darwin' });
 
-const hide = (path) => (/^\/(proc|sys)(\/|$)/.test(path) ? `/absent${path}` : path);
-for (const name of ['existsSync', 'openSync', 'readFileSync', 'readdirSync', 'readlinkSync']) {
-  const real = fs[name];
-  fs[name] = (path, ...rest) => real(hide(path), ...rest);
-}
-require('node:module').syncBuiltinESMExports();
+require('./hide-proc.cjs');
 
 const { listen } = Server.prototype;
 Server.prototype.listen = function (...args) {
