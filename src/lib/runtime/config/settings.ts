@@ -130,7 +130,7 @@ const DISK = {
     fallbackIs: 'none (memory only)',
   }),
   FSYNC: oneOf('both', ['always', 'never'], 'always', {
-    help: '`always`: entries are synced to disk before they are acknowledged; `never`: the OS decides when to sync',
+    help: '`always`: entries are synced to disk before they are acknowledged; `never`: the OS decides when to sync (only on Linux)',
   }),
 };
 
