@@ -6,7 +6,7 @@ BUN = $(shell command -v bun || npx -y -p bun@$(BUN_VERSION) -c 'command -v bun'
 # variables from those inherited from its parent's command line.
 command_line_variables = $(if $(filter 0,$(MAKELEVEL)),$(strip $(foreach name,$(.VARIABLES),$(if $(findstring command,$(origin $(name))),$(name)))))
 
-.PHONY: help up down start stop logs ps acceptance failover-check membership-check streams-check test test-all coverage promises soak simulate worlds mutants fuzz chaos \
+.PHONY: help up down start stop logs ps acceptance failover-check membership-check streams-check test test-all coverage platforms release-check promises soak simulate worlds mutants fuzz chaos \
 	lint typecheck swarm swarm-down swarm-check bench bench-quick bench-report image package bun print-bun clean
 
 help: ## print this list
@@ -42,8 +42,19 @@ membership-check: node_modules ## test joining, promoting and replacing nodes, a
 streams-check: node_modules ## run the Durable Streams conformance suite against a gateway while the master is killed
 	@npm run --silent streams-check
 
-test: node_modules ## run the fast tests
+test: node_modules ## run the fast tests; CORE_COVERAGE=1 also requires every line and branch of the core
+ifeq ($(CORE_COVERAGE),1)
+	@npm run --silent coverage -- --core
+	@npm run --silent test -- --quick-without-core
+else
 	@npm run --silent test
+endif
+
+platforms: node_modules ## test the package on every supported Node, on Bun, as simulated macOS and under Wine; PLATFORMS="node-22 windows"
+	@PLATFORMS="$(or $(PLATFORMS),all)" npm run --silent test -- --platforms
+
+release-check: node_modules ## run all checks before a release (about 45 minutes); STEPS="storage chaos" selects steps; RESUME=1 omits those that have passed
+	@.ci/release-check
 
 test-all: node_modules ## run all tests in depth, and enforce the coverage thresholds; report in coverage/index.html
 	@npm run --silent test-all
@@ -53,7 +64,7 @@ coverage: test-all
 promises: node_modules ## check backward compatibility: run the tests, doc examples, programs and clients of all earlier releases
 	@npm run --silent promises
 
-soak: node_modules ## run the random and the slow checks that CI leaves out (hours): fresh seeds, fuzzing, chaos, mutants, Docker swarm; STEPS=regex
+soak: node_modules ## run long random checks, and all tests under coverage (hours): fresh seeds, fuzzing, chaos, mutants, Docker swarm; STEPS=regex
 	@.ci/soak
 
 fuzz: node_modules ## run 100,000 generated cases against the parsers and the main routes; RUNS=... sets the count; SEED=... replays a run
@@ -109,7 +120,7 @@ print-bun:
 
 clean: ## stop the cluster, and remove all generated files and the cluster's Docker volumes
 	@deploy/cluster.sh forget
-	rm -rf node_modules tools/*/node_modules coverage dist replicated-log-*.tgz bench/results .cluster .env
+	rm -rf node_modules tools/*/node_modules coverage dist replicated-log-*.tgz bench/results .cluster .release-check .env
 
 node_modules: package-lock.json
 	@node deploy/require-node.cjs

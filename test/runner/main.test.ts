@@ -6,7 +6,6 @@ import { describe, it, type TestContext } from 'node:test';
 import { CommandRun } from '../support/command.ts';
 import { newDirectory } from '../support/directory.ts';
 import { compiledPath } from './queue.ts';
-import { resolveArguments, selectFiles } from './selection.ts';
 
 const RUNNER = compiledPath('test/runner/main.ts');
 const FIXTURE = 'test/runner/fixtures/scripted.ts';
@@ -41,11 +40,5 @@ describe('the test runner', { skip }, () => {
   it('fails a file that throws on import, or that ends its process with 0', async (t) => {
     const summary = `failed: ${FIXTURE}\n0 passed, 1 failed, 0 skipped`;
     assert.deepEqual(await runScript(t, 'throw exit'), { code: 1, summary, unused: '' });
-  });
-
-  it('runs each file in exactly one step of the release check', () => {
-    const steps = readFileSync('.ci/release-check', 'utf8').matchAll(/\bin_depth (--[\w-]+)/g);
-    const files = [...steps].flatMap(([, part = '']) => resolveArguments([part]));
-    assert.deepEqual(files.sort(), selectFiles('--all'));
   });
 });

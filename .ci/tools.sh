@@ -1,0 +1,44 @@
+# Installs the system tools of `run` and `release-check`. Tests that need a missing one are skipped, with a notice.
+
+# install_debian PROGRAM:PACKAGE...
+install_debian() {
+  local pair missing=()
+  for pair; do command -v "${pair%:*}" || missing+=("${pair#*:}"); done
+  if [ ${#missing[@]} = 0 ] || ! command -v apt-get || [ "$(id -u)" != 0 ]; then return; fi
+  apt-get update -qq &&
+    DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null || return
+  if [[ ${missing[*]} = *prometheus* ]]; then systemctl disable --now prometheus >/dev/null 2>&1 || true; fi
+}
+
+# The manifests need kustomize 5, by itself or in kubectl. Debian 12's kubectl has version 2.
+kustomize_home=${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/replicated-log/kustomize
+PATH=$PATH:$kustomize_home/bin
+install_kustomize() {
+  local versions
+  versions=$(exec 2>/dev/null; kustomize version; KUBECONFIG=test/deploy/no-cluster.kubeconfig kubectl version --client)
+  if grep -E '^(Kustomize Version: )?v?[5-9]\.' <<<"$versions"; then return; fi
+  command -v micromamba &&
+    limit 300 micromamba create -y -q -p "$kustomize_home" --override-channels -c conda-forge 'kustomize=5' ||
+    echo 'kustomize could not be installed, so the tests of the Kubernetes manifests are skipped.'
+}
+
+# The Python client's types and style are checked by pinned versions, because new ones add rules.
+python_tools_home=${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/replicated-log/python-tools
+PATH=$PATH:$python_tools_home/bin
+install_python_tools() {
+  local mypy=2.3.0 ruff=0.16.9
+  if mypy --version 2>/dev/null | grep -F " $mypy" && ruff --version 2>/dev/null | grep -F " $ruff"; then return; fi
+  command -v micromamba &&
+    limit 300 micromamba create -y -q -p "$python_tools_home" --override-channels -c conda-forge "mypy=$mypy" "ruff=$ruff" ||
+    echo 'mypy and ruff could not be installed, so the checks of the Python client that need them are skipped.'
+}
+
+install_runtimes() {
+  on_node26 true && on_platform node-22 node --version && make --silent print-bun
+}
+
+# install_tools PROGRAM:PACKAGE...: the tools of the gate, and these from Debian.
+install_tools() {
+  install_debian promtool:prometheus chromium-headless-shell:chromium-headless-shell zsh:zsh ps:procps "$@" &&
+    install_kustomize && install_python_tools && install_runtimes
+}
