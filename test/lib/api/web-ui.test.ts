@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { dirname, join } from 'node:path';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { Script } from 'node:vm';
 import type { NodePort } from '../../../src/lib/api/ports.ts';
@@ -16,9 +15,9 @@ const masterLength = () => Promise.resolve(0);
 /** Matches the top-level declarations of a module. */
 const DEFINED = /^(?:async )?(?:const|let|function\*?|class) (\w+|\{[^}]*\})/gm;
 
-/** Browser globals, from the compiler's DOM library. */
-const compiler = `@typescript/typescript-${process.platform}-${process.arch}/package.json`;
-const library = join(dirname(createRequire(import.meta.url).resolve(compiler)), 'lib/lib.dom.d.ts');
+/** Browser globals, from the DOM library of the compiler. Its package is named after the OS. */
+const [compiler = ''] = readdirSync('node_modules/@typescript');
+const library = join('node_modules/@typescript', compiler, 'lib/lib.dom.d.ts');
 const globals = readFileSync(library, 'utf8').matchAll(/^declare (?:var|function) (\w+)/gm);
 const browserGlobals = new Set([...globals].map(([, name]) => name));
 

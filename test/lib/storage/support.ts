@@ -8,6 +8,7 @@ import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import { Replica, type Restored } from '../../../src/lib/core/log/replica.ts';
 import type { Disk, StorageError } from '../../../src/lib/storage/disk.ts';
 import {
+  machineRun,
   openStorage,
   type Storage,
   type StorageOptions,
@@ -15,6 +16,9 @@ import {
 
 export const FIRST: Ballot = { epoch: 1, writer: 'first' };
 export const SECOND: Ballot = { epoch: 2, writer: 'second' };
+
+/** The same for all starts of a test, also on an OS without a boot id. */
+const BOOT_ID = machineRun();
 
 /** An open directory with its replica. */
 export interface Opened {
@@ -25,6 +29,7 @@ export interface Opened {
 export async function open(path: string, options: Partial<StorageOptions> = {}): Promise<Opened> {
   const storage = await openStorage(path, {
     fsync: 'never',
+    machineRun: BOOT_ID,
     onFailed: (error) => {
       throw error;
     },
