@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { startElected } from '../processes/elections/support.ts';
+import { startElected } from '../support/nodes/members.ts';
 import { newDirectory } from '../support/directory.ts';
 import {
   append,

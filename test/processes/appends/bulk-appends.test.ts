@@ -22,7 +22,7 @@ import { freePort } from '../../support/nodes/port.ts';
 import { range } from '../../support/range.ts';
 import { commandOf } from '../../support/runtime.ts';
 import { waitFor } from '../../support/wait.ts';
-import { startElected } from '../elections/support.ts';
+import { startElected } from '../../support/nodes/members.ts';
 
 /** Sends a bulk request and returns the response lines, sorted by append index. */
 async function linesOf({ url }: { readonly url: string }, body: object, headers = {}) {

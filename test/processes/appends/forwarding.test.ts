@@ -14,7 +14,7 @@ import { type Member, startMembers } from '../../support/nodes/members.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';
-import { startElected } from '../elections/support.ts';
+import { startElected } from '../../support/nodes/members.ts';
 
 describe('a member that is not the master', () => {
   it('forwards appends, waits for w and trims to the master', async (t) => {

@@ -18,7 +18,7 @@ import type { Member } from '../../support/nodes/members.ts';
 import { freePort } from '../../support/nodes/port.ts';
 import { programOf } from '../../support/runtime.ts';
 import { waitFor } from '../../support/wait.ts';
-import { startElected } from '../elections/support.ts';
+import { startElected } from '../../support/nodes/members.ts';
 
 const jsonLines = (output: string) =>
   output

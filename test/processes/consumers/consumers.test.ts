@@ -29,7 +29,7 @@ import { OldRelease } from '../../support/nodes/old-release.ts';
 import { freePort } from '../../support/nodes/port.ts';
 import { urlAt } from '../../support/nodes/transport.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
-import { startElected } from '../elections/support.ts';
+import { startElected } from '../../support/nodes/members.ts';
 
 /** The last release without consumers. */
 const OLD_RELEASE = '6d1e352';

@@ -9,7 +9,7 @@ import { newDiskCluster } from '../../support/nodes/cluster.ts';
 import { type Member, newMembers } from '../../support/nodes/members.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
 import { waitFor } from '../../support/wait.ts';
-import { startElected } from '../elections/support.ts';
+import { startElected } from '../../support/nodes/members.ts';
 
 const keysOf = (deliveries: readonly Delivery[]) => deliveries.map((one) => one.idempotencyKey);
 

@@ -8,7 +8,7 @@ import { type HasUrl, mustAppend, post, request } from '../../support/http/clien
 import { ConsumerAt, idsOf, seqsOf } from '../../support/http/consumers.ts';
 import { startCluster } from '../../support/nodes/local.ts';
 import { waitFor } from '../../support/wait.ts';
-import { startElected } from '../elections/support.ts';
+import { startElected } from '../../support/nodes/members.ts';
 
 const MESSAGES = ['a', 'b', 'c'];
 /** Only the members with the first timeout campaign. */

@@ -22,7 +22,7 @@ import { freePort } from '../../support/nodes/port.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { urlAt } from '../../support/nodes/transport.ts';
 import { waitFor } from '../../support/wait.ts';
-import { startElected } from './support.ts';
+import { startElected } from '../../support/nodes/members.ts';
 
 const TOKEN = 'the-token-of-members';
 

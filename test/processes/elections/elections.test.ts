@@ -13,7 +13,7 @@ import {
 } from '../../support/http/client.ts';
 import type { Member } from '../../support/nodes/members.ts';
 import { waitFor } from '../../support/wait.ts';
-import { startElected } from './support.ts';
+import { startElected } from '../../support/nodes/members.ts';
 
 /** Do not wait for a master. */
 const NO_WAIT = { prefer: 'wait=0' };

@@ -14,7 +14,7 @@ import { startSecondary } from '../../support/nodes/local.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { NEVER_MS } from '../../support/time.ts';
 import { waitFor } from '../../support/wait.ts';
-import { startElected } from './support.ts';
+import { startElected } from '../../support/nodes/members.ts';
 
 const TOKEN = 'the-token-of-members';
 

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { append, assertStatus, mustAppend, request } from '../../support/http/client.ts';
 import type { Member } from '../../support/nodes/members.ts';
-import { startElected } from './support.ts';
+import { startElected } from '../../support/nodes/members.ts';
 
 function read({ url }: Member, headers: Record<string, string> = {}) {
   return request(`${url}/messages?readConcern=linearizable`, { headers });

@@ -14,7 +14,7 @@ import {
 } from '../../support/http/client.ts';
 import { startCluster, startSecondary } from '../../support/nodes/local.ts';
 import { waitFor } from '../../support/wait.ts';
-import { startElected } from '../elections/support.ts';
+import { startElected } from '../../support/nodes/members.ts';
 
 const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
 const skip = hasPromtool ? false : 'promtool is not installed';

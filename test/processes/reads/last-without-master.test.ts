@@ -21,7 +21,7 @@ import {
 } from '../../support/nodes/cluster.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { waitFor } from '../../support/wait.ts';
-import { startElected } from '../elections/support.ts';
+import { startElected } from '../../support/nodes/members.ts';
 
 const LOG = ['a', 'b', 'c'];
 

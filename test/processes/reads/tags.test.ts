@@ -21,7 +21,7 @@ import { startCluster, startRecovered } from '../../support/nodes/local.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';
-import { startElected } from '../elections/support.ts';
+import { startElected } from '../../support/nodes/members.ts';
 
 const NDJSON = 'application/x-ndjson';
 const claim = (name: string) => ({ message: name, tags: [name], unless: { tags: [name] } });

@@ -6,7 +6,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { SMALL_SEGMENTS } from '../../support/disk/segment-files.ts';
 import { append, health, messages, mustAppend, waitForLength } from '../../support/http/client.ts';
 import { waitFor } from '../../support/wait.ts';
-import { startElected } from '../elections/support.ts';
+import { startElected } from '../../support/nodes/members.ts';
 
 const READ_ONLY_URL = new URL('../../support/disk/read-only-disk.mjs', import.meta.url).href;
 const BATCH = Array<string>(30).fill('x'.repeat(10_000));

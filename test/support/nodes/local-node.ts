@@ -1,10 +1,16 @@
 /**
  * An in-process node. It uses the same code and sockets as a child process, which takes a hundred
- * times as long to start. Tests of signals, data directories or terminals need `NodeProcess`.
+ * times as long to start. It has no scrubber, and even a kill closes its storage cleanly, so tests
+ * of crashes, damage, signals, exit codes and memory need `NodeProcess`.
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import type { AddressInfo, Socket } from 'node:net';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { NodeEffects } from '../../../src/lib/core/node-ports.ts';
+import { DRAIN_MS } from '../../../src/lib/runtime/process/lifecycle.ts';
+import type { Storage } from '../../../src/lib/storage/storage.ts';
+import { openLocalStorage } from './local-storage.ts';
 import { MEMORY } from '../../../src/lib/core/log/journal.ts';
 import { Replica } from '../../../src/lib/core/log/replica.ts';
 import { createServer, type NodeServer } from '../../../src/lib/http/server/server.ts';
@@ -26,39 +32,38 @@ function libuvHandle(socket: Socket): { readStop(): void; readStart(): void } | 
   return (socket as unknown as { _handle: ReturnType<typeof libuvHandle> })._handle;
 }
 
+/** Replaces the requests of a stopped node, whose core still gets the responses to earlier ones. */
+const NO_REQUESTS: Partial<NodeEffects> = {
+  openStream() {},
+  sendHeartbeat() {},
+  fetchLog() {},
+  fetchTable() {},
+  probe() {},
+};
+
+interface Parts {
+  readonly server: NodeServer['server'];
+  readonly driver: NodeDriver;
+  readonly storage: Storage | null;
+}
+
 export class LocalNode implements Incarnation {
   readonly log: LogLine[] = [];
-  readonly #logger: Logger;
-  readonly #facts: object;
-  readonly #driver: NodeDriver;
-  readonly #server: NodeServer;
-  readonly #address: { readonly port: number; readonly host: string };
+  readonly #config: ReturnType<typeof parseConfig>;
   readonly #sockets = new Set<Socket>();
+  /** Null until `listening` is called. */
+  #started: Promise<void> | null = null;
+  /** Null until the storage is open. */
+  #parts: Parts | null = null;
+  #closed: Promise<void> | null = null;
+  #isStopping = false;
+  #hasStopped = false;
   #isPaused = false;
   #port = 0;
 
   constructor(entry: Entry, environment: Environment) {
     const env = Object.fromEntries(Object.entries(environment).map(([k, v]) => [k, String(v)]));
-    const config = parseConfig(entry, env);
-    const logger = new Logger(config.nodeId, config.logLevel, 'json', (line, onWritten) => {
-      this.log.push(JSON.parse(line));
-      onWritten();
-    });
-    const { driver, routes, facts } = buildRole(
-      config,
-      logger,
-      new Replica(MEMORY, null, randomHashKey()),
-    );
-    this.#logger = logger;
-    this.#facts = facts;
-    this.#driver = driver;
-    this.#server = createServer({ ...config, routes, logger, certificate: null });
-    this.#address = config;
-    this.#server.server.on('connection', (socket) => {
-      this.#sockets.add(socket);
-      socket.on('close', () => this.#sockets.delete(socket));
-      if (this.#isPaused) libuvHandle(socket)?.readStop();
-    });
+    this.#config = parseConfig(entry, env);
   }
 
   get port(): number {
@@ -70,7 +75,7 @@ export class LocalNode implements Incarnation {
   }
 
   get isRunning(): boolean {
-    return this.#server.server.listening;
+    return this.#parts?.server.listening ?? false;
   }
 
   events(event: string): LogLine[] {
@@ -78,24 +83,48 @@ export class LocalNode implements Incarnation {
   }
 
   async listening(): Promise<this> {
-    const { server } = this.#server;
-    await once(server.listen(this.#address), 'listening');
-    this.#port = (server.address() as AddressInfo).port;
-    realPorts.add(this.#port);
-    this.#logger.announce('listening', { url: this.url, port: this.#port, ...this.#facts });
-    this.#driver.start();
+    this.#started ??= this.#start();
+    await this.#started;
     return this;
   }
 
+  async #start(): Promise<void> {
+    const config = this.#config;
+    const logger = new Logger(config.nodeId, config.logLevel, 'json', (line, onWritten) => {
+      if (!this.#hasStopped) this.log.push(JSON.parse(line));
+      onWritten();
+    });
+    const storage = await openLocalStorage(config, logger, () => driver.synced());
+    const { journal = MEMORY, restored = null } = storage ?? {};
+    const replica = new Replica(journal, restored, randomHashKey());
+    const { driver, routes, pages, facts, onListening } = buildRole(config, logger, replica);
+    const { server } = createServer({
+      ...config,
+      routes,
+      isAllowedOrigin: (req) => pages.isAllowed(req),
+      logger,
+      certificate: null,
+    });
+    this.#parts = { server, driver, storage };
+    server.on('connection', (socket) => {
+      this.#sockets.add(socket);
+      socket.on('close', () => this.#sockets.delete(socket));
+      if (this.#isPaused) libuvHandle(socket)?.readStop();
+    });
+    await once(server.listen(config.port, config.host), 'listening');
+    this.#port = (server.address() as AddressInfo).port;
+    realPorts.add(this.#port);
+    logger.announce('listening', { url: this.url, port: this.#port, ...facts });
+    onListening(this.#port);
+    driver.start();
+  }
+
   /**
-   * Only a secondary can be paused in-process, because all its work is triggered by incoming data.
+   * Only the secondary of a fixed master can be paused in-process, because all its work is triggered
+   * by incoming data.
    */
   pause(): void {
-    assert.equal(
-      this.#driver.core.activeMaster,
-      null,
-      'only a master in a child process can be paused',
-    );
+    assert.equal(this.#config.core, null, 'a master or a member must be a process to be paused');
     this.#isPaused = true;
     for (const socket of this.#sockets) libuvHandle(socket)?.readStop();
   }
@@ -105,14 +134,39 @@ export class LocalNode implements Incarnation {
     for (const socket of this.#sockets) libuvHandle(socket)?.readStart();
   }
 
-  /** Stops the node like a crash: its connections break and its state is lost. */
-  async stop(): Promise<void> {
-    if (!this.isRunning) return;
+  /**
+   * Breaks the node's connections. Except for SIGKILL or a second call, a node with a disk first
+   * transfers leadership and lets waiting clients finish.
+   */
+  async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
+    // `listening` reports a failed start.
+    if (!this.isRunning) await this.#started?.catch(() => {});
+    const parts = this.#parts;
+    if (parts === null) return;
+    const isGraceful = signal !== 'SIGKILL' && parts.storage !== null && !this.#isStopping;
+    this.#isStopping = true;
+    if (isGraceful) {
+      this.resume();
+      await parts.driver.drain(DRAIN_MS);
+      // Responses are written at the end of a turn.
+      await nextTurn();
+    }
+    this.#closed ??= this.#close(parts);
+    await this.#closed;
+  }
+
+  async #close({ server, driver, storage }: Parts): Promise<void> {
     realPorts.delete(this.#port);
-    this.#driver.close();
-    const closed = once(this.#server.server, 'close');
-    this.#server.server.close();
-    this.#server.server.closeAllConnections();
+    driver.close();
+    Object.assign(driver, NO_REQUESTS);
+    const closed = once(server, 'close');
+    server.close();
+    server.closeAllConnections();
     await closed;
+    // `fetch` must drop its idle connections before the port is reused. It reads their end in the
+    // next whole turn of the event loop, and closes them in the one after.
+    for (let turn = 0; turn < 3; turn += 1) await nextTurn();
+    await storage?.close();
+    this.#hasStopped = true;
   }
 }

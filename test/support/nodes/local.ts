@@ -1,25 +1,38 @@
 /**
- * In-process clusters, for tests of HTTP behaviour. A node still runs as a child process if it has
- * `DATA_DIR` or `JOIN`, or if `RUNTIME` or `TEST_TLS` is set.
+ * In-process clusters, for all tests that need no real process (see `local-node.ts`). With `RUNTIME`
+ * or `TEST_TLS`, the nodes run as child processes.
  */
-import type { Incarnation } from '../../../src/lib/launcher/node.ts';
+import type { ClusterNode, Incarnation, Runtime } from '../../../src/lib/launcher/node.ts';
+import { createMemberStarters } from './member-starters.ts';
+import type { TestCluster } from './test-cluster.ts';
 import { LocalNode } from './local-node.ts';
-import { NodeProcess } from './node-process.ts';
+import { PROCESSES } from './node-process.ts';
 import { createStarters } from './starters.ts';
 import { isTls } from './transport.ts';
 
+export { type Environment, kill } from './node-process.ts';
 export { type Cluster, isClusterHealthy, waitForSameLog } from './starters.ts';
 export { FAST } from './timeouts.ts';
 
 /** An in-process node or a child process. */
 export type RunningNode = Incarnation;
+export type Member = ClusterNode<RunningNode>;
+export type Members = TestCluster<RunningNode>;
 
-const isLocal = process.env.RUNTIME === undefined && !isTls;
+export const LOCAL: Runtime<RunningNode> =
+  process.env.RUNTIME === undefined && !isTls
+    ? { spawn: (entry, environment) => new LocalNode(entry, environment) }
+    : PROCESSES;
 
+/** These start a child process if the test passes `DATA_DIR` or `JOIN`, so that a kill is a crash. */
 export const { startSecondary, startMaster, startRecovered, startCluster, startDegraded } =
   createStarters<RunningNode>({
-    spawn: (entry, environment) =>
-      isLocal && environment.DATA_DIR === undefined && environment.JOIN === undefined
-        ? new LocalNode(entry, environment)
-        : new NodeProcess(entry, environment),
+    spawn(entry, environment) {
+      const isLocal = environment.DATA_DIR === undefined && environment.JOIN === undefined;
+      return (isLocal ? LOCAL : PROCESSES).spawn(entry, environment);
+    },
   });
+
+export const { newDiskCluster } = createStarters(LOCAL);
+
+export const { newMembers, startMembers, startElected } = createMemberStarters(LOCAL);

@@ -1,7 +1,7 @@
 /** A node of a test as a child process. Its responses are validated against openapi.yaml. */
 import { tmpdir } from 'node:os';
 import { fileURLToPath } from 'node:url';
-import type { Runtime } from '../../../src/lib/launcher/node.ts';
+import type { Incarnation, Runtime } from '../../../src/lib/launcher/node.ts';
 import { killAllServers, ServerProcess } from '../../../src/lib/launcher/server-process.ts';
 import type { Entry, Environment } from '../../../src/lib/launcher/topology.ts';
 import { atEnd } from '../../runner/at-end.ts';
@@ -64,6 +64,6 @@ export const SMALL_DISK: Runtime<NodeProcess> = {
 };
 
 /** Kills these nodes at the same time with SIGKILL. */
-export async function kill(...nodes: NodeProcess[]): Promise<void> {
-  await Promise.all(nodes.map((node) => node.kill()));
+export async function kill(...nodes: Incarnation[]): Promise<void> {
+  await Promise.all(nodes.map((node) => node.stop('SIGKILL')));
 }

@@ -81,5 +81,14 @@ export function createStarters<Node extends Incarnation>(runtime: Runtime<Node>)
       await untilHealth(master, { status: 'degraded' });
       return { master, s1, startSecond: () => cluster.start('s2') };
     },
+
+    /** A cluster with disks. The test starts each node. */
+    newDiskCluster(t: TestContext, environment: Environment = {}): TestCluster<Node> {
+      return new TestCluster(t, {
+        runtime,
+        disks: true,
+        environment: (id) => (id === FIXED_MASTER ? { ...FAST, ...environment } : environment),
+      });
+    },
   };
 }
