@@ -88,10 +88,13 @@ describe('a full disk', () => {
     const path = newDirectory(t);
     const quota = 1024 * 1024;
     const synced = new Map<number, number>();
+    // Another thread deletes trimmed segments, so a listed file may be missing.
+    const readSize = (name: string) =>
+      fs.statSync(`${path}/${name}`, { throwIfNoEntry: false })?.size ?? 0;
     /** Over the quota, the sync fails and unsynced data is lost. */
     const sync = (fd: number) => {
       const { ino, size } = fs.fstatSync(fd);
-      const sizes = fs.readdirSync(path).map((name) => fs.statSync(`${path}/${name}`).size);
+      const sizes = fs.readdirSync(path).map(readSize);
       if (sizes.reduce((sum, fileSize) => sum + fileSize, 0) > quota) {
         fs.ftruncateSync(fd, Math.min(size, synced.get(ino) ?? 0));
         throw failure('EDQUOT');
@@ -109,8 +112,10 @@ describe('a full disk', () => {
     const reasons: string[] = [];
     const onFailed = ({ message: reason }: Error) => void reasons.push(reason);
     await using(path, { ...options, onFailed }, async ({ replica }) => {
+      const hasSyncEnded = () => reasons.length > 0 || replica.durableLength === replica.log.length;
       while (reasons.length === 0 && append(replica, [message])) {
-        await new Promise((resolve) => setTimeout(resolve, 1));
+        // Otherwise a slow sync could lose so many entries that the disk is no longer full.
+        await waitFor('the sync', hasSyncEnded);
       }
       durable = replica.durableLength;
     });
