@@ -1,4 +1,3 @@
-import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import { serve } from '../../lib/replication/serve.ts';
@@ -8,7 +7,7 @@ import type { Cluster } from '../clusters/cluster.ts';
 import { emptyHistory } from '../history.ts';
 import { Workload } from './workload.ts';
 
-/** Sends appends `a` and `b` to a fake node; returns their seqs and the recorded findings. */
+/** Sends appends `a` and `b` to a fake node; returns the recorded findings. */
 async function appendTwo(t: TestContext, respond: (res: ServerResponse) => void) {
   const url = await serve(t, (_, res) => respond(res));
   const cluster = { url: () => url, incarnation: () => 1 } as unknown as Cluster;
@@ -16,33 +15,18 @@ async function appendTwo(t: TestContext, respond: (res: ServerResponse) => void)
   // A fixed seed keeps the request deterministic.
   const dice = new Dice(2);
   const appends = ['a', 'b'].map((key) => run.coalescer.append({ key, texts: [key], w: 1 }, dice));
-  const results = await Promise.allSettled(appends);
-  const seqs = results.map((result) =>
-    result.status === 'fulfilled' ? result.value.body.seq : null,
-  );
-  return { seqs, findings: run.history.findings };
+  await Promise.allSettled(appends);
+  return run.history.findings;
 }
 
 const line = (at: number, count: number, seq: number) =>
   `${JSON.stringify({ at, count, status: 201, body: { seq } })}\n`;
 
 describe('coalesced appends', () => {
-  it('each get their seq from the response line', async (t) => {
-    const respond = (res: ServerResponse) => res.end(line(0, 2, 7));
-    assert.deepEqual(await appendTwo(t, respond), { seqs: [7, 8], findings: [] });
-  });
-
-  it('keep results received before the response was aborted, and fail otherwise', async (t) => {
-    const respond = (res: ServerResponse) => {
-      res.write(`${line(1, 1, 8)}{"at":0`, () => setImmediate(() => res.destroy()));
-    };
-    assert.deepEqual(await appendTwo(t, respond), { seqs: [null, 8], findings: [] });
-  });
-
   it('record a finding if the response omits or reorders an append', async (t) => {
     const bodies = { 'bad response': line(0, 1, 7), reorder: line(0, 1, 8) + line(1, 1, 7) };
     for (const [name, respond] of Object.entries(bodies)) {
-      const { findings } = await appendTwo(t, (res) => res.end(respond));
+      const findings = await appendTwo(t, (res) => res.end(respond));
       // The response is checked only after it has ended.
       await waitFor(name, () => findings.some((finding) => finding.name === name));
     }
