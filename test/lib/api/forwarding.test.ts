@@ -6,6 +6,7 @@ import { json as readJson } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
 import { FORWARDED } from '../../../src/lib/api/forward/master-retry.ts';
 import { DEFERRED_LINES_BYTES_MAX } from '../../../src/lib/api/limits.ts';
+import { RouteHealth } from '../../../src/lib/client/append/route-health.ts';
 import type { ConfirmEnd } from '../../../src/lib/core/concerns/read-index.ts';
 import type { Rejection } from '../../../src/lib/core/rejection.ts';
 import { readLines } from '../../../src/lib/http/outbound/chunks.ts';
@@ -350,6 +351,10 @@ describe('appends forwarded on a bulk stream', () => {
     onLine: (line: Line, respond: Respond, res: ServerResponse) => void,
   ) {
     disableStreamBackoff(t);
+    // On loopback a stream has about 100 ms for its proof. A slow route gets the maximum of 2 s.
+    t.mock.method(RouteHealth.prototype, 'nodeResponded', function (this: RouteHealth) {
+      this.roundTripMs = DEADLINE_MS;
+    });
     const seen = { calls: 0, alone: 0, lines: [] as Line[], left: [] as number[] };
     const server = createServer((req, res) => {
       if (req.url !== '/appends') {
