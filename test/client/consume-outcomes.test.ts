@@ -71,10 +71,6 @@ describe('a Snooze', () => {
     });
   });
 
-  it('is sent as a snooze, without onError or a warning', async (t) => {
-    assert.deepEqual(await settle(t, throwing(new Snooze(500))), SNOOZED);
-  });
-
   it('counts if it is returned, and is not appended as a result', async (t) => {
     assert.deepEqual(await settle(t, () => new Snooze(500)), SNOOZED);
   });

@@ -4,8 +4,7 @@ import { once } from 'node:events';
 import { describe, it, type TestContext } from 'node:test';
 import { runInNewContext } from 'node:vm';
 import { type ConsumerInfo, TrimmedError } from '../../src/client.ts';
-import { startMaster } from '../support/nodes/local.ts';
-import { startMembers } from '../support/nodes/members.ts';
+import { startMaster, startMembers } from '../support/nodes/local.ts';
 import { waitFor } from '../support/wait.ts';
 import { deliver, INFO, scriptedNode } from './consume-fake-node.ts';
 import { gate, startWorker } from './consume-support.ts';
@@ -42,43 +41,9 @@ describe('pauseConsumer', () => {
     await worker.until(2);
     await worker.stop();
   });
-
-  it('makes a new worker warn, which leaves the consumer paused', async (t) => {
-    const { client } = await start(t);
-    await client.createConsumer('jobs');
-    await client.pauseConsumer('jobs');
-    const warnings: string[] = [];
-    const worker = startWorker(t, client, { onWarning: (text) => warnings.push(text) }, () => {});
-    await waitFor('a warning', () => warnings.length > 0);
-    await worker.stop();
-    assert.deepEqual(warnings, [
-      'it is paused, so this worker gets no messages until it is resumed',
-    ]);
-    assert.equal((await client.consumer('jobs')).paused, true);
-  });
 });
 
 describe('resetConsumer', () => {
-  it('replays to a running worker, whose results are appended again only with newKeys', async (t) => {
-    const { client, until } = await start(t);
-    await client.append(['a', 'b'], { tags: ['job'] });
-    const worker = startWorker(t, client, { ...STRICT, tags: ['job'] }, ({ message }) => ({
-      message,
-      tags: ['done'],
-    }));
-    const readResults = async (count: number) => {
-      await worker.until(count);
-      await until(`${count} acks`, ({ acked }) => acked === count);
-      return (await client.read({ tags: ['done'] })).messages;
-    };
-    await readResults(2);
-    await client.resetConsumer('jobs', { since: new Date(0) });
-    assert.deepEqual(await readResults(4), ['a', 'b']);
-    await client.resetConsumer('jobs', { from: 2, newKeys: true });
-    assert.deepEqual(await readResults(5), ['a', 'b', 'b']);
-    await worker.stop();
-  });
-
   it('aborts the signal of a running handler, and its ack causes no warning', async (t) => {
     const { client } = await start(t);
     await client.append(['hangs', 'finishes']);

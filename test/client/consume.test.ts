@@ -4,8 +4,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import type { Delivery, ReplicatedLogClient } from '../../src/client.ts';
 import { startProxy } from '../support/http/http-proxy.ts';
-import { startCluster, startMaster } from '../support/nodes/local.ts';
-import { startMembers } from '../support/nodes/members.ts';
+import { startCluster, startMaster, startMembers } from '../support/nodes/local.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
 import { gate, startWorker } from './consume-support.ts';
@@ -152,6 +151,17 @@ describe('consume', () => {
     const worker = startWorker(t, client, { ...PATIENT, onSkipped }, () => {});
     await worker.until(1);
     assert.deepEqual([skipped, seqsOf(worker.entries)], [[2], [3]]);
+  });
+
+  it('rejects an invalid delayMs or retryMs with an error that names it', async (t) => {
+    const client = clientOf(t, [await startMaster(t, [])]);
+    for (const name of ['delayMs', 'retryMs'])
+      for (const value of [Number.NaN, -1, '5', 1e12])
+        await assert.rejects(
+          client.consume('jobs', { [name]: value }, () => {}),
+          new RegExp(`${name}'? must be an integer`),
+        );
+    assert.deepEqual(await client.consumers(), []);
   });
 
   it('fails with 409 if the consumer differs, and with 404 when it is deleted', async (t) => {
