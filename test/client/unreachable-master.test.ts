@@ -4,7 +4,7 @@ import { describe, it, type TestContext } from 'node:test';
 import type { Retry } from '../../src/client.ts';
 import { FaultyProxy } from '../chaos/clusters/proxy.ts';
 import { messages } from '../support/http/client.ts';
-import { startMembers } from '../support/nodes/members.ts';
+import { startMembers } from '../support/nodes/local.ts';
 import { freePort } from '../support/nodes/port.ts';
 import { NEVER_MS } from '../support/time.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { startElected } from '../support/nodes/members.ts';
 import { newDirectory } from '../support/directory.ts';
 import {
   append,
@@ -13,8 +12,8 @@ import {
   request,
   setFaults,
 } from '../support/http/client.ts';
-import { startCluster, startSecondary } from '../support/nodes/cluster.ts';
-import { type Member, startMembers } from '../support/nodes/members.ts';
+import * as processes from '../support/nodes/cluster.ts';
+import { startCluster, startElected, startSecondary } from '../support/nodes/local.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../support/nodes/timeouts.ts';
 import { waitFor } from '../support/wait.ts';
 
@@ -84,9 +83,9 @@ describe('a member', () => {
   });
 
   it('returns the documented 503 problems while there is no master', async (t) => {
-    const members = await startMembers(t, 3, SHORT_ELECTION_TIMEOUT);
+    const members = await processes.startMembers(t, 3, SHORT_ELECTION_TIMEOUT);
     const master = await members.waitUntilHealthy();
-    const [left, other] = members.others(master) as [Member, Member];
+    const [left, other] = members.others(master) as [processes.Member, processes.Member];
     // Paused nodes do not respond, so each campaign lasts long enough to observe.
     for (const node of [master, other]) node.pause();
     const seen = await waitFor('a candidate', async () => {
@@ -111,7 +110,7 @@ describe('a member', () => {
 
 describe('the membership routes', () => {
   it('list, promote and demote nodes with the documented responses', async (t) => {
-    const [, master, other, last] = await startElected(t, NO_ELECTIONS);
+    const [, master, other, last] = await processes.startElected(t, NO_ELECTIONS);
     const directory = newDirectory(t);
     const disk = { FAULT_INJECTION: true, DATA_DIR: directory };
     const reader = await startSecondary(t, {

@@ -7,8 +7,7 @@ import { DurableStream, IdempotentProducer, stream } from '@durable-streams/clie
 import { clientOf } from '../client/support.ts';
 import { messages, mustAppend } from '../support/http/client.ts';
 import { openRaw } from '../support/http/raw.ts';
-import { startCluster, startMaster } from '../support/nodes/local.ts';
-import { startMembers } from '../support/nodes/members.ts';
+import { startCluster, startMaster, startMembers } from '../support/nodes/local.ts';
 import { freePort } from '../support/nodes/port.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';

@@ -21,8 +21,7 @@ import {
 } from '../../support/http/client.ts';
 import { ConsumerAt, type Delivery, idsOf, seqsOf } from '../../support/http/consumers.ts';
 import { startCluster as startProcesses } from '../../support/nodes/cluster.ts';
-import { startCluster } from '../../support/nodes/local.ts';
-import { startMembers } from '../../support/nodes/members.ts';
+import { startCluster, startMembers } from '../../support/nodes/local.ts';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';
 

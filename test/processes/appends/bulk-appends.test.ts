@@ -16,13 +16,11 @@ import {
   request,
   setFaults,
 } from '../../support/http/client.ts';
-import { startCluster } from '../../support/nodes/local.ts';
-import { startMembers } from '../../support/nodes/members.ts';
+import { startCluster, startElected, startMembers } from '../../support/nodes/local.ts';
 import { freePort } from '../../support/nodes/port.ts';
 import { range } from '../../support/range.ts';
 import { commandOf } from '../../support/runtime.ts';
 import { waitFor } from '../../support/wait.ts';
-import { startElected } from '../../support/nodes/members.ts';
 
 /** Sends a bulk request and returns the response lines, sorted by append index. */
 async function linesOf({ url }: { readonly url: string }, body: object, headers = {}) {

@@ -3,9 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { append, assertStatus, put, request } from '../../support/http/client.ts';
 import { watch } from '../../support/http/events.ts';
-import { startMaster, startSecondary } from '../../support/nodes/local.ts';
+import { startElected, startMaster, startSecondary } from '../../support/nodes/local.ts';
 import { waitFor } from '../../support/wait.ts';
-import { startElected } from '../../support/nodes/members.ts';
 
 const UNMET = '/problems/precondition-failed';
 const PAST = 'Thu, 01 Jan 1970 00:00:00 GMT';

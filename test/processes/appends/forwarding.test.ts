@@ -10,11 +10,11 @@ import {
   request,
   waitForLength,
 } from '../../support/http/client.ts';
-import { type Member, startMembers } from '../../support/nodes/members.ts';
+import * as processes from '../../support/nodes/cluster.ts';
+import { type Member, startElected, startMembers } from '../../support/nodes/local.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';
-import { startElected } from '../../support/nodes/members.ts';
 
 describe('a member that is not the master', () => {
   it('forwards appends, waits for w and trims to the master', async (t) => {
@@ -44,7 +44,7 @@ describe('a member that is not the master', () => {
   });
 
   it('does not use its stale log after it was paused as master and replaced', async (t) => {
-    const [members, old] = await startElected(t, SHORT_ELECTION_TIMEOUT);
+    const [members, old] = await processes.startElected(t, SHORT_ELECTION_TIMEOUT);
     await mustAppend(old, { message: 'a' }, { 'idempotency-key': 'a' });
     old.pause();
     const next = await members.master();

@@ -10,7 +10,7 @@ import type { BackupResult } from '../../../src/lib/backup/backup.ts';
 import { CommandRun } from '../../support/command.ts';
 import { newDirectory } from '../../support/directory.ts';
 import { type HasUrl, mustAppend, request } from '../../support/http/client.ts';
-import { type NodeProcess, PROCESSES } from '../../support/nodes/node-process.ts';
+import { LOCAL } from '../../support/nodes/local.ts';
 import { TestCluster } from '../../support/nodes/test-cluster.ts';
 import { ELECTION, FAST } from '../../support/nodes/timeouts.ts';
 import { programOf } from '../../support/runtime.ts';
@@ -74,8 +74,8 @@ export function copyDirectory(from: string, to: string): void {
 export async function restore(t: TestContext, path: string, ids: readonly string[]) {
   const elections = !ids.includes('master');
   const environment = elections ? ELECTION : FAST;
-  const options = { runtime: PROCESSES, disks: true, elections, environment };
-  const cluster = await new TestCluster<NodeProcess>(t, options).addAll(ids);
+  const options = { runtime: LOCAL, disks: true, elections, environment };
+  const cluster = await new TestCluster(t, options).addAll(ids);
   for (const id of ids) copyDirectory(path, cluster.directory(id));
   await Promise.all(cluster.nodes.map((node) => node.start()));
   return { cluster, master: await cluster.waitUntilHealthy() };

@@ -9,16 +9,16 @@ import { CommandRun, runCommand } from '../../support/command.ts';
 import { newDirectory } from '../../support/directory.ts';
 import { type HasUrl, messages, request } from '../../support/http/client.ts';
 import {
+  type Member,
   startCluster,
   startDegraded,
+  startElected,
   startMaster,
   startSecondary,
 } from '../../support/nodes/local.ts';
-import type { Member } from '../../support/nodes/members.ts';
 import { freePort } from '../../support/nodes/port.ts';
 import { programOf } from '../../support/runtime.ts';
 import { waitFor } from '../../support/wait.ts';
-import { startElected } from '../../support/nodes/members.ts';
 
 const jsonLines = (output: string) =>
   output

@@ -17,19 +17,18 @@ import {
   untilHealth,
 } from '../../support/http/client.ts';
 import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../support/http/consumers.ts';
+import * as processes from '../../support/nodes/cluster.ts';
 import {
   kill,
   newDiskCluster,
-  startCluster,
+  startElected,
   startMaster,
   startSecondary,
-} from '../../support/nodes/cluster.ts';
-import { type Member, newMembers } from '../../support/nodes/members.ts';
+} from '../../support/nodes/local.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
 import { freePort } from '../../support/nodes/port.ts';
 import { urlAt } from '../../support/nodes/transport.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
-import { startElected } from '../../support/nodes/members.ts';
 
 /** The last release without consumers. */
 const OLD_RELEASE = '6d1e352';
@@ -85,7 +84,7 @@ describe('consumers with an elected master', () => {
   });
 
   it('are fetched by a new master that has missed their creation', async (t) => {
-    const [members, master, a, b] = await startElected(t);
+    const [members, master, a, b] = await processes.startElected(t);
     await mustAppend(master, { messages: numbered(2), w: 'all' });
     await b.kill();
     const mailer = await new ConsumerAt(master).create();
@@ -104,7 +103,7 @@ describe('consumers with an elected master', () => {
 
 describe('consumers with a fixed master', () => {
   it('are listed by a read replica, and end their long polls when the master stops', async (t) => {
-    const { master } = await startCluster(t, { count: 1 });
+    const { master } = await processes.startCluster(t, { count: 1 });
     await mustAppend(master, { message: 'm1', w: 'all' });
     const mailer = await new ConsumerAt(master).create();
     const ack = idsOf(await mailer.take());
@@ -131,7 +130,7 @@ describe('consumers with a fixed master', () => {
   });
 
   it('survive a crash of all nodes, and the loss of the disk of the master', async (t) => {
-    const cluster = newDiskCluster(t);
+    const cluster = processes.newDiskCluster(t);
     const startAll = async () => {
       const secondary = await cluster.start('s1');
       const master = await cluster.startRecovered();
@@ -191,7 +190,7 @@ describe('consumers with a fixed master', () => {
   });
 
   it('deliver up to a damaged range, then return 503 until it is trimmed', async (t) => {
-    const cluster = newDiskCluster(t, SMALL_SEGMENTS);
+    const cluster = processes.newDiskCluster(t, SMALL_SEGMENTS);
     const first = await cluster.startRecovered();
     const messages = numbered(100).map((text) => text.padEnd(1000));
     for (let i = 0; i < 10; i += 1) await mustAppend(first, { messages });
@@ -227,7 +226,9 @@ describe('PUT /consumers/{name}', { skip: missingHistory }, () => {
     await startSecondary(t, { NODE_ID: 's1', PORT: old.port });
     await waitFor('the consumer to be created', async () => (await mailer.put()).status < 300);
 
-    const [elected] = (await newMembers(t, ['a'], {}, { runtime: release })) as [Member];
+    const [elected] = (await processes.newMembers(t, ['a'], {}, { runtime: release })) as [
+      processes.Member,
+    ];
     await elected.start();
     const forwarded = new ConsumerAt(await startSecondary(t, { NODE_ID: 'r', JOIN: elected.url }));
     await forwarded.until({ status: 409, feature: 'consumers' });

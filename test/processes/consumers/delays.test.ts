@@ -8,11 +8,10 @@ import { CommandRun, runCommand } from '../../support/command.ts';
 import { assertStatus, health, mustAppend, post } from '../../support/http/client.ts';
 import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../support/http/consumers.ts';
 import { FAST, kill, startCluster } from '../../support/nodes/cluster.ts';
-import { type Member, startMembers } from '../../support/nodes/members.ts';
+import { type Member, startElected, startMembers } from '../../support/nodes/members.ts';
 import { PROCESSES } from '../../support/nodes/node-process.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
 import { waitFor } from '../../support/wait.ts';
-import { startElected } from '../../support/nodes/members.ts';
 
 /** The last release without delays. */
 const WITHOUT_DELAYS = 'f08605e8';

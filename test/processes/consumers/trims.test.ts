@@ -7,8 +7,8 @@ import { runCommand } from '../../support/command.ts';
 import { type HasUrl, mustAppend, post, request } from '../../support/http/client.ts';
 import { ConsumerAt, idsOf, seqsOf } from '../../support/http/consumers.ts';
 import { startCluster } from '../../support/nodes/local.ts';
-import { waitFor } from '../../support/wait.ts';
 import { startElected } from '../../support/nodes/members.ts';
+import { waitFor } from '../../support/wait.ts';
 
 const MESSAGES = ['a', 'b', 'c'];
 /** Only the members with the first timeout campaign. */

@@ -17,12 +17,12 @@ import {
 } from '../../support/http/client.ts';
 import { kill, newDiskCluster } from '../../support/nodes/cluster.ts';
 import type { Member } from '../../support/nodes/members.ts';
+import { startElected } from '../../support/nodes/members.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
 import { freePort } from '../../support/nodes/port.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { urlAt } from '../../support/nodes/transport.ts';
 import { waitFor } from '../../support/wait.ts';
-import { startElected } from '../../support/nodes/members.ts';
 
 const TOKEN = 'the-token-of-members';
 

@@ -12,8 +12,8 @@ import {
   waitForMessages,
 } from '../../support/http/client.ts';
 import type { Member } from '../../support/nodes/members.ts';
-import { waitFor } from '../../support/wait.ts';
 import { startElected } from '../../support/nodes/members.ts';
+import { waitFor } from '../../support/wait.ts';
 
 /** Do not wait for a master. */
 const NO_WAIT = { prefer: 'wait=0' };

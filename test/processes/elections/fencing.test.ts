@@ -16,9 +16,9 @@ import {
   waitForMessages,
 } from '../../support/http/client.ts';
 import type { Member } from '../../support/nodes/members.ts';
+import { startElected } from '../../support/nodes/members.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { waitFor } from '../../support/wait.ts';
-import { startElected } from '../../support/nodes/members.ts';
 
 const KEY = { 'idempotency-key': '"once"' };
 

@@ -10,11 +10,11 @@ import {
   waitForLength,
   waitForMessages,
 } from '../../support/http/client.ts';
-import { startSecondary } from '../../support/nodes/local.ts';
+import * as processes from '../../support/nodes/cluster.ts';
+import { startElected, startSecondary } from '../../support/nodes/local.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { NEVER_MS } from '../../support/time.ts';
 import { waitFor } from '../../support/wait.ts';
-import { startElected } from '../../support/nodes/members.ts';
 
 const TOKEN = 'the-token-of-members';
 
@@ -68,7 +68,7 @@ describe('POST /handover', () => {
 
   it('returns 503 if the target hangs; appends wait meanwhile and then succeed', async (t) => {
     const environment = { ...SHORT_ELECTION_TIMEOUT, LOG_LEVEL: 'debug' };
-    const [members, master, target] = await startElected(t, environment);
+    const [members, master, target] = await processes.startElected(t, environment);
     target.pause();
     const handover = members.handOver(master, target);
     await waitFor('the handover to begin', () => master.process.events('handing-over')[0]);
@@ -98,7 +98,7 @@ describe('POST /handover', () => {
 
 describe('a master that receives SIGTERM', () => {
   it('transfers leadership and exits with 0', async (t) => {
-    const [members, old] = await startElected(t);
+    const [members, old] = await processes.startElected(t);
     await mustAppend(old, { message: 'one' });
     assert.equal(await old.stop(), 0);
     const [over] = old.process.events('handover-over');
@@ -110,7 +110,7 @@ describe('a master that receives SIGTERM', () => {
   });
 
   it('responds to a pending POST /handover before it exits', async (t) => {
-    const [members, old, target] = await startElected(t, SHORT_ELECTION_TIMEOUT);
+    const [members, old, target] = await processes.startElected(t, SHORT_ELECTION_TIMEOUT);
     target.pause();
     const handover = members.handOver(old, target);
     await waitFor('the handover to begin', () => old.process.events('handing-over')[0]);
@@ -120,7 +120,7 @@ describe('a master that receives SIGTERM', () => {
   });
 
   it('exits with 0 even if no member can take over', async (t) => {
-    const [members, old] = await startElected(t, SHORT_ELECTION_TIMEOUT);
+    const [members, old] = await processes.startElected(t, SHORT_ELECTION_TIMEOUT);
     await Promise.all(members.others(old).map((other) => other.kill()));
     assert.equal(await old.stop(), 0);
   });

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { append, assertStatus, mustAppend, request } from '../../support/http/client.ts';
-import type { Member } from '../../support/nodes/members.ts';
-import { startElected } from '../../support/nodes/members.ts';
+import * as processes from '../../support/nodes/cluster.ts';
+import { type Member, startElected } from '../../support/nodes/local.ts';
 
 function read({ url }: Member, headers: Record<string, string> = {}) {
   return request(`${url}/messages?readConcern=linearizable`, { headers });
@@ -34,7 +34,7 @@ describe('a linearizable read', () => {
   });
 
   it('returns 503 after its wait while the master hangs, and succeeds under the next master', async (t) => {
-    const [members, master] = await startElected(t);
+    const [members, master] = await processes.startElected(t);
     await mustAppend(master, { message: 'one', w: 3 });
     master.pause();
     const beganAt = performance.now();
@@ -57,7 +57,7 @@ describe('a linearizable read', () => {
   });
 
   it('returns 503 at a master that cannot reach a majority', async (t) => {
-    const [members, master] = await startElected(t);
+    const [members, master] = await processes.startElected(t);
     await mustAppend(master, { message: 'one', w: 3 });
     for (const other of members.others(master)) other.pause();
     await assertStatus('503 not-linearizable', read(master, { prefer: 'wait=1' }));

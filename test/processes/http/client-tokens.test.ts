@@ -4,7 +4,7 @@ import { it } from 'node:test';
 import { readMasterConfig } from '../../../src/lib/runtime/config/config.ts';
 import { problemsOf } from '../../lib/runtime/config/problems.ts';
 import { request } from '../../support/http/client.ts';
-import { startMembers } from '../../support/nodes/members.ts';
+import { startMembers } from '../../support/nodes/local.ts';
 
 const TOKENS = { READ_TOKEN: 'read', APPEND_TOKEN: 'append', API_TOKEN: 'api' };
 const BY_RIGHTS = ['read', 'append', 'api'];

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { messages } from '../../support/http/client.ts';
 import { sendFrom } from '../../support/http/cross-origin.ts';
-import { startElected } from '../../support/nodes/members.ts';
+import { startElected } from '../../support/nodes/local.ts';
 
 it('a member accepts appends and handovers from the origins of other members only', async (t) => {
   const [, master, b, c] = await startElected(t);

@@ -19,9 +19,9 @@ import {
   startMaster,
   startSecondary,
 } from '../../support/nodes/cluster.ts';
+import { startElected } from '../../support/nodes/members.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { waitFor } from '../../support/wait.ts';
-import { startElected } from '../../support/nodes/members.ts';
 
 const LOG = ['a', 'b', 'c'];
 

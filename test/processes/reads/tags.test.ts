@@ -16,12 +16,11 @@ import {
   untilHealth,
 } from '../../support/http/client.ts';
 import { follow } from '../../support/http/events.ts';
-import { kill, newDiskCluster } from '../../support/nodes/cluster.ts';
-import { startCluster, startRecovered } from '../../support/nodes/local.ts';
+import * as processes from '../../support/nodes/cluster.ts';
+import { kill, startCluster, startElected, startRecovered } from '../../support/nodes/local.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';
-import { startElected } from '../../support/nodes/members.ts';
 
 const NDJSON = 'application/x-ndjson';
 const claim = (name: string) => ({ message: name, tags: [name], unless: { tags: [name] } });
@@ -133,7 +132,7 @@ describe('unless', () => {
   });
 
   it('gives a batch a key, which makes it atomic across a crash', async (t) => {
-    const cluster = newDiskCluster(t);
+    const cluster = processes.newDiskCluster(t);
     await mustAppend(await cluster.startRecovered(), { messages: ['a', 'b'], unless: {} });
     const records = linesOf(readFileSync(cluster.file('master'), 'utf8').replaceAll('\0', ''));
     const [first, second] = records.filter((record) => 'message' in record);
@@ -179,7 +178,7 @@ describe('unless', () => {
 
 describe('a log in sealed segments', () => {
   it('serves filtered pages, tails, conditions and retries after a crash', async (t) => {
-    const cluster = newDiskCluster(t, SMALL_SEGMENTS);
+    const cluster = processes.newDiskCluster(t, SMALL_SEGMENTS);
     const batchAt = (first: number) => {
       const seqs = range(first, first + 49);
       const tags = seqs.map((seq) => [`id:${seq}`, `group:${seq % 400}`]);
@@ -205,7 +204,7 @@ describe('a log in sealed segments', () => {
 
 describe('members', () => {
   it('forward tags and conditions, choose one winner, and keep both after a restart', async (t) => {
-    const [members, , first, second] = await startElected(t);
+    const [members, , first, second] = await processes.startElected(t);
     const racers = range(0, 20).map((n) => append(members.nodes[n % 3] as HasUrl, claim('ann')));
     const plain = range(1, 5).map(() => mustAppend(first, { message: 'plain' }));
     const statuses = (await Promise.all(racers)).map(({ status }) => status);

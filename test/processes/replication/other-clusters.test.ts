@@ -7,13 +7,13 @@ import { cpSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { newDirectory } from '../../support/directory.ts';
 import { append, health, messages, request } from '../../support/http/client.ts';
-import { startSecondary } from '../../support/nodes/cluster.ts';
 import {
   type Member,
   type Members,
   newMembers,
   startMembers,
-} from '../../support/nodes/members.ts';
+  startSecondary,
+} from '../../support/nodes/local.ts';
 import { ELECTION, SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { urlAt } from '../../support/nodes/transport.ts';
 import { waitFor } from '../../support/wait.ts';

@@ -22,8 +22,8 @@ import {
 } from '../../support/http/client.ts';
 import { follow } from '../../support/http/events.ts';
 import { kill, type NodeProcess, newDiskCluster } from '../../support/nodes/cluster.ts';
-import { waitFor } from '../../support/wait.ts';
 import { startElected } from '../../support/nodes/members.ts';
+import { waitFor } from '../../support/wait.ts';
 import { assertSame, fill, metric, ndjson, retryBatch, textsFrom } from './large-log-support.ts';
 
 const COUNT = 1000;

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { SMALL_SEGMENTS } from '../../support/disk/segment-files.ts';
 import { append, health, messages, mustAppend, waitForLength } from '../../support/http/client.ts';
-import { waitFor } from '../../support/wait.ts';
 import { startElected } from '../../support/nodes/members.ts';
+import { waitFor } from '../../support/wait.ts';
 
 const READ_ONLY_URL = new URL('../../support/disk/read-only-disk.mjs', import.meta.url).href;
 const BATCH = Array<string>(30).fill('x'.repeat(10_000));

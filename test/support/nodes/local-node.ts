@@ -7,21 +7,21 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import type { AddressInfo, Socket } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { NodeEffects } from '../../../src/lib/core/node-ports.ts';
-import { DRAIN_MS } from '../../../src/lib/runtime/process/lifecycle.ts';
-import type { Storage } from '../../../src/lib/storage/storage.ts';
-import { openLocalStorage } from './local-storage.ts';
 import { MEMORY } from '../../../src/lib/core/log/journal.ts';
 import { Replica } from '../../../src/lib/core/log/replica.ts';
+import type { NodeEffects } from '../../../src/lib/core/node-ports.ts';
 import { createServer, type NodeServer } from '../../../src/lib/http/server/server.ts';
 import type { Incarnation } from '../../../src/lib/launcher/node.ts';
 import type { LogLine } from '../../../src/lib/launcher/server-process.ts';
 import type { Entry, Environment } from '../../../src/lib/launcher/topology.ts';
 import type { NodeDriver } from '../../../src/lib/runtime/driver.ts';
 import { Logger } from '../../../src/lib/runtime/logging/logger.ts';
+import { DRAIN_MS } from '../../../src/lib/runtime/process/lifecycle.ts';
 import { randomHashKey } from '../../../src/lib/runtime/random.ts';
 import { buildRole, parseConfig } from '../../../src/lib/runtime/start.ts';
+import type { Storage } from '../../../src/lib/storage/storage.ts';
 import { realPorts } from '../http/response-validation.ts';
+import { openLocalStorage } from './local-storage.ts';
 import { urlAt } from './transport.ts';
 
 /**

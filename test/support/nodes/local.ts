@@ -3,11 +3,11 @@
  * or `TEST_TLS`, the nodes run as child processes.
  */
 import type { ClusterNode, Incarnation, Runtime } from '../../../src/lib/launcher/node.ts';
-import { createMemberStarters } from './member-starters.ts';
-import type { TestCluster } from './test-cluster.ts';
 import { LocalNode } from './local-node.ts';
+import { createMemberStarters } from './member-starters.ts';
 import { PROCESSES } from './node-process.ts';
 import { createStarters } from './starters.ts';
+import type { TestCluster } from './test-cluster.ts';
 import { isTls } from './transport.ts';
 
 export { type Environment, kill } from './node-process.ts';
@@ -19,10 +19,15 @@ export type RunningNode = Incarnation;
 export type Member = ClusterNode<RunningNode>;
 export type Members = TestCluster<RunningNode>;
 
-export const LOCAL: Runtime<RunningNode> =
-  process.env.RUNTIME === undefined && !isTls
-    ? { spawn: (entry, environment) => new LocalNode(entry, environment) }
-    : PROCESSES;
+const needsProcesses = process.env.RUNTIME !== undefined || isTls;
+
+/** Only a child process can apply `NODE_OPTIONS`, such as those of `SMALL_SEGMENTS`. */
+export const LOCAL: Runtime<RunningNode> = {
+  spawn: (entry, environment) =>
+    needsProcesses || environment.NODE_OPTIONS !== undefined
+      ? PROCESSES.spawn(entry, environment)
+      : new LocalNode(entry, environment),
+};
 
 /** These start a child process if the test passes `DATA_DIR` or `JOIN`, so that a kill is a crash. */
 export const { startSecondary, startMaster, startRecovered, startCluster, startDegraded } =
