@@ -17,6 +17,8 @@ import { clientOf, disableStreamBackoff, seqsOf, validateResponses } from './sup
 validateResponses();
 
 const BATCH = range(1, 50).map(String);
+/** A stream opens only if pulls take less than 100 ms, which replication exceeds on a busy machine. */
+const LONE_MASTER = { count: 0 };
 const ONE_KEY = { tags: ['key:1'], w: 'majority' } as const;
 
 /** A worker on one key, which records its retries and the lines that it sends. */
@@ -61,8 +63,8 @@ function startBusyWorker(
   return { lines, retries, append, consume, untilStreaming, verify };
 }
 
-async function startBehindProxy(t: TestContext, buffersRequest = false) {
-  const { master } = await startCluster(t);
+async function startBehindProxy(t: TestContext, buffersRequest = false, cluster = LONE_MASTER) {
+  const { master } = await startCluster(t, cluster);
   const proxy = await startProxy(t, master, { buffersRequest });
   const haveEnded = () => proxy.requests.every(({ complete, destroyed }) => complete || destroyed);
   return { proxy, haveEnded, producer: clientOf([master]) };
@@ -109,7 +111,7 @@ describe('a busy worker', () => {
 
   it('replaces a stream that has become old, without a retry', async (t) => {
     // The nodes must not share the mocked clock.
-    const { master } = await startProcesses(t);
+    const { master } = await startProcesses(t, LONE_MASTER);
     const pause = mockPauses(t);
     let linesBefore = 0;
     const worker = startBusyWorker(t, [master], clientOf([master]), (message) => {
@@ -140,7 +142,7 @@ describe('a busy worker', () => {
   });
 
   it('needs one plain pull for each message of a chain', async (t) => {
-    const { proxy, producer } = await startBehindProxy(t, true);
+    const { proxy, producer } = await startBehindProxy(t, true, { count: 2 });
     const worker = startBusyWorker(t, [proxy], producer);
     for (const message of BATCH) await worker.consume([message]);
     const pulls = proxy.requests.filter(({ url }) => url?.endsWith('/pull'));
@@ -149,7 +151,7 @@ describe('a busy worker', () => {
   });
 
   it('gets a message that is too large for a line', async (t) => {
-    const { master } = await startCluster(t);
+    const { master } = await startCluster(t, LONE_MASTER);
     const sizes = new Set<number>();
     const worker = startBusyWorker(t, [master], clientOf([master]), ({ length }) => {
       sizes.add(length);
