@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { describe, it } from 'node:test';
+import { isInDepth } from '../../support/depth.ts';
 import { append, health, messages, mustAppend, request } from '../../support/http/client.ts';
 import { openRaw, type RawConnection, rawAppend } from '../../support/http/raw.ts';
 import { type NodeProcess, startDegraded, startMaster } from '../../support/nodes/cluster.ts';
@@ -12,6 +13,8 @@ import { isBun } from '../../support/runtime.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
 
 const skip = !existsSync('/proc');
+/** For the costly tests of limits that no documented guarantee names. */
+const skipCostly = !isInDepth && 'only with TEST_ALL=1';
 /** 20 stalled readers of a large log may use 64 MB in total. */
 const STALLED_READERS_MEBIBYTES_MAX = 64e6 / 1024 / 1024;
 
@@ -27,7 +30,9 @@ const get = (path: string, accept = '*/*') =>
 const countOf = (text: string, part: string) => text.split(part).length - 1;
 
 describe('stalled readers', () => {
-  it('use less than 64 MB when 20 of them request 45 MB, in every format', { skip }, async (t) => {
+  it('use less than 64 MB when 20 of them request 45 MB, in every format', {
+    skip: skip || skipCostly,
+  }, async (t) => {
     const master = await startMaster(t, []);
     const big = Array<string>(15).fill('x'.repeat(1_000_000));
     for (let i = 0; i < 3; i += 1) {
@@ -101,7 +106,7 @@ describe('stalled readers', () => {
   });
 
   it('use less than 200 MiB when each pipelines 1,000 requests for an entry', {
-    skip,
+    skip: skip || skipCostly,
   }, async (t) => {
     const master = await startMaster(t, []);
     await mustAppend(master, { messages: ['x'.repeat(1_000_000), 'y'.repeat(50_000)], w: 1 });
@@ -124,7 +129,7 @@ describe('stalled readers', () => {
   });
 });
 
-describe('thousands of connections', () => {
+describe('thousands of connections', { skip: skipCostly }, () => {
   it('use less than 100 MiB when 2,000 are idle, while other clients are served', {
     skip,
   }, async (t) => {
