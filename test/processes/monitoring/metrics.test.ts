@@ -13,8 +13,8 @@ import {
   request,
 } from '../../support/http/client.ts';
 import { startCluster, startSecondary } from '../../support/nodes/local.ts';
-import { waitFor } from '../../support/wait.ts';
 import { startElected } from '../../support/nodes/members.ts';
+import { waitFor } from '../../support/wait.ts';
 
 const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
 const skip = hasPromtool ? false : 'promtool is not installed';
