@@ -7,18 +7,24 @@ import { startCluster } from '../support/nodes/local.ts';
 import { python, skip } from './python-support.ts';
 import { clientOf, json } from './support.ts';
 
-/** Starts a master behind a proxy that returns 408 for the first request to each path of a worker. */
+const TIMED_OUT = { type: '/problems/request-timeout', status: 408, detail: 'too slow' };
+
+/** Starts a master behind a proxy that returns 408 for the first two requests to each path of a worker. */
 async function startTimingOut(t: TestContext) {
   const { master } = await startCluster(t, { count: 0 });
   await clientOf([master]).append('job', { tags: ['job'] });
-  const paths = new Set(['/consumers/jobs', '/consumers/jobs/pull', '/messages']);
+  const paths = ['/consumers/jobs', '/consumers/jobs/pull', '/messages'].flatMap((path) => [
+    path,
+    path,
+  ]);
   const proxy = await startProxy(t, (path, res) => {
-    if (!paths.delete(path)) return master.url + path;
-    json(res, 408, { type: '/problems/request-timeout', status: 408, detail: 'too slow' });
+    if (!paths.includes(path)) return master.url + path;
+    paths.splice(paths.indexOf(path), 1);
+    json(res, 408, TIMED_OUT);
     return null;
   });
   const verify = async () => {
-    assert.deepEqual([await messages(master), [...paths]], [['job', 'attempt 1'], []]);
+    assert.deepEqual([await messages(master), paths], [['job', 'attempt 1'], []]);
   };
   return { proxy, verify };
 }
@@ -45,4 +51,19 @@ Log(*nodes).consume("jobs", handle, tags=["job"], stop=stop)`;
     await python(t, [proxy], program).succeeded();
     await verify();
   });
+});
+
+it('a call without retries is resent once after a 408', async (t) => {
+  const { master } = await startCluster(t, { count: 0 });
+  let timeouts = 1;
+  const proxy = await startProxy(t, (path, res) => {
+    if (timeouts === 0) return master.url + path;
+    timeouts -= 1;
+    json(res, 408, TIMED_OUT);
+    return null;
+  });
+  const client = clientOf([proxy]);
+  assert.deepEqual((await client.read()).messages, []);
+  timeouts = 2;
+  await assert.rejects(client.read(), { status: 408 });
 });

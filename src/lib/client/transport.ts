@@ -91,11 +91,19 @@ export class Transport {
    * @throws ProblemError for a non-2xx status; NoAnswerError if there is no response; OtherLogError
    *   if the node has a different log
    */
-  async open(
+  open(outer: CancelScope, url: string, request: NodeRequest, waitMs = 0): Promise<OpenResponse> {
+    return this.#openOnce(outer, url, request, waitMs).catch((error: unknown) => {
+      // A request that gets a 408 has had no effect, so even a call without retries may resend it.
+      if (!(error instanceof ProblemError && error.problem === 'request-timeout')) throw error;
+      return this.#openOnce(outer, url, request, waitMs);
+    });
+  }
+
+  async #openOnce(
     outer: CancelScope,
     url: string,
     request: NodeRequest,
-    waitMs = 0,
+    waitMs: number,
   ): Promise<OpenResponse> {
     const scope = new CancelScope([outer]);
     scope.expireIn(waitMs + this.timeoutMs);
