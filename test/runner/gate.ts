@@ -43,7 +43,6 @@ export const GATE: readonly GateGroup[] = [
       'test/processes/',
       'test/runner/',
       'test/streams/',
-      'test/support/',
     ],
   },
 ];

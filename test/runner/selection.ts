@@ -58,8 +58,6 @@ const SLOW = [
   'test/processes/',
   'test/runner/',
   'test/streams/',
-  'test/support/nodes/cluster.test.ts',
-  'test/support/settings.test.ts',
 ];
 
 /** Kept in `make test`: the client API, a kill, a recovery and an election. */
