@@ -1,9 +1,11 @@
 /** The earlier releases, and their files in this repository's history. */
-import { execFileSync, spawnSync } from 'node:child_process';
+
+import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { isInDepth } from '../support/depth.ts';
 import { newDirectory } from '../support/directory.ts';
 
 const { bundlePrograms } = await import(new URL('../runner/bundle.mjs', import.meta.url).href);
@@ -15,7 +17,7 @@ const CACHE = fileURLToPath(new URL('../../node_modules/.cache/releases', import
  * The commits that count as releases, oldest first; add each new release here. `test/compatibility/`
  * checks the current code against each.
  */
-export const RELEASES = ['70c6cdc', '80aa89c', '6d1e352', 'f08605e8'] as const;
+export const RELEASES = ['70c6cdc', '80aa89c', '6d1e352', 'f08605e8', 'c36a549a'] as const;
 
 export type Release = (typeof RELEASES)[number];
 
@@ -27,19 +29,38 @@ export const NEWEST = RELEASES.at(-1) as Release;
 /** Set by `make promises`. Without it, only the newest release's own tests and examples run. */
 export const isAllReleases = process.env.ALL_RELEASES === '1';
 
-/** A commit that wrote each on-disk format. All later commits support what it added. */
+/** False in the gate, which leaves out the expensive checks of older versions. */
+export const isThorough = isInDepth || isAllReleases;
+
+/** The releases for checks that start processes. The gate checks only the newest. */
+export const RELEASES_TO_RUN: readonly Release[] = isThorough ? RELEASES : [NEWEST];
+
+/** A commit that wrote each stored format. All later commits support what it added. */
 export const FORMATS = {
   'replicated-log/1': 'ffd9321',
-  'replicated-log/1 with members': 'c83d3bf',
+  'replicated-log/1 with complete records': 'c83d3bf',
   'replicated-log/2': 'f7bdb7e',
+  'replicated-log/2 with openMs records': '70c6cdc',
+  'replicated-log/2 with time records': '628d6e2',
+  'replicated-log/2 with tags': '35bc2356',
+  'replicated-log-index/1': '35bc2356',
+  'replicated-log-index/2': 'c435f7b3',
+  'replicated-log-lookup/1': 'c435f7b3',
+  'replicated-log-scrub/1': '3073b719',
+  'replicated-log-checkpoint/1': '0a301b3e',
+  members: '70c6cdc',
   'replicated-log-members/1': 'd255804',
-  'replicated-log/2 with times': '628d6e2',
-  'replicated-log-index/1 and tags': '35bc2356',
   'replicated-log-consumers/1': '27ad72c8',
-  'replicated-log-index/2 and replicated-log-lookup/1': 'c435f7b3',
-  'replicated-log-checkpoint/1 and replicated-log-scrub/1': '0a301b3e',
+  'replicated-log-consumers/1 with due': '824fb6ed',
   'replicated-log-consumers/2': '15898f0b',
+  'replicated-log-consumers-patch/1': '0a301b3e',
+  backup: '1d1aace9',
+  'streams/1': '6efd741',
+  'streams/2': '619f9a8',
+  'streams/3': '54d685af',
 } as const;
+
+export type Format = keyof typeof FORMATS;
 
 /** The reason to skip tests of earlier releases, or false if their commits are available. */
 export const missingHistory = skipReason(RELEASED);
@@ -53,9 +74,18 @@ function skipReason(commit: string): string | false {
   }
 }
 
-/** Whether a commit is `ancestor` or comes after it. */
+/** The ids of a commit and of its ancestors, each after a line break. */
+const ancestries = new Map<string, string>();
+
+/** Whether a commit is `ancestor` or comes after it. `ancestor` is a commit id or its prefix. */
 export function contains(commit: string, ancestor: string): boolean {
-  return spawnSync('git', ['merge-base', '--is-ancestor', ancestor, commit]).status === 0;
+  const ancestry = ancestries.get(commit) ?? `\n${execFileSync('git', ['rev-list', commit])}`;
+  ancestries.set(commit, ancestry);
+  return ancestry.includes(`\n${ancestor}`);
+}
+
+export function supports(commit: string, format: Format): boolean {
+  return contains(commit, FORMATS[format]);
 }
 
 /** The content of a file in a release. */

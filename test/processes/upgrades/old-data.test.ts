@@ -2,19 +2,24 @@
  * Each release, and a commit of each format, writes data directories with all that it supports.
  * Current nodes must open them and serve everything unchanged.
  */
+
 import assert from 'node:assert/strict';
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { parseCheckpoint } from '../../../src/lib/storage/checkpoint.ts';
 import { verifyDirectory } from '../../../src/lib/storage/verify/verify.ts';
 import { dropAddedFields } from '../../releases/added-fields.ts';
 import {
   contains,
   FORMATS,
   isAllReleases,
+  isThorough,
   missingHistory,
   RELEASES,
+  supports,
 } from '../../releases/history.ts';
+import { CommandRun, runCommand } from '../../support/command.ts';
 import { indexedSegments, SMALL_SEGMENTS } from '../../support/disk/segment-files.ts';
 import {
   type HasUrl,
@@ -32,12 +37,17 @@ import { PROCESSES } from '../../support/nodes/node-process.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
 import type { TestCluster } from '../../support/nodes/test-cluster.ts';
 import { waitFor } from '../../support/wait.ts';
+import { backUp, copyDirectory, newBackupPath } from '../backup/support.ts';
 import { assertConsumersResume, assertSameConsumers, writeConsumers } from './stored-consumers.ts';
+import { assertFormats, findFiles, listFormats, type Scenario } from './stored-formats.ts';
 import { StoredLog } from './stored-log.ts';
-import { assertSameStreams, STREAMS, writeStreams } from './stored-streams.ts';
+import { checkRareFiles } from './stored-rare-files.ts';
+import { assertSameStreams, writeStreams } from './stored-streams.ts';
 
 /** No test here waits for a heartbeat to time out. */
 const PATIENT = { HEARTBEAT_TIMEOUT_MS: 60_000 };
+/** Trims nothing, but makes a master write `openMs` records. */
+const RETENTION = { RETAIN_MS: 86_400_000 };
 /** The first commit whose membership can change. */
 const MEMBERSHIP_CHANGES = '628d6e2';
 /** The first commit that stores the id of a disk in `disk.json`, not in `members.json`. */
@@ -63,13 +73,16 @@ function assertNoDamage(node: NodeProcess, mayBuildIndexes: boolean): void {
 async function assertVerifies(directory: string, length: number): Promise<void> {
   const verified = await verifyDirectory(directory);
   assert.deepEqual([verified.damaged, verified.ok, verified.length], [[], true, length]);
+  // A node ignores a checkpoint that it cannot parse.
+  for (const path of findFiles(directory, 'replicated-log-checkpoint/1'))
+    assert.notEqual(parseCheckpoint(readFileSync(path, 'utf8').trim()), null);
 }
 
 async function checkFixedMaster(t: TestContext, commit: string): Promise<void> {
   const cluster = newDiskCluster(t, { FAULT_INJECTION: true, ...SMALL_SEGMENTS, ...PATIENT });
   const release = await OldRelease.of(t, commit);
   const oldMaster = (directory: string) =>
-    cluster.startRecovered({ DATA_DIR: cluster.directory(directory) }, release);
+    cluster.startRecovered({ DATA_DIR: cluster.directory(directory), ...RETENTION }, release);
   const oldSecondary = await cluster.start('s1', {}, release);
   const log = new StoredLog(commit);
   const first = await oldMaster('master');
@@ -87,13 +100,13 @@ async function checkFixedMaster(t: TestContext, commit: string): Promise<void> {
   await log.append(third, ['of the third'], 'third');
   await log.record(third);
   await log.assertServedBy(oldSecondary);
-  const hasConsumers = contains(commit, FORMATS['replicated-log-consumers/1']);
-  const hasDelays = contains(commit, FORMATS['replicated-log-consumers/2']);
-  const consumers = hasConsumers ? await writeConsumers(third, hasDelays) : null;
-  const hasIndexes = contains(commit, FORMATS['replicated-log-index/1 and tags']);
+  const hasConsumers = supports(commit, 'replicated-log-consumers/1');
+  const consumers = hasConsumers ? await writeConsumers(third, commit) : null;
+  const hasIndexes = supports(commit, 'replicated-log-index/1');
   const indexes = hasIndexes ? await listIndexes(cluster) : [];
   const { length } = await health(third);
   await kill(third, oldSecondary);
+  assertFormats(cluster.directory('master'), commit, 'fixed');
   for (const id of ['master', 's1']) await assertVerifies(cluster.directory(id), length);
 
   for (const isFirstStart of [true, false]) {
@@ -123,7 +136,7 @@ async function checkMembers(t: TestContext, commit: string): Promise<void> {
   const members = await startMembers(t, 3, {}, { runtime: await OldRelease.of(t, commit) });
   const oldMaster = await members.master();
   const [other, demoted] = members.others(oldMaster) as [Member, Member];
-  const streams = contains(commit, STREAMS)
+  const streams = supports(commit, 'streams/1')
     ? await writeStreams(t, commit, [oldMaster, other, demoted])
     : null;
   if (streams === null) await mustAppend(oldMaster, { message: 'Hello', w: 3 });
@@ -141,8 +154,9 @@ async function checkMembers(t: TestContext, commit: string): Promise<void> {
   await waitForLength([oldMaster, other], (await health(await members.master())).length);
   const { logId, length } = await health(oldMaster);
   await kill(...members.nodes.map((member) => member.process));
+  assertFormats(oldMaster.directory, commit, 'elected');
   await assertVerifies(oldMaster.directory, length);
-  const hasDiskIds = contains(commit, FORMATS['replicated-log-members/1']);
+  const hasDiskIds = supports(commit, 'replicated-log-members/1');
   const readDiskIds = (file: string) =>
     (hasDiskIds ? [oldMaster, other] : []).map(
       ({ directory }) => JSON.parse(readFileSync(join(directory, file), 'utf8')).disk,
@@ -165,17 +179,59 @@ async function checkMembers(t: TestContext, commit: string): Promise<void> {
   await kill(oldMaster.process, other.process);
 }
 
-const WRITERS = [
-  ...RELEASES.map((commit) => [`release ${commit}`, commit] as const),
-  ...Object.entries(FORMATS),
-];
+/** The old command writes a backup. The current code verifies, restores and continues it. */
+async function checkBackup(t: TestContext, commit: string): Promise<void> {
+  const release = await OldRelease.of(t, commit);
+  const source = newDiskCluster(t, PATIENT);
+  await source.start('s1', {}, release);
+  const oldMaster = await source.startRecovered({}, release);
+  const log = new StoredLog(commit);
+  await log.fill(oldMaster);
+  await log.record(oldMaster);
+  const consumers = await writeConsumers(oldMaster, commit);
+  const { length } = await health(oldMaster);
+  const path = newBackupPath(t);
+  const command = [process.execPath, release.program('cli'), 'backup', path];
+  const env = { REPLICATED_LOG_NODES: oldMaster.url, NODE_V8_COVERAGE: '' };
+  await new CommandRun(t, command, env).succeeded();
+  await source.stop();
+  assertFormats(path, commit, 'backup');
+  const verified = await runCommand(t, [], ['verify', path]).succeeded();
+  assert.match(verified, new RegExp(`^ok: seq \\d+ to ${length}, `));
+
+  const cluster = await newDiskCluster(t, PATIENT).addAll(['master', 's1']);
+  for (const { directory } of cluster.nodes) copyDirectory(path, directory);
+  await log.assertServedBy(await cluster.start('s1'));
+  const master = await cluster.startRecovered();
+  await untilHealth(master, { status: 'ok' });
+  await log.assertServedBy(master);
+  await log.assertAppendsAreChecked(master);
+  await assertSameConsumers(master, consumers);
+  await assertConsumersResume(master, consumers);
+  await log.append(master, ['of the current version']);
+  assert.equal((await backUp(t, [master], path)).added, 1);
+  await assertVerifies(path, length + 1);
+}
+
+const SCENARIOS = [
+  // First, because it waits for the scrub.
+  ['rare', 'with a lookup table, an interrupted scrub or a full disk', checkRareFiles],
+  ['fixed', 'with a fixed master', checkFixedMaster],
+  ['elected', 'with an elected master', checkMembers],
+  ['backup', 'from its backup command', checkBackup],
+] as const;
+
+/** The commits that run a scenario. The gate has only the releases. */
+function listWriters(scenario: Scenario): string[] {
+  const formats = listFormats(scenario);
+  const isForAll = isAllReleases || scenario === 'fixed';
+  const others = isForAll ? Object.values(FORMATS) : formats.map((format) => FORMATS[format]);
+  const commits = new Set([...RELEASES, ...(isThorough ? others : [])]);
+  return [...commits].filter((commit) => formats.some((format) => supports(commit, format)));
+}
 
 describe('current nodes open the directories of', { concurrency: 3, skip: missingHistory }, () => {
-  for (const [name, commit] of missingHistory ? [] : WRITERS) {
-    it(`${name}, with a fixed master`, (t) => checkFixedMaster(t, commit));
-    // The other formats changed no file of a member, so the gate leaves them to the releases.
-    const isNeeded = isAllReleases || /^release|members/.test(name);
-    if (isNeeded && contains(commit, FORMATS['replicated-log/1 with members']))
-      it(`${name}, with an elected master`, (t) => checkMembers(t, commit));
+  for (const [scenario, title, check] of missingHistory ? [] : SCENARIOS) {
+    for (const commit of listWriters(scenario)) it(`${commit}, ${title}`, (t) => check(t, commit));
   }
 });

@@ -1,6 +1,8 @@
 /** Leaves consumers in every state with an earlier version, and resumes them with current nodes. */
+
 import assert from 'node:assert/strict';
 import { dropAddedFields } from '../../releases/added-fields.ts';
+import { supports } from '../../releases/history.ts';
 import { assertStatus, type HasUrl, request } from '../../support/http/client.ts';
 import { ConsumerAt, type Delivery } from '../../support/http/consumers.ts';
 import { waitFor } from '../../support/wait.ts';
@@ -27,7 +29,7 @@ export interface StoredConsumers {
 }
 
 /** The settings, counts and dead letters. The lag is left out, because it grows with time. */
-async function describeConsumers(node: HasUrl) {
+export async function describeConsumers(node: HasUrl) {
   const { consumers } = (await request(`${node.url}/consumers`)).body;
   return {
     consumers: consumers.map(({ lagMs: _, ...fields }: Record<string, unknown>) => fields),
@@ -53,7 +55,7 @@ async function writeDelays(master: HasUrl): Promise<void> {
 }
 
 /** Leaves one message acknowledged, one in flight, one delayed and one dead. */
-export async function writeConsumers(master: HasUrl, hasDelays: boolean): Promise<StoredConsumers> {
+export async function writeConsumers(master: HasUrl, commit: string): Promise<StoredConsumers> {
   const billing = await new ConsumerAt(master, 'billing').create(SETTINGS);
   const deliveries = await billing.take({ max: 4 });
   const [acked, inFlight, delayed, failed] = deliveries as [Delivery, Delivery, Delivery, Delivery];
@@ -67,12 +69,13 @@ export async function writeConsumers(master: HasUrl, hasDelays: boolean): Promis
   await billing.take({ ack: [acked.id], nack, max: 0 });
   // It begins in the trimmed part, and so has skipped messages.
   await new ConsumerAt(master, 'audit').create({ from: 1 });
-  if (hasDelays) await writeDelays(master);
+  if (supports(commit, 'replicated-log-consumers/2')) await writeDelays(master);
   // Creating a consumer also saves the progress of the others.
   await new ConsumerAt(master, 'live').create({ from: 'end' });
   const described = await describeConsumers(master);
   assert.equal(described.deadLetters.length, 1);
-  return { described, inFlight, dead, hasDueTime: hasDelays };
+  const hasDueTime = supports(commit, 'replicated-log-consumers/1 with due');
+  return { described, inFlight, dead, hasDueTime };
 }
 
 export async function assertSameConsumers(node: HasUrl, { described }: StoredConsumers) {

@@ -1,7 +1,7 @@
 /** Fills the log of an earlier version, and checks that current nodes serve it byte for byte. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { contains, FORMATS } from '../../releases/history.ts';
+import { type Format, supports } from '../../releases/history.ts';
 import { SMALL_SEGMENT_BYTES } from '../../support/disk/segment-files.ts';
 import {
   append,
@@ -57,8 +57,8 @@ export class StoredLog {
     this.#commit = commit;
   }
 
-  #supports(format: keyof typeof FORMATS): boolean {
-    return contains(this.#commit, FORMATS[format]);
+  #supports(format: Format): boolean {
+    return supports(this.#commit, format);
   }
 
   async append(master: HasUrl, messages: string[], key?: string, fields = {}): Promise<void> {
@@ -73,7 +73,7 @@ export class StoredLog {
     await this.append(master, FILLER);
     await this.append(master, ['trimmed', 'retained']);
     for (const [texts, key] of APPENDS) await this.append(master, texts, key);
-    const hasTags = this.#supports('replicated-log-index/1 and tags');
+    const hasTags = this.#supports('replicated-log/2 with tags');
     for (const [index, key] of COUNTED_KEYS.entries()) {
       const tags = [`order:${index % 4}`, index < 20 ? 'paid' : 'größe:1'];
       await this.append(master, [`event ${index}`], key, hasTags ? { tags } : {});
@@ -93,11 +93,11 @@ export class StoredLog {
   /** Records what the earlier version serves. */
   async record(master: HasUrl): Promise<void> {
     const queries = ['', '?from=1000&limit=3'];
-    if (this.#supports('replicated-log/2 with times')) {
+    if (this.#supports('replicated-log/2 with time records')) {
       const { time } = JSON.parse((await read(master, '?from=2030&limit=1')).body);
       queries.push(`?since=${time}`);
     }
-    if (this.#supports('replicated-log-index/1 and tags'))
+    if (this.#supports('replicated-log/2 with tags'))
       queries.push('?tags=paid', `?tags=order:1,${encodeURIComponent('größe:1')}&tags=order:2`);
     for (const query of queries) {
       const { status, body } = await read(master, query);
@@ -122,7 +122,7 @@ export class StoredLog {
       const again = await appendWhenWritable(master, body, headers);
       assert.deepEqual([again.status, again.body.seq], [200, seq], JSON.stringify(headers));
     }
-    if (!this.#supports('replicated-log-index/1 and tags')) return;
+    if (!this.#supports('replicated-log/2 with tags')) return;
     const conditional = { message: 'again', unless: { tags: ['order:3'] } };
     await assertStatus('412 conflict', appendWhenWritable(master, conditional));
   }

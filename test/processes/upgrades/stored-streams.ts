@@ -1,15 +1,10 @@
 /** Writes streams with the gateway of an earlier version, and reads them with the current one. */
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
-import { contains, releasedProgram } from '../../releases/history.ts';
+import { releasedProgram, supports } from '../../releases/history.ts';
 import { type GatewayRun, senderTo, startGateway, untilLogged } from '../../streams/gateway.ts';
 import { CommandRun } from '../../support/command.ts';
 import { type HasUrl, messages } from '../../support/http/client.ts';
-
-/** The first commit with a gateway. */
-export const STREAMS = '6efd741';
-/** The first commit that writes forks and conditional writes as `streams/3`. */
-const STREAMS_3 = '54d685af';
 
 const GARBAGE_BYTES = 100_000;
 const JSON_TYPE = { 'content-type': 'application/json' };
@@ -82,7 +77,7 @@ export async function writeStreams(
   nodes: readonly [master: HasUrl, ...others: HasUrl[]],
 ): Promise<StoredStreams> {
   const gateway = await startOldGateway(t, commit, nodes);
-  const isFormat3 = contains(commit, STREAMS_3);
+  const isFormat3 = supports(commit, 'streams/3');
   const targets = await writeFolder(gateway, FOLDERS[0], isFormat3);
   await write(gateway, 'PUT', '/garbage', 'x'.repeat(2 * GARBAGE_BYTES));
   await write(gateway, 'DELETE', '/garbage');

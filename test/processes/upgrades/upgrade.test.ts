@@ -10,7 +10,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ReplicatedLogClient } from '../../../src/client.ts';
 import { RecordedTail } from '../../client/support.ts';
-import { contains, FORMATS, missingHistory, RELEASED, RELEASES } from '../../releases/history.ts';
+import { missingHistory, RELEASED, RELEASES, supports } from '../../releases/history.ts';
 import { type HasUrl, health, messages, mustAppend, request } from '../../support/http/client.ts';
 import { kill, newDiskCluster, startSecondary } from '../../support/nodes/cluster.ts';
 import { type Member, startMembers } from '../../support/nodes/members.ts';
@@ -37,7 +37,7 @@ class Load {
   constructor(t: TestContext, nodes: readonly string[], commit: string) {
     const client = new ReplicatedLogClient({ nodes, timeoutMs: 1000, signal: this.#end.signal });
     this.tail = new RecordedTail(t, client, { readConcern: 'majority' });
-    this.consumed = contains(commit, FORMATS['replicated-log-consumers/1']) ? new Set() : null;
+    this.consumed = supports(commit, 'replicated-log-consumers/1') ? new Set() : null;
     this.#running = Promise.all([this.#append(client), this.#consume(client)]).catch((error) => {
       if (!this.#end.signal.aborted) throw error;
     });

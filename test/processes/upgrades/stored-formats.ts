@@ -1,0 +1,83 @@
+/** Recognizes each stored format, so that no test passes on a directory that lacks its format. */
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type Format, supports } from '../../releases/history.ts';
+
+/** The tests of `old-data.test.ts`. */
+export type Scenario = 'fixed' | 'elected' | 'rare' | 'backup';
+
+interface Signature {
+  /** The test that writes the format. */
+  readonly scenario: Scenario;
+  readonly file: RegExp;
+  /** A string in the file; by default, the name of the format. */
+  readonly text?: string;
+  /** The format that later versions write instead. */
+  readonly until?: Format;
+}
+
+const LOG = /^log.*\.ndjson/;
+const INDEX = /^index-.*\.bin$/;
+const CONSUMERS = /^consumers\.json$/;
+
+const SIGNATURES: Readonly<Record<Format, Signature>> = {
+  'replicated-log/1': { scenario: 'fixed', file: LOG, until: 'replicated-log/2' },
+  'replicated-log/1 with complete records': {
+    scenario: 'elected',
+    file: LOG,
+    text: '{"complete":true',
+    until: 'replicated-log/2',
+  },
+  'replicated-log/2': { scenario: 'fixed', file: LOG },
+  'replicated-log/2 with openMs records': { scenario: 'fixed', file: LOG, text: '{"openMs":' },
+  'replicated-log/2 with time records': { scenario: 'fixed', file: LOG, text: '{"time":' },
+  'replicated-log/2 with tags': { scenario: 'fixed', file: LOG, text: '"tags":' },
+  'replicated-log-index/1': { scenario: 'fixed', file: INDEX, until: 'replicated-log-index/2' },
+  'replicated-log-index/2': { scenario: 'fixed', file: INDEX },
+  'replicated-log-lookup/1': { scenario: 'rare', file: /^lookup-\d+\.bin$/ },
+  'replicated-log-scrub/1': { scenario: 'rare', file: /^scrub\.json$/ },
+  'replicated-log-checkpoint/1': { scenario: 'fixed', file: /^checkpoint\.json$/ },
+  members: {
+    scenario: 'elected',
+    file: /^members$/,
+    text: 'a=',
+    until: 'replicated-log-members/1',
+  },
+  'replicated-log-members/1': { scenario: 'elected', file: /^members\.json$/ },
+  'replicated-log-consumers/1': {
+    scenario: 'fixed',
+    file: CONSUMERS,
+    until: 'replicated-log-consumers/2',
+  },
+  'replicated-log-consumers/1 with due': { scenario: 'fixed', file: CONSUMERS, text: '"due":[' },
+  'replicated-log-consumers/2': { scenario: 'fixed', file: CONSUMERS },
+  'replicated-log-consumers-patch/1': { scenario: 'rare', file: /^consumers\.patch\.json$/ },
+  backup: { scenario: 'backup', file: LOG, text: 'replicated-log/2' },
+  'streams/1': { scenario: 'elected', file: LOG, text: '"message":"streams/1', until: 'streams/2' },
+  'streams/2': { scenario: 'elected', file: LOG, text: '"message":"streams/2' },
+  'streams/3': { scenario: 'elected', file: LOG, text: '"message":"streams/3' },
+};
+
+export function listFormats(scenario: Scenario): Format[] {
+  const formats = Object.keys(SIGNATURES) as Format[];
+  return formats.filter((format) => SIGNATURES[format].scenario === scenario);
+}
+
+/** The paths of the files in a directory that have this format. */
+export function findFiles(directory: string, format: Format): string[] {
+  const { file, text = format } = SIGNATURES[format];
+  const names = readdirSync(directory).filter((name) => file.test(name));
+  return names
+    .map((name) => join(directory, name))
+    .filter((path) => readFileSync(path).includes(text));
+}
+
+/** Asserts that a directory has every format that this commit writes in this scenario. */
+export function assertFormats(directory: string, commit: string, scenario: Scenario): void {
+  for (const format of listFormats(scenario)) {
+    const { until } = SIGNATURES[format];
+    if (!supports(commit, format) || (until !== undefined && supports(commit, until))) continue;
+    assert(findFiles(directory, format).length > 0, `${commit} has not written ${format}`);
+  }
+}
