@@ -10,7 +10,7 @@ import { type Check, HANGS } from '../compatibility/differences.ts';
 import { assertNoMismatches, expectedOf, mismatches, reportFlaky } from '../compatibility/guard.ts';
 import { isAllReleases, missingHistory, NEWEST, RELEASES, type Release } from './history.ts';
 import { createTree, type FileResult, runFiles, skipTest } from './release-tree.ts';
-import { allTestFiles } from './selection.ts';
+import { allTestFiles, NEEDING_HISTORY } from './selection.ts';
 
 const { ONLY } = process.env;
 
@@ -31,6 +31,9 @@ async function checkFiles(t: TestContext, release: Release, files: string[]): Pr
   for (const { check, what, how } of expectedOf(release)) {
     if (how === HANGS && files.includes(check))
       skipTest(tree, check, what.split(' > ').at(-1) as string);
+  }
+  for (const [file, title] of Object.entries(NEEDING_HISTORY[release] ?? {})) {
+    if (files.includes(file)) skipTest(tree, file, title);
   }
   const confirmed: string[] = [];
   for (const result of await runFiles(tree, files)) {

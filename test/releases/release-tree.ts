@@ -3,19 +3,24 @@
  * the current ones. Internal modules that its tests import, for example to encode a frame, stay
  * those of the release.
  */
+
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import * as fs from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { promisify } from 'node:util';
+import { build, type Plugin } from 'esbuild';
 import { ROOT, textOf } from '../docs/pages.ts';
 import { inherited } from '../support/runtime.ts';
-import { type Release, releasedFolder, releasedPaths, releasedText } from './history.ts';
+import { contains, type Release, releasedFolder, releasedPaths, releasedText } from './history.ts';
 import { withLaterResponses } from './later-responses.ts';
 import { REWORDINGS, reword } from './rewordings.ts';
+import { LAUNCHER_RELEASE } from './selection.ts';
 
-const { bundlePrograms } = await import(new URL('../runner/bundle.mjs', import.meta.url).href);
+const { besideSources, bundlePrograms, options } = await import(
+  new URL('../runner/bundle.mjs', import.meta.url).href
+);
 
 const RUNNER = join(ROOT, 'test/releases/run-files.mjs');
 const PROGRAMS = ['master', 'secondary', 'cli'];
@@ -23,6 +28,14 @@ const PROGRAMS = ['master', 'secondary', 'cli'];
 const OPENAPI = 'src/lib/api/openapi.json';
 /** Where a release compiles its tests to. */
 const COMPILED = 'node_modules/.cache/compiled';
+
+/** The files that mock a class of `mocked-internals.ts`, and the module that they import it from. */
+const MOCKS = {
+  'test/client/support.ts': 'lib/client/append/route-health.js',
+  'test/client/pull-stream.test.ts': 'lib/client/append/bulk-stream.js',
+};
+/** In a release's test process, the expression for whether the subject is the nodes. */
+const IS_NODE_TEST = "process.argv[1].includes('/test/processes/')";
 
 /** The result of one test file. */
 export interface FileResult {
@@ -67,13 +80,54 @@ export async function createTree(
   await promisify(execFile)(process.execPath, [compiler], { cwd: path });
   const out = join(path, COMPILED);
   await bundlePrograms(join(ROOT, 'test/releases'), ['lenient-assert'], out);
-  // 70c6cdc has no in-process nodes.
-  for (const helper of releasedPaths(release, '/local.ts'))
-    useNodeProcesses(compiledPath(path, helper));
-  await bundlePrograms(join(ROOT, 'src'), [...PROGRAMS, 'client'], join(out, 'src'));
+  if (contains(release, LAUNCHER_RELEASE)) {
+    await bundleLocalNodes(path);
+    for (const [file, module] of Object.entries(MOCKS)) {
+      if (fs.existsSync(join(path, file)))
+        replaceOnce(compiledPath(path, file), module, 'mocked-internals.js');
+    }
+  } else {
+    // 70c6cdc has no in-process nodes.
+    for (const helper of releasedPaths(release, '/local.ts'))
+      useNodeProcesses(compiledPath(path, helper));
+  }
+  await bundleLibraries(join(out, 'src'));
+  await bundlePrograms(join(ROOT, 'src'), PROGRAMS, join(out, 'src'));
   for (const name of PROGRAMS)
     fs.copyFileSync(join(out, 'src', `${name}.js`), join(out, 'whole', `${name}.js`));
   return path;
+}
+
+/** Bundles the current client and `startLog` so that they share their classes. */
+async function bundleLibraries(outdir: string): Promise<void> {
+  const sources = ['src/client.ts', 'src/testing.ts', 'test/releases/mocked-internals.ts'];
+  const entryPoints = sources.map((source) => join(ROOT, source));
+  const plugins = [besideSources];
+  await build({ ...options, entryPoints, entryNames: '[name]', splitting: true, outdir, plugins });
+  await bundlePrograms(join(ROOT, 'src/lib/launcher/testing'), ['node-main'], outdir);
+}
+
+/**
+ * Gives `test/processes/` the current in-process nodes. `test/client/` keeps those of the release,
+ * and so tests the current client with old nodes. Both are bundled, because they then load faster.
+ */
+async function bundleLocalNodes(tree: string): Promise<void> {
+  const source = 'test/support/nodes/local-node.ts';
+  const module = compiledPath(tree, source);
+  // The nodes must register their ports with the release's validator.
+  const sharedValidator: Plugin = {
+    name: 'shared-validator',
+    setup: ({ onResolve }) =>
+      onResolve({ filter: /\/http\/response-validation\.ts$/ }, () => ({
+        path: '../http/response-validation.js',
+        external: true,
+      })),
+  };
+  const entryPoints = { 'current-node': join(ROOT, source), 'released-node': join(tree, source) };
+  const plugins = [sharedValidator, besideSources];
+  await build({ ...options, entryPoints, outdir: dirname(module), plugins });
+  const chosen = `${IS_NODE_TEST} ? './current-node.js' : './released-node.js'`;
+  fs.writeFileSync(module, `export const { LocalNode } = await import(${chosen});\n`);
 }
 
 function compiledPath(tree: string, source: string): string {
@@ -93,7 +147,7 @@ function patchTest(tree: string, release: Release, file: string): void {
  * makes `test/processes/` start processes instead. `test/client/` keeps them, and so tests today's client with old nodes.
  */
 function useNodeProcesses(helper: string): void {
-  replaceOnce(helper, 'isLocal = ', `isLocal = !process.argv[1].includes('/test/processes/') && `);
+  replaceOnce(helper, 'isLocal = ', `isLocal = !${IS_NODE_TEST} && `);
 }
 
 /** Skips one test of a release, given by its file and by its title without the enclosing suites. */

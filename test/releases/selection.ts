@@ -1,6 +1,6 @@
 /** Which of a release's own test files run against the current code. */
 import { basename } from 'node:path';
-import { type Release, releasedPaths } from './history.ts';
+import { contains, type Release, releasedPaths } from './history.ts';
 
 /** The names of files that never run, in any folder and release. */
 const EXCLUDED = new Set([
@@ -14,10 +14,34 @@ const EXCLUDED = new Set([
   'append-model',
 ]);
 
+/** The first release whose tests start their nodes with the launcher, as the current ones do. */
+export const LAUNCHER_RELEASE = 'c36a549a';
+
+/** The files that do not run from `LAUNCHER_RELEASE` on. */
+const EXCLUDED_PATHS = [
+  // More tests of resource limits.
+  'test/processes/http/endpoints-connections.test.ts',
+  'test/processes/runtime/address-space.test.ts',
+  'test/processes/runtime/open-files.test.ts',
+  'test/processes/storage/bounded-work.test.ts',
+  // It injects faults into file-system calls, which are no interface.
+  'test/processes/backup/crashes.test.ts',
+  // It bundles the release's own sources.
+  'test/processes/testing/bundled.test.ts',
+];
+
+/** Tests that need the git history, but do not skip themselves without it. */
+export const NEEDING_HISTORY: Partial<Record<Release, Record<string, string>>> = {
+  c36a549a: {
+    'test/processes/backup/command.test.ts':
+      'reports that a cluster of 0.3.0 must be upgraded first',
+  },
+};
+
 /** The client and process tests of a release. Its other tests exercise only its own code. */
 export function allTestFiles(release: Release): string[] {
-  return releasedPaths(release, '.test.ts').filter(
-    (file) =>
-      /^test\/(?:client|processes)\//.test(file) && !EXCLUDED.has(basename(file, '.test.ts')),
-  );
+  const excludedPaths = contains(release, LAUNCHER_RELEASE) ? EXCLUDED_PATHS : [];
+  return releasedPaths(release, '.test.ts')
+    .filter((file) => /^test\/(?:client|processes)\//.test(file))
+    .filter((file) => !EXCLUDED.has(basename(file, '.test.ts')) && !excludedPaths.includes(file));
 }
