@@ -30,6 +30,8 @@ export function compile(folder: string, files: readonly string[], options: objec
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions, files }));
   const args = [join(ROOT, 'node_modules/typescript/bin/tsc'), '-p', folder, '--pretty', 'false'];
+  // Parallel checkers repeat each other's work, and other tests need the cores.
+  args.push('--singleThreaded');
   const { status, stdout } = spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' });
   assert(status === 0 || stdout !== '', `the compiler exited with ${status} and printed nothing`);
   const texts = stdout.split(/\n(?=\S)/).filter((text) => text !== '');

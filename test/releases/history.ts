@@ -110,7 +110,8 @@ export function releasedFolder(t: TestContext, commit: string, ...paths: string[
   return folder;
 }
 
-function extract(commit: string, paths: readonly string[], folder: string): void {
+export function extract(commit: string, paths: readonly string[], folder: string): void {
+  fs.mkdirSync(folder, { recursive: true });
   const archive = execFileSync('git', ['archive', commit, ...paths], { maxBuffer: 2 ** 28 });
   execFileSync('tar', ['-x', '-C', folder], { input: archive });
 }
