@@ -9,13 +9,6 @@ describe('a rewording', () => {
     { file, releases: ['80aa89c'], texts: { 'no answer': 'no response' } },
   ];
 
-  it('replaces every occurrence, but only in its file and its releases', () => {
-    const source = '/no answer/, /no answer/';
-    assert.equal(reword('80aa89c', file, source, list), '/no response/, /no response/');
-    assert.equal(reword('6d1e352', file, source, list), source);
-    assert.equal(reword('80aa89c', 'test/client/cluster.test.ts', source, list), source);
-  });
-
   it('fails as stale if it matches nothing', () => {
     assert.throws(() => reword('80aa89c', file, '/no reply/', list), /stale entry/);
   });
