@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { parseCall } from '../../src/lib/cli/command.ts';
 import { COMMANDS } from '../../src/lib/cli/main.ts';
-import { missingHistory, RELEASES, releasedProgram } from '../releases/history.ts';
+import { missingHistory, RELEASES_TO_RUN, releasedProgram } from '../releases/history.ts';
 import { CommandRun, type Ended } from '../support/command.ts';
 import { startCluster } from '../support/nodes/local.ts';
 import { programOf } from '../support/runtime.ts';
@@ -106,7 +106,7 @@ async function rejectedOptions(t: TestContext, program: readonly string[]): Prom
 describe('the command', { skip: missingHistory }, () => {
   it('keeps its options, exit codes and output', async (t) => {
     const after = await runAll(t, programOf('cli').command);
-    for (const release of RELEASES) {
+    for (const release of RELEASES_TO_RUN) {
       await t.test(`for scripts written for ${release}`, async (t) => {
         const program = [process.execPath, SHORT_LIVED, await releasedProgram(release, 'cli')];
         const before = await runAll(t, program);

@@ -4,7 +4,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { parse } from 'yaml';
 import { textOf } from '../docs/pages.ts';
-import { missingHistory, RELEASES, releasedText } from '../releases/history.ts';
+import { missingHistory, RELEASES_TO_RUN, releasedText } from '../releases/history.ts';
 import { type HasUrl, mustAppend } from '../support/http/client.ts';
 import { ConsumerAt, type Delivery } from '../support/http/consumers.ts';
 import { startCluster, startSecondary } from '../support/nodes/local.ts';
@@ -104,7 +104,7 @@ const currentClient = new StrictClient(TODAY);
 const OPERATIONS: OpenApiNode[] = Object.values<OpenApiNode>(TODAY.paths).flatMap(Object.values);
 
 describe('openapi.yaml of', { skip: missingHistory }, () => {
-  for (const release of RELEASES) {
+  for (const release of RELEASES_TO_RUN) {
     it(`${release} matches the status codes and responses of current nodes`, async (t) => {
       const document = parse(releasedText(release, 'openapi.yaml'));
       const client = new StrictClient(document);

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { nodeHelp } from '../../src/lib/runtime/config/help/variables.ts';
-import { missingHistory, RELEASES, releasedProgram } from '../releases/history.ts';
+import { missingHistory, RELEASES, RELEASES_TO_RUN, releasedProgram } from '../releases/history.ts';
 import { request } from '../support/http/client.ts';
 import { startSecondary } from '../support/nodes/local.ts';
 import { OldRelease } from '../support/nodes/old-release.ts';
@@ -83,7 +83,9 @@ describe('the settings of', { skip: missingHistory }, () => {
       }
       assertCompatible(commit, 'settings', broken);
     });
+  }
 
+  for (const commit of RELEASES_TO_RUN) {
     it(`${commit} accept the same bearer tokens, with or without quotes`, async (t) => {
       const { starters } = await OldRelease.of(t, commit);
       const broken: Broken[] = [];

@@ -1,6 +1,7 @@
 /**
  * Tests the image's labels and health check, and that every manifest starts an existing command.
  */
+
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
@@ -12,6 +13,7 @@ import { ROOT, textOf } from '../docs/pages.ts';
 import { listen } from '../lib/http/listen.ts';
 import { serveSecondary } from '../lib/replication/secondary-server.ts';
 import { CommandRun } from '../support/command.ts';
+import { isInDepth } from '../support/depth.ts';
 import { newDirectory } from '../support/directory.ts';
 import { assertStatus, request } from '../support/http/client.ts';
 import { startMaster, startSecondary } from '../support/nodes/local.ts';
@@ -82,68 +84,70 @@ describe('the image', () => {
     assert.equal(await check(), 1);
   });
 
-  describe('with a node that is not ready', { concurrency: true }, () => {
-    /** Runs the whole health check against the node at this port; resolves with its exit code. */
-    async function healthCheck(t: TestContext, port: number, TMPDIR = newDirectory(t)) {
-      const [, text = ''] = textOf('Dockerfile').match(/^HEALTHCHECK .*?CMD (\[.*?\])$/ms) ?? [];
-      const json = text.replaceAll('\\\n', '').replaceAll('/app/', `${join(ROOT, '.')}/`);
-      const [, ...args]: string[] = JSON.parse(json);
-      const line = [process.execPath, '--import', import.meta.resolve('tsx'), ...args];
-      const env = { PORT: String(port), TMPDIR, TSX_DISABLE_CACHE: '1', NODE_V8_COVERAGE: '' };
-      const { code, errors } = await new CommandRun(t, line, env).ended;
-      assert.doesNotMatch(errors, /Error/);
-      return code;
-    }
+  if (isInDepth) {
+    describe('with a node that is not ready', { concurrency: true }, () => {
+      /** Runs the whole health check against the node at this port; resolves with its exit code. */
+      async function healthCheck(t: TestContext, port: number, TMPDIR = newDirectory(t)) {
+        const [, text = ''] = textOf('Dockerfile').match(/^HEALTHCHECK .*?CMD (\[.*?\])$/ms) ?? [];
+        const json = text.replaceAll('\\\n', '').replaceAll('/app/', `${join(ROOT, '.')}/`);
+        const [, ...args]: string[] = JSON.parse(json);
+        const line = [process.execPath, '--import', import.meta.resolve('tsx'), ...args];
+        const env = { PORT: String(port), TMPDIR, TSX_DISABLE_CACHE: '1', NODE_V8_COVERAGE: '' };
+        const { code, errors } = await new CommandRun(t, line, env).ended;
+        assert.doesNotMatch(errors, /Error/);
+        return code;
+      }
 
-    it('is healthy while no master has contacted it, and /readyz stays 503', async (t) => {
-      const node = await startSecondary(t);
-      assert.equal(await healthCheck(t, node.port), 0);
-      await assertStatus('503 not-ready', request(`${node.url}/readyz`));
-    });
+      it('is healthy while no master has contacted it, and /readyz stays 503', async (t) => {
+        const node = await startSecondary(t);
+        assert.equal(await healthCheck(t, node.port), 0);
+        await assertStatus('503 not-ready', request(`${node.url}/readyz`));
+      });
 
-    it('is healthy on a read-only file system too', async (t) => {
-      const node = await startSecondary(t);
-      assert.equal(await healthCheck(t, node.port, join(newDirectory(t), 'missing')), 0);
-    });
+      it('is healthy on a read-only file system too', async (t) => {
+        const node = await startSecondary(t);
+        assert.equal(await healthCheck(t, node.port, join(newDirectory(t), 'missing')), 0);
+      });
 
-    it('is unhealthy from the first contact of a master until it has caught up', async (t) => {
-      const node = await serveSecondary(t);
-      const port = Number(new URL(node.url).port);
-      const check = healthCheck(t, port);
-      await waitFor('the check to watch the node', () => node.requestedPaths.includes('/health'));
-      node.feed(1, 1, ['a'], { epochs: [{ epoch: 1, writer: '', firstSeq: 1 }], committed: 2 });
-      assert.equal(await check, 1);
-      assert.equal(await healthCheck(t, port), 1);
-      node.feed(1, 2, ['b']);
-      assert.equal(await healthCheck(t, port), 0);
-    });
+      it('is unhealthy from the first contact of a master until it has caught up', async (t) => {
+        const node = await serveSecondary(t);
+        const port = Number(new URL(node.url).port);
+        const check = healthCheck(t, port);
+        await waitFor('the check to watch the node', () => node.requestedPaths.includes('/health'));
+        node.feed(1, 1, ['a'], { epochs: [{ epoch: 1, writer: '', firstSeq: 1 }], committed: 2 });
+        assert.equal(await check, 1);
+        assert.equal(await healthCheck(t, port), 1);
+        node.feed(1, 2, ['b']);
+        assert.equal(await healthCheck(t, port), 0);
+      });
 
-    it('continues the wait of an earlier check, unless the node has restarted', async (t) => {
-      const node = await serveSecondary(t);
-      const port = Number(new URL(node.url).port);
-      const directory = newDirectory(t);
-      const polls = async () => {
-        const before = node.requestedPaths.length;
-        assert.equal(await healthCheck(t, port, directory), 0);
-        return node.requestedPaths.slice(before).filter((path) => path === '/health').length;
-      };
-      const marker = join(directory, `replicated-log-isolated-${port}`);
-      fs.writeFileSync(marker, 'an earlier bootId');
-      fs.utimesSync(marker, 0, 0);
-      assert((await polls()) > 1);
-      assert.equal(await polls(), 1);
-    });
+      it('continues the wait of an earlier check, unless the node has restarted', async (t) => {
+        const node = await serveSecondary(t);
+        const port = Number(new URL(node.url).port);
+        const directory = newDirectory(t);
+        const polls = async () => {
+          const before = node.requestedPaths.length;
+          assert.equal(await healthCheck(t, port, directory), 0);
+          return node.requestedPaths.slice(before).filter((path) => path === '/health').length;
+        };
+        const marker = join(directory, `replicated-log-isolated-${port}`);
+        fs.writeFileSync(marker, 'an earlier bootId');
+        fs.utimesSync(marker, 0, 0);
+        assert((await polls()) > 1);
+        assert.equal(await polls(), 1);
+      });
 
-    it('is healthy as a fixed master only while no secondary has responded', async (t) => {
-      const first = await freePorts(4);
-      const alone = await startMaster(t, [first, first + 1]);
-      const secondary = await startSecondary(t);
-      const ports = [secondary.port, first + 1, first + 2, first + 3];
-      const withoutQuorum = await startMaster(t, ports);
-      const checks = [alone, withoutQuorum].map(({ port }) => healthCheck(t, port));
-      assert.deepEqual(await Promise.all(checks), [0, 1]);
+      it('is healthy as a fixed master only while no secondary has responded', async (t) => {
+        const first = await freePorts(4);
+        const alone = await startMaster(t, [first, first + 1]);
+        const secondary = await startSecondary(t);
+        const ports = [secondary.port, first + 1, first + 2, first + 3];
+        const withoutQuorum = await startMaster(t, ports);
+        const checks = [alone, withoutQuorum].map(({ port }) => healthCheck(t, port));
+        assert.deepEqual(await Promise.all(checks), [0, 1]);
+      });
     });
-  });
+  }
 
   it('has every command that the Dockerfile and the manifests start', () => {
     const manifests = fs

@@ -1,4 +1,5 @@
 /** The Python package `replicated_log`: its installation with pip, and its type hints. */
+
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
@@ -10,6 +11,7 @@ import { PYTHON, python, skip } from '../client/python-support.ts';
 import { ROOT, textOf } from '../docs/pages.ts';
 import { DOCUMENT } from '../openapi/document.ts';
 import { CommandRun } from '../support/command.ts';
+import { isInDepth } from '../support/depth.ts';
 import { newDirectory } from '../support/directory.ts';
 import { startProxy } from '../support/http/http-proxy.ts';
 import { startCluster } from '../support/nodes/local.ts';
@@ -72,107 +74,112 @@ async function createRepository(t: TestContext): Promise<string> {
 
 const noVenv = skip || missing('python3-venv', [PYTHON, '-c', 'import ensurepip, venv']);
 
-describe('the Python package', { skip: noVenv }, () => {
-  let folder = '';
-  let interpreter = '';
-  const pip = () => [interpreter, '-m', 'pip', '--isolated', '--no-cache-dir'];
-  const mypy = () => [
-    'mypy',
-    `--config-file=${join(ROOT, 'pyproject.toml')}`,
-    `--cache-dir=${join(folder, 'mypy')}`,
-  ];
+if (isInDepth) {
+  describe('the Python package', { skip: noVenv }, () => {
+    let folder = '';
+    let interpreter = '';
+    const pip = () => [interpreter, '-m', 'pip', '--isolated', '--no-cache-dir'];
+    const mypy = () => [
+      'mypy',
+      `--config-file=${join(ROOT, 'pyproject.toml')}`,
+      `--cache-dir=${join(folder, 'mypy')}`,
+    ];
 
-  before(() => {
-    folder = fs.mkdtempSync(join(tmpdir(), 'python-package-'));
-    interpreter = join(folder, 'venv/bin/python');
-    const args = ['-m', 'venv', join(folder, 'venv')];
-    const { status, stderr } = spawnSync(PYTHON, args, { encoding: 'utf8' });
-    assert.equal(status, 0, stderr);
-  });
-  after(() => fs.rmSync(folder, { recursive: true, force: true }));
+    before(() => {
+      folder = fs.mkdtempSync(join(tmpdir(), 'python-package-'));
+      interpreter = join(folder, 'venv/bin/python');
+      const args = ['-m', 'venv', join(folder, 'venv')];
+      const { status, stderr } = spawnSync(PYTHON, args, { encoding: 'utf8' });
+      assert.equal(status, 0, stderr);
+    });
+    after(() => fs.rmSync(folder, { recursive: true, force: true }));
 
-  /** Replaces the installed package, without a package index, and checks its contents. */
-  async function install(t: TestContext, ...args: string[]): Promise<void> {
-    await run(t, [...pip(), 'install', '--no-index', '--force-reinstall', ...args]);
-    assert.equal(
-      await run(t, [interpreter, '-Ic', INSPECT, join(ROOT, 'examples/log.py')]),
-      `${MANIFEST.version} __init__.py __main__.py py.typed\nTrue\n`,
-    );
-  }
+    /** Replaces the installed package, without a package index, and checks its contents. */
+    async function install(t: TestContext, ...args: string[]): Promise<void> {
+      await run(t, [...pip(), 'install', '--no-index', '--force-reinstall', ...args]);
+      assert.equal(
+        await run(t, [interpreter, '-Ic', INSPECT, join(ROOT, 'examples/log.py')]),
+        `${MANIFEST.version} __init__.py __main__.py py.typed\nTrue\n`,
+      );
+    }
 
-  /** Runs the typed program and the module's own program against a new cluster. */
-  async function use(t: TestContext): Promise<void> {
-    const { master } = await startCluster(t, { count: 1 });
-    assert.equal(await run(t, [interpreter, '-I', PROGRAM, master.url]), PROGRAM_OUTPUT);
-    const program = [interpreter, '-Im', 'replicated_log'];
-    await run(t, [...program, 'append', 'Hello'], { NODES: master.url });
-    assert.match(await run(t, [...program, 'read'], { NODES: master.url }), /\nHello\n$/);
-  }
+    /** Runs the typed program and the module's own program against a new cluster. */
+    async function use(t: TestContext): Promise<void> {
+      const { master } = await startCluster(t, { count: 1 });
+      assert.equal(await run(t, [interpreter, '-I', PROGRAM, master.url]), PROGRAM_OUTPUT);
+      const program = [interpreter, '-Im', 'replicated_log'];
+      await run(t, [...program, 'append', 'Hello'], { NODES: master.url });
+      assert.match(await run(t, [...program, 'read'], { NODES: master.url }), /\nHello\n$/);
+    }
 
-  it('installs from a git URL', { skip: missing('git') }, async (t) => {
-    await install(t, `git+${pathToFileURL(await createRepository(t))}`);
-    await use(t);
-  });
-
-  it('installs without build isolation, and leaves no untracked file', {
-    skip: missing('git'),
-  }, async (t) => {
-    const repository = await createRepository(t);
-    await install(t, '--no-build-isolation', repository);
-    assert.equal(await run(t, ['git', '-C', repository, 'status', '--porcelain']), '');
-  });
-
-  it('installs from its sdist', async (t) => {
-    const build = `
-import os, runpy, sys
-os.chdir(sys.argv[1])
-print(runpy.run_path("deploy/python/build_backend.py")["build_sdist"](sys.argv[2]), end="")`;
-    const name = await run(t, [interpreter, '-Ic', build, ROOT, folder]);
-    assert.equal(name, `replicated_log-${MANIFEST.version}.tar.gz`);
-    await install(t, join(folder, name));
-  });
-
-  describe('installed from the checkout', () => {
-    // The later tests use this installation.
-    it('appends, reads, decides, follows and consumes', async (t) => {
-      await install(t, ROOT);
+    it('installs from a git URL', { skip: missing('git') }, async (t) => {
+      await install(t, `git+${pathToFileURL(await createRepository(t))}`);
       await use(t);
     });
 
-    it('applies an assignment to a setting of the module', async (t) => {
-      const { master } = await startCluster(t, { count: 1 });
-      const proxy = await startProxy(t, master);
-      const program = `
+    it('installs without build isolation, and leaves no untracked file', {
+      skip: missing('git'),
+    }, async (t) => {
+      const repository = await createRepository(t);
+      await install(t, '--no-build-isolation', repository);
+      assert.equal(await run(t, ['git', '-C', repository, 'status', '--porcelain']), '');
+    });
+
+    it('installs from its sdist', async (t) => {
+      const build = `
+import os, runpy, sys
+os.chdir(sys.argv[1])
+print(runpy.run_path("deploy/python/build_backend.py")["build_sdist"](sys.argv[2]), end="")`;
+      const name = await run(t, [interpreter, '-Ic', build, ROOT, folder]);
+      assert.equal(name, `replicated_log-${MANIFEST.version}.tar.gz`);
+      await install(t, join(folder, name));
+    });
+
+    describe('installed from the checkout', () => {
+      // The later tests use this installation.
+      it('appends, reads, decides, follows and consumes', async (t) => {
+        await install(t, ROOT);
+        await use(t);
+      });
+
+      it('applies an assignment to a setting of the module', async (t) => {
+        const { master } = await startCluster(t, { count: 1 });
+        const proxy = await startProxy(t, master);
+        const program = `
 import replicated_log, sys
 replicated_log.WAIT_S = 20
 replicated_log.Log(sys.argv[1]).append("a")`;
-      await run(t, [interpreter, '-Ic', program, proxy.url]);
-      assert.equal(proxy.requests[0]?.headers.prefer, 'wait=20');
+        await run(t, [interpreter, '-Ic', program, proxy.url]);
+        assert.equal(proxy.requests[0]?.headers.prefer, 'wait=20');
+      });
+
+      it('exits with 1 and a reason, without a traceback, for an invalid node', async (t) => {
+        const line = [interpreter, '-Im', 'replicated_log', 'read'];
+        const { code, errors } = await new CommandRun(t, line, { NODES: 'ftp://127.0.0.1' }).ended;
+        assert.equal(code, 1);
+        assert.equal(
+          errors,
+          "ValueError: a node must be http://host:port; got 'ftp://127.0.0.1'\n",
+        );
+      });
+
+      it('lets mypy accept an ordinary program, and find each mistake', {
+        skip: missing('mypy'),
+      }, async (t) => {
+        await check(t, [...mypy(), `--python-executable=${interpreter}`, PROGRAM, MISTAKES]);
+      });
     });
 
-    it('exits with 1 and a reason, without a traceback, for an invalid node', async (t) => {
-      const line = [interpreter, '-Im', 'replicated_log', 'read'];
-      const { code, errors } = await new CommandRun(t, line, { NODES: 'ftp://127.0.0.1' }).ended;
-      assert.equal(code, 1);
-      assert.equal(errors, "ValueError: a node must be http://host:port; got 'ftp://127.0.0.1'\n");
-    });
-
-    it('lets mypy accept an ordinary program, and find each mistake', {
-      skip: missing('mypy'),
-    }, async (t) => {
-      await check(t, [...mypy(), `--python-executable=${interpreter}`, PROGRAM, MISTAKES]);
+    it('has sources that pass mypy --strict', { skip: missing('mypy') }, async (t) => {
+      // mypy supports no older version. Unlike the default, this one imports from typing_extensions.
+      await check(t, [
+        ...mypy(),
+        '--python-version=3.10',
+        ...SOURCES.map((path) => join(ROOT, path)),
+      ]);
     });
   });
-
-  it('has sources that pass mypy --strict', { skip: missing('mypy') }, async (t) => {
-    // mypy supports no older version. Unlike the default, this one imports from typing_extensions.
-    await check(t, [
-      ...mypy(),
-      '--python-version=3.10',
-      ...SOURCES.map((path) => join(ROOT, path)),
-    ]);
-  });
-});
+}
 
 describe('the Python sources', () => {
   it('pass the linter and the formatter of ruff', { skip: missing('ruff') }, async (t) => {

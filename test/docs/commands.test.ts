@@ -2,7 +2,9 @@
  * Runs every example in the documentation as written, and checks the output that the page shows.
  * `page-runner.ts` lists the examples that a test cannot run, with the reasons.
  */
+
 import { describe, it } from 'node:test';
+import { isInDepth } from '../support/depth.ts';
 import { DEADLINE_MS } from '../support/wait.ts';
 import { examplesOf } from './examples.ts';
 import type { ShellName } from './interactive-shell.ts';
@@ -18,9 +20,12 @@ const SHELLS: Readonly<Record<string, ShellName>> = {
   'docs/protocol.md': 'bash',
 };
 
+/** The other pages run only in depth. */
+const GATE_PAGES = ['README.md', 'docs/tutorial.md'];
+
 // Each page starts a cluster from the sources. More at once would starve the other test files.
 describe('the examples of', { concurrency: 3 }, () => {
-  for (const page of PAGES) {
+  for (const page of isInDepth ? PAGES : GATE_PAGES) {
     const text = textOf(page);
     if (!examplesOf(text).some(isRunnable)) continue;
     it(`${page} run as pasted`, { timeout: 30 * DEADLINE_MS }, async (t) => {

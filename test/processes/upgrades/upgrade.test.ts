@@ -10,7 +10,13 @@ import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ReplicatedLogClient } from '../../../src/client.ts';
 import { RecordedTail } from '../../client/support.ts';
-import { missingHistory, RELEASED, RELEASES, supports } from '../../releases/history.ts';
+import {
+  isThorough,
+  missingHistory,
+  RELEASED,
+  RELEASES_TO_RUN,
+  supports,
+} from '../../releases/history.ts';
 import { type HasUrl, health, messages, mustAppend, request } from '../../support/http/client.ts';
 import { kill, newDiskCluster, startSecondary } from '../../support/nodes/cluster.ts';
 import { type Member, startMembers } from '../../support/nodes/members.ts';
@@ -117,7 +123,7 @@ function downgradeData(directory: string): void {
   execFileSync('sh', ['-c', command.replace('data/s1', directory)]);
 }
 
-for (const commit of RELEASES) {
+for (const commit of RELEASES_TO_RUN) {
   describe(`a rolling upgrade from ${commit}`, { concurrency: 2, skip: missingHistory }, () => {
     it('of members loses nothing, even if the master is killed while releases are mixed', async (t) => {
       const release = await OldRelease.of(t, commit);
@@ -176,92 +182,94 @@ for (const commit of RELEASES) {
   });
 }
 
-describe('a rolling upgrade from the oldest release', { skip: missingHistory }, () => {
-  it('allows membership changes only once all members are upgraded', async (t) => {
-    // Leadership changes only on request.
-    const stable = { ELECTION_TIMEOUT_MS: 15_000 };
-    const release = await OldRelease.of(t, RELEASED);
-    const members = await startMembers(t, 3, stable, { runtime: release });
-    const load = new Load(t, members.urls, RELEASED);
-    const last = await members.waitUntilHealthy();
-    const [master, wiped] = members.others(last) as [Member, Member];
-    for (const member of [master, wiped]) {
-      await upgrade(member);
+if (isThorough) {
+  describe('a rolling upgrade from the oldest release', { skip: missingHistory }, () => {
+    it('allows membership changes only once all members are upgraded', async (t) => {
+      // Leadership changes only on request.
+      const stable = { ELECTION_TIMEOUT_MS: 15_000 };
+      const release = await OldRelease.of(t, RELEASED);
+      const members = await startMembers(t, 3, stable, { runtime: release });
+      const load = new Load(t, members.urls, RELEASED);
+      const last = await members.waitUntilHealthy();
+      const [master, wiped] = members.others(last) as [Member, Member];
+      for (const member of [master, wiped]) {
+        await upgrade(member);
+        await members.waitUntilHealthy();
+      }
+      await members.changeMaster(master);
       await members.waitUntilHealthy();
-    }
-    await members.changeMaster(master);
-    await members.waitUntilHealthy();
 
-    const directory = join(dirname(master.directory), 'd');
-    const identity = { ...stable, NODE_ID: 'd', DATA_DIR: directory };
-    const reader = await startSecondary(t, { ...identity, JOIN: master.url });
-    const hasLog = ({ url }: HasUrl) =>
-      waitFor(`${url} to have the log`, async () => {
-        return (await health({ url })).length >= load.acked.length;
-      });
-    await hasLog(reader);
-    const change = async (method: 'PUT' | 'DELETE', id: string) => {
-      const { status, body } = await request(`${master.url}/members/${id}`, { method });
-      return status === 200 ? status : body.type;
-    };
-    assert.equal(await change('PUT', 'd'), '/problems/old-member');
-    assert.equal(await change('DELETE', wiped.id), '/problems/old-member');
-    await wiped.kill();
-    wiped.wipe();
-    await wiped.start();
-    await hasLog(wiped);
-    await load.waitForProgress();
-    assert.equal((await health(wiped)).complete, false, 'it has no voter slot');
-
-    await upgrade(last);
-    await members.waitUntilHealthy();
-    // On a busy machine too few members may respond in time.
-    await waitFor('d to be a member', async () => (await change('PUT', 'd')) === 200);
-    await waitFor(
-      'the member to be removed',
-      async () => (await change('DELETE', last.id)) === 200,
-    );
-    await load.waitForProgress();
-    await last.stop();
-    await wiped.kill();
-    await load.waitForProgress();
-    await checkAll(load, [master, reader]);
-    // On SIGTERM it would wait for a successor.
-    await master.kill();
-  });
-
-  it('can be reverted: directly before the first append, later by removing the message times', async (t) => {
-    const release = await OldRelease.of(t, RELEASED);
-    const cluster = newDiskCluster(t);
-    await kill(await cluster.start('s1'), await cluster.startRecovered());
-    const idle = await cluster.start('s1', {}, release);
-    await kill(idle);
-
-    const secondary = await cluster.start('s1');
-    const master = await cluster.startRecovered();
-    await mustAppend(master, { message: 'Hello', w: 2 });
-    await kill(secondary, master);
-    assert.equal(await cluster.node('s1').spawn({}, release).exited(), 65);
-    for (const id of ['s1', 'master']) downgradeData(cluster.directory(id));
-    const old = await cluster.start('s1', {}, release);
-    const oldMaster = await cluster.startRecovered({}, release);
-    await mustAppend(oldMaster, { message: 'again', w: 2 });
-    assert.deepEqual(await messages(old), ['Hello', 'again']);
-  });
-
-  it('of members can be reverted one by one while appends continue', async (t) => {
-    const release = await OldRelease.of(t, RELEASED);
-    const members = await startMembers(t);
-    const load = new Load(t, members.urls, RELEASED);
-    for (const member of members.nodes) {
+      const directory = join(dirname(master.directory), 'd');
+      const identity = { ...stable, NODE_ID: 'd', DATA_DIR: directory };
+      const reader = await startSecondary(t, { ...identity, JOIN: master.url });
+      const hasLog = ({ url }: HasUrl) =>
+        waitFor(`${url} to have the log`, async () => {
+          return (await health({ url })).length >= load.acked.length;
+        });
+      await hasLog(reader);
+      const change = async (method: 'PUT' | 'DELETE', id: string) => {
+        const { status, body } = await request(`${master.url}/members/${id}`, { method });
+        return status === 200 ? status : body.type;
+      };
+      assert.equal(await change('PUT', 'd'), '/problems/old-member');
+      assert.equal(await change('DELETE', wiped.id), '/problems/old-member');
+      await wiped.kill();
+      wiped.wipe();
+      await wiped.start();
+      await hasLog(wiped);
       await load.waitForProgress();
-      await member.stop();
-      downgradeData(member.directory);
-      member.runtime = release;
-      await member.start();
+      assert.equal((await health(wiped)).complete, false, 'it has no voter slot');
+
+      await upgrade(last);
       await members.waitUntilHealthy();
-    }
-    await load.waitForProgress();
-    await checkAll(load, members.awake);
+      // On a busy machine too few members may respond in time.
+      await waitFor('d to be a member', async () => (await change('PUT', 'd')) === 200);
+      await waitFor(
+        'the member to be removed',
+        async () => (await change('DELETE', last.id)) === 200,
+      );
+      await load.waitForProgress();
+      await last.stop();
+      await wiped.kill();
+      await load.waitForProgress();
+      await checkAll(load, [master, reader]);
+      // On SIGTERM it would wait for a successor.
+      await master.kill();
+    });
+
+    it('can be reverted: directly before the first append, later by removing the message times', async (t) => {
+      const release = await OldRelease.of(t, RELEASED);
+      const cluster = newDiskCluster(t);
+      await kill(await cluster.start('s1'), await cluster.startRecovered());
+      const idle = await cluster.start('s1', {}, release);
+      await kill(idle);
+
+      const secondary = await cluster.start('s1');
+      const master = await cluster.startRecovered();
+      await mustAppend(master, { message: 'Hello', w: 2 });
+      await kill(secondary, master);
+      assert.equal(await cluster.node('s1').spawn({}, release).exited(), 65);
+      for (const id of ['s1', 'master']) downgradeData(cluster.directory(id));
+      const old = await cluster.start('s1', {}, release);
+      const oldMaster = await cluster.startRecovered({}, release);
+      await mustAppend(oldMaster, { message: 'again', w: 2 });
+      assert.deepEqual(await messages(old), ['Hello', 'again']);
+    });
+
+    it('of members can be reverted one by one while appends continue', async (t) => {
+      const release = await OldRelease.of(t, RELEASED);
+      const members = await startMembers(t);
+      const load = new Load(t, members.urls, RELEASED);
+      for (const member of members.nodes) {
+        await load.waitForProgress();
+        await member.stop();
+        downgradeData(member.directory);
+        member.runtime = release;
+        await member.start();
+        await members.waitUntilHealthy();
+      }
+      await load.waitForProgress();
+      await checkAll(load, members.awake);
+    });
   });
-});
+}
