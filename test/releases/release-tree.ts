@@ -21,6 +21,7 @@ import { LAUNCHER_RELEASE } from './selection.ts';
 const { besideSources, bundlePrograms, options } = await import(
   new URL('../runner/bundle.mjs', import.meta.url).href
 );
+const { bundleWithCache } = await import(new URL('../runner/code-cache.mjs', import.meta.url).href);
 
 const RUNNER = join(ROOT, 'test/releases/run-files.mjs');
 const PROGRAMS = ['master', 'secondary', 'cli'];
@@ -93,9 +94,17 @@ export async function createTree(
   }
   await bundleLibraries(join(out, 'src'));
   await bundlePrograms(join(ROOT, 'src'), PROGRAMS, join(out, 'src'));
-  for (const name of PROGRAMS)
-    fs.copyFileSync(join(out, 'src', `${name}.js`), join(out, 'whole', `${name}.js`));
+  await replacePrograms(join(out, 'whole'));
   return path;
+}
+
+/** Replaces the bundles that the tests start with the current programs. */
+async function replacePrograms(folder: string): Promise<void> {
+  fs.writeFileSync(join(folder, 'package.json'), '{ "type": "commonjs" }\n');
+  for (const name of PROGRAMS) {
+    await bundleWithCache(name, folder);
+    fs.writeFileSync(join(folder, `${name}.js`), `require('./${name}.cjs');\n`);
+  }
 }
 
 /** Bundles the current client and `startLog` so that they share their classes. */
