@@ -93,10 +93,10 @@ async function sendToBoth(
   return [before, after];
 }
 
-/** Simulates a later version by adding a field to every object in the response. */
+/** Simulates a later version by adding a field to every object in the response, except maps by seq. */
 const withExtraField = (response: HttpResponse): HttpResponse => ({
   ...response,
-  body: response.body.replaceAll('{"', '{"later":1,"'),
+  body: response.body.replaceAll(/\{"(?!\d+":)/g, '{"later":1,"'),
 });
 
 const TODAY = parse(textOf('openapi.yaml'));
