@@ -71,7 +71,8 @@ describe('the settings of', { skip: missingHistory }, () => {
       const environments = VALUES.map((value) =>
         Object.fromEntries(names.map((name) => [name, value])),
       );
-      for (const kind of ['master', 'secondary'] as const) {
+      const kinds = RELEASES_TO_RUN.includes(commit) ? (['master', 'secondary'] as const) : [];
+      for (const kind of kinds) {
         const before = rejectedBy(await releasedProgram(commit, kind), environments);
         for (const [index, env] of environments.entries()) {
           for (const how of configErrorsOf(kind, env)) {

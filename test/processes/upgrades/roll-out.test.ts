@@ -2,8 +2,10 @@
  * Rolling restarts, as by Kubernetes or a shell loop: each node is replaced as soon as `/readyz` of
  * the previous one succeeds.
  */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { isThorough } from '../../releases/history.ts';
 import { health, messages, mustAppend, request, setFaults } from '../../support/http/client.ts';
 import {
   FAST,
@@ -54,22 +56,24 @@ describe('a rolling restart of in-memory nodes', () => {
   });
 });
 
-describe('a rolling restart of members that lose their disks', () => {
-  it('keeps the log and the ability to elect a master', async (t) => {
-    const members = await startMembers(t);
-    await mustAppend(await members.master(), { messages: ['a', 'b', 'c'], w: 'all' });
-    for (const member of members.nodes) {
-      await member.stop();
-      member.wipe();
-      await member.start();
-      await untilReady(member);
-      assert.equal(
-        (await health(member)).complete,
-        true,
-        'it can vote again, so the next member may be replaced',
-      );
-    }
-    await (await members.master()).kill();
-    assert.deepEqual(await messages(await members.master()), ['a', 'b', 'c']);
+if (isThorough) {
+  describe('a rolling restart of members that lose their disks', () => {
+    it('keeps the log and the ability to elect a master', async (t) => {
+      const members = await startMembers(t);
+      await mustAppend(await members.master(), { messages: ['a', 'b', 'c'], w: 'all' });
+      for (const member of members.nodes) {
+        await member.stop();
+        member.wipe();
+        await member.start();
+        await untilReady(member);
+        assert.equal(
+          (await health(member)).complete,
+          true,
+          'it can vote again, so the next member may be replaced',
+        );
+      }
+      await (await members.master()).kill();
+      assert.deepEqual(await messages(await members.master()), ['a', 'b', 'c']);
+    });
   });
-});
+}

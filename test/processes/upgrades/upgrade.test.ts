@@ -146,6 +146,7 @@ for (const commit of RELEASES_TO_RUN) {
       await checkAll(load, members.awake);
     });
 
+    if (!isThorough) return;
     it('of a fixed master between its secondaries loses nothing', async (t) => {
       const cluster = newDiskCluster(t);
       const release = await OldRelease.of(t, commit);
