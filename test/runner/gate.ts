@@ -51,6 +51,51 @@ export const GATE: readonly GateGroup[] = [
 const RELEASE_ONLY = [
   // Resource limits.
   'test/processes/http/endpoints-bytes.test.ts',
+  'test/processes/runtime/address-space.test.ts',
+  'test/processes/runtime/memory.test.ts',
+  'test/processes/runtime/open-files.test.ts',
+  'test/processes/storage/bounded-work.test.ts',
+  'test/processes/storage/large-log.test.ts',
+  // Long scenarios of faults.
+  'test/client/append-model.test.ts',
+  'test/client/elections.test.ts',
+  'test/client/tags-race.test.ts',
+  'test/processes/backup/crashes.test.ts',
+  'test/processes/reads/last-without-master.test.ts',
+  'test/processes/replication/other-clusters.test.ts',
+  'test/processes/replication/reachability.test.ts',
+  'test/processes/replication/reassigned-address.test.ts',
+  'test/processes/replication/second-fixed-master.test.ts',
+  'test/processes/storage/damaged-segments.test.ts',
+  'test/streams/compaction.test.ts',
+  'test/streams/faults.test.ts',
+  // A client opens these streams only while its requests are fast, which takes long on a busy machine.
+  'test/client/bulk-stream.test.ts',
+  'test/client/pull-stream.test.ts',
+  // Less common programs and environments of earlier releases.
+  'test/compatibility/dockerfile.test.ts',
+  'test/compatibility/docs.test.ts',
+  'test/compatibility/environments.test.ts',
+  'test/compatibility/generated-clients.test.ts',
+  'test/compatibility/programs/limits.test.ts',
+  'test/compatibility/programs/rollout.test.ts',
+  'test/compatibility/telemetry.test.ts',
+  'test/processes/consumers/delays-older-versions.test.ts',
+  'test/processes/upgrades/tags-mixed-versions.test.ts',
+  // Installations, terminals, examples and runbooks.
+  'test/client/examples.test.ts',
+  'test/deploy/cluster.test.ts',
+  'test/deploy/counters.test.ts',
+  'test/deploy/examples.test.ts',
+  'test/deploy/install.test.ts',
+  'test/deploy/repair.test.ts',
+  'test/deploy/streams.test.ts',
+  'test/deploy/test-runners.test.ts',
+  'test/docs/damage-runbook.test.ts',
+  'test/docs/three-machines.test.ts',
+  'test/processes/cli/demo.test.ts',
+  'test/processes/cli/terminal.test.ts',
+  'test/processes/testing/bundled.test.ts',
 ];
 
 /** Undefined if the gate does not run the file. */
