@@ -43,5 +43,9 @@ export const REGRESSION_SEEDS: Readonly<Record<ClusterKind['name'], ReadonlyMap<
         3_814_000_113,
         'the simulator changed the rate of a stopped clock, which then ran backwards, so a backoff seemed too long',
       ],
+      [
+        3_816_000_220,
+        'a master skipped a message in the event in which it stepped down, and the check blamed the takeover',
+      ],
     ]),
   };

@@ -3,6 +3,8 @@
  */
 import type { ConsumerState } from '../../../src/lib/core/consumers/state.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
+import type { Node } from '../../../src/lib/core/node.ts';
+import type { Prepare } from '../../../src/lib/core/protocol.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { Observer } from './checker.ts';
@@ -30,6 +32,8 @@ function findFloor({ next, open }: ConsumerState): number {
 export class TrimChecks implements Observer {
   readonly #world: World;
   readonly #seen = new WeakMap<ConsumerState, Seen & { readonly master: Master }>();
+  /** The nodes that were masters after their previous event. */
+  readonly #terms = new WeakMap<Node, { readonly master: Master; readonly ballot: Prepare }>();
   /** By `#nameHistory`. */
   readonly #histories = new Map<string, History>();
 
@@ -42,9 +46,28 @@ export class TrimChecks implements Observer {
     return this.#world.consumers?.definitions.get(state).pass.name ?? state.id;
   }
 
-  afterEvent({ id, node, replica }: Machine): void {
+  /**
+   * The master that changed the node's table in this event, if any. A master can still skip and trim
+   * in the event in which it steps down.
+   */
+  #trackMaster(node: Node): Master | undefined {
     const { activeMaster: master } = node;
-    if (master === null || master.leadership === null || master.fencedBy !== null) return;
+    if (master !== null && master.leadership !== null && master.fencedBy === null) {
+      this.#terms.set(node, { master, ballot: master.leadership });
+      return master;
+    }
+    const term = this.#terms.get(node);
+    if (term === undefined) return undefined;
+    this.#terms.delete(node);
+    // The request that deposed the master may have replaced its table.
+    const { head } = term.master.consumerTable;
+    const isOwn = head?.epoch === term.ballot.epoch && head.writer === term.ballot.writer;
+    return isOwn ? term.master : undefined;
+  }
+
+  afterEvent({ id, node, replica }: Machine): void {
+    const master = this.#trackMaster(node);
+    if (master === undefined) return;
     const states = [...master.consumerTable.consumers.values()];
     const start = replica.trimmedStart;
     const holders = states.filter(({ settings }) => settings.holdRetention);
