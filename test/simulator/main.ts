@@ -5,12 +5,12 @@
  *   FROM=1               the first seed; by default random and printed, so that each run covers new seeds
  *   SEED=42 TRACE=1      runs one seed and prints all its events
  *   ELECTIONS=1          simulates clusters with elections instead of a fixed master
+ *   WORKERS=1            the number of processes; by default one per core
  */
 import assert from 'node:assert/strict';
 import { fork } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { availableParallelism } from 'node:os';
-import { fileURLToPath } from 'node:url';
 import { integerIn, isOn } from '../support/settings.ts';
 import { KINDS, play } from './kinds.ts';
 import { REGRESSION_SEEDS } from './regression-seeds.ts';
@@ -31,6 +31,7 @@ const PROGRESS_EVERY = 500;
 /** A run with at least this many seeds must reach all coverage goals. */
 const SEEDS_FOR_ALL_STATES = 1000;
 const SEEDS_PER_BATCH = 10;
+const WORKERS = integerIn('WORKERS', availableParallelism());
 const MS_MAX = 1000 * integerIn('SECONDS', Number.MAX_SAFE_INTEGER);
 
 function tryPlay(seed: number, onWorld: (world: World) => void = () => {}): Outcome {
@@ -59,14 +60,14 @@ function replay(seed: number, hasTrace: boolean): number {
   return problem === null ? 0 : 1;
 }
 
-/** Runs the seeds in one child process per core, in small batches. */
+/** Runs the seeds in child processes, in small batches. */
 async function playAll(
   seeds: readonly number[],
   onOutcome: (outcome: Outcome) => void,
 ): Promise<void> {
   let next = 0;
   const worker = async () => {
-    const child = fork(fileURLToPath(import.meta.url), [], {
+    const child = fork(process.argv[1] as string, [], {
       env: { ...process.env, WORKER: '1' },
     });
     const ended = new Promise<never>((_, reject) => {
@@ -84,7 +85,7 @@ async function playAll(
     }
     child.disconnect();
   };
-  await Promise.all(Array.from({ length: availableParallelism() }, worker));
+  await Promise.all(Array.from({ length: WORKERS }, worker));
 }
 
 async function playMany(from: number, count: number): Promise<number> {
