@@ -50,6 +50,14 @@ describe('Master: with a disk', () => {
     });
   }
 
+  it('counts no copy toward w until the entry is durable on its own disk', () => {
+    const { harness, sync } = onDisk();
+    harness.append('a', { w: 2 }).ack('s1', 1).ack('s2', 1);
+    assert.deepEqual([harness.master.waiting, harness.master.committed], [1, 0]);
+    sync();
+    assert.deepEqual([harness.master.waiting, harness.master.committed], [0, 1]);
+  });
+
   it('does not count itself toward w until the log that it took over is durable', () => {
     const journal = new ManualDisk(2);
     journal.durableLength = 1;

@@ -21,6 +21,13 @@ it('ends a wait with "trimmed" as soon as the trim of its entry is durable', () 
   assert.equal(harness.master.log.start, 2);
 });
 
+it('sends an empty frame to a secondary that is missing only trimmed entries', () => {
+  const harness = new MasterHarness().allUp();
+  for (const seq of [1, 2, 3]) harness.append('a').ack('s1', seq);
+  harness.skip().replica.trim(4);
+  harness.ack('s2', 1).did('abort s2', 'open s2#2', 'send s2 4..3');
+});
+
 it('opens a new stream from the start of the log if the next entry for a secondary was trimmed', () => {
   const harness = new MasterHarness().allUp();
   // Until s2 acknowledges its first frame, it is sent no other.

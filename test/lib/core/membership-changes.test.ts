@@ -152,6 +152,24 @@ describe('Master: a membership change', () => {
     assert.deepEqual(again.ends, ['abcd'], 'a retry has the same result');
   });
 
+  it('waits until a majority of the current members has all committed entries', () => {
+    const harness = settled();
+    harness.append('x');
+    harness.ack('a', 1).setMember('a', false);
+    const reportLength = (length: number) => {
+      for (let round = 0; round < 4; round += 1) {
+        harness.tick(harness.now + 1000).reply('c', length);
+        respond(harness, 'a');
+      }
+    };
+    reportLength(0);
+    harness.setMember('a', true);
+    reportLength(0);
+    assert.equal(memberIds(harness), 'bc');
+    reportLength(1);
+    assert.equal(memberIds(harness), 'bca');
+  });
+
   it('removes a member, which becomes a read replica', () => {
     const harness = settled();
     const { ends } = harness.setMember('a', false);

@@ -160,6 +160,34 @@ describe('a bulk append', () => {
     assert.equal(place('b large', { afterKey: 'unknown' }).outcome, 'no-master');
   });
 
+  it('stores the other appends if one conflicts with the log', () => {
+    const { place } = setUp();
+    place('a');
+    const { results } = place('b c', { conditions: [unless('a'), null] });
+    assert.deepEqual(results, ['0+1 conflict', '1+1 seq 2 w=1 acked']);
+  });
+
+  it('acknowledges a group only when its last append is replicated', () => {
+    const { harness, place } = setUp();
+    place('a b');
+    const { results } = place('a b', { w: 2 });
+    harness.ack('s1', 1);
+    assert.deepEqual(results, []);
+    harness.ack('s1', 2);
+    assert.deepEqual(results, ['0+2 duplicate 1 w=2 acked']);
+  });
+
+  it('waits for the write concern to which the master has raised a group', () => {
+    const { harness, host, place } = setUp();
+    place('a b');
+    const { append } = host;
+    host.append = (request, ...rest) => append({ ...request, w: 2 }, ...rest);
+    const { results } = place('a b', { w: 1 });
+    assert.deepEqual(results, []);
+    harness.ack('s1', 2);
+    assert.deepEqual(results, ['0+2 duplicate 1 w=2 acked']);
+  });
+
   it('starts one wait for each group, and ends them all when it is cancelled', () => {
     const { harness, master, place } = setUp();
     place('a');

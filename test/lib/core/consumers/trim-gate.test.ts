@@ -71,6 +71,12 @@ describe('a checkpoint', () => {
     assert.equal(harness.coordinator.feed.version, harness.majority);
   });
 
+  it('does not cover a consumer that is created later', () => {
+    const harness = finished(5);
+    assert.equal(harness.trim(2), 2);
+    assert.equal(harness.put(HOLD, 'holder').trim(6), 2);
+  });
+
   it('does not block the trim on a full disk', () => {
     const harness = finished(3);
     harness.store.isFull = true;

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Handover, type HandoverEnd } from '../../../../src/lib/core/election/handover.ts';
 import type { Master } from '../../../../src/lib/core/master.ts';
+import { NodeHarness } from '../node-harness.ts';
 
 const NEW = { id: 'b', url: 'http://b', epoch: 3 };
 
@@ -65,6 +66,14 @@ describe('Handover', () => {
     assert.deepEqual([isOfferedTo(transfer, 'b', 1), transfer.nextWakeAt], [false, 255]);
     transfer.tick(255);
     assert.deepEqual(offers, ['null at 0', 'null at 5', 'b at 255']);
+  });
+
+  it('is not offered to a member that lags', () => {
+    const harness = new NodeHarness().elected();
+    for (const id of ['a', 'c', 'a', 'c']) harness.tick(harness.now).reply(id, 0);
+    harness.append('x');
+    assert.equal(harness.ack('a', 1).master.offerHandover('c', harness.now), null);
+    assert.equal(harness.ack('c', 1).master.offerHandover('c', harness.now), 'c');
   });
 
   it('ends with the new master only after this node has stepped down', () => {
