@@ -1,9 +1,10 @@
 /**
  * Simulations small enough to enumerate: a few appends, no random faults, and one fault injected
- * after a chosen event. Every fault is tried after every event.
+ * after a chosen event. In depth, every fault is tried after every event; otherwise every eighth.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { isInDepth } from '../support/depth.ts';
 import { hasEntry } from './checks/log-checks.ts';
 import { TakeoverChecks } from './checks/takeover-checks.ts';
 import { AppendClient } from './clients/append-client.ts';
@@ -13,6 +14,7 @@ import { FIXED } from './world/fixed-cluster.ts';
 import type { Machine } from './world/machine.ts';
 import { World } from './world/world.ts';
 
+const STRIDE = isInDepth ? 1 : 8;
 const RESTART_MS = [15, 2500];
 /** How many messages after the start of a second master may be slow. */
 const CHOICES = 5;
@@ -84,6 +86,11 @@ function eventIndices(secondaries: number, disk: FaultProfile['disk']): Iterable
   return Array.from({ length: events + 1 }).keys();
 }
 
+/** The sample shifts with the event, so that it includes every fault. */
+function isSampled(event: number, faultIndex: number): boolean {
+  return (event + faultIndex) % STRIDE === 0;
+}
+
 /** A crash of each node, with and without data loss, followed by an early or a late restart. */
 function crashes(disk: FaultProfile['disk']): Fault[] {
   return ['m1', 's1', 's2'].flatMap((id) =>
@@ -128,7 +135,7 @@ describe('exhaustive fault injection', () => {
     let checked = 0;
     for (const disk of ['none', 'always'] as const) {
       for (const event of eventIndices(2, disk)) {
-        for (const fault of crashes(disk)) {
+        for (const fault of crashes(disk).filter((_, index) => isSampled(event, index))) {
           const nodes = fault.name.includes('keeps') ? 1 : 2;
           const simulation = play(2, disk, event, fault);
           checked += checkKept(simulation, nodes, `${fault.name} at event ${event}`);
@@ -137,7 +144,7 @@ describe('exhaustive fault injection', () => {
       }
     }
     t.diagnostic(`${visited} simulations visited`);
-    assert(visited > 1000);
+    assert(visited > 1000 / STRIDE);
     assert(checked > visited, `only ${checked} acknowledged appends were checked`);
   });
 
@@ -147,6 +154,7 @@ describe('exhaustive fault injection', () => {
       const inject = ({ machines: [, second] }: World) => (second as Machine).start();
       for (const event of eventIndices(secondaries, 'none')) {
         for (let bits = 0; bits < 2 ** CHOICES; bits += 1) {
+          if (!isSampled(event, bits)) continue;
           const slow = Array.from({ length: CHOICES }, (_, i) => (bits & (1 << i)) !== 0);
           const name = `a second master, slow ${bits.toString(2)},`;
           play(secondaries, 'none', event, { name, inject, slow });
@@ -154,7 +162,7 @@ describe('exhaustive fault injection', () => {
         }
       }
       t.diagnostic(`${visited} simulations visited`);
-      assert(visited > 1000);
+      assert(visited > 1000 / STRIDE);
     });
   }
 });

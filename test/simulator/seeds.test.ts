@@ -1,7 +1,9 @@
-/** Enough simulations to reach every state that the simulator is meant to cover. */
+/** The regression seeds, and simulations without consumers. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { isInDepth } from '../support/depth.ts';
 import { KINDS, play } from './kinds.ts';
+import { REGRESSION_SEEDS } from './regression-seeds.ts';
 import { THOROUGH_SEEDS } from './test-seeds.ts';
 
 for (const [name, title] of [
@@ -9,15 +11,21 @@ for (const [name, title] of [
   ['elections', 'a simulated cluster that elects its master'],
 ] as const) {
   describe(title, () => {
-    // Masters linger only with even seeds, and `simulator.test.ts` replays one of those.
-    it('produces the same trace for the same odd seed', () => {
-      assert.deepEqual(play(name, 7).trace, play(name, 7).trace);
+    it('keeps every invariant and converges with the regression seeds', () => {
+      for (const seed of REGRESSION_SEEDS[name].keys()) play(name, seed);
     });
 
-    it(`keeps every invariant for ${THOROUGH_SEEDS.length} seeds, converges, and reaches all required states`, () => {
+    // Masters linger only with even seeds, and `simulator.test.ts` replays one of those.
+    if (isInDepth) {
+      it('produces the same trace for the same odd seed', () => {
+        assert.deepEqual(play(name, 7).trace, play(name, 7).trace);
+      });
+    }
+
+    it(`keeps every invariant for ${THOROUGH_SEEDS.length} seeds, converges, and in depth reaches all required states`, () => {
       const reached = new Set(THOROUGH_SEEDS.flatMap((seed) => [...play(name, seed).states]));
       const missed = KINDS[name].states.filter((state) => !reached.has(state));
-      assert.deepEqual(missed, [], 'required states that no simulation reached');
+      if (isInDepth) assert.deepEqual(missed, [], 'required states that no simulation reached');
     });
   });
 }

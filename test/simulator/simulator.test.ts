@@ -1,8 +1,7 @@
-/** The regression seeds and a quick sample of simulations. `seeds.test.ts` runs many more. */
+/** A quick sample of simulations. `seeds.test.ts` runs more, and the regression seeds. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { play } from './kinds.ts';
-import { REGRESSION_SEEDS } from './regression-seeds.ts';
 import { QUICK_SEEDS } from './test-seeds.ts';
 
 for (const [name, title] of [
@@ -10,10 +9,6 @@ for (const [name, title] of [
   ['elections', 'a cluster that elects its master'],
 ] as const) {
   describe(`${title}, with a virtual clock, a simulated network and simulated disks`, () => {
-    it('keeps every invariant and converges with the regression seeds', () => {
-      for (const seed of REGRESSION_SEEDS[name].keys()) play(name, seed);
-    });
-
     it('keeps every invariant and converges, and the same seed produces the same trace', () => {
       const traces = QUICK_SEEDS.map((seed) => play(name, seed).trace);
       assert.deepEqual(play(name, QUICK_SEEDS.at(-1) as number).trace, traces.at(-1));

@@ -1,7 +1,9 @@
 /**
  * The fixed seeds of each test file. The lists are disjoint, and have no regression seed, so a full
  * test run has each simulation in one file only. Fresh seeds are left to `make simulate`.
+ * Only the lists of the release check are long enough to reach all required states.
  */
+import { isInDepth } from '../support/depth.ts';
 import { range } from '../support/range.ts';
 import { delaySeeds, workloadSeeds } from './clients/workloads.ts';
 
@@ -9,9 +11,11 @@ const QUICK_SEED_MAX = 2;
 
 /** For `simulator.test.ts`, which `make test` runs. */
 export const QUICK_SEEDS = range(1, QUICK_SEED_MAX);
-/** For `seeds.test.ts`. Together they reach all required states; 167 adds `bulk-append-retried`. */
-export const THOROUGH_SEEDS = [...range(QUICK_SEED_MAX + 1, 150), 167];
+/** For `seeds.test.ts`. Seed 167 adds `bulk-append-retried`. */
+export const THOROUGH_SEEDS = isInDepth
+  ? [...range(QUICK_SEED_MAX + 1, 150), 167]
+  : range(QUICK_SEED_MAX + 1, QUICK_SEED_MAX + 20);
 /** For `workloads.test.ts`: seeds with tags and consumers. */
-export const WORKLOAD_SEEDS = workloadSeeds(30);
+export const WORKLOAD_SEEDS = workloadSeeds(isInDepth ? 30 : 10);
 /** For `delays.test.ts`: seeds with delays, pauses and resets. */
-export const DELAY_SEEDS = delaySeeds(9);
+export const DELAY_SEEDS = delaySeeds(isInDepth ? 9 : 3);

@@ -1,6 +1,7 @@
 /** Simulations with tags, conditions and consumers. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { isInDepth } from '../support/depth.ts';
 import { play } from './kinds.ts';
 import { WORKLOAD_SEEDS } from './test-seeds.ts';
 
@@ -30,16 +31,18 @@ const STATES = [
 const KINDS = ['', 'elections'] as const;
 
 describe('simulated clusters of both kinds, with tags and consumers', () => {
-  it('produce the same trace for the same seed', () => {
-    const seed = WORKLOAD_SEEDS[0] as number;
-    for (const name of KINDS) assert.deepEqual(play(name, seed).trace, play(name, seed).trace);
-  });
+  if (isInDepth) {
+    it('produce the same trace for the same seed', () => {
+      const seed = WORKLOAD_SEEDS[0] as number;
+      for (const name of KINDS) assert.deepEqual(play(name, seed).trace, play(name, seed).trace);
+    });
+  }
 
-  it(`keep every invariant for ${WORKLOAD_SEEDS.length} seeds each, and reach all required states`, () => {
+  it(`keep every invariant for ${WORKLOAD_SEEDS.length} seeds each, and in depth reach all required states`, () => {
     const reached = new Set(
       KINDS.flatMap((name) => WORKLOAD_SEEDS.flatMap((seed) => [...play(name, seed).states])),
     );
     const missed = STATES.filter((state) => !reached.has(state));
-    assert.deepEqual(missed, [], 'required states that no simulation reached');
+    if (isInDepth) assert.deepEqual(missed, [], 'required states that no simulation reached');
   });
 });

@@ -7,12 +7,13 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { seededRandom } from '../../../../src/lib/runtime/random.ts';
+import { isInDepth } from '../../../support/depth.ts';
 import { Cluster } from './cluster.ts';
 import { Member } from './member.ts';
 import type { MemberStates } from './member-states.ts';
 import { IDS } from './messages.ts';
 
-const PATHS = 40;
+const PATHS = isInDepth ? 40 : 5;
 const STEPS_MAX = 200;
 const BOUNDS = {
   candidacies: 6,

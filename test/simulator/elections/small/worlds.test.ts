@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { isInDepth } from '../../../support/depth.ts';
 import { SITUATIONS } from './situations.ts';
 import { simulate, WORLDS } from './worlds.ts';
 
 describe('exhaustive model check of elections among three members', () => {
   const missed = new Set(Object.keys(SITUATIONS));
 
-  for (const [i, { name }] of WORLDS.entries()) {
+  for (const [i, { name, isInGate }] of WORLDS.entries()) {
+    if (!isInDepth && !isInGate) continue;
     it(name, (t) => {
       const { states, isExhaustive } = simulate(i + 1, (transition) => {
         for (const situation of missed) {
@@ -18,6 +20,7 @@ describe('exhaustive model check of elections among three members', () => {
     });
   }
 
+  if (!isInDepth) return;
   it('reaches every situation that has lost entries in the past', () => {
     assert.deepEqual([...missed], []);
   });

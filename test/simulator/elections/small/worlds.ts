@@ -9,16 +9,39 @@ export interface World extends Partial<Bounds> {
   readonly hasSlowDisks?: boolean;
   /** Starts before any log exists. By default a world starts with a master and one entry. */
   readonly isNew?: boolean;
+  /** The other worlds are searched only in depth. */
+  readonly isInGate?: boolean;
 }
 
 /** The worlds that the tests search. */
 export const WORLDS: readonly World[] = [
   { name: 'two members crash', candidacies: 2, restarts: 2, ms: 300 },
   { name: 'a disk is lost', candidacies: 2, restarts: 1, wipes: 1, ms: 300 },
-  { name: 'an append is retried', candidacies: 2, restarts: 1, appends: 2, ms: 300 },
-  { name: 'a member is partitioned', candidacies: 1, cuts: 1, appends: 1, ms: 1100 },
+  {
+    name: 'an append is retried',
+    isInGate: true,
+    candidacies: 2,
+    restarts: 1,
+    appends: 2,
+    ms: 300,
+  },
+  {
+    name: 'a member is partitioned',
+    isInGate: true,
+    candidacies: 1,
+    cuts: 1,
+    appends: 1,
+    ms: 1100,
+  },
   { name: 'a linearizable read', candidacies: 2, restarts: 1, appends: 1, reads: 1, ms: 300 },
-  { name: 'a leadership transfer', candidacies: 2, restarts: 1, handovers: 1, ms: 300 },
+  {
+    name: 'a leadership transfer',
+    isInGate: true,
+    candidacies: 2,
+    restarts: 1,
+    handovers: 1,
+    ms: 300,
+  },
   { name: 'disks are slow', hasSlowDisks: true, candidacies: 1, restarts: 1, appends: 1, ms: 300 },
   { name: 'the bootstrap of a log', isNew: true, candidacies: 2, wipes: 1, appends: 1, ms: 300 },
 ];
@@ -35,7 +58,7 @@ export function simulate(number: number, onStep?: (transition: Transition) => vo
 }
 
 /** Creates the cluster and the initial state of this world. */
-export function prepare({ name, hasSlowDisks = false, isNew, ...bounds }: World) {
+export function prepare({ name, hasSlowDisks = false, isNew, isInGate, ...bounds }: World) {
   const cluster = new Cluster(['old', 'x', 'x'], hasSlowDisks);
   const budget = { ...NONE, ...bounds };
   if (isNew) return { cluster, begin: cluster.begin(budget) };
