@@ -14,6 +14,10 @@ export const COMPLETENESS_BUGS: Bugs = {
       text: 'responders.length >= majority || nodes === 2;',
       replacement: 'true;',
       breaks: ['takeover-safety'],
+      test: [
+        'core/recovery/completeness.test.ts',
+        'matches a model that enumerates every majority, for all clusters of up to 4 nodes',
+      ],
     },
     'recovery requires one complete node too few': {
       text: 'complete.length >= nodes - majority + 1;',
@@ -26,6 +30,10 @@ export const COMPLETENESS_BUGS: Bugs = {
       replacement: `member.logId === logId);
   if`,
       breaks: ['takeover-safety'],
+      test: [
+        'core/recovery/completeness.test.ts',
+        'matches a model that enumerates every majority, for all clusters of up to 4 nodes',
+      ],
     },
     'all nodes but one count as all nodes': {
       text: 'if (responders.length === nodes)',
@@ -41,6 +49,10 @@ export const COMPLETENESS_BUGS: Bugs = {
       text: 'if (logId === null && responders.length >= majority && !isAnyUnresponsive)',
       replacement: 'if (logId === null && !isAnyUnresponsive)',
       breaks: ['takeover-safety'],
+      test: [
+        'core/recovery/completeness.test.ts',
+        'matches a model that enumerates every majority, for all clusters of up to 4 nodes',
+      ],
     },
     'a node becomes complete before it has caught up': {
       text: 'compareBallots(newestMarker, promised) === 0 && durableLength >= completeFrom;',
@@ -52,6 +64,10 @@ export const COMPLETENESS_BUGS: Bugs = {
     'a secondary that refuses connections is treated as unresponsive forever': {
       text: 'else if (isDown) this.#down.add(secondary);',
       breaks: ['takeover-liveness'],
+      test: [
+        'core/recovery/recovery-promises.test.ts',
+        'blocks recovery if it times out between poll and promise, but not if it goes down',
+      ],
     },
     'an unresponsive secondary is treated as down': {
       text: 'else if (isDown) this.#down.add(secondary);',

@@ -7,7 +7,10 @@ export const CONSUMER_BUGS: Bugs = {
       text: 'if (ack.length + nack.length + extend.length + release.length + snooze.length > 0)',
       replacement: 'if (false)',
       breaks: ['acks-are-final', 'attempts-reach-workers'],
-      seed: 10_225,
+      test: [
+        'core/consumers/pull.test.ts',
+        'waits for a majority even if its settlement changes nothing',
+      ],
     },
   },
   'consumers/consumer.ts': {
@@ -20,6 +23,11 @@ export const CONSUMER_BUGS: Bugs = {
       replacement: 'state.skipped += this.#finish(',
       breaks: ['matches-are-delivered', 'keys-in-order'],
     },
+    'consumers: a timed-out message is delivered with others': {
+      text: 'if (timedOut || !wantsMore) return; isFirst = false;',
+      replacement: 'if (!wantsMore) return;',
+      breaks: ['timed-out-alone'],
+    },
     'consumers: an uncommitted message is delivered': {
       text: 'for (let isFirst',
       replacement: 'committed = Math.min(committed + 1, log.log.length); for (let isFirst',
@@ -29,6 +37,7 @@ export const CONSUMER_BUGS: Bugs = {
       text: 'if (isPermanent ||',
       replacement: 'if (this.#keys === null) this.#close(message); else if (isPermanent ||',
       breaks: ['matches-are-delivered'],
+      test: ['core/consumers/access.test.ts', 'succeeds when a majority has its change'],
     },
   },
   'consumers/open-keys.ts': {
@@ -36,12 +45,17 @@ export const CONSUMER_BUGS: Bugs = {
       text: 'this.#readAllKeys(log);\n    const tag',
       replacement: 'const tag',
       breaks: ['keys-in-order', 'backlog-is-exact'],
+      test: ['core/consumers/consumer.test.ts', 'keeps the order after a failover'],
     },
   },
   'consumers/cursor.ts': {
     'consumers: a delivered message stays in the backlog': {
       text: 'state.ahead = Math.max(0, state.ahead - 1);',
       breaks: ['backlog-is-exact'],
+      test: [
+        'core/consumers/model.test.ts',
+        'a consumer behaves like a naive model through random failovers, trims and resets',
+      ],
     },
   },
   'consumers/coordinator.ts': {
@@ -56,6 +70,7 @@ export const CONSUMER_BUGS: Bugs = {
       text: 'if (newest === null || compareVersions(consumers, newest) > 0)',
       replacement: 'if (newest === null)',
       breaks: ['acks-are-final'],
+      test: ['core/consumers/replication.test.ts', 'keeps the local table unless another is newer'],
     },
   },
 };
@@ -73,6 +88,7 @@ export const CONSUMER_FAILOVER_BUGS: Bugs = {
       text: 'const isAhead = id.seq >= this.state.next;',
       replacement: 'const isAhead = false; if (id.seq >= this.state.next) return;',
       breaks: ['acks-are-final'],
+      test: ['core/consumers/consumer.test.ts', 'counts, and is reported as expired'],
     },
   },
   'consumers/delivery-keys.ts': {
@@ -85,6 +101,10 @@ export const CONSUMER_FAILOVER_BUGS: Bugs = {
       text: "seq < epochKeysFrom && salt === '' ? undefined : findEpochStart(epochs, seq)",
       replacement: 'undefined',
       breaks: ['keys-identify-messages'],
+      test: [
+        'core/consumers/delivery-keys.test.ts',
+        'and the delivery id differ for a new message at a lost seq',
+      ],
     },
   },
   'consumers/pull.ts': {
@@ -92,10 +112,12 @@ export const CONSUMER_FAILOVER_BUGS: Bugs = {
       text: 'if (master.consumers.isHandingOver)',
       replacement: 'if (false)',
       breaks: ['attempts-reach-workers'],
+      test: ['core/consumers/pull.test.ts', 'makes pulls wait until it fails'],
     },
     'pulls: a leadership transfer does not wait for unsent messages': {
       text: 'this.#master.consumers.unsent.add(this);',
       breaks: ['attempts-reach-workers'],
+      test: ['core/consumers/pull.test.ts', 'is offered only when the taken messages are sent'],
     },
     'pulls: a failed pull keeps its messages in flight': {
       text: 'release: this.#taken }',
@@ -110,6 +132,10 @@ export const CONSUMER_FAILOVER_BUGS: Bugs = {
       text: 'deliver, taken.length > 0)',
       replacement: 'deliver)',
       breaks: ['timed-out-alone'],
+      test: [
+        'core/consumers/pull.test.ts',
+        'adds no timed-out message to those that it took before a pause',
+      ],
     },
   },
   'consumers/access.ts': {
@@ -117,17 +143,21 @@ export const CONSUMER_FAILOVER_BUGS: Bugs = {
       text: 'master.consumers.ensureTable()',
       replacement: 'null',
       breaks: ['deleted-stays-deleted'],
-      seed: 17_211,
     },
     'deletion: a DELETE returns before a majority has it': {
       text: 'else awaitMajority(master, now, onEnd);',
       replacement: 'else onEnd(null);',
       breaks: ['deleted-stays-deleted'],
+      test: ['core/consumers/access.test.ts', 'succeeds when a majority has its change'],
     },
     'deletion: a 404 does not wait for a majority': {
       text: 'if (outcomes.push(outcome) === 2) onEnd(outcomes[0] ?? outcomes[1] ?? rejection);',
       replacement: '}; onEnd(rejection); {',
       breaks: ['deleted-stays-deleted'],
+      test: [
+        'core/consumers/access.test.ts',
+        'fails at once if too many leadership checks are waiting',
+      ],
     },
   },
 };

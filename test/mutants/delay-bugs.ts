@@ -12,20 +12,36 @@ export const DELAY_BUGS: Bugs = {
       text: 'const dueAt = this.#addDelay(log.timeAt(message.seq));',
       replacement: 'const dueAt = 0;',
       breaks: ['delay-holds'],
+      test: [
+        'core/consumers/delays.test.ts',
+        'applies a new value to all messages that are not delivered yet',
+      ],
     },
     'delays: the timer ignores the next match': {
       text: 'const waitMs = this.#nextDueAt - time;',
       replacement: 'const waitMs = this.queue.nextDueAt - time;',
       breaks: ['polls-wake'],
+      test: [
+        'core/consumers/delays.test.ts',
+        'holds each match until its time plus the delay, and then wakes the long polls',
+      ],
     },
     'delays: the timer ignores snoozed messages': {
       text: 'const waitMs = this.#nextDueAt - time;',
       replacement: 'const waitMs = this.#matchDueAt - time;',
       breaks: ['polls-wake'],
+      test: [
+        'core/consumers/consumer.test.ts',
+        'delays the message by 1 s, doubling, until it is a dead letter',
+      ],
     },
     'delays: a match that was early once is never delivered': {
       text: 'if (this.#matchDueAt <= time) this.forgetNextMatch();',
       breaks: ['polls-wake', 'matches-are-delivered', 'convergence'],
+      test: [
+        'core/consumers/delays.test.ts',
+        'holds each match until its time plus the delay, and then wakes the long polls',
+      ],
     },
   },
   'consumers/due-queue.ts': {
@@ -33,6 +49,7 @@ export const DELAY_BUGS: Bugs = {
       text: '(a.dueAt - b.dueAt || a.message.seq - b.message.seq) < 0',
       replacement: 'a.message.seq < b.message.seq',
       breaks: ['polls-wake'],
+      test: ['core/consumers/consumer.test.ts', 'can set its own delay'],
     },
   },
   'consumers/delayed-count.ts': {
@@ -44,6 +61,10 @@ export const DELAY_BUGS: Bugs = {
       text: 'start < this.#from || this.#from < log.log.start',
       replacement: 'this.#from < log.log.start',
       breaks: ['delayed-is-exact'],
+      test: [
+        'core/consumers/model.test.ts',
+        'a consumer behaves like a naive model through random failovers, trims and resets',
+      ],
     },
   },
   'consumers/consumer.ts': {
@@ -71,6 +92,10 @@ export const DELAY_BUGS: Bugs = {
       text: 'this.#keys = this.#createKeys(); this.#cursor.jumpTo(this.state.next);',
       replacement: 'this.#cursor.jumpTo(this.state.next);',
       breaks: ['backlog-is-exact', 'matches-are-delivered', 'keys-in-order'],
+      test: [
+        'core/consumers/reset.test.ts',
+        'expires an ack that is still searching for the next message of its key',
+      ],
     },
     'delays: a reset keeps the matches that were found at the old position': {
       text: 'this.#cursor.jumpTo(this.state.next);',
@@ -82,6 +107,7 @@ export const DELAY_BUGS: Bugs = {
       text: 'const doubled = retryMs * 2',
       replacement: 'const doubled = RETRY_BASE_MS * 2',
       breaks: ['retry-delay-holds'],
+      test: ['core/consumers/delays.test.ts', 'is the delay after the first nack, and doubles'],
     },
   },
   'consumers/state.ts': {
@@ -99,16 +125,25 @@ export const DELAY_BUGS: Bugs = {
     'delays: a lowered delayMs applies only after the old due time': {
       text: 'if (settings.delayMs !== before.delayMs) consumer.reschedule(now);',
       breaks: ['polls-wake'],
+      test: [
+        'core/consumers/delays.test.ts',
+        'applies a new value to all messages that are not delivered yet',
+      ],
     },
     'delays: a resume wakes no long poll': {
       text: 'consumer.wake(); this.#logDefinition(isPaused',
       replacement: 'this.#logDefinition(isPaused',
       breaks: ['polls-wake'],
+      test: ['core/consumers/reset.test.ts', 'delivers nothing, and counts acks'],
     },
     'delays: a reset wakes no long poll': {
       text: 'consumer.restart(now); consumer.wake();',
       replacement: 'consumer.restart(now);',
       breaks: ['polls-wake'],
+      test: [
+        'core/consumers/reset.test.ts',
+        'forgets what is in flight, delayed or dead, and expires earlier ids',
+      ],
     },
     'delays: a retried reset is applied again': {
       text: "if (earlier === 'applied') return this.#confirmUnchanged(consumer);",
@@ -120,6 +155,10 @@ export const DELAY_BUGS: Bugs = {
       text: 'else awaitMajority(master, now, (failure) => onEnd(failure ?? { state: consumer.state }));',
       replacement: 'else onEnd({ state: consumer.state });',
       breaks: ['definitions-are-final'],
+      test: [
+        'core/consumers/reset.test.ts',
+        'succeeds when a majority has it, also when it is retried',
+      ],
     },
   },
   'consumers/table.ts': {
@@ -127,6 +166,10 @@ export const DELAY_BUGS: Bugs = {
       text: 'const isRedefined = snapshot.definedAt !== this.head?.definedAt;',
       replacement: 'const isRedefined = this.head === null;',
       breaks: ['definitions-are-final'],
+      test: [
+        'core/consumers/table.test.ts',
+        'saves definitions at once, and progress in the background',
+      ],
     },
   },
   'consumers/reset.ts': {
@@ -139,26 +182,46 @@ export const DELAY_BUGS: Bugs = {
       text: 'target.from < start ?',
       replacement: 'false ?',
       breaks: ['reset-is-exact'],
+      test: [
+        'core/consumers/reset.test.ts',
+        'is rejected for a trimmed seq, but an early time means the start of the log',
+      ],
     },
     'delays: a reset to a time skips one message': {
       text: 'log.firstSince(target.since)',
       replacement: 'log.firstSince(target.since) + 1',
       breaks: ['reset-is-exact'],
+      test: [
+        'core/consumers/reset.test.ts',
+        'moves to a seq, a time or the end, and keeps the settings',
+      ],
     },
     'delays: every reset changes the idempotency keys': {
       text: 'keySalt: hasNewKeys ?',
       replacement: 'keySalt: true ?',
       breaks: ['keys-identify-messages'],
+      test: [
+        'core/consumers/reset.test.ts',
+        'keeps the idempotency keys, and changes them for good with newKeys',
+      ],
     },
     'delays: a reset with newKeys keeps the idempotency keys': {
       text: 'keySalt: hasNewKeys ?',
       replacement: 'keySalt: false ?',
       breaks: ['keys-identify-messages'],
+      test: [
+        'core/consumers/reset.test.ts',
+        'keeps the idempotency keys, and changes them for good with newKeys',
+      ],
     },
     'delays: a reset returns to the keys from before newKeys': {
       text: "(state.reset?.keySalt ?? '')",
       replacement: "''",
       breaks: ['keys-identify-messages'],
+      test: [
+        'core/consumers/reset.test.ts',
+        'keeps the idempotency keys, and changes them for good with newKeys',
+      ],
     },
   },
 };

@@ -35,6 +35,10 @@ export const ELECTION_BUGS: Bugs = {
     this.#replica.commit(this.#masterCommitted);`,
       replacement: '    this.#replica.commit(this.#masterCommitted);',
       breaks: ['committed-is-final'],
+      test: [
+        'core/log/apply.test.ts',
+        'trims nothing before the logs are matched, or beyond the end of this log',
+      ],
     },
   },
   'recovery/best-log.ts': {
@@ -47,6 +51,10 @@ export const ELECTION_BUGS: Bugs = {
         'majority-writes-survive',
         'committed-is-final',
         'trim-only-committed',
+      ],
+      test: [
+        'core/recovery/recovery.test.ts',
+        'is the one whose last entry has the highest epoch, however short',
       ],
     },
   },
@@ -61,6 +69,10 @@ export const ELECTION_BUGS: Bugs = {
       text: 'if (members[0] === undefined || !isComplete(members[0])) {',
       replacement: 'if (members[0] === undefined) {',
       breaks: ['takeover-safety'],
+      test: [
+        'core/recovery/completeness.test.ts',
+        'for ICC returns: this node may lack acknowledged messages',
+      ],
     },
     'incomplete members vote': {
       text: 'return member.isComplete && (member.logId ?? logId) === logId;',
@@ -73,21 +85,31 @@ export const ELECTION_BUGS: Bugs = {
       text: 'return this.isComplete && this.replica.hasLog;',
       replacement: 'return this.isComplete;',
       breaks: ['takeover-safety', 'no-second-log'],
+      test: [
+        'core/node-promises.test.ts',
+        'is complete, and does not campaign until it has received the log',
+      ],
     },
     'an active master considers any candidate': {
       text: 'if (this.#handover?.isOfferedTo(request)) return null;',
       replacement: 'if (request.sender !== undefined) return null;',
       breaks: ['sticky-master'],
+      test: [
+        'core/node.test.ts',
+        'is offered to the named member, accepts only its prepare, and ends with the new master',
+      ],
     },
     'a candidate keeps campaigning after contact with a master': {
       text: "if (!isSuccessor) this.#master?.stepDown('another master is active');",
       replacement: 'if (isSuccessor) return;',
       breaks: ['sticky-master'],
+      test: ['core/node.test.ts', 'abandons its campaign on a heartbeat or a frame from a master'],
     },
     'a heartbeat addressed to another incarnation counts as contact with the master': {
       text: 'if (isPromised && this.#isForThisIncarnation(request)) {',
       replacement: 'if (isPromised) {',
       breaks: ['stale-incarnation-ignored'],
+      test: ['core/node.test.ts', 'does not count a heartbeat for another incarnation as contact'],
     },
     'a master keeps its role after stepping down': {
       text: `this.#master = null;
@@ -114,11 +136,19 @@ export const ELECTION_BUGS: Bugs = {
       text: 'Math.min(Math.max(sentAt, this.#tookOverAt), this.#syncedAt);',
       replacement: 'Math.max(sentAt, this.#tookOverAt);',
       breaks: ['check-quorum'],
+      test: [
+        'core/node.test.ts',
+        'steps down when its disk hangs, without busy-waiting in the meantime',
+      ],
     },
     'the quorum check spins while the master waits for its disk': {
       text: 'return this.#checkedAt + CHECK_MS;',
       replacement: 'return this.#syncedAt + CHECK_MS;',
       breaks: ['no-livelock'],
+      test: [
+        'core/node.test.ts',
+        'steps down when its disk hangs, without busy-waiting in the meantime',
+      ],
     },
   },
   'replication/heartbeat.ts': {
@@ -147,6 +177,7 @@ export const ELECTION_BUGS: Bugs = {
       text: "return this.status === 'Healthy' && this.isComplete && this.countedLength >= length;",
       replacement: "return this.status === 'Healthy' && length >= 0;",
       breaks: ['handover-target-in-sync'],
+      test: ['core/election/handover.test.ts', 'is not offered to a member that lags'],
     },
     'an entry of an older epoch is committed by counting replicas': {
       text: 'return acked >= start.firstSeq - 1 && this.counts ? acked : 0;',
@@ -161,7 +192,6 @@ export const ELECTION_BUGS: Bugs = {
   },
   'election/handover.ts': {
     'an offer of leadership is sent after the transfer has ended': {
-      seed: 470,
       text: 'this.#master.withdrawHandover();',
       breaks: ['handover-target-in-sync'],
     },
@@ -172,11 +202,14 @@ export const ELECTION_BUGS: Bugs = {
     this.keys.truncate(length);`,
       replacement: 'truncate();',
       breaks: ['keys-replicated'],
+      test: [
+        'core/log/replica.test.ts',
+        'truncates entries, keys and epochs together, and counts the discarded entries',
+      ],
     },
   },
   'log/log.ts': {
     'an empty epoch leaves the previous epoch in the list twice': {
-      seed: 1598,
       text: 'if (!continuesPrevious) this.#epochs.push({ epoch, firstSeq, writer });',
       replacement:
         'this.#epochs.push({ epoch, firstSeq, writer: continuesPrevious ? writer : writer });',
@@ -185,7 +218,6 @@ export const ELECTION_BUGS: Bugs = {
   },
   'concerns/tail-cursor.ts': {
     'uncommitted entries reset a tail with read concern majority': {
-      seed: 1423,
       text: `const length = this.#concern === 'majority' ? visibleLength : log.length;
     const starts =
       this.#concern === 'majority'
@@ -201,6 +233,7 @@ export const ELECTION_BUGS: Bugs = {
       text: "'EAI_NODATA',",
       replacement: "'EAI_NODATA', 'EAI_AGAIN',",
       breaks: ['sticky-master'],
+      test: ['replication/peer-rpc.test.ts', 'returns false for EAI_AGAIN'],
     },
   },
 };

@@ -1,127 +1,114 @@
 /**
- * `make mutants`: mutation testing of the simulator. Plants one bug at a time in the core and runs
- * seeds until an invariant fails. Exits with 1 if a mutant survives, violates an unexpected
- * invariant or no longer matches the source, or if the unmodified core fails.
+ * `make mutants`: mutation testing. Plants one bug at a time in the core, and runs the mutant's unit
+ * test or its seed from `seeds.json`. If that seed is stale or missing, it searches for another.
+ * Exits with 1 if a mutant survives, violates only unexpected invariants or no longer matches the
+ * source, or if the unmodified core fails one of the same seeds and tests.
  *   ONLY=backoff   only the mutants whose name contains this text
  *                  ONLY=elections selects clusters with elections, ONLY=small the model checker
- *   SEEDS=500      the number of seeds within which each mutant must be killed; default 4000
+ *   RECORD=1       writes the seeds that the searches find to `seeds.json`
+ *   SECONDS=30     the time limit for one mutant, including its search
+ *   SEEDS=4000     the most seeds in one search
+ *   WORKERS=1      the number of mutants that run at once; by default one per core
  */
-import { type ChildProcess, fork } from 'node:child_process';
-import { rmSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { fileURLToPath } from 'node:url';
 import { WORLDS } from '../simulator/elections/small/worlds.ts';
 import { range } from '../support/range.ts';
-import { integerIn, stop } from '../support/settings.ts';
-import { classifyFailure, type Mutant, plant, type Simulator, validateMutant } from './mutant.ts';
+import { integerIn, isOn, stop } from '../support/settings.ts';
+import { classifyFailure, type Mutant, type Simulator, validateMutant } from './mutant.ts';
 import { MUTANTS } from './mutants.ts';
-import type { SeedResult, Task } from './worker.ts';
+import { readSeeds, recordSeed } from './recorded-seeds.ts';
+import type { SeedResult } from './worker.ts';
+import { Workspace } from './workspace.ts';
 
-/** A mutant that passes this many seeds has survived. */
 const SEEDS_MAX = integerIn('SEEDS', 4000);
-/** The number of seeds for the baseline run of the unmodified core. */
-const BASELINE_SEEDS = 100;
-/** The timeout for one seed. A seed takes about 10 to 200 ms, and a small world 2 s. */
-const SEED_MS_MAX = 60_000;
+const TIMEOUT_MS = 1000 * integerIn('SECONDS', 30);
+const WORKERS = integerIn('WORKERS', availableParallelism());
+const IS_RECORDING = isOn('RECORD');
+const RECORDED_SEEDS = readSeeds();
 const NAME_CHARS = 86;
-const PROBLEM_CHARS = 100;
+const DETAIL_CHARS = 100;
 
-interface MutantResult {
-  readonly name: string;
-  /** The seed that failed; null if the mutant survived. */
-  readonly seed: number | null;
-  readonly problem: string;
-  readonly ms: number;
-  /** False if the failure is not one that the mutant lists in `breaks`. */
-  readonly isExpected: boolean;
+interface Outcome {
+  readonly mutant: Mutant;
+  /** The seed or the unit test that failed; null if the mutant survived. */
+  readonly killedBy: number | 'test' | null;
+  readonly detail: string;
 }
 
-type Outcome = Pick<MutantResult, 'seed' | 'problem'>;
+async function testMutant(workspace: Workspace, mutant: Mutant): Promise<Outcome> {
+  workspace.plant(mutant);
+  const { test } = mutant;
+  try {
+    if (test === undefined) return await searchSeeds(workspace, mutant);
+    const killedBy = (await workspace.passes(test, TIMEOUT_MS)) ? null : 'test';
+    return { mutant, killedBy, detail: test.join(': ') };
+  } catch (error) {
+    return { mutant, killedBy: null, detail: (error as Error).message };
+  }
+}
 
-/** Tests mutants one at a time in a child process, which is replaced after a timeout. */
-class Worker {
-  #child: ChildProcess | null = null;
+async function searchSeeds(workspace: Workspace, mutant: Mutant): Promise<Outcome> {
+  const { name, simulator, breaks, listSeeds } = mutant;
+  const all =
+    listSeeds?.(SEEDS_MAX) ?? range(1, simulator === 'elections/small' ? WORLDS.length : SEEDS_MAX);
+  const seeds = [...new Set([RECORDED_SEEDS[name] ?? (all[0] as number), ...all])];
+  const isKill = ({ problem }: SeedResult) =>
+    problem !== null && breaks.includes(classifyFailure(problem));
+  const results = await workspace.runSeeds(simulator, seeds, TIMEOUT_MS, isKill);
+  const kill = results.find(isKill);
+  if (kill !== undefined) return { mutant, killedBy: kill.seed, detail: kill.problem as string };
+  const other = results.find(({ problem }) => problem !== null);
+  const detail =
+    other === undefined
+      ? `${results.length} seeds passed`
+      : `an unexpected failure at seed ${other.seed}: ${other.problem}`;
+  return { mutant, killedBy: null, detail };
+}
 
-  /** Runs the seeds against this mutant, or against the unmodified core if it is null. */
-  async test(mutant: Mutant | null, simulator: Simulator): Promise<MutantResult> {
-    const folder = plant(mutant);
-    const since = performance.now();
-    const seedCount = mutant === null ? BASELINE_SEEDS : SEEDS_MAX;
-    const all =
-      mutant?.listSeeds?.(seedCount) ??
-      range(1, simulator === 'elections/small' ? WORLDS.length : seedCount);
-    const seeds = [...new Set([mutant?.seed ?? (all[0] as number), ...all])];
-    try {
-      const outcome = await this.#runSeeds({ folder, seeds, simulator });
-      const ms = Math.round(performance.now() - since);
-      const isExpected =
-        outcome.seed === null || mutant?.breaks.includes(classifyFailure(outcome.problem)) === true;
-      return { name: mutant?.name ?? 'baseline', ...outcome, ms, isExpected };
-    } finally {
-      rmSync(folder, { recursive: true, force: true });
+/** A seed or a test that also fails on the unmodified core proves nothing. Returns such failures. */
+async function checkUnmodified(outcomes: readonly Outcome[]): Promise<string[]> {
+  const failures: string[] = [];
+  const simulators = new Set<Simulator>(outcomes.map(({ mutant }) => mutant.simulator));
+  await runInWorkspaces([...simulators], async (workspace, simulator) => {
+    const own = outcomes.filter(({ mutant }) => mutant.simulator === simulator);
+    for (const { mutant, killedBy, detail } of own) {
+      if (mutant.test === undefined || killedBy === null) continue;
+      if (!(await workspace.passes(mutant.test, TIMEOUT_MS))) failures.push(detail);
     }
-  }
-
-  #runSeeds(task: Task): Promise<Outcome> {
-    this.#child ??= fork(fileURLToPath(new URL('worker.ts', import.meta.url)), {
-      stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
-    });
-    const child = this.#child;
-    return new Promise((resolve, reject) => {
-      let [seed = 1, ...remaining] = task.seeds;
-      const finish = (outcome: Outcome) => {
-        clearTimeout(timeout);
-        child.removeAllListeners();
-        resolve(outcome);
-      };
-      const timeout = setTimeout(() => {
-        finish({ seed, problem: '[no-livelock] the seed timed out' });
-        this.end();
-      }, SEED_MS_MAX);
-      child.on('message', (seedResult: SeedResult) => {
-        timeout.refresh();
-        const { problem, failsUnmodified } = seedResult;
-        if (problem !== null && !failsUnmodified) finish({ seed: seedResult.seed, problem });
-        else if (remaining.length === 0) finish({ seed: null, problem: '' });
-        else seed = remaining.shift() as number;
-      });
-      child.once('exit', (code) => {
-        clearTimeout(timeout);
-        reject(new Error(`a worker exited with ${code} at seed ${seed}`));
-      });
-      child.send(task);
-    });
-  }
-
-  end(): void {
-    this.#child?.kill('SIGKILL');
-    this.#child = null;
-  }
+    const killers = new Set(own.map(({ killedBy }) => killedBy));
+    const seeds = [...killers].filter((killer) => typeof killer === 'number');
+    if (seeds.length === 0) return;
+    const timeoutMs = TIMEOUT_MS * seeds.length;
+    const results = await workspace.runSeeds(simulator, seeds, timeoutMs, () => false);
+    failures.push(...results.flatMap(({ problem }) => problem ?? []));
+    if (results.length < seeds.length) failures.push(`seed ${seeds[results.length]} timed out`);
+  });
+  return failures;
 }
 
-async function testAll(mutants: readonly Mutant[]): Promise<MutantResult[]> {
-  const results: MutantResult[] = [];
-  const queue = [...mutants];
+/** Works through the items with one new workspace per worker. */
+async function runInWorkspaces<Item>(
+  items: readonly Item[],
+  run: (workspace: Workspace, item: Item) => Promise<void>,
+): Promise<void> {
+  const queue = items.values();
   const work = async () => {
-    const worker = new Worker();
-    for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
-      const result = await worker.test(next, next.simulator);
-      results.push(result);
-      print(result);
+    const workspace = new Workspace();
+    try {
+      for (const item of queue) await run(workspace, item);
+    } finally {
+      await workspace.remove();
     }
-    worker.end();
   };
-  await Promise.all(Array.from({ length: availableParallelism() }, work));
-  return results;
+  await Promise.all(Array.from({ length: Math.min(WORKERS, items.length) }, work));
 }
 
-function print({ name, seed, problem, ms }: MutantResult): void {
-  const status = seed === null ? 'SURVIVED' : `seed ${seed}`;
-  const line = problem.split('\n')[0] as string;
-  const short = line.length > PROBLEM_CHARS ? `${line.slice(0, PROBLEM_CHARS - 1)}…` : line;
-  console.log(
-    `${name.padEnd(NAME_CHARS)} ${status.padEnd(9)} ${String(ms).padStart(6)} ms  ${short}`,
-  );
+function print({ mutant, killedBy, detail }: Outcome, ms: number): void {
+  const status = typeof killedBy === 'number' ? `seed ${killedBy}` : (killedBy ?? 'SURVIVED');
+  const line = detail.split('\n')[0] as string;
+  const short = line.length > DETAIL_CHARS ? `${line.slice(0, DETAIL_CHARS - 1)}…` : line;
+  const time = `${ms.toFixed(0).padStart(6)} ms`;
+  console.log(`${mutant.name.padEnd(NAME_CHARS)} ${status.padEnd(10)} ${time}  ${short}`);
 }
 
 async function main(): Promise<number> {
@@ -131,27 +118,28 @@ async function main(): Promise<number> {
   const problems = mutants.map(validateMutant).filter((problem) => problem !== null);
   for (const problem of problems) console.log(problem);
   if (problems.length > 0) return 1;
-  const worker = new Worker();
-  for (const simulator of new Set(mutants.map(({ simulator }) => simulator))) {
-    const baseline = await worker.test(null, simulator);
-    if (baseline.seed !== null) {
-      worker.end();
-      console.log(`the unmodified core fails at seed ${baseline.seed}: ${baseline.problem}`);
-      return 1;
-    }
-    console.log(`the unmodified core passes '${simulator}' in ${baseline.ms} ms`);
-  }
-  worker.end();
+
+  const outcomes: Outcome[] = [];
+  await runInWorkspaces(mutants, async (workspace, mutant) => {
+    const since = performance.now();
+    const outcome = await testMutant(workspace, mutant);
+    outcomes.push(outcome);
+    print(outcome, performance.now() - since);
+  });
   console.log();
-  const results = await testAll(mutants);
-  const survivors = results.filter(({ seed }) => seed === null);
-  for (const { name } of survivors) console.log(`survived ${SEEDS_MAX} seeds: ${name}`);
-  const unexpected = results.filter(({ isExpected }) => !isExpected);
-  for (const { name, problem } of unexpected) {
-    console.log(`killed by an unexpected invariant: ${name}: ${classifyFailure(problem)}`);
+  const failures = await checkUnmodified(outcomes);
+  for (const failure of failures) console.log(`the unmodified core fails: ${failure}`);
+  if (failures.length > 0) return 1;
+
+  for (const { mutant, killedBy } of outcomes) {
+    if (typeof killedBy !== 'number' || killedBy === RECORDED_SEEDS[mutant.name]) continue;
+    if (IS_RECORDING) recordSeed(mutant.name, killedBy);
+    else console.log(`stale or missing seed; RECORD=1 records ${killedBy}: ${mutant.name}`);
   }
-  console.log(`\n${results.length - survivors.length} killed, ${survivors.length} survived`);
-  return survivors.length + unexpected.length === 0 ? 0 : 1;
+  const survivors = outcomes.filter(({ killedBy }) => killedBy === null);
+  for (const { mutant, detail } of survivors) console.log(`survived: ${mutant.name}: ${detail}`);
+  console.log(`${outcomes.length - survivors.length} killed, ${survivors.length} survived`);
+  return survivors.length === 0 ? 0 : 1;
 }
 
 process.exitCode = await main();

@@ -9,11 +9,19 @@ export const MASTER_BUGS: Bugs = {
       text: 'if (other === undefined) return null;',
       replacement: 'if (other !== peer) return null;',
       breaks: ['committed-is-final', 'write-concern-met'],
+      test: [
+        'core/master-incarnations.test.ts',
+        'goes back to a poll after another node responded at that address',
+      ],
     },
     'copies count towards w before the entry is durable on the master': {
       text: 'Math.min(ownLength, (this.#members[i] as Peer).countedLength)',
       replacement: '(this.#members[i] as Peer).countedLength',
       breaks: ['write-concern-met'],
+      test: [
+        'core/master-disk.test.ts',
+        'counts no copy toward w until the entry is durable on its own disk',
+      ],
     },
   },
   'replication/progress.ts': {
@@ -38,6 +46,10 @@ export const MASTER_BUGS: Bugs = {
       text: 'if (ack.epoch !== epoch) return',
       replacement: 'if (ack.epoch > epoch) return',
       breaks: ['acked-length-matches-acks', 'write-concern-met'],
+      test: [
+        'core/master.test.ts',
+        'with a lower epoch aborts the stream, and seq 2 is retried with backoff',
+      ],
     },
   },
   'replication/peer.ts': {
@@ -45,6 +57,10 @@ export const MASTER_BUGS: Bugs = {
       text: 'return this.#stream?.number === stream;',
       replacement: 'return this.#stream !== null;',
       breaks: ['acked-length-matches-acks', 'bounded'],
+      test: [
+        'core/master-slow-link.test.ts',
+        'gets no credit for the progress of another incarnation or an earlier stream',
+      ],
     },
     'a secondary counts towards w before it has the whole log that the master took over': {
       text: 'return acked >= start.firstSeq - 1 && this.counts ? acked : 0;',
@@ -201,6 +217,10 @@ export const MASTER_BUGS: Bugs = {
       text: 'progress.acked < start - 1 && this.next > length',
       replacement: 'start < 0 && length < 0',
       breaks: ['convergence'],
+      test: [
+        'core/master-trims.test.ts',
+        'sends an empty frame to a secondary that is missing only trimmed entries',
+      ],
     },
     'the send window is unbounded': {
       text: 'return this.inFlight.length < (this.isProbing ? 1 : WINDOW_FRAMES_MAX);',
@@ -216,6 +236,10 @@ export const MASTER_BUGS: Bugs = {
       text: 'return this.#lastActivityAt + this.ackTimeoutMs;',
       replacement: 'return Number.POSITIVE_INFINITY;',
       breaks: ['available-after-faults', 'convergence'],
+      test: [
+        'core/master-slow-link.test.ts',
+        'gets no credit for the progress of another incarnation or an earlier stream',
+      ],
     },
   },
   'replication/retry-state.ts': {
@@ -223,6 +247,10 @@ export const MASTER_BUGS: Bugs = {
       text: 'this.retryAt = now + delayMs;',
       replacement: 'this.retryAt = now + delayMs * Number.POSITIVE_INFINITY;',
       breaks: ['available-after-faults', 'convergence'],
+      test: [
+        'core/master-commit-notices.test.ts',
+        'is repeated on a new stream, which may reach a different incarnation',
+      ],
     },
     'a success does not reset the failure count': {
       text: `this.failures = 0;
@@ -235,6 +263,10 @@ export const MASTER_BUGS: Bugs = {
     this.retryAt = 0;`,
       replacement: 'this.failures = 0;',
       breaks: ['replication-resumes'],
+      test: [
+        'core/master-incarnations.test.ts',
+        'triggers an immediate heartbeat for the new bootId, regardless of earlier failures',
+      ],
     },
   },
   'replication/backoff.ts': {
@@ -242,6 +274,10 @@ export const MASTER_BUGS: Bugs = {
       text: 'return random * Math.min(maxMs, baseMs * 2 ** doublings);',
       replacement: 'return random * Math.max(maxMs, baseMs * 2 ** doublings);',
       breaks: ['bounded'],
+      test: [
+        'core/master-commit-notices.test.ts',
+        'is repeated on a new stream, which may reach a different incarnation',
+      ],
     },
   },
   'replication/failure-detector.ts': {
@@ -249,6 +285,10 @@ export const MASTER_BUGS: Bugs = {
       text: 'this.#misses >= this.#config.unhealthyAfterMisses',
       replacement: 'this.#misses >= this.#config.unhealthyAfterMisses + 1000',
       breaks: ['appends-need-quorum'],
+      test: [
+        'core/master.test.ts',
+        'mark a secondary Suspected after 1 miss, Unhealthy after 3, and Healthy after 1 response',
+      ],
     },
     'an Unhealthy secondary stays Unhealthy after it responds': {
       text: `this.#hasResponded = true;

@@ -45,6 +45,10 @@ export const MEMBERSHIP_BUGS: Bugs = {
       text: 'if (!isLogReplicated || hasLegacyMember(this.#cluster)) return false;',
       replacement: 'if (hasLegacyMember(this.#cluster)) return false;',
       breaks: ['member-change-safety'],
+      test: [
+        'core/membership-changes.test.ts',
+        'waits until a majority of the current members has all committed entries',
+      ],
     },
     'a lost disk is replaced without vacating its voter slot first': {
       text: 'const isVacated = slot.disk !== null && members.length % 2 === 1;',
@@ -56,6 +60,17 @@ export const MEMBERSHIP_BUGS: Bugs = {
     });
     if (!members || !this.#isConfirmed(members, now)) return false;`,
       replacement: 'return proposal !== null; }); if (!members) return false;',
+      breaks: ['member-list-has-quorum'],
+      test: [
+        'core/master-elections.test.ts',
+        'gets no voter slot until it has all committed entries',
+      ],
+    },
+    'a master vacates voter slots until no majority is left': {
+      text: 'if (!members || !this.#isConfirmed(members, now)) return false;',
+      replacement: `const slot = list.members.find(({ id, disk }) => id !== this.#membership.id && disk !== null);
+        const vacated = list.members.map((other) => (other === slot ? { ...slot, disk: null } : other));
+        return this.#membership.write({ ...list, version: list.version + 1, members: vacated });`,
       breaks: ['member-list-has-quorum'],
     },
   },
@@ -85,7 +100,6 @@ export const MEMBERSHIP_BUGS: Bugs = {
       breaks: ['available-after-faults'],
     },
     'a master does not step down for a newer member list': {
-      seed: 453,
       text: "if (this.#membership?.learn(list)) this.#master?.stepDown('superseded by a newer member list');",
       replacement: 'this.#membership?.learn(list);',
       breaks: [
@@ -106,6 +120,10 @@ export const MEMBERSHIP_BUGS: Bugs = {
         'committed-is-final',
         'receipt-is-exact',
         'available-after-faults',
+      ],
+      test: [
+        'core/membership-changes.test.ts',
+        'times out a wait whose w now exceeds the cluster size',
       ],
     },
   },

@@ -1,10 +1,9 @@
 /**
- * A mutant: a snippet of the core, replaced with a plausible bug. Each mutant is planted in its own
+ * A mutant: a snippet of the core, replaced with a plausible bug. Each mutant is planted in a
  * copy of the sources, so the working tree is never modified. The snippet must occur exactly once,
  * so that a refactoring cannot silently disable a mutant.
  */
-import { cpSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type InvariantId, parseInvariantId } from '../simulator/checks/invariant-ids.ts';
@@ -16,15 +15,18 @@ export type Failure = InvariantId | 'crash';
 /** The simulator of one kind of cluster, or the model checker, where a seed selects a small world. */
 export type Simulator = KindName | 'elections/small';
 
+/** A test file, relative to `test/lib`, and the name of one test in it. */
+export type UnitTest = readonly [file: string, name: string];
+
 /** A source snippet and its buggy replacement. */
 interface Bug {
   readonly text: string;
   /** If omitted, the snippet is deleted. */
   readonly replacement?: string;
-  /** The expected failures. Any other failure fails the run. */
+  /** The expected failures in the simulator. No other failure counts as a kill. */
   readonly breaks: readonly Failure[];
-  /** A high seed that is known to kill the mutant; it runs first. */
-  readonly seed?: number;
+  /** Runs instead of the simulator. For a bug that few seeds find, because seeds go stale. */
+  readonly test?: UnitTest | undefined;
   /** If set, the model checker also tests the mutant, and expects these client-visible failures. */
   readonly breaksInSmallWorlds?: readonly Failure[];
 }
@@ -41,8 +43,6 @@ export interface Mutant extends Bug {
 }
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-/** The paths that the simulator needs. */
-const COPIED = ['package.json', 'src/lib', 'test/simulator'];
 
 /** Why this mutant cannot be planted; null if it can. */
 export function validateMutant(mutant: Mutant): string | null {
@@ -58,22 +58,16 @@ export function classifyFailure(problem: string): Failure {
   return parseInvariantId(problem) ?? 'crash';
 }
 
-/** Copies the sources to a temporary folder, applies the mutant if any, and returns the folder. */
-export function plant(mutant: Mutant | null): string {
-  const folder = mkdtempSync(join(tmpdir(), 'mutant-'));
-  for (const path of COPIED) cpSync(join(ROOT, path), join(folder, path), { recursive: true });
-  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
-  if (mutant !== null) {
-    const { file, text, replacement = '' } = mutant;
-    const source = readSource(mutant);
-    const [[start, end]] = findMatches(text, source) as [[number, number]];
-    const changed = source.slice(0, start) + replacement + source.slice(end);
-    writeFileSync(join(folder, 'src/lib/core', file), changed);
-  }
-  return folder;
+/** The source of the mutant's file, with the bug. */
+export function mutateSource(mutant: Mutant): string {
+  const { text, replacement = '' } = mutant;
+  const source = readSource(mutant);
+  const [[start, end]] = findMatches(text, source) as [[number, number]];
+  return source.slice(0, start) + replacement + source.slice(end);
 }
 
-function readSource({ file }: Mutant): string {
+/** The source of the mutant's file, without the bug. */
+export function readSource({ file }: Mutant): string {
   return readFileSync(join(ROOT, 'src/lib/core', file), 'utf8');
 }
 

@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { INVARIANTS, type InvariantId } from '../simulator/checks/invariant-ids.ts';
 import { validateMutant } from './mutant.ts';
 import { MUTANTS } from './mutants.ts';
+import { readSeeds } from './recorded-seeds.ts';
+
+const SIMULATED = MUTANTS.filter(({ test }) => test === undefined);
 
 it('every mutant matches the source exactly once and has a unique name', () => {
   assert.deepEqual(
@@ -9,4 +13,17 @@ it('every mutant matches the source exactly once and has a unique name', () => {
     [],
   );
   assert.equal(new Set(MUTANTS.map(({ name }) => name)).size, MUTANTS.length);
+});
+
+it('every mutant has either a unit test or a recorded seed', () => {
+  assert.deepEqual(Object.keys(readSeeds()).sort(), SIMULATED.map(({ name }) => name).sort());
+});
+
+it('every invariant is expected of a mutant that runs in the simulator', () => {
+  const expected = new Set(SIMULATED.flatMap(({ breaks }) => breaks));
+  const ids = Object.keys(INVARIANTS) as InvariantId[];
+  assert.deepEqual(
+    ids.filter((id) => !expected.has(id)),
+    [],
+  );
 });

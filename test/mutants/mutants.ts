@@ -50,7 +50,7 @@ function mutantsFor(simulator: KindName, ...lists: readonly Bugs[]): Mutant[] {
       const modelChecked = {
         name: `${name} (small worlds)`,
         simulator: 'elections/small',
-        seed: 1,
+        test: undefined,
         breaks,
       } as const;
       return [mutant, { ...mutant, ...modelChecked }];

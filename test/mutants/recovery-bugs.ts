@@ -6,6 +6,10 @@ export const RECOVERY_BUGS: Bugs = {
     'recovery picks the longest log, regardless of its ballot': {
       text: '(ballotsCompatible(a.lastBallot, b.lastBallot) ? 0 : compareBallots(b.lastBallot, a.lastBallot)) ||',
       breaks: ['no-data-loss', 'best-log-wins'],
+      test: [
+        'core/recovery/recovery.test.ts',
+        'is the one whose last entry has the highest epoch, however short',
+      ],
     },
     'recovery picks the shortest log': {
       text: 'b.length - a.length ||',
@@ -22,9 +26,12 @@ export const RECOVERY_BUGS: Bugs = {
       breaks: ['no-data-loss', 'best-log-wins', 'takeover-liveness'],
     },
     'recovery prefers an old log to a new one with a quorum of complete nodes': {
-      seed: 605,
       text: 'logs.find((offered) => hasCompleteQuorum(offered.logId)) ??',
       breaks: ['majority-writes-survive', 'takeover-liveness'],
+      test: [
+        'core/recovery/recovery.test.ts',
+        'is the one with a complete quorum, even if another log has a higher epoch',
+      ],
     },
     'a log is ranked by the promised ballot instead of its last written ballot': {
       text: 'epoch: prepareReply.lastEpoch, writer: prepareReply.lastWriter',
@@ -47,6 +54,10 @@ export const RECOVERY_BUGS: Bugs = {
       text: 'let seen = newerBallot(this.#replica.ballot, this.#newestSeen);',
       replacement: 'let seen = NO_BALLOT;',
       breaks: ['epoch-is-new'],
+      test: [
+        'core/recovery/recovery-promises.test.ts',
+        'blocks recovery if it times out between poll and promise, but not if it goes down',
+      ],
     },
     'a poll ends at the first response': {
       text: `if (this.#outstanding.size > 0 && !this.#isDecided()) return;
@@ -73,6 +84,7 @@ export const RECOVERY_BUGS: Bugs = {
     'a superseded candidate continues its recovery': {
       text: '        isSuperseded = true;',
       breaks: ['takeover-safety'],
+      test: ['core/recovery/recovery.test.ts', 'yields to a master that prepares a higher epoch'],
     },
     'a secondary that ignored the prepare counts as a promise': {
       text: 'this.#polled.get(secondary)?.bootId || ignoredPrepare(response, prepare)',
@@ -94,6 +106,10 @@ export const RECOVERY_BUGS: Bugs = {
       text: 'return compareBallots(replica.durableBallot, prepare) === 0;',
       replacement: 'return true;',
       breaks: ['promise-before-prepare'],
+      test: [
+        'core/recovery/recovery-promises.test.ts',
+        'must be on disk before any prepare is sent, with a log',
+      ],
     },
     'a candidate sends its prepare after an insufficient poll': {
       text: `if (verdict.rule === null) this.#retryLater(verdict.reason);
@@ -111,6 +127,10 @@ export const RECOVERY_BUGS: Bugs = {
       text: 'return compareBallots(frame, this.#prepare as Prepare) > 0 ? COMPETING_MASTER : null;',
       replacement: 'return null;',
       breaks: ['fetched-log-verified'],
+      test: [
+        'core/recovery/recovery-promises.test.ts',
+        'is rejected if it has promised a newer epoch',
+      ],
     },
     'an interrupted fetch counts as finished': {
       text: 'if (this.#isCompared && this.#replica.log.length >= source.length) this.#fetchNext();',
@@ -118,7 +138,6 @@ export const RECOVERY_BUGS: Bugs = {
       breaks: ['no-data-loss', 'best-log-wins'],
     },
     'a fetch that never started counts as finished if the local log is long enough': {
-      seed: 364,
       text: 'if (this.#isCompared && this.#replica.log.length >= source.length) this.#fetchNext();',
       replacement: 'if (this.#replica.log.length >= source.length) this.#fetchNext();',
       breaks: ['fetched-log-verified'],
@@ -142,6 +161,10 @@ export const RECOVERY_BUGS: Bugs = {
       text: 'member.isComplete && member.logId === logId);',
       replacement: 'member.isComplete);',
       breaks: ['takeover-safety'],
+      test: [
+        'core/recovery/completeness.test.ts',
+        'matches a model that enumerates every majority, for all clusters of up to 4 nodes',
+      ],
     },
   },
   'ballot.ts': {
@@ -156,6 +179,7 @@ export const RECOVERY_BUGS: Bugs = {
       text: "'EAI_NODATA',",
       replacement: "'EAI_NODATA', 'EAI_AGAIN',",
       breaks: ['takeover-safety'],
+      test: ['replication/peer-rpc.test.ts', 'returns false for EAI_AGAIN'],
     },
   },
 };

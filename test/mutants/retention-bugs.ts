@@ -46,6 +46,7 @@ export const CONSUMER_TRIM_BUGS: Bugs = {
     'trims: a checkpoint stays valid after a consumer is created': {
       text: 'this.#safeStart = 1;',
       breaks: ['holds-are-kept', 'progress-outlives-trim', 'crash'],
+      test: ['core/consumers/trim-gate.test.ts', 'does not cover a consumer that is created later'],
     },
   },
   'consumers/table.ts': {
@@ -53,6 +54,10 @@ export const CONSUMER_TRIM_BUGS: Bugs = {
       text: 'const mustSave = checkpoint > count;',
       replacement: 'const mustSave = false;',
       breaks: ['progress-outlives-trim'],
+      test: [
+        'core/consumers/trim-gate.test.ts',
+        'is saved once by a secondary that reaches it with a delta',
+      ],
     },
   },
   'recovery/recovery.ts': {
@@ -60,11 +65,16 @@ export const CONSUMER_TRIM_BUGS: Bugs = {
       text: 'if (voter === undefined) return false;',
       replacement: 'return false;',
       breaks: ['holds-are-kept'],
+      test: ['core/recovery/held-messages.test.ts', 'sends no prepare if a voter has them'],
     },
     "trims: a new master adopts a former master's trim of held messages": {
       text: 'Math.min(Math.max(1, ...starts), this.#replica.consumers.neededFrom)',
       replacement: 'Math.max(1, ...starts)',
       breaks: ['holds-are-kept'],
+      test: [
+        'core/recovery/held-messages.test.ts',
+        'first fetches the held messages from a node that has them',
+      ],
     },
   },
   'log/apply.ts': {
@@ -72,6 +82,10 @@ export const CONSUMER_TRIM_BUGS: Bugs = {
       text: 'Math.max(this.#masterStart, allowed)',
       replacement: 'Math.max(this.#masterStart, start)',
       breaks: ['holds-are-kept'],
+      test: [
+        'core/recovery/held-messages.test.ts',
+        'first fetches the held messages from a node that has them',
+      ],
     },
   },
 };

@@ -52,10 +52,18 @@ export const SECONDARY_BUGS: Bugs = {
       text: 'return Math.min(this.log.length, this.#journal.durableLength);',
       replacement: 'return this.log.length;',
       breaks: ['visible-entries-durable'],
+      test: [
+        'core/log/replica.test.ts',
+        'counts no entries until everything before its newest epoch is durable',
+      ],
     },
     'truncation keeps the idempotency keys of the truncated entries': {
       text: 'this.keys.truncate(length);',
       breaks: ['keys-replicated'],
+      test: [
+        'core/log/replica.test.ts',
+        'truncates entries, keys and epochs together, and counts the discarded entries',
+      ],
     },
     'a secondary does not record the ballot that it promised': {
       text: 'this.#ballot = newerBallot(this.#ballot, ballot);',
@@ -70,6 +78,7 @@ export const SECONDARY_BUGS: Bugs = {
       text: 'if (!this.#journal.append(this.log, messages, ballot, keys, later)) return false;',
       replacement: 'this.#journal.append(this.log, messages, ballot, keys, later);',
       breaks: ['convergence', 'available-after-faults'],
+      test: ['core/log/replica.test.ts', 'changes nothing when the disk is full'],
     },
   },
   'log/apply.ts': {
@@ -78,11 +87,19 @@ export const SECONDARY_BUGS: Bugs = {
       return { kind: 'rejected', problem: 'stale-epoch', epoch: ballot.epoch };
     }`,
       breaks: ['ack-matches-log', 'acked-length-matches-acks', 'truncate-only-conflicts'],
+      test: [
+        'core/log/apply-completeness.test.ts',
+        'is rejected with stale-epoch if it is from an older master',
+      ],
     },
     'frames from the previous epoch are accepted': {
       text: 'compareBallots(frame, ballot) < 0',
       replacement: 'compareBallots(frame, ballot) < -1',
       breaks: ['ack-matches-log', 'acked-length-matches-acks', 'truncate-only-conflicts'],
+      test: [
+        'core/log/apply-completeness.test.ts',
+        'is rejected with stale-epoch if it is from an older master',
+      ],
     },
     'frames with the current ballot are rejected as stale': {
       text: '!isCurrentBallot && compareBallots(frame, ballot) < 0',
@@ -93,6 +110,10 @@ export const SECONDARY_BUGS: Bugs = {
       text: 'if (logId !== null && frame.logId !== logId && isBound) {',
       replacement: 'if (logId === undefined && isBound) {',
       breaks: ['no-second-log'],
+      test: [
+        'core/log/apply-completeness.test.ts',
+        'is rejected with log-mismatch if it has no bootId',
+      ],
     },
     'frames are accepted before the epoch lists have been compared': {
       text: "if ((frame.writer !== '' && !isCompared) || !this.#canContinueList(frame)) {",
@@ -103,6 +124,10 @@ export const SECONDARY_BUGS: Bugs = {
       text: "if ((frame.writer !== '' && !isCompared) || !this.#canContinueList(frame)) {",
       replacement: "if (frame.writer !== '' && !isCompared) {",
       breaks: ['total-order'],
+      test: [
+        'core/log/apply.test.ts',
+        'rejects an out-of-order part, and still accepts the whole list',
+      ],
     },
     'only the last part of a multi-part epoch list is used': {
       text: 'return partial === null ? epochs : partial.starts.concat(epochs);',
@@ -113,6 +138,10 @@ export const SECONDARY_BUGS: Bugs = {
       text: 'if (seq !== null) return',
       replacement: 'if (seq === 0) return',
       breaks: ['total-order'],
+      test: [
+        'core/log/apply.test.ts',
+        'that conflicts before the truncation point: diverged {"seq":2,"length":4}',
+      ],
     },
     'entries buffered under an older epoch are applied under a newer one': {
       text: `#forgetMaster(): void {
@@ -124,6 +153,10 @@ export const SECONDARY_BUGS: Bugs = {
       text: 'if (known < 0) this.#buffer(frame);',
       replacement: 'if (known < -1000) this.#buffer(frame);',
       breaks: ['no-livelock'],
+      test: [
+        'core/log/apply.test.ts',
+        'starts an epoch without an entry once all entries before it are present',
+      ],
     },
     'buffered entries are not applied when the gap closes': {
       text: 'const buffered = this.#bufferedFrom(frame.from + frame.messages.ends.length);',
@@ -134,6 +167,10 @@ export const SECONDARY_BUGS: Bugs = {
       text: 'for (let seq = from; message !== undefined; message',
       replacement: 'for (let seq = from; message !== undefined && run.length === 0; message',
       breaks: ['keyed-append-atomic'],
+      test: [
+        'core/log/apply.test.ts',
+        'that spans many epochs is written atomically, together with the buffered entries',
+      ],
     },
     'a duplicate frame is stored twice': {
       text: 'const local = sliceMessages(frame.messages, known);',
@@ -144,16 +181,19 @@ export const SECONDARY_BUGS: Bugs = {
       text: 'if (shared >= length) return true;',
       replacement: 'if (shared >= 0) return true;',
       breaks: ['ack-matches-log'],
+      test: ['core/log/apply.test.ts', 'that replaces truncated entries: abCDE'],
     },
     'truncation removes one entry too few': {
       text: 'this.#replica.truncate(shared)',
       replacement: 'this.#replica.truncate(shared + 1)',
       breaks: ['ack-matches-log'],
+      test: ['core/log/apply.test.ts', 'that replaces truncated entries: abCDE'],
     },
     'truncation removes one entry too many': {
       text: 'this.#replica.truncate(shared)',
       replacement: 'this.#replica.truncate(Math.max(0, shared - 1))',
       breaks: ['truncate-only-conflicts'],
+      test: ['core/log/apply.test.ts', 'beyond the truncation point: ab+4+5'],
     },
     'the idempotency keys in a frame are dropped': {
       text: 'const local = keys.filter(([seq]) => seq >= first);',
@@ -181,6 +221,10 @@ export const SECONDARY_BUGS: Bugs = {
       text: 'return a.writer < b.writer ? -1 : 1;',
       replacement: 'return 0;',
       breaks: ['takeover-safety'],
+      test: [
+        'core/ballot.test.ts',
+        'orders by epoch, then by writer, with an unnamed writer first',
+      ],
     },
   },
   'log/hold-back.ts': {
@@ -195,6 +239,7 @@ export const SECONDARY_BUGS: Bugs = {
       text: 'return Math.min(seq - 1, length);',
       replacement: 'return Math.min(seq, length);',
       breaks: ['ack-matches-log'],
+      test: ['core/log/apply.test.ts', 'beyond the truncation point: ab+4+5'],
     },
     'the divergence point of two logs is one entry too early': {
       text: 'return Math.min(seq - 1, length);',
@@ -206,9 +251,12 @@ export const SECONDARY_BUGS: Bugs = {
     'truncation leaves the epoch list unchanged': {
       text: 'this.#epochs = epochs;',
       breaks: ['epochs-in-order'],
+      test: [
+        'core/log/apply.test.ts',
+        'ends with exactly the log of the last master, in 300 random histories',
+      ],
     },
     'truncation drops the epoch that starts at the last remaining entry': {
-      seed: 502,
       text: 'countStarts(this.#epochs, length)',
       replacement: 'countStarts(this.#epochs, length - 1)',
       breaks: ['ack-matches-log', 'epochs-in-order'],
@@ -218,6 +266,7 @@ export const SECONDARY_BUGS: Bugs = {
     'the key table still points to truncated entries': {
       text: 'this.#tables.at(-1)?.truncate(left);',
       breaks: ['keys-replicated'],
+      test: ['core/keys/idempotency.test.ts', 'matches the model after every step, hashed'],
     },
   },
 };

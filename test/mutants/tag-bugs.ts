@@ -21,6 +21,10 @@ export const TAG_BUGS: Bugs = {
     'work: a pull ignores the limit of its turn': {
       text: 'if (this.isSpent) throw new Paused(null);',
       breaks: ['bounded-work'],
+      test: [
+        'core/consumers/bounded-work.test.ts',
+        'skips nothing because of a transient read error',
+      ],
     },
   },
   'tags/condition.ts': {
@@ -38,6 +42,7 @@ export const TAG_BUGS: Bugs = {
       text: "after < start - 1 ? 'trimmed' : null",
       replacement: 'null',
       breaks: ['condition-holds'],
+      test: ['core/tags/condition.test.ts', 'fails with an earlier after'],
     },
   },
 };

@@ -63,6 +63,17 @@ describe('a pull', () => {
     assert.deepEqual([pull.step(), pull.seqs], [null, [1, 2]]);
   });
 
+  it('adds no timed-out message to those that it took before a pause', () => {
+    const harness = consuming(3, { ackTimeoutMs: 1000 });
+    harness.take({ max: 1 });
+    harness.now += 990;
+    const pull = harness.begin();
+    assert.throws(() => pull.step(1), Paused);
+    harness.take({ max: 1 });
+    harness.now += 20;
+    assert.deepEqual([pull.step(), pull.seqs], [null, [2]]);
+  });
+
   it('returns the messages before a damaged one, and fails only if that is the first', () => {
     const harness = consuming(3);
     const [first, second] = [harness.begin(), harness.begin()];
