@@ -200,10 +200,6 @@ export const DELAY_BUGS: Bugs = {
       text: 'keySalt: hasNewKeys ?',
       replacement: 'keySalt: true ?',
       breaks: ['keys-identify-messages'],
-      test: [
-        'core/consumers/reset.test.ts',
-        'keeps the idempotency keys, and changes them for good with newKeys',
-      ],
     },
     'delays: a reset with newKeys keeps the idempotency keys': {
       text: 'keySalt: hasNewKeys ?',
