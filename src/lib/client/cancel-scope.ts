@@ -10,6 +10,8 @@ import { DeadlineError } from './errors.ts';
 const CLOSED = new Error('the operation was cancelled');
 /** The maximum timer delay, in ms. Node fires a longer timer immediately. */
 const DELAY_MS_MAX = 2 ** 31 - 1;
+/** A timer that fires later than this shows that the event loop was blocked. */
+const TIMER_LATENESS_MS_MAX = 250;
 
 /** Loaded at run time, because a static import would break the client in browsers. */
 const EVENTS = globalThis.process?.getBuiltinModule?.('node:events');
@@ -91,10 +93,20 @@ export class CancelScope {
     else this.#listeners.add(() => listener(this.#reason));
   }
 
-  /** Ends the scope after `ms`, unless `expireIn` or `clearDeadline` is called first. */
+  /**
+   * Ends the scope after `ms`, unless `expireIn` or `clearDeadline` is called first. If this process
+   * was blocked past the deadline, the time starts again, once: a request may still be unsent, or
+   * its response unread.
+   */
   expireIn(ms: number): void {
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.#end(new DeadlineError(ms)), Math.min(ms, DELAY_MS_MAX));
+    const delayMs = Math.min(ms, DELAY_MS_MAX);
+    const blockedAfter = performance.now() + delayMs + TIMER_LATENESS_MS_MAX;
+    const expire = () => this.#end(new DeadlineError(ms));
+    this.#timer = setTimeout(() => {
+      if (performance.now() > blockedAfter) this.#timer = setTimeout(expire, delayMs);
+      else expire();
+    }, delayMs);
   }
 
   /** Stops the timer of `expireIn`. */
