@@ -45,7 +45,7 @@ async function runSuite(project: string, platform: Platform) {
   return { code, output: fs.readFileSync(outputPath, 'utf8') };
 }
 
-describe('the installed package passes the platform suite', () => {
+describe('the installed package passes the platform suite', { concurrency: 2 }, () => {
   for (const name of names.map(parsePlatform)) {
     it(`on ${name}`, { skip: explainMissing(name) }, async (t) => {
       const platform = PLATFORMS[name]();

@@ -22,7 +22,7 @@ export const GATE: readonly GateGroup[] = [
     name: 'browser, manual and package',
     budgetSeconds: 45,
     files: [
-      'test/browser/appends.test.ts',
+      'test/browser/composer.test.ts',
       'test/browser/client.test.ts',
       'test/browser/consumers.test.ts',
       'test/browser/events.test.ts',
@@ -72,6 +72,10 @@ const RELEASE_ONLY = [
   // A client opens these streams only while its requests are fast, which takes long on a busy machine.
   'test/client/bulk-stream.test.ts',
   'test/client/pull-stream.test.ts',
+  // The shared worker scenarios and the platform suite cover the main cases of these.
+  'test/client/python-consume.test.ts',
+  'test/processes/backup/command.test.ts',
+  'test/processes/testing/start-log.test.ts',
   // Less common programs and environments of earlier releases.
   'test/compatibility/dockerfile.test.ts',
   'test/compatibility/docs.test.ts',
@@ -88,11 +92,13 @@ const RELEASE_ONLY = [
   'test/deploy/counters.test.ts',
   'test/deploy/examples.test.ts',
   'test/deploy/install.test.ts',
+  'test/deploy/monitoring.test.ts',
   'test/deploy/repair.test.ts',
   'test/deploy/streams.test.ts',
   'test/deploy/test-runners.test.ts',
   'test/docs/damage-runbook.test.ts',
   'test/docs/three-machines.test.ts',
+  'test/processes/cli/consume-surroundings.test.ts',
   'test/processes/cli/demo.test.ts',
   'test/processes/cli/terminal.test.ts',
   'test/processes/testing/bundled.test.ts',

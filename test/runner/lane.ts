@@ -10,6 +10,9 @@ import { takeOverCleanup } from './at-end.ts';
 import { compiledPath, FILE_ENDS, FileQueue } from './queue.ts';
 import { minutesMax } from './selection.ts';
 
+/** A larger lane ends and is replaced, because the cost of starting a child grows with its size. */
+const RSS_BYTES_MAX = 700 * 2 ** 20;
+
 /** CPU time of this process and its finished children, in seconds; 0 without Linux's /proc. */
 function cpuSeconds(): number {
   if (!existsSync('/proc/self/stat')) return 0;
@@ -70,6 +73,7 @@ for (const file of queue.claimEach()) {
   const seconds = ((performance.now() - begin) / 1000).toFixed(1);
   const cpu = (cpuSeconds() - cpuBefore).toFixed(1);
   await test(`${FILE_ENDS} ${file} ${seconds} ${cpu}`, () => {});
+  if (process.memoryUsage.rss() > RSS_BYTES_MAX) break;
 }
 await end();
 // Exit even if a test has left a connection open, after time to flush the results.

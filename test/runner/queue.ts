@@ -1,5 +1,5 @@
 /** The queue of test files that the lanes share. It is a directory, with one file per claim. */
-import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
 const COMPILED = resolve('node_modules/.cache/compiled');
@@ -28,18 +28,31 @@ export class FileQueue {
     return new FileQueue(path);
   }
 
+  /** Whether a lane has yet to claim some file. */
+  get hasUnclaimed(): boolean {
+    return this.#readFiles().some((_, index) => !existsSync(join(this.path, `${index}`)));
+  }
+
   /** Yields each file that no other lane has claimed. */
   *claimEach(): Generator<string> {
-    const files: string[] = JSON.parse(readFileSync(join(this.path, 'files'), 'utf8'));
-    let hasBrowserSlot = false;
-    for (const [index, file] of files.entries()) {
-      if (file.startsWith('test/browser/')) {
-        // A lane keeps its slot, and so takes every browser file that is still unclaimed.
-        hasBrowserSlot ||= BROWSER_SLOTS.some((slot) => this.#claim(slot));
-        if (!hasBrowserSlot) continue;
+    let browserSlot: string | undefined;
+    try {
+      for (const [index, file] of this.#readFiles().entries()) {
+        if (existsSync(join(this.path, `${index}`))) continue;
+        if (file.startsWith('test/browser/')) {
+          // A lane keeps its slot, and so takes every browser file that is still unclaimed.
+          browserSlot ??= BROWSER_SLOTS.find((slot) => this.#claim(slot));
+          if (browserSlot === undefined) continue;
+        }
+        if (this.#claim(`${index}`)) yield file;
       }
-      if (this.#claim(`${index}`)) yield file;
+    } finally {
+      if (browserSlot !== undefined) rmSync(join(this.path, browserSlot));
     }
+  }
+
+  #readFiles(): string[] {
+    return JSON.parse(readFileSync(join(this.path, 'files'), 'utf8'));
   }
 
   #claim(name: string): boolean {

@@ -34,12 +34,15 @@ export async function runFiles(
 ): Promise<string[]> {
   const unfinished = new Set(files);
   const laneFailures: string[] = [];
-  const runQueue = async (queue: FileQueue) => {
+  const runQueue = async (queue: FileQueue): Promise<void> => {
+    let hasProgressed = false;
     const failures = await runLane(queue, (result) => {
+      hasProgressed = true;
       unfinished.delete(result.file);
       onResult(result);
     });
     laneFailures.push(...failures);
+    if (hasProgressed && queue.hasUnclaimed) await runQueue(queue);
   };
   const shared = files.filter((file) => !isolated.includes(file));
   const queue = FileQueue.create(shared);
@@ -52,7 +55,7 @@ export async function runFiles(
   return [];
 }
 
-/** Runs one lane until the queue is empty. Returns the failures after its last finished file. */
+/** Runs one lane to its end. Returns the failures after its last finished file. */
 async function runLane(queue: FileQueue, onResult: (result: FileResult) => void) {
   const child = spawn(process.execPath, LANE_ARGUMENTS, {
     env: { ...process.env, TEST_QUEUE: queue.path },

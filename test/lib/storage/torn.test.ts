@@ -128,7 +128,7 @@ describe('a segment with one corrupted byte', () => {
   it('fails with exit code 65, or drops the last record, but never loads wrong data', async (t) => {
     const whole = await sampleLog(newDirectory(t));
     const lastLine = whole.lastIndexOf(0x0a, whole.length - 2) + 1;
-    for (let at = 0; at < whole.length; at += 1) {
+    for (let at = 0; at < whole.length; at += isInDepth ? 1 : 5) {
       const byte = whole[at] as number;
       for (const other of [0x0a, 0x00, 0x20, byte ^ 1, byte ^ 0x20, byte ^ 0x80]) {
         if (other === byte) continue;
