@@ -5,25 +5,6 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { CancelScope } from '../../../src/lib/client/cancel-scope.ts';
 
 describe('a cancel scope', () => {
-  for (const [name, blockedMs, expected] of [
-    ['ends at its deadline', 0, [true, true]],
-    ['restarts its time once if the process was blocked past the deadline', 7000, [false, true]],
-  ] as const) {
-    it(name, (t) => {
-      let now = 0;
-      t.mock.method(performance, 'now', () => now);
-      t.mock.timers.enable({ apis: ['setTimeout'] });
-      const scope = new CancelScope([]);
-      scope.expireIn(5000);
-      const passDeadline = () => {
-        now += 5000 + blockedMs;
-        t.mock.timers.tick(5000);
-        return scope.isOver;
-      };
-      assert.deepEqual([passDeadline(), passDeadline()], expected);
-    });
-  }
-
   it('shares a signal with 19 others without a MaxListeners warning', async (t) => {
     const warnings: Error[] = [];
     const keep = (warning: Error) => warnings.push(warning);
@@ -50,4 +31,23 @@ describe('a cancel scope', () => {
     for (const listener of listeners) listener();
     assert.throws(() => scope.throwIfOver(), signal.reason);
   });
+
+  for (const [name, blockedMs, expected] of [
+    ['ends at its deadline', 0, [true, true]],
+    ['restarts its time once if the process was blocked past the deadline', 7000, [false, true]],
+  ] as const) {
+    it(name, (t) => {
+      let now = 0;
+      t.mock.method(performance, 'now', () => now);
+      t.mock.timers.enable({ apis: ['setTimeout'] });
+      const scope = new CancelScope([]);
+      scope.expireIn(5000);
+      const passDeadline = () => {
+        now += 5000 + blockedMs;
+        t.mock.timers.tick(5000);
+        return scope.isOver;
+      };
+      assert.deepEqual([passDeadline(), passDeadline()], expected);
+    });
+  }
 });
