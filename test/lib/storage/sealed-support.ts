@@ -27,10 +27,12 @@ function deferred(call: (...args: never[]) => unknown) {
 /** Makes the hash keys of indexes repeatable until the test ends. They affect the file sizes. */
 export function seedHashKeys(t: TestContext): void {
   const dice = new Dice(1);
-  const { mock } = t.mock.method(crypto, 'randomInt', (end: number) => dice.integer(0, end - 1));
+  const { randomInt } = crypto;
+  // A mock would record the stack of each call, which keeps the storage of every run in memory.
+  Object.assign(crypto, { randomInt: (end: number) => dice.integer(0, end - 1) });
   syncBuiltinESMExports();
   t.after(() => {
-    mock.restore();
+    Object.assign(crypto, { randomInt });
     syncBuiltinESMExports();
   });
 }
