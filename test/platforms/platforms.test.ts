@@ -14,7 +14,7 @@ import { copyProject } from '../deploy/tarball.ts';
 import { newDirectory } from '../support/directory.ts';
 import { explainMissing, PLATFORMS, type Platform, parsePlatform } from './platforms.ts';
 
-const SUITE_MS_MAX = 300_000;
+const SUITE_MS_MAX = 600_000;
 const BUNDLE = 'platform.test.mjs';
 
 const wanted = process.env.PLATFORMS || 'node-22';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
-import { type AddressInfo, createServer } from 'node:net';
+import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { join, resolve } from 'node:path';
 import { waitFor } from '../../support/wait.ts';
 import { assertMessages, buildMessages, check, PACKAGE, start, startCommand } from './support.ts';
@@ -44,8 +44,12 @@ check('`consume` passes a message to a command, and acknowledges it', async (t) 
 check('`--handler-timeout` kills the child of a shell', async (t) => {
   const { client, url } = await start(t);
   await client.append('hang');
-  const server = createServer();
-  t.after(() => server.close());
+  const sockets: Socket[] = [];
+  const server = createServer((socket) => sockets.push(socket.on('error', () => {}).resume()));
+  t.after(() => {
+    server.close();
+    for (const socket of sockets) socket.destroy();
+  });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const { port } = server.address() as AddressInfo;
   fs.writeFileSync('hang.cjs', `require('node:net').connect(${port}, '127.0.0.1').resume();`);
@@ -54,10 +58,8 @@ check('`--handler-timeout` kills the child of a shell', async (t) => {
       ? ['cmd', '/c', 'node', 'hang.cjs']
       : ['sh', '-c', '"$0" hang.cjs; exit', process.execPath];
   startCommand(t, ['consume', 'jobs', '--nodes', url, '--handler-timeout', '2', '--', ...shell]);
-  const [socket] = await once(server, 'connection');
-  t.after(() => socket.destroy());
-  socket.on('error', () => {}).resume();
-  await waitFor('the child to exit', () => socket.destroyed);
+  // On a slow machine an attempt can time out while its shell is still starting the child.
+  await waitFor('a child to exit', () => sockets.some((socket) => socket.destroyed));
   await waitFor('the nack', async () => (await client.consumer('jobs')).inFlight === 0);
 });
 
