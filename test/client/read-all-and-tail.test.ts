@@ -56,7 +56,8 @@ describe('readAll()', () => {
       entries.map(({ message }) => message),
       ['m1', 'm2', 'm3', 'm4'],
     );
-    assert.equal(first.seen[0]?.url, '/messages');
+    // The `fetch` of Node 24 keeps the question mark of an empty query.
+    assert.match(first.seen[0]?.url ?? '', /^\/messages\??$/);
     assert.equal(last.seen[0]?.url, '/messages?from=3&limit=2&minSeq=4');
   });
 
