@@ -14,7 +14,7 @@ import { startCluster } from '../../support/nodes/local.ts';
 import { appendBatches, backUp, copyDirectory, newBackupPath, startBackup } from './support.ts';
 
 const NODE_OPTIONS = `--import=${new URL('faulty-disk.mjs', import.meta.url).href}`;
-/** How many points of a run each fault is tried at. `make test-all` tries them all. */
+/** How many points of a run each fault is tried at. The release check tries them all. */
 const POINTS = { kill: 12, ENOSPC: 3, EIO: 3 };
 
 /** What a node would find in a copy of the directory. */
