@@ -19,6 +19,7 @@ export type WorkerKind = 'typescript' | 'python' | 'command';
  * | `hang` | never returns, and ignores its cancellation |
  * | `return-entry` | returns its argument |
  * | `return-untagged` | returns its argument without `tags` |
+ * | `add-tag TAG` | returns its argument with that tag too |
  * | `return JSON` | returns that value |
  */
 export type Behaviour =
@@ -33,6 +34,7 @@ export type Behaviour =
   | 'hang'
   | 'return-entry'
   | 'return-untagged'
+  | `add-tag ${string}`
   | `return ${string}`;
 
 /** The options of `consume` that scenarios use. An adapter passes only those that are present. */

@@ -185,6 +185,17 @@ export const SCENARIOS: readonly Scenario[] = [
     },
   },
   {
+    name: 'treats its entry with other tags as a result, whether that is valid or not',
+    except: NO_RESULTS,
+    settings: { tags: [JOB_TAG], maxAttempts: 1 },
+    messages: ['add-tag approved', 'add-tag a,b'],
+    async run(f) {
+      await f.drain();
+      assert.deepEqual([await f.read(3), f.started], [['add-tag approved'], [1, 2, 3]]);
+      assert.equal((await f.listDead()).length, 1);
+    },
+  },
+  {
     name: 'acknowledges an invalid row, but fails on an invalid result',
     except: NO_RESULTS,
     settings: { maxAttempts: 1 },

@@ -7,9 +7,11 @@ import type { Reports } from './reports.ts';
 import {
   appendResult,
   describeIgnoredWork,
+  type Input,
   isFatal,
   isInvalidResult,
   isResult,
+  isRetaggedInput,
   listUnknownFields,
   type ResultLog,
   repeatsInput,
@@ -42,9 +44,7 @@ export class Attempt {
   phase: 'handling' | 'appending' | 'abandoned' = 'handling';
   readonly #host: AttemptHost;
   readonly #entry: Delivery;
-  /** Copies, as `id` is. */
-  readonly #message: string;
-  readonly #idempotencyKey: string;
+  readonly #input: Input;
   /** Created lazily, because it costs more than a fast handler. */
   #controller: AbortController | undefined;
   /** When the ack timeout began; Infinity once the delivery has expired. */
@@ -55,8 +55,8 @@ export class Attempt {
     this.id = entry.id;
     this.#host = host;
     this.#entry = entry;
-    this.#message = entry.message;
-    this.#idempotencyKey = entry.idempotencyKey;
+    const { message, tags = [], idempotencyKey } = entry;
+    this.#input = { message, tags: [...tags], idempotencyKey };
     this.#extendedAt = deliveredAt;
     this.startedAt = now;
   }
@@ -163,11 +163,11 @@ export class Attempt {
     const { log, reports, scope } = this.#host;
     this.phase = 'appending';
     const unknownFields = listUnknownFields(result);
-    const isAccidental = unknownFields.length > 0;
+    const isAccidental = unknownFields.length > 0 && !isRetaggedInput(result, this.#input);
     if (isAccidental) this.#report(() => reports.unknownFields(this.#entry, unknownFields));
     try {
-      if (!(isAccidental && repeatsInput(result, this.#message, info.tags)))
-        await appendResult(log, result, this.#idempotencyKey, scope.signal);
+      if (!(isAccidental && repeatsInput(result, this.#input, info.tags)))
+        await appendResult(log, result, this.#input.idempotencyKey, scope.signal);
     } catch (error) {
       // The handler has succeeded, and another attempt would only repeat its side effects.
       if (isAccidental && isInvalidResult(error)) return true;

@@ -85,7 +85,7 @@ export class Reports {
     this.#hasWarnedOfFields = true;
     const names = fields.slice(0, FIELDS_SHOWN_MAX).join(', ');
     this.#warn(
-      `the handler of message ${seq} returned an object with fields that no result has (${names}). It is appended, unless it is invalid or this consumer would receive the same text again; return { message, tags } or nothing`,
+      `the handler of message ${seq} returned an object with fields that no result has (${names}). It is appended, unless it is invalid or this consumer would receive the same message again; return { message, tags } or nothing`,
     );
   }
 

@@ -3,7 +3,7 @@ import { parseMessages } from '../decide.ts';
 import { ProblemError } from '../errors.ts';
 import type { AppendOptions } from '../options.ts';
 import { copyFilter, copyTags, type TagFilter } from '../tags.ts';
-import type { Result } from './types.ts';
+import type { Delivery, Result } from './types.ts';
 
 const RESULT_FIELDS = ['message', 'messages', 'tags', 'unless'];
 /** The statuses with which a node rejects the content of an append. */
@@ -45,18 +45,37 @@ export function listUnknownFields(result: Result): string[] {
   return Object.getOwnPropertyNames(result).filter((field) => !RESULT_FIELDS.includes(field));
 }
 
+/** The fields of a delivery as they were before its handler ran. */
+export type Input = Required<Pick<Delivery, 'message' | 'tags' | 'idempotencyKey'>>;
+
 /**
- * Whether a consumer with this filter would receive `text` again if the result were appended.
+ * Whether a consumer with this filter would receive its input again if the result were appended. A result
+ * that sets other tags is a new message.
  * @throws TypeError if the result is invalid
  */
-export function repeatsInput(result: Result, text: string, filter: TagFilter | null): boolean {
+export function repeatsInput(result: Result, input: Input, filter: TagFilter | null): boolean {
   const messages = [parseMessages(result, 'a result')].flat();
   const lists = copyTags(result.tags, messages.length) ?? [[]];
   const alternatives = filter === null ? [[]] : copyFilter(filter);
   return messages.some((message, index) => {
     const tags = lists[index] ?? (lists[0] as readonly string[]);
-    return message === text && alternatives.some((all) => all.every((tag) => tags.includes(tag)));
+    if (message !== input.message) return false;
+    if (result.tags !== undefined && !hasSameTags(input, tags)) return false;
+    return alternatives.some((all) => all.every((tag) => tags.includes(tag)));
   });
+}
+
+/** Whether a result is the handler's entry with other tags, which is no accident. */
+export function isRetaggedInput(result: Result, input: Input): boolean {
+  const isCopy = 'idempotencyKey' in result && result.idempotencyKey === input.idempotencyKey;
+  return isCopy && result.tags !== undefined && !hasSameTags(input, result.tags);
+}
+
+function hasSameTags(input: Input, tags: unknown): boolean {
+  if (!Array.isArray(tags)) return false;
+  return (
+    tags.every((tag) => input.tags.includes(tag)) && input.tags.every((tag) => tags.includes(tag))
+  );
 }
 
 /** Whether this error of `appendResult` means that the client or a node found the result invalid. */
