@@ -65,9 +65,6 @@ describe('unknown options', () => {
       ['tail', 'tag', 'tags'],
       ['consume', 'tag', 'tags'],
       ['consume', 'ackTimeout', 'ackTimeoutMs'],
-      ['consume', 'handlerTimeout', 'handlerTimeoutMs'],
-      ['consume', 'delay_ms', 'delayMs'],
-      ['createConsumer', 'retryMS', 'retryMs'],
       ['resetConsumer', 'newKey', 'newKeys'],
       ['retryDeadLetters', 'seq', 'seqs'],
     ] as [keyof typeof CALLS, string, string][];
@@ -78,6 +75,25 @@ describe('unknown options', () => {
     assert.equal(seen.length, 0);
     const options = { nodes: ['8080'], tokn: 'secret' };
     assert.throws(() => new ReplicatedLogClient(options), /did you mean 'token'/);
+  });
+
+  it('only get a warning if they resemble an option that f08605e8 lacked', async (t) => {
+    const { accepts } = await start(t);
+    const { mock } = t.mock.method(process, 'emitWarning', () => {});
+    for (const [method, name, meant] of [
+      ['consume', 'handlerTimeout', 'handlerTimeoutMs'],
+      ['consume', 'delays', 'delayMs'],
+      ['consume', 'onWarnings', 'onWarning'],
+      ['createConsumer', 'retry_ms', 'retryMs'],
+      ['trim', 'onHold', 'onHeld'],
+    ] as const) {
+      mock.resetCalls();
+      for (const _ of [1, 2]) await accepts(CALLS[method], { [name]: 1 });
+      assert.equal(mock.callCount(), 1);
+      assert.ok(
+        String(mock.calls[0]?.arguments[0]).includes(`'${name}'; did you mean '${meant}'?`),
+      );
+    }
   });
 
   it('throw for a filter on trim', async (t) => {

@@ -32,78 +32,106 @@ const TWO_EDITS_LENGTH = 10;
 /** A process warns about at most this many unknown options of each method. */
 const WARNINGS_MAX = 100;
 
+/** A near miss of the option throws. */
+const STRICT = true;
+/**
+ * A near miss gets only a warning. Use this for every option that is added to a released method, because
+ * programs may already pass a similar field of their own.
+ */
+const LENIENT = false;
+
 /** The compiler checks that the names are exactly those of the type. */
-function listNames<Options>(names: Record<keyof Options, 1>): ReadonlySet<string> {
-  return new Set(Object.keys(names));
+function listNames<Options>(names: Record<keyof Options, boolean>): ReadonlyMap<string, boolean> {
+  return new Map(Object.entries(names));
 }
 
-const CALL = { signal: 1 } as const;
-const WAIT = { ...CALL, w: 1, waitMs: 1 } as const;
-const RANGE = { ...CALL, tags: 1, readConcern: 1, from: 1, last: 1, since: 1 } as const;
-const READ = { ...RANGE, until: 1, limit: 1, minSeq: 1, afterMyWrites: 1, waitMs: 1 } as const;
-const CHANGE = { ...CALL, clusterToken: 1, waitMs: 1 } as const;
+const CALL = { signal: STRICT } as const;
+const WAIT = { ...CALL, w: STRICT, waitMs: STRICT } as const;
+const RANGE = {
+  ...CALL,
+  tags: STRICT,
+  readConcern: STRICT,
+  from: STRICT,
+  last: STRICT,
+  since: STRICT,
+} as const;
+const READ = {
+  ...RANGE,
+  until: STRICT,
+  limit: STRICT,
+  minSeq: STRICT,
+  afterMyWrites: STRICT,
+  waitMs: STRICT,
+} as const;
+const CHANGE = { ...CALL, clusterToken: STRICT, waitMs: STRICT } as const;
 const CONSUMER = {
   ...CALL,
-  tags: 1,
-  from: 1,
-  orderBy: 1,
-  ackTimeoutMs: 1,
-  maxAttempts: 1,
-  maxInFlight: 1,
-  holdRetention: 1,
-  delayMs: 1,
-  retryMs: 1,
+  tags: STRICT,
+  from: STRICT,
+  orderBy: STRICT,
+  ackTimeoutMs: STRICT,
+  maxAttempts: STRICT,
+  maxInFlight: STRICT,
+  holdRetention: STRICT,
+  delayMs: LENIENT,
+  retryMs: LENIENT,
 } as const;
-const RESET = { ...CALL, from: 1, since: 1, newKeys: 1 } as const;
+const RESET = { ...CALL, from: STRICT, since: STRICT, newKeys: STRICT } as const;
 
 const OPTIONS = {
   ReplicatedLogClient: listNames<ClientOptions>({
     ...CALL,
-    nodes: 1,
-    token: 1,
-    timeoutMs: 1,
-    backoffBaseMs: 1,
-    backoffMaxMs: 1,
-    onRetry: 1,
-    tailCheckMs: 1,
+    nodes: STRICT,
+    token: STRICT,
+    timeoutMs: STRICT,
+    backoffBaseMs: STRICT,
+    backoffMaxMs: STRICT,
+    onRetry: STRICT,
+    tailCheckMs: STRICT,
   }),
   append: listNames<AppendOptions>({
     ...WAIT,
-    tags: 1,
-    unless: 1,
-    key: 1,
-    expectedLength: 1,
-    onSent: 1,
+    tags: STRICT,
+    unless: STRICT,
+    key: STRICT,
+    expectedLength: STRICT,
+    onSent: STRICT,
   }),
-  decide: listNames<DecideOptions>({ ...WAIT, tags: 1, readConcern: 1, key: 1, maxAttempts: 1 }),
+  decide: listNames<DecideOptions>({
+    ...WAIT,
+    tags: STRICT,
+    readConcern: STRICT,
+    key: STRICT,
+    maxAttempts: STRICT,
+  }),
   read: listNames<ReadOptions>(READ),
   readAll: listNames<ReadOptions>(READ),
-  get: listNames<WaitOptions & ConcernOptions>({ ...WAIT, readConcern: 1 }),
-  tail: listNames<TailOptions>({ ...RANGE, after: 1, onReset: 1 }),
+  get: listNames<WaitOptions & ConcernOptions>({ ...WAIT, readConcern: STRICT }),
+  tail: listNames<TailOptions>({ ...RANGE, after: STRICT, onReset: STRICT }),
   consume: listNames<ConsumeOptions>({
     ...CONSUMER,
-    concurrency: 1,
-    handlerTimeoutMs: 1,
-    onError: 1,
-    onSkipped: 1,
-    onStopped: 1,
-    onExpired: 1,
-    onWarning: 1,
+    concurrency: STRICT,
+    handlerTimeoutMs: LENIENT,
+    onError: STRICT,
+    onSkipped: STRICT,
+    onStopped: STRICT,
+    onExpired: STRICT,
+    onWarning: LENIENT,
   }),
   createConsumer: listNames<ConsumerOptions>(CONSUMER),
   consumers: listNames<CallOptions>(CALL),
   consumer: listNames<CallOptions>(CALL),
-  deadLetters: listNames<DeadLetterOptions>({ ...CALL, from: 1, limit: 1 }),
-  retryDeadLetters: listNames<RetryDeadOptions>({ ...CALL, seqs: 1 }),
+  deadLetters: listNames<DeadLetterOptions>({ ...CALL, from: STRICT, limit: STRICT }),
+  retryDeadLetters: listNames<RetryDeadOptions>({ ...CALL, seqs: STRICT }),
   discardDeadLetters: listNames<CallOptions>(CALL),
   pauseConsumer: listNames<CallOptions>(CALL),
   resumeConsumer: listNames<CallOptions>(CALL),
   resetConsumer: listNames<ResetOptions>(RESET),
   previewConsumerReset: listNames<ResetOptions>(RESET),
   deleteConsumer: listNames<CallOptions>(CALL),
-  trim: listNames<TrimOptions>({ ...CALL, logId: 1, onHeld: 1 }),
+  trim: listNames<TrimOptions>({ ...CALL, logId: STRICT, onHeld: LENIENT }),
   health: listNames<CallOptions>(CALL),
-  handOver: listNames<HandoverOptions>({ ...CALL, to: 1, clusterToken: 1 }),
+  handOver: listNames<HandoverOptions>({ ...CALL, to: STRICT, clusterToken: STRICT }),
   members: listNames<CallOptions>(CALL),
   addMember: listNames<ChangeOptions>(CHANGE),
   removeMember: listNames<ChangeOptions>(CHANGE),
@@ -112,7 +140,7 @@ const OPTIONS = {
 /** A method of the client, or its constructor. */
 export type Method = keyof typeof OPTIONS;
 
-const ALL_OPTIONS = new Set(Object.values(OPTIONS).flatMap((names) => [...names]));
+const ALL_OPTIONS = new Set(Object.values(OPTIONS).flatMap((names) => [...names.keys()]));
 
 /** For each method, the unknown options that a warning has named, each with the result of `findMeant`. */
 const warned = new Map<Method, Map<string, string | null>>();
@@ -139,7 +167,8 @@ function checkUnknown(method: Method, options: Record<string, unknown>, name: st
   const cached = names.get(name);
   const meant = cached === undefined ? findMeant(method, name) : cached;
   // Beside the real option, a similar name is a field of the program's own.
-  if (meant !== null && options[meant] === undefined)
+  const missing = meant !== null && options[meant] === undefined ? meant : null;
+  if (missing !== null && OPTIONS[method].get(missing) === STRICT)
     throw new TypeError(`${method}() has no option '${name}'; did you mean '${meant}'?`);
   // A reset that ignored `dryRun` or `until` would do more than its caller expects.
   if (method === 'resetConsumer' || method === 'previewConsumerReset')
@@ -148,10 +177,10 @@ function checkUnknown(method: Method, options: Record<string, unknown>, name: st
     );
   if (cached !== undefined || names.size >= WARNINGS_MAX) return;
   warned.set(method, names.set(name, meant));
-  const known = [...OPTIONS[method]].sort().join(', ');
-  emitWarning(
-    `${method}() ignores the unknown option '${name}'; ${suggestDelay(method, name)}its options are ${known}`,
-  );
+  const known = [...OPTIONS[method].keys()].sort().join(', ');
+  const hint =
+    missing === null ? suggestDelay(method, name) : `did you mean '${missing}'? If not, `;
+  emitWarning(`${method}() ignores the unknown option '${name}'; ${hint}its options are ${known}`);
 }
 
 /** The part of a warning for an option that asks for a delay; empty for any other. */
@@ -166,7 +195,7 @@ function suggestDelay(method: Method, name: string): string {
 /** The option of `method` that `name` misspells; null if there is none, or `name` is an option of another method. */
 function findMeant(method: Method, name: string): string | null {
   if (ALL_OPTIONS.has(name)) return null;
-  return [...OPTIONS[method]].find((option) => isMisspelling(name, option)) ?? null;
+  return [...OPTIONS[method].keys()].find((option) => isMisspelling(name, option)) ?? null;
 }
 
 /** Case, underscores and dashes do not count as edits. */
