@@ -1,7 +1,7 @@
 /** Delays, snoozes, pauses and resets beside nodes that predate them. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { PermanentError, Snooze } from '../../src/client.ts';
+import { type ConsumerOptions, PermanentError, Snooze } from '../../src/client.ts';
 import { missingHistory } from '../releases/history.ts';
 import { OldRelease } from '../support/nodes/old-release.ts';
 import { waitFor } from '../support/wait.ts';
@@ -77,6 +77,16 @@ it('with a master of f08605e8', { skip: missingHistory }, async (t) => {
         [0, 1000, false, 0, 0, 3],
       );
     }
+  });
+
+  await t.test('a status can be passed back as the settings', async (t) => {
+    t.mock.method(process, 'emitWarning', () => {});
+    const status = (await client.createConsumer('copied', { tags: ['a'] })) as ConsumerOptions;
+    const changed = await client.createConsumer('copied', { ...status, maxAttempts: 9 });
+    assert.equal(changed.maxAttempts, 9);
+    await assert.rejects(client.createConsumer('copied', { ...status, retryMs: 5 }), {
+      problem: 'old-member',
+    });
   });
 
   await t.test('the newer calls and settings fail with 409 old-member', async () => {

@@ -2,6 +2,7 @@
 import { NACK_DELAY_MS_MAX, RETRY_BASE_MS } from '../../core/consumers/settings.ts';
 import { isBadRequest, ProblemError } from '../errors.ts';
 import type { Settlement } from './pull.ts';
+import type { ConsumerOptions } from './types.ts';
 
 /** How an older master rejects the newer fields. It has been released, so its wording is fixed. */
 const UNKNOWN_FIELD = /^unknown field '(delayMs|retryMs|snooze|permanent)'/;
@@ -14,6 +15,21 @@ const STATUS_DEFAULTS = { delayMs: 0, retryMs: RETRY_BASE_MS, paused: false, del
 export function addStatusDefaults<Status extends object>(status: Status): Status {
   const missing = Object.entries(STATUS_DEFAULTS).filter(([field]) => !(field in status));
   return { ...status, ...Object.fromEntries(missing) };
+}
+
+/** The settings for an older master, which always applies the defaults of the newer ones. Rethrows any other error. */
+export function dropDefaultDelays(
+  { delayMs, retryMs, ...others }: Pick<ConsumerOptions, 'delayMs' | 'retryMs'>,
+  error: unknown,
+): object {
+  const hasDefaults = (delayMs ?? 0) === 0 && (retryMs ?? RETRY_BASE_MS) === RETRY_BASE_MS;
+  if (isOldMember(error) && hasDefaults && (delayMs !== undefined || retryMs !== undefined))
+    return others;
+  throw error;
+}
+
+function isOldMember(error: unknown): boolean {
+  return error instanceof ProblemError && error.problem === 'old-member';
 }
 
 /** Rethrows an error. An older master's rejection of a newer field becomes 409 `old-member`, as at a forwarding member. */
@@ -38,8 +54,7 @@ export function needsDowngrade(
   { nack = [], snooze }: Partial<Settlement>,
   error: unknown,
 ): boolean {
-  const isOldMember = error instanceof ProblemError && error.problem === 'old-member';
-  return isOldMember && (snooze !== undefined || nack.some(({ permanent }) => permanent));
+  return isOldMember(error) && (snooze !== undefined || nack.some(({ permanent }) => permanent));
 }
 
 /** Replaces the snoozes and permanent nacks of a pull with ordinary nacks. */

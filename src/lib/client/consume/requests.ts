@@ -16,6 +16,7 @@ import { isUnsent, type NodeRequest, type Transport } from '../transport.ts';
 import {
   addStatusDefaults,
   downgrade,
+  dropDefaultDelays,
   explainUnknownField,
   explainUnknownRoute,
   needsDowngrade,
@@ -79,8 +80,11 @@ export class ConsumerRequests {
       if (typeof value === 'number' && !Number.isFinite(value))
         throw new RangeError(`${setting} must be an integer; got ${value}`);
     }
-    const request = withBody('PUT', consumerPath(name), settings);
-    return this.#sendToMaster(scope, call, request, readInfo).catch(explainUnknownField);
+    const put = (body: object) =>
+      this.#sendToMaster(scope, call, withBody('PUT', consumerPath(name), body), readInfo);
+    return put(settings)
+      .catch(explainUnknownField)
+      .catch((error) => put(dropDefaultDelays(settings, error)));
   }
 
   /** As `create`, but an existing consumer keeps its `holdRetention` if the options omit it. */
