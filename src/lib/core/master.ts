@@ -124,6 +124,8 @@ export class Master extends Role {
       replicated: (own) => this.#cluster.replicatedTable(own),
       supports: (feature) =>
         !this.#cluster.members.some(({ progress }) => lacksFeature(progress.features, feature)),
+      knowsAllVersions: () =>
+        this.#cluster.members.every(({ progress }) => progress.isLegacy !== null),
       logEvent: (event) => effects.logEvent(event),
       retainMs: retention.ms,
     });

@@ -51,6 +51,8 @@ export interface CoordinatorHost {
   replicated(own: number): number;
   /** Whether the last known version of every member has this feature. */
   supports(feature: Feature): boolean;
+  /** Whether the version of every member is known. `supports` ignores the other members. */
+  knowsAllVersions(): boolean;
   logEvent(event: LogEvent): void;
   /** `RETAIN_MS`; 0 if retention has no age limit. */
   readonly retainMs: number;
@@ -305,6 +307,8 @@ export class Coordinator implements ConsumerHost {
    */
   upgradeKeys({ state }: Consumer): void {
     if (state.epochKeysFrom !== undefined || !this.#host.supports('epoch-keys')) return;
+    // A member that is down may return with the version that created the consumer.
+    if (!this.#host.knowsAllVersions()) return;
     const states = [...this.#replica.consumers.consumers.values()];
     const older = states.filter(({ epochKeysFrom }) => epochKeysFrom === undefined);
     for (const one of older) one.epochKeysFrom = this.#findFirstUndelivered(one);

@@ -115,6 +115,7 @@ export class ConsumerHarness {
     this.coordinator = new Coordinator(this.replica, {
       replicated: (own) => Math.min(own, this.majority),
       supports: (feature) => !this.lackedFeatures.includes(feature),
+      knowsAllVersions: () => true,
       logEvent: (event) => this.events.push(event),
       retainMs: this.retainMs,
     });

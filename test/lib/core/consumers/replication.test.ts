@@ -134,6 +134,20 @@ describe('a master with consumers', () => {
     harness.pull().did('open s1#2', 'table s1 0..1');
   });
 
+  it('keeps the old idempotency keys of a consumer until every member has announced its version', () => {
+    const harness = replicated({ names: ['s1', 's2'] }).pull();
+    const { consumers } = harness.master;
+    const consumer = consumers.get('c') as Consumer;
+    consumer.state.epochKeysFrom = undefined;
+    // The ack of a new incarnation does not show its version.
+    harness.ack('s2', 0, { bootId: 's2/2' });
+    consumers.upgradeKeys(consumer);
+    assert.equal(consumer.state.epochKeysFrom, undefined);
+    harness.tick(ROUND_MS).beat('s2', 0, { bootId: 's2/2' });
+    consumers.upgradeKeys(consumer);
+    assert.equal(consumer.state.epochKeysFrom, 2);
+  });
+
   it('wakes for the deadline of a wait and for an ack timeout', () => {
     const harness = replicated().pull(500).skip().wakesAt(500).tick(500).did('pull timeout');
     harness.ack('s1', 9, { consumers: 1 }).wakesAt(30_000).tick(30_000).did('table s1 1..2');
