@@ -88,15 +88,15 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
   },
   'docs/guarantees.md#consumers': {
     'A message that is not acknowledged in time is delivered again':
-      'test/lib/core/consumers/consumer.test.ts: redelivers a message, and wakes a pull',
+      'test/lib/consumers/consumer.test.ts: redelivers a message, and wakes a pull',
     'Workers get the messages of one key in order':
       'test/client/consume.test.ts: shares the matches among workers, in order per key, with few requests',
     'A dead letter blocks only its own key':
-      'test/lib/core/consumers/consumer.test.ts: blocks only the key of a dead letter, until that is acknowledged',
+      'test/lib/consumers/consumer.test.ts: blocks only the key of a dead letter, until that is acknowledged',
     'A failover repeats no acknowledged message':
       'test/processes/consumers/consumers.test.ts: keep long polls through handovers and a crash, and repeat no acknowledged message',
     'A pull waits for a majority':
-      'test/lib/core/consumers/coordinator.test.ts: ends when a majority has its version',
+      'test/lib/consumers/coordinator.test.ts: ends when a majority has its version',
     'A result is in the log exactly once':
       'test/client/consume.test.ts: continues through a failover, with each result in the log once',
     'No message is delivered before it is due':

@@ -2,7 +2,7 @@
 import { EventEmitter, once, setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReplicatedLogClient } from '../../src/client.ts';
-import { CONSUMERS_MAX } from '../../src/lib/core/consumers/settings.ts';
+import { CONSUMERS_MAX } from '../../src/lib/consumers/settings.ts';
 import { MESSAGE } from '../large-log/disk-log.ts';
 import { startCluster } from '../measure/cluster.ts';
 import { computeSpread, median } from '../measure/statistics.ts';

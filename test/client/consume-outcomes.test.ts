@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { runInNewContext } from 'node:vm';
 import { build } from 'esbuild';
 import { type Handler, PermanentError, Snooze } from '../../src/client.ts';
-import { DELAY_MS_MAX } from '../../src/lib/core/consumers/settings.ts';
+import { DELAY_MS_MAX } from '../../src/lib/consumers/settings.ts';
 import { waitFor } from '../support/wait.ts';
 import { deliver, scriptedNode } from './consume-fake-node.ts';
 import { gate, startWorker } from './consume-support.ts';

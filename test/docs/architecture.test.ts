@@ -96,11 +96,17 @@ describe(PAGE, () => {
     assert.deepEqual(modules.get('ui')?.values, new Set());
   });
 
-  it('the core imports no Node module and no package', () => {
-    const core = join(SOURCES, 'lib/core');
-    for (const file of readdirSync(core, { recursive: true, encoding: 'utf8' })) {
-      if (!file.endsWith('.ts')) continue;
-      const text = readFileSync(join(core, file), 'utf8');
+  it('the core imports no other folder, and the consumers only the core', () => {
+    const listImports = (name: string) =>
+      Object.values(modules.get(name) ?? {}).flatMap((set) => [...(set as Set<string>)]);
+    assert.deepEqual([listImports('core'), listImports('consumers')], [[], ['core']]);
+  });
+
+  it('the deterministic rules import no Node module and no package', () => {
+    const lib = join(SOURCES, 'lib');
+    for (const file of readdirSync(lib, { recursive: true, encoding: 'utf8' })) {
+      if (!/^(core|consumers|replication.backup-rules).*\.ts$/.test(file)) continue;
+      const text = readFileSync(join(lib, file), 'utf8');
       // The specifier of a Node module or a package does not start with a dot.
       assert.doesNotMatch(text, /^(?:(?:import|export|\}).* from|import) '[^.]/m, file);
     }

@@ -1,7 +1,7 @@
 /** A valid consumer table of log L, with one message in flight and one dead letter. */
-import { DEFAULT_SETTINGS } from '../../src/lib/core/consumers/settings.ts';
-import { type ConsumerChange, DEAD, IN_FLIGHT } from '../../src/lib/core/consumers/state.ts';
-import type { TableSnapshot } from '../../src/lib/core/consumers/table.ts';
+import { DEFAULT_SETTINGS } from '../../src/lib/consumers/settings.ts';
+import { type ConsumerChange, DEAD, IN_FLIGHT } from '../../src/lib/consumers/state.ts';
+import type { TableSnapshot } from '../../src/lib/consumers/table.ts';
 
 export const CHANGE: ConsumerChange = {
   name: 'mailer',

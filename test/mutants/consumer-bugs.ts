@@ -8,7 +8,7 @@ export const CONSUMER_BUGS: Bugs = {
       replacement: 'if (false)',
       breaks: ['acks-are-final', 'attempts-reach-workers'],
       test: [
-        'core/consumers/pull.test.ts',
+        'consumers/pull.test.ts',
         'waits for a majority even if its settlement changes nothing',
       ],
     },
@@ -35,17 +35,17 @@ export const CONSUMER_BUGS: Bugs = {
     },
     'consumers: a failed message without a key is dropped': {
       text: 'if (isPermanent ||',
-      replacement: 'if (this.#keys === null) this.#close(message); else if (isPermanent ||',
+      replacement: 'if (this.#orderKeys === null) this.#close(message); else if (isPermanent ||',
       breaks: ['matches-are-delivered'],
-      test: ['core/consumers/access.test.ts', 'succeeds when a majority has its change'],
+      test: ['consumers/access.test.ts', 'succeeds when a majority has its change'],
     },
   },
-  'consumers/open-keys.ts': {
+  'consumers/order-keys.ts': {
     'consumers: a new master does not know the keys of the open messages': {
       text: 'this.#readAllKeys(log);\n    const tag',
       replacement: 'const tag',
       breaks: ['keys-in-order', 'backlog-is-exact'],
-      test: ['core/consumers/consumer.test.ts', 'keeps the order after a failover'],
+      test: ['consumers/consumer.test.ts', 'keeps the order after a failover'],
     },
   },
   'consumers/cursor.ts': {
@@ -53,7 +53,7 @@ export const CONSUMER_BUGS: Bugs = {
       text: 'state.ahead = Math.max(0, state.ahead - 1);',
       breaks: ['backlog-is-exact'],
       test: [
-        'core/consumers/model.test.ts',
+        'consumers/model.test.ts',
         'a consumer behaves like a naive model through random failovers, trims and resets',
       ],
     },
@@ -65,12 +65,12 @@ export const CONSUMER_BUGS: Bugs = {
       breaks: ['acks-are-final'],
     },
   },
-  'recovery/recovery.ts': {
+  'core/recovery/recovery.ts': {
     'consumers: a new master keeps its own table although another is newer': {
       text: 'if (newest === null || compareVersions(consumers, newest) > 0)',
       replacement: 'if (newest === null)',
       breaks: ['acks-are-final'],
-      test: ['core/consumers/replication.test.ts', 'keeps the local table unless another is newer'],
+      test: ['consumers/replication.test.ts', 'keeps the local table unless another is newer'],
     },
   },
 };
@@ -88,10 +88,10 @@ export const CONSUMER_FAILOVER_BUGS: Bugs = {
       text: 'const isAhead = id.seq >= this.state.next;',
       replacement: 'const isAhead = false; if (id.seq >= this.state.next) return;',
       breaks: ['acks-are-final'],
-      test: ['core/consumers/consumer.test.ts', 'counts, and is reported as expired'],
+      test: ['consumers/consumer.test.ts', 'counts, and is reported as expired'],
     },
   },
-  'consumers/delivery-keys.ts': {
+  'consumers/idempotency-keys.ts': {
     'pulls: a key depends on the newest epoch': {
       text: 'findEpochStart(epochs, seq)',
       replacement: 'epochs.at(-1)',
@@ -102,7 +102,7 @@ export const CONSUMER_FAILOVER_BUGS: Bugs = {
       replacement: 'undefined',
       breaks: ['keys-identify-messages'],
       test: [
-        'core/consumers/delivery-keys.test.ts',
+        'consumers/idempotency-keys.test.ts',
         'and the delivery id differ for a new message at a lost seq',
       ],
     },
@@ -112,12 +112,12 @@ export const CONSUMER_FAILOVER_BUGS: Bugs = {
       text: 'if (master.consumers.isHandingOver)',
       replacement: 'if (false)',
       breaks: ['attempts-reach-workers'],
-      test: ['core/consumers/pull.test.ts', 'makes pulls wait until it fails'],
+      test: ['consumers/pull.test.ts', 'makes pulls wait until it fails'],
     },
     'pulls: a leadership transfer does not wait for unsent messages': {
       text: 'this.#master.consumers.unsent.add(this);',
       breaks: ['attempts-reach-workers'],
-      test: ['core/consumers/pull.test.ts', 'is offered only when the taken messages are sent'],
+      test: ['consumers/pull.test.ts', 'is offered only when the taken messages are sent'],
     },
     'pulls: a failed pull keeps its messages in flight': {
       text: 'release: this.#taken }',
@@ -133,7 +133,7 @@ export const CONSUMER_FAILOVER_BUGS: Bugs = {
       replacement: 'deliver)',
       breaks: ['timed-out-alone'],
       test: [
-        'core/consumers/pull.test.ts',
+        'consumers/pull.test.ts',
         'adds no timed-out message to those that it took before a pause',
       ],
     },
@@ -148,16 +148,13 @@ export const CONSUMER_FAILOVER_BUGS: Bugs = {
       text: 'else awaitMajority(master, now, onEnd);',
       replacement: 'else onEnd(null);',
       breaks: ['deleted-stays-deleted'],
-      test: ['core/consumers/access.test.ts', 'succeeds when a majority has its change'],
+      test: ['consumers/access.test.ts', 'succeeds when a majority has its change'],
     },
     'deletion: a 404 does not wait for a majority': {
       text: 'if (outcomes.push(outcome) === 2) onEnd(outcomes[0] ?? outcomes[1] ?? rejection);',
       replacement: '}; onEnd(rejection); {',
       breaks: ['deleted-stays-deleted'],
-      test: [
-        'core/consumers/access.test.ts',
-        'fails at once if too many leadership checks are waiting',
-      ],
+      test: ['consumers/access.test.ts', 'fails at once if too many leadership checks are waiting'],
     },
   },
 };

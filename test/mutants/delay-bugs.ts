@@ -13,7 +13,7 @@ export const DELAY_BUGS: Bugs = {
       replacement: 'const dueAt = 0;',
       breaks: ['delay-holds'],
       test: [
-        'core/consumers/delays.test.ts',
+        'consumers/delays.test.ts',
         'applies a new value to all messages that are not delivered yet',
       ],
     },
@@ -22,7 +22,7 @@ export const DELAY_BUGS: Bugs = {
       replacement: 'const waitMs = this.queue.nextDueAt - time;',
       breaks: ['polls-wake'],
       test: [
-        'core/consumers/delays.test.ts',
+        'consumers/delays.test.ts',
         'holds each match until its time plus the delay, and then wakes the long polls',
       ],
     },
@@ -31,7 +31,7 @@ export const DELAY_BUGS: Bugs = {
       replacement: 'const waitMs = this.#matchDueAt - time;',
       breaks: ['polls-wake'],
       test: [
-        'core/consumers/consumer.test.ts',
+        'consumers/consumer.test.ts',
         'delays the message by 1 s, doubling, until it is a dead letter',
       ],
     },
@@ -39,7 +39,7 @@ export const DELAY_BUGS: Bugs = {
       text: 'if (this.#matchDueAt <= time) this.forgetNextMatch();',
       breaks: ['polls-wake', 'matches-are-delivered', 'convergence'],
       test: [
-        'core/consumers/delays.test.ts',
+        'consumers/delays.test.ts',
         'holds each match until its time plus the delay, and then wakes the long polls',
       ],
     },
@@ -49,7 +49,7 @@ export const DELAY_BUGS: Bugs = {
       text: '(a.dueAt - b.dueAt || a.message.seq - b.message.seq) < 0',
       replacement: 'a.message.seq < b.message.seq',
       breaks: ['polls-wake'],
-      test: ['core/consumers/consumer.test.ts', 'can set its own delay'],
+      test: ['consumers/consumer.test.ts', 'can set its own delay'],
     },
   },
   'consumers/delayed-count.ts': {
@@ -62,7 +62,7 @@ export const DELAY_BUGS: Bugs = {
       replacement: 'this.#from < log.log.start',
       breaks: ['delayed-is-exact'],
       test: [
-        'core/consumers/model.test.ts',
+        'consumers/model.test.ts',
         'a consumer behaves like a naive model through random failovers, trims and resets',
       ],
     },
@@ -89,11 +89,11 @@ export const DELAY_BUGS: Bugs = {
       breaks: ['pause-holds'],
     },
     'delays: a reset keeps the keys of the forgotten messages blocked': {
-      text: 'this.#keys = this.#createKeys(); this.#cursor.jumpTo(this.state.next);',
+      text: 'this.#orderKeys = this.#createOrderKeys(); this.#cursor.jumpTo(this.state.next);',
       replacement: 'this.#cursor.jumpTo(this.state.next);',
       breaks: ['backlog-is-exact', 'matches-are-delivered', 'keys-in-order'],
       test: [
-        'core/consumers/reset.test.ts',
+        'consumers/reset.test.ts',
         'expires an ack that is still searching for the next message of its key',
       ],
     },
@@ -107,7 +107,7 @@ export const DELAY_BUGS: Bugs = {
       text: 'const doubled = retryMs * 2',
       replacement: 'const doubled = RETRY_BASE_MS * 2',
       breaks: ['retry-delay-holds'],
-      test: ['core/consumers/delays.test.ts', 'is the delay after the first nack, and doubles'],
+      test: ['consumers/delays.test.ts', 'is the delay after the first nack, and doubles'],
     },
   },
   'consumers/state.ts': {
@@ -126,7 +126,7 @@ export const DELAY_BUGS: Bugs = {
       text: 'if (settings.delayMs !== before.delayMs) consumer.reschedule(now);',
       breaks: ['polls-wake'],
       test: [
-        'core/consumers/delays.test.ts',
+        'consumers/delays.test.ts',
         'applies a new value to all messages that are not delivered yet',
       ],
     },
@@ -134,14 +134,14 @@ export const DELAY_BUGS: Bugs = {
       text: 'consumer.wake(); this.#logDefinition(isPaused',
       replacement: 'this.#logDefinition(isPaused',
       breaks: ['polls-wake'],
-      test: ['core/consumers/reset.test.ts', 'delivers nothing, and counts acks'],
+      test: ['consumers/reset.test.ts', 'delivers nothing, and counts acks'],
     },
     'delays: a reset wakes no long poll': {
       text: 'consumer.restart(now); consumer.wake();',
       replacement: 'consumer.restart(now);',
       breaks: ['polls-wake'],
       test: [
-        'core/consumers/reset.test.ts',
+        'consumers/reset.test.ts',
         'forgets what is in flight, delayed or dead, and expires earlier ids',
       ],
     },
@@ -155,10 +155,7 @@ export const DELAY_BUGS: Bugs = {
       text: 'else awaitMajority(master, now, (failure) => onEnd(failure ?? { state: consumer.state }));',
       replacement: 'else onEnd({ state: consumer.state });',
       breaks: ['definitions-are-final'],
-      test: [
-        'core/consumers/reset.test.ts',
-        'succeeds when a majority has it, also when it is retried',
-      ],
+      test: ['consumers/reset.test.ts', 'succeeds when a majority has it, also when it is retried'],
     },
   },
   'consumers/table.ts': {
@@ -167,7 +164,7 @@ export const DELAY_BUGS: Bugs = {
       replacement: 'const isRedefined = this.head === null;',
       breaks: ['definitions-are-final'],
       test: [
-        'core/consumers/table.test.ts',
+        'consumers/table.test.ts',
         'saves definitions at once, and progress in the background',
       ],
     },
@@ -183,7 +180,7 @@ export const DELAY_BUGS: Bugs = {
       replacement: 'false ?',
       breaks: ['reset-is-exact'],
       test: [
-        'core/consumers/reset.test.ts',
+        'consumers/reset.test.ts',
         'is rejected for a trimmed seq, but an early time means the start of the log',
       ],
     },
@@ -192,7 +189,7 @@ export const DELAY_BUGS: Bugs = {
       replacement: 'log.firstSince(target.since) + 1',
       breaks: ['reset-is-exact'],
       test: [
-        'core/consumers/reset.test.ts',
+        'consumers/reset.test.ts',
         'moves to a seq, a time or the end, and keeps the settings',
       ],
     },
@@ -206,7 +203,7 @@ export const DELAY_BUGS: Bugs = {
       replacement: 'keySalt: false ?',
       breaks: ['keys-identify-messages'],
       test: [
-        'core/consumers/reset.test.ts',
+        'consumers/reset.test.ts',
         'keeps the idempotency keys, and changes them for good with newKeys',
       ],
     },
@@ -215,7 +212,7 @@ export const DELAY_BUGS: Bugs = {
       replacement: "''",
       breaks: ['keys-identify-messages'],
       test: [
-        'core/consumers/reset.test.ts',
+        'consumers/reset.test.ts',
         'keeps the idempotency keys, and changes them for good with newKeys',
       ],
     },

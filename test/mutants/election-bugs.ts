@@ -2,7 +2,7 @@
 import type { Bugs } from './mutant.ts';
 
 export const ELECTION_BUGS: Bugs = {
-  'recovery/recovery.ts': {
+  'core/recovery/recovery.ts': {
     'a candidate in an election does not promise its own ballot': {
       text: 'this.#candidate.applier.lead(prepare);',
       replacement:
@@ -17,7 +17,7 @@ export const ELECTION_BUGS: Bugs = {
       breaksInSmallWorlds: ['committed-is-final'],
     },
   },
-  'log/apply.ts': {
+  'core/log/apply.ts': {
     'a member accepts a prepare without promising its ballot': {
       text: `this.#promise(prepare);
     return true;`,
@@ -41,7 +41,7 @@ export const ELECTION_BUGS: Bugs = {
       ],
     },
   },
-  'recovery/best-log.ts': {
+  'core/recovery/best-log.ts': {
     'the longest log wins an election, regardless of its ballot': {
       text: `(ballotsCompatible(a.lastBallot, b.lastBallot) ? 0 : compareBallots(b.lastBallot, a.lastBallot)) ||
     b.length - a.length ||`,
@@ -58,7 +58,7 @@ export const ELECTION_BUGS: Bugs = {
       ],
     },
   },
-  'recovery/completeness.ts': {
+  'core/recovery/completeness.ts': {
     'an election requires one complete member too few': {
       text: 'const required = majorityOf(members.length);',
       replacement: 'const required = majorityOf(members.length) - 1;',
@@ -80,7 +80,7 @@ export const ELECTION_BUGS: Bugs = {
       breaks: ['takeover-safety'],
     },
   },
-  'node.ts': {
+  'core/node.ts': {
     'a member that has only promised a bootstrap campaigns': {
       text: 'return this.isComplete && this.replica.hasLog;',
       replacement: 'return this.isComplete;',
@@ -119,14 +119,14 @@ export const ELECTION_BUGS: Bugs = {
       breaks: ['acked-length-matches-acks', 'check-quorum', 'available-after-faults'],
     },
   },
-  'election/election-timer.ts': {
+  'core/election/election-timer.ts': {
     'a member with a live master considers a candidate': {
       text: 'if (known === null || isSameBallot(handover, known)) return null;',
       replacement: 'if (known === null || sender !== undefined) return null;',
       breaks: ['sticky-master'],
     },
   },
-  'election/quorum-check.ts': {
+  'core/election/quorum-check.ts': {
     'a master that has lost its majority does not step down': {
       text: 'Math.min(Math.max(sentAt, this.#tookOverAt), this.#syncedAt);',
       replacement: 'this.#syncedAt + 0 * (sentAt > 0 ? 1 : 0);',
@@ -151,28 +151,28 @@ export const ELECTION_BUGS: Bugs = {
       ],
     },
   },
-  'replication/heartbeat.ts': {
+  'core/replication/heartbeat.ts': {
     'a heartbeat response confirms heartbeats that were sent later': {
       text: 'heartbeatId: this.#heartbeatId,',
       replacement: 'heartbeatId: this.#heartbeatId + 9,',
       breaks: ['linearizable', 'member-change-safety'],
     },
   },
-  'concerns/read-index.ts': {
+  'core/concerns/read-index.ts': {
     'a linearizable read is served without a round of heartbeats': {
       text: 'heartbeatId >= confirmedId || length > committed;',
       replacement: 'heartbeatId < 0 * confirmedId || length > committed;',
       breaks: ['linearizable'],
     },
   },
-  'replication/cluster.ts': {
+  'core/replication/cluster.ts': {
     'members that lost their disks confirm a master': {
       text: 'this.#members.filter((peer) => peer.isComplete)',
       replacement: 'this.#members',
       breaks: ['check-quorum', 'linearizable'],
     },
   },
-  'replication/peer.ts': {
+  'core/replication/peer.ts': {
     'leadership is offered to a member that is incomplete or lags': {
       text: "return this.status === 'Healthy' && this.isComplete && this.countedLength >= length;",
       replacement: "return this.status === 'Healthy' && length >= 0;",
@@ -190,13 +190,13 @@ export const ELECTION_BUGS: Bugs = {
       ],
     },
   },
-  'election/handover.ts': {
+  'core/election/handover.ts': {
     'an offer of leadership is sent after the transfer has ended': {
       text: 'this.#master.withdrawHandover();',
       breaks: ['handover-target-in-sync'],
     },
   },
-  'log/replica.ts': {
+  'core/log/replica.ts': {
     'the idempotency keys of truncated entries survive an election': {
       text: `truncate();
     this.keys.truncate(length);`,
@@ -208,7 +208,7 @@ export const ELECTION_BUGS: Bugs = {
       ],
     },
   },
-  'log/log.ts': {
+  'core/log/log.ts': {
     'an empty epoch leaves the previous epoch in the list twice': {
       text: 'if (!continuesPrevious) this.#epochs.push({ epoch, firstSeq, writer });',
       replacement:
@@ -216,7 +216,7 @@ export const ELECTION_BUGS: Bugs = {
       breaks: ['epochs-in-order'],
     },
   },
-  'concerns/tail-cursor.ts': {
+  'core/concerns/tail-cursor.ts': {
     'uncommitted entries reset a tail with read concern majority': {
       text: `const length = this.#concern === 'majority' ? visibleLength : log.length;
     const starts =
@@ -228,7 +228,7 @@ export const ELECTION_BUGS: Bugs = {
       breaks: ['committed-is-final', 'tail-matches-log'],
     },
   },
-  '../replication/unreachable.ts': {
+  'replication/unreachable.ts': {
     'a temporary DNS failure marks the master as down': {
       text: "'EAI_NODATA',",
       replacement: "'EAI_NODATA', 'EAI_AGAIN',",

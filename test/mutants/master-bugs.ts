@@ -4,7 +4,7 @@
 import type { Bugs } from './mutant.ts';
 
 export const MASTER_BUGS: Bugs = {
-  'replication/cluster.ts': {
+  'core/replication/cluster.ts': {
     'one node is counted twice under two ids': {
       text: 'if (other === undefined) return null;',
       replacement: 'if (other !== peer) return null;',
@@ -24,7 +24,7 @@ export const MASTER_BUGS: Bugs = {
       ],
     },
   },
-  'replication/progress.ts': {
+  'core/replication/progress.ts': {
     'a restarted secondary keeps the acked length of its previous incarnation': {
       text: 'this.acked = isLogMatched ? length : 0;',
       replacement: 'this.acked = Math.max(atSend.acked, isLogMatched ? length : 0);',
@@ -41,7 +41,7 @@ export const MASTER_BUGS: Bugs = {
       breaks: ['acked-length-matches-acks'],
     },
   },
-  'replication/response-validation.ts': {
+  'core/replication/response-validation.ts': {
     'acks from an older epoch are counted': {
       text: 'if (ack.epoch !== epoch) return',
       replacement: 'if (ack.epoch > epoch) return',
@@ -52,7 +52,7 @@ export const MASTER_BUGS: Bugs = {
       ],
     },
   },
-  'replication/peer.ts': {
+  'core/replication/peer.ts': {
     'acks from a closed stream are attributed to the current stream': {
       text: 'return this.#stream?.number === stream;',
       replacement: 'return this.#stream !== null;',
@@ -83,7 +83,7 @@ export const MASTER_BUGS: Bugs = {
       breaks: ['appends-need-quorum'],
     },
   },
-  'log/replica.ts': {
+  'core/log/replica.ts': {
     'the master counts its own entries before they are durable': {
       text: 'return durableLength >= this.newestEpochStart.firstSeq - 1 ? durableLength : 0;',
       replacement: 'return durableLength >= 0 ? this.log.length : 0;',
@@ -94,7 +94,7 @@ export const MASTER_BUGS: Bugs = {
       breaks: ['keys-replicated'],
     },
   },
-  'concerns/write-concern.ts': {
+  'core/concerns/write-concern.ts': {
     'a write concern is met with one node too few': {
       text: 'return seq <= (this.#lengths[w - 1] ?? 0);',
       replacement: 'return seq <= (this.#lengths[Math.max(0, w - 2)] ?? 0);',
@@ -111,14 +111,14 @@ export const MASTER_BUGS: Bugs = {
       breaks: ['write-concern-met', 'waits-complete'],
     },
   },
-  'concerns/wait-queue.ts': {
+  'core/concerns/wait-queue.ts': {
     'a waiter completes only when the next entry is acknowledged': {
       text: 'as Waiter) > limit',
       replacement: 'as Waiter) >= limit',
       breaks: ['waits-complete'],
     },
   },
-  'appends.ts': {
+  'core/appends.ts': {
     'a batch completes when its first message is acknowledged': {
       text: 'const last = seq + count - 1;',
       replacement: 'const last = seq + count - count;',
@@ -156,14 +156,14 @@ export const MASTER_BUGS: Bugs = {
       breaks: ['rejection-has-no-effect'],
     },
   },
-  'quorum.ts': {
+  'core/quorum.ts': {
     'half of the nodes count as a majority': {
       text: 'return Math.floor(nodes / 2) + 1;',
       replacement: 'return Math.ceil(nodes / 2);',
       breaks: ['receipt-is-exact', 'committed-is-final'],
     },
   },
-  'master.ts': {
+  'core/master.ts': {
     'an append with w=1 waits for an ack': {
       text: `this.#advanceCommit();
     const count = request.messages.ends.length;`,
@@ -205,14 +205,14 @@ export const MASTER_BUGS: Bugs = {
       breaks: ['waits-complete'],
     },
   },
-  'replication/frame-end.ts': {
+  'core/replication/frame-end.ts': {
     'a batch with an idempotency key is split across two frames': {
       text: 'if (runEnd === end) return end;',
       replacement: 'if (runEnd >= end) return end;',
       breaks: ['keyed-append-atomic'],
     },
   },
-  'replication/outgoing-stream.ts': {
+  'core/replication/outgoing-stream.ts': {
     'a secondary that is missing only trimmed entries is sent nothing': {
       text: 'progress.acked < start - 1 && this.next > length',
       replacement: 'start < 0 && length < 0',
@@ -242,7 +242,7 @@ export const MASTER_BUGS: Bugs = {
       ],
     },
   },
-  'replication/retry-state.ts': {
+  'core/replication/retry-state.ts': {
     'a failed stream is never reopened': {
       text: 'this.retryAt = now + delayMs;',
       replacement: 'this.retryAt = now + delayMs * Number.POSITIVE_INFINITY;',
@@ -269,7 +269,7 @@ export const MASTER_BUGS: Bugs = {
       ],
     },
   },
-  'replication/backoff.ts': {
+  'core/replication/backoff.ts': {
     'the backoff is not capped': {
       text: 'return random * Math.min(maxMs, baseMs * 2 ** doublings);',
       replacement: 'return random * Math.max(maxMs, baseMs * 2 ** doublings);',
@@ -280,7 +280,7 @@ export const MASTER_BUGS: Bugs = {
       ],
     },
   },
-  'replication/failure-detector.ts': {
+  'core/replication/failure-detector.ts': {
     'a secondary never becomes Unhealthy': {
       text: 'this.#misses >= this.#config.unhealthyAfterMisses',
       replacement: 'this.#misses >= this.#config.unhealthyAfterMisses + 1000',

@@ -2,7 +2,7 @@
 import type { Bugs } from './mutant.ts';
 
 export const MEMBERSHIP_BUGS: Bugs = {
-  'replication/peer.ts': {
+  'core/replication/peer.ts': {
     'acks from unlisted disks are counted': {
       text: 'this.#context.voters.isFixed ? this.isMember : this.isComplete;',
       replacement: 'this.isMember;',
@@ -14,21 +14,21 @@ export const MEMBERSHIP_BUGS: Bugs = {
       ],
     },
   },
-  'recovery/recovery.ts': {
+  'core/recovery/recovery.ts': {
     'unlisted disks vote': {
       text: 'this.#voters.isComplete(id, claim);',
       replacement: 'id !== this.#config.nodeId || this.#voters.isComplete(id, claim);',
       breaks: ['takeover-safety'],
     },
   },
-  'election/listed-voters.ts': {
+  'core/election/listed-voters.ts': {
     'a new master does not rewrite the member list': {
       text: 'return this.#membership.write({ logId, epoch, writer, version: 0, members });',
       replacement: 'return members.length > 0;',
       breaks: ['member-change-safety'],
     },
   },
-  'recovery/completeness.ts': {
+  'core/recovery/completeness.ts': {
     'fewer than a majority of the members elect a master': {
       text: 'const required = majorityOf(members.length); if (members[0]',
       replacement:
@@ -36,7 +36,7 @@ export const MEMBERSHIP_BUGS: Bugs = {
       breaks: ['takeover-safety'],
     },
   },
-  'election/member-changes.ts': {
+  'core/election/member-changes.ts': {
     'the member list changes before a majority has the previous list': {
       text: 'if (!isListReplicated) return false;',
       breaks: ['member-change-safety'],
@@ -74,14 +74,14 @@ export const MEMBERSHIP_BUGS: Bugs = {
       breaks: ['member-list-has-quorum'],
     },
   },
-  'replication/cluster.ts': {
+  'core/replication/cluster.ts': {
     'the member list changes before a majority has the log that the master took over': {
       text: 'return Math.max(this.#replica.committed, this.#replica.newestEpochStart.firstSeq - 1);',
       replacement: 'return this.#replica.committed;',
       breaks: ['member-change-safety'],
     },
   },
-  'election/membership.ts': {
+  'core/election/membership.ts': {
     'a new disk gets the identity of the lost disk': {
       text: 'if (mayBeFirst && this.#replica.isComplete) return firstDisk(id);',
       replacement: 'if (mayBeFirst) return firstDisk(id);',
@@ -93,7 +93,7 @@ export const MEMBERSHIP_BUGS: Bugs = {
       ],
     },
   },
-  'node.ts': {
+  'core/node.ts': {
     'a member is ready before its new disk is in the member list': {
       text: 'this.#membership?.isListed === true && !this.isComplete,',
       replacement: 'false,',
@@ -110,7 +110,7 @@ export const MEMBERSHIP_BUGS: Bugs = {
       ],
     },
   },
-  'master.ts': {
+  'core/master.ts': {
     'the write concern tracker is not resized after a membership change': {
       text: 'this.#tracker.resize(this.nodes);',
       breaks: [

@@ -31,7 +31,7 @@ interface Bug {
   readonly breaksInSmallWorlds?: readonly Failure[];
 }
 
-/** Bugs by file (relative to `src/lib/core`), then by a one-sentence description. */
+/** Bugs by file (relative to `src/lib`), then by a one-sentence description. */
 export type Bugs = Readonly<Record<string, Readonly<Record<string, Bug>>>>;
 
 export interface Mutant extends Bug {
@@ -68,7 +68,7 @@ export function mutateSource(mutant: Mutant): string {
 
 /** The source of the mutant's file, without the bug. */
 export function readSource({ file }: Mutant): string {
-  return readFileSync(join(ROOT, 'src/lib/core', file), 'utf8');
+  return readFileSync(join(ROOT, 'src/lib', file), 'utf8');
 }
 
 /** The ranges where `text` occurs. Whitespace is ignored, because the formatter may change it. */

@@ -2,7 +2,7 @@
 import type { Bugs } from './mutant.ts';
 
 export const PLACEMENT_BUGS: Bugs = {
-  'placement.ts': {
+  'core/placement.ts': {
     'placement: a reused key waits for the commit only at majority': {
       text: 'nodesRequired(this.#request.w, nodes) >= majorityOf(nodes)',
       replacement: "this.#request.w === 'majority'",
@@ -147,7 +147,7 @@ export const PLACEMENT_BUGS: Bugs = {
       ],
     },
   },
-  'append-queue.ts': {
+  'core/append-queue.ts': {
     'placement: a pipelined append overtakes a search': {
       text: "earlier || this.#host.core.isHandingOver ? 'more'",
       replacement: "this.#host.core.isHandingOver ? 'more'",

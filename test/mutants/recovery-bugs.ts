@@ -2,7 +2,7 @@
 import type { Bugs } from './mutant.ts';
 
 export const RECOVERY_BUGS: Bugs = {
-  'recovery/best-log.ts': {
+  'core/recovery/best-log.ts': {
     'recovery picks the longest log, regardless of its ballot': {
       text: '(ballotsCompatible(a.lastBallot, b.lastBallot) ? 0 : compareBallots(b.lastBallot, a.lastBallot)) ||',
       breaks: ['no-data-loss', 'best-log-wins'],
@@ -39,7 +39,7 @@ export const RECOVERY_BUGS: Bugs = {
       breaks: ['no-data-loss'],
     },
   },
-  'recovery/recovery.ts': {
+  'core/recovery/recovery.ts': {
     'recovery always keeps the local log': {
       text: 'planFetches(this.#replica, this.#responses, this.#best)',
       replacement: '[]',
@@ -151,7 +151,7 @@ export const RECOVERY_BUGS: Bugs = {
       breaks: ['available-after-faults'],
     },
   },
-  'recovery/completeness.ts': {
+  'core/recovery/completeness.ts': {
     'recovery proceeds with any set of responders': {
       text: "if (!needsQuorum) return { rule: 'whoever-answers' };",
       replacement: "if (!needsQuorum || nodes > 0) return { rule: 'whoever-answers' };",
@@ -167,14 +167,14 @@ export const RECOVERY_BUGS: Bugs = {
       ],
     },
   },
-  'ballot.ts': {
+  'core/ballot.ts': {
     'the epoch is not incremented': {
       text: 'epoch: seen.epoch + 1, writer',
       replacement: 'epoch: Math.max(1, seen.epoch), writer',
       breaks: ['epoch-is-new'],
     },
   },
-  '../replication/unreachable.ts': {
+  'replication/unreachable.ts': {
     'a temporary DNS failure marks a secondary as down': {
       text: "'EAI_NODATA',",
       replacement: "'EAI_NODATA', 'EAI_AGAIN',",

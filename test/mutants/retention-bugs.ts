@@ -4,7 +4,7 @@
 import type { Bugs } from './mutant.ts';
 
 export const RETENTION_BUGS: Bugs = {
-  'retention.ts': {
+  'core/retention.ts': {
     'retention trims uncommitted entries': {
       text: 'Math.min(wanted, committed + 1, this.#firstNeededBy(secondaries, now))',
       replacement: 'wanted',
@@ -16,7 +16,7 @@ export const RETENTION_BUGS: Bugs = {
       breaks: ['trim-only-committed'],
     },
   },
-  'log/replica.ts': {
+  'core/log/replica.ts': {
     "a log that ends before the master's log starts is kept": {
       text: 'if (length < from - 1) return null;',
       replacement: 'if (length < from - 1) return length;',
@@ -34,7 +34,7 @@ export const RETENTION_BUGS: Bugs = {
 export const CONSUMER_TRIM_BUGS: Bugs = {
   'consumers/trim-gate.ts': {
     'trims: a consumer skips messages that another consumer holds': {
-      text: 'const start = Math.min(wanted, this.#replica.consumers.heldFrom);',
+      text: 'const start = Math.min(wanted, this.#replica.table.heldFrom);',
       replacement: 'const start = wanted;',
       breaks: ['holds-are-kept'],
     },
@@ -46,7 +46,7 @@ export const CONSUMER_TRIM_BUGS: Bugs = {
     'trims: a checkpoint stays valid after a consumer is created': {
       text: 'this.#safeStart = 1;',
       breaks: ['holds-are-kept', 'progress-outlives-trim', 'crash'],
-      test: ['core/consumers/trim-gate.test.ts', 'does not cover a consumer that is created later'],
+      test: ['consumers/trim-gate.test.ts', 'does not cover a consumer that is created later'],
     },
   },
   'consumers/table.ts': {
@@ -55,12 +55,12 @@ export const CONSUMER_TRIM_BUGS: Bugs = {
       replacement: 'const mustSave = false;',
       breaks: ['progress-outlives-trim'],
       test: [
-        'core/consumers/trim-gate.test.ts',
+        'consumers/trim-gate.test.ts',
         'is saved once by a secondary that reaches it with a delta',
       ],
     },
   },
-  'recovery/recovery.ts': {
+  'core/recovery/recovery.ts': {
     'trims: a member that has trimmed held messages is elected': {
       text: 'if (voter === undefined) return false;',
       replacement: 'return false;',
@@ -68,7 +68,7 @@ export const CONSUMER_TRIM_BUGS: Bugs = {
       test: ['core/recovery/held-messages.test.ts', 'sends no prepare if a voter has them'],
     },
     "trims: a new master adopts a former master's trim of held messages": {
-      text: 'Math.min(Math.max(1, ...starts), this.#replica.consumers.neededFrom)',
+      text: 'Math.min(Math.max(1, ...starts), this.#replica.table.neededFrom)',
       replacement: 'Math.max(1, ...starts)',
       breaks: ['holds-are-kept'],
       test: [
@@ -77,7 +77,7 @@ export const CONSUMER_TRIM_BUGS: Bugs = {
       ],
     },
   },
-  'log/apply.ts': {
+  'core/log/apply.ts': {
     'trims: a candidate trims held messages when it fetches from a former master': {
       text: 'Math.max(this.#masterStart, allowed)',
       replacement: 'Math.max(this.#masterStart, start)',

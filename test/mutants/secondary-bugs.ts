@@ -2,7 +2,7 @@
 import type { Bugs } from './mutant.ts';
 
 export const SECONDARY_BUGS: Bugs = {
-  'secondary.ts': {
+  'core/secondary.ts': {
     'a secondary acks a frame before applying it': {
       text: 'let rejection: Rejection | null;',
       replacement: `const early = frame.from + frame.messages.ends.length - 1;
@@ -47,7 +47,7 @@ export const SECONDARY_BUGS: Bugs = {
       breaks: ['available-after-faults'],
     },
   },
-  'log/replica.ts': {
+  'core/log/replica.ts': {
     'the durable length includes entries that are not synced yet': {
       text: 'return Math.min(this.log.length, this.#journal.durableLength);',
       replacement: 'return this.log.length;',
@@ -81,7 +81,7 @@ export const SECONDARY_BUGS: Bugs = {
       test: ['core/log/replica.test.ts', 'changes nothing when the disk is full'],
     },
   },
-  'log/apply.ts': {
+  'core/log/apply.ts': {
     'frames with a stale ballot are accepted': {
       text: `if (!isCurrentBallot && compareBallots(frame, ballot) < 0) {
       return { kind: 'rejected', problem: 'stale-epoch', epoch: ballot.epoch };
@@ -216,7 +216,7 @@ export const SECONDARY_BUGS: Bugs = {
       breaks: ['epochs-in-order'],
     },
   },
-  'ballot.ts': {
+  'core/ballot.ts': {
     'two ballots with the same epoch compare as equal': {
       text: 'return a.writer < b.writer ? -1 : 1;',
       replacement: 'return 0;',
@@ -227,14 +227,14 @@ export const SECONDARY_BUGS: Bugs = {
       ],
     },
   },
-  'log/hold-back.ts': {
+  'core/log/hold-back.ts': {
     'the hold-back buffer is unbounded': {
       text: 'return to <= length + BUFFERED_MESSAGES_MAX && this.#bytes + bytes <= BUFFERED_BYTES_MAX;',
       replacement: 'return to + bytes + length > 0;',
       breaks: ['bounded'],
     },
   },
-  'log/epochs.ts': {
+  'core/log/epochs.ts': {
     'the divergence point of two logs is one entry too late': {
       text: 'return Math.min(seq - 1, length);',
       replacement: 'return Math.min(seq, length);',
@@ -247,7 +247,7 @@ export const SECONDARY_BUGS: Bugs = {
       breaks: ['truncate-only-conflicts'],
     },
   },
-  'log/log.ts': {
+  'core/log/log.ts': {
     'truncation leaves the epoch list unchanged': {
       text: 'this.#epochs = epochs;',
       breaks: ['epochs-in-order'],
@@ -262,7 +262,7 @@ export const SECONDARY_BUGS: Bugs = {
       breaks: ['ack-matches-log', 'epochs-in-order'],
     },
   },
-  'keys/idempotency.ts': {
+  'core/keys/idempotency.ts': {
     'the key table still points to truncated entries': {
       text: 'this.#tables.at(-1)?.truncate(left);',
       breaks: ['keys-replicated'],

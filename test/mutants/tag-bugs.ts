@@ -10,7 +10,7 @@ const SEARCH_FAILURES = [
 ] as const;
 
 export const TAG_BUGS: Bugs = {
-  'tags/tag-search.ts': {
+  'core/tags/tag-search.ts': {
     'tags: a search that reaches its limit skips the rest of the chunk': {
       text: 'else this.from = (last ?? to) + 1;',
       replacement: 'else this.from = to + 1;',
@@ -21,13 +21,10 @@ export const TAG_BUGS: Bugs = {
     'work: a pull ignores the limit of its turn': {
       text: 'if (this.isSpent) throw new Paused(null);',
       breaks: ['bounded-work'],
-      test: [
-        'core/consumers/bounded-work.test.ts',
-        'skips nothing because of a transient read error',
-      ],
+      test: ['consumers/bounded-work.test.ts', 'skips nothing because of a transient read error'],
     },
   },
-  'tags/condition.ts': {
+  'core/tags/condition.ts': {
     'tags: a condition ignores what was appended while it searched ahead': {
       text: 'isDone = this.searchStep(log) && this.#isCurrent(log);',
       replacement: 'isDone = this.#truncations >= 0 || this.searchStep(log);',

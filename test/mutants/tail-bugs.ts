@@ -2,7 +2,7 @@
 import type { Bugs } from './mutant.ts';
 
 export const TAIL_BUGS: Bugs = {
-  'concerns/tail-cursor.ts': {
+  'core/concerns/tail-cursor.ts': {
     'a live tail is not reset after a truncation': {
       text: 'if (kept < this.#matched) {',
       replacement: 'if (kept < 0) {',
@@ -22,7 +22,7 @@ export const TAIL_BUGS: Bugs = {
       ],
     },
   },
-  'log/log-position.ts': {
+  'core/log/log-position.ts': {
     'a tail resumes by seq alone, without comparing epochs': {
       text: "if (end >= position.seq) return 'same';",
       replacement: "if (log.length >= position.seq) return 'same';",
@@ -47,7 +47,7 @@ export const TAIL_BUGS: Bugs = {
       breaks: ['tail-matches-log'],
     },
   },
-  'concerns/read-concern.ts': {
+  'core/concerns/read-concern.ts': {
     'a tail with read concern majority receives uncommitted entries': {
       text: "return concern === 'majority' ? Math.min(committed, length) : length;",
       replacement: 'return Math.max(committed, length, Number(concern.length < 0));',

@@ -42,10 +42,10 @@ export class Workspace {
 
   /** Replaces the previous mutant. */
   plant(mutant: Mutant): void {
-    const core = join(this.#folder, 'src/lib/core');
+    const lib = join(this.#folder, 'src/lib');
     const previous = this.#planted;
-    if (previous !== null) writeFileSync(join(core, previous.file), readSource(previous));
-    writeFileSync(join(core, mutant.file), mutateSource(mutant));
+    if (previous !== null) writeFileSync(join(lib, previous.file), readSource(previous));
+    writeFileSync(join(lib, mutant.file), mutateSource(mutant));
     this.#planted = mutant;
   }
 

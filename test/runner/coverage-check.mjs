@@ -6,7 +6,9 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
 const { total, ...files } = JSON.parse(readFileSync('coverage/coverage-summary.json', 'utf8'));
-const CORE = join('/src/lib/core/');
+/** The deterministic rules. */
+const CORE = ['core/', 'consumers/', 'replication/backup-rules.ts'];
+const isCore = (path) => CORE.some((part) => path.includes(join('src/lib', part)));
 
 /** Requires a minimum line and branch coverage over these files together. */
 function requireCoverage(what, paths, percentMin) {
@@ -29,21 +31,18 @@ function isCode(source) {
   return /^(?!\/\/).+/m.test(readFileSync(compiled, 'utf8'));
 }
 
-const root = isCoreOnly ? 'src/lib/core' : 'src';
-const sources = readdirSync(root, { recursive: true }).map((name) => join(root, name));
+const sources = readdirSync('src', { recursive: true })
+  .map((name) => join('src', name))
+  .filter((path) => !isCoreOnly || isCore(path));
 for (const source of sources.filter((path) => path.endsWith('.ts') && !path.endsWith('.d.ts'))) {
   if (paths.includes(resolve(source)) || !isCode(source)) continue;
   console.error(`${source}: no test loads it`);
   process.exitCode = 1;
 }
-requireCoverage(
-  'the core',
-  paths.filter((path) => path.includes(CORE)),
-  100,
-);
+requireCoverage('the core', paths.filter(isCore), 100);
 if (!isCoreOnly)
   requireCoverage(
     'the rest',
-    paths.filter((path) => !path.includes(CORE)),
+    paths.filter((path) => !isCore(path)),
     95,
   );

@@ -84,10 +84,13 @@ const SOAK = ['test/deploy/docker-variants.test.ts', 'test/deploy/git-address.te
 /** Files that need their own process, because their timers keep running after the test, or are faked beside sockets. */
 const ISOLATED = ['test/lib/ui/', 'test/client/consume-fake-timers.test.ts'];
 
+/** The unit tests of the deterministic rules, which must cover them completely. */
+const CORE = ['test/lib/consumers/', 'test/lib/core/', 'test/lib/replication/backup-rules.test.ts'];
+
 /** Files without sockets and real timers. If one fails only sometimes, a rerun would hide a bug. */
 const DETERMINISTIC = [
   'test/chaos/rules/',
-  'test/lib/core/',
+  ...CORE,
   'test/lib/wire/',
   'test/mutants/',
   'test/simulator/',
@@ -185,7 +188,7 @@ function isRegular(file: string): boolean {
 }
 
 function isCore(file: string): boolean {
-  return file.startsWith('test/lib/core/');
+  return isListed(file, CORE);
 }
 
 function isQuick(file: string): boolean {

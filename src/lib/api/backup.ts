@@ -3,13 +3,9 @@
  * It has the commit index, at which the response ends, and the consumer table. Each later frame has entries
  * of one epoch, and names the ballot that wrote them.
  */
+
 import type { ServerResponse } from 'node:http';
-import {
-  type BackupEnd,
-  checkBackupEnd,
-  explainUnknownCommit,
-  listBaseEpochs,
-} from '../core/backup.ts';
+import { getTable } from '../consumers/replica.ts';
 import { type EpochStart, endOfStart, findEpochStart, WHOLE_LIST } from '../core/log/epochs.ts';
 import type { Role } from '../core/role.ts';
 import { HttpProblem, toHttpProblem } from '../http/problems.ts';
@@ -17,6 +13,12 @@ import { parseQuery, positiveParameter } from '../http/server/query.ts';
 import { type RequestContext, readyForMore, writeAll } from '../http/server/request-context.ts';
 import { isClosed } from '../http/server/reservation.ts';
 import { type Route, route } from '../http/server/server.ts';
+import {
+  type BackupEnd,
+  checkBackupEnd,
+  explainUnknownCommit,
+  listBaseEpochs,
+} from '../replication/backup-rules.ts';
 import { loadFrame } from '../replication/fetch-route.ts';
 import { encodeFrame } from '../wire/frame.ts';
 import { BACKUPS_MAX } from './limits.ts';
@@ -104,7 +106,8 @@ async function writeFrames(res: ServerResponse, core: Role, from: number, to: nu
 }
 
 function encodeHead(core: Role, from: number, committed: number): Uint8Array[] {
-  const { log, keys, epoch, consumerTable } = core;
+  const { log, keys, epoch } = core;
+  const consumerTable = getTable(core);
   return encodeFrame({
     logId: core.logId as string,
     epoch,

@@ -3,11 +3,18 @@
  * crash leaves the previous backup and possibly more entries. The consumer table is replaced last, when the
  * entries that it refers to are durable.
  */
-import { type BackupEnd, beginBackup, findBackupEnd, fitTable } from '../core/backup.ts';
-import { compareVersions, type TableSnapshot, type TableStore } from '../core/consumers/table.ts';
+
+import type { TableSnapshot, TableStore } from '../consumers/table.ts';
 import { Replica } from '../core/log/replica.ts';
 import type { Frame } from '../core/protocol.ts';
 import type { LogEvent } from '../core/rejection.ts';
+import { compareVersions } from '../core/side-table.ts';
+import {
+  type BackupEnd,
+  beginBackup,
+  findBackupEnd,
+  fitTable,
+} from '../replication/backup-rules.ts';
 import { Directory } from '../storage/directory.ts';
 import { DISK, EXIT_CANNOT_WRITE, EXIT_DAMAGED, EXIT_IO, StorageError } from '../storage/disk.ts';
 import { openStorage, type Storage } from '../storage/storage.ts';

@@ -1,6 +1,6 @@
 /** The permanent failures of a backup, and the advice for each. */
 import { NoAnswerError, ProblemError } from '../client/errors.ts';
-import type { BackupEnd } from '../core/backup.ts';
+import type { BackupEnd } from '../replication/backup-rules.ts';
 import { CorruptFileError, EXIT_DAMAGED, StorageError } from '../storage/disk.ts';
 
 /** The directory cannot be continued from this cluster, or the cluster cannot be backed up. */

@@ -2,7 +2,7 @@
  * Finds out where the backup in a directory ends, without opening it. Opening rewrites files, and a
  * directory that a node then rejects must stay unchanged.
  */
-import { type BackupEnd, findBackupEnd } from '../core/backup.ts';
+import { type BackupEnd, findBackupEnd } from '../replication/backup-rules.ts';
 import { Directory, MEMBERS_NAME, segmentFile } from '../storage/directory.ts';
 import { cannotUse, DISK, errorCode, isSystemError } from '../storage/disk.ts';
 import { isLockFile } from '../storage/lock.ts';

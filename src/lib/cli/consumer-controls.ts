@@ -1,6 +1,6 @@
 /** `replicated-log consumers pause`, `resume` and `reset`. */
 import type { ReplicatedLogClient, ResetPreview } from '../../client.ts';
-import { BACKLOG_MAX } from '../core/consumers/settings.ts';
+import { BACKLOG_MAX } from '../consumers/settings.ts';
 import type { Call, Options } from './command.ts';
 import { UsageError } from './errors.ts';
 import { printResult } from './output.ts';

@@ -1,6 +1,8 @@
 /** The configuration of a master, its effects, and its callbacks into the node that owns it. */
+
 import type { AppendLimits } from './appends.ts';
 import type { Membership } from './election/membership.ts';
+import type { MasterService, ServiceHost } from './master-service.ts';
 import type { MemberList } from './member-list.ts';
 import type { RecoveryConfig, RecoveryEffects } from './recovery/recovery.ts';
 import type { ClusterConfig } from './replication/cluster.ts';
@@ -17,6 +19,8 @@ export interface MasterConfig extends RecoveryConfig, ClusterConfig, AppendLimit
   readonly readerExpiryMs?: number;
   /** How much of the log is retained; default everything. */
   readonly retention?: RetentionLimits;
+  /** Creates the service that changes the replica's side table; default none. */
+  readonly createService?: (host: ServiceHost) => MasterService;
 }
 
 /** The I/O that a master requests from its environment. */

@@ -28,9 +28,6 @@ import {
   type WriteConcern,
   WriteConcernTracker,
 } from './concerns/write-concern.ts';
-import { Coordinator } from './consumers/coordinator.ts';
-import type { SettingsRequest } from './consumers/settings.ts';
-import type { TableSnapshot } from './consumers/table.ts';
 import { Drain } from './drain.ts';
 import { withSafeWriteConcern } from './election/append-admission.ts';
 import { ListedVoters } from './election/listed-voters.ts';
@@ -49,6 +46,7 @@ import type {
   MasterConfig,
   MasterEffects,
 } from './master-ports.ts';
+import { createIdleService, type MasterService } from './master-service.ts';
 import type { Member } from './member-list.ts';
 import type { Ack, Frame, HeartbeatResponse, Prepare } from './protocol.ts';
 import { majorityOf } from './quorum.ts';
@@ -61,6 +59,7 @@ import { reportsNewerBallot } from './replication/response-validation.ts';
 import type { SecondaryHealth } from './replication/secondary-health.ts';
 import { KEEP_ALL, Retention } from './retention.ts';
 import { Role } from './role.ts';
+import type { OpaqueSnapshot } from './side-table.ts';
 import { FixedVoters } from './voters.ts';
 
 /** How long an unreachable read replica is remembered, in ms. */
@@ -71,7 +70,7 @@ export class Master extends Role {
   /**
    * To be used only while `writeRejection` is null. The caller must call `flush` after a change.
    */
-  readonly consumers: Coordinator;
+  readonly service: MasterService;
   readonly config: MasterConfig;
   readonly #effects: MasterEffects;
   readonly #cluster: Cluster;
@@ -119,27 +118,28 @@ export class Master extends Role {
       lastAwaited: () => unlessStopping(this.#tracker.lastAwaited),
       nodesNeeded: () => unlessStopping(Math.max(this.#tracker.largestW, majorityOf(this.nodes))),
     };
-    const { retention = KEEP_ALL } = config;
-    this.consumers = new Coordinator(replica, {
+    const { retention = KEEP_ALL, createService = createIdleService } = config;
+    this.service = createService({
       replicated: (own) => this.#cluster.replicatedTable(own),
       supports: (feature) =>
         !this.#cluster.members.some(({ progress }) => lacksFeature(progress.features, feature)),
+      supportsIfAvailable: (feature) => !this.#cluster.members.some((peer) => peer.lacks(feature)),
       knowsAllVersions: () =>
         this.#cluster.members.every(({ progress }) => progress.isLegacy !== null),
       logEvent: (event) => effects.logEvent(event),
       retainMs: retention.ms,
     });
-    this.#cluster = new Cluster(config, replica, voters, demand, effects, this.consumers.feed);
+    this.#cluster = new Cluster(config, replica, voters, demand, effects, this.service.feed);
     this.#leadershipChecks = new LeadershipChecks(this.#cluster, config.waitingMax);
     this.#changes = member && new MemberChanges(member.membership, this.#cluster);
-    const { trimGate } = this.consumers;
+    const { trimGate } = this.service;
     const lagBytes = allowedLagBytes(config);
     this.#retention = new Retention(retention, replica, trimGate, member === null, lagBytes);
     const logLimit = new LogLimit(
       config,
       replica,
       this.#retention,
-      (key) => this.consumers.isResultKey(key),
+      (key) => this.service.isResultKey(key),
       (event) => effects.logEvent(event),
     );
     this.#appends = new Appends(config, replica, this.#tracker, logLimit);
@@ -389,14 +389,6 @@ export class Master extends Role {
     return this.#checkReady() ?? this.#retention.requestTrim(...request);
   }
 
-  /** Creates a consumer or changes its limits; see `Coordinator.put`. */
-  putConsumer(name: string, settings: SettingsRequest, id: string, now: number) {
-    const isNew = this.consumers.get(name) === undefined;
-    if (isNew && this.#cluster.members.some((peer) => peer.lacks('consumers')))
-      return { kind: 'rejected', problem: 'old-member', feature: 'consumers' } as const;
-    return this.consumers.put(name, settings, id, now);
-  }
-
   /** The rejection that every append would get now; null if appends are accepted. */
   writeRejection(): Rejection | null {
     if (this.#drain !== null) return { kind: 'rejected', problem: 'shutting-down' };
@@ -490,9 +482,9 @@ export class Master extends Role {
   }
 
   /**
-   * Handles the end of a fetch of the consumer table: the table, or the reason why there is none.
+   * Handles the end of a fetch of the side table: the table, or the reason why there is none.
    */
-  tableFetched(fetch: number, outcome: TableSnapshot | string, now: number): void {
+  tableFetched(fetch: number, outcome: OpaqueSnapshot | string, now: number): void {
     if (this.fencedBy === null) this.#recovery.tableFetched(fetch, outcome, now);
   }
 
@@ -518,7 +510,7 @@ export class Master extends Role {
     else if (this.#hasLostQuorum(now))
       this.stepDown('no majority responded within the election timeout');
     else {
-      this.consumers.tick(now);
+      this.service.tick(now);
       this.#retention.enforce(now, this.#cluster.members);
       this.#tracker.endAll('trimmed', this.log.start - 1);
       this.#cluster.expireReaders(now, this.config.readerExpiryMs ?? READER_EXPIRY_MS);
@@ -538,13 +530,13 @@ export class Master extends Role {
   nextWakeAt(): number {
     let at = this.#tracker.nextDeadline;
     if (this.#drain !== null && !this.isDrained) {
-      at = Math.min(at, this.#drain.deadline(this.waiting + this.consumers.waiting > 0));
+      at = Math.min(at, this.#drain.deadline(this.waiting + this.service.waiting > 0));
     }
     if (this.fencedBy !== null) return at;
     if (this.leadership === null) return Math.min(at, this.#recovery.attemptAt);
     const checkAt = this.#quorumCheck?.nextAt ?? Number.POSITIVE_INFINITY;
     const timersAt = Math.min(this.#leadershipChecks.nextDeadline, checkAt, this.#retention.nextAt);
-    return Math.min(at, timersAt, this.consumers.nextAt, this.#cluster.nextWakeAt());
+    return Math.min(at, timersAt, this.service.nextAt, this.#cluster.nextWakeAt());
   }
 
   /**
@@ -581,14 +573,14 @@ export class Master extends Role {
   }
 
   #mayHandOverTo(peer: Peer, length: number): boolean {
-    if (!this.consumerTable.isSupportedBy(peer.progress.features)) return false;
+    if (this.table.findLackedFeature(peer.progress.features)) return false;
     return peer.mayTakeOver(length) && this.listHoldersAgainst(peer.id).length === 0;
   }
 
   /** The consumers that hold messages which the member `id` has trimmed. It must not take over. */
   listHoldersAgainst(id: string): string[] {
     const start = this.#cluster.members.find((peer) => peer.id === id)?.progress.start ?? 1;
-    return start > this.replica.trimmedStart ? this.consumers.trimGate.listHolders(start) : [];
+    return start > this.replica.trimmedStart ? this.service.trimGate.listHolders(start) : [];
   }
 
   /** Withdraws any offer of leadership that has not been sent yet. */
@@ -598,7 +590,7 @@ export class Master extends Role {
 
   /** Whether shutdown can finish: no client is waiting, and replication is done or out of time. */
   get isDrained(): boolean {
-    if (this.waiting + this.consumers.waiting > 0) return false;
+    if (this.waiting + this.service.waiting > 0) return false;
     if (this.#drain?.isFlushOver) return true;
     const { members, isReleasePending } = this.#cluster;
     return !isReleasePending && !members.some((peer) => peer.isCatchingUp);
@@ -608,7 +600,7 @@ export class Master extends Role {
 
   #takeOver(leadership: Prepare, now: number): void {
     this.#leadership = leadership;
-    this.consumers.takeOver(leadership, now);
+    this.service.takeOver(leadership, now);
     this.#advanceCommit();
     if (this.#member === null) return;
     this.#quorumCheck = new QuorumCheck(this.#member.timeoutMs, now);
@@ -644,7 +636,7 @@ export class Master extends Role {
   #endWaits(end: 'stopping' | 'fenced'): void {
     this.#tracker.endAll(end);
     this.#leadershipChecks.endAll(end);
-    this.consumers.end(end);
+    this.service.end(end);
   }
 
   /** `outcome` is the heartbeat response, or the reason why there is no valid one. */
@@ -702,7 +694,7 @@ export class Master extends Role {
       this.#cluster.heartbeatNow(now);
     }
     this.#advanceCommit();
-    this.consumers.settle();
+    this.service.settle();
   }
 
   /**

@@ -348,8 +348,8 @@ export class Node extends Role {
     // An older candidate cannot fetch this log or table, and its attempts would keep others from winning.
     if (request.isCandidate && lacksFeature(request.features, 'tags') && this.log.tagBytes > 0)
       return { kind: 'rejected', problem: 'old-member', feature: 'tags' };
-    if (request.isCandidate && !this.consumerTable.isSupportedBy(request.features))
-      return { kind: 'rejected', problem: 'old-member', feature: 'delays' };
+    const feature = request.isCandidate && this.table.findLackedFeature(request.features);
+    if (feature) return { kind: 'rejected', problem: 'old-member', feature };
     const response = this.#respond(request, membership);
     const { list, digest: members, disk } = membership;
     return { ...response, members, list, disk, ...this.#reachability.report(request) };

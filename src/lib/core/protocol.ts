@@ -5,13 +5,13 @@
  */
 
 import type { Ballot } from './ballot.ts';
-import type { TableUpdate, TableVersion } from './consumers/table.ts';
 import type { EntryKeys } from './keys/idempotency.ts';
 import type { LogKeys } from './keys/log-keys.ts';
 import type { EpochStart, EpochsPart } from './log/epochs.ts';
 import type { Log } from './log/log.ts';
 import type { PackedMessages } from './log/messages.ts';
 import type { MemberList } from './member-list.ts';
+import type { OpaqueUpdate, TableVersion } from './side-table.ts';
 
 /** Consecutive messages, pushed by a master or fetched from a secondary. */
 export interface Frame extends Ballot {
@@ -40,8 +40,8 @@ export interface Frame extends Ballot {
   readonly start?: number;
   /** Sent with `epochs`: the newest timestamp among the sender's trimmed entries. */
   readonly trimmedTime?: number;
-  /** The master's consumer table, or its newest changes. Such a frame has no messages. */
-  readonly consumers?: TableUpdate;
+  /** The master's side table, or its newest changes. Such a frame has no messages. */
+  readonly consumers?: OpaqueUpdate;
 }
 
 /**
@@ -214,7 +214,7 @@ export interface HeartbeatResponse {
    * is then not a vote.
    */
   readonly master?: LiveMaster;
-  /** The version of the node's consumer table, if it has one. */
+  /** The version of the node's side table, if it has one. */
   readonly consumers?: TableVersion;
   /** The node's features; see `features.ts`. */
   readonly features?: readonly string[];

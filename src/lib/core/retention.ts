@@ -40,14 +40,14 @@ export interface TrimPass {
   readonly isFixedWithoutQuorum: boolean;
 }
 
-/** The part of `TrimGate` that retention needs. */
-interface ConsumerGate {
-  /** Returns how much of a trim to `wanted` the consumers allow now. */
+/** What the master's service allows retention to trim. */
+export interface TrimPermission {
+  /** Returns how much of a trim to `wanted` is allowed now. */
   allow(wanted: number, pass: TrimPass): number;
   listHolders(start: number): string[];
 }
 
-const NO_CONSUMERS: ConsumerGate = { allow: (wanted) => wanted, listHolders: () => [] };
+export const ALLOW_ALL_TRIMS: TrimPermission = { allow: (wanted) => wanted, listHolders: () => [] };
 
 /** Why retention has not made room in a full log. */
 export type FullLogCause =
@@ -65,7 +65,7 @@ interface TrimWait {
 export class Retention {
   readonly #limits: RetentionLimits;
   readonly #replica: Replica;
-  readonly #gate: ConsumerGate;
+  readonly #gate: TrimPermission;
   readonly #isFixed: boolean;
   readonly #lagBytesMax: number;
   /** The log start requested by a client or decided by an earlier master. */
@@ -91,7 +91,7 @@ export class Retention {
   constructor(
     limits: RetentionLimits,
     replica: Replica,
-    gate = NO_CONSUMERS,
+    gate = ALLOW_ALL_TRIMS,
     isFixed = false,
     lagBytesMax = Number.POSITIVE_INFINITY,
   ) {
@@ -216,9 +216,9 @@ export class Retention {
    * trim that only waits for a checkpoint of the consumers does not count.
    */
   #isOverdue(startByLimits: number, replicated: number): boolean {
-    const { log, bytes, consumers } = this.#replica;
+    const { log, bytes, table } = this.#replica;
     if (bytes <= this.#lagBytesMax) return false;
-    if (Math.min(replicated, consumers.heldFrom) >= startByLimits) return false;
+    if (Math.min(replicated, table.heldFrom) >= startByLimits) return false;
     // The log does not know the size of its keys, so assume that they are evenly spread.
     return startByLimits > log.startKeeping(log.bytes * (1 - this.#lagBytesMax / bytes));
   }

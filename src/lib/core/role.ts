@@ -1,9 +1,9 @@
 /** The base class of all roles: read access to a replica, which outlives the role. */
 
-import type { ConsumerTable } from './consumers/table.ts';
 import type { LogKeys } from './keys/log-keys.ts';
 import type { Log } from './log/log.ts';
 import type { Replica } from './log/replica.ts';
+import type { SideTable } from './side-table.ts';
 
 export abstract class Role {
   protected readonly replica: Replica;
@@ -28,8 +28,8 @@ export abstract class Role {
     return this.replica.trimmedStart;
   }
 
-  get consumerTable(): ConsumerTable {
-    return this.replica.consumers;
+  get table(): SideTable {
+    return this.replica.table;
   }
 
   /** The id of the log; null until this node joins or creates one. */

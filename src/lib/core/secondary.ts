@@ -37,7 +37,7 @@ interface Outcome extends Ballot {
   /** The length that must be durable before an ack. */
   readonly length: number;
   readonly rejection: Rejection | null;
-  /** The version of the consumer table, if the frame had an update of it. */
+  /** The version of the side table, if the frame had an update of it. */
   readonly consumers: number | undefined;
 }
 
@@ -127,7 +127,7 @@ export class Secondary extends Role {
     if (request === null) return { ...report, prepareReply: null };
     const receivedBytes = this.#receivedBytes;
     const prepareReply = this.#prepareReply(request);
-    const { head } = this.consumerTable;
+    const { head } = this.table;
     const table = head && {
       consumers: { epoch: head.epoch, writer: head.writer, count: head.count },
     };
@@ -212,7 +212,7 @@ export class Secondary extends Role {
       const { epoch, writer } = this.replica.ballot;
       const isPartial = part?.hasMore === true;
       const { length } = this.log;
-      const consumers = frame.consumers && this.consumerTable.countUnder(frame);
+      const consumers = frame.consumers && this.table.countUnder(frame);
       pending.outcome = { logId, epoch, writer, isPartial, length, rejection, consumers };
       this.#flushResponses();
     }

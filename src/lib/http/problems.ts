@@ -3,7 +3,7 @@
  * `HttpProblem`, or convert a rejection of the core into one. No handler writes an error status
  * itself.
  */
-import { MAJORITY_WAIT_MS } from '../core/consumers/settings.ts';
+import { MAJORITY_WAIT_MS } from '../consumers/settings.ts';
 import type { Rejection } from '../core/rejection.ts';
 
 /**

@@ -1,5 +1,6 @@
 /** `GET /replicate/consumers`: a node's consumer table, for a candidate that has an older one. */
-import type { TableSnapshot } from '../core/consumers/table.ts';
+import { getTable } from '../consumers/replica.ts';
+import type { TableSnapshot } from '../consumers/table.ts';
 import type { Role } from '../core/role.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { parseQuery } from '../http/server/query.ts';
@@ -11,8 +12,9 @@ import { describeFailure, requestPeer } from './peer-rpc.ts';
 /** The largest table takes seconds on a slow link, unlike a heartbeat. */
 const TIMEOUT_MS_MIN = 5000;
 
-export function exportTable({ consumerTable }: Role, { res, query }: RequestContext): void {
+export function exportTable(node: Role, { res, query }: RequestContext): void {
   parseQuery(query, []);
+  const consumerTable = getTable(node);
   if (consumerTable.head === null) throw new HttpProblem('not-found', 'this node has no consumers');
   sendJson(res, 200, encodeTable(consumerTable.snapshot(), PLAIN_JSON));
 }

@@ -3,10 +3,13 @@
  * requests and the current time, performs the I/O that the core requests, and reports the results
  * back. After each such step, `after` wakes the waiting clients.
  */
+
 import { performance } from 'node:perf_hooks';
 import { handOver } from '../api/admin.ts';
 import { ConsumerViews } from '../api/consumers/views.ts';
 import type { NodePort } from '../api/ports.ts';
+import { Coordinator } from '../consumers/coordinator.ts';
+import type { ConsumerReplica } from '../consumers/replica.ts';
 import type { Accepted, AppendRequest } from '../core/appends.ts';
 import { ReadBarrier, type ReadEnd } from '../core/concerns/read-barrier.ts';
 import { type ReadConcern, visibleLengthFor } from '../core/concerns/read-concern.ts';
@@ -19,8 +22,8 @@ import {
 } from '../core/concerns/write-concern.ts';
 import { ClusterGuard, type Probing } from '../core/election/cluster-guard.ts';
 import { FEATURES } from '../core/features.ts';
-import type { Replica } from '../core/log/replica.ts';
 import type { Master } from '../core/master.ts';
+import type { ServiceHost } from '../core/master-service.ts';
 import type { Member, MemberList } from '../core/member-list.ts';
 import { Node } from '../core/node.ts';
 import type { MasterInfo, NodeConfig, NodeEffects } from '../core/node-ports.ts';
@@ -114,9 +117,10 @@ export class NodeDriver implements NodePort, NodeEffects {
   /** Why the master rejected this node's last announcement; null if it did not. */
   joinRejection: string | null = null;
 
-  constructor(config: DriverConfig, logger: Logger, replica: Replica) {
+  constructor(config: DriverConfig, logger: Logger, replica: ConsumerReplica) {
     const { isVerbose } = logger;
-    const master = config.core.master && { ...config.core.master, isVerbose };
+    const createService = (host: ServiceHost) => new Coordinator(replica, host);
+    const master = config.core.master && { ...config.core.master, isVerbose, createService };
     const core = { ...config.core, master, isVerbose };
     this.#logger = logger;
     this.#config = config;

@@ -2,10 +2,11 @@
  * Builds and starts a node from its environment: a master, a secondary, or a member that can be
  * either.
  */
+
 import { randomInt, randomUUID } from 'node:crypto';
 import { CorsOrigins } from '../api/cors-origins.ts';
 import { nodeRoutes } from '../api/routes.ts';
-import type { Replica } from '../core/log/replica.ts';
+import type { ConsumerReplica } from '../consumers/replica.ts';
 import type { Member } from '../core/member-list.ts';
 import { isLoopback } from '../http/loopback.ts';
 import { sizeMemoryBudget } from '../http/memory-budget.ts';
@@ -125,7 +126,7 @@ async function exitWithUsage([first]: readonly string[]): Promise<void> {
 }
 
 /** Builds a node's driver and routes, without starting it. */
-export function buildRole(config: Config, logger: Logger, replica: Replica): NodeRole {
+export function buildRole(config: Config, logger: Logger, replica: ConsumerReplica): NodeRole {
   const { nodeId, clusterToken, election, join, faults } = config;
   const bootId = randomUUID();
   const faultSeed = config.faultSeed ?? randomInt(2 ** 32);

@@ -4,8 +4,8 @@
  * that, a patch (`consumer-patch.ts`) is stored beside it in the same way.
  */
 import { crc32 } from 'node:zlib';
-import { usesDelays } from '../core/consumers/state.ts';
-import type { TableSnapshot, TableStore } from '../core/consumers/table.ts';
+import { usesDelays } from '../consumers/state.ts';
+import type { TableSnapshot, TableStore } from '../consumers/table.ts';
 import { decodeTable, encodeTable, PLAIN_JSON } from '../wire/table-bytes.ts';
 import {
   applyPatch,

@@ -3,8 +3,8 @@
  * for a second copy of it. A consumer whose definition is unchanged is only named, and keeps the
  * older progress of that file. Older progress is safe: some messages are delivered again.
  */
-import { type Definition, pickDefinition } from '../core/consumers/state.ts';
-import type { TableSnapshot } from '../core/consumers/table.ts';
+import { type Definition, pickDefinition } from '../consumers/state.ts';
+import type { TableSnapshot } from '../consumers/table.ts';
 
 export interface ConsumerPatch {
   /** The checksum of the table to which the patch applies. */

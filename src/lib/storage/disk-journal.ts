@@ -4,12 +4,12 @@
  * and nothing has changed. Any other failure of a write or a sync is fatal to the process.
  */
 
+import type { ConsumerJournal } from '../consumers/replica.ts';
+import type { TableStore } from '../consumers/table.ts';
 import { type Ballot, compareBallots, newerBallot } from '../core/ballot.ts';
-import type { TableStore } from '../core/consumers/table.ts';
 import type { EntryKeys } from '../core/keys/idempotency.ts';
 import type { LogKeys } from '../core/keys/log-keys.ts';
 import { type EpochStart, startsAfterTrim } from '../core/log/epochs.ts';
-import type { Journal } from '../core/log/journal.ts';
 import type { Log, LogBase } from '../core/log/log.ts';
 import { type PackedMessages, sliceMessages } from '../core/log/messages.ts';
 import type { MemberList, MemberStore } from '../core/member-list.ts';
@@ -39,7 +39,7 @@ export interface JournalOptions extends SyncListener, Pick<OpenOptions, 'logEven
   readonly segmentBytes: number;
 }
 
-export class DiskJournal implements Journal {
+export class DiskJournal implements ConsumerJournal {
   readonly cold: SealedLog;
   readonly consumers: TableStore;
   readonly #consumerFile: ConsumerFile;

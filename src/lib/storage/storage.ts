@@ -6,7 +6,7 @@
 import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import type { Journal } from '../core/log/journal.ts';
+import type { ConsumerJournal } from '../consumers/replica.ts';
 import type { Restored } from '../core/log/replica.ts';
 import { CAN_SYNC_DIRECTORY, readBootId } from '../platform/os.ts';
 import { removeCheckpoint } from './checkpoint.ts';
@@ -52,7 +52,7 @@ export interface StorageOptions extends SyncListener, OpenOptions {
 }
 
 export interface Storage {
-  readonly journal: Journal;
+  readonly journal: ConsumerJournal;
   /** The log in the directory; null if there was none. */
   readonly restored: Restored | null;
   /** The torn tail that was dropped; null if there was none. */

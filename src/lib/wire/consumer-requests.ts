@@ -1,7 +1,7 @@
 /** Parses the requests of the consumer API, and encodes delivery ids. */
-import type { DeliveryId, Nack, Snooze } from '../core/consumers/delivery.ts';
-import type { PollOptions, PullRequest } from '../core/consumers/pull.ts';
-import type { ResetRequest, ResetTarget } from '../core/consumers/reset.ts';
+import type { DeliveryId, Nack, Snooze } from '../consumers/delivery.ts';
+import type { PollOptions, PullRequest } from '../consumers/pull.ts';
+import type { ResetRequest, ResetTarget } from '../consumers/reset.ts';
 import {
   type ConsumerSettings,
   DEAD_MAX,
@@ -10,7 +10,7 @@ import {
   IN_FLIGHT_MAX,
   NACK_DELAY_MS_MAX,
   type SettingsRequest,
-} from '../core/consumers/settings.ts';
+} from '../consumers/settings.ts';
 import { brokenTagRule } from '../core/tags/tags.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { requireTime } from '../http/server/query.ts';

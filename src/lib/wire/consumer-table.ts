@@ -1,6 +1,8 @@
 /** Validates the consumer table and its changes, as other nodes send them and the disk stores them. */
-import { DEAD, OPEN_ROW } from '../core/consumers/state.ts';
-import type { TableSnapshot, TableUpdate, TableVersion } from '../core/consumers/table.ts';
+
+import { DEAD, OPEN_ROW } from '../consumers/state.ts';
+import type { TableSnapshot, TableUpdate } from '../consumers/table.ts';
+import type { TableVersion } from '../core/side-table.ts';
 import { isConsumerName, parseSettings } from './consumer-requests.ts';
 import { type Fields, isCount, isEpochOrNone, isPeerName, isSeq } from './fields.ts';
 

@@ -4,8 +4,8 @@
  * parse.
  */
 
+import type { TableUpdate } from '../consumers/table.ts';
 import { EPOCH_MAX, isEpoch } from '../core/ballot.ts';
-import type { TableUpdate } from '../core/consumers/table.ts';
 import { type EntryKeys, isIdempotencyKey } from '../core/keys/idempotency.ts';
 import { isTime, type PackedMessages, packMessages, type TimeRun } from '../core/log/messages.ts';
 import type { EntryTrace, Frame, OutgoingFrame } from '../core/protocol.ts';
@@ -83,7 +83,11 @@ export function encodeFrame(
   const start =
     frame.consumers === undefined
       ? [Buffer.from(`${head},"messages":[`)]
-      : [Buffer.from(head), ...encodeConsumers(frame.consumers), Buffer.from(',"messages":[')];
+      : [
+          Buffer.from(head),
+          ...encodeConsumers(frame.consumers as TableUpdate),
+          Buffer.from(',"messages":['),
+        ];
   const chunks = [...start, ...messages];
   const bytes = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
   if (bytes > FRAME_JOINED_BYTES_MAX) return [...chunks, Buffer.concat(end)];

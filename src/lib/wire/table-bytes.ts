@@ -4,8 +4,8 @@
  * has the table's JSON, and has each filter only once.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { ConsumerSettings } from '../core/consumers/settings.ts';
-import type { TableSnapshot } from '../core/consumers/table.ts';
+import type { ConsumerSettings } from '../consumers/settings.ts';
+import type { TableSnapshot } from '../consumers/table.ts';
 import { isConsumerRow, parseTableSnapshot } from './consumer-table.ts';
 
 /** How the table's JSON is written as bytes. */

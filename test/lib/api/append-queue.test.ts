@@ -1,11 +1,12 @@
 /** Appends that need blocks from disk: their order, and that they do not hold up other clients. */
+
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { ConsumerReplica } from '../../../src/lib/consumers/replica.ts';
 import { SLICE_STEPS_MAX } from '../../../src/lib/core/append-queue.ts';
 import { STEP_KEYS_MAX } from '../../../src/lib/core/keys/key-lookup.ts';
 import type { TieredKeys } from '../../../src/lib/core/keys/log-keys.ts';
 import { type Journal, MEMORY } from '../../../src/lib/core/log/journal.ts';
-import { Replica } from '../../../src/lib/core/log/replica.ts';
 import { memoryBudget } from '../../../src/lib/http/memory-budget.ts';
 import { Logger } from '../../../src/lib/runtime/logging/logger.ts';
 import { buildRole, parseConfig } from '../../../src/lib/runtime/start.ts';
@@ -26,7 +27,7 @@ const NDJSON = { 'content-type': 'application/x-ndjson' };
 async function startMaster(t: TestContext) {
   const cold = new SimColdLog(2, 1);
   const journal: Journal = { ...MEMORY, cold, sealIfFull: (...args) => cold.sealIfFull(...args) };
-  const replica = new Replica(journal);
+  const replica = new ConsumerReplica(journal);
   const logger = new Logger('m', 'error', 'json', (line) => assert.fail(line));
   const { driver, routes } = buildRole(parseConfig('master', {}), logger, replica);
   driver.start();

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ConsumerTurns } from '../../../src/lib/api/consumers/turns.ts';
-import { type MeteredLog, WORK_MAX } from '../../../src/lib/core/consumers/metered-log.ts';
+import { type MeteredLog, WORK_MAX } from '../../../src/lib/consumers/metered-log.ts';
 import { Log } from '../../../src/lib/core/log/log.ts';
 import { newDirectory } from '../../support/directory.ts';
 import { append, diskWith, using, watched } from '../storage/support.ts';

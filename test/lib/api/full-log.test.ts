@@ -1,7 +1,8 @@
 /** A log that a consumer with `holdRetention` has filled still takes the results of its workers. */
+
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { Replica } from '../../../src/lib/core/log/replica.ts';
+import { ConsumerReplica } from '../../../src/lib/consumers/replica.ts';
 import { Logger } from '../../../src/lib/runtime/logging/logger.ts';
 import { buildRole, parseConfig } from '../../../src/lib/runtime/start.ts';
 import { clientOf } from '../../client/support.ts';
@@ -15,7 +16,7 @@ const HOLD = { tags: ['paid'], holdRetention: true };
 async function startFullMaster(t: TestContext, settings = {}) {
   const logger = new Logger('m', 'error', 'json', (line) => assert.fail(line));
   const env = { MAX_LOG_BYTES: '3000', RETAIN_MESSAGES: '1', ...settings };
-  const { driver, routes } = buildRole(parseConfig('master', env), logger, new Replica());
+  const { driver, routes } = buildRole(parseConfig('master', env), logger, new ConsumerReplica());
   driver.start();
   t.after(() => driver.close());
   const node = { url: await serve(t, routes) };

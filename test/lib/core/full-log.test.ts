@@ -1,20 +1,22 @@
 /** The room in a log that has reached `logBytesMax`. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { deriveKey } from '../../../src/lib/core/consumers/delivery-keys.ts';
-import { READY } from '../../../src/lib/core/consumers/state.ts';
+import { getCoordinator } from '../../../src/lib/consumers/coordinator.ts';
+import { deriveIdempotencyKey } from '../../../src/lib/consumers/idempotency-keys.ts';
+import { READY } from '../../../src/lib/consumers/state.ts';
 import { FULL_LOG_INTERVAL_MS } from '../../../src/lib/core/log-limit.ts';
 import { KEEP_ALL, type RetentionLimits } from '../../../src/lib/core/retention.ts';
-import { settingsOf } from './consumers/consumer-harness.ts';
+import { settingsOf } from '../consumers/consumer-harness.ts';
 import { MasterHarness } from './master-harness.ts';
 
 describe('a full log', () => {
   it('has `overflowBytesMax` more for the results of a consumer with holdRetention', () => {
     const harness = new MasterHarness({ names: [], logBytesMax: 16, overflowBytesMax: 100 });
     const { master } = harness.allUp().append([...'ab']);
-    master.putConsumer('c', settingsOf({ holdRetention: true }), 'IDIDIDIDIDID', 0);
-    const { state } = master.consumers.get('c') ?? assert.fail();
-    const keyOf = (seq: number) => deriveKey(state, master.log.epochs, seq);
+    getCoordinator(master).put('c', settingsOf({ holdRetention: true }), 'IDIDIDIDIDID', 0);
+    const { state } = getCoordinator(master).get('c') ?? assert.fail();
+    const keyOf = (seq: number) => deriveIdempotencyKey(state, master.log.epochs, seq);
     for (const seq of [1, 2]) state.open.set(seq, { seq, status: READY } as never);
     for (const options of [{}, { key: 'other' }, { key: keyOf(3) }])
       assert.match(harness.tryAppend('x', options), /"log-full","limit":16,/);
@@ -46,7 +48,7 @@ function startMaster(
 }
 
 function hold({ master }: MasterHarness): void {
-  master.putConsumer('c', settingsOf({ holdRetention: true }), 'IDIDIDIDIDID', 0);
+  getCoordinator(master).put('c', settingsOf({ holdRetention: true }), 'IDIDIDIDIDID', 0);
 }
 
 /** Appends up to 100 messages, one per ms, and returns how many were accepted before the first 507. */
@@ -95,8 +97,8 @@ describe('a derived limit', () => {
     hold(harness);
     assert.equal(fill(harness), 25);
     const { master } = harness;
-    const { state } = master.consumers.get('c') ?? assert.fail();
-    const keyOf = (seq: number) => deriveKey(state, master.log.epochs, seq);
+    const { state } = getCoordinator(master).get('c') ?? assert.fail();
+    const keyOf = (seq: number) => deriveIdempotencyKey(state, master.log.epochs, seq);
     for (const seq of [1, 2]) state.open.set(seq, { seq, status: READY } as never);
     harness.expectAppend('seq 26 acked', MESSAGE, { key: keyOf(1) }).tick(FULL_LOG_INTERVAL_MS * 2);
     assert.match(harness.tryAppend(MESSAGE, { key: keyOf(2) }), /"log-full","limit":2700,/);

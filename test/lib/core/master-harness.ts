@@ -9,6 +9,8 @@
  */
 
 import assert from 'node:assert/strict';
+import { Coordinator } from '../../../src/lib/consumers/coordinator.ts';
+import { ConsumerReplica } from '../../../src/lib/consumers/replica.ts';
 import type { Accepted } from '../../../src/lib/core/appends.ts';
 import type {
   WaitEnd,
@@ -18,7 +20,7 @@ import type {
 import type { EpochStart } from '../../../src/lib/core/log/epochs.ts';
 import type { Journal } from '../../../src/lib/core/log/journal.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
-import { Replica, type Restored } from '../../../src/lib/core/log/replica.ts';
+import type { Restored } from '../../../src/lib/core/log/replica.ts';
 import { Master } from '../../../src/lib/core/master.ts';
 import type { MasterConfig, MasterEffects } from '../../../src/lib/core/master-ports.ts';
 import type {
@@ -184,7 +186,7 @@ export abstract class BaseHarness extends Transcript {
 
 export class MasterHarness extends BaseHarness {
   readonly master: Master;
-  readonly replica: Replica;
+  readonly replica: ConsumerReplica;
   readonly #waiters = new Map<string, Waiter>();
 
   constructor(options: HarnessOptions = {}) {
@@ -196,8 +198,9 @@ export class MasterHarness extends BaseHarness {
       writer: 'W',
       secondaries: names.map((id) => ({ id, url: `http://${id}:1` })),
       heartbeat: { intervalMs: heartbeatMs, timeoutMs: 1000 },
+      createService: (host) => new Coordinator(this.replica, host),
     };
-    this.replica = new Replica(journal, restored ?? null);
+    this.replica = new ConsumerReplica(journal, restored ?? null);
     this.master = new Master({ ...defaults, ...config }, this.effects, this.replica);
   }
 

@@ -1,7 +1,9 @@
 /** Membership changes and read replicas, from the view of the master of a, b and c. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { settingsOf } from './consumers/consumer-harness.ts';
+import { getCoordinator } from '../../../src/lib/consumers/coordinator.ts';
+import { settingsOf } from '../consumers/consumer-harness.ts';
 import { MasterHarness } from './master-harness.ts';
 import { NodeHarness } from './node-harness.ts';
 
@@ -188,12 +190,12 @@ describe('Master: a membership change', () => {
   it('does not start until a majority has the definitions of the consumers', () => {
     const harness = settled();
     const { master } = harness;
-    assert.equal(master.putConsumer('c', settingsOf(), 'ID', harness.now), 'created');
+    assert.equal(getCoordinator(master).put('c', settingsOf(), 'ID', harness.now), 'created');
     harness.setMember('a', false);
     respondTwice(harness, 'a', 'c');
     assert.equal(memberIds(harness), 'abc');
     for (let round = 0; round < 3; round += 1)
-      harness.tick(harness.now).ack('c', 0, { consumers: master.consumers.feed.version });
+      harness.tick(harness.now).ack('c', 0, { consumers: getCoordinator(master).feed.version });
     respondUntil(harness, 'bc', 'c');
   });
 

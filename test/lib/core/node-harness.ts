@@ -3,14 +3,17 @@
  * other members. Each outgoing request becomes a transcript line, such as `poll a`,
  * `prepare a L/2`, `heartbeat a` or `probe a`.
  */
+
 import assert from 'node:assert/strict';
+import { Coordinator } from '../../../src/lib/consumers/coordinator.ts';
+import { ConsumerReplica } from '../../../src/lib/consumers/replica.ts';
 import type { AppendRequest } from '../../../src/lib/core/appends.ts';
 import type { WaitEnd, WriteConcern } from '../../../src/lib/core/concerns/write-concern.ts';
 import type { HandoverEnd } from '../../../src/lib/core/election/handover.ts';
 import type { ChangeRequest } from '../../../src/lib/core/election/member-changes.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
-import { Replica } from '../../../src/lib/core/log/replica.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
+import type { ServiceHost } from '../../../src/lib/core/master-service.ts';
 import { firstDisk, type MemberList } from '../../../src/lib/core/member-list.ts';
 import { Node } from '../../../src/lib/core/node.ts';
 import type { NodeConfig } from '../../../src/lib/core/node-ports.ts';
@@ -42,15 +45,15 @@ interface Options {
 export class NodeHarness extends BaseHarness {
   readonly node: Node;
   readonly disk = new ManualDisk();
-  readonly replica: Replica;
+  readonly replica: ConsumerReplica;
   override random = 0;
 
   constructor(
     { id = 'b', texts = [], isComplete = true, hasDisk = false, config = {} }: Options = {},
-    replica?: Replica,
+    replica?: ConsumerReplica,
   ) {
     super(['a', 'b', 'c'].filter((member) => member !== id));
-    this.replica = replica ?? new Replica(hasDisk ? this.disk : undefined);
+    this.replica = replica ?? new ConsumerReplica(hasDisk ? this.disk : undefined);
     if (replica === undefined && (texts.length > 0 || isComplete)) {
       this.replica.begin('L');
       this.replica.promise({ epoch: 1, writer: 'W' });
@@ -62,19 +65,21 @@ export class NodeHarness extends BaseHarness {
     let candidacies = 0;
     const members = ['a', 'b', 'c'].map((member) => ({ id: member, url: `http://${member}` }));
     const secondaries = members.filter((member) => member.id !== id);
-    this.node = new Node(
-      {
-        nodeId: id,
-        bootId: `${id}/1`,
-        faults: { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 },
-        master: { ...MASTER, nodeId: id, secondaries, waitingMax: 2, readerExpiryMs: 5000 },
-        newWriterId: () => {
-          candidacies += 1;
-          return `${id}${candidacies}`;
-        },
-        election: { members, membersDigest: MEMBERS, timeoutMs: 3000, heartbeatIntervalMs: 1000 },
-        ...config,
+    const all: NodeConfig = {
+      nodeId: id,
+      bootId: `${id}/1`,
+      faults: { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 },
+      master: { ...MASTER, nodeId: id, secondaries, waitingMax: 2, readerExpiryMs: 5000 },
+      newWriterId: () => {
+        candidacies += 1;
+        return `${id}${candidacies}`;
       },
+      election: { members, membersDigest: MEMBERS, timeoutMs: 3000, heartbeatIntervalMs: 1000 },
+      ...config,
+    };
+    const createService = (host: ServiceHost) => new Coordinator(this.replica, host);
+    this.node = new Node(
+      { ...all, master: all.master && { createService, ...all.master } },
       {
         ...this.effects,
         probe: (member) => this.record(`probe ${member}`),

@@ -2,9 +2,11 @@
  * Node readiness. A rolling restart that waits for each node to be ready must never destroy the
  * last copy of a message.
  */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Replica, type Restored } from '../../../src/lib/core/log/replica.ts';
+import { ConsumerReplica } from '../../../src/lib/consumers/replica.ts';
+import type { Restored } from '../../../src/lib/core/log/replica.ts';
 import type { Node } from '../../../src/lib/core/node.ts';
 import { type FrameOptions, frameOf, requestOf, restoredOf } from './fixtures.ts';
 import { ManualDisk } from './log/manual-disk.ts';
@@ -22,7 +24,7 @@ class Secondary {
   constructor(restored: Restored | null = null) {
     this.disk = new ManualDisk(restored?.log.length ?? 0);
     const config = { election: null, master: null };
-    this.node = new NodeHarness({ id: 's', config }, new Replica(this.disk, restored)).node;
+    this.node = new NodeHarness({ id: 's', config }, new ConsumerReplica(this.disk, restored)).node;
   }
 
   /** Delivers a heartbeat with ballot `by`, addressed to this incarnation by default. */

@@ -2,9 +2,9 @@
 
 import type { TestContext } from 'node:test';
 import { nodeRoutes } from '../../../src/lib/api/routes.ts';
+import { ConsumerReplica } from '../../../src/lib/consumers/replica.ts';
 import { type Journal, MEMORY } from '../../../src/lib/core/log/journal.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
-import { Replica } from '../../../src/lib/core/log/replica.ts';
 import type { Frame } from '../../../src/lib/core/protocol.ts';
 import type { Secondary } from '../../../src/lib/core/secondary.ts';
 import { createServer } from '../../../src/lib/http/server/server.ts';
@@ -35,7 +35,7 @@ export async function serveSecondary(
   const core = { ...names, faults: NO_FAULTS, master: null, election: null };
   const logger = new Logger('s', 'error', 'json', () => {});
   const config = { core, clusterToken: null, faultRandom: () => 0.5 };
-  const replica = new Replica(journal);
+  const replica = new ConsumerReplica(journal);
   if (logId !== null) replica.begin(logId);
   const driver = new NodeDriver(config, logger, replica);
   const node = { nodeId: 's', faultInjection: false, master: null, masterLength: null };

@@ -1,7 +1,8 @@
 /** The warnings that a node logs at startup, before it contacts any peer. */
+
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { Replica } from '../../../src/lib/core/log/replica.ts';
+import { ConsumerReplica } from '../../../src/lib/consumers/replica.ts';
 import { Logger } from '../../../src/lib/runtime/logging/logger.ts';
 import { buildRole, parseConfig } from '../../../src/lib/runtime/start.ts';
 
@@ -12,7 +13,7 @@ function warningsOf(environment: Record<string, string>): string[] {
     const { level, event, tokens, to } = JSON.parse(line);
     lines.push(`${level} ${event} ${tokens} ${to}`);
   });
-  buildRole(parseConfig('master', environment), logger, new Replica());
+  buildRole(parseConfig('master', environment), logger, new ConsumerReplica());
   return lines;
 }
 

@@ -1,10 +1,11 @@
 /** The file `consumers.json`: its format, damage, a full disk, and writes in the background. */
+
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { crc32 } from 'node:zlib';
-import type { Replica } from '../../../src/lib/core/log/replica.ts';
+import type { ConsumerReplica } from '../../../src/lib/consumers/replica.ts';
 import { ConsumerFile } from '../../../src/lib/storage/consumer-file.ts';
 import { Directory } from '../../../src/lib/storage/directory.ts';
 import { type Disk, EXIT_DAMAGED } from '../../../src/lib/storage/disk.ts';
@@ -47,12 +48,12 @@ describe('consumers.json', { concurrency: true }, () => {
     await using(path, ({ replica }) => {
       append(replica, ['one', 'two']);
       assert.equal(filesIn(path).includes(NAME), false);
-      assert.ok(replica.consumers.replace(TABLE));
+      assert.ok(replica.table.replace(TABLE));
     });
     const table = JSON.stringify(TABLE);
     const first = `{"format":"replicated-log-consumers/1","crc":${crc32(table)}}`;
     assert.equal(fs.readFileSync(join(path, NAME), 'utf8'), `${first}\n${table}\n`);
-    assert.deepEqual(await using(path, ({ replica }) => replica.consumers.snapshot()), TABLE);
+    assert.deepEqual(await using(path, ({ replica }) => replica.table.snapshot()), TABLE);
   });
 
   it('restores a table without a second copy of its settings', (t) => {
@@ -72,19 +73,13 @@ describe('consumers.json', { concurrency: true }, () => {
     it(`with ${what} gives exit code 65, until it is moved away`, async (t) => {
       const path = newDirectory(t);
       const file = join(path, NAME);
-      await using(
-        path,
-        ({ replica }) => append(replica, ['one']) && replica.consumers.replace(TABLE),
-      );
+      await using(path, ({ replica }) => append(replica, ['one']) && replica.table.replace(TABLE));
       fs.writeFileSync(file, damage(fs.readFileSync(file, 'utf8')));
       const { exitCode, message } = await openError(path);
       assert.equal(exitCode, EXIT_DAMAGED);
       assert.match(message, /consumers\.json: damaged.*Move it out of this directory/);
       fs.rmSync(file);
-      const found = await using(path, ({ replica }) => [
-        replica.log.length,
-        replica.consumers.head,
-      ]);
+      const found = await using(path, ({ replica }) => [replica.log.length, replica.table.head]);
       assert.deepEqual(found, [1, null]);
     });
   }
@@ -94,11 +89,11 @@ describe('consumers.json', { concurrency: true }, () => {
     const space = { bytes: Number.POSITIVE_INFINITY };
     await using(path, { disk: diskWith(limited(space)) }, ({ replica }) => {
       append(replica, ['one']);
-      replica.consumers.replace(TABLE);
+      replica.table.replace(TABLE);
       space.bytes = 0;
-      assert.ok(replica.consumers.replace({ ...version(2), definedAt: 'later', consumers: [] }));
+      assert.ok(replica.table.replace({ ...version(2), definedAt: 'later', consumers: [] }));
     });
-    assert.equal(await using(path, ({ replica }) => replica.consumers.consumers.size), 0);
+    assert.equal(await using(path, ({ replica }) => replica.table.consumers.size), 0);
   });
 
   it('stays unchanged on a full disk, and gets the progress once there is space', async (t) => {
@@ -165,11 +160,11 @@ describe('a consumer table that is larger than the reserved space', () => {
   const deleted = { ...version(5), definedAt: 'later', consumers: [withProgress] };
 
   /** Stores both consumers, fills the disk, and runs `work`. */
-  async function onFullDisk(t: TestContext, work: (replica: Replica) => unknown) {
+  async function onFullDisk(t: TestContext, work: (replica: ConsumerReplica) => unknown) {
     const path = newDirectory(t);
     const space = { bytes: Number.POSITIVE_INFINITY };
     await using(path, { disk: diskWith(limited(space)) }, async ({ replica }) => {
-      assert.ok(append(replica, ['one']) && replica.consumers.replace(both));
+      assert.ok(append(replica, ['one']) && replica.table.replace(both));
       space.bytes = 0;
       await work(replica);
     });
@@ -178,16 +173,16 @@ describe('a consumer table that is larger than the reserved space', () => {
 
   it('lets a consumer be deleted on a full disk, and the log be trimmed', async (t) => {
     const path = await onFullDisk(t, (replica) => {
-      assert.ok(replica.consumers.replace(deleted));
+      assert.ok(replica.table.replace(deleted));
       assert.ok(replica.trim(2));
     });
-    await using(path, ({ replica: { consumers } }) => {
+    await using(path, ({ replica: { table: consumers } }) => {
       assert.deepEqual(consumers.snapshot(), { ...deleted, consumers: [large] });
       assert.equal(consumers.countUnder(FIRST), undefined, 'the master must send the whole table');
       assert.ok(consumers.apply({ ...deleted, count: 6 }, FIRST));
     });
     assert.equal(filesIn(path).includes('consumers.patch.json'), false);
-    await using(path, ({ replica: { consumers } }) => {
+    await using(path, ({ replica: { table: consumers } }) => {
       assert.deepEqual(consumers.snapshot(), { ...deleted, count: 6 });
       assert.equal(consumers.countUnder(FIRST), 6);
     });
@@ -197,19 +192,19 @@ describe('a consumer table that is larger than the reserved space', () => {
     const changed = { ...holder, next: 7, settings: { ...holder.settings, maxAttempts: 3 } };
     const consumers = [large, changed, { ...holder, name: 'new', id: 'new' }];
     const path = await onFullDisk(t, (replica) => {
-      assert.ok(replica.consumers.replace(deleted));
-      assert.ok(replica.consumers.replace({ ...version(6), definedAt: 'last', consumers }));
+      assert.ok(replica.table.replace(deleted));
+      assert.ok(replica.table.replace({ ...version(6), definedAt: 'last', consumers }));
     });
-    const found = await using(path, ({ replica }) => replica.consumers.snapshot().consumers);
+    const found = await using(path, ({ replica }) => replica.table.snapshot().consumers);
     assert.deepEqual(found, consumers);
   });
 
   it('ignores a patch that a crash has left beside a newer table', async (t) => {
-    const path = await onFullDisk(t, (replica) => replica.consumers.replace(deleted));
+    const path = await onFullDisk(t, (replica) => replica.table.replace(deleted));
     const patch = fs.readFileSync(join(path, 'consumers.patch.json'));
     const newer = { ...both, count: 7, definedAt: 'last' };
-    await using(path, ({ replica }) => replica.consumers.replace(newer));
+    await using(path, ({ replica }) => replica.table.replace(newer));
     fs.writeFileSync(join(path, 'consumers.patch.json'), patch);
-    assert.deepEqual(await using(path, ({ replica }) => replica.consumers.snapshot()), newer);
+    assert.deepEqual(await using(path, ({ replica }) => replica.table.snapshot()), newer);
   });
 });

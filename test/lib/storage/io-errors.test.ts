@@ -3,10 +3,11 @@
  * code, with that call failing. Then each file is lost in turn. The node must recover by itself or
  * exit with a documented code, never hang, and never claim to have what it has lost.
  */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import type { Replica } from '../../../src/lib/core/log/replica.ts';
+import type { ConsumerReplica } from '../../../src/lib/consumers/replica.ts';
 import { EXIT_CANNOT_WRITE, EXIT_DAMAGED, EXIT_IO } from '../../../src/lib/storage/disk.ts';
 import { isInDepth } from '../../support/depth.ts';
 import type { CrashDisk } from './crash-disk.ts';
@@ -17,7 +18,7 @@ import { scrub, seedHashKeys } from './sealed-support.ts';
 /** What a run without a fault has found before or after a step. */
 interface Expected {
   readonly state: object;
-  readonly peer: Replica;
+  readonly peer: ConsumerReplica;
 }
 
 interface Phase {

@@ -2,12 +2,13 @@
  * A member's storage on an in-memory disk, and a workload that uses all of it: appends, seals,
  * trims, truncations, a repair, consumers, the member list and restarts.
  */
+
 import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
+import { ConsumerReplica } from '../../../src/lib/consumers/replica.ts';
 import type { Ballot } from '../../../src/lib/core/ballot.ts';
 import { DamagedError } from '../../../src/lib/core/log/cold-log.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
-import { Replica } from '../../../src/lib/core/log/replica.ts';
 import { TagSearch } from '../../../src/lib/core/tags/tag-search.ts';
 import { TagFilter } from '../../../src/lib/core/tags/tags.ts';
 import { Directory, segmentFile } from '../../../src/lib/storage/directory.ts';
@@ -31,10 +32,10 @@ export class TestNode {
   readonly files: CrashDisk;
   readonly injector: FaultInjector;
   /** The same log without a disk: the other node, from which a repair fetches. */
-  peer = new Replica();
+  peer = new ConsumerReplica();
   readonly fsync: Fsync;
   storage!: Storage;
-  replica!: Replica;
+  replica!: ConsumerReplica;
   /** The error with which the process has exited; null while it runs. */
   exit: (Error & Partial<StorageError>) | null = null;
   readonly events: string[] = [];
@@ -74,7 +75,7 @@ export class TestNode {
       onFailed(error as Error);
       return false;
     }
-    this.replica = new Replica(this.storage.journal, this.storage.restored);
+    this.replica = new ConsumerReplica(this.storage.journal, this.storage.restored);
     return true;
   }
 
@@ -129,7 +130,7 @@ export class TestNode {
 
   /** Everything that the node has stored, except the id of its disk. */
   get state(): object {
-    const { log, consumers, members, durableBallot } = this.replica;
+    const { log, table: consumers, members, durableBallot } = this.replica;
     return this.injector.without(() => ({
       ...plain(this.replica),
       ballot: { ...durableBallot },
@@ -146,16 +147,16 @@ export interface Step {
   /** Returns false if the node rejects the step. Running a step again has no further effect. */
   readonly run: (node: TestNode) => boolean | Promise<boolean>;
   /** The change to the replica, if the step is one. */
-  readonly apply?: (replica: Replica) => boolean;
+  readonly apply?: (replica: ConsumerReplica) => boolean;
 }
 
-function change(name: string, apply: (replica: Replica) => boolean): Step {
+function change(name: string, apply: (replica: ConsumerReplica) => boolean): Step {
   return { name, run: ({ replica }) => apply(replica), apply };
 }
 
 /** A node without a disk that has taken these steps. */
-export function buildPeer(steps: readonly Step[]): Replica {
-  const peer = new Replica();
+export function buildPeer(steps: readonly Step[]): ConsumerReplica {
+  const peer = new ConsumerReplica();
   for (const { apply } of steps) apply?.(peer);
   return peer;
 }
@@ -214,7 +215,7 @@ export const PHASES: readonly (readonly Step[])[] = [
     change('complete', (replica) => replica.becomeComplete()),
     { name: 'member list', run: saveList },
     ...appends(1, 18),
-    change('create a consumer', (replica) => replica.consumers.replace(TABLE)),
+    change('create a consumer', (replica) => replica.table.replace(TABLE)),
   ],
   [
     change('trim', (replica) => replica.trim(7)),
@@ -227,16 +228,16 @@ export const PHASES: readonly (readonly Step[])[] = [
     { name: 'read', run: read },
     { name: 'damage and repair', run: (node) => damage(node) && node.repair() },
     change('delete the consumer', (replica) => {
-      return replica.consumers.replace({ ...TABLE, count: 2, definedAt: 'later', consumers: [] });
+      return replica.table.replace({ ...TABLE, count: 2, definedAt: 'later', consumers: [] });
     }),
-    change('progress', ({ consumers }) =>
+    change('progress', ({ table: consumers }) =>
       consumers.apply({ base: 2, count: 3, changes: [] }, FIRST),
     ),
     change('trim within a block', (replica) => replica.trim(9)),
   ],
 ];
 
-function promise(replica: Replica, ballot: Ballot): boolean {
+function promise(replica: ConsumerReplica, ballot: Ballot): boolean {
   replica.promise(ballot);
   return replica.durableBallot.epoch === ballot.epoch;
 }

@@ -3,12 +3,14 @@
  * entry and nothing that was never written. That also holds if indexes are missing, stale or torn,
  * and if the crash interrupts the repair of a damaged segment.
  */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { ConsumerReplica } from '../../../src/lib/consumers/replica.ts';
 import { type Ballot, compareBallots } from '../../../src/lib/core/ballot.ts';
 import { type EpochStart, findEpochStart } from '../../../src/lib/core/log/epochs.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
-import { OPEN_TIME_INTERVAL_MS, Replica } from '../../../src/lib/core/log/replica.ts';
+import { OPEN_TIME_INTERVAL_MS } from '../../../src/lib/core/log/replica.ts';
 import { Directory, segmentFile } from '../../../src/lib/storage/directory.ts';
 import { EXIT_IO, type StorageError } from '../../../src/lib/storage/disk.ts';
 import { DiskJournal } from '../../../src/lib/storage/disk-journal.ts';
@@ -36,7 +38,7 @@ interface Written {
 }
 
 interface Running {
-  readonly replica: Replica;
+  readonly replica: ConsumerReplica;
   readonly repairer: Repairer;
   readonly hasFailed: () => boolean;
 }
@@ -159,7 +161,7 @@ class CrashSimulation {
     // Only a segment whose index is on disk is sure to be repairable.
     if (segment.index !== null) return;
     disk.flush();
-    const copy = new Replica();
+    const copy = new ConsumerReplica();
     copy.begin('copy', { start, epochs: [] });
     for (const { messages, keys } of await fetchFrom(replica)(start, length))
       copy.append(messages, this.#writer, keys);
@@ -227,13 +229,13 @@ class CrashSimulation {
     const isComplete = complete !== null;
     const options = { segmentBytes: 500, onSynced: () => replica.settleTrim(), onFailed };
     const journal = new DiskJournal(directory, options, opened, isComplete, null);
-    const replica = new Replica(journal, { logId, ballot, log, keys, isComplete });
+    const replica = new ConsumerReplica(journal, { logId, ballot, log, keys, isComplete });
     const repairer = new Repairer(directory, opened.sealed, opened.indexes);
     return { replica, repairer, hasFailed: () => failed || this.#crashDisk.callsLeft <= 0 };
   }
 
   /** Runs one random operation. Returns whether it succeeded, and the model's state if it did. */
-  #step(replica: Replica): { isDone: boolean; written: Written } {
+  #step(replica: ConsumerReplica): { isDone: boolean; written: Written } {
     const dice = this.#dice;
     const { logId, start, entries } = this.#written;
     const end = entries.length;
@@ -271,7 +273,7 @@ class CrashSimulation {
   }
 
   /** Frees disk space and promises the next ballot. */
-  #promise(replica: Replica): void {
+  #promise(replica: ConsumerReplica): void {
     this.#crashDisk.freeBytes = Number.POSITIVE_INFINITY;
     this.#crashDisk.canTruncate = true;
     this.#writer = this.#nextWriter();
@@ -282,7 +284,7 @@ class CrashSimulation {
    * Appends a batch. Sometimes a new epoch starts in the middle of the batch, or right after its
    * last entry.
    */
-  #append(replica: Replica, first: number): [isDone: boolean, next: Partial<Written>] {
+  #append(replica: ConsumerReplica, first: number): [isDone: boolean, next: Partial<Written>] {
     const dice = this.#dice;
     const texts = dice.list(dice.integer(1, 5), () => this.#text());
     const writers = texts.map(() => this.#writer);
@@ -325,7 +327,7 @@ const entryOf = ({ epoch, writer }: Ballot, key: string, text: string) =>
  * Describes the first difference between the recovered log and the model; null if the log is a
  * valid prefix.
  */
-function problemOf({ logId, log, keys }: Replica, written: Written): string | null {
+function problemOf({ logId, log, keys }: ConsumerReplica, written: Written): string | null {
   const label = `${logId} from ${log.start} to ${log.length}`;
   if (logId !== written.logId) return `${label} is not ${written.logId}`;
   if (log.start > written.start) return `${label} starts after ${written.start}`;
@@ -369,7 +371,7 @@ describe('crash recovery', () => {
       const options = { segmentBytes: 600, onSynced: () => {}, onFailed: () => {} };
       const journal = new DiskJournal(directory, options, opened, false, null);
       const { logId, ballot, log, keys } = opened.restored;
-      const replica = new Replica(journal, { logId, ballot, log, keys, isComplete: false });
+      const replica = new ConsumerReplica(journal, { logId, ballot, log, keys, isComplete: false });
       if (log.length < written.length) losses += 1;
       written = written.slice(0, log.length);
       assert.deepEqual(messagesOf(log), written);

@@ -1,11 +1,13 @@
 /** Storage for tests: real directories, disks that fail on demand, and a reference model of a log. */
+
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { crc32 } from 'node:zlib';
+import { ConsumerReplica } from '../../../src/lib/consumers/replica.ts';
 import { type Ballot, NO_BALLOT, newerBallot } from '../../../src/lib/core/ballot.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
-import { Replica, type Restored } from '../../../src/lib/core/log/replica.ts';
+import type { Replica, Restored } from '../../../src/lib/core/log/replica.ts';
 import type { Disk, StorageError } from '../../../src/lib/storage/disk.ts';
 import {
   machineRun,
@@ -23,7 +25,7 @@ const BOOT_ID = machineRun();
 /** An open directory with its replica. */
 export interface Opened {
   readonly storage: Storage;
-  readonly replica: Replica;
+  readonly replica: ConsumerReplica;
 }
 
 export async function open(path: string, options: Partial<StorageOptions> = {}): Promise<Opened> {
@@ -40,7 +42,7 @@ export async function open(path: string, options: Partial<StorageOptions> = {}):
       options.onSynced?.();
     },
   });
-  const replica = new Replica(storage.journal, storage.restored);
+  const replica = new ConsumerReplica(storage.journal, storage.restored);
   return { storage, replica };
 }
 
@@ -71,7 +73,7 @@ export async function using<Result>(
 
 /** Appends messages, first creating log L if there is no log. */
 export function append(
-  replica: Replica,
+  replica: ConsumerReplica,
   messages: readonly string[],
   ballot: Ballot = FIRST,
   key?: string,

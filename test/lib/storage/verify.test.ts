@@ -58,7 +58,7 @@ async function buildLog(t: TestContext): Promise<string> {
     appendBatches(replica, 45);
     assert.ok(replica.trim(30) && replica.truncate(69) && replica.beginEpoch(SECOND));
     appendBatches(replica, 30, SECOND);
-    assert.ok(replica.becomeComplete() && replica.consumers.replace(TABLE));
+    assert.ok(replica.becomeComplete() && replica.table.replace(TABLE));
     while (replica.durableLength < replica.log.length) await setImmediate();
     await storage.repairer.log.lookups.idle;
   });

@@ -1,7 +1,7 @@
 /** The parsers of consumer requests, and of the consumer table in frames, acks and heartbeats. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { DEFAULT_SETTINGS } from '../../../src/lib/core/consumers/settings.ts';
+import { DEFAULT_SETTINGS } from '../../../src/lib/consumers/settings.ts';
 import { parseAck } from '../../../src/lib/wire/ack.ts';
 import {
   deliveryIdText,

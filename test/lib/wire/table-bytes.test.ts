@@ -1,10 +1,11 @@
 /** The consumer table as bytes: the same JSON as in one piece, without a large string or a second filter. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { DEFAULT_SETTINGS } from '../../../src/lib/core/consumers/settings.ts';
-import type { TableSnapshot } from '../../../src/lib/core/consumers/table.ts';
+import { ConsumerReplica } from '../../../src/lib/consumers/replica.ts';
+import { DEFAULT_SETTINGS } from '../../../src/lib/consumers/settings.ts';
+import type { TableSnapshot } from '../../../src/lib/consumers/table.ts';
 import { WHOLE_LIST } from '../../../src/lib/core/log/epochs.ts';
-import { Replica } from '../../../src/lib/core/log/replica.ts';
 import { ALTERNATIVES_MAX, TAG_BYTES_MAX, TAGS_MAX } from '../../../src/lib/core/tags/tags.ts';
 import { parseSettings } from '../../../src/lib/wire/consumer-requests.ts';
 import { encodeFrame, parseFrame, readFrame } from '../../../src/lib/wire/frame.ts';
@@ -36,7 +37,7 @@ function largestSettings(n: number) {
 }
 
 function encodeLine(consumers: TableSnapshot): Buffer {
-  const { log, keys } = new Replica();
+  const { log, keys } = new ConsumerReplica();
   const origin = { logId: 'L', epoch: 1, writer: 'W', epochs: null, part: WHOLE_LIST };
   return Buffer.concat(encodeFrame({ ...origin, log, keys, from: 1, to: 0, consumers })).subarray(
     0,

@@ -1,9 +1,10 @@
 /** A backup that is killed at any point, or whose disk fails, leaves the previous one whole. */
+
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { it, type TestContext } from 'node:test';
-import { findFloor } from '../../../src/lib/core/consumers/state.ts';
-import { Replica } from '../../../src/lib/core/log/replica.ts';
+import { ConsumerReplica } from '../../../src/lib/consumers/replica.ts';
+import { findFloor } from '../../../src/lib/consumers/state.ts';
 import { seededRandom } from '../../../src/lib/runtime/random.ts';
 import { openStorage } from '../../../src/lib/storage/storage.ts';
 import { runCommand } from '../../support/command.ts';
@@ -26,7 +27,11 @@ async function open(t: TestContext, path: string) {
     onSynced() {},
     onFailed: assert.ifError,
   });
-  const { log, consumers, isComplete } = new Replica(storage.journal, storage.restored);
+  const {
+    log,
+    table: consumers,
+    isComplete,
+  } = new ConsumerReplica(storage.journal, storage.restored);
   const texts = Array.from({ length: log.length }, (_, at) =>
     JSON.parse(Buffer.from(log.textAt(at + 1)).toString()),
   );

@@ -2,11 +2,14 @@
  * Checks the guarantees of consumers against a record of all acks. They assume that committed
  * entries are final, so they apply only while the durability guarantee holds.
  */
+
+import { getCoordinator } from '../../../src/lib/consumers/coordinator.ts';
+import type { DeliveryId } from '../../../src/lib/consumers/delivery.ts';
+import { deriveIdPrefix } from '../../../src/lib/consumers/idempotency-keys.ts';
+import type { PullReport } from '../../../src/lib/consumers/pull.ts';
+import { getTable } from '../../../src/lib/consumers/replica.ts';
+import { type ConsumerState, DEAD } from '../../../src/lib/consumers/state.ts';
 import type { Accepted } from '../../../src/lib/core/appends.ts';
-import type { DeliveryId } from '../../../src/lib/core/consumers/delivery.ts';
-import { deriveIdPrefix } from '../../../src/lib/core/consumers/delivery-keys.ts';
-import type { PullReport } from '../../../src/lib/core/consumers/pull.ts';
-import { type ConsumerState, DEAD } from '../../../src/lib/core/consumers/state.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
 import type {
   HeartbeatRequest,
@@ -129,7 +132,7 @@ export class ConsumerChecks implements Observer {
   applied(machine: Machine, pull: PullRecord): void {
     this.#pulls += 1;
     pull.number = this.#pulls;
-    pull.version = pull.master.consumers.feed.version;
+    pull.version = getCoordinator(pull.master).feed.version;
     if (pull.master.fencedBy === null) this.#checkCounts(machine, pull.state);
     for (const { seq } of pull.openAcks) {
       const isRetaken = pull.taken.some(
@@ -214,7 +217,7 @@ export class ConsumerChecks implements Observer {
     if (acks.length === 0) return;
     const holders = this.#world.running
       .filter(({ node }) => node.logId === ballot.logId)
-      .filter(({ node }) => (node.secondary.consumerTable.countUnder(ballot) ?? -1) >= version)
+      .filter(({ node }) => (getTable(node.secondary).countUnder(ballot) ?? -1) >= version)
       .map(({ node }) => node.bootId);
     const { confirmed } = this.#getTracked(pull.model.pass);
     for (const { seq } of acks) confirmed.set(seq, { pull, holders });
@@ -262,7 +265,7 @@ export class ConsumerChecks implements Observer {
     const bootIds = responders.flatMap((id) => this.#responders.get(master)?.get(id) ?? []);
     const ballot = master.leadership as Prepare;
     this.#takeovers.push({ ballot, bootIds: [node.bootId, ...bootIds] });
-    for (const state of master.consumerTable.consumers.values()) {
+    for (const state of getTable(master).consumers.values()) {
       const tracked = this.#getTracked(this.#getPass(state));
       if (tracked.confirmed.size > 0) this.#world.reached('acks-taken-over');
       const { settings, open, skipped, next } = state;
@@ -286,7 +289,7 @@ export class ConsumerChecks implements Observer {
   /** After the faults have ended, every match is finished or waits for a dead letter. */
   converged({ id, node }: Machine): void {
     const { log, logId, secondary } = node;
-    for (const state of secondary.consumerTable.consumers.values()) {
+    for (const state of getTable(secondary).consumers.values()) {
       if (!this.#isCovered(state, logId)) continue;
       const pass = this.#getPass(state);
       const { acked, isRestarted } = this.#getTracked(pass);

@@ -3,7 +3,8 @@
  * gives a new model, and a new master continues with the model of the table that it has adopted. The other
  * checks compare deliveries with this model, never with the definition in the table.
  */
-import type { ConsumerState } from '../../../src/lib/core/consumers/state.ts';
+import { getTable } from '../../../src/lib/consumers/replica.ts';
+import type { ConsumerState } from '../../../src/lib/consumers/state.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
 import type { Prepare } from '../../../src/lib/core/protocol.ts';
 import type { Machine } from '../world/machine.ts';
@@ -125,14 +126,14 @@ export class DefinitionChecks implements Observer {
 
   /** The first node that has a table is the master that has defined it. */
   afterEvent({ node }: Machine): void {
-    const { head, consumers } = node.consumerTable;
+    const { head, consumers } = getTable(node);
     if (head === null || this.#tables.has(head.definedAt)) return;
     const models = Array.from(consumers.values(), (state) => [state.id, this.get(state)] as const);
     this.#tables.set(head.definedAt, new Map(models));
   }
 
   tookOver(_: Machine, master: Master): void {
-    const { head, consumers } = master.consumerTable;
+    const { head, consumers } = getTable(master);
     const models = this.#tables.get(head?.definedAt ?? '') ?? new Map<string, Model>();
     for (const state of consumers.values()) this.#current.set(state, models.get(state.id) as Model);
     const takeover = { ballot: master.leadership as Prepare, models };

@@ -2,16 +2,11 @@
  * Checks when messages are delivered: not before they are due, not during a pause, and at once to a long poll
  * afterwards. All times are those of a machine's wall clock.
  */
-import { DelayedCount } from '../../../src/lib/core/consumers/delayed-count.ts';
-import type { DeliveryId } from '../../../src/lib/core/consumers/delivery.ts';
-import { catchStop, MeteredLog } from '../../../src/lib/core/consumers/metered-log.ts';
-import type { PullRequest } from '../../../src/lib/core/consumers/pull.ts';
-import {
-  type ConsumerState,
-  DELAYED,
-  IN_FLIGHT,
-  READY,
-} from '../../../src/lib/core/consumers/state.ts';
+import { DelayedCount } from '../../../src/lib/consumers/delayed-count.ts';
+import type { DeliveryId } from '../../../src/lib/consumers/delivery.ts';
+import { catchStop, MeteredLog } from '../../../src/lib/consumers/metered-log.ts';
+import type { PullRequest } from '../../../src/lib/consumers/pull.ts';
+import { type ConsumerState, DELAYED, IN_FLIGHT, READY } from '../../../src/lib/consumers/state.ts';
 import type { Log } from '../../../src/lib/core/log/log.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
 import { TagFilter } from '../../../src/lib/core/tags/tags.ts';

@@ -1,7 +1,10 @@
 /** Checks what a worker is promised about each delivery: its attempts and its key. */
-import type { Consumer } from '../../../src/lib/core/consumers/consumer.ts';
-import type { DeliveryId } from '../../../src/lib/core/consumers/delivery.ts';
-import { type ConsumerState, IN_FLIGHT } from '../../../src/lib/core/consumers/state.ts';
+
+import type { Consumer } from '../../../src/lib/consumers/consumer.ts';
+import { getCoordinator } from '../../../src/lib/consumers/coordinator.ts';
+import type { DeliveryId } from '../../../src/lib/consumers/delivery.ts';
+import { getTable } from '../../../src/lib/consumers/replica.ts';
+import { type ConsumerState, IN_FLIGHT } from '../../../src/lib/consumers/state.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
 import type { Prepare } from '../../../src/lib/core/protocol.ts';
 import type { Received } from '../clients/pull-server.ts';
@@ -83,7 +86,7 @@ export class DeliveryChecks implements Observer {
 
   /** A pull has been waiting, and nothing has woken it. */
   waiting(master: Master, consumer: Consumer): void {
-    const hasReady = consumer.hasWork(0) && !master.consumers.isHandingOver;
+    const hasReady = consumer.hasWork(0) && !getCoordinator(master).isHandingOver;
     must('polls-wake', !hasReady, `a pull of ${consumer.state.id} waits beside a ready message`);
   }
 
@@ -102,7 +105,11 @@ export class DeliveryChecks implements Observer {
     if (this.#wipes > 0 || misrouteRate + membershipRate + fullRate > 0) return;
     if (!isNewer(master.leadership as Prepare, ballot)) return;
     this.#world.reached('failover-after-delete');
-    must('deleted-stays-deleted', !master.consumers.get(name), `${name} exists after its DELETE`);
+    must(
+      'deleted-stays-deleted',
+      !getCoordinator(master).get(name),
+      `${name} exists after its DELETE`,
+    );
   }
 
   // --- events ------------------------------------------------------------------------------------
@@ -120,7 +127,7 @@ export class DeliveryChecks implements Observer {
   tookOver(_: Machine, successor: Master): void {
     this.#checkDeleted(successor);
     const { handover } = successor.config;
-    for (const state of successor.consumerTable.consumers.values()) {
+    for (const state of getTable(successor).consumers.values()) {
       for (const message of state.open.values()) {
         const name = nameDelivery(this.#definitions.get(state).pass, message);
         const unsent = message.status === IN_FLIGHT ? this.#unsent.get(name) : undefined;

@@ -1,7 +1,8 @@
 /**
  * Checks trims against consumers: what a master skips during its term, and what a takeover loses.
  */
-import type { ConsumerState } from '../../../src/lib/core/consumers/state.ts';
+import { getTable } from '../../../src/lib/consumers/replica.ts';
+import type { ConsumerState } from '../../../src/lib/consumers/state.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
 import type { Node } from '../../../src/lib/core/node.ts';
 import type { Prepare } from '../../../src/lib/core/protocol.ts';
@@ -60,7 +61,7 @@ export class TrimChecks implements Observer {
     if (term === undefined) return undefined;
     this.#terms.delete(node);
     // The request that deposed the master may have replaced its table.
-    const { head } = term.master.consumerTable;
+    const { head } = getTable(term.master);
     const isOwn = head?.epoch === term.ballot.epoch && head.writer === term.ballot.writer;
     return isOwn ? term.master : undefined;
   }
@@ -68,7 +69,7 @@ export class TrimChecks implements Observer {
   afterEvent({ id, node, replica }: Machine): void {
     const master = this.#trackMaster(node);
     if (master === undefined) return;
-    const states = [...master.consumerTable.consumers.values()];
+    const states = [...getTable(master).consumers.values()];
     const start = replica.trimmedStart;
     const holders = states.filter(({ settings }) => settings.holdRetention);
     const heldFrom = Math.min(...holders.map(findFloor));
@@ -92,7 +93,7 @@ export class TrimChecks implements Observer {
     const { id, node, replica } = machine;
     if (!this.#world.checker.durability.holds(node.logId)) return;
     const start = replica.trimmedStart;
-    for (const state of master.consumerTable.consumers.values()) {
+    for (const state of getTable(master).consumers.values()) {
       const history = this.#histories.get(this.#nameHistory(state));
       if (history === undefined) continue;
       const hasSkipped = state.skipped > history.skipped;

@@ -2,18 +2,17 @@
  * An operator who pauses, resumes and resets a consumer, changes its delays and reads its status. Requests go
  * to any master, also a deposed one. A reset is retried with its key, sometimes after it has succeeded.
  */
+
 import {
   type Changed,
   putConsumer,
   resetConsumer,
   setPaused,
-} from '../../../src/lib/core/consumers/access.ts';
-import type { ResetRequest, ResetTarget } from '../../../src/lib/core/consumers/reset.ts';
-import {
-  type ConsumerSettings,
-  dropDelaySettings,
-} from '../../../src/lib/core/consumers/settings.ts';
-import type { ConsumerState } from '../../../src/lib/core/consumers/state.ts';
+} from '../../../src/lib/consumers/access.ts';
+import { getTable } from '../../../src/lib/consumers/replica.ts';
+import type { ResetRequest, ResetTarget } from '../../../src/lib/consumers/reset.ts';
+import { type ConsumerSettings, dropDelaySettings } from '../../../src/lib/consumers/settings.ts';
+import type { ConsumerState } from '../../../src/lib/consumers/state.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
 import type { Rejection } from '../../../src/lib/core/rejection.ts';
 import type { Model } from '../checks/definition-checks.ts';
@@ -21,6 +20,7 @@ import { must } from '../checks/invariant-ids.ts';
 import { idAt } from '../checks/log-checks.ts';
 import { disruptChange } from '../faults/delay-faults.ts';
 import { uncounted } from '../world/block-meter.ts';
+import { findConsumer } from '../world/find-consumer.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { type ConsumerWorkload, DELAY_MS_MAX } from './consumer-workers.ts';
@@ -91,7 +91,7 @@ export class ConsumerController {
     const machine = this.#workload.choices.pick(masters);
     machine.now(() => {
       const master = machine.node.activeMaster;
-      const state = master?.consumers.get(this.#name)?.state;
+      const state = findConsumer(master, this.#name)?.state;
       if (master?.writeRejection() === null && state !== undefined) run({ machine, master, state });
     });
   }
@@ -102,7 +102,7 @@ export class ConsumerController {
     if (this.#workload.isSettling) return;
     world.after(choices.upTo(STATUS_INTERVAL_MS_MAX), () => this.#readStatus());
     for (const machine of world.running) {
-      const state = machine.node.consumerTable.consumers.get(this.#name);
+      const state = getTable(machine.node).consumers.get(this.#name);
       if (state !== undefined) delayChecks.checkCount(machine, state, machine.time);
     }
   }

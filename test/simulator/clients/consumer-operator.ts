@@ -2,8 +2,10 @@
  * An operator who creates the log's first consumer, and deletes it again whatever the outcome. Either the
  * `PUT` or the first `DELETE` reaches only a master that is about to be replaced.
  */
-import { deleteConsumer, putConsumer } from '../../../src/lib/core/consumers/access.ts';
-import { DEFAULT_SETTINGS } from '../../../src/lib/core/consumers/settings.ts';
+
+import { deleteConsumer, putConsumer } from '../../../src/lib/consumers/access.ts';
+import { getCoordinator } from '../../../src/lib/consumers/coordinator.ts';
+import { DEFAULT_SETTINGS } from '../../../src/lib/consumers/settings.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
 import type { Machine } from '../world/machine.ts';
 import type { ConsumerWorkload } from './consumer-workers.ts';
@@ -47,7 +49,7 @@ export function runOperator(workload: ConsumerWorkload): void {
     machine.now(() => {
       const master = machine.node.activeMaster;
       if (master === null) return;
-      if (isPut && !hasIsolated && master.consumers.waiting > 0) return;
+      if (isPut && !hasIsolated && getCoordinator(master).waiting > 0) return;
       if (isPut && !hasIsolated) {
         hasIsolated = true;
         world.isolate(machine, ISOLATED_MS);

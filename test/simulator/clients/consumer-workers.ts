@@ -3,13 +3,11 @@
  * for each message under its idempotency key, and acknowledges it. Until the faults end, workers
  * crash, hang, fail and lose responses. In the seeds with delays they also snooze, and fail permanently.
  */
-import { putConsumer, retryDead, withConsumer } from '../../../src/lib/core/consumers/access.ts';
-import type { DeliveryId, Nack, Snooze } from '../../../src/lib/core/consumers/delivery.ts';
-import { WORK_MAX } from '../../../src/lib/core/consumers/metered-log.ts';
-import {
-  type ConsumerSettings,
-  DEFAULT_SETTINGS,
-} from '../../../src/lib/core/consumers/settings.ts';
+
+import { putConsumer, retryDead, withConsumer } from '../../../src/lib/consumers/access.ts';
+import type { DeliveryId, Nack, Snooze } from '../../../src/lib/consumers/delivery.ts';
+import { WORK_MAX } from '../../../src/lib/consumers/metered-log.ts';
+import { type ConsumerSettings, DEFAULT_SETTINGS } from '../../../src/lib/consumers/settings.ts';
 import type { Rejection } from '../../../src/lib/core/rejection.ts';
 import type { Observer } from '../checks/checker.ts';
 import { ConsumerChecks, isResult, resultText } from '../checks/consumer-checks.ts';
@@ -18,6 +16,7 @@ import { DelayChecks } from '../checks/delay-checks.ts';
 import { DeliveryChecks } from '../checks/delivery-checks.ts';
 import type { Operation } from '../checks/linearizer.ts';
 import { findFailoverKind } from '../faults/consumer-failovers.ts';
+import { findConsumer } from '../world/find-consumer.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { AppendClient } from './append-client.ts';
@@ -266,7 +265,7 @@ class Worker {
     const id = this.#workload.newConsumerId();
     putConsumer(node, { name: this.#name, id, settings: this.#settings }, clock, () => {});
     node.master?.flush(clock);
-    const state = node.master?.consumers.get(this.#name)?.state;
+    const state = findConsumer(node.master, this.#name)?.state;
     if (state?.id !== id) return;
     this.#world.log(`${nodeId}: creates ${this.#name} as ${id} ${JSON.stringify(this.#settings)}`);
     this.#workload.definitions.created(id, state.next, this.#settings);

@@ -1,20 +1,22 @@
 /** Runs the core's `Pull` on a simulated machine, as `POST /consumers/{name}/pull` does on a real one. */
-import type { Consumer } from '../../../src/lib/core/consumers/consumer.ts';
-import type { Delivery } from '../../../src/lib/core/consumers/delivery.ts';
-import { deriveKey } from '../../../src/lib/core/consumers/delivery-keys.ts';
+
+import type { Consumer } from '../../../src/lib/consumers/consumer.ts';
+import { getCoordinator } from '../../../src/lib/consumers/coordinator.ts';
+import type { Delivery } from '../../../src/lib/consumers/delivery.ts';
+import { deriveIdempotencyKey } from '../../../src/lib/consumers/idempotency-keys.ts';
 import {
   catchStop,
   LOADS_MAX,
   MeteredLog,
   Paused,
-} from '../../../src/lib/core/consumers/metered-log.ts';
+} from '../../../src/lib/consumers/metered-log.ts';
 import {
   type PollOptions,
   Pull,
   type PullReport,
   type PullRequest,
   type PullWait,
-} from '../../../src/lib/core/consumers/pull.ts';
+} from '../../../src/lib/consumers/pull.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
 import type { Rejection } from '../../../src/lib/core/rejection.ts';
 import type { PullRecord } from '../checks/consumer-checks.ts';
@@ -98,7 +100,7 @@ export class PullServer {
     const { checks, deliveryChecks, delayChecks, definitions } = this.#workload;
     const { log } = this.#master;
     const { state } = this.#consumer;
-    const idempotencyKey = deriveKey(state, log.epochs, id.seq);
+    const idempotencyKey = deriveIdempotencyKey(state, log.epochs, id.seq);
     const received = {
       id,
       model: definitions.get(state),
@@ -172,7 +174,7 @@ export class PullServer {
 
   get #hasDue(): boolean {
     const { hasDelays, delayChecks } = this.#workload;
-    if (!hasDelays || this.#master.consumers.isHandingOver) return false;
+    if (!hasDelays || getCoordinator(this.#master).isHandingOver) return false;
     const { state } = this.#consumer;
     return uncounted(() => delayChecks.hasDue(this.#master, state, this.#machine.time));
   }

@@ -3,11 +3,11 @@
  * holder never advances, another consumer only skips, and a third finishes everything because its
  * filter matches nothing.
  */
-import {
-  type ConsumerSettings,
-  DEFAULT_SETTINGS,
-} from '../../../src/lib/core/consumers/settings.ts';
+
+import { getCoordinator } from '../../../src/lib/consumers/coordinator.ts';
+import { type ConsumerSettings, DEFAULT_SETTINGS } from '../../../src/lib/consumers/settings.ts';
 import { Choices, FIRST_WORKLOAD_SEED } from '../clients/workloads.ts';
+import { findConsumer } from '../world/find-consumer.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { restart } from './nemesis.ts';
@@ -129,8 +129,9 @@ class ConsumerTrims {
     const id = `${name}${this.#ids}`;
     machine.now(() => {
       const { activeMaster: master } = machine.node;
-      if (master?.writeRejection() !== null || master.consumers.get(name) !== undefined) return;
-      master.putConsumer(name, CONSUMERS[name], id, machine.clock);
+      if (master?.writeRejection() !== null || getCoordinator(master).get(name) !== undefined)
+        return;
+      getCoordinator(master).put(name, CONSUMERS[name], id, machine.clock);
       this.#world.log(`${machine.id}: creates ${id}`);
       master.flush(machine.clock);
     });
@@ -139,9 +140,9 @@ class ConsumerTrims {
   #delete(machine: Machine, name: Name): void {
     machine.now(() => {
       const { activeMaster: master } = machine.node;
-      const consumer = master?.consumers.get(name);
+      const consumer = findConsumer(master, name);
       if (master?.writeRejection() !== null || consumer === undefined) return;
-      master.consumers.delete(consumer);
+      getCoordinator(master).delete(consumer);
       this.#world.log(`${machine.id}: deletes ${consumer.state.id}`);
       master.flush(machine.clock);
     });

@@ -4,10 +4,12 @@
  * or drift, and its disk syncs can hang.
  */
 
+import { Coordinator } from '../../../src/lib/consumers/coordinator.ts';
+import { ConsumerReplica } from '../../../src/lib/consumers/replica.ts';
 import type { Ballot } from '../../../src/lib/core/ballot.ts';
 import { type Journal, MEMORY } from '../../../src/lib/core/log/journal.ts';
 import { Log } from '../../../src/lib/core/log/log.ts';
-import { Replica } from '../../../src/lib/core/log/replica.ts';
+import type { ServiceHost } from '../../../src/lib/core/master-service.ts';
 import { Node } from '../../../src/lib/core/node.ts';
 import type { NodeConfig } from '../../../src/lib/core/node-ports.ts';
 import type { Frame, HeartbeatRequest, HeartbeatResponse } from '../../../src/lib/core/protocol.ts';
@@ -38,7 +40,7 @@ export class Machine {
   readonly id: string;
   readonly disk = new SimDisk();
   node!: Node;
-  replica!: Replica;
+  replica!: ConsumerReplica;
   network!: Network;
   isUp = false;
   /** Whether its disk was marked complete when this incarnation started. */
@@ -160,7 +162,7 @@ export class Machine {
   }
 
   /** Opens the replica with what the previous incarnation left on disk, if anything. */
-  #openReplica(): Replica {
+  #openReplica(): ConsumerReplica {
     const { profile, cluster, cacheMisses } = this.#world;
     const cold = cacheMisses.newColdLog();
     const restored = profile.disk === 'none' ? null : this.disk.load(cold);
@@ -177,7 +179,7 @@ export class Machine {
             cold,
             new SimTableStore(this.disk, (run) => this.later(1000, run)),
           );
-    return new Replica(journal, restored);
+    return new ConsumerReplica(journal, restored);
   }
 
   #syncSoon(ms: number, done: () => void): void {
@@ -197,6 +199,7 @@ export class Machine {
       ...masterConfig(this.id, bootId, peers),
       quorumAppend: profile.quorumAppend,
       retention,
+      createService: (host: ServiceHost) => new Coordinator(this.replica, host),
       frameBytesMax: FRAME_BYTES_MAX,
       frameEpochsMax: FRAME_EPOCHS_MAX,
       ...(lingers ? { linger: LINGER } : {}),

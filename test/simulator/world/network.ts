@@ -4,7 +4,8 @@
  * sent the request, even if the node has replaced or dropped it since.
  */
 
-import type { TableSnapshot } from '../../../src/lib/core/consumers/table.ts';
+import { getTable } from '../../../src/lib/consumers/replica.ts';
+import type { TableSnapshot } from '../../../src/lib/consumers/table.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
 import type { NodeEffects } from '../../../src/lib/core/node-ports.ts';
 import type {
@@ -367,7 +368,7 @@ export class Network implements NodeEffects {
       master.tableFetched(fetch, outcome, machine.clock);
     };
     const respond = () => {
-      const table = to.node.secondary.consumerTable;
+      const table = getTable(to.node.secondary);
       const snapshot = table.head && parseTableSnapshot(JSON.stringify(table.snapshot()));
       const back = world.arrival(to, machine);
       if (back !== null) this.#runAt(back, () => end(snapshot ?? 'there is no table'));

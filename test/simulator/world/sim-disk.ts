@@ -3,8 +3,8 @@
  * next incarnation replays the remaining records.
  */
 
+import type { TableSnapshot, TableStore } from '../../../src/lib/consumers/table.ts';
 import { type Ballot, NO_BALLOT, newerBallot } from '../../../src/lib/core/ballot.ts';
-import type { TableSnapshot, TableStore } from '../../../src/lib/core/consumers/table.ts';
 import type { EntryKeys } from '../../../src/lib/core/keys/idempotency.ts';
 import { createLogKeys, type LogKeys } from '../../../src/lib/core/keys/log-keys.ts';
 import type { EpochStart } from '../../../src/lib/core/log/epochs.ts';

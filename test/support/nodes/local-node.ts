@@ -3,12 +3,13 @@
  * times as long to start. It has no scrubber, and even a kill closes its storage cleanly, so tests
  * of crashes, damage, signals, exit codes and memory need `NodeProcess`.
  */
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import type { AddressInfo, Socket } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { ConsumerReplica } from '../../../src/lib/consumers/replica.ts';
 import { MEMORY } from '../../../src/lib/core/log/journal.ts';
-import { Replica } from '../../../src/lib/core/log/replica.ts';
 import type { NodeEffects } from '../../../src/lib/core/node-ports.ts';
 import { createServer, type NodeServer } from '../../../src/lib/http/server/server.ts';
 import type { Incarnation } from '../../../src/lib/launcher/node.ts';
@@ -96,7 +97,7 @@ export class LocalNode implements Incarnation {
     });
     const storage = await openLocalStorage(config, logger, () => driver.synced());
     const { journal = MEMORY, restored = null } = storage ?? {};
-    const replica = new Replica(journal, restored, randomHashKey());
+    const replica = new ConsumerReplica(journal, restored, randomHashKey());
     const { driver, routes, pages, facts, onListening } = buildRole(config, logger, replica);
     const { server } = createServer({
       ...config,

@@ -1,4 +1,4 @@
-/** Runs the requests of `core/consumers/access.ts`, and turns their rejections into problems. */
+/** Runs the requests of `consumers/access.ts`, and turns their rejections into problems. */
 import type { Rejection } from '../../core/rejection.ts';
 import { toHttpProblem } from '../../http/problems.ts';
 import type { NodePort } from '../ports.ts';

@@ -1,9 +1,9 @@
 /** The parts of a response that pulls share with the descriptions of consumers. */
-import type { Delivery } from '../../core/consumers/delivery.ts';
-import { deriveKey } from '../../core/consumers/delivery-keys.ts';
-import type { PullReport } from '../../core/consumers/pull.ts';
-import { DEAD_MAX } from '../../core/consumers/settings.ts';
-import type { ConsumerState } from '../../core/consumers/state.ts';
+import type { Delivery } from '../../consumers/delivery.ts';
+import { deriveIdempotencyKey } from '../../consumers/idempotency-keys.ts';
+import type { PullReport } from '../../consumers/pull.ts';
+import { DEAD_MAX } from '../../consumers/settings.ts';
+import type { ConsumerState } from '../../consumers/state.ts';
 import type { Log } from '../../core/log/log.ts';
 import { deliveryIdText } from '../../wire/consumer-requests.ts';
 import { PULL_STREAM } from '../../wire/pull-stream.ts';
@@ -32,7 +32,7 @@ export function addDelivery(
   fields: string,
 ): void {
   const { seq, attempt } = delivery;
-  const key = deriveKey(state, log.epochs, seq);
+  const key = deriveIdempotencyKey(state, log.epochs, seq);
   const entry = formatDeliveredStart(log, seq);
   writer.addText(`${separator}{"id":"${deliveryIdText(delivery)}",${entry}`);
   writer.addMessage(seq);

@@ -2,8 +2,8 @@
  * `POST /consumers/{name}/pull-stream`, whose body a busy worker keeps open. Each line is one pull. Only
  * the master serves lines; after a rejection, the worker sends a plain request, which any member forwards.
  */
-import type { Delivery, DeliveryId } from '../../core/consumers/delivery.ts';
-import type { PullReport } from '../../core/consumers/pull.ts';
+import type { Delivery, DeliveryId } from '../../consumers/delivery.ts';
+import type { PullReport } from '../../consumers/pull.ts';
 import { responseAllowance } from '../../http/memory-budget.ts';
 import { HttpProblem } from '../../http/problems.ts';
 import type { RequestContext } from '../../http/server/request-context.ts';

@@ -1,6 +1,6 @@
 /** `POST /consumers/{name}/pull` at the master: runs the core's `Pull`, and encodes its response. */
 import type { ServerResponse } from 'node:http';
-import { withConsumer } from '../../core/consumers/access.ts';
+import { withConsumer } from '../../consumers/access.ts';
 import {
   type PollOptions,
   Pull,
@@ -8,7 +8,7 @@ import {
   type PullRequest,
   type PullResponse,
   type PullWait,
-} from '../../core/consumers/pull.ts';
+} from '../../consumers/pull.ts';
 import { findWait, splitPreferences, type WaitPreference } from '../../http/headers.ts';
 import { toHttpProblem } from '../../http/problems.ts';
 import type { RequestContext } from '../../http/server/request-context.ts';

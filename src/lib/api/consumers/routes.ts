@@ -2,6 +2,7 @@
  * The routes under `/consumers`. With elections, every node forwards them to the master. With a fixed
  * master, the other nodes serve the reads from their own copy, and reject the rest with 405.
  */
+
 import { randomBytes, randomUUID } from 'node:crypto';
 import {
   type Changed,
@@ -12,9 +13,10 @@ import {
   retryDead,
   type Stored,
   setPaused,
-} from '../../core/consumers/access.ts';
-import type { PullRequest } from '../../core/consumers/pull.ts';
-import type { ConsumerState } from '../../core/consumers/state.ts';
+} from '../../consumers/access.ts';
+import type { PullRequest } from '../../consumers/pull.ts';
+import { getTable } from '../../consumers/replica.ts';
+import type { ConsumerState } from '../../consumers/state.ts';
 import type { Feature } from '../../core/features.ts';
 import type { Rejection } from '../../core/rejection.ts';
 import { parseIdempotencyKey, requireContentType } from '../../http/headers.ts';
@@ -223,7 +225,7 @@ class ConsumerApi {
   }
 
   #requireState(name: string): ConsumerState {
-    const state = this.#port.core.consumerTable.consumers.get(name);
+    const state = getTable(this.#port.core).consumers.get(name);
     if (state === undefined) throw toHttpProblem(noSuchConsumer(name));
     return state;
   }

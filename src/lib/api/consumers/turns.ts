@@ -2,7 +2,7 @@
  * Shares the turns of the event loop among all consumer requests of a node. Together they do one turn's
  * work (`MeteredLog`), and they load blocks in the background.
  */
-import { MeteredLog, Paused } from '../../core/consumers/metered-log.ts';
+import { MeteredLog, Paused } from '../../consumers/metered-log.ts';
 import type { Log } from '../../core/log/log.ts';
 import { prefetch } from '../../replication/prefetch.ts';
 

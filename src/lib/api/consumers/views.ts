@@ -1,22 +1,25 @@
 /** Describes the consumers, on any node: their settings and counts, and their dead letters. */
-import type { Consumer } from '../../core/consumers/consumer.ts';
-import { DelayedCount } from '../../core/consumers/delayed-count.ts';
-import { deriveIdPrefix } from '../../core/consumers/delivery-keys.ts';
-import type { MeteredLog } from '../../core/consumers/metered-log.ts';
+
+import type { Consumer } from '../../consumers/consumer.ts';
+import { getCoordinator } from '../../consumers/coordinator.ts';
+import { DelayedCount } from '../../consumers/delayed-count.ts';
+import { deriveIdPrefix } from '../../consumers/idempotency-keys.ts';
+import type { MeteredLog } from '../../consumers/metered-log.ts';
+import { getTable } from '../../consumers/replica.ts';
 import {
   beginPreview,
   type ResetPreview,
   type ResetTarget,
   resolveTarget,
-} from '../../core/consumers/reset.ts';
-import { addDelaySettings, DEAD_MAX } from '../../core/consumers/settings.ts';
-import { type ConsumerState, DEAD, type OpenMessage } from '../../core/consumers/state.ts';
+} from '../../consumers/reset.ts';
+import { addDelaySettings, DEAD_MAX } from '../../consumers/settings.ts';
+import { type ConsumerState, DEAD, type OpenMessage } from '../../consumers/state.ts';
 import {
   type ConsumerCounts,
   completeCount,
   copyConsumer,
   readCounts,
-} from '../../core/consumers/status.ts';
+} from '../../consumers/status.ts';
 import { unlessDamaged } from '../../core/log/cold-log.ts';
 import type { Node } from '../../core/node.ts';
 import { TagFilter } from '../../core/tags/tags.ts';
@@ -68,7 +71,7 @@ export class ConsumerViews {
   }
 
   async #list(deadline: number | null): Promise<ConsumerView[]> {
-    const states = [...this.#core.consumerTable.consumers.values()];
+    const states = [...getTable(this.#core).consumers.values()];
     const views: ConsumerView[] = [];
     for (const state of states.sort((a, b) => (a.name < b.name ? -1 : 1)))
       views.push(await this.describe(state, deadline));
@@ -98,7 +101,7 @@ export class ConsumerViews {
     let copy: Consumer | undefined;
     return this.turns.run((log) => {
       const master = core.activeMaster;
-      const coordinator = master?.fencedBy === null ? master.consumers : undefined;
+      const coordinator = master?.fencedBy === null ? getCoordinator(master) : undefined;
       const own = coordinator?.get(state.name);
       if (own?.state !== state) copy ??= copyConsumer(state, log);
       const consumer = copy ?? (own as Consumer);

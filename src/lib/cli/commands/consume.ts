@@ -2,7 +2,7 @@
 import type { ConsumeOptions, ReplicatedLogClient } from '../../../client.ts';
 import { expiredText, failedText, skippedText } from '../../client/consume/reports.ts';
 import type { Delivery, HandlerContext } from '../../client/consume/types.ts';
-import { DELAY_MS_MAX, NACK_DELAY_MS_MAX } from '../../core/consumers/settings.ts';
+import { DELAY_MS_MAX, NACK_DELAY_MS_MAX } from '../../consumers/settings.ts';
 import { watchPipeReader } from '../../platform/broken-pipe.ts';
 import { printableJson } from '../../runtime/logging/printable.ts';
 import { supportNohup } from '../../runtime/process/signals.ts';

@@ -1,5 +1,5 @@
 /** What the client does if a master or a member predates delays, pauses and resets. */
-import { NACK_DELAY_MS_MAX, RETRY_BASE_MS } from '../../core/consumers/settings.ts';
+import { NACK_DELAY_MS_MAX, RETRY_BASE_MS } from '../../consumers/settings.ts';
 import { isBadRequest, ProblemError } from '../errors.ts';
 import type { Settlement } from './pull.ts';
 import type { ConsumerOptions } from './types.ts';

@@ -11,7 +11,7 @@
  * critical if it may cause a crash (`timedOut`) or cannot afford one (its last attempt), and is never
  * held together with prefetched messages; see `#admit`.
  */
-import { IN_FLIGHT_MAX } from '../../core/consumers/settings.ts';
+import { IN_FLIGHT_MAX } from '../../consumers/settings.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { NoAnswerError, ProblemError } from '../errors.ts';
 import { nextTurn } from '../real-timers.ts';

@@ -46,7 +46,7 @@ export class Handover {
     this.#deadline = deadline;
     this.#logEvent = logEvent;
     this.#onEnd = onEnd;
-    master.consumers.isHandingOver = true;
+    master.service.isHandingOver = true;
     logEvent({ level: 'info', event: 'handing-over', fields: { to } });
   }
 
@@ -93,7 +93,7 @@ export class Handover {
       this.#end(`${this.#to} has trimmed messages that the consumer ${holder} holds`);
       return;
     }
-    if (this.#master.consumers.mayHandOver)
+    if (this.#master.service.mayHandOver)
       this.#offeredTo = this.#master.offerHandover(this.#offeredTo ?? this.#to, now);
     this.#nextAt = now + (this.#offeredTo === null ? CHECK_MS : OFFER_AGAIN_MS);
   }
@@ -109,7 +109,7 @@ export class Handover {
 
   #end(end: HandoverEnd): void {
     this.#master.withdrawHandover();
-    this.#master.consumers.isHandingOver = false;
+    this.#master.service.isHandingOver = false;
     const isDone = typeof end !== 'string';
     const fields = isDone ? { to: end.id, epoch: end.epoch } : { reason: end };
     this.#logEvent({ level: isDone ? 'info' : 'warn', event: 'handover-over', fields });

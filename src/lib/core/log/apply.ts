@@ -160,7 +160,7 @@ export class Applier {
     if (bootId !== null) this.#completeFrom = completeFrom ?? this.#completeFrom;
     this.#masterCommitted = Math.max(this.#masterCommitted, committed);
     // A candidate fetches from a node that may have trimmed messages that a newer consumer needs.
-    const allowed = this.#hasLed ? Math.min(start, this.#replica.consumers.neededFrom) : start;
+    const allowed = this.#hasLed ? Math.min(start, this.#replica.table.neededFrom) : start;
     this.#masterStart = Math.max(this.#masterStart, allowed);
     this.refresh();
   }
@@ -227,7 +227,7 @@ export class Applier {
     if (this.#replica.logId !== frame.logId && !this.#join(frame.logId)) return DISK_FULL;
     this.#promise(frame);
     // Before the rest of the frame can make this node complete.
-    if (frame.consumers && !this.#replica.consumers.apply(frame.consumers, frame)) return DISK_FULL;
+    if (frame.consumers && !this.#replica.table.apply(frame.consumers, frame)) return DISK_FULL;
     if (frame.part?.hasMore) {
       this.#bufferPart(frame);
       return null;

@@ -5,7 +5,6 @@
  */
 
 import type { Ballot } from '../ballot.ts';
-import type { TableStore } from '../consumers/table.ts';
 import type { EntryKeys } from '../keys/idempotency.ts';
 import type { LogKeys } from '../keys/log-keys.ts';
 import type { MemberStore } from '../member-list.ts';
@@ -28,8 +27,6 @@ export interface Journal {
   isDiskFull?(): boolean;
   /** The persistent store for membership; null if there is none. */
   readonly members?: MemberStore | null;
-  /** The persistent store for consumers; absent if there is none. */
-  readonly consumers?: TableStore;
   /** Reads the entries of sealed segments; absent if all entries stay in memory. */
   readonly cold?: ColdLog;
   /**

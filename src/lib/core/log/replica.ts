@@ -5,11 +5,11 @@
  */
 
 import { type Ballot, ballotMatches, compareBallots, NO_BALLOT, newerBallot } from '../ballot.ts';
-import { ConsumerTable } from '../consumers/table.ts';
 import type { HashKey } from '../keys/half-sip-hash.ts';
 import type { EntryKeys } from '../keys/idempotency.ts';
 import { createLogKeys, type LogKeys } from '../keys/log-keys.ts';
 import type { MemberStore } from '../member-list.ts';
+import { NO_TABLE, type SideTable } from '../side-table.ts';
 import { AgeIndex, type LengthSample } from './age-index.ts';
 import { agreeOnEntry, type EpochStart, sharedLength } from './epochs.ts';
 import { type Journal, MEMORY } from './journal.ts';
@@ -43,7 +43,8 @@ export class Replica {
   readonly keys: LogKeys;
   /** Maintained in every role, because a node that takes over must know the age of its messages. */
   readonly ages: AgeIndex;
-  readonly consumers: ConsumerTable;
+  /** A subclass supplies the table. */
+  readonly table: SideTable = NO_TABLE;
   readonly #journal: Journal;
   readonly #seals: SealSchedule;
   #logId: string | null;
@@ -74,7 +75,6 @@ export class Replica {
     this.ages = new AgeIndex(restored?.times);
     this.#seals = new SealSchedule(this.log);
     this.#logId = restored?.logId ?? null;
-    this.consumers = new ConsumerTable(journal.consumers ?? null, () => this.#logId);
     this.#ballot = restored?.ballot ?? NO_BALLOT;
     this.#durableBallot = this.#ballot;
     this.#isComplete = restored?.isComplete ?? false;

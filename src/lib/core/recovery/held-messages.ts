@@ -25,7 +25,7 @@ export function listLogsWithHeld(
   const logs = listOfferedLogs(responses).filter(
     (log) => log.logId === replica.logId && log.start < start && log.length >= start - 1,
   );
-  if (logs.length === 0 || replica.consumers.heldFrom >= start) return [];
+  if (logs.length === 0 || replica.table.heldFrom >= start) return [];
   return logs.sort((a, b) => a.start - b.start);
 }
 

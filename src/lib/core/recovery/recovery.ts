@@ -4,7 +4,7 @@
  *   poll       Request the log state of every secondary. This changes nothing (pre-vote).
  *   prepare    If the responses would allow a takeover, promise the next epoch locally and then
  *              request the same promise from the responders. No older master can append after that.
- *   take over  If the promises are enough too, fetch the newest consumer table and the missing
+ *   take over  If the promises are enough too, fetch the newest side table and the missing
  *              entries of the best log, and start writing.
  *
  * A fixed master retries a failed attempt after a backoff; a candidate in an election makes only
@@ -13,7 +13,6 @@
  */
 
 import { type Ballot, compareBallots, NO_BALLOT, newerBallot, nextBallot } from '../ballot.ts';
-import { compareVersions, type TableSnapshot, type TableVersion } from '../consumers/table.ts';
 import type { Applier } from '../log/apply.ts';
 import type { Replica } from '../log/replica.ts';
 import type { Frame, HeartbeatResponse, Prepare } from '../protocol.ts';
@@ -22,6 +21,7 @@ import { backoffMs } from '../replication/backoff.ts';
 import type { Peer } from '../replication/peer.ts';
 import { type PeerConfig, REQUEST_TIMED_OUT } from '../replication/peer-ports.ts';
 import { followsLiveMaster } from '../replication/response-validation.ts';
+import { compareVersions, type OpaqueSnapshot, type TableVersion } from '../side-table.ts';
 import { extractClaim, type StorageClaim, type Voters } from '../voters.ts';
 import {
   appliedLogId,
@@ -58,7 +58,7 @@ export interface RecoveryEffects {
    * the number `fetch`.
    */
   fetchLog(secondary: number, fetch: number, from: number): void;
-  /** Fetches this peer's consumer table. Exactly one `tableFetched` follows. */
+  /** Fetches this peer's side table. Exactly one `tableFetched` follows. */
   fetchTable(secondary: number, fetch: number): void;
   logEvent(event: LogEvent): void;
 }
@@ -119,7 +119,7 @@ export class Recovery {
   #best: OfferedLog | null = null;
   /** The logs that are still to be fetched; the first is being fetched. */
   #sources: OfferedLog[] = [];
-  /** The version of the consumer table that is adopted. */
+  /** The version of the side table that is adopted. */
   #tableVersion: TableVersion | null = null;
   /**
    * Fields for the `recovered` event: which log was adopted, by which rule, and which nodes
@@ -330,7 +330,7 @@ export class Recovery {
 
   /**
    * Ends the campaign if this node has trimmed held messages that another voter has. The local
-   * consumer table must be the newest.
+   * side table must be the newest.
    */
   #yieldForHeld(): boolean {
     if (!this.#voters.isElection) return false;
@@ -437,11 +437,11 @@ export class Recovery {
   }
 
   /**
-   * The responder with the newest consumer table of this log; null if none is newer than the local
+   * The responder with the newest side table of this log; null if none is newer than the local
    * one.
    */
   #newestTableSource(): number | null {
-    let newest: TableVersion | null = this.#replica.consumers.head;
+    let newest: TableVersion | null = this.#replica.table.head;
     let source: number | null = null;
     for (const [secondary, { logId, consumers }] of this.#responses) {
       if (consumers === undefined || logId !== this.#replica.logId) continue;
@@ -455,9 +455,9 @@ export class Recovery {
   }
 
   /**
-   * Handles the end of a fetch of the consumer table: the table, or the reason why there is none.
+   * Handles the end of a fetch of the side table: the table, or the reason why there is none.
    */
-  tableFetched(fetch: number, outcome: TableSnapshot | string, now: number): void {
+  tableFetched(fetch: number, outcome: OpaqueSnapshot | string, now: number): void {
     if (fetch !== this.#fetch) return;
     this.#now = now;
     if (typeof outcome === 'string') this.#retryLater(`cannot fetch the consumers: ${outcome}`);
@@ -467,7 +467,7 @@ export class Recovery {
       compareVersions(outcome, this.#tableVersion as TableVersion) !== 0
     )
       this.#retryLater('the consumers have changed since the prepare');
-    else if (this.#replica.consumers.replace(outcome)) this.#adoptLog();
+    else if (this.#replica.table.replace(outcome)) this.#adoptLog();
     else this.#retryLater(DISK_FULL);
   }
 
@@ -570,7 +570,7 @@ export class Recovery {
     const starts = [...this.#polled.values(), ...this.#responses.values()].map(
       ({ logId, start = 1 }) => (logId === prepare.logId ? start : 1),
     );
-    this.#replica.trim(Math.min(Math.max(1, ...starts), this.#replica.consumers.neededFrom));
+    this.#replica.trim(Math.min(Math.max(1, ...starts), this.#replica.table.neededFrom));
     this.#candidate.applier.refresh();
     this.#phase = 'over';
     const { peers, effects } = this.#candidate;

@@ -4,13 +4,13 @@
  * acknowledged an entry, whether there is a quorum, and whether two ids lead to the same node.
  */
 
-import { NO_VERSION, type TableFeed } from '../consumers/table-feed.ts';
 import { lacksFeature } from '../features.ts';
 import type { Replica } from '../log/replica.ts';
 import type { Member } from '../member-list.ts';
 import type { Ack, HeartbeatResponse, Prepare } from '../protocol.ts';
 import { majorityOf } from '../quorum.ts';
 import type { Rejection } from '../rejection.ts';
+import { NO_VERSION, type TableSource } from '../side-table.ts';
 import type { Voters } from '../voters.ts';
 import { type Confirmation, NEVER_CONFIRMED } from './heartbeat.ts';
 import type { Demand } from './linger.ts';
@@ -86,7 +86,7 @@ export class Cluster {
     voters: Voters,
     demand: Demand,
     effects: PeerEffects,
-    table: TableFeed,
+    table: TableSource,
   ) {
     this.#nodeId = config.nodeId;
     this.#replica = replica;
@@ -246,7 +246,7 @@ export class Cluster {
     return this.#countedLengths;
   }
 
-  /** The newest version of the consumer table that a majority has, given the master's own. */
+  /** The newest version of the side table that a majority has, given the master's own. */
   replicatedTable(own: number): number {
     const others = this.#members.map((peer) =>
       peer.counts ? peer.progress.tableVersion : NO_VERSION,

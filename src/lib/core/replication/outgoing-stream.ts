@@ -4,7 +4,7 @@
  * at a time, until the first ack reveals the secondary's length. In `Replicate` it pipelines a
  * window of consecutive frames.
  */
-import type { TableFeed } from '../consumers/table-feed.ts';
+
 import { type DamagedError, unlessDamaged } from '../log/cold-log.ts';
 import {
   countStarts,
@@ -14,6 +14,7 @@ import {
   WHOLE_LIST,
 } from '../log/epochs.ts';
 import type { OutgoingFrame, Prepare } from '../protocol.ts';
+import type { TableSource } from '../side-table.ts';
 import type { Status } from './failure-detector.ts';
 import { frameEnd } from './frame-end.ts';
 import { LINGER, lingerMs } from './linger.ts';
@@ -33,12 +34,12 @@ export const COMMIT_NOTICE_MS = 10;
 /** An idle stream is closed after this long. The next append opens a new one. */
 export const STREAM_IDLE_MS = 60_000;
 
-/** While this many updates of the consumer table are in flight, further changes accumulate. */
+/** While this many updates of the side table are in flight, further changes accumulate. */
 const TABLE_FRAMES_MAX = 2;
 
-/** Whether a secondary that has this version of the consumer table should be sent a newer one. */
+/** Whether a secondary that has this version of the side table should be sent a newer one. */
 export function lacksTable(
-  table: TableFeed,
+  table: TableSource,
   { features, bootId }: Progress,
   version: number,
 ): boolean {
@@ -54,7 +55,7 @@ export interface SentFrame {
    * Whether it carries a non-final part of the epoch list, so that the logs are not compared yet.
    */
   readonly isPartial: boolean;
-  /** The version of the consumer table that it carries, if any. */
+  /** The version of the side table that it carries, if any. */
   readonly tableVersion: number | undefined;
 }
 
@@ -103,7 +104,7 @@ export class OutgoingStream {
   /** The committed length and log start that were sent last. */
   #committedSent = 0;
   #startSent = 1;
-  /** The version of the consumer table that was sent last. */
+  /** The version of the side table that was sent last. */
   #tableSent: number;
   #sentAt = Number.NEGATIVE_INFINITY;
   /**
@@ -210,7 +211,7 @@ export class OutgoingStream {
   }
 
   /**
-   * Records the ack of the oldest frame in flight, and the version of the consumer table in that
+   * Records the ack of the oldest frame in flight, and the version of the side table in that
    * ack.
    */
   acked(now: number, tableVersion = -1): void {

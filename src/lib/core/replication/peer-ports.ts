@@ -1,9 +1,9 @@
 /** The configuration, shared context and effects of a `Peer`. */
 
-import type { TableFeed } from '../consumers/table-feed.ts';
 import type { Replica } from '../log/replica.ts';
 import type { HeartbeatRequest, OutgoingFrame } from '../protocol.ts';
 import type { LogEvent } from '../rejection.ts';
+import type { TableSource } from '../side-table.ts';
 import type { Voters } from '../voters.ts';
 import type { FailureDetectorConfig } from './failure-detector.ts';
 import type { HeartbeatConfig } from './heartbeat.ts';
@@ -38,7 +38,7 @@ export interface PeerContext {
   readonly config: PeerConfig;
   readonly replica: Replica;
   readonly voters: Voters;
-  readonly table: TableFeed;
+  readonly table: TableSource;
   /** The id of the last heartbeat that the master sent to any peer. */
   readonly heartbeatIds: { last: number };
   readonly effects: PeerEffects;

@@ -12,9 +12,9 @@
  */
 
 import type { Ballot } from '../ballot.ts';
-import { NO_VERSION } from '../consumers/table-feed.ts';
 import { compareLists, type MemberList } from '../member-list.ts';
 import type { HeartbeatResponse } from '../protocol.ts';
+import { NO_VERSION } from '../side-table.ts';
 import type { StorageClaim } from '../voters.ts';
 
 /** A secondary's progress at the moment a frame or heartbeat was sent to it. */
@@ -71,7 +71,7 @@ export class Progress {
   list: MemberList | null = null;
   /** Whether it runs a version without member lists; null until it responds. */
   isLegacy: boolean | null = null;
-  /** The version of this master's consumer table that this incarnation has acknowledged. */
+  /** The version of this master's side table that this incarnation has acknowledged. */
   tableVersion = NO_VERSION;
   /** The first seq of its log, as it last reported. */
   start = 1;

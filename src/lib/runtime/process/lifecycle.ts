@@ -1,8 +1,9 @@
 /** The process lifecycle of a node: startup, listening, graceful shutdown and exit codes. */
+
 import type { AddressInfo } from 'node:net';
 import { setTimeout } from 'node:timers/promises';
 import type { CorsOrigins } from '../../api/cors-origins.ts';
-import { Replica } from '../../core/log/replica.ts';
+import { ConsumerReplica } from '../../consumers/replica.ts';
 import { isLoopback } from '../../http/loopback.ts';
 import {
   createServer,
@@ -56,14 +57,14 @@ export interface NodeRole {
  */
 export async function startNode(
   config: NodeConfig & { readonly membersText?: string },
-  begin: (logger: Logger, replica: Replica) => NodeRole,
+  begin: (logger: Logger, replica: ConsumerReplica) => NodeRole,
 ): Promise<void> {
   disablePretenuring();
   const logger = new Logger(config.nodeId, config.logLevel, config.logFormat);
   const markStarted = installCrashHandlers(logger);
   supportNohup();
   const storage = await openStorageOrExit(config, logger, () => driver.synced());
-  const replica = new Replica(storage.journal, storage.restored, randomHashKey());
+  const replica = new ConsumerReplica(storage.journal, storage.restored, randomHashKey());
   const { driver, routes, pages, facts, sources, onListening } = begin(logger, replica);
   const { core, stopping } = driver;
   const scrubbing = { core, clusterToken: config.clusterToken, sources, logger, stopping };

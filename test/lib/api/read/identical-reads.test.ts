@@ -3,6 +3,7 @@
  * frame by frame, a secondary restarted from its disk, and a master that recovered the log from
  * that secondary. This holds for any sequence of appends, masters and truncations.
  */
+
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -10,10 +11,10 @@ import { describe, it, type TestContext } from 'node:test';
 import fc from 'fast-check';
 import type { LogView, NodePort } from '../../../../src/lib/api/ports.ts';
 import { listRoute } from '../../../../src/lib/api/read/messages.ts';
+import { ConsumerReplica } from '../../../../src/lib/consumers/replica.ts';
 import type { LogKeys } from '../../../../src/lib/core/keys/log-keys.ts';
 import { Applier } from '../../../../src/lib/core/log/apply.ts';
 import type { Log } from '../../../../src/lib/core/log/log.ts';
-import { Replica } from '../../../../src/lib/core/log/replica.ts';
 import { frameEnd } from '../../../../src/lib/core/replication/frame-end.ts';
 import { type FrameResponse, Secondary } from '../../../../src/lib/core/secondary.ts';
 import { openStorage, type Storage } from '../../../../src/lib/storage/storage.ts';
@@ -117,7 +118,7 @@ function openDisk(path: string): Promise<Storage> {
 function createSecondary({ journal, restored }: Storage): Secondary {
   const faults = { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 };
   const config = { nodeId: 's', bootId: 'B', faults };
-  return new Secondary(config, () => {}, new Replica(journal, restored));
+  return new Secondary(config, () => {}, new ConsumerReplica(journal, restored));
 }
 
 function createView({ log }: LogState, logEpoch: number): LogView {
@@ -140,7 +141,7 @@ describe('GET /messages on every node', () => {
         const path = join(directory, String(runs));
         const storage = await openDisk(path);
         const secondary = createSecondary(storage);
-        const master = new Replica();
+        const master = new ConsumerReplica();
         master.begin('L');
         let keys = 0;
         for (const [index, { restored, appends, sent, frameBytes }] of masters.entries()) {
@@ -168,7 +169,7 @@ describe('GET /messages on every node', () => {
         await storage.close();
         const opened = await openDisk(path);
         const restarted = createSecondary(opened);
-        const recovered = new Replica();
+        const recovered = new ConsumerReplica();
         const applier = new Applier(recovered, 'B', () => {});
         const origin = { logId: 'L', epoch: 99, writer: 'next' };
         for (const line of encodeFrames(restarted, origin, 1, restarted.length, 50)) {

@@ -2,6 +2,7 @@
  * Reads under the memory budget, from a real disk. Clients use a Unix socket, whose buffer in the OS
  * is small, so that a paused client soon blocks its response.
  */
+
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import http from 'node:http';
@@ -14,8 +15,8 @@ import type { NodePort } from '../../../../src/lib/api/ports.ts';
 import { readEntry } from '../../../../src/lib/api/read/entry.ts';
 import { READS_TURN_MS } from '../../../../src/lib/api/read/limits.ts';
 import { listRoute } from '../../../../src/lib/api/read/messages.ts';
+import { ConsumerReplica } from '../../../../src/lib/consumers/replica.ts';
 import { packMessages } from '../../../../src/lib/core/log/messages.ts';
-import { Replica } from '../../../../src/lib/core/log/replica.ts';
 import { memoryBudget, sizeMemoryBudget } from '../../../../src/lib/http/memory-budget.ts';
 import { createServer, JSON_ONLY, route } from '../../../../src/lib/http/server/server.ts';
 import { processHeap } from '../../../../src/lib/runtime/process/memory-limit.ts';
@@ -72,7 +73,7 @@ async function serveLog(t: TestContext, batches: readonly Batch[], hasDisk = tru
   const options = { segmentBytes: 1000, disk: quickDisk({ readSync }) };
   const replica = hasDisk
     ? (await watched(t, join(directory, 'log'), options)).replica
-    : new Replica();
+    : new ConsumerReplica();
   const { log } = replica;
   replica.begin('L');
   for (const [index, { count, bytes }] of [...batches, { count: 1, bytes: 1 }].entries()) {

@@ -1,8 +1,9 @@
 /** Sealing before a segment is full: after a trim, and by the time that the segment spans. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { ConsumerReplica } from '../../../../src/lib/consumers/replica.ts';
 import { packMessages } from '../../../../src/lib/core/log/messages.ts';
-import { Replica } from '../../../../src/lib/core/log/replica.ts';
 import {
   SEAL_INTERVAL_MS,
   SEGMENT_SPAN_MS_MIN,
@@ -19,7 +20,7 @@ const BEGIN = 1.7e12;
 /** A log whose segments are never full. */
 function createLog() {
   const disk = new SealingDisk(NEVER, 1000);
-  const replica = new Replica(disk);
+  const replica = new ConsumerReplica(disk);
   replica.begin('L');
   /** Appends one message, and returns whether that sealed the open segment. */
   const append = (time = BEGIN): boolean => {

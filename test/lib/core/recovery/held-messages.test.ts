@@ -1,9 +1,11 @@
 /** Takeovers among logs that begin at different seqs, while a consumer holds the earlier messages. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { TableSnapshot } from '../../../../src/lib/core/consumers/table.ts';
+import { getCoordinator } from '../../../../src/lib/consumers/coordinator.ts';
+import type { TableSnapshot } from '../../../../src/lib/consumers/table.ts';
 import type { HeartbeatResponse } from '../../../../src/lib/core/protocol.ts';
-import { settingsOf, tableOf } from '../consumers/consumer-harness.ts';
+import { settingsOf, tableOf } from '../../consumers/consumer-harness.ts';
 import { replyOf } from '../fixtures.ts';
 import { NodeHarness } from '../node-harness.ts';
 import { RecoveryHarness } from './recovery-harness.ts';
@@ -22,7 +24,7 @@ function candidate(texts: string, start: number, table: TableSnapshot | null, is
   const entries = [...texts].map((text): [number, string] => [3, text]);
   const harness = new RecoveryHarness(2, { isElection }).withCompleteLog('L', ...entries);
   harness.replica.trim(start);
-  if (table !== null) harness.replica.consumers.replace(table);
+  if (table !== null) harness.replica.table.replace(table);
   return harness.begin().skip();
 }
 
@@ -96,7 +98,7 @@ describe('a master whose log ends before the best log begins', () => {
 
   it('prefers the node whose log begins first', () => {
     const harness = new RecoveryHarness(3).withCompleteLog('L', [3, 'a']);
-    harness.replica.consumers.replace(tableAt(1));
+    harness.replica.table.replace(tableAt(1));
     harness.begin();
     for (const epoch of [3, 4])
       for (const [index, start] of [3, 2, 1].entries())
@@ -110,7 +112,7 @@ describe('a leadership transfer while a member has trimmed held messages', () =>
   function masterWith(holdRetention: boolean): NodeHarness {
     const harness = new NodeHarness({ texts: ['x'] }).elected();
     for (const id of ['a', 'c']) harness.ack(id, 1).reply(id, 1);
-    harness.master.putConsumer('mailer', settingsOf({ holdRetention }), 'ID', harness.now);
+    getCoordinator(harness.master).put('mailer', settingsOf({ holdRetention }), 'ID', harness.now);
     return harness.tick(4000).reply('a', 1, { start: 2 }).reply('c', 1).skip();
   }
 

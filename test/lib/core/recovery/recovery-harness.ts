@@ -2,12 +2,13 @@
  * Test harness for recovery. The test plays the secondaries, and each outgoing request becomes a
  * transcript line.
  */
+
 import assert from 'node:assert/strict';
+import { ConsumerReplica } from '../../../../src/lib/consumers/replica.ts';
 import { ListedVoters } from '../../../../src/lib/core/election/listed-voters.ts';
 import { Membership } from '../../../../src/lib/core/election/membership.ts';
 import { Applier } from '../../../../src/lib/core/log/apply.ts';
 import { packMessages } from '../../../../src/lib/core/log/messages.ts';
-import { Replica } from '../../../../src/lib/core/log/replica.ts';
 import type {
   Frame,
   HeartbeatRequest,
@@ -55,7 +56,7 @@ interface Options {
  */
 export class RecoveryHarness extends Transcript {
   readonly disk = new ManualDisk();
-  readonly replica = new Replica(this.disk);
+  readonly replica = new ConsumerReplica(this.disk);
   readonly logEvents: LogEvent[] = [];
   readonly recovery: Recovery;
   /** The fields of the `recovered` event; null before it. */

@@ -1,7 +1,8 @@
 /** A node under a container's memory limit. No test reads the machine's own limit. */
+
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { Replica } from '../../../../src/lib/core/log/replica.ts';
+import { ConsumerReplica } from '../../../../src/lib/consumers/replica.ts';
 import { memoryBudget, sizeMemoryBudget } from '../../../../src/lib/http/memory-budget.ts';
 import { Logger } from '../../../../src/lib/runtime/logging/logger.ts';
 import {
@@ -135,7 +136,7 @@ describe('MAX_LOG_BYTES under a memory limit', () => {
     for (const [env, expected] of cases) {
       const lines: string[] = [];
       const logger = new Logger('m', 'warn', 'json', (line) => void lines.push(line));
-      buildRole(parseConfig('master', env, false, 512 * MIB), logger, new Replica());
+      buildRole(parseConfig('master', env, false, 512 * MIB), logger, new ConsumerReplica());
       assert.match(lines.join(''), expected);
     }
   });
@@ -169,7 +170,7 @@ describe('MAX_LOG_BYTES under a memory limit', () => {
       buildRole(
         parseConfig('master', {}, false, limit),
         new Logger('m', 'warn', 'json', () => {}),
-        new Replica(),
+        new ConsumerReplica(),
       ).facts;
     assert.deepEqual(factsOf(128 * MIB), {
       secondaries: [],

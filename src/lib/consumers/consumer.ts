@@ -1,0 +1,600 @@
+/**
+ * One consumer on the master: which messages a pull gets, and what acks, nacks and timeouts do. It
+ * changes the replicated state in place, and records the changed seqs for the next version of the
+ * table. Ack deadlines are not replicated, so a new master restarts them. `now` is the core's monotonic
+ * clock, and `time` is the wall clock in ms since 1970; see `schedule.ts`.
+ *
+ * A method that takes a `MeteredLog` may throw `Paused` or a `DamagedError`. Each message is then either
+ * handled completely or not at all, and the next call continues.
+ */
+import { DamagedError } from '../core/log/cold-log.ts';
+import type { TagFilter } from '../core/tags/tags.ts';
+import { Cursor } from './cursor.ts';
+import type { Delivery, DeliveryId, Settled, Settlement } from './delivery.ts';
+import type { MeteredLog } from './metered-log.ts';
+import { NO_SUCCESSOR, OrderKeys } from './order-keys.ts';
+import { Schedule } from './schedule.ts';
+import { computeRetryDelay, DEAD_MAX, ERROR_LENGTH_MAX, OPEN_MAX } from './settings.ts';
+import {
+  type ConsumerState,
+  DEAD,
+  DELAYED,
+  findFloor,
+  IN_FLIGHT,
+  type OpenMessage,
+  READY,
+} from './state.ts';
+
+/** The coordinator, as a consumer sees it. It applies the limits that all consumers share. */
+export interface ConsumerHost {
+  /** Called before each change of the replicated state. */
+  changed(consumer: Consumer): void;
+  /** See `deriveIdPrefix`. */
+  deriveIdPrefix(state: ConsumerState, seq: number): string;
+  /** Whether a consumer with this many open messages may open another. */
+  mayOpen(open: number): boolean;
+  /** Whether the errors of all dead letters leave room for one of this length. */
+  mayKeepError(length: number): boolean;
+  /** Adds to the number of open messages of all consumers; negative to subtract. */
+  addOpen(count: number): void;
+  /** Adds to the length of the errors of all dead letters; negative to subtract. */
+  addErrorLength(length: number): void;
+  /** Requests a call of `expire` at this time or earlier, in ms. */
+  scheduleTick(at: number): void;
+}
+
+const TIMED_OUT = 'the ack timeout has passed';
+const NOT_KEPT = '(not kept: the dead letters have too much error text)';
+
+export class Consumer {
+  readonly state: ConsumerState;
+  /** The seqs of the open messages that have changed since the last version. */
+  readonly changedSeqs = new Set<number>();
+  /**
+   * The callbacks of the pulls that found no message. `wake` calls each once, and the pull retries.
+   */
+  readonly listeners = new Set<() => void>();
+  /** The functions that end the named long polls. */
+  readonly polls = new Map<string, () => void>();
+  readonly #cursor: Cursor;
+  readonly #host: ConsumerHost;
+  #ready = new Set<OpenMessage>();
+  /** The last of the ready messages that were sorted by seq; null once it has left them. */
+  #lastSorted: OpenMessage | null = null;
+  /**
+   * The ack deadlines. All messages have the same timeout, so insertion order is deadline order.
+   */
+  readonly #inFlight = new Map<OpenMessage, number>();
+  #schedule: Schedule;
+  /**
+   * Whether to open a new message before the next delivery. Set after each delivery of a snoozed message,
+   * because no attempt limit ends its snoozes, and they could otherwise keep the workers busy forever.
+   */
+  #mustOpenNew = false;
+  /** The messages whose last failed attempt has timed out. */
+  readonly #timedOut = new WeakSet<OpenMessage>();
+  #dead = 0;
+  /** The open messages that have a pending ack. They do not time out. */
+  readonly #acked = new Set<OpenMessage>();
+  /** Null without `orderBy`. */
+  #orderKeys: OrderKeys | null;
+
+  constructor(state: ConsumerState, host: ConsumerHost, now: number) {
+    this.state = state;
+    this.#cursor = new Cursor(state, () => host.changed(this));
+    this.#orderKeys = this.#createOrderKeys();
+    this.#host = host;
+    this.#schedule = new Schedule(state, now);
+    for (const message of [...state.open.values()].sort((a, b) => a.seq - b.seq)) {
+      host.addOpen(1);
+      host.addErrorLength(message.error.length);
+      // The table does not record why an attempt has failed.
+      if (message.status === READY && message.attempts > 0) this.#timedOut.add(message);
+      this.#enter(message, now);
+    }
+  }
+
+  #createOrderKeys(): OrderKeys | null {
+    const { orderBy } = this.state.settings;
+    return orderBy === null ? null : new OrderKeys(this.state, orderBy, this.filter);
+  }
+
+  /** Null if every message matches. */
+  get filter(): TagFilter | null {
+    return this.#cursor.filter;
+  }
+
+  /** Whether it has stopped because of too many dead letters. */
+  get isStopped(): boolean {
+    return this.#dead >= DEAD_MAX;
+  }
+
+  /**
+   * Whether a new message in the log cannot be delivered: the consumer is paused, has reached a limit, or
+   * waits for an earlier match to be due.
+   */
+  get isBlocked(): boolean {
+    return !this.#mayDeliver || !this.#mayOpen || this.#schedule.holdsNextMatch;
+  }
+
+  get #mayDeliver(): boolean {
+    const { paused, settings } = this.state;
+    return !paused && !this.isStopped && this.#inFlight.size < settings.maxInFlight;
+  }
+
+  get #mayOpen(): boolean {
+    const { size } = this.state.open;
+    return size < OPEN_MAX && this.#host.mayOpen(size);
+  }
+
+  // --- workers ---------------------------------------------------------------------------------
+
+  /** Applies the part of a worker's report that needs no read of the log. */
+  settle(settlement: Settlement, now: number, time: number): Settled {
+    const { ack, nack, extend, release, snooze = [] } = settlement;
+    this.expire(now);
+    const settled: Settled = { expired: [], pendingAcks: [] };
+    const inFlight = (id: DeliveryId, apply: (message: OpenMessage) => void) => {
+      const message = this.isOwn(id) ? this.state.open.get(id.seq) : undefined;
+      const isCurrent = message?.status === IN_FLIGHT && message.serial === id.serial;
+      if (isCurrent && !this.#acked.has(message)) apply(message);
+      else settled.expired.push(id);
+    };
+    for (const id of ack) this.#ack(id, settled);
+    for (const { id, error, retryMs, isPermanent } of nack) {
+      inFlight(id, (message) => {
+        this.#timedOut.delete(message);
+        const delayMs = retryMs ?? computeRetryDelay(this.state.settings, message.attempts);
+        if (isPermanent || !this.#hasAttempts(message)) this.#moveToDead(message, error, now);
+        else this.#postpone(message, delayMs, now, time);
+      });
+    }
+    for (const { id, retryMs } of snooze) {
+      inFlight(id, (message) => {
+        this.#timedOut.delete(message);
+        message.attempts -= 1;
+        message.snoozedUntil = Math.ceil(time + retryMs);
+        this.#postpone(message, retryMs, now, time);
+      });
+    }
+    for (const id of extend) inFlight(id, (message) => this.#restartTimeout(message, now));
+    for (const id of release) {
+      inFlight(id, (message) => {
+        message.attempts -= 1;
+        this.#move(message, READY, now);
+      });
+    }
+    if (ack.length + nack.length + release.length + snooze.length > 0) this.wake();
+    settled.pendingAcks.sort((a, b) => b.seq - a.seq);
+    return settled;
+  }
+
+  /** Whether the id is of this generation of this consumer. */
+  isOwn({ prefix, seq }: DeliveryId): boolean {
+    return prefix === this.#host.deriveIdPrefix(this.state, seq);
+  }
+
+  #ack(id: DeliveryId, { expired, pendingAcks }: Settled): void {
+    if (!this.isOwn(id)) {
+      expired.push(id);
+      return;
+    }
+    const message = this.state.open.get(id.seq);
+    // After a crash of a majority, the table may be older than the delivery.
+    const isAhead = id.seq >= this.state.next;
+    if (isAhead) expired.push(id);
+    if (isAhead || this.#orderKeys !== null) pendingAcks.push(id);
+    if (message === undefined) return;
+    const isAwaited = message.status === IN_FLIGHT || message.status === DEAD;
+    if (!isAwaited || message.serial !== id.serial) expired.push(id);
+    if (this.#orderKeys !== null) this.#acked.add(message);
+    else {
+      this.#close(message);
+      this.state.acked += 1;
+    }
+  }
+
+  /**
+   * Finishes the messages of the pending acks in log order, and removes them from that list. With `orderBy`,
+   * each stays open until the next message of its key is found, because the table has no other record of
+   * that message. After a `DamagedError`, the rest count as not acknowledged.
+   */
+  applyAcks({ expired, pendingAcks }: Settled, committed: number, log: MeteredLog): void {
+    const { state } = this;
+    const count = pendingAcks.length;
+    try {
+      for (; pendingAcks.length > 0; pendingAcks.pop()) {
+        const id = pendingAcks.at(-1) as DeliveryId;
+        // A reset may have come between two turns.
+        if (!this.isOwn(id)) {
+          if (!expired.includes(id)) expired.push(id);
+          continue;
+        }
+        while (state.next <= id.seq && id.seq <= committed && this.#mayOpen) {
+          const seq = this.#cursor.seek(id.seq, log);
+          if (seq !== undefined) this.#passMatch(seq, log);
+          // Only afterwards, so that every turn makes progress.
+          log.spend(1);
+        }
+        const message = state.open.get(id.seq);
+        if (message !== undefined) {
+          this.#finish(message, 0, log);
+          state.acked += 1;
+          continue;
+        }
+        // An earlier message of its key is delivered again, and this one must follow it.
+        if (this.#orderKeys?.isWaiting(id.seq, log) && !expired.includes(id)) expired.push(id);
+      }
+    } catch (error) {
+      if (error instanceof DamagedError)
+        for (const { seq } of pendingAcks) this.#acked.delete(state.open.get(seq) as OpenMessage);
+      throw error;
+    } finally {
+      if (pendingAcks.length < count) this.wake();
+    }
+  }
+
+  /** Whether `take` has anything to deliver or to search. */
+  hasWork(committed: number): boolean {
+    const { hasFired } = this.#schedule;
+    return this.#mayDeliver && (this.#ready.size > 0 || this.#hasNew(committed) || hasFired);
+  }
+
+  #hasNew(committed: number): boolean {
+    return this.#mayOpen && !this.#schedule.holdsNextMatch && this.state.next <= committed;
+  }
+
+  /**
+   * Delivers messages up to `committed`, until `deliver` returns false. `deliver` is called just
+   * before each message becomes in flight, and may read that message.
+   * @param hasOthers whether the pull has taken messages before this call
+   */
+  take(
+    committed: number,
+    now: number,
+    time: number,
+    log: MeteredLog,
+    deliver: (delivery: Delivery) => boolean,
+    hasOthers = false,
+  ): void {
+    this.expire(now);
+    if (this.#schedule.advance(now, time, (message) => this.#move(message, READY, now)))
+      this.wake();
+    try {
+      this.#takeReady(committed, now, time, log, deliver, hasOthers);
+    } catch (error) {
+      // Damage ahead must not block the ready messages.
+      if (error instanceof DamagedError) this.#mustOpenNew = false;
+      throw error;
+    } finally {
+      this.#setTimer(now, time);
+    }
+  }
+
+  #takeReady(
+    committed: number,
+    now: number,
+    time: number,
+    log: MeteredLog,
+    deliver: (delivery: Delivery) => boolean,
+    hasOthers: boolean,
+  ): void {
+    for (let isFirst = !hasOthers; this.hasWork(committed); ) {
+      const opensNew = this.#mustOpenNew && this.#hasNew(committed);
+      const message = opensNew ? undefined : this.#pickReady(log);
+      if (message === undefined) {
+        const next = this.#cursor.seek(committed, log);
+        if (next !== undefined && this.#schedule.admitMatch(next, time, log))
+          this.#passMatch(next, log);
+        continue;
+      }
+      const { seq } = message;
+      const timedOut = this.#timedOut.has(message);
+      if (timedOut && !isFirst) return;
+      log.access(seq);
+      if (!this.#schedule.admitReady(message, time, log)) {
+        this.#leaveReady(message);
+        continue;
+      }
+      const prefix = this.#host.deriveIdPrefix(this.state, seq);
+      const attempt = message.attempts + 1;
+      const serial = message.serial + 1;
+      const wantsMore = deliver({ prefix, seq, serial, attempt, timedOut });
+      message.attempts = attempt;
+      message.serial = serial;
+      this.#move(message, IN_FLIGHT, now);
+      this.#mustOpenNew ||= message.snoozedUntil > 0;
+      if (timedOut || !wantsMore) return;
+      isFirst = false;
+    }
+  }
+
+  /**
+   * The message that has been ready for longest. If it is on disk, the ready messages are first sorted,
+   * so that each block is loaded once. Those that become ready later stay behind them, and none starves.
+   */
+  #pickReady(log: MeteredLog): OpenMessage | undefined {
+    const [first] = this.#ready;
+    if (first === undefined || this.#lastSorted !== null || log.isLoaded(first.seq)) return first;
+    const sorted = [...this.#ready].sort((a, b) => a.seq - b.seq);
+    log.countVisits(sorted.length);
+    this.#ready = new Set(sorted);
+    this.#lastSorted = sorted.at(-1) as OpenMessage;
+    return sorted[0];
+  }
+
+  /** Makes dead letters ready again: those at `seqs`, or all for null. Returns how many. */
+  retry(seqs: readonly number[] | null, now: number): number {
+    let count = 0;
+    for (const seq of seqs ?? this.state.open.keys()) {
+      const message = this.state.open.get(seq);
+      if (message?.status !== DEAD) continue;
+      message.attempts = 0;
+      this.#move(message, READY, now);
+      count += 1;
+    }
+    this.wake();
+    return count;
+  }
+
+  /**
+   * Returns the number of skipped matches that no pull has reported yet, and marks them as
+   * reported.
+   */
+  reportSkipped(): number {
+    const count = this.state.skipped - this.state.reported;
+    if (count > 0) this.#host.changed(this);
+    this.state.reported = this.state.skipped;
+    return count;
+  }
+
+  /** Call after the ack timeout has changed. */
+  restartTimeouts(now: number): void {
+    for (const message of [...this.#inFlight.keys()]) this.#restartTimeout(message, now);
+  }
+
+  /** Call after `delayMs` has changed. */
+  reschedule(now: number): void {
+    this.#schedule.forgetNextMatch();
+    for (const message of this.#schedule.queue.list())
+      if (message.status === READY) this.#move(message, READY, now);
+  }
+
+  /**
+   * Call after a reset has replaced the position and the open messages. The consumer itself stays, so that
+   * its long polls keep waiting.
+   */
+  restart(now: number): void {
+    for (const set of [this.changedSeqs, this.#ready, this.#inFlight, this.#acked]) set.clear();
+    this.#lastSorted = null;
+    this.#dead = 0;
+    this.#schedule = new Schedule(this.state, now);
+    this.#orderKeys = this.#createOrderKeys();
+    this.#cursor.jumpTo(this.state.next);
+  }
+
+  wake(): void {
+    const listeners = [...this.listeners];
+    this.listeners.clear();
+    for (const listener of listeners) listener();
+  }
+
+  /** Ends the deliveries that have timed out, wakes the long polls if a message may be due, and sets the timer. */
+  expire(now: number): void {
+    const before = this.#ready.size + this.#dead;
+    for (const [message, deadline] of this.#inFlight) {
+      if (deadline > now) {
+        this.#host.scheduleTick(deadline);
+        break;
+      }
+      if (this.#acked.has(message)) this.#restartTimeout(message, now);
+      else if (this.#hasAttempts(message)) {
+        this.#timedOut.add(message);
+        this.#move(message, READY, now);
+      } else this.#moveToDead(message, TIMED_OUT, now);
+    }
+    const hasFired = this.#schedule.fire(now);
+    this.#host.scheduleTick(this.#schedule.timerAt);
+    if (hasFired || this.#ready.size + this.#dead > before) this.wake();
+  }
+
+  // --- counts ----------------------------------------------------------------------------------
+
+  get inFlight(): number {
+    return this.#inFlight.size;
+  }
+
+  get dead(): number {
+    return this.#dead;
+  }
+
+  /** The messages that wait for an open message of their key, as far as they are counted. */
+  get waiting(): number {
+    return this.#orderKeys?.waiting ?? 0;
+  }
+
+  /** Whether `count` may have anything to do, now or after an append. */
+  get needsCounting(): boolean {
+    return this.filter !== null || (this.#orderKeys !== null && this.state.waiting === null);
+  }
+
+  /** Counts the part of the backlog up to `committed` that is not counted yet. */
+  count(committed: number, log: MeteredLog): void {
+    this.#cursor.count(committed, log);
+    if (this.#orderKeys?.count(log)) this.#host.changed(this);
+  }
+
+  // --- retention -------------------------------------------------------------------------------
+
+  /** The first seq that the consumer still needs. */
+  get floor(): number {
+    return findFloor(this.state);
+  }
+
+  /**
+   * Advances the consumer to `start`, because retention is about to trim the messages before it.
+   * Unfinished matches among them count as skipped. With `holdRetention` nothing is skipped, and the
+   * consumer stops at the first match.
+   */
+  skipBefore(start: number, log: MeteredLog): void {
+    const { state } = this;
+    if (state.settings.holdRetention) {
+      this.#cursor.seek(start - 1, log);
+      return;
+    }
+    try {
+      // This loop also visits the successors that it opens, so the keys advance side by side.
+      for (const message of state.open.values()) {
+        if (message.seq < start) state.skipped += 1 + this.#finish(message, start, log);
+      }
+      if (this.filter === null && state.next < start) {
+        state.skipped += start - state.next;
+        this.#cursor.jumpTo(start);
+      }
+      while ((this.#cursor.seek(start - 1, log) ?? start) < start) {
+        log.spend(1);
+        this.#cursor.pass();
+        state.skipped += 1;
+      }
+    } finally {
+      log.countVisits(state.open.size);
+      if (state.skipped > state.reported) this.wake();
+    }
+  }
+
+  /**
+   * Drops the messages before `start`, which can no longer be read. The open ones count as skipped,
+   * and so do all that were not examined yet, whether they match or not.
+   *
+   * With `orderBy`, later messages may be waiting for a dropped open message. Its key can no longer
+   * be read, so the consumer closes all open messages and restarts at `start` to find them again.
+   */
+  dropBefore(start: number): void {
+    const { state } = this;
+    const lost = [...state.open.values()].filter(({ seq }) => seq < start);
+    if (lost.length === 0 && state.next >= start) return;
+    const isRestarted = lost.length > 0 && state.settings.orderBy !== null;
+    state.skipped += lost.length + Math.max(0, start - state.next);
+    for (const message of isRestarted ? [...state.open.values()] : lost) this.#close(message);
+    this.#cursor.jumpTo(isRestarted ? start : Math.max(start, state.next));
+    if (isRestarted) {
+      state.waiting = 0;
+      this.#schedule.forgetNextMatch();
+      this.#orderKeys = this.#createOrderKeys();
+    }
+    this.wake();
+  }
+
+  // --- internals -------------------------------------------------------------------------------
+
+  /** Advances past the next match, at `seq`, and opens it. If its key has an open message, it waits instead. */
+  #passMatch(seq: number, log: MeteredLog): void {
+    const mayOpen = this.#orderKeys?.admit(seq, log) ?? true;
+    this.#cursor.pass();
+    if (!mayOpen) return;
+    this.#open(seq);
+    this.#mustOpenNew = false;
+  }
+
+  #open(seq: number): void {
+    const message = {
+      seq,
+      status: READY,
+      attempts: 0,
+      serial: 0,
+      error: '',
+      dueAt: 0,
+      snoozedUntil: 0,
+    };
+    this.state.open.set(seq, message);
+    this.#host.addOpen(1);
+    this.changedSeqs.add(seq);
+    this.#ready.add(message);
+  }
+
+  /**
+   * Closes a message, and opens a message that waits for the same key. Returns how many waiting
+   * messages before `start` it has skipped.
+   */
+  #finish(message: OpenMessage, start: number, log: MeteredLog): number {
+    const { successor, skipped } =
+      this.#orderKeys?.release(message.seq, start, log) ?? NO_SUCCESSOR;
+    this.#close(message);
+    if (successor !== undefined) this.#open(successor);
+    log.countVisits(1 + skipped);
+    return skipped;
+  }
+
+  #close(message: OpenMessage): void {
+    this.#leave(message);
+    this.#acked.delete(message);
+    this.state.open.delete(message.seq);
+    this.#host.addOpen(-1);
+  }
+
+  #hasAttempts({ attempts }: OpenMessage): boolean {
+    return attempts < this.state.settings.maxAttempts;
+  }
+
+  #postpone(message: OpenMessage, delayMs: number, now: number, time: number): void {
+    message.dueAt = Math.ceil(time + delayMs);
+    this.#move(message, delayMs === 0 ? READY : DELAYED, now);
+    this.#setTimer(now, time);
+  }
+
+  #setTimer(now: number, time: number): void {
+    this.#schedule.setTimer(now, time);
+    this.#host.scheduleTick(this.#schedule.timerAt);
+  }
+
+  #moveToDead(message: OpenMessage, error: string, now: number): void {
+    this.#move(message, DEAD, now);
+    this.#timedOut.delete(message);
+    // A dead letter has an id of its own, so that a late ack of its delivery is reported as
+    // expired.
+    message.serial += 1;
+    const text = error.slice(0, ERROR_LENGTH_MAX).toWellFormed();
+    message.error = this.#host.mayKeepError(text.length) ? text : NOT_KEPT;
+    this.#host.addErrorLength(message.error.length);
+  }
+
+  #restartTimeout(message: OpenMessage, now: number): void {
+    this.#inFlight.delete(message);
+    this.#enter(message, now);
+  }
+
+  #move(message: OpenMessage, status: number, now: number): void {
+    this.#leave(message);
+    message.status = status;
+    if (status !== DELAYED) message.dueAt = 0;
+    this.#enter(message, now);
+  }
+
+  #leave(message: OpenMessage): void {
+    this.#host.changed(this);
+    this.changedSeqs.add(message.seq);
+    this.#schedule.queue.delete(message);
+    if (message.status === READY) this.#leaveReady(message);
+    else if (message.status === IN_FLIGHT) this.#inFlight.delete(message);
+    else if (message.status === DEAD) {
+      this.#dead -= 1;
+      this.#host.addErrorLength(-message.error.length);
+      message.error = '';
+    }
+  }
+
+  #leaveReady(message: OpenMessage): void {
+    if (message === this.#lastSorted) this.#lastSorted = null;
+    this.#ready.delete(message);
+  }
+
+  #enter(message: OpenMessage, now: number): void {
+    if (message.status === READY) this.#ready.add(message);
+    else if (message.status === DEAD) this.#dead += 1;
+    else if (message.status === IN_FLIGHT) {
+      const deadline = now + this.state.settings.ackTimeoutMs;
+      this.#inFlight.set(message, deadline);
+      this.#host.scheduleTick(deadline);
+    } else this.#schedule.queue.set(message, message.dueAt);
+  }
+}

@@ -1,0 +1,219 @@
+/**
+ * The keys of a consumer with `orderBy` that have an open message, and the later messages of those keys,
+ * which wait for it. Only the number of waiting messages is replicated. A new master reads the keys from
+ * the log, and searches it for the waiting messages.
+ */
+import type { HashKey } from '../core/keys/half-sip-hash.ts';
+import { hashTag, splitTags, TagFilter } from '../core/tags/tags.ts';
+import type { MeteredLog } from './metered-log.ts';
+import { BACKLOG_MAX } from './settings.ts';
+import type { ConsumerState } from './state.ts';
+
+/** How many waiting messages of one key are kept in memory as they are passed, to save searches. */
+const FOUND_MAX = 8;
+/** How many one search keeps. It visits all of the key's messages in a chunk, however few it returns. */
+const SEARCH_FOUND_MAX = 64;
+
+interface OrderKey {
+  readonly tag: string;
+  /** The seq of its open message. */
+  openSeq: number;
+  /** The waiting messages up to `searchedTo`, ascending. */
+  found: number[];
+  searchedTo: number;
+  /** No message of this key waits after this seq. */
+  lastSeq: number;
+}
+
+/** What becomes of a key when its open message is closed. */
+export interface Succession {
+  /** The message that must be opened instead, if any. */
+  readonly successor: number | undefined;
+  /** How many waiting messages before it are skipped. */
+  readonly skipped: number;
+}
+
+export const NO_SUCCESSOR: Succession = { successor: undefined, skipped: 0 };
+
+export class OrderKeys {
+  readonly #state: ConsumerState;
+  readonly #prefix: string;
+  readonly #filter: TagFilter | null;
+  readonly #byTag = new Map<string, OrderKey>();
+  readonly #bySeq = new Map<number, OrderKey>();
+  /** The last seq that the consumer had passed when this object was created. */
+  readonly #inheritedTo: number;
+  /** The open messages of that time whose key has not been read yet, in log order. */
+  readonly #unread: Set<number>;
+  /**
+   * Only while `state.waiting` is unknown: for each key, the seq from which its waiting messages up to
+   * `#inheritedTo` are not counted yet.
+   */
+  readonly #uncounted = new Map<OrderKey, number>();
+  #waiting: number;
+
+  constructor(state: ConsumerState, prefix: string, filter: TagFilter | null) {
+    this.#state = state;
+    this.#prefix = prefix;
+    this.#filter = filter;
+    this.#inheritedTo = state.next - 1;
+    this.#unread = new Set([...state.open.keys()].sort((a, b) => a - b));
+    this.#waiting = state.waiting ?? 0;
+  }
+
+  /** The number of waiting messages; a lower bound while `state.waiting` is unknown. */
+  get waiting(): number {
+    return this.#waiting;
+  }
+
+  /** Records the next match. Returns whether it may be opened; if not, it waits for its key. */
+  admit(seq: number, log: MeteredLog): boolean {
+    this.#readAllKeys(log);
+    const tag = this.#readTag(seq, log);
+    if (tag === undefined) return true;
+    const key = this.#byTag.get(tag);
+    if (key === undefined) {
+      this.#addKey(tag, seq, seq);
+      return true;
+    }
+    if (key.searchedTo >= key.lastSeq) {
+      const hasRoom = key.found.length < FOUND_MAX;
+      if (hasRoom) key.found.push(seq);
+      key.searchedTo = hasRoom ? seq : seq - 1;
+    }
+    key.lastSeq = seq;
+    this.#addWaiting(1);
+    return false;
+  }
+
+  /** Whether the match at `seq`, which the consumer has passed, waits for an open message. */
+  isWaiting(seq: number, log: MeteredLog): boolean {
+    if (!log.isRetained(seq)) return false;
+    this.#readAllKeys(log);
+    const key = this.#byTag.get(this.#readTag(seq, log) as string);
+    return key !== undefined && key.openSeq < seq;
+  }
+
+  /**
+   * Gives the key of the open message at `seq` to a waiting message. The caller must then close the
+   * one and open the other. Skips waiting messages before `start`, but only those that one step of the
+   * search finds, so the successor may be before `start` too.
+   */
+  release(seq: number, start: number, log: MeteredLog): Succession {
+    if (this.#unread.has(seq)) this.#readKey(seq, log);
+    const key = this.#bySeq.get(seq);
+    if (key === undefined) return NO_SUCCESSOR;
+    while (key.found.length === 0 && key.searchedTo < key.lastSeq) {
+      const from = key.searchedTo + 1;
+      [key.found, key.searchedTo] =
+        from < start
+          ? this.#search(key, from, Math.min(key.lastSeq, start - 1), BACKLOG_MAX, log)
+          : this.#search(key, from, key.lastSeq, SEARCH_FOUND_MAX, log);
+    }
+    const kept = key.found.findIndex((waiting) => waiting >= start);
+    const passed = key.found.splice(0, kept < 0 ? key.found.length : kept + 1);
+    const successor = passed.at(-1);
+    this.#bySeq.delete(seq);
+    if (successor === undefined) {
+      this.#byTag.delete(key.tag);
+      this.#uncounted.delete(key);
+      return NO_SUCCESSOR;
+    }
+    this.#bySeq.set(successor, key);
+    key.openSeq = successor;
+    this.#subtractWaiting(key, passed);
+    return { successor, skipped: passed.length - 1 };
+  }
+
+  /**
+   * Counts the waiting messages if the table does not have their number, up to `BACKLOG_MAX`. Returns
+   * whether it has set `state.waiting`.
+   */
+  count(log: MeteredLog): boolean {
+    if (this.#state.waiting !== null) return false;
+    this.#readAllKeys(log);
+    for (let [key, from] of this.#uncounted) {
+      while (from <= this.#inheritedTo) {
+        if (this.#waiting >= BACKLOG_MAX) return false;
+        const [seqs, searchedTo] = this.#search(key, from, this.#inheritedTo, BACKLOG_MAX, log);
+        this.#waiting += seqs.length;
+        from = searchedTo + 1;
+        this.#uncounted.set(key, from);
+      }
+      this.#uncounted.delete(key);
+    }
+    this.#state.waiting = this.#waiting;
+    return true;
+  }
+
+  #subtractWaiting(key: OrderKey, seqs: readonly number[]): void {
+    const from = this.#uncounted.get(key) ?? Number.POSITIVE_INFINITY;
+    this.#addWaiting(-seqs.filter((seq) => seq < from || seq > this.#inheritedTo).length);
+    const last = seqs.at(-1) as number;
+    if (last >= from) this.#uncounted.set(key, last + 1);
+  }
+
+  #addWaiting(count: number): void {
+    this.#waiting = Math.max(0, this.#waiting + count);
+    if (this.#state.waiting !== null) this.#state.waiting = this.#waiting;
+  }
+
+  #readAllKeys(log: MeteredLog): void {
+    for (const seq of this.#unread) this.#readKey(seq, log);
+  }
+
+  #readKey(seq: number, log: MeteredLog): void {
+    // The log of a secondary may lack an open message.
+    const tag = log.isRetained(seq) ? this.#readTag(seq, log) : undefined;
+    this.#unread.delete(seq);
+    if (tag === undefined) return;
+    const key = this.#addKey(tag, seq, this.#inheritedTo);
+    if (this.#state.waiting === null) this.#uncounted.set(key, seq + 1);
+  }
+
+  #readTag(seq: number, log: MeteredLog): string | undefined {
+    return findKeyTag(log.access(seq).tagsAt(seq), this.#prefix);
+  }
+
+  #addKey(tag: string, seq: number, lastSeq: number): OrderKey {
+    const key = { tag, openSeq: seq, found: [], searchedTo: seq, lastSeq };
+    this.#byTag.set(tag, key);
+    this.#bySeq.set(seq, key);
+    return key;
+  }
+
+  #search({ tag }: OrderKey, from: number, to: number, limit: number, log: MeteredLog) {
+    return log.search(new KeyFilter(tag, this.#prefix, this.#filter), from, to, limit);
+  }
+}
+
+function findKeyTag(tags: string, prefix: string): string | undefined {
+  return splitTags(tags).find((tag) => tag.startsWith(prefix));
+}
+
+/**
+ * The matches of a consumer's filter that have one key. The indexes rule out the blocks that lack
+ * either. The key's tag comes first in each alternative, because it is usually the rarest.
+ */
+class KeyFilter extends TagFilter {
+  readonly #tag: string;
+  readonly #prefix: string;
+  readonly #filter: TagFilter | null;
+
+  constructor(tag: string, prefix: string, filter: TagFilter | null) {
+    super((filter?.alternatives ?? [[]]).map((tags) => [tag, ...tags]));
+    this.#tag = tag;
+    this.#prefix = prefix;
+    this.#filter = filter;
+  }
+
+  override matches(tags: string): boolean {
+    return findKeyTag(tags, this.#prefix) === this.#tag && super.matches(tags);
+  }
+
+  /** Reuses the hashes of the consumer's filter, which may have 512 tags. */
+  protected override computeHashes(key: HashKey): readonly (readonly number[])[] {
+    const hash = hashTag(this.#tag, key);
+    return (this.#filter?.hashes(key) ?? [[]]).map((hashes) => [hash, ...hashes]);
+  }
+}

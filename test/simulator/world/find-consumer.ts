@@ -1,0 +1,8 @@
+import type { Consumer } from '../../../src/lib/consumers/consumer.ts';
+import { getCoordinator } from '../../../src/lib/consumers/coordinator.ts';
+import type { Master } from '../../../src/lib/core/master.ts';
+
+/** The consumer of this name, on a node that is a master or a candidate. */
+export function findConsumer(master: Master | null, name: string): Consumer | undefined {
+  return master === null ? undefined : getCoordinator(master).get(name);
+}
