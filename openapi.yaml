@@ -3899,6 +3899,7 @@ components:
           $ref: '#/components/schemas/Count'
         damaged: { $ref: '#/components/schemas/DamagedRanges' }
         diskFull: { $ref: '#/components/schemas/DiskFull' }
+        features: { $ref: '#/components/schemas/Features' }
         fenced:
           description: Present if a newer master exists; the status then stays `read-only`
           type: object
@@ -4038,6 +4039,11 @@ components:
             reason: { type: string, minLength: 1 }
         damaged: { $ref: '#/components/schemas/DamagedRanges' }
         diskFull: { $ref: '#/components/schemas/DiskFull' }
+        features: { $ref: '#/components/schemas/Features' }
+    Features:
+      description: The features of the node's version, such as `delays`. Versions up to 0.4.0 omit this.
+      type: array
+      items: { $ref: '#/components/schemas/Name' }
     DiskFull:
       description: Present while this node cannot store entries, because its disk is full
       const: true
@@ -4332,6 +4338,9 @@ components:
         type: { const: /problems/bad-request }
         title: { type: string, examples: [The request is not valid] }
         status: { const: 400 }
+        features:
+          description: On the routes of consumers, so that a client can recognize a node that is too old for its request
+          $ref: '#/components/schemas/Features'
         limit:
           description: For a `delayMs` that retention would overtake, the value of `RETAIN_MS`
           $ref: '#/components/schemas/Count'

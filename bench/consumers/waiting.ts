@@ -1,8 +1,9 @@
 /** Consumers without a backlog: their cost for appends, and the time until a waiting worker has a message. */
+
 import { EventEmitter, once, setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReplicatedLogClient } from '../../src/client.ts';
-import { CONSUMERS_MAX } from '../../src/lib/consumers/settings.ts';
+import { CONSUMERS_MAX } from '../../src/lib/consumers/limits.ts';
 import { MESSAGE } from '../large-log/disk-log.ts';
 import { startCluster } from '../measure/cluster.ts';
 import { computeSpread, median } from '../measure/statistics.ts';

@@ -1,6 +1,7 @@
 /** A master and two secondaries in memory with one consumer, as the `delays` scenario uses them. */
+
 import type { ConsumerInfo, ReplicatedLogClient } from '../../src/client.ts';
-import { BACKLOG_MAX } from '../../src/lib/consumers/settings.ts';
+import { BACKLOG_MAX } from '../../src/lib/consumers/limits.ts';
 import { createClient } from '../consumers/log-queue.ts';
 import { MESSAGE } from '../large-log/disk-log.ts';
 import { startCluster } from '../measure/cluster.ts';

@@ -1,5 +1,5 @@
 /** The cost of an append beside a consumer that has as many snoozed messages as it may. */
-import { OPEN_MAX } from '../../src/lib/consumers/settings.ts';
+import { OPEN_MAX } from '../../src/lib/consumers/limits.ts';
 import { keyTag } from '../consumers/log-queue.ts';
 import { MESSAGE } from '../large-log/disk-log.ts';
 import { numberText } from '../report/table.ts';

@@ -1,11 +1,12 @@
 /** What a worker sends when its handler throws a `Snooze` or a `PermanentError`, against fake nodes. */
+
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { runInNewContext } from 'node:vm';
 import { build } from 'esbuild';
 import { type Handler, PermanentError, Snooze } from '../../src/client.ts';
-import { DELAY_MS_MAX } from '../../src/lib/consumers/settings.ts';
+import { DELAY_MS_MAX } from '../../src/lib/consumers/limits.ts';
 import { waitFor } from '../support/wait.ts';
 import { deliver, scriptedNode } from './consume-fake-node.ts';
 import { gate, startWorker } from './consume-support.ts';

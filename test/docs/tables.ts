@@ -1,4 +1,5 @@
 /** The documentation tables that are generated from the sources. `npm run tables` writes them. */
+import { SETTINGS, type SettingRule } from '../../src/lib/consumers/settings.ts';
 import { TIMER_MS_MAX } from '../../src/lib/http/limits.ts';
 import { formatDefault, formatHelp, type Setting } from '../../src/lib/runtime/config/setting.ts';
 import { SECTIONS } from '../../src/lib/runtime/config/settings.ts';
@@ -25,11 +26,20 @@ function valuesOf(setting: Setting<unknown>): string {
   return [formatDefault(setting), ...(isShown ? [range.join(' to ')] : [])].join('; ');
 }
 
+function formatConsumerSetting([name, rule]: [string, SettingRule]): Row {
+  const format = (value: unknown) =>
+    typeof value === 'number' ? value.toLocaleString('en') : `\`${value}\``;
+  const range = rule.kind === 'integer' ? `; ${rule.range.map(format).join(' to ')}` : '';
+  const omitted = rule.ifOmitted === 'keep' ? 'kept if omitted' : 'reset if omitted';
+  return [`\`${name}\``, format(rule.default) + range, rule.isFixed ? 'fixed' : omitted, rule.help];
+}
+
 /** The rows of each table, by page and heading. */
 const TABLES: Readonly<Record<string, readonly (readonly [heading: string, rows: Row[]])[]>> = {
   'docs/configuration.md': rowsOf((name, setting) => [
     [`\`${name}\``, valuesOf(setting), formatHelp(setting)],
   ]),
+  'docs/consumers.md': [['Settings', Object.entries(SETTINGS).map(formatConsumerSetting)]],
 };
 
 export const PAGES_WITH_TABLES = Object.keys(TABLES);
@@ -38,12 +48,12 @@ export const PAGES_WITH_TABLES = Object.keys(TABLES);
 export function pageWithTables(page: string): { readonly is: string; readonly should: string } {
   const is = textOf(page);
   const should = (TABLES[page] ?? []).reduce((text, [heading, rows]) => {
-    const [before = '', section, ...more] = text.split(`\n## ${heading}\n`);
+    const [before = '', section, ...more] = text.split(`## ${heading}\n`);
     const head = section && /^(?:(?!\n## ).)*?\n\|[-:|]+\|\n/s.exec(section)?.[0];
     if (!head || more.length > 0) throw new Error(`${page} needs one table under '${heading}'`);
     const body = rows.map((row) => `| ${row.join(' | ')} |\n`).join('');
     const rest = section.slice(head.length).replace(/^(?:\|.*\n)*/, '');
-    return `${before}\n## ${heading}\n${head}${body}${rest}`;
+    return `${before}## ${heading}\n${head}${body}${rest}`;
   }, is);
   return { is, should };
 }

@@ -1,7 +1,8 @@
 /** A valid consumer table of log L, with one message in flight and one dead letter. */
-import { DEFAULT_SETTINGS } from '../../src/lib/consumers/settings.ts';
+
 import { type ConsumerChange, DEAD, IN_FLIGHT } from '../../src/lib/consumers/state.ts';
 import type { TableSnapshot } from '../../src/lib/consumers/table.ts';
+import { BASE_SETTINGS } from './consumers/consumer-harness.ts';
 
 export const CHANGE: ConsumerChange = {
   name: 'mailer',
@@ -20,5 +21,5 @@ export const TABLE: TableSnapshot = {
   count: 1,
   definedAt: '1/first/0',
   epochs: [{ epoch: 1, writer: 'first', firstSeq: 1 }],
-  consumers: [{ id: 'Zk3-Q1x8TtLm', generation: 0, settings: DEFAULT_SETTINGS, ...CHANGE }],
+  consumers: [{ id: 'Zk3-Q1x8TtLm', generation: 0, settings: BASE_SETTINGS, ...CHANGE }],
 };

@@ -109,13 +109,13 @@ export const CONSUMER_FAILOVER_BUGS: Bugs = {
   },
   'consumers/pull.ts': {
     'pulls: a pull takes messages during a leadership transfer': {
-      text: 'if (master.consumers.isHandingOver)',
+      text: 'if (this.#coordinator.isHandingOver)',
       replacement: 'if (false)',
       breaks: ['attempts-reach-workers'],
       test: ['consumers/pull.test.ts', 'makes pulls wait until it fails'],
     },
     'pulls: a leadership transfer does not wait for unsent messages': {
-      text: 'this.#master.consumers.unsent.add(this);',
+      text: 'this.#coordinator.unsent.add(this);',
       breaks: ['attempts-reach-workers'],
       test: ['consumers/pull.test.ts', 'is offered only when the taken messages are sent'],
     },
@@ -138,15 +138,18 @@ export const CONSUMER_FAILOVER_BUGS: Bugs = {
       ],
     },
   },
-  'consumers/access.ts': {
+  'consumers/commands.ts': {
     'deletion: a DELETE returns 404 without superseding older tables': {
-      text: 'master.consumers.ensureTable()',
+      text: 'coordinator.ensureTable()',
       replacement: 'null',
       breaks: ['deleted-stays-deleted'],
     },
+  },
+  'consumers/access.ts': {
     'deletion: a DELETE returns before a majority has it': {
-      text: 'else awaitMajority(master, now, onEnd);',
-      replacement: 'else onEnd(null);',
+      text: 'else awaitMajority(master, now, (rejection)',
+      replacement:
+        'else if (outcome === null) onEnd(null); else awaitMajority(master, now, (rejection)',
       breaks: ['deleted-stays-deleted'],
       test: ['consumers/access.test.ts', 'succeeds when a majority has its change'],
     },

@@ -4,8 +4,8 @@ import type { Bugs } from './mutant.ts';
 export const DELAY_BUGS: Bugs = {
   'consumers/schedule.ts': {
     'delays: a message is due 100 ms early': {
-      text: 'entryTime + (this.#state.settings.delayMs as number)',
-      replacement: 'entryTime + (this.#state.settings.delayMs as number) - 100',
+      text: 'entryTime + this.#state.settings.delayMs',
+      replacement: 'entryTime + this.#state.settings.delayMs - 100',
       breaks: ['delay-holds'],
     },
     'delays: an open message ignores a raised delayMs': {
@@ -110,7 +110,7 @@ export const DELAY_BUGS: Bugs = {
       test: ['consumers/delays.test.ts', 'is the delay after the first nack, and doubles'],
     },
   },
-  'consumers/state.ts': {
+  'consumers/stored-definition.ts': {
     'delays: a pause is not replicated': {
       text: '...(paused && { paused }),',
       breaks: ['pause-holds', 'definitions-are-final'],
@@ -118,8 +118,8 @@ export const DELAY_BUGS: Bugs = {
   },
   'consumers/coordinator.ts': {
     'delays: a PUT without delayMs removes the delay': {
-      text: '{ ...before, ...request, holdRetention }',
-      replacement: '{ ...request, holdRetention }',
+      text: 'existing?.state.settings ?? DEFAULT_SETTINGS',
+      replacement: 'DEFAULT_SETTINGS',
       breaks: ['delay-holds', 'retry-delay-holds'],
     },
     'delays: a lowered delayMs applies only after the old due time': {
@@ -152,8 +152,8 @@ export const DELAY_BUGS: Bugs = {
   },
   'consumers/access.ts': {
     'delays: a pause or a reset returns before a majority has it': {
-      text: 'else awaitMajority(master, now, (failure) => onEnd(failure ?? { state: consumer.state }));',
-      replacement: 'else onEnd({ state: consumer.state });',
+      text: 'else awaitMajority(master, now, (rejection) => onEnd(rejection ?? outcome));',
+      replacement: 'else onEnd(outcome);',
       breaks: ['definitions-are-final'],
       test: ['consumers/reset.test.ts', 'succeeds when a majority has it, also when it is retried'],
     },

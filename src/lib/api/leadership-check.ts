@@ -40,3 +40,13 @@ export function confirmLeadership(port: NodePort): Promise<boolean> {
     if (rejection !== null) reject(toHttpProblem(rejection));
   });
 }
+
+/**
+ * The leadership check for a forwarded request. Throws a 421 if this node still acts as the master but no majority confirms
+ * it. If it has stepped down, serving the request produces that rejection.
+ */
+export async function confirmUnlessReplaced(port: NodePort): Promise<void> {
+  const isSettled = port.core.activeMaster === null || (await confirmLeadership(port));
+  if (!isSettled && port.core.activeMaster !== null)
+    throw toHttpProblem(port.core.notMasterRejection(port.now()));
+}

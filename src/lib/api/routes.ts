@@ -2,6 +2,7 @@
  * Assembles a node's route table: the routes of every node, plus those of the roles that it has or
  * may assume.
  */
+
 import type { HeartbeatConfig } from '../core/replication/heartbeat.ts';
 import { PAUSE_MS } from '../core/replication/pause-detector.ts';
 import { parseQuery } from '../http/server/query.ts';
@@ -18,7 +19,7 @@ import { backupRoute } from './backup.ts';
 import { consumerRoutes } from './consumers/routes.ts';
 import { CorsOrigins } from './cors-origins.ts';
 import { faultRoutes, secondaryFaultRoutes } from './faults.ts';
-import { withForwarding } from './forward/forwarded-request.ts';
+import { AtMaster } from './forward/at-master.ts';
 import { healthRoutes } from './health.ts';
 import { membersRoutes } from './members.ts';
 import { openapiRoute } from './openapi.ts';
@@ -70,11 +71,15 @@ export function nodeRoutes(
   const { nodeId, faultInjection, master, masterLength } = options;
   const isMember = masterLength !== null;
   const hasMaster = master === null || isMember;
-  const entry = (context: RequestContext) =>
-    readEntry(port, masterLength, master !== null, context);
+  const atMaster = new AtMaster(port, master?.electionWaitMs ?? null);
+  const entry = (context: RequestContext) => {
+    const serve = () => readEntry(port, masterLength, master !== null, context);
+    const isForMaster = atMaster.usesElections && new URLSearchParams(context.query).has('w');
+    return isForMaster ? atMaster.serve(context, { kind: 'wait', serve }) : serve();
+  };
   return [
     createWebUiRoute(port, options, corsOrigins),
-    ...(master === null ? [] : masterRoutes(port, master)),
+    ...(master === null ? [] : masterRoutes(port, master, atMaster)),
     ...(master !== null && faultInjection
       ? secondaryFaultRoutes(port, options.apiToken ?? null)
       : []),
@@ -82,12 +87,8 @@ export function nodeRoutes(
       ...listRoute(port, masterLength),
       ...(master === null && { otherMethods: APPENDS_GO_TO_THE_MASTER }),
     },
-    withForwarding(
-      port,
-      master?.electionWaitMs ?? null,
-      route('GET', '/messages/{}', 'client', JSON_ONLY, entry),
-    ),
-    ...consumerRoutes(port, port.consumerViews, master?.electionWaitMs ?? null),
+    route('GET', '/messages/{}', 'client', JSON_ONLY, entry),
+    ...consumerRoutes(port, atMaster),
     route('GET', '/metrics', 'client', ['text/plain'], (context) => sendMetrics(port, context)),
     backupRoute(port, masterLength),
     openapiRoute(),
@@ -101,12 +102,12 @@ export function nodeRoutes(
 }
 
 /** The routes of a node that is the master or may become it. */
-function masterRoutes(port: NodePort, master: MasterOptions): Route[] {
+function masterRoutes(port: NodePort, master: MasterOptions, atMaster: AtMaster): Route[] {
   const pipeline = new AppendPipeline(port, master);
   return [
     { ...singleRoute(pipeline), grantedTo: 'append' },
     { ...bulkRoute(pipeline), grantedTo: 'append' },
-    withForwarding(port, master.electionWaitMs ?? null, trimRoute(port)),
+    trimRoute(port, atMaster),
   ];
 }
 

@@ -1,10 +1,12 @@
 /** `DELETE /messages`, with which the master trims old messages on all nodes. */
+
 import { requireConditions } from '../http/headers.ts';
 import { HttpProblem, toHttpProblem } from '../http/problems.ts';
 import { parseQuery, positiveParameter } from '../http/server/query.ts';
 import { type RequestContext, sendJson } from '../http/server/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server/server.ts';
 import { originFields } from '../http/trace.ts';
+import type { AtMaster } from './forward/at-master.ts';
 import { type LogView, type NodePort, requireMaster } from './ports.ts';
 import { buildLogEtags } from './read/etag.ts';
 import { parseReadWait } from './read/linearizable.ts';
@@ -14,7 +16,7 @@ import { parseReadWait } from './read/linearizable.ts';
  * earlier entries are committed. Responds 202 if an available secondary or a consumer still needs
  * some of the messages when the wait ends; they are trimmed later. `heldBy` names those consumers.
  */
-export function trimRoute(port: NodePort): Route {
+export function trimRoute(port: NodePort, atMaster: AtMaster): Route {
   const trim = async (context: RequestContext) => {
     context.log = port.core;
     const before = positiveParameter(parseQuery(context.query, ['before']), 'before', 0);
@@ -35,7 +37,9 @@ export function trimRoute(port: NodePort): Route {
     const body = JSON.stringify({ start, ...(heldBy.length > 0 && { heldBy }) });
     sendJson(context.res, start < targetStart ? 202 : 200, body, headers);
   };
-  return { ...route('DELETE', '/messages', 'client', JSON_ONLY, trim), isConditional: true };
+  const handle = (context: RequestContext) =>
+    atMaster.serve(context, { kind: 'wait', serve: () => trim(context) });
+  return { ...route('DELETE', '/messages', 'client', JSON_ONLY, handle), isConditional: true };
 }
 
 /** Throws a 412 if the request's `Log-Id` names another log, whose seqs are other messages. */

@@ -1,6 +1,7 @@
 /** `replicated-log consumers pause`, `resume` and `reset`. */
+
 import type { ReplicatedLogClient, ResetPreview } from '../../client.ts';
-import { BACKLOG_MAX } from '../consumers/settings.ts';
+import { BACKLOG_MAX } from '../consumers/limits.ts';
 import type { Call, Options } from './command.ts';
 import { UsageError } from './errors.ts';
 import { printResult } from './output.ts';

@@ -2,6 +2,7 @@
  * Notices options that a call does not have. Ignoring `unles` would store a duplicate, so a misspelled option throws.
  * Any other only gets a warning, because programs pass one object to several calls, with fields of their own.
  */
+import { SETTING_NAMES, SETTINGS, type SettingName } from '../consumers/settings.ts';
 import type { HandoverOptions } from './admin/handover.ts';
 import type { ChangeOptions } from './admin/members.ts';
 import type { ResetOptions } from './consume/reset.ts';
@@ -64,18 +65,14 @@ const READ = {
   waitMs: STRICT,
 } as const;
 const CHANGE = { ...CALL, clusterToken: STRICT, waitMs: STRICT } as const;
+const SETTING_OPTIONS = SETTING_NAMES.map((name) => [
+  name,
+  SETTINGS[name].feature === 'consumers' ? STRICT : LENIENT,
+]);
 const CONSUMER = {
   ...CALL,
-  tags: STRICT,
-  from: STRICT,
-  orderBy: STRICT,
-  ackTimeoutMs: STRICT,
-  maxAttempts: STRICT,
-  maxInFlight: STRICT,
-  holdRetention: STRICT,
-  delayMs: LENIENT,
-  retryMs: LENIENT,
-} as const;
+  ...(Object.fromEntries(SETTING_OPTIONS) as Record<SettingName, boolean>),
+};
 const RESET = { ...CALL, from: STRICT, since: STRICT, newKeys: STRICT } as const;
 
 const OPTIONS = {

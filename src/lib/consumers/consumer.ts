@@ -7,14 +7,16 @@
  * A method that takes a `MeteredLog` may throw `Paused` or a `DamagedError`. Each message is then either
  * handled completely or not at all, and the next call continues.
  */
+
 import { DamagedError } from '../core/log/cold-log.ts';
 import type { TagFilter } from '../core/tags/tags.ts';
 import { Cursor } from './cursor.ts';
 import type { Delivery, DeliveryId, Settled, Settlement } from './delivery.ts';
+import { DEAD_MAX, ERROR_LENGTH_MAX, OPEN_MAX } from './limits.ts';
 import type { MeteredLog } from './metered-log.ts';
 import { NO_SUCCESSOR, OrderKeys } from './order-keys.ts';
 import { Schedule } from './schedule.ts';
-import { computeRetryDelay, DEAD_MAX, ERROR_LENGTH_MAX, OPEN_MAX } from './settings.ts';
+import { computeRetryDelay } from './settings.ts';
 import {
   type ConsumerState,
   DEAD,

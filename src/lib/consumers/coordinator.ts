@@ -16,21 +16,24 @@ import { BackgroundWork } from './background-work.ts';
 import { Consumer, type ConsumerHost } from './consumer.ts';
 import type { Settlement } from './delivery.ts';
 import { deriveIdPrefix, isOpenIdempotencyKey } from './idempotency-keys.ts';
+import {
+  CONSUMERS_MAX,
+  OPEN_GUARANTEED,
+  TABLE_ERRORS_LENGTH_MAX,
+  TABLE_OPEN_MAX,
+} from './limits.ts';
 import type { ConsumerReplica } from './replica.ts';
 import { buildReset, findEarlierReset, type ResetRequest, resolveTarget } from './reset.ts';
 import {
-  addDelaySettings,
-  CONSUMERS_MAX,
   type ConsumerSettings,
-  differingSetting,
-  dropDelaySettings,
-  OPEN_GUARANTEED,
+  DEFAULT_SETTINGS,
+  findFixedDifference,
   pickChangeable,
   type SettingsRequest,
-  TABLE_ERRORS_LENGTH_MAX,
-  TABLE_OPEN_MAX,
+  type TableFeature,
 } from './settings.ts';
-import { type ConsumerState, DEAD, needsDelays, usesDelays } from './state.ts';
+import { type ConsumerState, DEAD, listNeededFeatures } from './state.ts';
+import { encodeDefinition } from './stored-definition.ts';
 import { newState } from './table.ts';
 import { TableFeed } from './table-feed.ts';
 import { TrimGate } from './trim-gate.ts';
@@ -38,7 +41,6 @@ import { TrimGate } from './trim-gate.ts';
 /** How many of the log's newest epochs the table records. */
 const EPOCHS_KEPT = 32;
 const DISK_FULL: Rejection = { kind: 'rejected', problem: 'disk-full' };
-const OLD_MEMBER: Rejection = { kind: 'rejected', problem: 'old-member', feature: 'delays' };
 
 export type ReplicatedEnd = 'acked' | 'timeout' | 'fenced' | 'stopping';
 
@@ -127,10 +129,7 @@ export class Coordinator implements MasterService, ConsumerHost {
     now: number,
   ): 'created' | 'existing' | Rejection {
     const existing = this.#consumers.get(name);
-    const before = existing?.state.settings;
-    const isHeld = before?.holdRetention ?? false;
-    const holdRetention = request.holdRetention === 'keep' ? isHeld : request.holdRetention;
-    const settings = addDelaySettings({ ...before, ...request, holdRetention });
+    const settings = { ...(existing?.state.settings ?? DEFAULT_SETTINGS), ...request };
     if (existing !== undefined) return this.#update(existing, settings, now) ?? 'existing';
     if (!this.#host.supportsIfAvailable('consumers'))
       return { kind: 'rejected', problem: 'old-member', feature: 'consumers' };
@@ -139,21 +138,24 @@ export class Coordinator implements MasterService, ConsumerHost {
     const { log, trimmedStart } = this.#replica;
     const next = settings.from === 'end' ? log.length + 1 : (settings.from ?? trimmedStart);
     const epochKeysFrom = this.#host.supports('epoch-keys') ? 1 : undefined;
-    const state = newState({ name, id, generation: 0, settings, epochKeysFrom }, next);
-    if (!needsDelays(state)) state.settings = dropDelaySettings(settings);
-    else if (!this.#host.supports('delays')) return OLD_MEMBER;
-    const rejection = this.#checkRetention(settings);
+    const state = newState(
+      { name, id, generation: 0, settings, features: ['consumers'], epochKeysFrom },
+      next,
+    );
+    const features = listNeededFeatures(state);
+    const rejection = this.#checkSupported(state, features) ?? this.#checkRetention(settings);
     if (rejection !== null) return rejection;
+    state.features = features;
     if (!this.#define((states) => states.set(name, state))) return DISK_FULL;
     this.#start(state, now);
-    this.#logDefinition('consumer-created', name, pickChangeable(state.settings));
+    this.#logDefinition('consumer-created', name, pickChangeable(encodeDefinition(state).settings));
     return 'created';
   }
 
-  #update(consumer: Consumer, settings: Required<ConsumerSettings>, now: number): Rejection | null {
+  #update(consumer: Consumer, settings: ConsumerSettings, now: number): Rejection | null {
     const { state } = consumer;
-    const before = addDelaySettings(state.settings);
-    const setting = differingSetting(before, settings);
+    const before = state.settings;
+    const setting = findFixedDifference(before, settings);
     if (setting !== undefined) return { kind: 'rejected', problem: 'consumer-differs', setting };
     const fields = { from: pickChangeable(before, settings), to: pickChangeable(settings, before) };
     if (Object.keys(fields.to).length === 0) return this.#confirmUnchanged(consumer);
@@ -177,7 +179,7 @@ export class Coordinator implements MasterService, ConsumerHost {
   }
 
   /** Rejects a delay after which retention would have removed every message. */
-  #checkRetention({ delayMs, holdRetention }: Required<ConsumerSettings>): Rejection | null {
+  #checkRetention({ delayMs, holdRetention }: ConsumerSettings): Rejection | null {
     const limit = this.#host.retainMs;
     if (limit === 0 || delayMs <= limit || holdRetention) return null;
     return { kind: 'rejected', problem: 'delay-exceeds-retention', limit };
@@ -187,7 +189,7 @@ export class Coordinator implements MasterService, ConsumerHost {
     const { state } = consumer;
     const paused = isPaused || undefined;
     if (state.paused === paused)
-      return this.#checkDelaysSupported(state) ?? this.#confirmUnchanged(consumer);
+      return this.#checkSupported(state, ['delays']) ?? this.#confirmUnchanged(consumer);
     const rejection = this.#redefine(consumer, { paused });
     if (rejection !== null) return rejection;
     consumer.wake();
@@ -232,22 +234,23 @@ export class Coordinator implements MasterService, ConsumerHost {
    */
   prepareSettlement(consumer: Consumer, { nack, snooze = [] }: Settlement): Rejection | null {
     const { state } = consumer;
-    if (usesDelays(state)) return null;
+    if (state.features.includes('delays')) return null;
     if (snooze.length === 0 && !nack.some(({ isPermanent }) => isPermanent)) return null;
-    const rejection = this.#checkDelaysSupported(state);
+    const rejection = this.#checkSupported(state, ['delays']);
     // Only the workers can free a full disk, so a failed write is left to the next snooze.
     if (rejection === null && snooze.length > 0) this.#redefine(consumer, {}, true);
     return rejection;
   }
 
-  /** A consumer that already uses the feature stays under control if an older member returns. */
-  #checkDelaysSupported(state: ConsumerState): Rejection | null {
-    return usesDelays(state) || this.#host.supports('delays') ? null : OLD_MEMBER;
+  /** Only the features that a consumer gains are checked, so it stays under control if an older member returns. */
+  #checkSupported({ features }: ConsumerState, needed: readonly TableFeature[]): Rejection | null {
+    const feature = needed.find((one) => !features.includes(one) && !this.#host.supports(one));
+    return feature === undefined ? null : { kind: 'rejected', problem: 'old-member', feature };
   }
 
   /**
    * Replaces these fields of a consumer durably, or returns a rejection and changes nothing. A consumer that no
-   * longer needs the feature `delays` is stored in the older form again, so that a downgrade is possible.
+   * longer needs a feature is stored in the older form again, so that a downgrade is possible.
    */
   #redefine(
     { state }: Consumer,
@@ -255,10 +258,9 @@ export class Coordinator implements MasterService, ConsumerHost {
     willSnooze = false,
   ): Rejection | null {
     const after = { ...state, ...fields };
-    const isNeeded = willSnooze || needsDelays(after);
-    const rejection = isNeeded ? this.#checkDelaysSupported(state) : null;
+    after.features = listNeededFeatures(after, willSnooze);
+    const rejection = this.#checkSupported(state, after.features);
     if (rejection !== null) return rejection;
-    after.settings = (isNeeded ? addDelaySettings : dropDelaySettings)(after.settings);
     // The pending changes describe the state before this one.
     this.feed.endVersion();
     const before = { epochKeysFrom: undefined, paused: undefined, reset: undefined, ...state };

@@ -2,9 +2,10 @@
  * A consumer's position in the log: it finds the next match, and counts the matches ahead. Each match
  * is counted once, and subtracted when the position passes it, so the backlog is known without a search.
  */
+
 import { TagFilter } from '../core/tags/tags.ts';
+import { BACKLOG_MAX } from './limits.ts';
 import type { MeteredLog } from './metered-log.ts';
-import { BACKLOG_MAX } from './settings.ts';
 import type { ConsumerState } from './state.ts';
 
 /** The most matches that one step of a search returns. */

@@ -3,9 +3,10 @@
  * `delayMs` are a window that slides over the log. Each node keeps its count between requests, and searches
  * only what has entered or left the window.
  */
+
 import type { TagFilter } from '../core/tags/tags.ts';
+import { BACKLOG_MAX } from './limits.ts';
 import type { MeteredLog } from './metered-log.ts';
-import { BACKLOG_MAX } from './settings.ts';
 import { type ConsumerState, DELAYED, READY } from './state.ts';
 
 const counts = new WeakMap<ConsumerState, DelayedCount>();

@@ -3,10 +3,11 @@
  * which wait for it. Only the number of waiting messages is replicated. A new master reads the keys from
  * the log, and searches it for the waiting messages.
  */
+
 import type { HashKey } from '../core/keys/half-sip-hash.ts';
 import { hashTag, splitTags, TagFilter } from '../core/tags/tags.ts';
+import { BACKLOG_MAX } from './limits.ts';
 import type { MeteredLog } from './metered-log.ts';
-import { BACKLOG_MAX } from './settings.ts';
 import type { ConsumerState } from './state.ts';
 
 /** How many waiting messages of one key are kept in memory as they are passed, to save searches. */

@@ -1,10 +1,11 @@
 /** What a reset does to a consumer's state, and how many messages it would affect. */
+
 import type { Replica } from '../core/log/replica.ts';
 import type { Rejection } from '../core/rejection.ts';
 import type { TagFilter } from '../core/tags/tags.ts';
 import { hashToPrefix } from './idempotency-keys.ts';
+import { BACKLOG_MAX } from './limits.ts';
 import type { MeteredLog } from './metered-log.ts';
-import { BACKLOG_MAX } from './settings.ts';
 import { type ConsumerState, findFloor } from './state.ts';
 
 /** How many resets of one consumer are recognized when they are retried. */
@@ -16,8 +17,8 @@ export type ResetTarget = { readonly from: number | 'end' } | { readonly since: 
 export interface ResetRequest {
   readonly target: ResetTarget;
   readonly hasNewKeys: boolean;
-  /** The idempotency key, which is the same in every attempt of a request. */
-  readonly key: string;
+  /** The same in every attempt of a request. */
+  readonly idempotencyKey: string;
   /** The request as it was sent. `target` may differ between attempts, if the time was relative. */
   readonly fingerprint: string;
 }
@@ -38,9 +39,9 @@ export function resolveTarget(
 /** Whether this request has been applied, or its key was used for another request. */
 export function findEarlierReset(
   { reset }: ConsumerState,
-  { key, fingerprint }: ResetRequest,
+  { idempotencyKey, fingerprint }: ResetRequest,
 ): 'applied' | 'reused' | null {
-  const hash = hashToPrefix(key);
+  const hash = hashToPrefix(idempotencyKey);
   const earlier = reset?.requests.find((request) => request.startsWith(hash));
   if (earlier === undefined) return null;
   return earlier === hash + hashToPrefix(fingerprint) ? 'applied' : 'reused';
@@ -49,14 +50,16 @@ export function findEarlierReset(
 /** The fields that a reset to `next` replaces. The new generation expires all earlier delivery ids. */
 export function buildReset(
   state: ConsumerState,
-  { target, hasNewKeys, key, fingerprint }: ResetRequest,
+  { target, hasNewKeys, idempotencyKey, fingerprint }: ResetRequest,
   next: number,
 ): Partial<ConsumerState> {
   const generation = state.generation + 1;
-  const request = hashToPrefix(key) + hashToPrefix(fingerprint);
+  const request = hashToPrefix(idempotencyKey) + hashToPrefix(fingerprint);
   const reset = {
     from: 'from' in target && target.from !== 'end' ? target.from : 1,
-    keySalt: hasNewKeys ? hashToPrefix(`${generation}/${key}`) : (state.reset?.keySalt ?? ''),
+    keySalt: hasNewKeys
+      ? hashToPrefix(`${generation}/${idempotencyKey}`)
+      : (state.reset?.keySalt ?? ''),
     requests: [...(state.reset?.requests ?? []), request].slice(-RESETS_KEPT),
   };
   const waiting = state.settings.orderBy === null ? null : 0;

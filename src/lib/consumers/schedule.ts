@@ -6,9 +6,11 @@
  * `delayMs` needs no state per message. Entry times never decrease, so if the next match is not due, no
  * later match is.
  */
+
 import { DueQueue } from './due-queue.ts';
+import { DELAY_MS_MAX, NACK_DELAY_MS_MAX } from './limits.ts';
 import type { MeteredLog } from './metered-log.ts';
-import { computeRetryDelay, DELAY_MS_MAX, NACK_DELAY_MS_MAX } from './settings.ts';
+import { computeRetryDelay } from './settings.ts';
 import type { ConsumerState, OpenMessage } from './state.ts';
 
 /** The timer fires at most this often, in ms. */
@@ -75,7 +77,7 @@ export class Schedule {
 
   /** An entry without a time is due at once. */
   #addDelay(entryTime: number): number {
-    return entryTime === 0 ? 0 : entryTime + (this.#state.settings.delayMs as number);
+    return entryTime === 0 ? 0 : entryTime + this.#state.settings.delayMs;
   }
 
   /** Call when `delayMs` has changed, or the position has moved back. */

@@ -1,113 +1,182 @@
 /**
- * The settings of a consumer, and the limits that keep the table of all consumers within one frame.
+ * The settings of a consumer, in one table. Their type, the parser of a `PUT`, the stored form, the client's
+ * request and the manual's table are derived from it.
  */
+import type { Feature } from '../core/features.ts';
+import { DELAY_MS_MAX, IN_FLIGHT_MAX, NACK_DELAY_MS_MAX, RETRY_MAX_MS } from './limits.ts';
 
-export interface ConsumerSettings {
-  /** A filter, with its tags and alternatives sorted; null for all messages. */
-  readonly tags: readonly (readonly string[])[] | null;
-  /** As requested at creation; null for the start of the log. */
-  readonly from: number | 'end' | null;
-  /** The first tag of a message with this prefix is its key; null for no order. */
-  readonly orderBy: string | null;
-  readonly ackTimeoutMs: number;
-  readonly maxAttempts: number;
-  readonly maxInFlight: number;
-  readonly holdRetention: boolean;
-  /**
-   * How long after its append a match is due. This and `retryMs` are stored only while the consumer needs
-   * the feature `delays`, because an older version rejects a table that has them; see `usesDelays`.
-   */
-  readonly delayMs?: number;
-  /** The default delay after a nack of the first attempt. It doubles with each further attempt. */
-  readonly retryMs?: number;
+const DAY_MS = 24 * 60 * 60 * 1000;
+
+/** A filter, with its tags and alternatives sorted. */
+export type SortedFilter = readonly (readonly string[])[];
+
+/** The type of each kind of setting. */
+interface Values {
+  filter: SortedFilter | null;
+  start: number | 'end' | null;
+  prefix: string | null;
+  flag: boolean;
+  integer: number;
 }
 
-/**
- * The settings in a `PUT`. An existing consumer keeps its `holdRetention` with `keep`, and its `delayMs` and
- * `retryMs` if they are absent.
- */
-export type SettingsRequest = Omit<ConsumerSettings, 'holdRetention'> & {
-  readonly holdRetention: boolean | 'keep';
+export type SettingRule = (
+  | { readonly kind: 'filter' | 'start' | 'prefix'; readonly default: null }
+  | { readonly kind: 'flag'; readonly default: boolean }
+  | {
+      readonly kind: 'integer';
+      readonly default: number;
+      readonly range: readonly [min: number, max: number];
+    }
+) & {
+  /** Whether a `PUT` with another value is rejected. */
+  readonly isFixed: boolean;
+  /** What a `PUT` without the setting does. A new setting needs `keep`, because older workers omit it. */
+  readonly ifOmitted: 'default' | 'keep';
+  /** What all members must support, unless the setting has its default. */
+  readonly feature: Feature;
+  /** For the manual. */
+  readonly help: string;
 };
 
-export const DEFAULT_SETTINGS: ConsumerSettings = {
-  tags: null,
-  from: null,
-  orderBy: null,
-  ackTimeoutMs: 30_000,
-  maxAttempts: 5,
-  maxInFlight: 1000,
-  holdRetention: false,
+/** In the order in which they are stored. */
+export const SETTINGS = {
+  tags: {
+    kind: 'filter',
+    default: null,
+    isFixed: true,
+    ifOmitted: 'default',
+    feature: 'consumers',
+    help: 'A [filter](tags.md#filtered-reads). By default all messages match.',
+  },
+  from: {
+    kind: 'start',
+    default: null,
+    isFixed: true,
+    ifOmitted: 'default',
+    feature: 'consumers',
+    help: 'The first seq, or `"end"` for new messages only. By default the start of the log.',
+  },
+  orderBy: {
+    kind: 'prefix',
+    default: null,
+    isFixed: true,
+    ifOmitted: 'default',
+    feature: 'consumers',
+    help: 'A prefix. The first tag of a message with that prefix is its **key**. One message per key is in flight at a time, in log order. Messages without such a tag have no order.',
+  },
+  ackTimeoutMs: {
+    kind: 'integer',
+    range: [1, DAY_MS],
+    default: 30_000,
+    isFixed: false,
+    ifOmitted: 'default',
+    feature: 'consumers',
+    help: 'After this long without an ack, a nack or an extension, the attempt has failed, as when its worker has crashed. A change also applies to deliveries in flight.',
+  },
+  maxAttempts: {
+    kind: 'integer',
+    range: [1, 1_000_000],
+    default: 5,
+    isFixed: false,
+    ifOmitted: 'default',
+    feature: 'consumers',
+    help: 'After this many failed attempts, the message is a [dead letter](#dead-letters).',
+  },
+  maxInFlight: {
+    kind: 'integer',
+    range: [1, IN_FLIGHT_MAX],
+    default: 1000,
+    isFixed: false,
+    ifOmitted: 'default',
+    feature: 'consumers',
+    help: 'The limit of unsettled deliveries, for all workers together.',
+  },
+  holdRetention: {
+    kind: 'flag',
+    default: false,
+    isFixed: false,
+    ifOmitted: 'default',
+    feature: 'consumers',
+    help: 'Whether [retention](#retention) waits for this consumer. With `"keep"`, an existing consumer keeps its value.',
+  },
+  delayMs: {
+    kind: 'integer',
+    range: [0, DELAY_MS_MAX],
+    default: 0,
+    isFixed: false,
+    ifOmitted: 'keep',
+    feature: 'delays',
+    help: 'How long after its append a message is [due](#delays).',
+  },
+  retryMs: {
+    kind: 'integer',
+    range: [0, NACK_DELAY_MS_MAX],
+    default: 1000,
+    isFixed: false,
+    ifOmitted: 'keep',
+    feature: 'delays',
+    help: 'The delay after the first nack. It doubles with each attempt, up to an hour or `retryMs`, whichever is longer.',
+  },
+} as const satisfies Record<string, SettingRule>;
+
+export type SettingName = keyof typeof SETTINGS;
+export type ConsumerSettings = {
+  readonly [Name in SettingName]: Values[(typeof SETTINGS)[Name]['kind']];
 };
+/** The settings of a `PUT`. An existing consumer keeps those that are absent. */
+export type SettingsRequest = Partial<ConsumerSettings>;
+/** Settings that have not been validated, or have the client's types. */
+export type SettingFields = { readonly [Name in SettingName]?: unknown };
+/** A feature that a table of consumers can need. */
+export type TableFeature = (typeof SETTINGS)[SettingName]['feature'];
 
-export const CONSUMERS_MAX = 256;
-export const IN_FLIGHT_MAX = 10_000;
-/** With this many dead letters, a consumer stops delivering. */
-export const DEAD_MAX = 10_000;
-/** With this many open messages, a consumer takes no new ones from the log. */
-export const OPEN_MAX = 30_000;
-/** With this many open messages in all consumers together, only `OPEN_GUARANTEED` applies. */
-export const TABLE_OPEN_MAX = 500_000;
-/** A consumer may always have this many open messages, even beyond `TABLE_OPEN_MAX`. */
-export const OPEN_GUARANTEED = 1000;
-/** A backlog is counted up to this many messages. */
-export const BACKLOG_MAX = 100_000;
-/** A dead letter's error is shortened to this many characters. */
-export const ERROR_LENGTH_MAX = 1000;
-/**
- * The limit for the errors of all dead letters together, in characters. Further errors are not
- * kept.
- */
-export const TABLE_ERRORS_LENGTH_MAX = 4_000_000;
-/** The default of `retryMs`. */
-export const RETRY_BASE_MS = 1000;
-/** The delay after a nack doubles up to this. */
-export const RETRY_MAX_MS = 60 * 60 * 1000;
-/** The longest delay that a nack can request. */
-export const NACK_DELAY_MS_MAX = 24 * 60 * 60 * 1000;
-/** The limit of `delayMs`, and of a snooze. */
-export const DELAY_MS_MAX = 366 * 24 * 60 * 60 * 1000;
-/** How long a request waits for a majority, in ms. */
-export const MAJORITY_WAIT_MS = 5000;
+export const SETTING_NAMES = Object.keys(SETTINGS) as readonly SettingName[];
+export const DEFAULT_SETTINGS = Object.fromEntries(
+  SETTING_NAMES.map((name) => [name, SETTINGS[name].default]),
+) as ConsumerSettings;
 
-/**
- * Three settings are fixed at creation. Returns the first that differs, or undefined if none does.
- */
-export function differingSetting(a: ConsumerSettings, b: ConsumerSettings) {
-  const fixed = ['tags', 'from', 'orderBy'] as const;
-  return fixed.find((name) => JSON.stringify(a[name]) !== JSON.stringify(b[name]));
+export function pickSettings<Source extends SettingFields>(
+  source: Source,
+  isPicked: (name: SettingName) => boolean,
+) {
+  const entries = SETTING_NAMES.filter(isPicked).map((name) => [name, source[name]]);
+  return Object.fromEntries(entries) as Partial<Source>;
 }
 
-const CHANGEABLE = [
-  'ackTimeoutMs',
-  'maxAttempts',
-  'maxInFlight',
-  'holdRetention',
-  'delayMs',
-  'retryMs',
-] as const;
+/** The features that know the settings which are present, oldest first. */
+export function listSettingFeatures(fields: SettingFields): TableFeature[] {
+  const present = SETTING_NAMES.filter((name) => fields[name] !== undefined);
+  return [...new Set(present.map((name) => SETTINGS[name].feature))];
+}
+
+/** Returns the first fixed setting that differs, if any. */
+export function findFixedDifference(a: SettingFields, b: SettingFields): SettingName | undefined {
+  return SETTING_NAMES.find(
+    (name) => SETTINGS[name].isFixed && JSON.stringify(a[name]) !== JSON.stringify(b[name]),
+  );
+}
 
 /** The settings that a `PUT` can change, without those that are equal in `other`. */
-export function pickChangeable(settings: ConsumerSettings, other?: ConsumerSettings) {
-  const changed = CHANGEABLE.filter((name) => settings[name] !== other?.[name]);
-  return Object.fromEntries(changed.map((name) => [name, settings[name]]));
+export function pickChangeable(settings: SettingFields, other: SettingFields = {}) {
+  return pickSettings(
+    settings,
+    (name) => !SETTINGS[name].isFixed && settings[name] !== other[name],
+  );
 }
 
-/** Adds the defaults of `delayMs` and `retryMs`, in the order in which they are stored. */
-export function addDelaySettings(settings: ConsumerSettings): Required<ConsumerSettings> {
-  const { delayMs = 0, retryMs = RETRY_BASE_MS } = settings;
-  return { ...dropDelaySettings(settings), delayMs, retryMs };
-}
-
-export function dropDelaySettings(settings: ConsumerSettings): ConsumerSettings {
-  const { delayMs: _delayMs, retryMs: _retryMs, ...others } = settings;
-  return others;
+/** Normalizes a filter, so that settings can be compared however the filter was written. */
+export function sortFilter(alternatives: SortedFilter): SortedFilter {
+  const texts = new Set(alternatives.map((tags) => tags.toSorted().join()));
+  return [...texts].sort().map((text) => text.split(','));
 }
 
 /** The default delay after a nack of this attempt. */
-export function computeRetryDelay(settings: ConsumerSettings, attempt: number): number {
-  const { retryMs = RETRY_BASE_MS } = settings;
+export function computeRetryDelay({ retryMs }: ConsumerSettings, attempt: number): number {
   // A larger power would be Infinity, and 0 times that is NaN.
   const doubled = retryMs * 2 ** Math.min(attempt - 1, 32);
   return Math.min(doubled, Math.max(retryMs, RETRY_MAX_MS));
+}
+
+export function isIntegerIn(value: unknown, min: number, max: number): boolean {
+  return Number.isInteger(value) && (value as number) >= min && (value as number) <= max;
 }

@@ -6,7 +6,13 @@
  * key wait for it, and are found again in the log when it is finished. The state therefore stays
  * small however many messages wait.
  */
-import { addDelaySettings, type ConsumerSettings, RETRY_BASE_MS } from './settings.ts';
+import {
+  type ConsumerSettings,
+  DEFAULT_SETTINGS,
+  listSettingFeatures,
+  pickSettings,
+  type TableFeature,
+} from './settings.ts';
 
 // The statuses of an open message. The numbers are stored in `consumers.json` and sent in frames.
 
@@ -55,6 +61,8 @@ export interface Definition {
    */
   generation: number;
   settings: ConsumerSettings;
+  /** The result of `listNeededFeatures` when the definition was written. */
+  features: readonly TableFeature[];
   /**
    * The first seq whose idempotency key depends on its epoch; see `idempotency-keys.ts`. Earlier messages keep
    * the keys that an older version may have delivered. Absent until all members support such keys.
@@ -64,27 +72,16 @@ export interface Definition {
   reset?: ResetRecord | undefined;
 }
 
-/** Copies the definition, without its absent fields. */
-export function pickDefinition(source: Definition): Definition {
-  const { name, id, generation, settings, epochKeysFrom, paused, reset } = source;
-  const optional = {
-    ...(epochKeysFrom !== undefined && { epochKeysFrom }),
-    ...(paused && { paused }),
-    ...(reset && { reset }),
-  };
-  return { id, generation, settings, ...optional, name };
-}
-
-/** Whether the consumer is stored in a form that versions without the feature `delays` reject. */
-export function usesDelays({ settings }: Definition): boolean {
-  return settings.delayMs !== undefined;
-}
-
-/** Whether a version without the feature `delays` would run this consumer incorrectly. */
-export function needsDelays({ settings, paused, reset, open }: ConsumerState): boolean {
-  const { delayMs, retryMs } = addDelaySettings(settings);
-  if (delayMs > 0 || retryMs !== RETRY_BASE_MS || paused || reset) return true;
-  return [...open.values()].some(({ snoozedUntil }) => snoozedUntil > 0);
+/** The features without which a version would run this consumer incorrectly. */
+export function listNeededFeatures(
+  { settings, paused, reset, open }: ConsumerState,
+  willSnooze = false,
+): TableFeature[] {
+  const changed = pickSettings(settings, (name) => settings[name] !== DEFAULT_SETTINGS[name]);
+  const features = new Set<TableFeature>(['consumers', ...listSettingFeatures(changed)]);
+  const hasSnooze = willSnooze || [...open.values()].some(({ snoozedUntil }) => snoozedUntil > 0);
+  if (paused || reset || hasSnooze) features.add('delays');
+  return [...features];
 }
 
 export interface ConsumerState extends Definition {

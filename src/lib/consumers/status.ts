@@ -1,9 +1,10 @@
 /** Computes what `GET /consumers` reports, from the replicated state and the log, on any node. */
+
 import { unlessDamaged } from '../core/log/cold-log.ts';
 import { Consumer, type ConsumerHost } from './consumer.ts';
 import type { DelayedCount } from './delayed-count.ts';
+import { BACKLOG_MAX } from './limits.ts';
 import type { MeteredLog } from './metered-log.ts';
-import { BACKLOG_MAX } from './settings.ts';
 import type { ConsumerState } from './state.ts';
 
 export interface ConsumerCounts {
@@ -78,6 +79,6 @@ function findOldestDueTime(state: ConsumerState, nextMatch: number, log: Metered
     else oldest = Math.min(oldest, seq);
   }
   const time = log.isRetained(oldest) ? log.access(oldest).newestTimeAt(oldest) : 0;
-  if (time > 0) dueAt = Math.min(dueAt, time + (state.settings.delayMs ?? 0));
+  if (time > 0) dueAt = Math.min(dueAt, time + state.settings.delayMs);
   return Number.isFinite(dueAt) ? dueAt : 0;
 }

@@ -11,7 +11,7 @@
  */
 
 import { type Ballot, isSameBallot } from '../core/ballot.ts';
-import { type Feature, lacksFeature } from '../core/features.ts';
+import { FEATURES, type Feature, lacksFeature } from '../core/features.ts';
 import type { EpochStart } from '../core/log/epochs.ts';
 import type { SideTable, TableVersion } from '../core/side-table.ts';
 import {
@@ -21,9 +21,8 @@ import {
   type ConsumerState,
   type Definition,
   findFloor,
-  pickDefinition,
-  usesDelays,
 } from './state.ts';
+import { decodeDefinition, encodeDefinition, type StoredDefinition } from './stored-definition.ts';
 
 export interface TableHead extends TableVersion {
   readonly logId: string;
@@ -34,7 +33,7 @@ export interface TableHead extends TableVersion {
 }
 
 export interface TableSnapshot extends TableHead {
-  readonly consumers: readonly (Definition & ConsumerChange)[];
+  readonly consumers: readonly (StoredDefinition & ConsumerChange)[];
 }
 
 /** The changes from version `base` of the sender's table to version `count`. */
@@ -63,7 +62,7 @@ export interface TableStore {
 export function buildSnapshot(head: TableHead, consumers: Iterable<ConsumerState>): TableSnapshot {
   const { logId, epoch, writer, count, definedAt, epochs } = head;
   const rows = Array.from(consumers, (state) => ({
-    ...pickDefinition(state),
+    ...encodeDefinition(state),
     ...buildChange(state, state.open.keys()),
   }));
   return { logId, epoch, writer, count, definedAt, epochs, consumers: rows };
@@ -106,9 +105,12 @@ export class ConsumerTable implements SideTable {
   }
 
   findLackedFeature(announced: readonly string[] | undefined): Feature | undefined {
-    const isLacked =
-      lacksFeature(announced, 'delays') && [...this.consumers.values()].some(usesDelays);
-    return isLacked ? 'delays' : undefined;
+    // A version without consumers never gets a table, so it cannot misread one.
+    const isLacked = (feature: Feature) =>
+      feature !== 'consumers' && lacksFeature(announced, feature);
+    // Streams call this for every frame, and most peers lack nothing.
+    if (!FEATURES.some(isLacked)) return undefined;
+    return [...this.consumers.values()].flatMap(({ features }) => features).find(isLacked);
   }
 
   /** Requires a `head`. */
@@ -184,7 +186,7 @@ export class ConsumerTable implements SideTable {
     this.#head = head;
     this.#consumers = new Map();
     for (const row of consumers) {
-      const state = newState(pickDefinition(row), row.next);
+      const state = newState(decodeDefinition(row), row.next);
       applyChange(state, row);
       this.#consumers.set(row.name, state);
     }

@@ -10,6 +10,7 @@
  */
 
 import { type Ballot, compareBallots, isSameBallot } from './ballot.ts';
+import type { ConfirmEnd } from './concerns/read-index.ts';
 import { Abdication } from './election/abdication.ts';
 import { type Campaign, candidateConfig } from './election/campaign.ts';
 import { ElectionTimer, type KnownMaster, type ProbeOutcome } from './election/election-timer.ts';
@@ -306,6 +307,17 @@ export class Node extends Role {
     const master = this.masterAt(now);
     if (master !== null) return { kind: 'rejected', problem: 'not-master', master };
     return { kind: 'rejected', problem: 'no-master', reason: this.noMasterReason(now) };
+  }
+
+  /** Starts a leadership check; see `Master.confirmLeadership`. After a rejection, `onEnd` is never called. */
+  confirmLeadership(
+    deadline: number,
+    now: number,
+    onEnd: (end: ConfirmEnd) => void,
+  ): Rejection | null {
+    const wait =
+      this.activeMaster?.confirmLeadership(deadline, now, onEnd) ?? this.notMasterRejection(now);
+    return 'kind' in wait ? wait : null;
   }
 
   // --- requests from other nodes ---------------------------------------------------------------

@@ -3,7 +3,7 @@
  * `HttpProblem`, or convert a rejection of the core into one. No handler writes an error status
  * itself.
  */
-import { MAJORITY_WAIT_MS } from '../consumers/settings.ts';
+import { MAJORITY_WAIT_MS } from '../consumers/limits.ts';
 import type { Rejection } from '../core/rejection.ts';
 
 /**
@@ -105,11 +105,11 @@ export class HttpProblem extends Error {
   }
 
   /** The response body: JSON and a newline. */
-  body(requestId: string): string {
+  body(requestId: string, features?: readonly string[]): string {
     const [status, title] = PROBLEMS[this.problem];
     const type = `/problems/${this.problem}`;
     const { message, fields } = this;
-    return `${JSON.stringify({ type, title, status, detail: message, ...fields, requestId })}\n`;
+    return `${JSON.stringify({ type, title, status, detail: message, ...fields, features, requestId })}\n`;
   }
 
   /** The response headers. */

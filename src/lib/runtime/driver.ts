@@ -221,12 +221,9 @@ export class NodeDriver implements NodePort, NodeEffects {
   }
 
   confirmMaster(deadline: number, onEnd: (end: ConfirmEnd) => void): Rejection | null {
-    const now = this.now();
-    const { activeMaster: master } = this.core;
-    const wait =
-      master?.confirmLeadership(deadline, now, onEnd) ?? this.core.notMasterRejection(now);
+    const rejection = this.core.confirmLeadership(deadline, this.now(), onEnd);
     this.after();
-    return 'kind' in wait ? wait : null;
+    return rejection;
   }
 
   whenHandedOver(onEnd: () => void): boolean {

@@ -3,8 +3,10 @@
  * always replaced atomically, and synced even with `FSYNC=never`. While the disk is too full for
  * that, a patch (`consumer-patch.ts`) is stored beside it in the same way.
  */
+
 import { crc32 } from 'node:zlib';
-import { usesDelays } from '../consumers/state.ts';
+import type { TableFeature } from '../consumers/settings.ts';
+import { decodeFeatures } from '../consumers/stored-definition.ts';
 import type { TableSnapshot, TableStore } from '../consumers/table.ts';
 import { decodeTable, encodeTable, PLAIN_JSON } from '../wire/table-bytes.ts';
 import {
@@ -19,9 +21,11 @@ import { CorruptFileError, isFull, isRetryable, tryWrite } from './disk.ts';
 import { RESERVE_BYTES, type ReservedSpace } from './reserved-space.ts';
 
 export const CONSUMERS_NAME = 'consumers.json';
-const FORMAT = 'replicated-log-consumers/1';
-/** The same layout, while a consumer uses the feature `delays`. Older versions must not open it. */
-const DELAYS_FORMAT = 'replicated-log-consumers/2';
+/** The format names the newest feature that a consumer needs, so that older versions do not open the file. */
+const FORMATS: Readonly<Record<TableFeature, string>> = {
+  consumers: 'replicated-log-consumers/1',
+  delays: 'replicated-log-consumers/2',
+};
 export const PATCH_NAME = 'consumers.patch.json';
 const PATCH_FORMAT = 'replicated-log-consumers-patch/1';
 /** Differs from the temporary name of `save`, which may run during a background write. */
@@ -40,8 +44,11 @@ function encode(format: string, json: readonly Uint8Array[]): { bytes: Buffer; c
 }
 
 function encodeSnapshot(snapshot: TableSnapshot): ReturnType<typeof encode> {
-  const format = snapshot.consumers.some(usesDelays) ? DELAYS_FORMAT : FORMAT;
-  return encode(format, encodeTable(snapshot, PLAIN_JSON));
+  const needed = new Set(snapshot.consumers.flatMap(decodeFeatures));
+  const newest = (Object.keys(FORMATS) as TableFeature[]).findLast((feature) =>
+    needed.has(feature),
+  );
+  return encode(FORMATS[newest ?? 'consumers'], encodeTable(snapshot, PLAIN_JSON));
 }
 
 function parsePatch(json: Buffer): ConsumerPatch {
@@ -68,7 +75,7 @@ export class ConsumerFile implements TableStore {
   constructor(directory: Directory, reserve: Pick<ReservedSpace, 'ensure' | 'release'>) {
     this.#reserve = reserve;
     this.#directory = directory;
-    const base = this.#read(CONSUMERS_NAME, [FORMAT, DELAYS_FORMAT], (json) =>
+    const base = this.#read(CONSUMERS_NAME, Object.values(FORMATS), (json) =>
       decodeTable(json, PLAIN_JSON),
     );
     this.restored = base?.value ?? null;

@@ -3,7 +3,7 @@
  * for a second copy of it. A consumer whose definition is unchanged is only named, and keeps the
  * older progress of that file. Older progress is safe: some messages are delivered again.
  */
-import { type Definition, pickDefinition } from '../consumers/state.ts';
+import { pickDefinition, type StoredDefinition } from '../consumers/stored-definition.ts';
 import type { TableSnapshot } from '../consumers/table.ts';
 
 export interface ConsumerPatch {
@@ -18,7 +18,7 @@ export interface ConsumerPatch {
 /** What a patch needs to know about the table in the file. */
 export interface PatchBase {
   readonly crc: number;
-  readonly definitions: ReadonlyMap<string, Definition>;
+  readonly definitions: ReadonlyMap<string, StoredDefinition>;
 }
 
 export function buildPatchBase(crc: number, { consumers }: TableSnapshot): PatchBase {
@@ -27,7 +27,7 @@ export function buildPatchBase(crc: number, { consumers }: TableSnapshot): Patch
 }
 
 export function buildPatch(base: PatchBase, table: TableSnapshot): ConsumerPatch {
-  const isUnchanged = (row: Definition) =>
+  const isUnchanged = (row: StoredDefinition) =>
     JSON.stringify(base.definitions.get(row.id)) === JSON.stringify(pickDefinition(row));
   const kept = table.consumers.filter(isUnchanged).map(({ id }) => id);
   const consumers = table.consumers.filter(({ id }) => !kept.includes(id));

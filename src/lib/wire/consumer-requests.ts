@@ -1,24 +1,24 @@
 /** Parses the requests of the consumer API, and encodes delivery ids. */
+
 import type { DeliveryId, Nack, Snooze } from '../consumers/delivery.ts';
+import { DEAD_MAX, DELAY_MS_MAX, IN_FLIGHT_MAX, NACK_DELAY_MS_MAX } from '../consumers/limits.ts';
 import type { PollOptions, PullRequest } from '../consumers/pull.ts';
 import type { ResetRequest, ResetTarget } from '../consumers/reset.ts';
 import {
-  type ConsumerSettings,
-  DEAD_MAX,
-  DEFAULT_SETTINGS,
-  DELAY_MS_MAX,
-  IN_FLIGHT_MAX,
-  NACK_DELAY_MS_MAX,
+  isIntegerIn,
+  SETTING_NAMES,
+  SETTINGS,
+  type SettingName,
+  type SettingRule,
   type SettingsRequest,
+  sortFilter,
 } from '../consumers/settings.ts';
 import { brokenTagRule } from '../core/tags/tags.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { requireTime } from '../http/server/query.ts';
-import { badRequest, describeType, type Fields, isSeq, isWithin, requireObject } from './fields.ts';
+import { badRequest, describeType, type Fields, isSeq, requireObject } from './fields.ts';
 import { parseFilter } from './tags.ts';
 
-const DAY_MS = 24 * 60 * 60 * 1000;
-const ATTEMPTS_MAX = 1_000_000;
 const NAME = /^\w[\w.:-]{0,99}$/;
 const POLL_PREFERENCE = /^[^=]*=\s*("?)([\w-]{1,64})\1$/;
 const POLL_NAME = /^[\w-]{1,64}$/;
@@ -38,41 +38,36 @@ export function parseConsumerName(name: string): string {
 }
 
 function parseInteger(value: unknown, name: string, min: number, max: number): number {
-  if (Number.isSafeInteger(value) && isWithin(value as number, min, max)) return value as number;
+  if (isIntegerIn(value, min, max)) return value as number;
   const got = typeof value === 'number' ? value : describeType(value);
   throw badRequest(`'${name}' must be an integer from ${min} to ${max}; got ${got}`);
 }
 
-/** Parses the body of `PUT /consumers/{name}`. */
+/** Parses the body of `PUT /consumers/{name}`. A null setting counts as omitted. */
 export function parseSettingsRequest(body: unknown): SettingsRequest {
   const fields = requireObject(body, 'PUT /consumers/{name}');
-  if (fields.holdRetention !== 'keep') return parseSettings(fields);
-  return { ...parseSettings({ ...fields, holdRetention: null }), holdRetention: 'keep' };
+  const entries = SETTING_NAMES.map((name) => [name, parseSetting(name, fields[name] ?? null)]);
+  return Object.fromEntries(entries.filter(([, value]) => value !== undefined));
 }
 
-/** An absent or null setting has its default, but `delayMs` and `retryMs` stay absent. */
-export function parseSettings(body: unknown): ConsumerSettings {
-  const fields = requireObject(body, 'PUT /consumers/{name}');
-  const value = (name: keyof ConsumerSettings) => fields[name] ?? DEFAULT_SETTINGS[name];
-  const tags = value('tags');
-  const from = value('from');
-  const holdRetention = value('holdRetention');
-  const { delayMs = null, retryMs = null } = fields;
-  if (typeof holdRetention !== 'boolean')
-    throw badRequest(
-      `'holdRetention' must be true or false, or "keep", not ${describeType(holdRetention)}`,
-    );
-  return {
-    tags: tags === null ? null : sorted(parseFilter(tags, 'tags').alternatives),
-    from: from === null ? null : parseFrom(from),
-    orderBy: parseOrderBy(value('orderBy')),
-    ackTimeoutMs: parseInteger(value('ackTimeoutMs'), 'ackTimeoutMs', 1, DAY_MS),
-    maxAttempts: parseInteger(value('maxAttempts'), 'maxAttempts', 1, ATTEMPTS_MAX),
-    maxInFlight: parseInteger(value('maxInFlight'), 'maxInFlight', 1, IN_FLIGHT_MAX),
-    holdRetention,
-    ...(delayMs !== null && { delayMs: parseInteger(delayMs, 'delayMs', 0, DELAY_MS_MAX) }),
-    ...(retryMs !== null && { retryMs: parseInteger(retryMs, 'retryMs', 0, NACK_DELAY_MS_MAX) }),
-  };
+/** Returns undefined if an existing consumer keeps its value. */
+function parseSetting(name: SettingName, value: unknown): SettingsRequest[SettingName] {
+  const rule: SettingRule = SETTINGS[name];
+  if (value === null) return rule.ifOmitted === 'keep' ? undefined : rule.default;
+  switch (rule.kind) {
+    case 'filter':
+      return sortFilter(parseFilter(value, name).alternatives);
+    case 'start':
+      return parseFrom(value);
+    case 'prefix':
+      return parseOrderBy(value);
+    case 'integer':
+      return parseInteger(value, name, ...rule.range);
+    case 'flag':
+      if (value === 'keep') return undefined;
+      if (typeof value === 'boolean') return value;
+      throw badRequest(`'${name}' must be true or false, or "keep", not ${describeType(value)}`);
+  }
 }
 
 function parseFrom(value: unknown): number | 'end' {
@@ -85,14 +80,7 @@ function parseFlag(value: unknown, name: string): boolean {
   throw badRequest(`'${name}' must be true or false, not ${describeType(value)}`);
 }
 
-/** Normalizes a filter, so that settings can be compared however the filter was written. */
-function sorted(alternatives: readonly (readonly string[])[]): string[][] {
-  const texts = new Set(alternatives.map((tags) => tags.toSorted().join()));
-  return [...texts].sort().map((text) => text.split(','));
-}
-
-function parseOrderBy(value: unknown): string | null {
-  if (value === null) return null;
+function parseOrderBy(value: unknown): string {
   if (typeof value !== 'string')
     throw badRequest(
       `'orderBy' must be a prefix of tags, such as "order:", not ${describeType(value)}`,
@@ -121,7 +109,7 @@ export function parsePollPreferences(preferences: readonly string[]): PollPrefer
   };
   const max = parse('max-after-wait', MAX_AFTER_WAIT_RULE);
   const maxAfterWait = max === undefined ? undefined : Number(max);
-  if (maxAfterWait !== undefined && !(isSeq(maxAfterWait) && maxAfterWait <= IN_FLIGHT_MAX))
+  if (maxAfterWait !== undefined && !isIntegerIn(maxAfterWait, 1, IN_FLIGHT_MAX))
     throw badRequest(`the preference 'max-after-wait' needs ${MAX_AFTER_WAIT_RULE}`);
   return { name: parse('poll'), ends: parse('end-poll'), lost: parse('lost-poll'), maxAfterWait };
 }
@@ -213,7 +201,7 @@ export function parseRetry(body: unknown): readonly number[] | null {
 }
 
 /** Parses the body of `POST /consumers/{name}/reset`. */
-export function parseReset(body: unknown): Omit<ResetRequest, 'key'> {
+export function parseReset(body: unknown): Omit<ResetRequest, 'idempotencyKey'> {
   const { from, since, newKeys } = requireObject(body, 'POST /consumers/{name}/reset');
   const target = parseResetTarget(from, since);
   const hasNewKeys = parseFlag(newKeys, 'newKeys');

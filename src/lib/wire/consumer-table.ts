@@ -1,9 +1,10 @@
 /** Validates the consumer table and its changes, as other nodes send them and the disk stores them. */
 
 import { DEAD, OPEN_ROW } from '../consumers/state.ts';
+import { isStoredSettings } from '../consumers/stored-definition.ts';
 import type { TableSnapshot, TableUpdate } from '../consumers/table.ts';
 import type { TableVersion } from '../core/side-table.ts';
-import { isConsumerName, parseSettings } from './consumer-requests.ts';
+import { isConsumerName } from './consumer-requests.ts';
 import { type Fields, isCount, isEpochOrNone, isPeerName, isSeq } from './fields.ts';
 
 const isString = (value: unknown) => typeof value === 'string';
@@ -44,8 +45,6 @@ function isResetRecord(value: unknown): boolean {
 /** @param hasValidSettings whether the settings are known to be valid */
 export function isConsumerRow(row: Fields, hasValidSettings: boolean): boolean {
   const { id, generation, settings, epochKeysFrom = 1, paused = true, reset } = row;
-  const isCanonical =
-    hasValidSettings || JSON.stringify(parseSettings(settings)) === JSON.stringify(settings);
   return (
     isString(id) &&
     /^[\w-]+$/.test(id) &&
@@ -53,7 +52,7 @@ export function isConsumerRow(row: Fields, hasValidSettings: boolean): boolean {
     isSeq(epochKeysFrom) &&
     paused === true &&
     (reset === undefined || isResetRecord(reset)) &&
-    isCanonical &&
+    (hasValidSettings || isStoredSettings(settings)) &&
     isChange(row)
   );
 }

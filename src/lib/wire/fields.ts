@@ -3,6 +3,7 @@
  * Unknown fields from a client are an error. Only named own properties are read, so a `__proto__`
  * in a body has no effect.
  */
+import { SETTING_NAMES } from '../consumers/settings.ts';
 import { EPOCH_MAX } from '../core/ballot.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { findDuplicateName } from './duplicate-keys.ts';
@@ -92,17 +93,7 @@ const BODIES = {
   'POST /handover': ['to'],
   'POST /recovery': ['acceptLoss'],
   "'unless'": ['tags', 'after'],
-  'PUT /consumers/{name}': [
-    'tags',
-    'from',
-    'orderBy',
-    'ackTimeoutMs',
-    'maxAttempts',
-    'maxInFlight',
-    'holdRetention',
-    'delayMs',
-    'retryMs',
-  ],
+  'PUT /consumers/{name}': SETTING_NAMES as readonly string[],
   'POST /consumers/{name}/pull': ['max', 'ack', 'nack', 'extend', 'release', 'snooze'],
   "an item of 'nack'": ['id', 'error', 'retryMs', 'permanent'],
   "an item of 'snooze'": ['id', 'retryMs'],

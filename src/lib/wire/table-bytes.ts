@@ -3,8 +3,9 @@
  * 128 KiB, so the table may have more than 32 MiB, and twice that as a string. The heap therefore never
  * has the table's JSON, and has each filter only once.
  */
+
 import { isDeepStrictEqual } from 'node:util';
-import type { ConsumerSettings } from '../consumers/settings.ts';
+import type { StoredDefinition } from '../consumers/stored-definition.ts';
 import type { TableSnapshot } from '../consumers/table.ts';
 import { isConsumerRow, parseTableSnapshot } from './consumer-table.ts';
 
@@ -14,7 +15,7 @@ export interface TableForm {
   /** Throws if the bytes are invalid. */
   decode(bytes: Uint8Array): string;
   /** The encoded settings, which all frames or files with that consumer share. */
-  readonly settings: WeakMap<ConsumerSettings, Buffer>;
+  readonly settings: WeakMap<StoredDefinition['settings'], Buffer>;
 }
 
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
@@ -38,7 +39,7 @@ const ROW_START = '{"id":"';
 const TABLE_END = ']}';
 
 /** By consumer id: the valid settings of the most recent table, as long as they are in use. */
-let recentSettings = new Map<string, WeakRef<ConsumerSettings>>();
+let recentSettings = new Map<string, WeakRef<StoredDefinition['settings']>>();
 
 function rememberSettings({ consumers }: TableSnapshot): void {
   recentSettings = new Map(consumers.map(({ id, settings }) => [id, new WeakRef(settings)]));

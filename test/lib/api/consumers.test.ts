@@ -1,7 +1,8 @@
 /** The routes under `/consumers` on in-process nodes with a fixed master. */
+
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { CONSUMERS_MAX, DEAD_MAX } from '../../../src/lib/consumers/settings.ts';
+import { CONSUMERS_MAX, DEAD_MAX } from '../../../src/lib/consumers/limits.ts';
 import { memoryBudget, sizeMemoryBudget } from '../../../src/lib/http/memory-budget.ts';
 import {
   append,

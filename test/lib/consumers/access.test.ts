@@ -1,19 +1,20 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { deleteConsumer, retryDead } from '../../../src/lib/consumers/access.ts';
+import { runCommand } from '../../../src/lib/consumers/access.ts';
+import { deleteConsumer, retryDead } from '../../../src/lib/consumers/commands.ts';
+import { MAJORITY_WAIT_MS } from '../../../src/lib/consumers/limits.ts';
 import { ConsumerReplica } from '../../../src/lib/consumers/replica.ts';
-import { MAJORITY_WAIT_MS } from '../../../src/lib/consumers/settings.ts';
 import { MASTER } from '../core/master-harness.ts';
 import { journalWith, ManualStore } from './consumer-harness.ts';
 import { consuming, electedWith, RequestHarness } from './request-harness.ts';
 
 function remove(harness: RequestHarness): RequestHarness {
-  deleteConsumer(harness.node, 'c', harness.now, harness.onEnd);
+  runCommand(harness.node, deleteConsumer('c'), harness.now, harness.onEnd);
   return harness;
 }
 
 function retry(harness: RequestHarness): RequestHarness {
-  retryDead(harness.node, 'c', null, harness.now, harness.onEnd);
+  runCommand(harness.node, retryDead('c', null), harness.now, harness.onEnd);
   return harness;
 }
 
@@ -57,6 +58,11 @@ describe('a consumer request', () => {
 
   it('fails at once if too many leadership checks are waiting', () => {
     retry(retry(retry(electedWith(0)))).ended('overloaded');
+  });
+
+  it('gets no leadership check at a node that is not the master', () => {
+    const { node } = new RequestHarness().tick(0).heartbeat(2);
+    assert.equal(node.confirmLeadership(1, 0, assert.ifError)?.problem, 'not-master');
   });
 
   it('needs no leadership check at a fixed master', () => {

@@ -14,7 +14,9 @@ import type { ResetRequest, ResetTarget } from '../../../src/lib/consumers/reset
 import {
   type ConsumerSettings,
   DEFAULT_SETTINGS,
-  type SettingsRequest,
+  pickSettings,
+  SETTINGS,
+  type SettingFields,
 } from '../../../src/lib/consumers/settings.ts';
 import {
   type ConsumerCounts,
@@ -28,6 +30,7 @@ import type { ColdLog } from '../../../src/lib/core/log/cold-log.ts';
 import { MEMORY } from '../../../src/lib/core/log/journal.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import type { LogEvent } from '../../../src/lib/core/rejection.ts';
+import { parseSettingsRequest } from '../../../src/lib/wire/consumer-requests.ts';
 import type { SimColdLog } from '../../simulator/world/sim-cold-log.ts';
 import { ballotOf } from '../core/fixtures.ts';
 
@@ -60,13 +63,19 @@ export function journalWith(consumers: TableStore, cold?: SimColdLog): ConsumerJ
   return { ...MEMORY, consumers, cold: cold as ColdLog, sealIfFull };
 }
 
+/** The defaults that a `PUT` applies, which are also what a consumer without newer features stores. */
+export const BASE_SETTINGS = pickSettings(
+  DEFAULT_SETTINGS,
+  (name) => SETTINGS[name].ifOmitted === 'default',
+);
+
 export function settingsOf(settings: Partial<ConsumerSettings> = {}): ConsumerSettings {
   return { ...DEFAULT_SETTINGS, ...settings };
 }
 
 /** Table version `count` of the master with ballot `by`, with a consumer `c` at `next`. */
 export function tableOf(by: string, count: number, next = 1, definedAt = 'first'): TableSnapshot {
-  const definition = { name: 'c', id: 'ID', generation: 0, settings: DEFAULT_SETTINGS };
+  const definition = { name: 'c', id: 'ID', generation: 0, settings: BASE_SETTINGS };
   const progress = { next, skipped: 0, reported: 0, open: [], errors: [], finished: [] };
   const consumers = [{ ...definition, ...progress }];
   return { logId: 'L', ...ballotOf(by), count, definedAt, epochs: [], consumers };
@@ -139,8 +148,8 @@ export class ConsumerHarness {
     return this;
   }
 
-  tryPut(settings: Partial<SettingsRequest> = {}, name = 'c', id = 'ID') {
-    return this.coordinator.put(name, { ...DEFAULT_SETTINGS, ...settings }, id, this.now);
+  tryPut(settings: SettingFields = {}, name = 'c', id = 'ID') {
+    return this.coordinator.put(name, parseSettingsRequest(settings), id, this.now);
   }
 
   put(...request: Parameters<ConsumerHarness['tryPut']>): this {
@@ -245,8 +254,8 @@ export class ConsumerHarness {
 
   tryReset(target: ResetTarget, more: Partial<ResetRequest> = {}) {
     const fingerprint = JSON.stringify(target);
-    const key = `reset ${this.#resets++}`;
-    const request = { target, hasNewKeys: false, key, fingerprint, ...more };
+    const idempotencyKey = `reset ${this.#resets++}`;
+    const request = { target, hasNewKeys: false, idempotencyKey, fingerprint, ...more };
     return this.coordinator.reset(this.consumer, request, this.now);
   }
 

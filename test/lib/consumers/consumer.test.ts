@@ -1,7 +1,7 @@
 /** One consumer on the master: deliveries, order per key, timeouts, dead letters and limits. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { MeteredLog, Paused, WORK_MAX } from '../../../src/lib/consumers/metered-log.ts';
 import {
   BACKLOG_MAX,
   DEAD_MAX,
@@ -13,7 +13,8 @@ import {
   RETRY_MAX_MS,
   TABLE_ERRORS_LENGTH_MAX,
   TABLE_OPEN_MAX,
-} from '../../../src/lib/consumers/settings.ts';
+} from '../../../src/lib/consumers/limits.ts';
+import { MeteredLog, Paused, WORK_MAX } from '../../../src/lib/consumers/metered-log.ts';
 import { ConsumerHarness, consumerOf, repeat, seqsOf } from './consumer-harness.ts';
 
 const BY_KEY = { orderBy: 'k:' };

@@ -1,8 +1,9 @@
 /** All consumers of a master: definitions, waits for a majority, takeovers, retention and damage. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { CONSUMERS_MAX } from '../../../src/lib/consumers/limits.ts';
 import { WORK_MAX } from '../../../src/lib/consumers/metered-log.ts';
-import { CONSUMERS_MAX } from '../../../src/lib/consumers/settings.ts';
 import { DamagedError } from '../../../src/lib/core/log/cold-log.ts';
 import { SimColdLog } from '../../simulator/world/sim-cold-log.ts';
 import { ConsumerHarness, consumerOf, repeat } from './consumer-harness.ts';

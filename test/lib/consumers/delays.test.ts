@@ -1,13 +1,10 @@
 /** `delayMs`, `retryMs`, snoozes and permanent nacks. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { DELAY_MS_MAX, RETRY_MAX_MS } from '../../../src/lib/consumers/limits.ts';
 import { TIMER_MAX_MS } from '../../../src/lib/consumers/schedule.ts';
-import {
-  computeRetryDelay,
-  DELAY_MS_MAX,
-  RETRY_MAX_MS,
-} from '../../../src/lib/consumers/settings.ts';
-import { usesDelays } from '../../../src/lib/consumers/state.ts';
+import { computeRetryDelay } from '../../../src/lib/consumers/settings.ts';
 import { range } from '../../support/range.ts';
 import { CachingColdLog } from './caching-cold-log.ts';
 import {
@@ -138,7 +135,7 @@ describe('a snooze', () => {
     harness.store.isFull = true;
     assert.equal(harness.snooze(1, 500).delivers().countDelayed(), 1);
     harness.store.isFull = false;
-    assert.ok(usesDelays(harness.snooze(2, 500).consumer.state));
+    assert.ok(harness.snooze(2, 500).consumer.state.features.includes('delays'));
   });
 
   it('is expired after the ack timeout', () => {
@@ -210,8 +207,8 @@ describe('with a member that lacks delays', () => {
 
   it('a consumer gets the older form back only when no message is snoozed', () => {
     const harness = consumerOf(1).delivers(1).snooze(1, 500).put({ maxAttempts: 2 });
-    assert.ok(usesDelays(harness.consumer.state));
+    assert.ok(harness.consumer.state.features.includes('delays'));
     harness.tick(500).delivers(1).ack(1).put({ maxAttempts: 3 });
-    assert.ok(!usesDelays(harness.consumer.state));
+    assert.ok(!harness.consumer.state.features.includes('delays'));
   });
 });

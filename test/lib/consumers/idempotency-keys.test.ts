@@ -5,7 +5,17 @@ import { newState } from '../../../src/lib/consumers/table.ts';
 import { ConsumerHarness, consumerOf, settingsOf } from './consumer-harness.ts';
 
 const createState = (id: string) =>
-  newState({ name: 'c', id, generation: 0, settings: settingsOf(), epochKeysFrom: 1 }, 1);
+  newState(
+    {
+      name: 'c',
+      id,
+      generation: 0,
+      settings: settingsOf(),
+      features: ['consumers'],
+      epochKeysFrom: 1,
+    },
+    1,
+  );
 
 const keyOf = ({ consumer, replica }: ConsumerHarness, seq: number) =>
   deriveIdempotencyKey(consumer.state, replica.log.epochs, seq);

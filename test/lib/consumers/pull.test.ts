@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { deleteConsumer } from '../../../src/lib/consumers/access.ts';
+import { runCommand } from '../../../src/lib/consumers/access.ts';
+import { deleteConsumer } from '../../../src/lib/consumers/commands.ts';
 import type { Consumer } from '../../../src/lib/consumers/consumer.ts';
 import { getCoordinator } from '../../../src/lib/consumers/coordinator.ts';
 import { Paused } from '../../../src/lib/consumers/metered-log.ts';
@@ -114,7 +115,7 @@ describe('a pull', () => {
     const [first, second] = [harness.begin(), harness.begin()];
     first.step();
     const consumer = getConsumer(harness);
-    deleteConsumer(harness.node, 'c', harness.now, () => {});
+    runCommand(harness.node, deleteConsumer('c'), harness.now, () => {});
     assert.equal(getProblem(second), 'no-such-consumer');
     harness.heartbeat(9);
     assert.equal(getProblem(second), 'fenced');

@@ -1,7 +1,8 @@
 /** An elected master that serves consumer requests. Member `a` completes its majority when the test says so. */
 
 import assert from 'node:assert/strict';
-import { putConsumer, withConsumer } from '../../../src/lib/consumers/access.ts';
+import { runCommand, withConsumer } from '../../../src/lib/consumers/access.ts';
+import { putConsumer } from '../../../src/lib/consumers/commands.ts';
 import { getCoordinator } from '../../../src/lib/consumers/coordinator.ts';
 import type { Delivery } from '../../../src/lib/consumers/delivery.ts';
 import { MeteredLog } from '../../../src/lib/consumers/metered-log.ts';
@@ -48,7 +49,7 @@ export class RequestHarness extends NodeHarness {
 
   put(settings: Partial<ConsumerSettings> = {}): this {
     const request = { name: 'c', id: 'ID', settings: settingsOf(settings) };
-    putConsumer(this.node, request, this.now, (outcome) =>
+    runCommand(this.node, putConsumer(request), this.now, (outcome) =>
       this.onEnd('problem' in outcome ? outcome : { isCreated: outcome.isCreated }),
     );
     return this;

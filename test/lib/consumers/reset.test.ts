@@ -2,12 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { resetConsumer, setPaused } from '../../../src/lib/consumers/access.ts';
+import { runCommand } from '../../../src/lib/consumers/access.ts';
+import { resetConsumer, setPaused } from '../../../src/lib/consumers/commands.ts';
 import { getCoordinator } from '../../../src/lib/consumers/coordinator.ts';
 import { deriveIdempotencyKey } from '../../../src/lib/consumers/idempotency-keys.ts';
+import { BACKLOG_MAX, TABLE_OPEN_MAX } from '../../../src/lib/consumers/limits.ts';
 import type { PullWait } from '../../../src/lib/consumers/pull.ts';
 import { beginPreview, RESETS_KEPT, resolveTarget } from '../../../src/lib/consumers/reset.ts';
-import { BACKLOG_MAX, TABLE_OPEN_MAX } from '../../../src/lib/consumers/settings.ts';
 import { ConsumerHarness, consumerOf, NO_SETTLEMENT, repeat, seqsOf } from './consumer-harness.ts';
 import { consuming, type RequestHarness } from './request-harness.ts';
 
@@ -18,15 +19,20 @@ function readKey({ consumer, replica }: ConsumerHarness, seq: number): string {
 }
 
 function requestPause(harness: RequestHarness, isPaused = true): RequestHarness {
-  setPaused(harness.node, 'c', isPaused, harness.now, (outcome) =>
+  runCommand(harness.node, setPaused('c', isPaused), harness.now, (outcome) =>
     harness.onEnd('problem' in outcome ? outcome : null),
   );
   return harness;
 }
 
 function requestReset(harness: RequestHarness, from: number): RequestHarness {
-  const request = { target: { from }, hasNewKeys: false, key: 'key', fingerprint: `${from}` };
-  resetConsumer(harness.node, 'c', request, harness.now, (outcome) =>
+  const request = {
+    target: { from },
+    hasNewKeys: false,
+    idempotencyKey: 'key',
+    fingerprint: `${from}`,
+  };
+  runCommand(harness.node, resetConsumer('c', request), harness.now, (outcome) =>
     harness.onEnd('problem' in outcome ? outcome : null),
   );
   return harness;
@@ -134,12 +140,12 @@ describe('a reset', () => {
   });
 
   it('takes effect once if it is retried, also at the next master', () => {
-    const harness = consumerOf(2).reset({ from: 2 }, { key: 'once' }).delivers(2).ack(2);
+    const harness = consumerOf(2).reset({ from: 2 }, { idempotencyKey: 'once' }).delivers(2).ack(2);
     for (let other = 1; other < RESETS_KEPT; other += 1) harness.reset({ from: 'end' });
-    harness.restart().reset({ from: 2 }, { key: 'once' }).delivers();
+    harness.restart().reset({ from: 2 }, { idempotencyKey: 'once' }).delivers();
     const reused = { kind: 'rejected', problem: 'reset-key-reused' };
-    assert.deepEqual(harness.tryReset({ from: 1 }, { key: 'once' }), reused);
-    harness.reset({ from: 'end' }).reset({ from: 2 }, { key: 'once' }).delivers(2);
+    assert.deepEqual(harness.tryReset({ from: 1 }, { idempotencyKey: 'once' }), reused);
+    harness.reset({ from: 'end' }).reset({ from: 2 }, { idempotencyKey: 'once' }).delivers(2);
   });
 
   it('expires an ack that is still searching for the next message of its key', () => {

@@ -1,4 +1,5 @@
 /** The parsers of consumer requests, and of the consumer table in frames, acks and heartbeats. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { DEFAULT_SETTINGS } from '../../../src/lib/consumers/settings.ts';
@@ -8,7 +9,7 @@ import {
   parseConsumerName,
   parsePull,
   parseRetry,
-  parseSettings,
+  parseSettingsRequest,
 } from '../../../src/lib/wire/consumer-requests.ts';
 import {
   isTableVersion,
@@ -18,6 +19,7 @@ import {
 import { requireObject } from '../../../src/lib/wire/fields.ts';
 import { parseFrame } from '../../../src/lib/wire/frame.ts';
 import { CHANGE, TABLE } from '../consumer-table.ts';
+import { BASE_SETTINGS } from '../consumers/consumer-harness.ts';
 import { bytes, each, formatValue, itRejects, json } from './rejection-tables.ts';
 
 const ID = 'Zk3-Q1x8TtLm0.17.2';
@@ -33,18 +35,22 @@ describe('parseConsumerName', () => {
   ]);
 });
 
-describe('parseSettings', () => {
+describe('parseSettingsRequest', () => {
   it('gives absent and null settings their defaults', () => {
     const nulls = Object.fromEntries(Object.keys(DEFAULT_SETTINGS).map((name) => [name, null]));
-    for (const body of [{}, nulls]) assert.deepEqual(parseSettings(body), DEFAULT_SETTINGS);
+    for (const body of [{}, nulls]) assert.deepEqual(parseSettingsRequest(body), BASE_SETTINGS);
+  });
+
+  it('omits a flag that is to be kept', () => {
+    assert.ok(!('holdRetention' in parseSettingsRequest({ holdRetention: 'keep' })));
   });
 
   it('sorts a filter, and drops repeated alternatives', () => {
-    const { tags } = parseSettings({ tags: [['c'], ['b', 'a'], ['a', 'b']] });
+    const { tags } = parseSettingsRequest({ tags: [['c'], ['b', 'a'], ['a', 'b']] });
     assert.deepEqual(tags, [['a', 'b'], ['c']]);
   });
 
-  itRejects<unknown>(parseSettings, 'bad-request', [
+  itRejects<unknown>(parseSettingsRequest, 'bad-request', [
     [/'from' must be a seq from 1, or "end"/, ...each({ from: json('0 1.5 "start" "1"') })],
     [/'orderBy' must be a prefix/, ...each({ orderBy: json('1 ["a"]') })],
     [
@@ -58,7 +64,7 @@ describe('parseSettings', () => {
     [/'maxInFlight' must be an integer from 1 to 10000/, ...each({ maxInFlight: [0, 10_001] })],
     [/'holdRetention' must be true or false/, { holdRetention: 1 }],
   ]);
-  itRejects<unknown>(parseSettings, 'bad-tag', [
+  itRejects<unknown>(parseSettingsRequest, 'bad-tag', [
     [/./, ...each({ orderBy: ['', 'order:*'], tags: [[], ['a b']] })],
   ]);
 });

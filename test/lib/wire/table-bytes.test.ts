@@ -7,7 +7,7 @@ import { DEFAULT_SETTINGS } from '../../../src/lib/consumers/settings.ts';
 import type { TableSnapshot } from '../../../src/lib/consumers/table.ts';
 import { WHOLE_LIST } from '../../../src/lib/core/log/epochs.ts';
 import { ALTERNATIVES_MAX, TAG_BYTES_MAX, TAGS_MAX } from '../../../src/lib/core/tags/tags.ts';
-import { parseSettings } from '../../../src/lib/wire/consumer-requests.ts';
+import { parseSettingsRequest } from '../../../src/lib/wire/consumer-requests.ts';
 import { encodeFrame, parseFrame, readFrame } from '../../../src/lib/wire/frame.ts';
 import {
   decodeTable,
@@ -33,7 +33,7 @@ function tableWith(count: number, settings = (_: number) => DEFAULT_SETTINGS): T
 function largestSettings(n: number) {
   const tag = (a: number, b: number) => `${n}:${a}:${b}:`.padEnd(TAG_BYTES_MAX, 'x');
   const tags = range(1, ALTERNATIVES_MAX).map((a) => range(1, TAGS_MAX).map((b) => tag(a, b)));
-  return parseSettings({ tags });
+  return { ...DEFAULT_SETTINGS, ...parseSettingsRequest({ tags }) };
 }
 
 function encodeLine(consumers: TableSnapshot): Buffer {

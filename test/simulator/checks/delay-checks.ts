@@ -134,7 +134,7 @@ export class DelayChecks {
     // The table of a secondary may be ahead of its log, or behind a trim.
     const hasOpen = [...open.keys()].every((seq) => seq >= log.start && seq <= log.length);
     if (!hasOpen || !this.#world.checker.durability.holds(logId)) return;
-    const isHeld = (seq: number) => isEarly(log, seq, settings.delayMs ?? 0, time);
+    const isHeld = (seq: number) => isEarly(log, seq, settings.delayMs, time);
     const held = this.#listMatchesAhead(log, state, committed).filter(isHeld).length;
     const postponed = [...open.values()].filter(({ seq, status, dueAt }) =>
       status === DELAYED ? dueAt > time || isHeld(seq) : status === READY && isHeld(seq),

@@ -3,15 +3,16 @@
  * to any master, also a deposed one. A reset is retried with its key, sometimes after it has succeeded.
  */
 
+import { runCommand } from '../../../src/lib/consumers/access.ts';
 import {
   type Changed,
   putConsumer,
   resetConsumer,
   setPaused,
-} from '../../../src/lib/consumers/access.ts';
+} from '../../../src/lib/consumers/commands.ts';
 import { getTable } from '../../../src/lib/consumers/replica.ts';
 import type { ResetRequest, ResetTarget } from '../../../src/lib/consumers/reset.ts';
-import { type ConsumerSettings, dropDelaySettings } from '../../../src/lib/consumers/settings.ts';
+import type { SettingsRequest } from '../../../src/lib/consumers/settings.ts';
 import type { ConsumerState } from '../../../src/lib/consumers/state.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
 import type { Rejection } from '../../../src/lib/core/rejection.ts';
@@ -23,7 +24,7 @@ import { uncounted } from '../world/block-meter.ts';
 import { findConsumer } from '../world/find-consumer.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import { type ConsumerWorkload, DELAY_MS_MAX } from './consumer-workers.ts';
+import { type ConsumerWorkload, DELAY_MS_MAX, omitDelays } from './consumer-workers.ts';
 
 /** The longest pause between two requests, in ms. */
 const INTERVAL_MS_MAX = 2000;
@@ -51,11 +52,11 @@ export class ConsumerController {
   readonly #workload: ConsumerWorkload;
   readonly #world: World;
   readonly #name: string;
-  readonly #settings: ConsumerSettings;
+  readonly #settings: SettingsRequest;
   #resets = 0;
   #passes = 0;
 
-  constructor(workload: ConsumerWorkload, name: string, settings: ConsumerSettings) {
+  constructor(workload: ConsumerWorkload, name: string, settings: SettingsRequest) {
     this.#workload = workload;
     this.#world = workload.world;
     this.#name = name;
@@ -112,7 +113,7 @@ export class ConsumerController {
     const { definitions, choices } = this.#workload;
     const { description, fields } = change;
     const readDefinition = () =>
-      JSON.stringify([state.paused, state.settings, state.reset, state.generation]);
+      JSON.stringify([state.paused, state.settings, state.features, state.reset, state.generation]);
     const before = readDefinition();
     const afterSuccess = disruptChange(this.#world, choices, machine);
     const outcomes: (Changed | Rejection)[] = [];
@@ -146,7 +147,7 @@ export class ConsumerController {
     const { node, clock } = target.machine;
     this.#send(target, {
       description: isPaused ? 'a pause' : 'a resume',
-      send: (onEnd) => setPaused(node, this.#name, isPaused, clock, onEnd),
+      send: (onEnd) => runCommand(node, setPaused(this.#name, isPaused), clock, onEnd),
       fields: { isPaused },
     });
   }
@@ -156,10 +157,11 @@ export class ConsumerController {
     const { node, clock } = target.machine;
     const fields =
       delayMsMax === null ? {} : this.#workload.chooseDelays(this.#settings, delayMsMax);
-    const settings = { ...dropDelaySettings(this.#settings), ...fields };
+    const settings = { ...omitDelays(this.#settings), ...fields };
     this.#send(target, {
       description: `a PUT with ${JSON.stringify(fields)}`,
-      send: (onEnd) => putConsumer(node, { name: this.#name, id: '', settings }, clock, onEnd),
+      send: (onEnd) =>
+        runCommand(node, putConsumer({ name: this.#name, id: '', settings }), clock, onEnd),
       fields,
     });
   }
@@ -176,7 +178,7 @@ export class ConsumerController {
     ]);
     const body = { target, hasNewKeys: choices.happens(0.3) };
     this.#resets += 1;
-    return { ...body, key: `reset${this.#resets}`, fingerprint: JSON.stringify(body) };
+    return { ...body, idempotencyKey: `reset${this.#resets}`, fingerprint: JSON.stringify(body) };
   }
 
   #reset(request: ResetRequest, attempts: number): void {
@@ -196,16 +198,20 @@ export class ConsumerController {
     const { machine, state } = target;
     const { node, clock, id } = machine;
     const before = this.#workload.definitions.get(state);
-    const isRepeated = before.resetKeys.includes(request.key);
+    const isRepeated = before.resetKeys.includes(request.idempotencyKey);
     const fields = isRepeated ? {} : uncounted(() => this.#modelReset(target, before, request));
     const change: Change = {
-      description: `${request.key} ${request.fingerprint} as ${(fields.pass ?? before.pass).name}`,
-      send: (onEnd) => resetConsumer(node, this.#name, request, clock, onEnd),
+      description: `${request.idempotencyKey} ${request.fingerprint} as ${(fields.pass ?? before.pass).name}`,
+      send: (onEnd) => runCommand(node, resetConsumer(this.#name, request), clock, onEnd),
       fields,
     };
     const isChanged = this.#send(target, change, onSuccess);
     if (isRepeated) this.#world.reached('reset-repeated');
-    must('reset-applies-once', !(isRepeated && isChanged), `${id} applies ${request.key} again`);
+    must(
+      'reset-applies-once',
+      !(isRepeated && isChanged),
+      `${id} applies ${request.idempotencyKey} again`,
+    );
     if (!isChanged) return;
     const first = fields.pass?.first as number;
     const isExact = state.next === first && state.open.size === 0 && first >= node.trimmedStart;
@@ -215,7 +221,7 @@ export class ConsumerController {
 
   #modelReset({ machine, state }: Target, before: Model, request: ResetRequest): Partial<Model> {
     const { log, committed, trimmedStart } = machine.node;
-    const { target, hasNewKeys, key } = request;
+    const { target, hasNewKeys, idempotencyKey: key } = request;
     const from = 'from' in target && target.from !== 'end' ? target.from : null;
     let first = from ?? log.length + 1;
     while ('since' in target && first > trimmedStart && log.timeAt(first - 1) >= target.since)

@@ -3,7 +3,8 @@
  * `PUT` or the first `DELETE` reaches only a master that is about to be replaced.
  */
 
-import { deleteConsumer, putConsumer } from '../../../src/lib/consumers/access.ts';
+import { runCommand } from '../../../src/lib/consumers/access.ts';
+import { deleteConsumer, putConsumer } from '../../../src/lib/consumers/commands.ts';
 import { getCoordinator } from '../../../src/lib/consumers/coordinator.ts';
 import { DEFAULT_SETTINGS } from '../../../src/lib/consumers/settings.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
@@ -27,15 +28,15 @@ export function runOperator(workload: ConsumerWorkload): void {
     const id = workload.newConsumerId();
     definitions.created(id, Number.POSITIVE_INFINITY);
     if (isPutLost) world.isolate(machine, ISOLATED_MS);
-    putConsumer(
+    runCommand(
       machine.node,
-      { name: NAME, id, settings: DEFAULT_SETTINGS },
+      putConsumer({ name: NAME, id, settings: DEFAULT_SETTINGS }),
       machine.clock,
       () => {},
     );
   };
   const remove = (machine: Machine, master: Master) =>
-    deleteConsumer(machine.node, NAME, machine.clock, (rejection) => {
+    runCommand(machine.node, deleteConsumer(NAME), machine.clock, (rejection) => {
       if (rejection !== null && rejection.problem !== 'no-such-consumer') return;
       isDeleted = true;
       deliveryChecks.deleted(master, NAME);

@@ -4,10 +4,16 @@
  * crash, hang, fail and lose responses. In the seeds with delays they also snooze, and fail permanently.
  */
 
-import { putConsumer, retryDead, withConsumer } from '../../../src/lib/consumers/access.ts';
+import { runCommand, withConsumer } from '../../../src/lib/consumers/access.ts';
+import { putConsumer, retryDead } from '../../../src/lib/consumers/commands.ts';
 import type { DeliveryId, Nack, Snooze } from '../../../src/lib/consumers/delivery.ts';
 import { WORK_MAX } from '../../../src/lib/consumers/metered-log.ts';
-import { type ConsumerSettings, DEFAULT_SETTINGS } from '../../../src/lib/consumers/settings.ts';
+import {
+  DEFAULT_SETTINGS,
+  pickSettings,
+  SETTINGS,
+  type SettingsRequest,
+} from '../../../src/lib/consumers/settings.ts';
 import type { Rejection } from '../../../src/lib/core/rejection.ts';
 import type { Observer } from '../checks/checker.ts';
 import { ConsumerChecks, isResult, resultText } from '../checks/consumer-checks.ts';
@@ -87,8 +93,8 @@ export class ConsumerWorkload {
       else worker.pull();
     };
     for (const name of ['mailer', 'indexer'].slice(0, choices.upTo(2))) {
-      const settings: ConsumerSettings = {
-        ...DEFAULT_SETTINGS,
+      const settings: SettingsRequest = {
+        ...omitDelays(DEFAULT_SETTINGS),
         tags: choices.pick([null, [['red']], [['big', 'red'], [`${KEY_PREFIX}1`]]]),
         orderBy: choices.happens(0.7) ? KEY_PREFIX : null,
         ackTimeoutMs: 200 + choices.upTo(1800),
@@ -114,7 +120,7 @@ export class ConsumerWorkload {
 
   /** Generates the settings `delayMs` and `retryMs`. A master rejects a delay that retention would overtake. */
   chooseDelays(
-    { holdRetention }: ConsumerSettings,
+    { holdRetention }: SettingsRequest,
     msMax = DELAY_MS_MAX,
   ): { delayMs: number; retryMs: number } {
     const { choices, world } = this;
@@ -176,12 +182,12 @@ class Worker {
   readonly #workload: ConsumerWorkload;
   readonly #world: World;
   readonly #name: string;
-  readonly #settings: ConsumerSettings;
+  readonly #settings: SettingsRequest;
   #report = emptyReport();
   /** The deliveries whose result is being appended. */
   readonly #running = new Set<DeliveryId>();
 
-  constructor(workload: ConsumerWorkload, name: string, settings: ConsumerSettings) {
+  constructor(workload: ConsumerWorkload, name: string, settings: SettingsRequest) {
     this.#workload = workload;
     this.#world = workload.world;
     this.#name = name;
@@ -250,7 +256,7 @@ class Worker {
       // A dead letter would hold retention forever, so the operator retries it after the faults.
       const mustRetry = workload.isSettling && this.#settings.holdRetention;
       if (consumer.dead > 0 && (mustRetry || workload.fails(0.03))) {
-        retryDead(node, this.#name, null, clock, () => {});
+        runCommand(node, retryDead(this.#name, null), clock, () => {});
         this.#world.reached('dead-letter-retried');
       }
       const request = { ...report, max: choices.upTo(7) - 1 || (this.#world.isHealed ? 1 : 0) };
@@ -263,7 +269,12 @@ class Worker {
 
   #create({ id: nodeId, clock, node }: Machine): void {
     const id = this.#workload.newConsumerId();
-    putConsumer(node, { name: this.#name, id, settings: this.#settings }, clock, () => {});
+    runCommand(
+      node,
+      putConsumer({ name: this.#name, id, settings: this.#settings }),
+      clock,
+      () => {},
+    );
     node.master?.flush(clock);
     const state = findConsumer(node.master, this.#name)?.state;
     if (state?.id !== id) return;
@@ -322,4 +333,9 @@ class Worker {
 
 function emptyReport(): Report {
   return { ack: [], nack: [], extend: [], release: [], snooze: [] };
+}
+
+/** The settings as an older worker sends them. */
+export function omitDelays(settings: SettingsRequest): SettingsRequest {
+  return pickSettings(settings, (name) => SETTINGS[name].feature !== 'delays');
 }

@@ -1,7 +1,9 @@
 /** The slow path of a bulk append: this node confirms its leadership, or forwards the appends. */
+
 import type { Disposition } from '../../core/append-queue.ts';
 import { ForwardedAppend } from '../forward/forwarded-append.ts';
-import { confirmUnlessReplaced, isForwarded, MasterRetry } from '../forward/master-retry.ts';
+import { isForwarded, MasterRetry } from '../forward/master-retry.ts';
+import { confirmUnlessReplaced } from '../leadership-check.ts';
 import { Attempt, type AttemptHost } from './attempt.ts';
 import { type BulkAppend, type ResultSink, rejectAll } from './bulk-append.ts';
 

@@ -1,8 +1,9 @@
 /** The parts of a response that pulls share with the descriptions of consumers. */
+
 import type { Delivery } from '../../consumers/delivery.ts';
 import { deriveIdempotencyKey } from '../../consumers/idempotency-keys.ts';
+import { DEAD_MAX } from '../../consumers/limits.ts';
 import type { PullReport } from '../../consumers/pull.ts';
-import { DEAD_MAX } from '../../consumers/settings.ts';
 import type { ConsumerState } from '../../consumers/state.ts';
 import type { Log } from '../../core/log/log.ts';
 import { deliveryIdText } from '../../wire/consumer-requests.ts';

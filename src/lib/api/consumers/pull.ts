@@ -1,4 +1,5 @@
 /** `POST /consumers/{name}/pull` at the master: runs the core's `Pull`, and encodes its response. */
+
 import type { ServerResponse } from 'node:http';
 import { withConsumer } from '../../consumers/access.ts';
 import {
@@ -13,6 +14,7 @@ import { findWait, splitPreferences, type WaitPreference } from '../../http/head
 import { toHttpProblem } from '../../http/problems.ts';
 import type { RequestContext } from '../../http/server/request-context.ts';
 import { type PollPreferences, parsePollPreferences } from '../../wire/consumer-requests.ts';
+import type { PollWait } from '../forward/at-master.ts';
 import { isForwarded } from '../forward/master-retry.ts';
 import { PULL_BYTES_MAX, PULL_WAIT_MS_MAX } from '../limits.ts';
 import type { NodePort } from '../ports.ts';
@@ -20,12 +22,6 @@ import { ResponseWriter } from '../read/response-writer.ts';
 import { awaitVisible } from '../read/visibility.ts';
 import { runRequest } from './access.ts';
 import { addPulled, buildStreamOffer, formatReport, type Source } from './encoding.ts';
-
-/** The wait of a long poll. Its deadline stays the same if the request moves to another master. */
-export interface PollWait {
-  readonly preference: WaitPreference;
-  readonly deadline: number;
-}
 
 /** The preferences of a pull. */
 export interface Poll extends PollPreferences {

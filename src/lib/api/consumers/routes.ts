@@ -4,20 +4,19 @@
  */
 
 import { randomBytes, randomUUID } from 'node:crypto';
+import { type Command, noSuchConsumer, runCommand } from '../../consumers/access.ts';
 import {
   type Changed,
   deleteConsumer,
-  noSuchConsumer,
   putConsumer,
   resetConsumer,
   retryDead,
-  type Stored,
   setPaused,
-} from '../../consumers/access.ts';
-import type { PullRequest } from '../../consumers/pull.ts';
+} from '../../consumers/commands.ts';
 import { getTable } from '../../consumers/replica.ts';
+import { listSettingFeatures, type SettingFields } from '../../consumers/settings.ts';
 import type { ConsumerState } from '../../consumers/state.ts';
-import type { Feature } from '../../core/features.ts';
+import { FEATURES } from '../../core/features.ts';
 import type { Rejection } from '../../core/rejection.ts';
 import { parseIdempotencyKey, requireContentType } from '../../http/headers.ts';
 import { HttpProblem, toHttpProblem } from '../../http/problems.ts';
@@ -39,20 +38,14 @@ import {
   parseSettingsRequest,
 } from '../../wire/consumer-requests.ts';
 import { parseJson, requireObject } from '../../wire/fields.ts';
-import { ForwardedRequest } from '../forward/forwarded-request.ts';
-import {
-  confirmUnlessReplaced,
-  isForwarded,
-  MasterRetry,
-  NOT_MASTER_PROBLEMS,
-} from '../forward/master-retry.ts';
+import type { NeededFeatures } from '../../wire/older-versions.ts';
+import type { AtMaster, RequestForMaster } from '../forward/at-master.ts';
 import { readJsonBody } from '../json-body.ts';
-import { usesElections } from '../leadership-check.ts';
 import { CONSUMER_BODY_BYTES_MAX } from '../limits.ts';
-import { type NodePort, requireMaster } from '../ports.ts';
+import type { NodePort } from '../ports.ts';
 import { runRequest } from './access.ts';
 import { NamedLines } from './named-lines.ts';
-import { type Poll, parsePoll, servePull } from './pull.ts';
+import { parsePoll, servePull } from './pull.ts';
 import { PullStreamRequest } from './pull-stream.ts';
 import type { ConsumerViews } from './views.ts';
 
@@ -64,25 +57,22 @@ const ROUTES_WITH_QUERY = ['/{}/dead', '/{}/reset-preview'];
 type Serve = () => Promise<void>;
 
 /** What a member needs to forward a request, beyond its path and body. */
-interface Forwarding {
-  /** What an older master lacks if it does not know the request; default `consumers`. */
-  readonly feature?: Feature;
-  readonly poll?: Poll;
-  readonly idempotencyKey?: string;
+type Forwarding = Pick<RequestForMaster, 'needs' | 'poll' | 'wait' | 'idempotencyKey'>;
+
+/** A request whose body is parsed. */
+interface Parsed extends Forwarding {
+  readonly serve: Serve;
 }
 
-const DELAYS: Forwarding = { feature: 'delays' };
+const CONSUMERS: NeededFeatures = { route: 'consumers' };
+const DELAYS: NeededFeatures = { route: 'delays' };
 
-/** @param electionWaitMs how long a request waits for a master; null if the master is fixed */
-export function consumerRoutes(
-  port: NodePort,
-  views: ConsumerViews,
-  electionWaitMs: number | null,
-): Route[] {
-  const api = new ConsumerApi(port, views, electionWaitMs);
+export function consumerRoutes(port: NodePort, atMaster: AtMaster): Route[] {
+  const api = new ConsumerApi(port, atMaster);
   const one = (method: Route['method'], path: string, handle: Route['handle']) =>
     route(method, `/consumers${path}`, 'client', JSON_ONLY, (context) => {
       context.log = port.core;
+      context.features = FEATURES;
       if (!ROUTES_WITH_QUERY.includes(path)) parseQuery(context.query, []);
       return handle(context);
     });
@@ -109,13 +99,13 @@ export function consumerRoutes(
 class ConsumerApi {
   readonly #port: NodePort;
   readonly #views: ConsumerViews;
-  readonly #electionWaitMs: number | null;
+  readonly #atMaster: AtMaster;
   readonly #namedLines = new NamedLines();
 
-  constructor(port: NodePort, views: ConsumerViews, electionWaitMs: number | null) {
+  constructor(port: NodePort, atMaster: AtMaster) {
     this.#port = port;
-    this.#views = views;
-    this.#electionWaitMs = electionWaitMs;
+    this.#views = port.consumerViews;
+    this.#atMaster = atMaster;
   }
 
   list(context: RequestContext): Promise<void> {
@@ -140,35 +130,40 @@ class ConsumerApi {
   }
 
   put(context: RequestContext): void {
-    const port = this.#port;
-    this.#write(context, "tags=@('paid')", parseSettingsRequest, async (name, settings) => {
-      const request = { name, settings, id: generateId() };
-      const { state, isCreated } = await runRequest<Stored>(port, (now, onEnd) =>
-        putConsumer(port.core, request, now, onEnd),
-      );
-      await respondCounted(context, isCreated ? 201 : 200, this.#views.describe(state));
+    this.#write(context, "tags=@('paid')", (name, body) => {
+      const settings = parseSettingsRequest(body);
+      const serve = async () => {
+        const { state, isCreated } = await this.#run(
+          putConsumer({ name, settings, id: generateId() }),
+        );
+        await respondCounted(context, isCreated ? 201 : 200, this.#views.describe(state));
+      };
+      return { serve, needs: { ...CONSUMERS, fields: listSettingFeatures(body as SettingFields) } };
     });
   }
 
   delete(context: RequestContext): Promise<void> {
     this.#requireWritesHere(context);
-    const port = this.#port;
     const name = consumerName(context);
-    return this.#serveAtMaster(context, null, async () => {
-      await runRequest<null>(port, (now, onEnd) => deleteConsumer(port.core, name, now, onEnd));
+    const serve = async () => {
+      await this.#run(deleteConsumer(name));
       respond(context, 200, { name, deleted: true });
-    });
+    };
+    return this.#serveCommand(context, { serve }, null);
   }
 
   pull(context: RequestContext): void {
     const port = this.#port;
     const poll = parsePoll(context, port.now());
-    const serve = (name: string, request: PullRequest) => {
-      if (poll.lost === undefined) return servePull(port, context, name, request, poll);
-      const release = request.release.concat(this.#namedLines.reclaim(name, poll.lost));
-      return servePull(port, context, name, { ...request, release }, poll);
-    };
-    this.#write(context, 'max=10', parsePull, serve, { poll });
+    this.#write(context, 'max=10', (name, body) => {
+      const request = parsePull(body);
+      const serve = () => {
+        if (poll.lost === undefined) return servePull(port, context, name, request, poll);
+        const release = request.release.concat(this.#namedLines.reclaim(name, poll.lost));
+        return servePull(port, context, name, { ...request, release }, poll);
+      };
+      return { serve, poll, wait: poll.wait };
+    });
   }
 
   streamPulls(context: RequestContext): void {
@@ -179,39 +174,28 @@ class ConsumerApi {
   }
 
   retry(context: RequestContext): void {
-    const port = this.#port;
-    this.#write(context, 'seqs=@(17)', parseRetry, async (name, seqs) => {
-      const body = await runRequest<{ retried: number }>(port, (now, onEnd) =>
-        retryDead(port.core, name, seqs, now, onEnd),
-      );
-      respond(context, 200, body);
+    this.#write(context, 'seqs=@(17)', (name, body) => {
+      const command = retryDead(name, parseRetry(body));
+      return { serve: async () => respond(context, 200, await this.#run(command)) };
     });
   }
 
   setPaused(context: RequestContext, action: 'pause' | 'resume'): void {
-    const port = this.#port;
-    const parse = (body: unknown) => requireObject(body, `POST /consumers/{name}/${action}`);
-    const serve = async (name: string) => {
-      const { state } = await runRequest<Changed>(port, (now, onEnd) =>
-        setPaused(port.core, name, action === 'pause', now, onEnd),
-      );
-      await respondCounted(context, 200, this.#views.describe(state));
-    };
-    this.#write(context, '', parse, serve, DELAYS);
+    this.#write(context, '', (name, body) => {
+      requireObject(body, `POST /consumers/{name}/${action}`);
+      const command = setPaused(name, action === 'pause');
+      return { serve: () => this.#change(context, command), needs: DELAYS };
+    });
   }
 
   reset(context: RequestContext): void {
-    const port = this.#port;
     // This node may retry the request at the next master, so it needs a key even if the client has sent none.
-    const key = parseIdempotencyKey(context.req) ?? randomUUID();
-    const serve = async (name: string, body: ReturnType<typeof parseReset>) => {
-      const { state } = await runRequest<Changed>(port, (now, onEnd) =>
-        resetConsumer(port.core, name, { ...body, key }, now, onEnd),
-      );
-      await respondCounted(context, 200, this.#views.describe(state));
-    };
-    const idempotencyKey = String(context.req.headers['idempotency-key'] ?? key);
-    this.#write(context, 'from=1', parseReset, serve, { ...DELAYS, idempotencyKey });
+    const idempotencyKey = parseIdempotencyKey(context.req) ?? randomUUID();
+    const header = String(context.req.headers['idempotency-key'] ?? idempotencyKey);
+    this.#write(context, 'from=1', (name, body) => {
+      const command = resetConsumer(name, { ...parseReset(body), idempotencyKey });
+      return { serve: () => this.#change(context, command), needs: DELAYS, idempotencyKey: header };
+    });
   }
 
   previewReset(context: RequestContext): Promise<void> {
@@ -230,40 +214,58 @@ class ConsumerApi {
     return state;
   }
 
-  get #usesElections(): boolean {
-    return usesElections(this.#port, this.#electionWaitMs);
-  }
-
-  #read(context: RequestContext, serve: Serve, forwarding?: Forwarding): Promise<void> {
+  #run<Result extends object | null>(command: Command<Result>): Promise<Result> {
     const port = this.#port;
-    const confirmAndServe = async () => {
-      if (this.#usesElections) {
-        await confirmUnlessReplaced(port);
-        requireMaster(port);
-      }
-      // A fixed master does not know the consumers until it has recovered them.
-      const { activeMaster: master } = port.core;
-      if (master?.leadership === null) throw toHttpProblem(master.writeRejection() as Rejection);
-      await serve();
-    };
-    return this.#serveAtMaster(context, null, confirmAndServe, forwarding);
+    return runRequest<Result>(port, (now, onEnd) => runCommand(port.core, command, now, onEnd));
   }
 
-  /** Reads and validates the body, which may be absent, and serves the request at the master. */
-  #write<Body>(
+  /** Runs a command, and responds with the consumer's status. */
+  async #change(context: RequestContext, command: Command<Changed>): Promise<void> {
+    const { state } = await this.#run(command);
+    await respondCounted(context, 200, this.#views.describe(state));
+  }
+
+  async #read(context: RequestContext, read: Serve, needs = CONSUMERS): Promise<void> {
+    const serve = () => {
+      // A fixed master does not know the consumers until it has recovered them.
+      const { activeMaster: master } = this.#port.core;
+      if (master?.leadership === null) throw toHttpProblem(master.writeRejection() as Rejection);
+      return read();
+    };
+    await this.#atMaster.serve(context, { kind: 'read', serve, serveIfFixed: serve, needs });
+  }
+
+  async #serveCommand(
+    context: RequestContext,
+    parsed: Parsed,
+    body: Uint8Array | null,
+  ): Promise<void> {
+    const serveIfFixed = () => {
+      this.#requireWritesHere(context);
+      return parsed.serve();
+    };
+    await this.#atMaster.serve(context, {
+      kind: 'command',
+      needs: CONSUMERS,
+      body,
+      serveIfFixed,
+      ...parsed,
+    });
+  }
+
+  /** Reads and parses the body, which may be absent, and serves the request at the master. */
+  #write(
     context: RequestContext,
     example: string,
-    parse: (body: unknown) => Body,
-    serve: (name: string, body: Body) => Promise<void>,
-    forwarding?: Forwarding,
+    parse: (name: string, body: unknown) => Parsed,
   ): void {
     this.#requireWritesHere(context);
     const name = consumerName(context);
     const onBody = (bytes: Uint8Array) => {
-      const body = parse(parseJson(bytes));
+      const parsed = parse(name, parseJson(bytes));
       // The buffer is reused after this call.
-      const copy = this.#usesElections ? Buffer.from(bytes) : null;
-      return this.#serveAtMaster(context, copy, () => serve(name, body), forwarding);
+      const copy = this.#atMaster.usesElections ? Buffer.from(bytes) : null;
+      return this.#serveCommand(context, parsed, copy);
     };
     const { 'content-length': length = '0', 'transfer-encoding': encoding } = context.req.headers;
     // CSRF protection: a web page can send a POST without a body to any site, but not a POST with a
@@ -275,45 +277,10 @@ class ConsumerApi {
   }
 
   #requireWritesHere({ req }: RequestContext): void {
-    if (this.#usesElections || this.#port.core.activeMaster !== null) return;
+    if (this.#atMaster.usesElections || this.#port.core.activeMaster !== null) return;
     const detail = 'this request goes to the master; a secondary only lists the consumers';
     const headers = { Allow: req.method === 'POST' ? '' : 'GET, HEAD' };
     throw new HttpProblem('method-not-allowed', detail, {}, headers);
-  }
-
-  /**
-   * Serves the request here if this node is the master. Forwards it if this node is not the master,
-   * or steps down while serving it.
-   */
-  async #serveAtMaster(
-    context: RequestContext,
-    body: Uint8Array | null,
-    serve: Serve,
-    forwarding: Forwarding = {},
-  ): Promise<void> {
-    const port = this.#port;
-    if (!this.#usesElections || isForwarded(context)) return serve();
-    try {
-      if (port.core.activeMaster !== null) return await serve();
-    } catch (error) {
-      const isDeposed = error instanceof HttpProblem && NOT_MASTER_PROBLEMS.includes(error.problem);
-      if (!isDeposed || port.core.activeMaster !== null) throw error;
-    }
-    // A pull whose wait has run out is forwarded like any other request, so it may still wait for
-    // an election.
-    const wait = forwarding.poll?.wait ?? null;
-    const waitMs = wait === null ? 0 : Math.ceil(wait.deadline - port.now());
-    const left = wait !== null && waitMs > 0 ? { ...wait.preference, waitMs } : null;
-    const retry = new MasterRetry(port, context, left, this.#electionWaitMs as number, false);
-    context.res.once('close', () => retry.cancel());
-    // If this node is elected meanwhile, it may also step down again before the response.
-    const serveHere = () => this.#serveAtMaster(context, body, serve, forwarding);
-    const serveIfFixed = () => {
-      if (!['GET', 'HEAD'].includes(context.req.method as string)) this.#requireWritesHere(context);
-      return serve();
-    };
-    const options = { body, feature: 'consumers', serveIfFixed, ...forwarding } as const;
-    await retry.run(new ForwardedRequest(context, wait?.preference ?? null, serveHere, options));
   }
 }
 

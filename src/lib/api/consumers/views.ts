@@ -4,6 +4,7 @@ import type { Consumer } from '../../consumers/consumer.ts';
 import { getCoordinator } from '../../consumers/coordinator.ts';
 import { DelayedCount } from '../../consumers/delayed-count.ts';
 import { deriveIdPrefix } from '../../consumers/idempotency-keys.ts';
+import { DEAD_MAX } from '../../consumers/limits.ts';
 import type { MeteredLog } from '../../consumers/metered-log.ts';
 import { getTable } from '../../consumers/replica.ts';
 import {
@@ -12,7 +13,6 @@ import {
   type ResetTarget,
   resolveTarget,
 } from '../../consumers/reset.ts';
-import { addDelaySettings, DEAD_MAX } from '../../consumers/settings.ts';
 import { type ConsumerState, DEAD, type OpenMessage } from '../../consumers/state.ts';
 import {
   type ConsumerCounts,
@@ -80,8 +80,7 @@ export class ConsumerViews {
 
   /** @param deadline when to stop counting; null to wait for the exact backlog */
   async describe(state: ConsumerState, deadline: number | null = null) {
-    const { name, acked, paused = false } = state;
-    const settings = addDelaySettings(state.settings);
+    const { name, settings, acked, paused = false } = state;
     const { oldestTime, delayed, ...counts } = await this.#count(state, deadline);
     const lagMs = oldestTime === 0 ? 0 : Math.max(0, Date.now() - oldestTime);
     // One alternative is shown in the short form, as it is usually written.

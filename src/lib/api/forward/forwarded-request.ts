@@ -3,29 +3,23 @@
  * those of consumers. All are safe to repeat.
  */
 
-import type { Feature } from '../../core/features.ts';
-import { CONDITIONS, parsePrefer, type WaitPreference } from '../../http/headers.ts';
+import { CONDITIONS, type WaitPreference } from '../../http/headers.ts';
 import { sendWithToken } from '../../http/outbound/bearer-token.ts';
 import { readChunks } from '../../http/outbound/chunks.ts';
 import { toHttpProblem } from '../../http/problems.ts';
 import { type RequestContext, readyForMore, send } from '../../http/server/request-context.ts';
-import type { Route } from '../../http/server/server.ts';
 import { discardConnection, fetchPeer } from '../../replication/peer-fetch.ts';
 import { readResponseBody } from '../../replication/peer-rpc.ts';
 import { parseProblemName } from '../../wire/append-result.ts';
 import type { PollPreferences } from '../../wire/consumer-requests.ts';
 import { tryParseObject } from '../../wire/fields.ts';
-import { mayHaveElectedMaster } from '../leadership-check.ts';
+import { findMissingFeature, type NeededFeatures } from '../../wire/older-versions.ts';
 import { SMALL_BODY_BYTES_MAX } from '../limits.ts';
-import type { NodePort } from '../ports.ts';
 import {
   type AttemptOutcome,
-  confirmUnlessReplaced,
   FORWARDED,
   type ForwardAttempt,
   type Forwardable,
-  isForwarded,
-  MasterRetry,
   NOT_MASTER_PROBLEMS,
 } from './master-retry.ts';
 
@@ -45,37 +39,11 @@ const HOP_HEADERS = [
   'preference-applied',
 ];
 
-/**
- * Makes a route of the master available at every member.
- * @param electionWaitMs how long a request without a preference waits for a master; null if the
- *   master is fixed
- */
-export function withForwarding(
-  port: NodePort,
-  electionWaitMs: number | null,
-  served: Route,
-): Route {
-  if (electionWaitMs === null) return served;
-  const handle = (context: RequestContext): void | Promise<void> => {
-    const { req, res, query } = context;
-    const isForMaster = req.method === 'DELETE' || new URLSearchParams(query).has('w');
-    const serve = () => served.handle(context);
-    if (!isForMaster || !mayHaveElectedMaster(port)) return serve();
-    context.log = port.core;
-    if (isForwarded(context)) return confirmUnlessReplaced(port).then(serve);
-    const preference = parsePrefer(req.headers.prefer);
-    const retry = new MasterRetry(port, context, preference, electionWaitMs);
-    res.once('close', () => retry.cancel());
-    return retry.run(new ForwardedRequest(context, preference, serve));
-  };
-  return { ...served, handle };
-}
-
-interface ForwardOptions {
+export interface ForwardOptions {
   /** JSON; null for a request without a body. */
   readonly body?: Uint8Array | null;
-  /** The feature that a master lacks if it does not know the route. */
-  readonly feature?: Feature;
+  /** What an older master may lack. */
+  readonly needs?: NeededFeatures;
   /** Makes the retries of a reset take effect once. */
   readonly idempotencyKey?: string | undefined;
   readonly serveIfFixed?: Forwardable['serveIfFixed'];
@@ -130,10 +98,8 @@ export class ForwardedRequest implements Forwardable {
     const body = await readResponseBody(response, signal, SMALL_BODY_BYTES_MAX);
     const fields = tryParseObject(body) ?? {};
     const problem = parseProblemName(fields);
-    // This node has accepted the body, and only the fields of delays are newer than their routes.
-    const hasUnknownField = status === 400 && String(fields.detail).startsWith('unknown field');
-    const feature = hasUnknownField ? 'delays' : this.#options.feature;
-    if ((problem === 'not-found' || hasUnknownField) && feature !== undefined) {
+    const feature = findMissingFeature(this.#options.needs ?? {}, problem, fields);
+    if (feature !== undefined) {
       this.#context.fail(toHttpProblem({ kind: 'rejected', problem: 'old-member', feature }));
       return 'done';
     }

@@ -71,16 +71,6 @@ export function isForwarded({ req }: RequestContext): boolean {
   return req.headers[FORWARDED] !== undefined;
 }
 
-/**
- * The leadership check for a forwarded request. Throws a 421 if this node still acts as the master but no majority confirms
- * it. If it has stepped down, serving the request produces that rejection.
- */
-export async function confirmUnlessReplaced(port: NodePort): Promise<void> {
-  const isSettled = port.core.activeMaster === null || (await confirmLeadership(port));
-  if (!isSettled && port.core.activeMaster !== null)
-    throw toHttpProblem(port.core.notMasterRejection(port.now()));
-}
-
 export class MasterRetry {
   readonly #port: NodePort;
   readonly #context: RequestContext;
@@ -105,7 +95,7 @@ export class MasterRetry {
     context: RequestContext,
     preference: WaitPreference | null,
     electionWaitMs: number,
-    mayWait = context.req.method !== 'DELETE',
+    mayWait = true,
   ) {
     this.#port = port;
     this.#context = context;

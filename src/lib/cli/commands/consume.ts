@@ -1,8 +1,10 @@
 /** `replicated-log consume`: a worker that runs a program for each message of a consumer. */
+
 import type { ConsumeOptions, ReplicatedLogClient } from '../../../client.ts';
 import { expiredText, failedText, skippedText } from '../../client/consume/reports.ts';
 import type { Delivery, HandlerContext } from '../../client/consume/types.ts';
-import { DELAY_MS_MAX, NACK_DELAY_MS_MAX } from '../../consumers/settings.ts';
+import { DELAY_MS_MAX, NACK_DELAY_MS_MAX } from '../../consumers/limits.ts';
+import type { SettingName } from '../../consumers/settings.ts';
 import { watchPipeReader } from '../../platform/broken-pipe.ts';
 import { printableJson } from '../../runtime/logging/printable.ts';
 import { supportNohup } from '../../runtime/process/signals.ts';
@@ -77,7 +79,7 @@ ${TOKEN_NOTE}`,
       );
     requireName(name);
     const report = createReport(call, name);
-    const options = { ...pickSettings(call), ...createCallbacks(report) };
+    const options = { ...parseSettingFlags(call), ...createCallbacks(report) };
     const client = createClient(call);
     supportNohup();
     // Fails fast if no node responds at startup. After that, the worker retries without limit.
@@ -106,7 +108,8 @@ ${TOKEN_NOTE}`,
   },
 };
 
-function pickSettings(call: Call): ConsumeOptions {
+/** Does not compile if a setting has no flag. */
+function parseSettingFlags(call: Call): ConsumeOptions & Record<SettingName, unknown> {
   call.requireAtMostOne('hold-retention', 'no-hold-retention');
   const timeoutMs = call.seconds('ack-timeout');
   const handlerTimeoutMs = call.seconds('handler-timeout');

@@ -1,5 +1,5 @@
 /** The errors with which a handler chooses what happens to its message, and how a worker recognizes them. */
-import { DELAY_MS_MAX } from '../../consumers/settings.ts';
+import { DELAY_MS_MAX } from '../../consumers/limits.ts';
 
 /**
  * A process may load several copies of this package, such as its CommonJS and ES module builds, and

@@ -1,52 +1,80 @@
-/** What the client does if a master or a member predates delays, pauses and resets. */
-import { NACK_DELAY_MS_MAX, RETRY_BASE_MS } from '../../consumers/settings.ts';
-import { isBadRequest, ProblemError } from '../errors.ts';
-import type { Settlement } from './pull.ts';
-import type { ConsumerOptions } from './types.ts';
+/** What the client does if a master or a member lacks a feature of consumers. */
 
-/** How an older master rejects the newer fields. It has been released, so its wording is fixed. */
-const UNKNOWN_FIELD = /^unknown field '(delayMs|retryMs|snooze|permanent)'/;
+import { NACK_DELAY_MS_MAX } from '../../consumers/limits.ts';
+import {
+  DEFAULT_SETTINGS,
+  listSettingFeatures,
+  pickSettings,
+  SETTING_NAMES,
+  SETTINGS,
+  type SettingFields,
+} from '../../consumers/settings.ts';
+import type { Feature } from '../../core/features.ts';
+import { findMissingFeature, type NeededFeatures } from '../../wire/older-versions.ts';
+import { ProblemError } from '../errors.ts';
+import type { Settlement } from './pull.ts';
+
 /** The error of a snooze that is sent as a nack. A dead letter may keep it. */
 const SNOOZE_ERROR = 'snoozed, but a node runs a version without snoozes';
 
+/** The settings that some versions with consumers lack. */
+const NEWER_SETTINGS = SETTING_NAMES.filter((name) => SETTINGS[name].feature !== 'consumers');
 /** The fields of a consumer's status that older nodes do not send. */
-const STATUS_DEFAULTS = { delayMs: 0, retryMs: RETRY_BASE_MS, paused: false, delayed: 0, acked: 0 };
+const STATUS_DEFAULTS = {
+  ...pickSettings(DEFAULT_SETTINGS, (name) => NEWER_SETTINGS.includes(name)),
+  paused: false,
+  delayed: 0,
+  acked: 0,
+};
 
 export function addStatusDefaults<Status extends object>(status: Status): Status {
   const missing = Object.entries(STATUS_DEFAULTS).filter(([field]) => !(field in status));
   return { ...status, ...Object.fromEntries(missing) };
 }
 
-/** The settings for an older master, which always applies the defaults of the newer ones. Rethrows any other error. */
-export function dropDefaultDelays(
-  { delayMs, retryMs, ...others }: Pick<ConsumerOptions, 'delayMs' | 'retryMs'>,
-  error: unknown,
-): object {
-  const hasDefaults = (delayMs ?? 0) === 0 && (retryMs ?? RETRY_BASE_MS) === RETRY_BASE_MS;
-  if (isOldMember(error) && hasDefaults && (delayMs !== undefined || retryMs !== undefined))
-    return others;
-  throw error;
+/** Sends settings. Those that an older master lacks are omitted if they have their defaults, which it applies anyway. */
+export async function sendSettings<Value>(
+  settings: SettingFields,
+  send: (settings: SettingFields) => Promise<Value>,
+): Promise<Value> {
+  try {
+    return await send(settings);
+  } catch (error) {
+    const needs = { fields: listSettingFeatures(settings) };
+    const feature = isOldMember(error) ? error.fields.feature : findLacked(needs, error);
+    const unknown = NEWER_SETTINGS.filter(
+      (name) => SETTINGS[name].feature === feature && settings[name] !== undefined,
+    );
+    if (unknown.length === 0) throw error;
+    const needed = unknown.find(
+      (name) => settings[name] !== null && settings[name] !== DEFAULT_SETTINGS[name],
+    );
+    if (needed !== undefined) explainOlderNode(`'${needed}'`, needs, error);
+    return sendSettings(
+      pickSettings(settings, (name) => !unknown.includes(name)),
+      send,
+    );
+  }
 }
 
-function isOldMember(error: unknown): boolean {
+/**
+ * Rethrows an error. An older node's rejection becomes 409 `old-member`, as at a forwarding member.
+ * @param subject the call or the option that needs these features
+ */
+export function explainOlderNode(subject: string, needs: NeededFeatures, error: unknown): never {
+  const feature = findLacked(needs, error);
+  if (feature === undefined) throw error;
+  const detail = `the node runs a version that does not support ${subject}: upgrade all nodes first`;
+  throw new ProblemError(409, 'old-member', detail, { ...(error as ProblemError).fields, feature });
+}
+
+function findLacked(needs: NeededFeatures, error: unknown): Feature | undefined {
+  if (!(error instanceof ProblemError)) return undefined;
+  return findMissingFeature(needs, error.problem, { ...error.fields, detail: error.detail });
+}
+
+function isOldMember(error: unknown): error is ProblemError {
   return error instanceof ProblemError && error.problem === 'old-member';
-}
-
-/** Rethrows an error. An older master's rejection of a newer field becomes 409 `old-member`, as at a forwarding member. */
-export function explainUnknownField(error: unknown): never {
-  const field = isBadRequest(error) ? UNKNOWN_FIELD.exec(error.detail)?.[1] : undefined;
-  throw field === undefined ? error : buildOldMemberError(`'${field}'`, error as ProblemError);
-}
-
-/** As `explainUnknownField`, for the route of the method `call`. */
-export function explainUnknownRoute(call: string, error: unknown): never {
-  const isUnknown = error instanceof ProblemError && error.problem === 'not-found';
-  throw isUnknown ? buildOldMemberError(`${call}()`, error) : error;
-}
-
-function buildOldMemberError(missing: string, { fields }: ProblemError): ProblemError {
-  const detail = `the node runs a version that does not support ${missing}: upgrade all nodes first`;
-  return new ProblemError(409, 'old-member', detail, { ...fields, feature: 'delays' });
 }
 
 /** Whether a pull was rejected because of its snoozes or permanent nacks. Such a pull has settled nothing. */
@@ -54,7 +82,8 @@ export function needsDowngrade(
   { nack = [], snooze }: Partial<Settlement>,
   error: unknown,
 ): boolean {
-  return isOldMember(error) && (snooze !== undefined || nack.some(({ permanent }) => permanent));
+  const isOlder = isOldMember(error) || findLacked({ fields: ['delays'] }, error) !== undefined;
+  return isOlder && (snooze !== undefined || nack.some(({ permanent }) => permanent));
 }
 
 /** Replaces the snoozes and permanent nacks of a pull with ordinary nacks. */

@@ -1,4 +1,6 @@
 /** The requests under `/consumers`. Changes go to the master, and are retried without limit because all are idempotent. */
+
+import { pickSettings, type SettingName } from '../../consumers/settings.ts';
 import { newKey } from '../append/idempotency-key.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { isRetryable, ProblemError } from '../errors.ts';
@@ -16,10 +18,9 @@ import { isUnsent, type NodeRequest, type Transport } from '../transport.ts';
 import {
   addStatusDefaults,
   downgrade,
-  dropDefaultDelays,
-  explainUnknownField,
-  explainUnknownRoute,
+  explainOlderNode,
   needsDowngrade,
+  sendSettings,
 } from './older-nodes.ts';
 import { NO_SETTLEMENT, type PullBody, type Pulled } from './pull.ts';
 import { PullStream } from './pull-stream.ts';
@@ -28,7 +29,8 @@ import type { ConsumerInfo, ConsumerOptions, DeadLetter, DeadLetterOptions } fro
 
 const JSON_BODY = { 'content-type': 'application/json' };
 
-type Settings = Omit<ConsumerOptions, 'holdRetention'> & {
+/** Does not compile if the public options lack a setting. */
+type Settings = Pick<ConsumerOptions, Exclude<SettingName, 'holdRetention'>> & {
   readonly holdRetention?: boolean | 'keep' | undefined;
 };
 
@@ -80,11 +82,10 @@ export class ConsumerRequests {
       if (typeof value === 'number' && !Number.isFinite(value))
         throw new RangeError(`${setting} must be an integer; got ${value}`);
     }
-    const put = (body: object) =>
-      this.#sendToMaster(scope, call, withBody('PUT', consumerPath(name), body), readInfo);
-    return put(settings)
-      .catch(explainUnknownField)
-      .catch((error) => put(dropDefaultDelays(settings, error)));
+    const path = consumerPath(name);
+    return sendSettings(settings, (body) =>
+      this.#sendToMaster(scope, call, withBody('PUT', path, body), readInfo),
+    );
   }
 
   /** As `create`, but an existing consumer keeps its `holdRetention` if the options omit it. */
@@ -122,7 +123,7 @@ export class ConsumerRequests {
       return this.#retryAtMaster(scope, call, attempt, options.onFailure);
     };
     try {
-      return await send(body).catch(explainUnknownField);
+      return await send(body);
     } catch (error) {
       if (!needsDowngrade(body, error)) throw error;
     }
@@ -188,7 +189,7 @@ export class ConsumerRequests {
     const call = `${action}Consumer`;
     const request = withBody('POST', `${consumerPath(name)}/${action}`, {});
     return this.#sendToMaster(scope, call, request, readInfo).catch((error) =>
-      explainUnknownRoute(call, error),
+      explainOlderNode(`${call}()`, { route: 'delays' }, error),
     );
   }
 
@@ -199,7 +200,7 @@ export class ConsumerRequests {
     const headers = { ...JSON_BODY, 'idempotency-key': `"${newKey()}"` };
     const request = { ...withBody('POST', `${consumerPath(name)}/reset`, body), headers };
     return this.#sendToMaster(scope, call, request, readInfo).catch((error) =>
-      explainUnknownRoute(call, error),
+      explainOlderNode(`${call}()`, { route: 'delays' }, error),
     );
   }
 
@@ -210,7 +211,9 @@ export class ConsumerRequests {
       'from' in position ? { from: String(position.from) } : position,
     );
     const path = `${consumerPath(name)}/reset-preview?${query}`;
-    return this.#read(scope, path, readPreview).catch((error) => explainUnknownRoute(call, error));
+    return this.#read(scope, path, readPreview).catch((error) =>
+      explainOlderNode(`${call}()`, { route: 'delays' }, error),
+    );
   }
 
   async delete(scope: CancelScope, name: string): Promise<void> {
@@ -315,11 +318,8 @@ function consumerPath(name: string): string {
 }
 
 function copySettings(options: Settings): Settings {
-  const { from, orderBy, ackTimeoutMs, maxAttempts, maxInFlight } = options;
-  const { holdRetention, delayMs, retryMs } = options;
   const tags = options.tags === undefined ? undefined : copyFilter(options.tags);
-  const limits = { ackTimeoutMs, maxAttempts, maxInFlight };
-  return { tags, from, orderBy, ...limits, holdRetention, delayMs, retryMs };
+  return { ...pickSettings(options, () => true), tags };
 }
 
 function isMissing(error: unknown): boolean {
@@ -335,7 +335,8 @@ function required(isValid: boolean, value: Json): Json {
   throw new TypeError('the response is not from the consumer API of a node');
 }
 
-function readInfo(body: Json): ConsumerInfo {
+/** Does not compile if the public status lacks a setting. */
+function readInfo(body: Json): ConsumerInfo & Pick<ConsumerInfo, SettingName> {
   return addStatusDefaults(required(body?.ackTimeoutMs > 0 && body.maxInFlight > 0, body));
 }
 

@@ -11,7 +11,8 @@
  * critical if it may cause a crash (`timedOut`) or cannot afford one (its last attempt), and is never
  * held together with prefetched messages; see `#admit`.
  */
-import { IN_FLIGHT_MAX } from '../../consumers/settings.ts';
+import { IN_FLIGHT_MAX } from '../../consumers/limits.ts';
+import { findFixedDifference } from '../../consumers/settings.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { NoAnswerError, ProblemError } from '../errors.ts';
 import { nextTurn } from '../real-timers.ts';
@@ -409,9 +410,7 @@ class Worker {
     this.#isInfoStale = false;
     const { name } = this.#info;
     const info = await this.#parts.requests.describeAtMaster(scope, name);
-    const setting = (['tags', 'from', 'orderBy'] as const).find(
-      (fixed) => JSON.stringify(info[fixed]) !== JSON.stringify(this.#info[fixed]),
-    );
+    const setting = findFixedDifference(info, this.#info);
     this.#info = info;
     if (setting === undefined) return;
     const detail = `the consumer '${name}' was deleted and created again with another '${setting}'`;

@@ -43,6 +43,8 @@ export class RequestContext implements Origin {
    * Whether another request is pipelined behind this one, so that the connection must stay open.
    */
   hasPipelinedNext = false;
+  /** If set, `bad-request` announces them, so that a client can recognize a node that is too old. */
+  features: readonly string[] | undefined;
   readonly #logger: RequestLog;
   #requestId: string | null = null;
 
@@ -132,7 +134,8 @@ export class RequestContext implements Origin {
     if (this.hasPipelinedNext) delete headers.Connection;
     this.isLast = headers.Connection === 'close';
     const all = [...Object.entries(headers).flat(), ...this.logHeaders()];
-    send(res, problem.status, problem.body(requestId), all);
+    const features = problem.problem === 'bad-request' ? this.features : undefined;
+    send(res, problem.status, problem.body(requestId, features), all);
   }
 }
 

@@ -23,9 +23,9 @@ function handover(
   };
   const withdrawHandover = () => {};
   const leadership = { logId: 'L', epoch: 2, writer: 'W' };
-  const consumers = { mayHandOver: true };
+  const service = { mayHandOver: true };
   const master = {
-    consumers,
+    service,
     offerHandover,
     withdrawHandover,
     listHoldersAgainst: () => [],

@@ -1,0 +1,29 @@
+/** The limits of consumers. They keep the table of all consumers within one frame. */
+
+export const CONSUMERS_MAX = 256;
+export const IN_FLIGHT_MAX = 10_000;
+/** With this many dead letters, a consumer stops delivering. */
+export const DEAD_MAX = 10_000;
+/** With this many open messages, a consumer takes no new ones from the log. */
+export const OPEN_MAX = 30_000;
+/** With this many open messages in all consumers together, only `OPEN_GUARANTEED` applies. */
+export const TABLE_OPEN_MAX = 500_000;
+/** A consumer may always have this many open messages, even beyond `TABLE_OPEN_MAX`. */
+export const OPEN_GUARANTEED = 1000;
+/** A backlog is counted up to this many messages. */
+export const BACKLOG_MAX = 100_000;
+/** A dead letter's error is shortened to this many characters. */
+export const ERROR_LENGTH_MAX = 1000;
+/**
+ * The limit for the errors of all dead letters together, in characters. Further errors are not
+ * kept.
+ */
+export const TABLE_ERRORS_LENGTH_MAX = 4_000_000;
+/** The delay after a nack doubles up to this. */
+export const RETRY_MAX_MS = 60 * 60 * 1000;
+/** The longest delay that a nack can request. */
+export const NACK_DELAY_MS_MAX = 24 * 60 * 60 * 1000;
+/** The limit of `delayMs`, and of a snooze. */
+export const DELAY_MS_MAX = 366 * 24 * 60 * 60 * 1000;
+/** How long a request waits for a majority, in ms. */
+export const MAJORITY_WAIT_MS = 5000;

@@ -1,0 +1,16 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { SETTING_NAMES, SETTINGS } from '../../src/lib/consumers/settings.ts';
+import { textOf } from '../docs/pages.ts';
+
+const { schemas } = JSON.parse(textOf('src/lib/api/openapi.json')).components;
+
+it('describes every consumer setting, with its range, in the request and in the status', () => {
+  const { properties } = schemas.ConsumerSettings;
+  assert.deepEqual(Object.keys(properties), SETTING_NAMES);
+  for (const [name, rule] of Object.entries(SETTINGS)) {
+    assert.ok(name in schemas.Consumer.properties, name);
+    const { minimum, maximum } = properties[name];
+    if (rule.kind === 'integer') assert.deepEqual([minimum, maximum], rule.range, name);
+  }
+});
