@@ -11,7 +11,13 @@ import { oneShotBody } from '../replication/one-shot-body.ts';
 import { describeTlsError } from '../replication/tls-errors.ts';
 import { Backoff, type RetryOptions } from './backoff.ts';
 import { CancelScope } from './cancel-scope.ts';
-import { buildProblemError, NoAnswerError, OtherLogError, ProblemError } from './errors.ts';
+import {
+  buildProblemError,
+  DeadlineError,
+  NoAnswerError,
+  OtherLogError,
+  ProblemError,
+} from './errors.ts';
 import { StallWarning } from './stall-warning.ts';
 
 /** How much of an error body is read; a proxy may send a whole HTML page. */
@@ -273,6 +279,12 @@ export function toClientError(url: string, error: unknown): ProblemError | NoAns
   const detail = cause?.code === undefined ? message : `${message}: ${cause.code}`;
   const reason = describeTlsError(error) ?? detail;
   return new NoAnswerError(`no response from ${url}: ${reason}`, { cause: error, silent: [url] });
+}
+
+/** Whether the deadline of a scope has caused this error. */
+export function isTimeout(error: unknown): boolean {
+  if (!(error instanceof NoAnswerError)) return false;
+  return error instanceof DeadlineError || isTimeout(error.cause);
 }
 
 /** An error thrown by `fetch`. Node puts the code on its cause, and Bun on the error itself. */

@@ -42,6 +42,11 @@ export interface HedgeOptions<Value> {
    * other nodes are tried only after a failure.
    */
   readonly mayHedgeTo?: (scope: CancelScope, url: string) => Promise<boolean>;
+  /**
+   * Called when a request starts. Its result is called when the request ends, with whether the call
+   * was aborted before the node responded.
+   */
+  readonly watch?: (url: string) => (isAborted: boolean) => void;
   send(attempt: ReadAttempt): Promise<Value>;
   /** Whether another node is tried after this error. */
   isRetryable(error: unknown): boolean;
@@ -159,9 +164,16 @@ export function hedge<Value>(
         attempt.phase = 'downloading';
       };
       const send = async () => options.send({ url, scope: attempt.scope, isHedge, onHeaders });
+      const onEnd = options.watch?.(url);
       send().then(
-        (value) => onSuccess(attempt, value),
-        (error) => onFailure(attempt, error),
+        (value) => {
+          onEnd?.(false);
+          onSuccess(attempt, value);
+        },
+        (error) => {
+          onEnd?.(outer.isOver && !isSettled && attempt.phase === 'waiting');
+          onFailure(attempt, error);
+        },
       );
     };
 

@@ -7,6 +7,8 @@ import type { CancelScope } from '../cancel-scope.ts';
 import { NoAnswerError } from '../errors.ts';
 import { parseLogId, type Transport } from '../transport.ts';
 
+export const POSITION_REQUEST = { method: 'HEAD', path: '/messages' } as const;
+
 export interface Position {
   /** The seq of the first retained message. */
   readonly start: number;
@@ -48,7 +50,7 @@ export async function fetchPosition(
   url: string,
 ): Promise<Position | null> {
   try {
-    const opened = await transport.open(scope, url, { method: 'HEAD', path: '/messages' });
+    const opened = await transport.open(scope, url, POSITION_REQUEST);
     opened.scope.close();
     return parsePosition(opened.response.headers);
   } catch {

@@ -5,10 +5,10 @@
  */
 import type { Health } from '../admin/health.ts';
 import { CancelScope } from '../cancel-scope.ts';
-import { DeadlineError, NoAnswerError } from '../errors.ts';
-import type { Transport } from '../transport.ts';
-import { HEDGE_MS, type SkippedNode } from './hedge.ts';
+import { isTimeout, type Transport } from '../transport.ts';
+import { HEDGE_MS, type HedgeOptions, type SkippedNode } from './hedge.ts';
 import { fetchPosition } from './position.ts';
+import { SilenceCheck } from './silence-check.ts';
 
 /** During a detour, the preferred node is probed at most this often, in ms. */
 export const PROBE_INTERVAL_MS = 1000;
@@ -19,6 +19,8 @@ interface Detour {
   url: string;
   /** Whether reads came here before the timeout of the preferred node had passed. */
   isEarly: boolean;
+  /** The node that `SilenceCheck` has timed out. A hedge that skips it is not early. */
+  timedOutUrl?: string;
   /** The longest log that a read has seen during the detour. */
   length: number;
   /** When the last probe, or the detour, began. */
@@ -26,16 +28,14 @@ interface Detour {
 }
 
 /** The nodes of one read, as `hedge` takes them. */
-export interface ReadPlan {
-  readonly urls: readonly string[];
-  readonly mayHedgeTo?: (scope: CancelScope, url: string) => Promise<boolean>;
-}
+export type ReadPlan = Pick<HedgeOptions<unknown>, 'urls' | 'mayHedgeTo' | 'watch'>;
 
 export class ReadRouter {
   readonly #urls: readonly string[];
   readonly #transport: Transport;
   readonly #signal: AbortSignal | undefined;
   readonly #health: (scope: CancelScope, url: string) => Promise<Health>;
+  readonly #silence: SilenceCheck;
   #preferred: string;
   #detour: Detour | null = null;
 
@@ -49,6 +49,7 @@ export class ReadRouter {
     this.#transport = transport;
     this.#signal = signal;
     this.#health = health;
+    this.#silence = new SilenceCheck(transport, signal, (url) => this.#bypassTimedOut(url));
     this.#preferred = urls[0] as string;
   }
 
@@ -83,7 +84,12 @@ export class ReadRouter {
       if (mustWait && detour.isEarly) await this.#confirm(scope, detour);
     }
     const urls = this.order();
-    return mustWait ? { urls, mayHedgeTo: (scope, url) => this.mayLeaveFor(scope, url) } : { urls };
+    if (!mustWait || urls.length === 1) return { urls };
+    return {
+      urls,
+      mayHedgeTo: (scope, url) => this.mayLeaveFor(scope, url),
+      watch: (url) => this.#silence.watch(url),
+    };
   }
 
   /**
@@ -124,6 +130,7 @@ export class ReadRouter {
 
   /** Records that `url` has served a read, which the `skipped` nodes were sent first. */
   noteResponse(url: string, skipped: readonly SkippedNode[]): void {
+    this.#silence.reset(url);
     const slow = skipped.find(({ isPending, error }) => isPending || isTimeout(error));
     const isEarly = skipped.some(({ isPending }) => isPending);
     if (slow !== undefined) this.bypass(slow.url, url, isEarly);
@@ -137,6 +144,7 @@ export class ReadRouter {
 
   /** Records that the master at `url` has stored an append, so it responds and does not lag. */
   noteAppend(url: string): void {
+    this.#silence.reset(url);
     if (url === this.#preferred) this.#detour = null;
   }
 
@@ -146,8 +154,20 @@ export class ReadRouter {
       this.#preferred = slow;
       this.#detour = { url, isEarly, length: 0, probedAt: performance.now() };
     }
-    this.#detour.isEarly ||= isEarly;
+    this.#detour.isEarly ||= isEarly && slow !== this.#detour.timedOutUrl;
     this.moveTo(url);
+  }
+
+  /** Moves all reads past `url`, including those that may be stale. */
+  #bypassTimedOut(url: string): void {
+    this.bypass(url, this.#nodeAfter(url), false);
+    if (this.#detour === null) return;
+    this.#detour.isEarly = false;
+    this.#detour.timedOutUrl = url;
+  }
+
+  #nodeAfter(url: string): string {
+    return this.#urls[(this.#urls.indexOf(url) + 1) % this.#urls.length] as string;
   }
 
   /** Moves reads to `url`: for good, or for the rest of a detour. */
@@ -160,16 +180,10 @@ export class ReadRouter {
   /** Moves reads to the next node after a failure of `url`, if that is still the current node. */
   leave(url: string, error?: unknown): void {
     if (url !== this.current) return;
-    const next = this.order()[1] ?? url;
+    const next = this.#nodeAfter(url);
     if (isTimeout(error)) this.bypass(url, next, false);
     else this.moveTo(next);
   }
-}
-
-/** Whether the deadline of a scope has caused this error. */
-function isTimeout(error: unknown): boolean {
-  if (!(error instanceof NoAnswerError)) return false;
-  return error instanceof DeadlineError || isTimeout(error.cause);
 }
 
 async function waitAtMost(outer: CancelScope, ms: number, work: Promise<void>): Promise<void> {

@@ -100,7 +100,7 @@ export class NodePool {
 
   /** Records that the master has stored an append of this client. */
   noteAppend(): void {
-    const master = this.reads.isOnDetour ? this.#router.cached(false) : null;
+    const master = this.urls.length > 1 ? this.#router.cached(false) : null;
     if (master !== null) this.reads.noteAppend(master.url);
   }
 }
