@@ -13,7 +13,7 @@ import {
   type WaitOptions,
   type Written,
 } from './options.ts';
-import { readMatches } from './read/read-failover.ts';
+import { readEntries } from './read/read-failover.ts';
 import type { Entry, Receipt } from './responses.ts';
 import type { NodePool } from './routing/node-pool.ts';
 import { copyFilter, type TagFilter, type Tags } from './tags.ts';
@@ -74,7 +74,7 @@ export async function decide(
     const retries = transport.retries(nodes.urls, readScope, 'decide');
     for (;;) {
       try {
-        const reading = readMatches(transport, nodes, readScope, { ...range, minSeq });
+        const reading = readEntries(transport, nodes, readScope, { ...range, minSeq });
         const entries: Entry[] = [];
         let step = await reading.next();
         for (; !step.done; step = await reading.next()) entries.push(step.value);

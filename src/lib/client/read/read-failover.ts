@@ -20,7 +20,8 @@ import { addFilter } from '../tags.ts';
 import type { NodeRequest, OpenResponse, Transport } from '../transport.ts';
 import { streamEntries } from './entries.ts';
 import { hedge, type ReadAttempt, type Winner } from './hedge.ts';
-import { type Position, parsePosition } from './position.ts';
+import { parsePosition } from './position.ts';
+import { createCursor, type Extent } from './read-cursor.ts';
 import { reportLength, reportUnresponsive } from './unresponsive.ts';
 
 export interface Page {
@@ -270,63 +271,30 @@ export async function readPage(
 /**
  * Streams the entries from `range.from` to the end that the log had at the first request. An
  * interrupted response is resumed at another node that has the same log up to that end.
+ * @returns the position of that end, if the range has a filter
  */
-export function readEntries(
+export async function* readEntries(
   transport: Transport,
   nodes: NodePool,
   scope: CancelScope,
   range: Range,
-): AsyncGenerator<Entry, unknown> {
-  // A limit of 0 needs no request, with or without a filter.
-  const read = range.tags === undefined || range.limit === 0 ? readConsecutive : readMatches;
-  return read(transport, nodes, scope, range);
-}
-
-async function* readConsecutive(
-  transport: Transport,
-  nodes: NodePool,
-  scope: CancelScope,
-  range: Range,
-): AsyncGenerator<Entry> {
-  let next = range.from;
-  let { minSeq, readConcern, logId } = range;
-  const { last, since } = range;
-  let remaining = range.limit ?? Number.MAX_SAFE_INTEGER;
-  let end: number | null = null;
+): AsyncGenerator<Entry, string> {
+  const cursor = createCursor(range);
   let attemptsWithoutProgress = 0;
-  while (remaining > 0 && (end === null || next === null || next <= end)) {
-    const rest: Partial<Range> =
-      end === null || next === null
-        ? {}
-        : { from: next, last: undefined, since: undefined, limit: end - next + 1 };
-    const current = { ...range, ...rest, minSeq, readConcern, logId };
-    const winner = await openEntries(transport, nodes, scope, current);
+  for (let rest = cursor.nextRange(); rest !== null; rest = cursor.nextRange()) {
+    const winner = await openEntries(transport, nodes, scope, rest);
     const { url } = winner;
-    const { opened, visibleEnd, position } = winner.value;
-    // The first response has confirmed the log up to `end`, so a resumed read needs only
-    // `majority`.
-    if (readConcern === 'linearizable') readConcern = 'majority';
-    logId ??= position.logId;
-    // With `last` or `since`, the start is known only from the first entry.
-    if (last === undefined && since === undefined) next ??= position.start;
-    // Only the node knows which seq `until` refers to.
-    if (range.until !== undefined)
-      end ??= Number.parseInt(opened.response.headers.get('log-position') ?? `${visibleEnd}`, 10);
-    end ??= next === null ? visibleEnd : Math.min(visibleEnd, next + remaining - 1);
-    minSeq = Math.max(minSeq, end);
+    const { opened, extent } = winner.value;
     attemptsWithoutProgress += 1;
     try {
+      cursor.beginResponse(extent, url);
       for await (const entry of streamEntries(opened, transport.timeoutMs)) {
-        if (entry.seq !== (next ?? entry.seq))
-          throw new NoAnswerError(`${url} returned seq ${entry.seq}; expected ${next}`);
-        next = entry.seq + 1;
-        remaining -= 1;
+        if (!cursor.advance(entry.seq, url)) break;
         attemptsWithoutProgress = 0;
         yield entry;
       }
-      if (next === null) return;
-      if (remaining > 0 && next <= end)
-        throw new NoAnswerError(`the response from ${url} ended before seq ${end}`);
+      cursor.requireComplete?.(url);
+      break;
     } catch (error) {
       scope.throwIfOver();
       if (!isRetryable(error) || attemptsWithoutProgress > nodes.urls.length) throw error;
@@ -336,61 +304,7 @@ async function* readConsecutive(
       winner.scope.close();
     }
   }
-}
-
-/**
- * As `readEntries`, for a range with a filter. Seqs have gaps, so `Log-Position` gives the end.
- * @returns that position
- */
-export async function* readMatches(
-  transport: Transport,
-  nodes: NodePool,
-  scope: CancelScope,
-  range: Range,
-): AsyncGenerator<Entry, string> {
-  let remaining = range.limit ?? Number.MAX_SAFE_INTEGER;
-  /** What is left to read, and where it ends. Null until an entry has been yielded. */
-  let rest: { readonly range: Range; readonly position: string } | null = null;
-  let attemptsWithoutProgress = 0;
-  for (;;) {
-    const winner = await openEntries(transport, nodes, scope, rest?.range ?? range);
-    const { url, value } = winner;
-    const position: string =
-      rest?.position ?? value.opened.response.headers.get('log-position') ?? '';
-    const end = Number.parseInt(position, 10);
-    let next: number = rest?.range.from ?? range.from ?? 1;
-    const first = next;
-    attemptsWithoutProgress += 1;
-    try {
-      if (Number.isNaN(end)) throw new NoAnswerError(`the response from ${url} lacks Log-Position`);
-      for await (const entry of streamEntries(value.opened, transport.timeoutMs)) {
-        if (entry.seq < next)
-          throw new NoAnswerError(`${url} returned seq ${entry.seq}; expected at least ${next}`);
-        // The log has grown since the first response.
-        if (entry.seq > end) break;
-        next = entry.seq + 1;
-        remaining -= 1;
-        attemptsWithoutProgress = 0;
-        yield entry;
-      }
-      return position;
-    } catch (error) {
-      scope.throwIfOver();
-      if (!isRetryable(error) || attemptsWithoutProgress > nodes.urls.length) throw error;
-      nodes.reads.leave(url, error);
-    } finally {
-      value.opened.scope.close();
-      winner.scope.close();
-    }
-    if (next === first) continue;
-    if (next > end) return position;
-    const { tags, waitMs, readConcern } = range;
-    const pinned = { minSeq: Math.max(range.minSeq, end), logId: value.position.logId };
-    // The first response has confirmed the log up to `end`.
-    const concern = readConcern === 'linearizable' ? 'majority' : readConcern;
-    const left = { tags, from: next, limit: remaining, waitMs, readConcern: concern, ...pinned };
-    rest = { range: left, position };
-  }
+  return cursor.endId;
 }
 
 /** Opens the NDJSON of a range at any node. The caller must close the response and the winner. */
@@ -406,9 +320,9 @@ async function openEntries(
     const ms = terms.wait.msFor(attempt);
     const request = rangeRequest.build('application/x-ndjson', ms);
     const opened = await transport.open(attempt.scope, attempt.url, request, ms + 1000);
-    return { opened, ...parseExtent(opened, range.readConcern) };
+    return { opened, extent: parseExtent(opened, range.readConcern) };
   });
-  nodes.reads.noteLength(winner.value.visibleEnd);
+  nodes.reads.noteLength(winner.value.extent.visibleEnd);
   return winner;
 }
 
@@ -420,14 +334,12 @@ function visibleLength(position: Pick<Page, 'length' | 'committed'>, concern: Re
   return visibleLengthFor(position, concern === 'local' ? 'local' : 'majority');
 }
 
-/** The node's position, and the last seq that this response may contain. */
-function parseExtent(
-  { response, scope }: OpenResponse,
-  concern: ReadConcern,
-): { readonly position: Position; readonly visibleEnd: number } {
+/** Closes the response and throws a NoAnswerError if it does not come from a node. */
+function parseExtent({ response, scope }: OpenResponse, concern: ReadConcern): Extent {
   try {
     const position = parsePosition(response.headers);
-    return { position, visibleEnd: visibleLength(position, concern) };
+    const endId = response.headers.get('log-position');
+    return { position, visibleEnd: visibleLength(position, concern), endId };
   } catch (error) {
     scope.close();
     throw error;
