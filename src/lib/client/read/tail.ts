@@ -4,9 +4,8 @@
  * so the node can verify that it has the same entry. The tail backs off after all nodes have failed
  * in turn.
  */
-import type { ReadConcern } from '../../core/concerns/read-concern.ts';
 import { TAIL_COMMENT_MS } from '../../wire/limits.ts';
-import { CancelScope } from '../cancel-scope.ts';
+import type { CancelScope } from '../cancel-scope.ts';
 import { isBadRequest, isRetryable, LogResetError, NoAnswerError } from '../errors.ts';
 import type { TailOptions } from '../options.ts';
 import type { Entry, LogReset, TailEntry } from '../responses.ts';
@@ -14,12 +13,10 @@ import type { NodePool } from '../routing/node-pool.ts';
 import { addFilter } from '../tags.ts';
 import type { NodeRequest, OpenResponse, Transport } from '../transport.ts';
 import { type LogEvent, streamEvents } from './entries.ts';
-import { HEDGE_MS, hedge, type Winner } from './hedge.ts';
-import { type LostPosition, waitForLostPosition } from './lost-position.ts';
-import { fetchPosition, positionOrNull } from './position.ts';
-import { PROBE_INTERVAL_MS, type ReadPlan, type ReadRouter } from './read-router.ts';
-import { waitForNodeAhead } from './stale-node-check.ts';
-import { watchTail } from './unresponsive.ts';
+import { hedge, type Winner } from './hedge.ts';
+import { positionOrNull } from './position.ts';
+import type { ReadPlan } from './read-router.ts';
+import { TailMonitor } from './tail-monitor.ts';
 
 /**
  * Yields the entries from the start position in `options`. Ends only by throwing.
@@ -59,8 +56,7 @@ export async function* followEntries(
   for (;;) {
     const plan = await nodes.reads.plan(scope, true);
     let [url] = plan.urls as [string];
-    let isReturning = false;
-    let lost = null as LostPosition | null;
+    let monitor: TailMonitor | undefined;
     try {
       const resume = cursor.id === null ? {} : { 'last-event-id': cursor.id };
       const headers = { accept: 'text/event-stream', ...resume };
@@ -68,23 +64,12 @@ export async function* followEntries(
       rejecting.clear();
       const opened = winner.value;
       url = winner.url;
+      const position = positionOrNull(opened.response.headers);
       // A server that is not a node will never send entries, so the stall warning stays armed for
       // it.
-      if (positionOrNull(opened.response.headers) !== null) retries.stallWarning?.suspend();
-      failOverWhenStale(transport, nodes, opened, url, () => cursor.last, readConcern);
-      failOverWhenUnresponsive(transport, nodes, opened, url, () => cursor.last);
-      if (readConcern === 'majority') {
-        closeWhenPositionIsLost(transport, nodes, opened, cursor, (found) => {
-          lost = found;
-        });
-      }
-      waitForEndOfDetour(nodes.reads, opened.scope, url, () => cursor.last).then(
-        (hasMoved) => {
-          isReturning = hasMoved;
-          if (hasMoved) opened.scope.close();
-        },
-        () => {}, // The connection ended first.
-      );
+      if (position !== null) retries.stallWarning?.suspend();
+      const tail = { url, connection: opened.scope, position, readConcern, cursor };
+      monitor = new TailMonitor(transport, nodes, tail);
       try {
         for await (const event of streamEvents(opened, idleTimeoutMs)) {
           const hasBegun = cursor.id !== null;
@@ -107,8 +92,12 @@ export async function* followEntries(
       scope.throwIfOver();
       const mayHaveNewerNode = options.tags !== undefined && rejecting.size < nodes.urls.length;
       if (!isRetryable(error) && !(isBadRequest(error) && mayHaveNewerNode)) throw error;
-      if (lost !== null && cursor.advance(lost, url)) report(lost.reset, lost.id);
-      if (isReturning || lost !== null) continue;
+      const verdict = monitor?.verdict;
+      if (verdict?.action === 'reset') {
+        if (cursor.advance(verdict, url)) report(verdict.reset, verdict.id);
+        continue;
+      }
+      if (verdict?.action === 'move' && !verdict.isFailure) continue;
       nodes.reads.leave(url, error);
       failures += 1;
       if (failures % nodes.urls.length === 0) await retries.pause(scope, error);
@@ -199,120 +188,4 @@ class ResumePoint {
     this.#consumed = last;
     return true;
   }
-}
-
-/**
- * Resolves when no detour is in progress, with whether a tail at `url` should reconnect.
- * @throws the reason why the connection ended
- */
-async function waitForEndOfDetour(
-  reads: ReadRouter,
-  connection: CancelScope,
-  url: string,
-  lastSeq: () => number,
-): Promise<boolean> {
-  if (!reads.isOnDetour) return false;
-  while (reads.isOnDetour) {
-    await connection.sleep(PROBE_INTERVAL_MS / 2);
-    reads.noteLength(lastSeq());
-    await reads.probe();
-  }
-  return reads.current !== url;
-}
-
-/**
- * Closes the connection when its node keeps lagging behind another node, so that the tail resumes
- * there.
- */
-function failOverWhenStale(
-  transport: Transport,
-  nodes: NodePool,
-  { response, scope }: OpenResponse,
-  url: string,
-  last: () => number,
-  concern: ReadConcern,
-): void {
-  const others = nodes.urls.filter((other) => other !== url);
-  if (others.length === 0) return;
-  waitForNodeAhead(
-    transport,
-    scope,
-    url,
-    others,
-    positionOrNull(response.headers),
-    last,
-    concern,
-  ).then(
-    (ahead) => {
-      nodes.reads.moveTo(ahead);
-      scope.close();
-    },
-    () => {}, // The connection ended first.
-  );
-}
-
-/**
- * Closes the connection if the cluster has lost the entry after which the tail resumes. A local
- * tail is not checked: any failover may truncate its entry, and then a node finds the exact reset.
- */
-function closeWhenPositionIsLost(
-  transport: Transport,
-  nodes: NodePool,
-  { response, scope }: OpenResponse,
-  cursor: ResumePoint,
-  onLost: (lost: LostPosition) => void,
-): void {
-  const { id } = cursor;
-  const position = positionOrNull(response.headers);
-  // A bare seq is a valid position in any log, even beyond its end.
-  if (!id?.includes('-') || position === null) return;
-  if (position.committed >= Number.parseInt(id, 10)) return;
-  const isWaiting = () => cursor.id === id;
-  waitForLostPosition(transport, scope, nodes.urls, id, isWaiting).then(
-    (lost) => {
-      if (lost === null || !isWaiting()) return;
-      onLost(lost);
-      scope.close();
-    },
-    () => {}, // The connection ended first.
-  );
-}
-
-/** Closes the connection when another call suspects its node, and that node fails a check that another node passes. */
-function failOverWhenUnresponsive(
-  transport: Transport,
-  nodes: NodePool,
-  { scope: connection }: OpenResponse,
-  url: string,
-  lastSeq: () => number,
-): void {
-  const others = nodes.urls.filter((other) => other !== url);
-  if (others.length === 0) return;
-  const findReplacement = async (): Promise<string | null> => {
-    const scope = new CancelScope([connection]);
-    const ping = async (node: string) => {
-      if ((await fetchPosition(transport, scope, node)) === null) throw new NoAnswerError();
-      return node;
-    };
-    const pingOther = async (node: string) => {
-      if (!(await nodes.reads.mayLeaveFor(scope, node))) throw new NoAnswerError();
-      return ping(node);
-    };
-    try {
-      const currentPing = ping(url);
-      const isAlive = await Promise.race([currentPing, scope.sleep(HEDGE_MS)]).catch(
-        () => undefined,
-      );
-      if (isAlive !== undefined || scope.isOver) return null;
-      const first = await Promise.any([currentPing, ...others.map(pingOther)]).catch(() => url);
-      return first === url ? null : first;
-    } finally {
-      scope.close();
-    }
-  };
-  const moveTo = (replacement: string) => {
-    nodes.reads.bypass(url, replacement, false);
-    connection.close();
-  };
-  watchTail(connection, { url, lastSeq, findReplacement, moveTo });
 }

@@ -15,31 +15,25 @@ export interface OpenTail {
   lastSeq(): number;
   /** Resolves with another node that responds, if the tail's own node does not; otherwise with null. */
   findReplacement(): Promise<string | null>;
-  /** Closes the connection, so that the tail resumes at that node. */
-  moveTo(url: string): void;
 }
 
-/** The open tails, each with the function that checks its node. */
+/** The tails that wait for a report, each with the function that starts its check. */
 const tails = new Map<OpenTail, () => void>();
 
-/** Registers a tail until the scope of its connection ends. */
-export function watchTail(connection: CancelScope, tail: OpenTail): void {
-  if (connection.isOver) return;
-  let isChecking = false;
-  const check = async () => {
+/**
+ * Checks the tail's node after each report, and resolves with the node to move to.
+ * @throws the reason why the connection ended
+ */
+export async function waitForReplacement(connection: CancelScope, tail: OpenTail): Promise<string> {
+  for (;;) {
+    const reported = new Promise<void>((resolve) => tails.set(tail, resolve));
+    await connection.within(reported).finally(() => tails.delete(tail));
     const seq = tail.lastSeq();
     await connection.sleep(GRACE_MS);
     const isStalled = () => tail.lastSeq() === seq && !connection.isOver;
     const replacement = isStalled() ? await tail.findReplacement() : null;
-    if (replacement !== null && isStalled()) tail.moveTo(replacement);
-    isChecking = false;
-  };
-  tails.set(tail, () => {
-    if (isChecking) return;
-    isChecking = true;
-    check().catch(() => {}); // The connection has ended.
-  });
-  connection.signal.addEventListener('abort', () => tails.delete(tail), { once: true });
+    if (replacement !== null && isStalled()) return replacement;
+  }
 }
 
 /** Reports a node that has not responded while another node has. */
