@@ -113,18 +113,12 @@ export class Transport {
   ): Promise<OpenResponse> {
     const scope = new CancelScope([outer]);
     scope.expireIn(waitMs + this.timeoutMs);
-    const { method = 'GET', path, headers = {}, body, logId = null } = request;
+    const { method = 'GET', path, body, logId = null } = request;
+    const headers = { ...this.#headers, ...request.headers };
     try {
-      const send = (headers: Readonly<Record<string, string>>) =>
-        (method === 'GET' || method === 'HEAD' ? fetchUncached : fetch)(url + path, {
-          method,
-          headers,
-          redirect: 'error',
-          signal: scope.signal,
-          ...oneShotBody(body),
-        });
+      const send = method === 'GET' || method === 'HEAD' ? fetchUncached : fetch;
       const response = await scope.within(
-        sendWithToken(url, { ...this.#headers, ...headers }, send),
+        sendRequest(url + path, { method, headers, body, signal: scope.signal }, send),
       );
       const rejection = response.ok ? null : await readRejection(response, scope);
       if (rejection === null || LOG_SPECIFIC_PROBLEMS.includes(rejection.problem))
@@ -191,6 +185,24 @@ export class Transport {
   }
 }
 
+interface RawRequest {
+  readonly method: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string | ReadableStream<Uint8Array> | undefined;
+  readonly signal: AbortSignal;
+}
+
+/** Sends a request that `fetch` neither redirects nor resends. It has no timeout, and resolves with any status. */
+export function sendRequest(
+  url: string,
+  { method, headers: allHeaders, body, signal }: RawRequest,
+  fetch: (url: string, init: RequestInit) => Promise<Response> = globalThis.fetch,
+): Promise<Response> {
+  const send = (headers: RawRequest['headers']) =>
+    fetch(url, { method, headers, redirect: 'error', signal, ...oneShotBody(body) });
+  return sendWithToken(url, allHeaders, send, typeof body === 'object');
+}
+
 /**
  * Sends a read with `cache: 'no-store'`. Without it, the `fetch` of Next.js 14 repeats the first response, whatever its
  * `Cache-Control`. Some runtimes reject the field, such as older Cloudflare Workers, and get the request without it.
@@ -211,15 +223,16 @@ async function readText(
   scope: CancelScope,
   idleTimeoutMs: number,
 ): Promise<string> {
-  const chunks: Uint8Array[] = [];
+  const decoder = new TextDecoder();
+  let text = '';
+  // Decoding is one chunk behind: most responses have only one, and a streaming decoder is slow to set up.
+  let last: Uint8Array | undefined;
   for await (const chunk of readChunks(response, scope.signal)) {
-    chunks.push(chunk);
+    if (last !== undefined) text += decoder.decode(last, { stream: true });
+    last = chunk;
     scope.expireIn(idleTimeoutMs);
   }
-  const decoder = new TextDecoder();
-  // Most responses are one chunk, and a streaming decoder is slow to set up.
-  if (chunks.length === 1) return decoder.decode(chunks[0]);
-  return chunks.map((chunk) => decoder.decode(chunk, { stream: true })).join('') + decoder.decode();
+  return text + decoder.decode(last);
 }
 
 /**

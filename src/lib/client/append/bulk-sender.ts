@@ -23,9 +23,8 @@ import {
 } from '../../wire/bulk-request.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { NoAnswerError } from '../errors.ts';
-import { errorText, isUnsent, toClientError } from '../transport.ts';
+import { errorText, isUnsent, sendRequest, toClientError } from '../transport.ts';
 import type { BulkStream, Post, StreamTimes } from './bulk-stream.ts';
-import { postOnce } from './post.ts';
 import { RouteHealth } from './route-health.ts';
 import { StreamOpener } from './stream-opener.ts';
 
@@ -261,7 +260,7 @@ export class BulkSender {
     const all: Record<string, string> = { ...this.#options.headers, ...request.headers };
     // Older nodes and CORS proxies would fail the preflight of a request with this header.
     if (IS_BROWSER) delete all[AFTER_KEY];
-    return postOnce(fetch, url, request.path, all, body, signal);
+    return sendRequest(url + request.path, { method: 'POST', headers: all, body, signal }, fetch);
   };
 
   get #isIdle(): boolean {

@@ -14,11 +14,10 @@ import {
 } from '../../wire/pull-stream.ts';
 import { utf8Length } from '../append/bulk-sender.ts';
 import type { BulkStream, Post } from '../append/bulk-stream.ts';
-import { postOnce } from '../append/post.ts';
 import { RouteHealth } from '../append/route-health.ts';
 import { StreamOpener } from '../append/stream-opener.ts';
 import type { CancelScope } from '../cancel-scope.ts';
-import { type Transport, toClientError } from '../transport.ts';
+import { sendRequest, type Transport, toClientError } from '../transport.ts';
 
 /** A worker is busy while its pulls are at most this far apart, in ms. An idle stream frees its connection. */
 const STREAM_IDLE_MS = 100;
@@ -44,15 +43,10 @@ export class PullStream {
   constructor(transport: Transport, url: string, pullPath: string) {
     this.url = url;
     this.#timeoutMs = transport.timeoutMs;
-    const post: Post = ({ headers }, body, signal) =>
-      postOnce(
-        fetch,
-        url,
-        `${pullPath}-stream`,
-        { ...transport.headers, ...headers },
-        body,
-        signal,
-      );
+    const post: Post = (request, body, signal) => {
+      const headers = { ...transport.headers, ...request.headers };
+      return sendRequest(`${url}${pullPath}-stream`, { method: 'POST', headers, body, signal });
+    };
     const times = { idleMs: STREAM_IDLE_MS, silenceMs: transport.timeoutMs + PULL_LINE_WAIT_MS };
     this.#opener = new StreamOpener(post, times, this.#health);
   }
