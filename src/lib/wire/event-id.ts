@@ -14,6 +14,7 @@ import type { LogView } from '../core/concerns/tail-cursor.ts';
 import { type EpochStart, endOfStart, findEpochStart } from '../core/log/epochs.ts';
 import type { LogPosition, NameDigests } from '../core/log/log-position.ts';
 import { HttpProblem } from '../http/problems.ts';
+import { splitEventId } from './event-id-format.ts';
 
 /** The length of a log id's digest, at six bits per character. It must be unique among all logs. */
 const LOG_DIGEST_LENGTH = 8;
@@ -24,9 +25,6 @@ const LOG_DIGEST_LENGTH = 8;
 const WRITER_DIGEST_LENGTH = 5;
 /** Digests are cached, because every event of a live tail needs the same ones. */
 const DIGEST_CACHE_SIZE_MAX = 1000;
-
-const ID =
-  /^(\d{1,16})(?:-([\w-]{8})\.(\d{1,16})\.([\w-]{5})?\.(\d{1,16})\.(\d{1,16})\.([\w-]{5})?)?$/;
 
 /** The digest functions for event ids. */
 export const ID_DIGESTS: NameDigests = {
@@ -40,11 +38,10 @@ export const ID_DIGESTS: NameDigests = {
  * @throws HttpProblem 400 `bad-range` if the id is invalid
  */
 export function parseEventId(text: string): number | LogPosition {
-  const [, seqText, log, ...parts] = ID.exec(text) ?? [];
-  const seq = Number(seqText ?? Number.NaN);
+  const { seq, log, ballots = '' } = splitEventId(text);
   if (!(seq < Number.MAX_SAFE_INTEGER)) throw badId();
   if (log === undefined) return seq + 1;
-  const [epoch, writer = '', first, epochBefore, writerBefore = ''] = parts;
+  const [epoch, writer = '', first, epochBefore, writerBefore = ''] = ballots.split('.');
   const position = {
     seq,
     log,

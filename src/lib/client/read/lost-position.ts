@@ -3,6 +3,7 @@
  * backup. A node cannot distinguish that from its own lag, so it sends nothing, possibly until its
  * log is as long again. A linearizable read can: its result includes every committed entry.
  */
+import { splitEventId } from '../../wire/event-id-format.ts';
 import type { CancelScope } from '../cancel-scope.ts';
 import type { LogReset } from '../responses.ts';
 import type { Transport } from '../transport.ts';
@@ -33,14 +34,14 @@ export async function waitForLostPosition(
   id: string,
   isWaiting: () => boolean,
 ): Promise<LostPosition | null> {
-  const lost = splitId(id);
+  const lost = splitEventId(id);
   for (let pauseMs = FIRST_CHECK_MS; ; pauseMs *= 2) {
     await scope.sleep(Math.min(pauseMs, transport.tailCheckMs));
     if (!isWaiting()) return null;
     const end = await fetchLogEnd(transport, scope, urls);
     // The end of an empty log has no id that shows whether it is the same log.
     if (end === null || end.logId === null || end.length === 0) continue;
-    const kept = splitId(end.id);
+    const kept = splitEventId(end.id);
     if (kept.seq >= lost.seq || kept.log !== lost.log) return null;
     // The id may come from a local read, of an entry that is about to be committed.
     const positions = await Promise.all(urls.map((url) => fetchPosition(transport, scope, url)));
@@ -51,15 +52,6 @@ export async function waitForLostPosition(
     const reason = end.start > 1 ? 'trimmed' : 'cut';
     return { id: String(end.start - 1), reset: { from: end.start, logId: end.logId, reason } };
   }
-}
-
-/**
- * The parts of an event id. `wire/event-id.ts` defines the format, but imports `node:crypto`, and
- * the client must also run in browsers.
- */
-function splitId(id: string) {
-  const [, seq, log, ballots] = /^(\d+)(?:-([^.]+)\.(.+))?$/.exec(id) ?? [];
-  return { seq: Number(seq), log, ballots };
 }
 
 /** Returns null if no node can serve a linearizable read now. */
