@@ -24,7 +24,7 @@ import {
 import { CancelScope } from '../cancel-scope.ts';
 import { NoAnswerError } from '../errors.ts';
 import { errorText, isUnsent, sendRequest, toClientError } from '../transport.ts';
-import type { BulkStream, Post, StreamTimes } from './bulk-stream.ts';
+import type { BulkStream, Post, StreamOptions } from './bulk-stream.ts';
 import { RouteHealth } from './route-health.ts';
 import { StreamOpener } from './stream-opener.ts';
 
@@ -48,7 +48,7 @@ export interface SendListener {
   onPlaced(): void;
 }
 
-export interface SenderOptions extends StreamTimes {
+export interface SenderOptions extends StreamOptions {
   readonly url: string;
   /** Added to every request. */
   readonly headers: Readonly<Record<string, string>>;

@@ -8,7 +8,6 @@
 import { readLines } from '../../http/outbound/chunks.ts';
 import { type AppendResult, readResultLine } from '../../wire/append-result.ts';
 import { encodeCancel, encodeLines } from '../../wire/bulk-request.ts';
-import { PULL_PONG } from '../../wire/pull-stream.ts';
 import { afterRealMs } from '../real-timers.ts';
 
 /** Cancels an append that does not exist, so its only effect is the blank line in response. */
@@ -28,7 +27,7 @@ export type Post = (
   signal: AbortSignal,
 ) => Promise<Response>;
 
-export interface StreamTimes {
+export interface StreamOptions {
   /**
    * The stream is closed after this long without appends, in ms, because an open request keeps its
    * process alive.
@@ -39,6 +38,8 @@ export interface StreamTimes {
    * sends one every second.
    */
   readonly silenceMs: number;
+  /** A line that is a response to a ping, as a blank line always is. */
+  readonly pong?: string;
 }
 
 /** The receiver of the results of one line. */
@@ -60,7 +61,7 @@ interface OpenLine {
 
 export class BulkStream {
   readonly #post: Post;
-  readonly #times: StreamTimes;
+  readonly #options: StreamOptions;
   readonly #onClose: (hasFailed: boolean) => void;
   readonly #abort = new AbortController();
   /** Null once the request body has ended. */
@@ -83,12 +84,12 @@ export class BulkStream {
    */
   constructor(
     post: Post,
-    times: StreamTimes,
+    options: StreamOptions,
     proofMs: number,
     onClose: (hasFailed: boolean) => void,
   ) {
     this.#post = post;
-    this.#times = times;
+    this.#options = options;
     this.#onClose = onClose;
     const body = new ReadableStream<Uint8Array>({
       start: (controller) => {
@@ -161,7 +162,7 @@ export class BulkStream {
     for await (const lines of readLines(response, signal)) {
       this.#quietMs = 0;
       for (const line of lines) {
-        if (line === '' || line === PULL_PONG) this.#onPong?.();
+        if (line === '' || line === this.#options.pong) this.#onPong?.();
         else this.#dispatch(readResultLine(line));
       }
     }
@@ -188,7 +189,7 @@ export class BulkStream {
   }
 
   #checkLater(): void {
-    const { idleMs, silenceMs } = this.#times;
+    const { idleMs, silenceMs } = this.#options;
     const intervalMs = Math.min(idleMs, CHECK_MS_MAX);
     afterRealMs(intervalMs, () => {
       if (this.#state === 'closed') return;

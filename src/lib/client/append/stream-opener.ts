@@ -1,7 +1,7 @@
 /** Opens a bulk stream or a pull stream once a sender is busy, and keeps it until it closes. */
 import { IS_BROWSER } from '../../replication/one-shot-body.ts';
 import { afterRealMs } from '../real-timers.ts';
-import { BulkStream, type Post, type StreamTimes } from './bulk-stream.ts';
+import { BulkStream, type Post, type StreamOptions } from './bulk-stream.ts';
 import type { RouteHealth } from './route-health.ts';
 
 /**
@@ -17,7 +17,7 @@ const PROOF = { fixedMs: 100, roundTrips: 8, msMax: 2000 };
 
 export class StreamOpener {
   readonly #post: Post;
-  readonly #times: StreamTimes;
+  readonly #options: StreamOptions;
   readonly #health: RouteHealth;
   /** `starting` until the timer that opens it fires. */
   #stream: BulkStream | 'starting' | null = null;
@@ -25,9 +25,9 @@ export class StreamOpener {
   #inARow = 0;
   #isClosed = false;
 
-  constructor(post: Post, times: StreamTimes, health: RouteHealth) {
+  constructor(post: Post, options: StreamOptions, health: RouteHealth) {
     this.#post = post;
-    this.#times = times;
+    this.#options = options;
     this.#health = health;
   }
 
@@ -47,7 +47,7 @@ export class StreamOpener {
     // is left open.
     afterRealMs(0, () => {
       if (this.#isClosed) return;
-      this.#stream = new BulkStream(this.#post, this.#times, proofMs, (hasFailed) => {
+      this.#stream = new BulkStream(this.#post, this.#options, proofMs, (hasFailed) => {
         this.#stream = null;
         this.#inARow = 0;
         health.streamClosed(hasFailed);

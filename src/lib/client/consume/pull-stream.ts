@@ -10,6 +10,7 @@ import {
   type LinePoll,
   PULL_LINE_BYTES_MAX,
   PULL_LINE_WAIT_MS,
+  PULL_PONG,
   PULL_STREAM,
 } from '../../wire/pull-stream.ts';
 import { utf8Length } from '../append/bulk-sender.ts';
@@ -48,7 +49,7 @@ export class PullStream {
       return sendRequest(`${url}${pullPath}-stream`, { method: 'POST', headers, body, signal });
     };
     const times = { idleMs: STREAM_IDLE_MS, silenceMs: transport.timeoutMs + PULL_LINE_WAIT_MS };
-    this.#opener = new StreamOpener(post, times, this.#health);
+    this.#opener = new StreamOpener(post, { ...times, pong: PULL_PONG }, this.#health);
   }
 
   /** Counts the response to a plain pull that was sent at `sentAt`, and has reported `lostPoll`. */
