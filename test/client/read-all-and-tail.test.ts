@@ -61,6 +61,17 @@ describe('readAll()', () => {
     assert.equal(last.seen[0]?.url, '/messages?from=3&limit=2&minSeq=4');
   });
 
+  it('keeps the limit when a read with since is resumed', async (t) => {
+    disableHedging(t);
+    const first = await fakeNode(t, (res) => lines(res, 9).write(line(4), () => res.destroy()));
+    const next = await fakeNode(t, (res, { url }) => {
+      const limit = Number(/limit=(\d+)/.exec(url)?.[1]);
+      lines(res, 9).end([5, 6, 7, 8, 9].slice(0, limit).map(line).join(''));
+    });
+    const entries = clientOf([first, next]).readAll({ since: new Date(0), limit: 3 });
+    assert.deepEqual(seqsOf(await collected(entries)), [4, 5, 6]);
+  });
+
   it('resumes only in the same log, and throws if only a different log is left', async (t) => {
     disableHedging(t);
     const nodeOf = (log: string, end: (res: ServerResponse) => void) =>

@@ -51,7 +51,7 @@ class ConsecutiveCursor implements ReadCursor {
   nextRange(): Range | null {
     if (!(this.#remaining > 0)) return null;
     if (this.#next === null || this.#end === null) return this.#range;
-    const limit = this.#end - this.#next + 1;
+    const limit = Math.min(this.#end - this.#next + 1, this.#remaining);
     return limit > 0 ? resumeRange(this.#range, this.#next, limit) : null;
   }
 
