@@ -15,7 +15,7 @@ import {
   readMembers,
 } from './lib/client/admin/members.ts';
 import { trimLog } from './lib/client/admin/trim.ts';
-import { AppendQueue } from './lib/client/append/append-queue.ts';
+import { SendQueue } from './lib/client/append/send-queue.ts';
 import type { Retry } from './lib/client/backoff.ts';
 import { CancelScope } from './lib/client/cancel-scope.ts';
 import { ConsumerRequests } from './lib/client/consume/requests.ts';
@@ -141,7 +141,7 @@ const NOTHING_WRITTEN: Written = { seq: 0, logId: null };
 export class ReplicatedLogClient {
   readonly #transport: Transport;
   readonly #nodes: NodePool;
-  readonly #appends: AppendQueue;
+  readonly #appends: SendQueue;
   readonly #consumers: ConsumerRequests;
   readonly #signal: AbortSignal | undefined;
   #written = NOTHING_WRITTEN;
@@ -167,7 +167,7 @@ export class ReplicatedLogClient {
     this.#nodes = new NodePool(nodes, this.#transport, signal);
     this.#signal = signal;
     this.#consumers = new ConsumerRequests(this.#transport, this.#nodes);
-    this.#appends = new AppendQueue(this.#transport, this.#nodes, signal, (seq, logId) =>
+    this.#appends = new SendQueue(this.#transport, this.#nodes, signal, (seq, logId) =>
       this.#recordWrite(seq, logId),
     );
   }

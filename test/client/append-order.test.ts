@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { AppendQueue } from '../../src/lib/client/append/append-queue.ts';
+import { SendQueue } from '../../src/lib/client/append/send-queue.ts';
 import { NodePool } from '../../src/lib/client/routing/node-pool.ts';
 import { Transport } from '../../src/lib/client/transport.ts';
 import { append, assertStatus, messages, post, setFaults } from '../support/http/client.ts';
@@ -155,7 +155,7 @@ describe('the append queue', () => {
       assert(url === first.url || lookups < 100, 'the queue spins');
       return { url, isKnown: true, epoch: null };
     });
-    const queue = new AppendQueue(transport, nodes, undefined, () => {});
+    const queue = new SendQueue(transport, nodes, undefined, () => {});
     await setFaults(s1, { errorRate: 1 });
     for (let requests = -1; requests !== first.requests.length; ) {
       requests = first.requests.length;

@@ -44,7 +44,7 @@ export const DELAY_BUGS: Bugs = {
       ],
     },
   },
-  'consumers/due-queue.ts': {
+  'core/due-queue.ts': {
     'delays: the queue is not ordered by due time': {
       text: '(a.dueAt - b.dueAt || a.message.seq - b.message.seq) < 0',
       replacement: 'a.message.seq < b.message.seq',

@@ -2,12 +2,14 @@
  * Validates and copies the tags, filters and conditions of calls. The rules are those of the nodes,
  * which would reject a whole bulk request for one invalid append.
  */
+
 import {
   hasListPerMessage,
   type TagErrors,
   validateFilter,
   validateTagList,
 } from '../core/tags/validation.ts';
+import { splitEventId } from '../wire/event-id-format.ts';
 
 /**
  * Selects messages by their tags. `['a', 'b']` matches a message that has both tags, and
@@ -31,10 +33,6 @@ export interface Unless {
 }
 
 export type TagLists = readonly (readonly string[])[];
-
-/** An event id, with its seq and the first seq of its epoch; see `wire/event-id.ts`. */
-const POSITION =
-  /^(\d{1,16})(?:-[\w-]{8}\.\d{1,16}\.(?:[\w-]{5})?\.(\d{1,16})\.\d{1,16}\.(?:[\w-]{5})?)?$/;
 
 const ERRORS: TagErrors = {
   notList: (name) => new TypeError(`${name} must be an array, such as ['order:17']`),
@@ -103,7 +101,8 @@ export function copyUnless(unless: Unless | undefined): Unless | undefined {
 /** Whether a node accepts this value as the `after` of a condition. */
 export function isPosition(value: unknown): boolean {
   if (typeof value !== 'string') return Number.isSafeInteger(value) && (value as number) >= 0;
-  const [, seq, first] = POSITION.exec(value) ?? [];
-  const isInEpoch = first === undefined || (Number(first) >= 1 && Number(first) <= Number(seq));
-  return Number(seq) < Number.MAX_SAFE_INTEGER && isInEpoch;
+  const { seq, ballots } = splitEventId(value);
+  const first = ballots?.split('.')[2];
+  const isInEpoch = first === undefined || (Number(first) >= 1 && Number(first) <= seq);
+  return seq < Number.MAX_SAFE_INTEGER && isInEpoch;
 }

@@ -7,7 +7,7 @@
  * later match is.
  */
 
-import { DueQueue } from './due-queue.ts';
+import { DueQueue } from '../core/due-queue.ts';
 import { DELAY_MS_MAX, NACK_DELAY_MS_MAX } from './limits.ts';
 import type { MeteredLog } from './metered-log.ts';
 import { computeRetryDelay } from './settings.ts';
@@ -20,7 +20,7 @@ export const TIMER_MAX_MS = 10_000;
 
 export class Schedule {
   /** The delayed messages, and the ready ones that a raised `delayMs` holds back. */
-  readonly queue = new DueQueue();
+  readonly queue = new DueQueue<OpenMessage>(({ seq }) => seq);
   readonly #state: ConsumerState;
   /** When this master started the consumer; null once it has checked the inherited due times. */
   #startedAt: number | null;

@@ -16,8 +16,8 @@ import {
   TEXT_EXPANSION,
 } from './commands.ts';
 import type { LogTailer } from './log-tailer.ts';
-import { CLUSTER_TIMEOUT_MS, WAITING_BYTES_MAX, WAITING_MAX } from './outbox.ts';
 import { type Outcome, RequestError } from './outcome.ts';
+import { CLUSTER_TIMEOUT_MS, WAITING_BYTES_MAX, WAITING_MAX } from './pending-commands.ts';
 import { STREAM_BYTES, type StateMachine } from './state-machine.ts';
 
 export interface SpaceOptions {

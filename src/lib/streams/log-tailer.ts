@@ -7,8 +7,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { MasterHealth, ReplicatedLogClient } from '../../client.ts';
 import { onImmediate } from '../http/server/immediate-queue.ts';
 import { type Command, encode, NO_DATA } from './commands.ts';
-import { CLUSTER_TIMEOUT_MS, Outbox } from './outbox.ts';
 import { type Outcome, RequestError } from './outcome.ts';
+import { CLUSTER_TIMEOUT_MS, PendingCommands } from './pending-commands.ts';
 import { Replay } from './replay.ts';
 import type { StateMachine } from './state-machine.ts';
 
@@ -42,7 +42,7 @@ export class LogTailer {
   /** Aborts the tail, so that it reconnects to the master of a newer epoch. */
   #reconnect = new AbortController();
   #isLoaded = false;
-  readonly #outbox = new Outbox(async (id, writes) => {
+  readonly #pendingCommands = new PendingCommands(async (id, writes) => {
     const messages = encode({ id, known: (this.replay as Replay).seq, writes });
     this.#observeEpoch((await this.client.append(messages, { w: 'majority', key: id })).epoch);
   });
@@ -71,7 +71,7 @@ export class LogTailer {
    */
   async run(onLoaded: (machine: StateMachine | null) => void): Promise<never> {
     const { start, length, logId, epoch } = await this.client.read(READ_INDEX);
-    const replay = new Replay(start, this.#outbox.onApplied.bind(this.#outbox));
+    const replay = new Replay(start, this.#pendingCommands.onApplied.bind(this.#pendingCommands));
     this.replay = replay;
     this.#logId = logId;
     this.start = start;
@@ -145,7 +145,7 @@ export class LogTailer {
   /** Stops the tailer, and ends all pending reads and writes. */
   end(reason: Error): void {
     this.#end.abort(reason);
-    this.#outbox.fail(reason);
+    this.#pendingCommands.fail(reason);
     this.#pendingCatchUp?.go();
     this.wakeAll();
   }
@@ -207,7 +207,7 @@ export class LogTailer {
    */
   async write(command: Command, data = NO_DATA, onDone?: (seq: number) => void): Promise<Outcome> {
     if (!this.#isLoaded || this.isClosed) await this.current();
-    return await this.#outbox.add({ command, data }, onDone);
+    return await this.#pendingCommands.add({ command, data }, onDone);
   }
 
   /**

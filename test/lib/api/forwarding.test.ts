@@ -6,7 +6,7 @@ import { json as readJson } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
 import { FORWARDED } from '../../../src/lib/api/forward/master-retry.ts';
 import { DEFERRED_LINES_BYTES_MAX } from '../../../src/lib/api/limits.ts';
-import { RouteHealth } from '../../../src/lib/client/append/route-health.ts';
+import { RouteHealth } from '../../../src/lib/client/line-stream/route-health.ts';
 import type { ConfirmEnd } from '../../../src/lib/core/concerns/read-index.ts';
 import type { Rejection } from '../../../src/lib/core/rejection.ts';
 import { readLines } from '../../../src/lib/http/outbound/chunks.ts';

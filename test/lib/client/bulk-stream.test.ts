@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import type { RequestListener } from 'node:http';
 import { createInterface } from 'node:readline';
 import { describe, it, type TestContext } from 'node:test';
-import { BulkStream, type Post } from '../../../src/lib/client/append/bulk-stream.ts';
+import { BulkStream, type Post } from '../../../src/lib/client/line-stream/bulk-stream.ts';
 import { oneShotBody } from '../../../src/lib/replication/one-shot-body.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
 import { serve } from '../replication/serve.ts';

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { type LoggedCommand, NO_DATA } from '../../../src/lib/streams/commands.ts';
-import { Outbox } from '../../../src/lib/streams/outbox.ts';
+import { PendingCommands } from '../../../src/lib/streams/pending-commands.ts';
 import { waitFor } from '../../support/wait.ts';
 
 it('resends a command that predates the snapshot, and returns 503 while over 256 MiB is pending', async () => {
   const groups: [id: string, ops: string][] = [];
-  const outbox = new Outbox(async (id, writes) => {
+  const outbox = new PendingCommands(async (id, writes) => {
     groups.push([id, writes.map(({ command }) => command.op).join()]);
   });
   const add = (op: 'begin' | 'sweep', data = NO_DATA) => outbox.add({ command: { op }, data });
@@ -23,7 +23,7 @@ it('resends a command that predates the snapshot, and returns 503 while over 256
 });
 
 it('returns 503 beyond 10,000 pending commands, however small they are', () => {
-  const outbox = new Outbox(async () => {});
+  const outbox = new PendingCommands(async () => {});
   const add = () => outbox.add({ command: { op: 'sweep' }, data: NO_DATA });
   for (let count = 0; count < 10_000; count += 1) add();
   assert.throws(add, { status: 503, problem: 'overloaded' });

@@ -24,7 +24,7 @@ async function open(cluster: 'elected' | 'fixed') {
   const load = openPage({ cluster }, { document });
   const [page, { reportChanges }] = await Promise.all([
     load('data/cluster.js'),
-    load('views/history.js'),
+    load('views/cluster/history.js'),
   ]);
   page.onCluster(reportChanges);
   const reportHealth = (body: object) => {

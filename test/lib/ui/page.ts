@@ -25,7 +25,7 @@ interface Modules {
   'data/typed-time.js': typeof import('../../../src/lib/ui/data/typed-time.js');
   'views/format.js': typeof import('../../../src/lib/ui/views/format.js');
   'views/curl.js': typeof import('../../../src/lib/ui/views/curl.js');
-  'views/history.js': typeof import('../../../src/lib/ui/views/history.js');
+  'views/cluster/history.js': typeof import('../../../src/lib/ui/views/cluster/history.js');
   'data/setup.js': typeof import('../../../src/lib/ui/data/setup.js');
 }
 

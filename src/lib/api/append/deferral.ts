@@ -4,11 +4,11 @@ import type { Disposition } from '../../core/append-queue.ts';
 import { ForwardedAppend } from '../forward/forwarded-append.ts';
 import { isForwarded, MasterRetry } from '../forward/master-retry.ts';
 import { confirmUnlessReplaced } from '../leadership-check.ts';
-import { Attempt, type AttemptHost } from './attempt.ts';
 import { type BulkAppend, type ResultSink, rejectAll } from './bulk-append.ts';
+import { type AppendHost, PlacementAttempt } from './placement-attempt.ts';
 
 /** An attempt after a leadership check. */
-class ConfirmedAttempt extends Attempt {
+class ConfirmedAttempt extends PlacementAttempt {
   #resolve!: (isPlaced: boolean) => void;
   #reject!: (error: unknown) => void;
 
@@ -33,7 +33,7 @@ class ConfirmedAttempt extends Attempt {
 }
 
 export class Deferral {
-  readonly #pipeline: AttemptHost;
+  readonly #pipeline: AppendHost;
   readonly #bulk: BulkAppend;
   readonly #deadline: number;
   #isCancelled = false;
@@ -43,7 +43,7 @@ export class Deferral {
   #retry: MasterRetry | null = null;
 
   /** @param bulk must own its messages */
-  constructor(pipeline: AttemptHost, bulk: BulkAppend, outer: ResultSink, deadline: number) {
+  constructor(pipeline: AppendHost, bulk: BulkAppend, outer: ResultSink, deadline: number) {
     this.#pipeline = pipeline;
     this.#bulk = bulk;
     this.#deadline = deadline;

@@ -13,9 +13,9 @@ import { ForwardCoalescer } from '../forward/forward-coalescer.ts';
 import { isForwarded } from '../forward/master-retry.ts';
 import { usesElections } from '../leadership-check.ts';
 import { computeDeadline, type NodePort } from '../ports.ts';
-import { Attempt, type AttemptHost } from './attempt.ts';
 import { type AppendOptions, type BulkAppend, type ResultSink, rejectAll } from './bulk-append.ts';
 import { Deferral } from './deferral.ts';
+import { type AppendHost, PlacementAttempt } from './placement-attempt.ts';
 
 /** The detail of the 405 from a node that can never be the master. */
 export const APPENDS_GO_TO_THE_MASTER =
@@ -28,7 +28,7 @@ export interface Submission {
   cancel(): void;
 }
 
-export class AppendPipeline implements AttemptHost {
+export class AppendPipeline implements AppendHost {
   readonly port: NodePort;
   readonly options: AppendOptions;
   readonly queue: AppendQueue;
@@ -79,7 +79,7 @@ export class AppendPipeline implements AttemptHost {
 }
 
 /** The attempt on arrival. If it cannot place the appends, it confirms leadership or forwards. */
-class FirstAttempt extends Attempt implements Submission {
+class FirstAttempt extends PlacementAttempt implements Submission {
   #deferral: Deferral | null = null;
 
   get isDeferred(): boolean {

@@ -8,13 +8,13 @@ import {
   type SendListener,
   utf8Length,
 } from '../../client/append/bulk-sender.ts';
-import { Coalescer } from '../../client/append/coalescer.ts';
 import { CancelScope } from '../../client/cancel-scope.ts';
 import { onImmediate } from '../../http/server/immediate-queue.ts';
 import type { Origin } from '../../http/trace.ts';
 import { fetchPeer } from '../../replication/peer-fetch.ts';
 import { type AppendResult, bodyForOffset } from '../../wire/append-result.ts';
 import type { BulkRequest } from '../../wire/bulk-request.ts';
+import { Coalescer } from '../../wire/coalescer.ts';
 import { FORWARDED } from './master-retry.ts';
 
 /**

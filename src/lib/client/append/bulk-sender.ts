@@ -23,10 +23,10 @@ import {
 } from '../../wire/bulk-request.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { NoAnswerError } from '../errors.ts';
+import type { BulkStream, Post, StreamOptions } from '../line-stream/bulk-stream.ts';
+import { RouteHealth } from '../line-stream/route-health.ts';
+import { StreamOpener } from '../line-stream/stream-opener.ts';
 import { errorText, isUnsent, sendRequest, toClientError } from '../transport.ts';
-import type { BulkStream, Post, StreamOptions } from './bulk-stream.ts';
-import { RouteHealth } from './route-health.ts';
-import { StreamOpener } from './stream-opener.ts';
 
 /** `POST /messages`, `POST /appends`, or lines on the bulk stream. */
 export type Encoding = 'single' | 'bulk' | 'stream';

@@ -4,9 +4,9 @@
  */
 
 import { afterRealMs } from '../real-timers.ts';
-import type { Attempt } from './attempt.ts';
 import type { BulkSender } from './bulk-sender.ts';
 import type { PendingAppend } from './pending-append.ts';
+import type { SendAttempt } from './send-attempt.ts';
 
 /**
  * The limit of unplaced bytes on the bulk stream. Any more would only queue in the client while
@@ -29,24 +29,24 @@ export class SendWindow {
   /** The limit for the next request. It is finite only during a slow start. */
   appendsMax = Number.POSITIVE_INFINITY;
   /** In the order in which they were sent. */
-  readonly #unplaced: Attempt[] = [];
+  readonly #unplaced: SendAttempt[] = [];
   readonly #onOpen: () => void;
   /**
    * The running timer of `#isOlderThan`. It sets `hasFired`, because tests may freeze the clock.
    */
-  #timer: { readonly attempt: Attempt; readonly ms: number; hasFired: boolean } | null = null;
+  #timer: { readonly attempt: SendAttempt; readonly ms: number; hasFired: boolean } | null = null;
 
   /** @param onOpen called when `admits` may have become true */
   constructor(onOpen: () => void) {
     this.#onOpen = onOpen;
   }
 
-  add(attempt: Attempt): void {
+  add(attempt: SendAttempt): void {
     this.#unplaced.push(attempt);
   }
 
   /** The attempt has its positions, and so have those before it. */
-  placed(attempt: Attempt): void {
+  placed(attempt: SendAttempt): void {
     const count = this.#unplaced.indexOf(attempt) + 1;
     if (count === 0) return;
     this.#unplaced.splice(0, count);
@@ -54,7 +54,7 @@ export class SendWindow {
     this.#onOpen();
   }
 
-  remove(attempt: Attempt): void {
+  remove(attempt: SendAttempt): void {
     const index = this.#unplaced.indexOf(attempt);
     if (index < 0) return;
     this.#unplaced.splice(index, 1);
@@ -84,7 +84,7 @@ export class SendWindow {
     return false;
   }
 
-  #canPipeline(last: Attempt, next: PendingAppend, sender: BulkSender): boolean {
+  #canPipeline(last: SendAttempt, next: PendingAppend, sender: BulkSender): boolean {
     if (
       last.encoding !== 'stream' ||
       sender !== last.plan.sender ||
@@ -102,7 +102,7 @@ export class SendWindow {
    * Whether the attempt was sent at least `ms` ago. If not, starts a timer that calls `onOpen` at
    * that time.
    */
-  #isOlderThan(attempt: Attempt, ms: number): boolean {
+  #isOlderThan(attempt: SendAttempt, ms: number): boolean {
     const leftMs = attempt.sentAt + ms - performance.now();
     if (leftMs <= 0) return true;
     if (this.#timer?.attempt === attempt && this.#timer.ms === ms) return this.#timer.hasFired;
@@ -116,7 +116,7 @@ export class SendWindow {
   }
 }
 
-function computeProbeMs({ encoding, bytes, plan }: Attempt): number {
+function computeProbeMs({ encoding, bytes, plan }: SendAttempt): number {
   const singleMs = Math.min(PROBE.msMin + 2 * plan.sender.health.roundTripMs, PROBE.msMax);
   return (encoding === 'single' ? singleMs : PROBE.msMax) + bytes / PROBE.bytesPerMs;
 }

@@ -14,10 +14,10 @@ import {
   PULL_STREAM,
 } from '../../wire/pull-stream.ts';
 import { utf8Length } from '../append/bulk-sender.ts';
-import type { BulkStream, Post } from '../append/bulk-stream.ts';
-import { RouteHealth } from '../append/route-health.ts';
-import { StreamOpener } from '../append/stream-opener.ts';
 import type { CancelScope } from '../cancel-scope.ts';
+import type { BulkStream, Post } from '../line-stream/bulk-stream.ts';
+import { RouteHealth } from '../line-stream/route-health.ts';
+import { StreamOpener } from '../line-stream/stream-opener.ts';
 import { sendRequest, type Transport, toClientError } from '../transport.ts';
 
 /** A worker is busy while its pulls are at most this far apart, in ms. An idle stream frees its connection. */

@@ -16,8 +16,8 @@ import { findFixedDifference } from '../../consumers/settings.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { NoAnswerError, ProblemError } from '../errors.ts';
 import { nextTurn } from '../real-timers.ts';
-import { Attempt, type AttemptHost } from './attempt.ts';
 import { Fetch } from './fetch.ts';
+import { type HandlerHost, HandlerRun } from './handler-run.ts';
 import { Outbox } from './outbox.ts';
 import { NO_SETTLEMENT, type Pulled, type Settlement } from './pull.ts';
 import { type Fetched, PrefetchQueue } from './queue.ts';
@@ -45,7 +45,7 @@ const START_SHARE_MAX = 2 / 3;
 
 /** One unit of concurrency, and the attempt that occupies it. */
 interface Slot {
-  attempt: Attempt;
+  attempt: HandlerRun;
   isCritical: boolean;
 }
 
@@ -86,14 +86,14 @@ export async function consume(
   }
 }
 
-interface Parts extends Omit<AttemptHost, 'outbox' | 'fail'> {
+interface Parts extends Omit<HandlerHost, 'outbox' | 'fail'> {
   readonly requests: ConsumerRequests;
   readonly concurrency: number;
 }
 
 class Worker {
   readonly #parts: Parts;
-  readonly #host: AttemptHost;
+  readonly #host: HandlerHost;
   /** When this scope ends, all requests are cancelled. */
   readonly #scope: CancelScope;
   /** When this scope ends, the worker stops gracefully. */
@@ -263,7 +263,7 @@ class Worker {
       return null;
     }
     const entry = this.#queue.shift();
-    const attempt = new Attempt(this.#host, entry, oldest.deliveredAt, now);
+    const attempt = new HandlerRun(this.#host, entry, oldest.deliveredAt, now);
     return { attempt, isCritical: this.#isCritical(entry) };
   }
 

@@ -61,8 +61,8 @@ export interface SentFrame {
 
 /** What a stream needs from its peer and its master. */
 export interface StreamContext extends PeerContext {
-  /** As in `PeerContext`, for the secondary of this stream. */
-  isSpare(): boolean;
+  /** `PeerContext.isSpare` for the secondary of this stream. */
+  isPeerSpare(): boolean;
   readonly leadership: Prepare;
   readonly progress: Progress;
   /**
@@ -303,11 +303,11 @@ export class OutgoingStream {
 
   /** When a frame that is not full may be sent. */
   #lingersUntil(): number {
-    const { config, lastAwaited, isSpare, readers } = this.#context;
+    const { config, lastAwaited, isPeerSpare, readers } = this.#context;
     const linger = config.linger ?? LINGER;
     const isAwaited = lastAwaited() >= this.next;
     const inFlight = this.inFlight.length;
-    return this.#sentAt + lingerMs(linger, readers(), inFlight, isAwaited, isSpare);
+    return this.#sentAt + lingerMs(linger, readers(), inFlight, isAwaited, isPeerSpare);
   }
 
   /**

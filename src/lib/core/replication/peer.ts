@@ -239,7 +239,7 @@ export class Peer {
       progress: this.progress,
       completeFrom: this.#completeFrom,
       retryFrom: this.#retryFrom,
-      isSpare: () => this.#context.isSpare(this.number),
+      isPeerSpare: () => this.#context.isSpare(this.number),
       sendFrame: (frame: OutgoingFrame) => this.#context.effects.sendFrame(this.number, frame),
     };
     this.#failedFrom = null;

@@ -9,7 +9,7 @@ import {
 import { CONSUMERS_NAME } from '../consumer-file.ts';
 import { type Directory, type SegmentName, segmentFile } from '../directory.ts';
 import { type Finding, type Findings, hasHole } from './findings.ts';
-import type { Replayed } from './replay.ts';
+import type { Replayed } from './segment-checker.ts';
 
 /** Reports the gaps among the segments that have the entries from the log's start on. */
 export function checkForGaps(

@@ -27,7 +27,7 @@ import {
   checkLookupFiles,
   checkMemberFiles,
 } from './other-files.ts';
-import { type OnProgress, Replay } from './replay.ts';
+import { type OnProgress, SegmentChecker } from './segment-checker.ts';
 
 /** The path does not exist, or is not a directory (`EX_NOINPUT`). */
 export const EXIT_NO_DIRECTORY = 66;
@@ -98,20 +98,20 @@ export function verifyFiles(path: string, options: VerifyOptions = {}): Verified
   const findings = new Findings(directory);
   if (isUnfinishedBackup(directory))
     findings.check(UNFINISHED_NAME, () => assertFinishedBackup(directory));
-  const replay = new Replay(directory, findings, options.onProgress ?? (() => {}));
-  const replayed = replay.run();
+  const checker = new SegmentChecker(directory, findings, options.onProgress ?? (() => {}));
+  const replayed = checker.run();
   const { earlier, needed, log } = replayed;
   checkForGaps(directory, findings, replayed);
   checkEnd(directory, findings, replayed, options.machineRun ?? machineRun());
   // After a gap or other damage, the log may need the earlier segments.
   const advice = findings.isClean ? UNUSED : '';
   for (const name of earlier) {
-    checkLines(directory, findings, segmentFile(name), replay.buffer, advice);
-    replay.readHeader(name);
+    checkLines(directory, findings, segmentFile(name), checker.buffer, advice);
+    checker.readHeader(name);
   }
   for (const file of directory.disk.readdirSync(path))
-    if (DISCARDED_NAME.test(file)) checkLines(directory, findings, file, replay.buffer, UNUSED);
-  checkIndexes(directory, findings, needed, replay.buffer);
+    if (DISCARDED_NAME.test(file)) checkLines(directory, findings, file, checker.buffer, UNUSED);
+  checkIndexes(directory, findings, needed, checker.buffer);
   checkLookupFiles(directory, findings);
   checkMemberFiles(directory, findings);
   const consumers = checkConsumers(directory, findings);

@@ -1,0 +1,219 @@
+/** One run of a handler for one delivery, from its start until its settlement is in the outbox. */
+import type { CancelScope } from '../cancel-scope.ts';
+import { readProperty } from './error-text.ts';
+import { findOutcome, isHandlerError, replaceClass } from './handler-errors.ts';
+import type { Outbox } from './outbox.ts';
+import type { Reports } from './reports.ts';
+import {
+  appendResult,
+  describeIgnoredWork,
+  type Input,
+  isFatal,
+  isInvalidResult,
+  isResult,
+  isRetaggedInput,
+  listUnknownFields,
+  type ResultLog,
+  repeatsInput,
+} from './result.ts';
+import type { AbortableHandler, ConsumerInfo, Delivery, Handler, Result } from './types.ts';
+
+/** If handlers have no time limit, a stopping worker aborts the signals of its handlers after this long, in ms. */
+const STOP_GRACE_MS = 5000;
+
+/** The worker, as its attempts see it. */
+export interface HandlerHost {
+  readonly handler: AbortableHandler;
+  readonly handlerTimeoutMs: number | undefined;
+  readonly log: ResultLog;
+  readonly outbox: Outbox;
+  readonly reports: Reports;
+  /** Ends with the client's signal. */
+  readonly scope: CancelScope;
+  /** The signal that stops the worker. */
+  readonly signal: AbortSignal | undefined;
+  /** Stops the worker, which then rejects with this error. */
+  fail(error: unknown): void;
+}
+
+export class HandlerRun {
+  /** A copy, because the handler may change its entry. */
+  readonly id: string;
+  readonly startedAt: number;
+  /** `abandoned`: the handler has timed out, so the attempt is settled although the handler still runs. */
+  phase: 'handling' | 'appending' | 'abandoned' = 'handling';
+  readonly #host: HandlerHost;
+  readonly #entry: Delivery;
+  readonly #input: Input;
+  /** Created lazily, because it costs more than a fast handler. */
+  #controller: AbortController | undefined;
+  /** When the ack timeout began; Infinity once the delivery has expired. */
+  #extendedAt: number;
+  #hasWarned = false;
+
+  constructor(host: HandlerHost, entry: Delivery, deliveredAt: number, now: number) {
+    this.id = entry.id;
+    this.#host = host;
+    this.#entry = entry;
+    const { message, tags = [], idempotencyKey } = entry;
+    this.#input = { message, tags: [...tags], idempotencyKey };
+    this.#extendedAt = deliveredAt;
+    this.startedAt = now;
+  }
+
+  /**
+   * Turns a synchronous throw into a rejection, so that the caller always yields. Otherwise a worker
+   * could fail its whole queue in one step.
+   */
+  callHandler(): ReturnType<Handler> {
+    const { handler, handlerTimeoutMs } = this.#host;
+    try {
+      // The handler of an older program may have an optional second parameter for another purpose.
+      if (handlerTimeoutMs === undefined) return (handler as Handler)(this.#entry);
+      const getController = () => this.#getController();
+      return handler(this.#entry, {
+        get signal() {
+          return getController().signal;
+        },
+      });
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  /**
+   * Settles the delivery with the handler's value. Returns a promise only if it must first append a
+   * result, because a promise costs more than a fast handler. Any error must go to `settleError`.
+   */
+  settleValue(value: unknown, info: ConsumerInfo): Promise<void> | null {
+    if (this.phase === 'abandoned') return null;
+    const { outbox, reports } = this.#host;
+    // Otherwise the message would be acknowledged, and an error's `message` appended as a result.
+    if (isHandlerError(value)) throw value;
+    const ignored = describeIgnoredWork(value);
+    if (ignored !== null) this.#report(() => reports.ignoredWork(this.#entry, ignored));
+    if (isResult(value)) return this.#appendAndSettle(value, info);
+    outbox.ack.push(this.id);
+    return null;
+  }
+
+  /** Settles the delivery after an error of the handler, or of the append of its result. */
+  settleError(error: unknown): void {
+    if (this.phase === 'abandoned') return;
+    if (this.#isInterruption(error)) this.#host.outbox.release.push(this.id);
+    else this.#settleThrown(replaceClass(error));
+  }
+
+  /**
+   * Extends the delivery when that is due, and deals with a handler that takes too long.
+   * @param stoppingMs how long the worker has been stopping; 0 while it runs
+   */
+  check(now: number, { ackTimeoutMs }: ConsumerInfo, stoppingMs: number): void {
+    const { handlerTimeoutMs, outbox, reports, signal } = this.#host;
+    const runMs = now - this.startedAt;
+    if (this.phase === 'handling' && !Number.isFinite(handlerTimeoutMs)) {
+      const blocksStop = stoppingMs >= STOP_GRACE_MS;
+      const isSlow = handlerTimeoutMs === undefined && runMs >= ackTimeoutMs;
+      if (!this.#hasWarned && (isSlow || blocksStop)) {
+        this.#hasWarned = true;
+        this.#report(() => reports.slowHandler(this.#entry, runMs));
+      }
+      if (blocksStop && !this.#controller?.signal.aborted)
+        this.abort(signal?.reason ?? createError('AbortError', 'the worker has failed'));
+    } else if (this.phase === 'handling' && runMs >= (handlerTimeoutMs as number)) {
+      const error = createError(
+        'TimeoutError',
+        `the handler timed out after ${handlerTimeoutMs} ms`,
+      );
+      this.phase = 'abandoned';
+      this.abort(error);
+      this.#nack(error);
+      return;
+    }
+    if (now - this.#extendedAt < ackTimeoutMs / 3) return;
+    this.#extendedAt = now;
+    outbox.extend.add(this.id);
+  }
+
+  /** Call when the master has reported the delivery as expired. */
+  expire(isSuperseded: boolean): void {
+    this.#extendedAt = Number.POSITIVE_INFINITY;
+    const cause = isSuperseded ? 'the consumer was reset' : 'another worker may have it';
+    this.abort(createError('AbortError', `the delivery has expired; ${cause}`));
+  }
+
+  /** Aborts the handler's signal, unless the handler has returned. */
+  abort(reason: unknown): void {
+    if (this.phase !== 'appending') this.#getController().abort(reason);
+  }
+
+  #getController(): AbortController {
+    this.#controller ??= new AbortController();
+    return this.#controller;
+  }
+
+  async #appendAndSettle(result: Result, info: ConsumerInfo): Promise<void> {
+    const isDone = await this.#append(result, info);
+    const { outbox } = this.#host;
+    (isDone ? outbox.ack : outbox.release).push(this.id);
+  }
+
+  /** Returns false if no result can be appended, which stops the worker. */
+  async #append(result: Result, info: ConsumerInfo): Promise<boolean> {
+    const { log, reports, scope } = this.#host;
+    this.phase = 'appending';
+    const unknownFields = listUnknownFields(result);
+    const isAccidental = unknownFields.length > 0 && !isRetaggedInput(result, this.#input);
+    if (isAccidental) this.#report(() => reports.unknownFields(this.#entry, unknownFields));
+    try {
+      if (!(isAccidental && repeatsInput(result, this.#input, info.tags)))
+        await appendResult(log, result, this.#input.idempotencyKey, scope.signal);
+    } catch (error) {
+      // The handler has succeeded, and another attempt would only repeat its side effects.
+      if (isAccidental && isInvalidResult(error)) return true;
+      if (!isFatal(error)) throw error;
+      this.#host.fail(error);
+      return false;
+    }
+    return true;
+  }
+
+  /** Whether the handler has thrown because a signal asked it to stop. */
+  #isInterruption(error: unknown): boolean {
+    // Node's own functions wrap the reason of an abort in an AbortError, as its `cause`.
+    const causes = [error, readProperty(error, 'cause')];
+    const isReason = (signal?: AbortSignal) => signal?.aborted && causes.includes(signal.reason);
+    const { scope, signal } = this.#host;
+    return Boolean(scope.isOver || isReason(signal) || isReason(this.#controller?.signal));
+  }
+
+  #settleThrown(error: unknown): void {
+    const outcome = findOutcome(error);
+    if (outcome.kind === 'snooze')
+      this.#host.outbox.snooze.push({ id: this.id, retryMs: outcome.ms });
+    else this.#nack(error, outcome.kind === 'permanent');
+  }
+
+  #nack(error: unknown, isPermanent = false): void {
+    const { outbox, reports } = this.#host;
+    outbox.nack(this.id, error, isPermanent);
+    const retryMs = readProperty(error, 'retryMs') ?? 0;
+    if (typeof retryMs !== 'number' || Number.isNaN(retryMs))
+      this.#report(() => reports.ignoredRetryMs(this.#entry, retryMs));
+    this.#report(() => reports.failed(error, this.#entry));
+  }
+
+  /** A callback that throws stops the worker. */
+  #report(report: () => void): void {
+    try {
+      report();
+    } catch (error) {
+      this.#host.fail(error);
+    }
+  }
+}
+
+/** It has no frames, because they would show only the worker's timer. */
+function createError(name: string, message: string): Error {
+  return Object.assign(new Error(message), { name, stack: `${name}: ${message}` });
+}

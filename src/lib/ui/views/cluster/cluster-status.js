@@ -1,0 +1,189 @@
+/** The cluster status line: what the cluster can do now, and why. */
+
+/** @import { Health } from '../../data/responses.d.ts' */
+/** @import { Failover } from '../../data/cluster.js' */
+import { waitingAppendCount } from '../../data/appends.js';
+import {
+  failover,
+  hasElections,
+  health,
+  isConnected,
+  isMaster,
+  isWritable,
+  knownQuorum,
+  listPeers,
+  nodeViews,
+} from '../../data/cluster.js';
+import { masterUrl } from '../../data/setup.js';
+import { byId, setData, setText } from '../dom.js';
+import { counted, duration, explainError, listed, number } from '../format.js';
+
+const MODE_ICONS = {
+  ok: '✓',
+  degraded: '!',
+  'read-only': '✕',
+  recovering: '↻',
+  fenced: '⊘',
+  'no-contact': '?',
+  secondary: '↓',
+  stale: '!',
+  'no-master': '↻',
+};
+/** How long a failover is shown beside the status, in ms. */
+const FAILOVER_NOTICE_MS = 60_000;
+
+/** @typedef {keyof typeof MODE_ICONS} Mode */
+/** @typedef {{mode: Mode, summary: string, detail: string}} ClusterStatus */
+
+/** `1 message was`, `2 messages were` @param {number} count */
+function messagesWere(count) {
+  if (count <= 0) return 'nothing was';
+  return `${counted(count, 'message')} ${count === 1 ? 'was' : 'were'}`;
+}
+
+/** Describes a failover. @param {Failover} failover */
+export function failoverText({ from, to, gapMs, length, lengthBefore }) {
+  const after = gapMs === 0 ? '' : ` after ${duration(gapMs)} without a master`;
+  return `Failover from ${from} to ${to}${after}. Meanwhile ${messagesWere(length - lengthBefore)} appended.`;
+}
+
+/**
+ * Describes the nodes with this status, such as `Nodes s1 and s2 are down`; empty if there are
+ * none.
+ * @param {readonly {id: string, status: string}[]} nodes @param {string} status
+ * @param {string} singular @param {string} plural
+ */
+function describeNodes(nodes, status, singular, plural) {
+  const ids = nodes.filter((node) => node.status === status).map(({ id }) => id);
+  if (ids.length === 0) return '';
+  return ids.length === 1 ? `Node ${ids[0]} ${singular}` : `Nodes ${listed(ids)} ${plural}`;
+}
+
+/** @returns {ClusterStatus} */
+function disconnectedStatus() {
+  const mode = 'no-contact';
+  if (health === null)
+    return { mode, summary: 'Not connected', detail: 'The node has not responded yet.' };
+  const { nodeId } = health;
+  const others = nodeViews().filter(({ id, url }) => id !== nodeId && url !== '');
+  const trying = others.length === 0 ? '' : ` Trying ${listed(others.map(({ id }) => id))}.`;
+  const detail = `${isMaster() ? 'It was the master.' : ''}${trying} Showing the last known state.`;
+  return { mode, summary: `Node ${nodeId} is unreachable`, detail: detail.trim() };
+}
+
+/** The status while the endpoint is not the master. @param {Health} now @returns {ClusterStatus} */
+function nonMasterStatus({ role, master, reason, nodeId, logId, stale }) {
+  const isReader = role === 'reader';
+  const down = describeNodes(nodeViews(), 'Unhealthy', 'is unreachable', 'are unreachable');
+  const summary = `Node ${nodeId} is a ${isReader ? 'read replica' : 'secondary'}`;
+  const caveat =
+    stale === undefined ? '' : ` Its data may be out of date: ${explainError(stale.reason)}.`;
+  /** @type {ClusterStatus} */
+  const staleStatus = {
+    mode: 'stale',
+    summary: `Node ${nodeId} is stale`,
+    detail: `${summary}.${caveat}`,
+  };
+  if (!hasElections()) {
+    if (logId === null) {
+      const hint = isReader
+        ? 'It keeps trying to join until a master responds'
+        : 'List it in the SECONDARIES of a master';
+      const detail = `No master has replicated to it yet. ${hint}.${isReader ? caveat : ''}`;
+      return { mode: 'no-master', summary: `Node ${nodeId} is waiting for a master`, detail };
+    }
+    if (down !== '') {
+      const detail = `Switched to node ${nodeId}, which has a replica of the log.${caveat}`;
+      return { mode: 'read-only', summary: `${down} · writes unavailable`, detail };
+    }
+    if (stale !== undefined) return staleStatus;
+    const where =
+      masterUrl === '' ? ' (set MASTER_URL to show its address here)' : ` at ${masterUrl}`;
+    const detail = `It replicates the master's log. Send appends to the master${where}.`;
+    return { mode: 'secondary', summary, detail };
+  }
+  if (master === null) {
+    const hint = down === '' ? '' : `${down}. `;
+    const last = reason === undefined || isReader ? '' : ` ${nodeId}: ${explainError(reason)}.`;
+    const behind = stale === undefined ? '' : ` The data of node ${nodeId} may be out of date.`;
+    const detail = `${hint}An election is in progress. Appends wait for the new master.${last}${behind}`;
+    return { mode: 'no-master', summary: 'No master', detail };
+  }
+  if (stale !== undefined) return staleStatus;
+  const detail = `Node ${master.id} is the master. Node ${nodeId} forwards appends to it.`;
+  return { mode: 'secondary', summary, detail };
+}
+
+/** @returns {ClusterStatus} */
+export function clusterStatus() {
+  if (health === null || !isConnected) return disconnectedStatus();
+  if (!isMaster()) return nonMasterStatus(health);
+  const { quorum, secondaries, fenced, nodeId } = health;
+  const are = `${number(quorum.available)} ${quorum.available === 1 ? 'is' : 'are'}`;
+  const down = describeNodes(secondaries, 'Unhealthy', 'is down', 'are down');
+  if (fenced !== undefined) {
+    const by = fenced.byEpoch === null ? '' : ` in epoch ${fenced.byEpoch}`;
+    const detail = `A newer master was started${by}. Node ${nodeId} rejects all writes.`;
+    return { mode: 'fenced', summary: `Node ${nodeId} is no longer the master`, detail };
+  }
+  switch (health.status) {
+    case 'ok': {
+      const peers = listPeers(health).map(({ id }) => id);
+      const name = nodeId === 'master' ? 'the master' : `the master, ${nodeId}`;
+      const detail =
+        peers.length === 0
+          ? `Node ${nodeId} is a standalone master: it has no secondaries.`
+          : `Appends go to ${name}, which replicates them to ${listed(peers)}.`;
+      const summary =
+        quorum.nodes === 1 ? 'The node is up' : `All ${number(quorum.nodes)} nodes are up`;
+      return { mode: 'ok', summary, detail };
+    }
+    case 'degraded': {
+      const late = describeNodes(secondaries, 'Suspected', 'is slow', 'are slow');
+      const summary = `${down}${down && late && ' · '}${late} · writes available`;
+      const detail = `The quorum is ${number(quorum.required)} of ${counted(quorum.nodes, 'node')}, and ${are} up. Nodes catch up when they return.`;
+      return { mode: 'degraded', summary, detail };
+    }
+    case 'recovering': {
+      const waits = health.reason === undefined ? '' : ` Blocked: ${explainError(health.reason)}.`;
+      const detail = `It recovers the log from the other nodes before it accepts appends.${waits}`;
+      return { mode: 'recovering', summary: `Node ${nodeId} is recovering`, detail };
+    }
+    case 'read-only': {
+      const detail = `The quorum is ${number(quorum.required)} of ${counted(quorum.nodes, 'node')}, and ${are} up. Reads still work.`;
+      return { mode: 'read-only', summary: `${down || 'No quorum'} · writes unavailable`, detail };
+    }
+  }
+}
+
+/** @param {Health} now */
+function lengthText({ logId, role, status, length }) {
+  const isUnknown = logId === null || (role === 'master' && status === 'recovering');
+  return isUnknown ? 'length unknown' : counted(length, 'message');
+}
+
+export function showClusterStatus() {
+  const { mode, summary, detail } = clusterStatus();
+  setData(byId('mode'), 'mode', mode);
+  setText(byId('mode-sign'), MODE_ICONS[mode]);
+  setText(byId('mode-word'), summary);
+  const isRecent =
+    performance.now() - (failover?.at ?? Number.NEGATIVE_INFINITY) < FAILOVER_NOTICE_MS;
+  const notice = failover !== null && isRecent && isWritable() ? failoverText(failover) : '';
+  setText(byId('mode-why'), notice || detail);
+  setData(byId('mode-why'), 'news', String(notice !== ''));
+  setData(document.body, 'contact', isConnected ? 'live' : 'none');
+  document.title = `${summary} – replicated log`;
+  if (health === null) return;
+  const { length, epoch, waiting, committed } = health;
+  const facts = [lengthText(health)];
+  if (hasElections() && committed < length) facts.push(`${number(committed)} committed`);
+  facts.push(
+    `quorum ${knownQuorum ? `${knownQuorum.required} of ${knownQuorum.nodes}` : 'unknown'}`,
+  );
+  if (epoch > 0) facts.push(`epoch ${number(epoch)}`);
+  const waits = isMaster() && isConnected ? waiting + waitingAppendCount() : 0;
+  if (waits > 0) facts.push(`${counted(waits, 'client')} waiting`);
+  facts.push(isConnected ? `live from ${health.nodeId}` : 'disconnected');
+  setText(byId('facts'), facts.join(' · '));
+}

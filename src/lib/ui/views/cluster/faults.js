@@ -1,0 +1,204 @@
+/** Fault injection controls for a secondary. The master forwards the settings to it. */
+
+/** @import { Faults } from '../../data/responses.d.ts' */
+import { callApi, ResponseError } from '../../data/api.js';
+import { reorderingNodes } from '../../data/cluster.js';
+import { throttled } from '../../data/throttle.js';
+import { element, setData, setText, smallButton } from '../dom.js';
+import { offerOtherToken } from '../forbidden.js';
+
+const RATE = {
+  max: 1,
+  step: 0.05,
+  presets: [0, 0.25, 0.5, 1],
+  format: (/** @type {number} */ rate) => (rate === 0 ? 'never' : `${Math.round(rate * 100)} %`),
+};
+
+/**
+ * `presets` are common values that get a button.
+ * @type
+ *   {{name: Exclude<keyof Faults, 'reorder'>, label: string, max: number, step: number, presets: number[], format: (value: number) => string}[]}
+ */
+const FAULT_SLIDERS = [
+  {
+    name: 'delayMs',
+    label: 'Delay',
+    max: 10_000,
+    step: 100,
+    presets: [0, 1000, 5000, 10_000],
+    format: (ms) => (ms === 0 ? 'none' : `${ms / 1000} s`),
+  },
+  { name: 'errorRate', label: 'Error before applying', ...RATE },
+  { name: 'errorAfterApplyRate', label: 'Ack lost after applying', ...RATE },
+];
+
+const NO_FAULTS = { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 };
+/** How long the gap stays visible when messages are reordered, in ms. */
+const REORDER_DELAY_MS = 5000;
+
+/** How often the faults are polled, in ms. Other clients may change them too. */
+const FAULTS_POLL_MS = 2000;
+
+/** @param {string} id */
+function faultsPath(id) {
+  return `/secondaries/${encodeURIComponent(id)}/faults`;
+}
+
+/** @param {string} id @returns {Promise<Faults>} */
+export async function getFaults(id) {
+  return (await callApi(faultsPath(id))).json();
+}
+
+/**
+ * @param {string} id @param {Partial<Faults>} faults
+ * @param {boolean} [isUnloading] whether the tab is closing @returns {Promise<Faults>}
+ */
+export async function putFaults(id, faults, isUnloading = false) {
+  const request = { method: 'PUT', body: faults, keepalive: isUnloading };
+  return (await callApi(faultsPath(id), request)).json();
+}
+
+export class FaultPanel {
+  root = element('fieldset', 'fault');
+  #id;
+  #note = element('p', { class: 'note', role: 'status' });
+  /**
+   * The displayed faults. Older nodes reject `reorder`, so it is sent only when it changes.
+   * @type {Faults}
+   */
+  #faults = NO_FAULTS;
+  /** One function per control, which syncs it with `#faults`. @type {(() => void)[]} */
+  #controls = [];
+  /** Counts the user's changes, to detect stale responses. */
+  #changes = 0;
+  /** Changes not yet sent. @type {Partial<Faults>} */
+  #unsent = {};
+  #send = throttled(200, () => this.#flush());
+  /**
+   * The time of the next poll. Infinity while a change is in flight, or if the secondary has no
+   * fault injection.
+   */
+  #readAt = 0;
+
+  /** @param {string} id */
+  constructor(id) {
+    this.#id = id;
+    const none = () =>
+      this.#change({ ...NO_FAULTS, ...(this.#faults.reorder && { reorder: false }) });
+    const reset = smallButton('Clear faults', none, `Clear faults on ${id}`);
+    const head = element('div', 'fault-head', element('h3', '', 'Inject faults'), reset);
+    const sliders = FAULT_SLIDERS.map((slider) => this.#slider(slider));
+    this.root.append(head, ...sliders, this.#reorderSwitch(), this.#note);
+    for (const show of this.#controls) show();
+  }
+
+  /** Shows the node's current faults, unless the user is changing them. @param {string} status */
+  async refresh(status) {
+    if (status === 'Unhealthy') {
+      this.#readAt = 0;
+      return this.#disable('The node is down, so its faults cannot be set.');
+    }
+    if (performance.now() < this.#readAt) return;
+    this.#readAt = performance.now() + FAULTS_POLL_MS;
+    const changes = this.#changes;
+    try {
+      const faults = await getFaults(this.#id);
+      if (changes !== this.#changes || this.root.querySelector('input:active') !== null) return;
+      // Clear the note that explained why the panel was disabled.
+      if (this.root.disabled) this.#showNote('');
+      this.root.disabled = false;
+      this.#show(faults);
+    } catch (error) {
+      if (error instanceof ResponseError && error.status === 404)
+        this.#readAt = Number.POSITIVE_INFINITY;
+      this.#disable(/** @type {Error} */ (error).message);
+    }
+  }
+
+  /** @param {Faults} faults */
+  #show(faults) {
+    this.#faults = faults;
+    for (const show of this.#controls) show();
+    if (faults.reorder) reorderingNodes.add(this.#id);
+    else reorderingNodes.delete(this.#id);
+  }
+
+  /** @param {string} reason */
+  #disable(reason) {
+    this.root.disabled = true;
+    this.#showNote(reason);
+  }
+
+  /** @param {string} text @param {'good' | 'bad'} [kind] */
+  #showNote(text, kind = 'good') {
+    setData(this.#note, 'kind', kind);
+    setText(this.#note, text);
+  }
+
+  /** @param {typeof FAULT_SLIDERS[number]} slider */
+  #slider({ name, label, max, step, presets, format }) {
+    const id = `${name}-${this.#id}`;
+    const full = `${label}, ${this.#id}`;
+    const input = element('input', { type: 'range', min: 0, max, step, id, 'aria-label': full });
+    const output = element('span', { class: 'fault-value', 'aria-hidden': 'true' });
+    input.addEventListener('input', () => this.#change({ [name]: Number(input.value) }));
+    const buttons = presets.map((value) => {
+      const text = value === 0 ? 'Off' : format(value);
+      return smallButton(text, () => this.#change({ [name]: value }), `${full}: ${text}`);
+    });
+    this.#controls.push(() => {
+      const value = this.#faults[name];
+      input.value = String(value);
+      input.setAttribute('aria-valuetext', format(value));
+      setText(output, format(value));
+      setData(output, 'active', String(value > 0));
+      for (const [i, button] of buttons.entries())
+        button.ariaPressed = String(presets[i] === value);
+    });
+    const segments = element('div', 'segments', ...buttons);
+    return element('div', 'slider', element('label', { for: id }, label), output, input, segments);
+  }
+
+  /**
+   * The switch that makes every second message arrive first. The delay sets how long the gap
+   * lasts.
+   */
+  #reorderSwitch() {
+    const label = 'Deliver messages out of order';
+    const input = element('input', { type: 'checkbox', 'aria-label': `${label}, ${this.#id}` });
+    input.addEventListener('change', () => {
+      const reorder = input.checked;
+      const advice = 'Append two messages: the second is buffered until the first arrives.';
+      this.#change({ reorder, delayMs: reorder ? REORDER_DELAY_MS : 0 }, reorder ? advice : '');
+    });
+    this.#controls.push(() => {
+      input.checked = this.#faults.reorder === true;
+    });
+    return element('label', 'switch', label, input);
+  }
+
+  /** @param {Partial<Faults>} faults */
+  #change(faults, advice = '') {
+    this.#changes += 1;
+    this.#readAt = Number.POSITIVE_INFINITY;
+    this.#showNote(advice);
+    this.#show({ ...this.#faults, ...faults });
+    Object.assign(this.#unsent, faults);
+    this.#send();
+  }
+
+  /**
+   * Sends the unsent changes. After the last one the faults are polled again, which reverts any
+   * change that the node rejected.
+   */
+  async #flush() {
+    const unsent = this.#unsent;
+    const changes = this.#changes;
+    this.#unsent = {};
+    await putFaults(this.#id, unsent).catch((error) => {
+      this.#showNote(`Not applied: ${error.message}`, 'bad');
+      offerOtherToken(this.#note, error);
+    });
+    if (changes === this.#changes) this.#readAt = 0;
+  }
+}

@@ -1,0 +1,214 @@
+/** The panel with a node's state and admin actions, opened from its column header. */
+
+/** @import { NodeView } from '../../data/cluster.js' */
+import { callApi, isAuthorized } from '../../data/api.js';
+import {
+  hasElections,
+  health,
+  healthAgeMs,
+  isConnected,
+  isLengthKnown,
+  isMaster,
+  isWritable,
+  nodeViews,
+} from '../../data/cluster.js';
+import { endpointUrl } from '../../data/endpoint.js';
+import { hasFaultInjection, heartbeatOnTimeMs, needsClusterToken } from '../../data/setup.js';
+import { copyableCommand, runInstructions, showCommands } from '../commands.js';
+import { element, setData, setText, smallButton } from '../dom.js';
+import { offerOtherToken } from '../forbidden.js';
+import { ago, counted, explainError, number, shortened, within } from '../format.js';
+import { openPanel } from '../panel.js';
+import { FaultPanel } from './faults.js';
+
+/** @param {string} id */
+const memberPath = (id) => `/members/${encodeURIComponent(id)}`;
+
+/**
+ * Admin operations on another node. Each applies to one role; `isApplicable` checks the node's
+ * current state.
+ * @type
+ *   {{label: string, role: 'secondary' | 'reader', isApplicable: (node: NodeView) => boolean, request: (id: string) => {method: string, path: string, body?: object}}[]}
+ */
+const OPERATIONS = [
+  {
+    label: 'Transfer leadership',
+    role: 'secondary',
+    isApplicable: ({ status, peer }) => status === 'Healthy' && peer?.complete === true,
+    request: (id) => ({ method: 'POST', path: '/handover', body: { to: id } }),
+  },
+  {
+    label: 'Remove member',
+    role: 'secondary',
+    isApplicable: () => true,
+    request: (id) => ({ method: 'DELETE', path: memberPath(id) }),
+  },
+  {
+    label: 'Promote to member',
+    role: 'reader',
+    isApplicable: ({ status }) => status === 'Healthy',
+    request: (id) => ({ method: 'PUT', path: memberPath(id) }),
+  },
+];
+
+/** Describes the state of a node. @param {NodeView} node */
+function nodeStateText({ role, status, progress, isUnreachable, lastSeenAt, peer, id }) {
+  const length = health?.length ?? 0;
+  const sentences = [];
+  const { visible, overtaken, buffered, sent } = progress;
+  if (isUnreachable || progress.isLowerBound) {
+    sentences.push(status === 'Unhealthy' ? 'The node is down.' : 'Its current status is unknown.');
+    sentences.push(
+      lastSeenAt === null
+        ? 'Never seen, so its length and lag are unknown.'
+        : `Last seen ${ago(performance.now() - lastSeenAt)}, with ${counted(visible, 'message')}.`,
+    );
+  } else {
+    sentences.push(roleText(role, status));
+    if (isLengthKnown())
+      sentences.push(`${number(visible)} of ${number(length)} messages visible.`);
+    else if (id === health?.nodeId && health.logId === null) sentences.push('It has no log yet.');
+    else sentences.push(`It has ${counted(visible, 'message')}; its lag is unknown.`);
+    if (id === health?.nodeId && health.stale !== undefined)
+      sentences.push(`Its data may be out of date: ${explainError(health.stale.reason)}.`);
+    if (buffered > overtaken) {
+      const until = overtaken > visible ? ` until seq ${number(overtaken)} arrives` : '';
+      sentences.push(`${number(buffered - overtaken)} buffered${until}.`);
+    }
+    const inFlight = sent - buffered + overtaken - visible;
+    if (inFlight > 0) sentences.push(`${number(inFlight)} in flight.`);
+    if (peer?.complete === false && role !== 'reader')
+      sentences.push('It may have lost entries that it had before its restart.');
+  }
+  if (id === health?.nodeId && (health.start ?? 1) > 1)
+    sentences.push(`${number(health.start - 1)} trimmed.`);
+  return [...sentences, ...(peer === null || !isConnected ? [] : heartbeatSentences(peer))].join(
+    ' ',
+  );
+}
+
+/** @param {NodeView['role']} role @param {NodeView['status']} status */
+function roleText(role, status) {
+  if (role === 'master') return `Master: writes are ${isWritable() ? 'available' : 'unavailable'}.`;
+  if (role === 'reader')
+    return 'Read replica: it receives the log, but does not count toward w or the quorum.';
+  return status === 'Suspected'
+    ? 'It missed a heartbeat.'
+    : 'Secondary: it replicates the log from the master.';
+}
+
+/** @param {NonNullable<NodeView['peer']>} peer */
+function heartbeatSentences({ status, lastSeenMsAgo, nextAttemptInMs, lastError }) {
+  const sentences = [];
+  if (status === 'Healthy' && lastSeenMsAgo !== null) {
+    // The master sends no event for a heartbeat that succeeds in time.
+    const isOnTime = lastSeenMsAgo <= heartbeatOnTimeMs;
+    sentences.push(
+      `Last heartbeat ${isOnTime ? within(heartbeatOnTimeMs) : ago(lastSeenMsAgo + healthAgeMs())}.`,
+    );
+  }
+  if (nextAttemptInMs !== null) {
+    const leftMs = Math.max(0, nextAttemptInMs - healthAgeMs());
+    sentences.push(
+      leftMs === 0 ? 'Retrying now.' : `Next attempt in ${(leftMs / 1000).toFixed(1)} s.`,
+    );
+  }
+  if (lastError !== null) sentences.push(`Last error: ${explainError(shortened(lastError, 200))}.`);
+  return sentences;
+}
+
+/**
+ * Creates the admin buttons for a node, and the note that shows their result. @param {string} id
+ */
+function operations(id) {
+  const note = element('p', { class: 'note', role: 'status' });
+  let isBusy = false;
+  /** @param {typeof OPERATIONS[number]} operation */
+  const operate = async ({ label, request }) => {
+    isBusy = true;
+    setData(note, 'kind', 'good');
+    setText(note, `${label}: in progress.`);
+    try {
+      const { path, ...options } = request(id);
+      const { status } = await callApi(path, options);
+      setText(note, status === 202 ? 'Written, but not yet committed by a majority.' : 'Done.');
+    } catch (error) {
+      setData(note, 'kind', 'bad');
+      setText(note, `Not done: ${/** @type {Error} */ (error).message}`);
+      offerOtherToken(note, error);
+    }
+    isBusy = false;
+  };
+  const buttons = OPERATIONS.map((operation) =>
+    smallButton(operation.label, () => operate(operation)),
+  );
+  const refresh = (/** @type {NodeView | undefined} */ node) => {
+    const isAllowed =
+      hasElections() && hasFaultInjection && !needsClusterToken && isMaster() && isAuthorized();
+    for (const [i, { role, isApplicable }] of OPERATIONS.entries()) {
+      buttons[i].hidden = !isAllowed || node?.peer === null || node?.role !== role;
+      buttons[i].disabled = isBusy || node === undefined || !isApplicable(node);
+    }
+  };
+  return { root: element('div', 'operations', ...buttons, note), refresh };
+}
+
+/**
+ * The same operations as curl commands, for clusters with a `CLUSTER_TOKEN`, which must stay out of
+ * browsers.
+ * @param {NodeView | undefined} node
+ */
+function operationCommands(node) {
+  if (!needsClusterToken || !hasElections() || !hasFaultInjection) return [];
+  if (node === undefined || node.role === 'master') return [];
+  if (!isConnected || (!isMaster() && health?.master === null))
+    return [element('p', 'muted', 'Membership commands appear when there is a master.')];
+  const { id } = node;
+  const isReader = node.role === 'reader';
+  const shown = OPERATIONS.filter(({ role }) => (role === 'reader') === isReader).map(
+    ({ request }) => {
+      const { method, path, body } = request(id);
+      const json = body ? ` -H 'content-type: application/json' -d '${JSON.stringify(body)}'` : '';
+      const command = `curl -H "authorization: Bearer $CLUSTER_TOKEN" -X ${method} ${endpointUrl}${path}`;
+      return element('p', '', ...copyableCommand(command + json));
+    },
+  );
+  const what = isReader ? 'Promotion requires' : 'Leadership transfer and removal require';
+  return [element('p', 'muted', `${what} the CLUSTER_TOKEN. Run in a terminal:`), ...shown];
+}
+
+/** @param {string} id */
+export function openNode(id) {
+  const currentNode = () => nodeViews().find((node) => node.id === id);
+  const state = element('p', '');
+  const run = element('div', '');
+  const { url = '' } = currentNode() ?? {};
+  const link = element('a', { href: `${url}/` }, `Open the web UI of ${id}`);
+  link.hidden = url === '';
+  const commands = element('div', 'commands');
+  const { root, refresh } = operations(id);
+  const panel = hasFaultInjection ? new FaultPanel(id) : null;
+  const hint =
+    'Start the nodes with FAULT_INJECTION=true, including the master, to inject delays and errors here.';
+  const faults = element('div', '', panel?.root ?? hint);
+  openPanel(id, [state, run, root, faults, commands, link], () => {
+    const node = currentNode();
+    showCommands(commands, operationCommands(node));
+    refresh(node);
+    // Only the master forwards fault settings.
+    faults.hidden = !node?.peer || !isAuthorized();
+    if (node === undefined) return setText(state, `Node ${id} is no longer in the cluster.`);
+    setText(state, nodeStateText(node));
+    const verb = node.status === 'Unhealthy' ? 'start' : 'stop';
+    if (run.dataset.verb !== verb) {
+      run.replaceChildren(
+        `To ${verb} this node: `,
+        ...runInstructions(verb, id, node.role !== 'reader'),
+      );
+    }
+    run.dataset.verb = verb;
+    // Only a cluster with fault injection is meant for experiments.
+    run.hidden = verb === 'stop' && !hasFaultInjection;
+    if (!faults.hidden) panel?.refresh(node.status);
+  });
+}

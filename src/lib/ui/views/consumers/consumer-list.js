@@ -1,0 +1,117 @@
+/** The list of consumers in the sidebar. Each links to its own view. */
+
+/** @import { ConsumerStatus } from '../../data/responses.d.ts' */
+import {
+  consumerList,
+  consumerListeners,
+  consumersProblem,
+  pollConsumers,
+} from '../../data/consumer-monitor.js';
+import { byId, element, setChildren, setData, setText } from '../dom.js';
+import { counted, number } from '../format.js';
+import { openPanel } from '../panel.js';
+import { onFragment, parseConsumerName } from '../url-fragment.js';
+import {
+  describeSelection,
+  describeWarnings,
+  formatCount,
+  formatLag,
+  listBadges,
+} from './consumer-status.js';
+import { DeadLetterList } from './dead-letters.js';
+
+const CONSUMERS_POLL_MS = 1000;
+
+/** @type {Map<string, ConsumerItem>} */
+let consumerItems = new Map();
+
+/** One consumer in the list. It is updated in place, so that its controls keep the focus. */
+class ConsumerItem {
+  #link;
+  #state = element('span', 'consumer-state');
+  #selection = element('p', 'note');
+  #delayed = element('p', 'note');
+  #warning = element('p', { class: 'note', 'data-kind': 'bad' });
+  #backlog = element('dd', '');
+  #inFlight = element('dd', '');
+  #lag = element('dd', '');
+  #dead = element('button', { class: 'link', type: 'button' });
+
+  /** @param {string} name */
+  constructor(name) {
+    this.#link = element('a', { href: `#consumer=${name}` }, name);
+    this.#dead.addEventListener('click', () => {
+      const letters = new DeadLetterList(name, byId('panel-title'));
+      openPanel(`Dead letters of ${name}`, [letters.root], () => letters.refresh());
+    });
+    const figures = Object.entries({
+      Backlog: this.#backlog,
+      'In flight': this.#inFlight,
+      Lag: this.#lag,
+      Dead: element('dd', '', this.#dead),
+    }).map(([label, value]) => element('div', '', element('dt', 'muted', label), value));
+    const parts = [this.#selection, element('dl', '', ...figures), this.#delayed, this.#warning];
+    const heading = element('div', 'consumer-head', element('h3', '', this.#link), this.#state);
+    this.node = element('li', { 'data-consumer': name }, heading, ...parts);
+  }
+
+  /** @param {ConsumerStatus} consumer */
+  update(consumer) {
+    const { name, backlog, inFlight, lagMs, dead, delayed = 0 } = consumer;
+    const [{ label, tone }] = listBadges(consumer);
+    this.#link.ariaCurrent = name === parseConsumerName(location.hash.slice(1)) ? 'page' : null;
+    setText(this.#state, label);
+    setData(this.#state, 'tone', tone);
+    setText(this.#selection, describeSelection(consumer));
+    setText(this.#backlog, formatCount(backlog));
+    setText(this.#inFlight, number(inFlight));
+    setText(this.#lag, formatLag(lagMs));
+    setText(this.#dead, number(dead));
+    setData(this.#dead, 'kind', dead > 0 ? 'bad' : '');
+    this.#dead.setAttribute('aria-label', `${counted(dead, 'dead letter')} of ${name}`);
+    setText(
+      this.#delayed,
+      delayed === 0 ? '' : `${formatCount(delayed)} of the backlog not due yet`,
+    );
+    setText(this.#warning, describeWarnings(consumer));
+  }
+}
+
+function showConsumerList() {
+  const list = consumerList ?? [];
+  const stale = list.length > 0 ? ' These figures may be stale.' : '';
+  const hint = list.length > 0 ? '' : 'No consumers yet. PUT /consumers/{name} creates one.';
+  setText(byId('consumers-note'), consumersProblem === '' ? hint : consumersProblem + stale);
+  consumerItems = new Map(
+    list.map(({ name }) => [name, consumerItems.get(name) ?? new ConsumerItem(name)]),
+  );
+  for (const consumer of list) consumerItems.get(consumer.name)?.update(consumer);
+  setChildren(
+    byId('consumer-list'),
+    [...consumerItems.values()].map(({ node }) => node),
+  );
+}
+
+function pollIfShown() {
+  // A consumer's view has a list of dead letters too.
+  const isShown = !byId('consumers-body').hidden || document.querySelector('.dead-letters');
+  if (isShown && !document.hidden) pollConsumers();
+}
+
+/** @param {boolean} isExpanded */
+function expandConsumerList(isExpanded) {
+  byId('consumers-body').hidden = !isExpanded;
+  byId('consumers-toggle').ariaExpanded = String(isExpanded);
+  pollIfShown();
+}
+
+export function startConsumerList() {
+  byId('consumers-toggle').addEventListener('click', () => {
+    expandConsumerList(Boolean(byId('consumers-body').hidden));
+  });
+  consumerListeners.push(showConsumerList);
+  onFragment((fragment) => {
+    if (parseConsumerName(fragment) !== '') expandConsumerList(true);
+  });
+  setInterval(pollIfShown, CONSUMERS_POLL_MS);
+}

@@ -1,0 +1,228 @@
+/** The view of one consumer, at `#consumer=NAME`. It takes the place of the log. */
+
+/** @import { ConsumerStatus } from '../../data/responses.d.ts' */
+/** @import { Line } from '../chart.js' */
+import { tokenListeners } from '../../data/api.js';
+import { onCluster } from '../../data/cluster.js';
+import {
+  CONSUMER_WINDOW_MS,
+  consumerList,
+  consumerListeners,
+  consumerSamples,
+  consumersProblem,
+  findConsumer,
+  pollConsumers,
+  reloadConsumers,
+} from '../../data/consumer-monitor.js';
+import { pauseOrResume } from '../../data/consumers.js';
+import { findObstacle } from '../../data/rights.js';
+import { createChart } from '../chart.js';
+import { byId, element, inputById, setData, setText } from '../dom.js';
+import { disableFor, reportOutcome, showObstacle } from '../forbidden.js';
+import { number, shortened } from '../format.js';
+import { closePanel } from '../panel.js';
+import { onFragment, parseConsumerName } from '../url-fragment.js';
+import {
+  describeSelection,
+  describeWarnings,
+  formatCount,
+  formatLag,
+  listBadges,
+} from './consumer-status.js';
+import { DeadLetterList } from './dead-letters.js';
+import { OutcomeNote } from './outcome-note.js';
+import { ResetDialog } from './reset-dialog.js';
+
+/** Consumer names have at most this length. */
+const NAME_LENGTH_MAX = 100;
+/** The number of characters shown of a filter. */
+const FILTER_LENGTH_MAX = 1000;
+/** Stands for a field that an older node does not report. */
+const UNREPORTED = '–';
+
+/** Empty while the log is shown. */
+let viewedName = '';
+/** @type {DeadLetterList | null} */
+let viewedLetters = null;
+let isPausing = false;
+/** A success is shown until the consumer is paused, resumed or deleted. */
+const consumerOutcome = new OutcomeNote(byId('consumer-outcome'));
+
+const consumerCharts = [
+  createChart('Throughput', 'acknowledged/s', listThroughputLines),
+  createChart('Backlog', 'messages', listBacklogLines),
+];
+
+function viewedSamples() {
+  return consumerSamples.get(viewedName) ?? [];
+}
+
+/** @returns {Line[]} */
+function listThroughputLines() {
+  const points = viewedSamples().map(({ atMs, ackedPerSecond }) => ({
+    atMs,
+    value: ackedPerSecond,
+  }));
+  const latest = points.at(-1)?.value;
+  const label =
+    latest === undefined
+      ? 'unknown'
+      : `${number(Number(latest.toFixed(latest < 10 ? 1 : 0)))} per second`;
+  return [{ points, label }];
+}
+
+/** @returns {Line[]} */
+function listBacklogLines() {
+  const history = viewedSamples();
+  /** @type {('backlog' | 'delayed')[]} */
+  const fields = history.some(({ delayed }) => delayed) ? ['backlog', 'delayed'] : ['backlog'];
+  return fields.map((field) => ({
+    points: history.map((sample) => ({ atMs: sample.atMs, value: sample[field] })),
+    label: `${field}: ${formatCount(history.at(-1)?.[field] ?? 0)}`,
+  }));
+}
+
+/**
+ * Fills a description list, in place so that a text selection survives.
+ * @param {HTMLElement} list @param {string[][]} entries each a term and its descriptions
+ */
+function showTerms(list, entries) {
+  for (const [i, texts] of entries.entries()) {
+    if (list.children.length === i)
+      list.append(element('div', '', ...texts.map((_, j) => element(j === 0 ? 'dt' : 'dd', ''))));
+    for (const [j, text] of texts.entries()) setText(list.children[i].children[j], text);
+  }
+}
+
+/** @param {ConsumerStatus} consumer */
+function listFigures({ backlog, delayed, inFlight, lagMs, dead, acked }) {
+  return [
+    ['Backlog', formatCount(backlog), 'waiting for delivery'],
+    ['Delayed', delayed === undefined ? UNREPORTED : formatCount(delayed), 'of these, not due yet'],
+    ['In flight', number(inFlight), 'at a worker'],
+    ['Lag', formatLag(lagMs), 'oldest unfinished'],
+    ['Dead', number(dead), 'no attempts left'],
+    ['Acknowledged', acked === undefined ? UNREPORTED : number(acked), 'since creation'],
+  ];
+}
+
+/** @param {ConsumerStatus} consumer */
+function listSettings(consumer) {
+  const { delayMs, retryMs, ackTimeoutMs, maxAttempts, maxInFlight, holdRetention } = consumer;
+  /** @param {number | undefined} ms */
+  const formatWait = (ms) => (ms === undefined ? UNREPORTED : formatLag(ms).replace('.0 ', ' '));
+  return [
+    ['Messages', describeSelection(consumer, FILTER_LENGTH_MAX)],
+    ['Delay', formatWait(delayMs)],
+    ['First retry delay', formatWait(retryMs)],
+    ['Ack timeout', formatWait(ackTimeoutMs)],
+    ['Max attempts', number(maxAttempts)],
+    ['Max in flight', number(maxInFlight)],
+    ['Holds retention', holdRetention ? 'yes' : 'no'],
+  ];
+}
+
+/** @param {ConsumerStatus | undefined} consumer */
+function describeProblem(consumer) {
+  if (consumersProblem !== '')
+    return consumersProblem + (consumer === undefined ? '' : ' These figures may be stale.');
+  if (consumerList === null) return 'Loading.';
+  return consumer === undefined ? 'No consumer has this name. It may have been deleted.' : '';
+}
+
+/** @param {ConsumerStatus | undefined} consumer */
+function showConsumerControls(consumer) {
+  const obstacle =
+    consumer?.paused === undefined
+      ? { text: 'This node runs an older version without pause and reset.' }
+      : findObstacle('Pausing, resuming or resetting', 'API_TOKEN');
+  byId('consumer-actions').hidden = consumer === undefined;
+  setText(byId('consumer-pause'), consumer?.paused ? 'Resume' : 'Pause');
+  byId('consumer-pause').classList.toggle('quiet', consumer?.paused !== true);
+  for (const id of ['consumer-pause', 'consumer-reset']) disableFor(inputById(id), obstacle);
+  showObstacle(byId('consumer-obstacle'), consumer === undefined ? null : obstacle);
+}
+
+function showConsumer() {
+  if (viewedName === '') return;
+  const consumer = findConsumer(viewedName);
+  setText(byId('consumer-problem'), describeProblem(consumer));
+  if (consumersProblem === '') consumerOutcome.clearIfOutdated(consumer?.paused);
+  showConsumerControls(consumer);
+  const badges = (consumer === undefined ? [] : listBadges(consumer)).map(({ label, tone }) => {
+    return element('span', { class: 'consumer-state', 'data-tone': tone }, label);
+  });
+  byId('consumer-badges').replaceChildren(...badges);
+  byId('consumer-body').hidden = consumer === undefined;
+  if (consumer === undefined) return;
+  setText(byId('consumer-warning'), describeWarnings(consumer));
+  showTerms(byId('consumer-figures'), listFigures(consumer));
+  showTerms(byId('consumer-settings'), listSettings(consumer));
+  refreshConsumerCharts();
+  viewedLetters?.refresh();
+}
+
+function refreshConsumerCharts() {
+  for (const { refresh } of consumerCharts) refresh(viewedSamples()[0]?.atMs, CONSUMER_WINDOW_MS);
+}
+
+/** @param {string} name empty for the log */
+function switchView(name) {
+  if (name === viewedName) return;
+  viewedName = name;
+  const isLog = name === '';
+  byId('log').hidden = !isLog;
+  byId('skip').hidden = !isLog;
+  byId('consumer').hidden = isLog;
+  viewedLetters = isLog ? null : new DeadLetterList(name, byId('consumer-dead-title'));
+  byId('consumer-dead').replaceChildren(viewedLetters?.root ?? '');
+  setText(byId('consumer-title'), shortened(name, NAME_LENGTH_MAX));
+  consumerOutcome.clear();
+  // On a phone the panel would cover the view.
+  if (!isLog) closePanel();
+  showConsumer();
+  byId(isLog ? 'log-title' : 'consumer-title').focus();
+  scrollTo(0, 0);
+}
+
+async function togglePause() {
+  if (isPausing) return;
+  isPausing = true;
+  const name = viewedName;
+  const isPaused = findConsumer(name)?.paused;
+  consumerOutcome.clear();
+  await reportOutcome(consumerOutcome.root, isPaused ? 'Resuming' : 'Pausing', async () => {
+    await pauseOrResume(name, isPaused ? 'resume' : 'pause');
+    await reloadConsumers();
+    return isPaused ? `Resumed ${name}.` : `Paused ${name}. Messages in flight can still finish.`;
+  });
+  consumerOutcome.keepWhile(!isPaused);
+  isPausing = false;
+}
+
+export function startConsumerView() {
+  byId('consumer-charts').append(...consumerCharts.map(({ root }) => root));
+  byId('consumer-pause').addEventListener('click', togglePause);
+  byId('consumer-reset').addEventListener('click', () => {
+    new ResetDialog(viewedName, (outcome, kind) => {
+      setData(consumerOutcome.root, 'kind', kind);
+      setText(consumerOutcome.root, outcome);
+      consumerOutcome.keepWhile(findConsumer(viewedName)?.paused);
+      viewedLetters?.clearOutcome();
+      reloadConsumers();
+    });
+  });
+  consumerListeners.push(showConsumer);
+  onCluster(() => {
+    if (viewedName === '') return;
+    showConsumerControls(findConsumer(viewedName));
+    // A link to this view is opened before the web UI has connected.
+    if (consumerList === null) pollConsumers();
+  });
+  tokenListeners.push(() => {
+    showConsumer();
+    if (viewedName !== '') reloadConsumers();
+  });
+  addEventListener('resize', refreshConsumerCharts);
+  onFragment((fragment) => switchView(parseConsumerName(fragment)));
+}

@@ -1,0 +1,92 @@
+/**
+ * Displays the status of this tab's appends: in the row of the message, or above the form if it has
+ * no row.
+ */
+
+/** @import { TrackedAppend } from '../../data/appends.js' */
+import { appendListeners, dismissAppend, retryAppend, trackedAppends } from '../../data/appends.js';
+import { mayAppend, nodesFor } from '../../data/cluster.js';
+import { byId, element, setChildren, smallButton } from '../dom.js';
+import { counted, duration, shortened } from '../format.js';
+import { isAppendBlocked } from './streams-warning.js';
+
+/** An append that gets a response within this time, in ms, is shown only in its row. */
+const QUICK_MS = 2000;
+
+/** Describes the nodes that an append is waiting for, or its outcome. @param {TrackedAppend} tracked */
+export function appendStatusText({
+  needed,
+  acked,
+  pending,
+  state,
+  tookMs,
+  problem,
+  retryOutcome,
+  messages,
+}) {
+  const all = messages.length === 1 ? '' : `${counted(messages.length, 'message')}, `;
+  const prefix = `${all}w=${needed}`;
+  switch (state) {
+    case 'waiting': {
+      const missing = needed - acked.length;
+      const isChoice = missing < pending.length;
+      const nodes = pending.join(isChoice ? ' or ' : ' and ');
+      return `${prefix} waits for ${missing > 1 && isChoice ? `${missing} of ` : ''}${nodes}`;
+    }
+    case 'acked':
+      return `${prefix} ${retryOutcome === '' ? `acknowledged in ${duration(tookMs)}` : retryOutcome}`;
+    case 'given-up': {
+      const reason = needed > nodesFor('all') ? 'exceeds the number of members' : 'stopped waiting';
+      return `${prefix} ${reason}; ${acked.length >= needed ? 'acknowledged since' : 'still replicating'}`;
+    }
+    case 'failed':
+      return problem;
+    default:
+      return '';
+  }
+}
+
+/** @param {TrackedAppend} append */
+function hasNoRow({ state, startedAt }) {
+  const isLate = state === 'sent' && performance.now() - startedAt > QUICK_MS;
+  return isLate || state === 'unknown' || state === 'failed';
+}
+
+/**
+ * The list item of each append without a row, and the key it was rendered for.
+ * @type {WeakMap<TrackedAppend, {item: Element, key: string}>}
+ */
+const outboxItems = new WeakMap();
+
+/** @param {TrackedAppend} tracked */
+function outboxItem(tracked) {
+  const { state, messages, problem } = tracked;
+  const mayRetry = mayAppend() && !isAppendBlocked('composer');
+  const key = JSON.stringify([state, problem, mayRetry]);
+  const cached = outboxItems.get(tracked);
+  if (cached?.key === key) return cached.item;
+  const times = messages.length === 1 ? '' : ` × ${messages.length}`;
+  const text = element('bdi', '', `${shortened(messages[0], 60) || 'empty'}${times}`);
+  const caveat = state === 'unknown' ? ': it may or may not be in the log.' : '';
+  const statusLabel = element(
+    'span',
+    'muted',
+    state === 'sent' ? 'sent, no response yet' : problem + caveat,
+  );
+  const item = element('li', { 'data-state': state }, text, ' ', statusLabel);
+  if (state !== 'sent') {
+    const retry = smallButton('Retry safely', () => retryAppend(tracked));
+    retry.title = 'The append has an idempotency key, so the log stores it only once.';
+    retry.disabled = !mayRetry;
+    const dismiss = smallButton('Dismiss', () => dismissAppend(tracked));
+    item.append(' ', retry, ' ', dismiss);
+  }
+  outboxItems.set(tracked, { item, key });
+  return item;
+}
+
+export function startOutbox() {
+  appendListeners.push(() => {
+    setChildren(byId('outbox'), trackedAppends.filter(hasNoRow).toReversed().map(outboxItem));
+  });
+}
