@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import atexit
 import builtins
+import importlib
 import inspect
 import json
 import math
@@ -342,14 +343,8 @@ class Log:
         """
         return self._append(message, key, terms, timeout)
 
-    def _append(
-        self,
-        message: Any,
-        key: Any,
-        terms: Mapping[str, object],
-        timeout: float | None,
-        gives_up: Callable[[], bool] | None = None,
-    ) -> Receipt:
+    def _append(self, message: Any, key: Any, terms: Mapping[str, object], timeout: float | None) -> Receipt:
+        gives_up = _gives_up.get()
         key = str(key or uuid.uuid4())
         if not re.fullmatch("[ -~]{1,255}", key):
             raise ValueError(f"a key must be 1 to 255 printable ASCII characters; got {key!r}")
@@ -801,6 +796,10 @@ class _Attempts:
                 self.pause_s = min(2 * self.pause_s, 2)
 
 
+# Set while a worker appends a result. It is no argument, because an override of `append` would take it for a term.
+_gives_up: ContextVar[Callable[[], bool] | None] = ContextVar("gives_up", default=None)
+
+
 class _Worker:
     """One call of `consume`. It holds at most one message, so it has no prefetched message to lose in a crash."""
 
@@ -1058,10 +1057,10 @@ class _Worker:
                 give_up_at = min(give_up_at, time.monotonic() + SETTLE_S)
             return time.monotonic() >= give_up_at
 
+        token = _gives_up.set(gives_up)
         try:
             if not (extra and self._would_receive_again(entry["message"], message, fields.get("tags"))):
-                timeout = fields.pop("timeout", None)
-                self.log._append(message, entry["idempotencyKey"], {**fields, "w": "majority"}, timeout, gives_up)
+                self._call_append(message, entry["idempotencyKey"], {**fields, "w": "majority"})
         except _Stopped:
             text = f"the worker has stopped, but no master confirmed its last result within {SETTLE_S} s"
             raise _Fatal(TimeoutError(f"{text}; the message may be delivered again")) from None
@@ -1074,6 +1073,20 @@ class _Worker:
         except (TypeError, ValueError):
             if not extra:
                 raise
+        finally:
+            _gives_up.reset(token)
+
+    def _call_append(self, message: Any, key: str, terms: _Json) -> None:
+        """Calls `append`, which a subclass may override, unless its signature does not take these arguments."""
+        try:
+            inspect.signature(self.log.append).bind(message, key, **terms)
+        except TypeError:
+            pass
+        else:
+            self.log.append(message, key, **terms)
+            return
+        timeout = terms.pop("timeout", None)
+        self.log._append(message, key, terms, timeout)
 
     def _would_receive_again(self, text: str, message: object, tags: Any) -> bool:
         """Whether the result has this text, with tags that match the consumer's filter."""
@@ -1658,6 +1671,28 @@ def _run_program() -> None:
         main(*sys.argv[1:])
     except (KeyboardInterrupt, OSError, ValueError) as error:
         sys.exit(f"{type(error).__name__}: {error}")
+
+
+# A star import replaces only these names of a program. Do not add any: existing programs may use them for other things.
+_REPLACING_NAMES = """
+    Cancelled ConflictError Log Page PermanentError Snooze main
+    ELSEWHERE JSON NDJSON SETTLE_S SILENCE_S TAIL_IDLE_S TLS_HINTS WAIT_S WRONG_NODE
+    Any BytesIO Callable HTTPConnection HTTPError HTTPException HTTPResponse HTTPSConnection Iterator
+    annotations atexit contextmanager json os quote random re ssl suppress sys threading time urlsplit uuid warnings
+"""
+# Earlier versions imported these names, so a star import provided them.
+_FORMER_IMPORTS = {"Request": "urllib.request", "Sequence": "collections.abc", "urlopen": "urllib.request"}
+
+if not TYPE_CHECKING:  # Type checkers would accept every misspelled name.
+
+    def __getattr__(name: str) -> object:
+        """Computes `__all__` for each importer: one has its own `datetime`, and another relies on this module's."""
+        if name == "__all__":
+            taken = sys._getframe(1).f_globals.keys() - _REPLACING_NAMES.split()
+            return [one for one in (*globals(), *_FORMER_IMPORTS) if not one.startswith("_") and one not in taken]
+        if name in _FORMER_IMPORTS:
+            return getattr(importlib.import_module(_FORMER_IMPORTS[name]), name)
+        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
 
 
 if __name__ == "__main__":
