@@ -99,9 +99,17 @@ function pidOf(name) {
   }
 }
 
-/** An editor or a test may have this checkout's sources in its arguments too, but not the preload. */
+/**
+ * Whether `make up` of any version has run this command. An editor may have this checkout's sources
+ * in its arguments too, so the path of a source is not enough.
+ */
 function isNodeCommand(line) {
-  return line.includes(LOG_LIMIT);
+  if (line.includes(LOG_LIMIT)) return true;
+  // The first version had no preload.
+  const [runtime, source = ''] = line.replaceAll('\0', ' ').trim().split(` ${ROOT}src/`);
+  return (
+    /\/node(js)?[\d.-]*( --import tsx)?$/.test(runtime) && /^(master|secondary)\.ts$/.test(source)
+  );
 }
 
 function readCommandLine(pid) {
