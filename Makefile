@@ -13,22 +13,22 @@ help: ## print this list
 	@sed -n 's/^\([a-z-]*\):.*## /  make \1	/p' Makefile | expand -t 22
 
 up: ## start three nodes on ports 8080 to 8082, in Docker or as local processes; MORE_SECONDARIES=2: five nodes; WITHOUT=s2: do not start s2 yet; PORT_BASE=9080: other ports; FAILOVER=1: automatic failover; READERS=2: add read replicas; STREAMS=1: Durable Streams gateway on 8090; WHERE=docker|local
-	@deploy/cluster.sh up $(command_line_variables)
+	@tools/cluster/cluster.sh up $(command_line_variables)
 
 down: ## stop the cluster
-	@deploy/cluster.sh down
+	@tools/cluster/cluster.sh down
 
 start: ## start a stopped node and wait until it listens: make start NODE=s2
-	@deploy/cluster.sh start $(NODE)
+	@tools/cluster/cluster.sh start $(NODE)
 
 stop: ## stop one node: make stop NODE=s2
-	@deploy/cluster.sh stop $(NODE)
+	@tools/cluster/cluster.sh stop $(NODE)
 
 logs: ## show the logs of all nodes; FOLLOW=1 follows them
-	@deploy/cluster.sh logs
+	@tools/cluster/cluster.sh logs
 
 ps: ## show which nodes are running
-	@deploy/cluster.sh ps
+	@tools/cluster/cluster.sh ps
 
 acceptance: node_modules ## run the self-check on a new cluster, in Docker if available; WHERE=docker|local
 	@npm run --silent acceptance
@@ -95,7 +95,7 @@ image: ## build the release image, labelled with its version and commit; IMAGE=r
 	@deploy/image.sh
 
 package: node_modules ## build the npm package: the replicated-log CLI and the client
-	@node --require ./deploy/require-node.cjs deploy/package/pack.mjs --silent
+	@node --require ./tools/require-node.cjs tools/package/pack.mjs --silent
 
 lint: node_modules ## check formatting and lint rules
 	@npm run --silent lint
@@ -119,10 +119,10 @@ print-bun:
 	@echo $(BUN)
 
 clean: ## stop the cluster, and remove all generated files and the cluster's Docker volumes
-	@deploy/cluster.sh forget
+	@tools/cluster/cluster.sh forget
 	rm -rf node_modules tools/*/node_modules coverage dist replicated-log-*.tgz bench/results .cluster .release-check .env
 
 node_modules: package-lock.json
-	@node deploy/require-node.cjs
+	@node tools/require-node.cjs
 	npm ci --no-audit --no-fund
 	@touch node_modules

@@ -6,7 +6,7 @@
 # IMAGE names an image that all hosts can pull. Without it, an image is built on this host only.
 set -eu
 cd "$(dirname "$0")/.."
-. deploy/words.sh
+. tools/cluster/words.sh
 stack=${STACK:-replog}
 files='-f docker-compose.yml -f deploy/swarm.yml'
 # The nodes in update order, and the URLs at which to look for the master.
@@ -24,7 +24,7 @@ fi
 #   config [SERVICE...]
 config() {
   [ -z "$FAILOVER" ] || reject_more_secondaries
-  [ -n "${CLUSTER_TOKEN:-}" ] || deploy/cluster.sh token
+  [ -n "${CLUSTER_TOKEN:-}" ] || tools/cluster/cluster.sh token
   docker compose --project-name "$stack" $files config "$@" |
     sed -e '/^name:/d' -e '/^ *pull_policy:/d' -e '/^ *dns_opt:/d' -e '/^ *- ndots:1$/d' -e 's/published: "\([0-9]*\)"/published: \1/'
 }

@@ -27,7 +27,7 @@ export function onDisk(): Environment {
  * removal of types: about 30 MiB, and CPU time that makes any log look cheap beside an empty node.
  */
 export function buildPackage(): void {
-  const script = fileURLToPath(new URL('../../deploy/package/build.mjs', import.meta.url));
+  const script = fileURLToPath(new URL('../../tools/package/build.mjs', import.meta.url));
   execFileSync(process.execPath, [script], { stdio: 'inherit' });
 }
 

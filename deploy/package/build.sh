@@ -1,3 +1,3 @@
 #!/bin/sh
-# Builds dist/. A wrapper for scripts that call this path; see build.mjs.
-exec node "$(dirname "$0")/build.mjs"
+# Builds dist/. A wrapper for scripts that call this path.
+exec node "$(dirname "$0")/../../tools/package/build.mjs"

@@ -26,7 +26,7 @@ function missingFor(target: string, scripts: object): string[] {
   const called = [...stdout.matchAll(/npm run (?:--silent )?([\w:-]+)/g)].map(
     ([, name = '']) => name,
   );
-  const files = stdout.match(/^deploy\/\S+/gm) ?? [];
+  const files = stdout.match(/^(?:deploy|tools)\/\S+/gm) ?? [];
   return [
     ...(status === 0 ? [] : [stderr]),
     ...called.filter((name) => !(name in scripts)),

@@ -37,15 +37,16 @@ export class Checkout {
       const program = programOf(entry).command.at(-1);
       fs.writeFileSync(join(this.path, 'compiled', `${entry}.ts`), `import '${program}';\n`);
     }
-    fs.cpSync('deploy', join(this.path, 'deploy'), { recursive: true });
+    for (const name of ['deploy', 'tools/cluster', 'tools/require-node.cjs'])
+      fs.cpSync(name, join(this.path, name), { recursive: true });
     fs.mkdirSync(join(this.path, 'bin'));
     fs.writeFileSync(join(this.path, 'bin/docker'), '#!/bin/sh\nexit 1\n', { mode: 0o755 });
   }
 
-  /** Runs deploy/cluster.sh and returns its stdout. */
+  /** Runs tools/cluster/cluster.sh and returns its stdout. */
   async cluster(args: readonly string[], settings: Record<string, string> = {}): Promise<string> {
     const env = { ...this.env, ...settings };
-    const command = promisify(execFile)('deploy/cluster.sh', args, { cwd: this.path, env });
+    const command = promisify(execFile)('tools/cluster/cluster.sh', args, { cwd: this.path, env });
     return (await command).stdout;
   }
 

@@ -1,5 +1,5 @@
 /**
- * Tests deploy/cluster.sh with local processes, in a copy of the checkout. The script manages only
+ * Tests tools/cluster/cluster.sh with local processes, in a copy of the checkout. The script manages only
  * its own nodes, and a restarted node keeps its original configuration regardless of the current
  * environment.
  */
@@ -31,7 +31,7 @@ async function failureOf(running: Promise<unknown>): Promise<{ stderr: string }>
   );
 }
 
-describe('deploy/cluster.sh', { skip: process.platform === 'win32' }, () => {
+describe('tools/cluster/cluster.sh', { skip: process.platform === 'win32' }, () => {
   it('keeps a cluster and its settings from `up` until `down`', async (suite) => {
     const cluster = await checkout(suite);
     const state = join(cluster.path, '.cluster');

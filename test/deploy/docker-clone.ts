@@ -16,6 +16,8 @@ export const skip = hasEngine ? noTerminal : 'Docker is not available';
 const FILES = [
   'src',
   'deploy',
+  'tools/cluster',
+  'tools/require-node.cjs',
   'LICENSE',
   'package.json',
   'Makefile',

@@ -1,4 +1,4 @@
-/** deploy/env-file.mjs parses `.env` the way Compose does. */
+/** tools/cluster/env-file.mjs parses `.env` the way Compose does. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
@@ -6,7 +6,9 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { newDirectory } from '../support/directory.ts';
 
-const { withEnvFile } = await import(new URL('../../deploy/env-file.mjs', import.meta.url).href);
+const { withEnvFile } = await import(
+  new URL('../../tools/cluster/env-file.mjs', import.meta.url).href
+);
 
 /** Each line of a `.env` file, and the expected value of its variable. */
 const LINES: Readonly<Record<string, string>> = {
@@ -39,7 +41,7 @@ function folderWith(t: TestContext, text: string | Buffer): string {
   return folder;
 }
 
-describe('deploy/env-file.mjs', () => {
+describe('tools/cluster/env-file.mjs', () => {
   for (const [kind, begin, end] of [
     ['', '# of Linux\n\n', '\n'],
     [' with a BOM and CRLF line endings', '\ufeff', '\r\n'],

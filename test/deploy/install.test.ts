@@ -8,6 +8,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { newDirectory } from '../support/directory.ts';
 
 const MANIFEST = ['package.json', 'package-lock.json'];
+const BUILD_TOOLS = ['tools/package', 'tools/require-node.cjs'];
 
 /** Copies these paths to a temporary directory, and returns a function that runs commands there. */
 function folderWith(t: TestContext, names: readonly string[]) {
@@ -24,7 +25,7 @@ function folderWith(t: TestContext, names: readonly string[]) {
 }
 
 describe('a partial copy of the repository', () => {
-  for (const parts of [[], ['deploy']]) {
+  for (const parts of [[], ['deploy'], BUILD_TOOLS]) {
     it(`supports npm ci with only ${[...MANIFEST, ...parts].join(', ')}`, (t) => {
       const { path, typed: shell } = folderWith(t, [...MANIFEST, ...parts]);
       // Omit the dev dependencies, which would have to be downloaded.
@@ -34,13 +35,13 @@ describe('a partial copy of the repository', () => {
   }
 
   it('skips the build without src/, even with --prefix and dev dependencies', (t) => {
-    const { path, typed: shell } = folderWith(t, [...MANIFEST, 'deploy']);
+    const { path, typed: shell } = folderWith(t, [...MANIFEST, ...BUILD_TOOLS]);
     fs.symlinkSync(resolve('node_modules'), join(path, 'node_modules'));
     shell(`npm --prefix ${path} run prepare`, {}, tmpdir());
     assert.equal(fs.existsSync(join(path, 'dist')), false);
   });
 
-  it('runs npm scripts without deploy/', (t) => {
+  it('runs npm scripts without deploy/ and tools/', (t) => {
     const { path, typed: shell } = folderWith(t, ['package.json', 'src', 'test']);
     fs.symlinkSync(resolve('node_modules'), join(path, 'node_modules'));
     assert.match(shell('npm run simulate', { SEEDS: '1', FROM: '1' }), /\b1 passed, 0 failed/);

@@ -8,7 +8,7 @@ import { newDirectory } from '../support/directory.ts';
 const FILES = [
   '.ci/run',
   'Makefile',
-  'deploy/cluster.sh',
+  'tools/cluster/cluster.sh',
   'deploy/image/replicated-log',
   'src/cli.ts',
 ];

@@ -17,6 +17,7 @@ const TARBALL = 'replicated-log.tgz';
 const SOURCES = [
   'src',
   'deploy',
+  'tools',
   'package.json',
   'package-lock.json',
   'tsconfig.json',
@@ -132,7 +133,7 @@ function tryLock(lock: string): boolean {
 async function packAndInstall(project: string): Promise<void> {
   const sources = fs.mkdtempSync(join(tmpdir(), 'sources-'));
   try {
-    const pack = join(copySources(sources), 'deploy/package/pack.mjs');
+    const pack = join(copySources(sources), 'tools/package/pack.mjs');
     const name = await run(project, process.execPath, pack, '--silent');
     fs.renameSync(join(project, name.trim()), join(project, TARBALL));
   } finally {

@@ -7,7 +7,7 @@ import { anchorsOf, PAGES, ROOT, textOf } from './pages.ts';
 
 const ALL = [...PAGES, 'CHANGELOG.md'];
 /** A repository path in a code span. Patterns with `*` or `<...>` do not match. */
-const NAMED_FILE = /`((?:src|test|deploy|bench|examples)\/[\w./-]+\.\w+)`/g;
+const NAMED_FILE = /`((?:src|test|deploy|tools|python|bench|examples)\/[\w./-]+\.\w+)`/g;
 
 const withoutCode = (text: string) =>
   text

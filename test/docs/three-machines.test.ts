@@ -9,7 +9,7 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it, type TestContext } from 'node:test';
-import { withEnvFile } from '../../deploy/env-file.mjs';
+import { withEnvFile } from '../../tools/cluster/env-file.mjs';
 import { CommandRun, runCommand } from '../support/command.ts';
 import { freePorts } from '../support/nodes/port.ts';
 import { programOf } from '../support/runtime.ts';

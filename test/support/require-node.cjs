@@ -1,7 +1,7 @@
 /**
  * Makes every npm script reject an old Node version, unless the tests were copied without
- * `deploy/`.
+ * `tools/`.
  */
 try {
-  require('../../deploy/require-node.cjs');
+  require('../../tools/require-node.cjs');
 } catch {}

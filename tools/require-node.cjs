@@ -1,7 +1,7 @@
 /**
  * Exits with an error if Node is older than package.json requires. Uses old syntax, so that any
  * Node version can run it:
- *   node deploy/require-node.cjs, or node --require ./deploy/require-node.cjs FILE
+ *   node tools/require-node.cjs, or node --require ./tools/require-node.cjs FILE
  */
 var needed = require('../package.json').engines.node.replace('>=', '');
 var minimum = needed.split('.').map(Number);

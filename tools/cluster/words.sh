@@ -20,7 +20,7 @@ require_known() {
   case $typed in
     SECONDARIES | NODES) suggestion=MORE_SECONDARIES ;;
     PORT) suggestion=PORT_BASE ;;
-    *) suggestion=$(printf '%s\n' "$@" | awk -v typed="$typed" -f deploy/nearest.awk) ;;
+    *) suggestion=$(printf '%s\n' "$@" | awk -v typed="$typed" -f tools/cluster/nearest.awk) ;;
   esac
   [ -z "$suggestion" ] || fail "$typed has no effect; did you mean $suggestion?"
 }

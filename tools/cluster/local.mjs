@@ -11,9 +11,11 @@ import { fileURLToPath } from 'node:url';
 import { withEnvFile } from './env-file.mjs';
 import { describePortConflicts } from './ports.mjs';
 
-const ROOT = fileURLToPath(new URL('..', import.meta.url));
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 /** Every node preloads this module. */
 const LOG_LIMIT = new URL('log-limit.mjs', import.meta.url).href;
+/** Its URL in the command lines of nodes that an earlier version has started. */
+const FORMER_LOG_LIMIT = new URL('../../deploy/log-limit.mjs', import.meta.url).href;
 const STATE = '.cluster';
 /** The Authorization header for the commands that `ready.mjs` prints, if API_TOKEN is set. */
 const AUTHORIZATION = `${STATE}/authorization`;
@@ -104,7 +106,7 @@ function pidOf(name) {
  * in its arguments too, so the path of a source is not enough.
  */
 function isNodeCommand(line) {
-  if (line.includes(LOG_LIMIT)) return true;
+  if (line.includes(LOG_LIMIT) || line.includes(FORMER_LOG_LIMIT)) return true;
   // The first version had no preload.
   const [runtime, source = ''] = line.replaceAll('\0', ' ').trim().split(` ${ROOT}src/`);
   return (

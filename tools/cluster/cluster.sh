@@ -6,7 +6,7 @@
 #   cluster.sh up [VARIABLE ...] | down | forget | logs | ps | start NODE | stop NODE
 # The VARIABLEs are the names set on the `make up` command line, which are checked for typos.
 set -eu
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 state=.cluster
 # This file exists while the cluster is a failover cluster.
 marker=$state/failover
@@ -18,7 +18,7 @@ streams_authorization=$state/streams-authorization
 override=docker-compose.override.yml
 generated_header='# Made by `make up`; `make down` removes it.'
 
-. deploy/words.sh
+. tools/cluster/words.sh
 # Runs a command, and shows its output only if it fails.
 quietly() {
   output=$(mktemp)
@@ -35,7 +35,7 @@ has_docker() { [ -n "$compose_command" ]; }
 # Exits with the message $1 if Node is missing, or with a version error if it is too old.
 need_node() {
   command -v node >/dev/null || fail "$1"
-  node deploy/require-node.cjs
+  node tools/require-node.cjs
 }
 
 # --- cluster detection -----------------------------------------------------------------------------
@@ -128,7 +128,7 @@ is_omitted() { case " $WITHOUT " in *" $1 "*) ;; *) return 1 ;; esac; }
 
 # Prints a setting from the environment, or else from .env. Uses Compose to parse the file if Docker is available.
 setting() {
-  has_docker || { node deploy/env-file.mjs "$1"; return; }
+  has_docker || { node tools/cluster/env-file.mjs "$1"; return; }
   resolved=$(say "services: { x: { image: x, command: [\"=\${$1:-}\"] } }" | $compose_command -f - config)
   say "$resolved" | sed -n "s/^ *- *['\"]\{0,1\}=\(.*[^'\"]\)['\"]\{0,1\}$/\1/p"
 }
@@ -152,7 +152,7 @@ ensure_token() {
 
 # --- local processes -------------------------------------------------------------------------------
 
-local_nodes() { node deploy/local.mjs "$@"; }
+local_nodes() { node tools/cluster/local.mjs "$@"; }
 was_local() { ls "$state"/*.json >/dev/null 2>&1; }
 runs_locally() { was_local && local_nodes runs; }
 # Between `up` and `down`, commands apply to the local cluster even if Docker is available.
@@ -246,7 +246,7 @@ up_in_docker() {
   if ! quietly start_containers; then
     published=$(compose config | sed -n 's/.*published: "\([0-9]*\)"/\1/p')
     [ -n "$running" ] || { quietly compose down && remove_more_secondaries; }
-    if command -v node >/dev/null; then node deploy/ports.mjs $published; fi
+    if command -v node >/dev/null; then node tools/cluster/ports.mjs $published; fi
     exit 1
   fi
   # The readiness check runs in a container, against the fixed container ports, so the host needs no tools.
@@ -273,7 +273,7 @@ up_in_docker() {
     port=$(compose port streams 8090)
     set -- "$@" "streams=${port##*:}=http://streams:8090"
   fi
-  compose exec -T -e "WITHOUT=$WITHOUT" ${TLS_DIR:+-e "TLS_DIR=$TLS_DIR"} "$container" node --input-type=module - "$@" <deploy/ready.mjs ||
+  compose exec -T -e "WITHOUT=$WITHOUT" ${TLS_DIR:+-e "TLS_DIR=$TLS_DIR"} "$container" node --input-type=module - "$@" <tools/cluster/ready.mjs ||
     { compose logs --tail=50 >&2; fail 'see the logs above'; }
   save_authorization
   save_streams_authorization

@@ -42,8 +42,8 @@ function isInstallForConsumer() {
 async function build() {
   if (!fs.existsSync(COMPILER)) fail(`the dev dependencies are not installed. ${ADVICE}`);
   fs.rmSync('dist', { recursive: true, force: true });
-  compile('deploy/package');
-  compile('deploy/package/tsconfig.types.json');
+  compile('tools/package');
+  compile('tools/package/tsconfig.types.json');
   pruneDeclarations([join(TYPES, 'client.d.ts'), join(TYPES, 'testing.d.ts')]);
   fs.writeFileSync(join(TYPES, 'package.json'), '{ "type": "commonjs" }\n');
   fs.cpSync('src/lib/api/openapi.json', 'dist/lib/api/openapi.json');
