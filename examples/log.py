@@ -1,13 +1,14 @@
+# Generated from python/replicated_log by `npm run python`. Make changes there.
 """A replicated-log client for Python 3.8+ that needs only the standard library. Copy it, or run it as a program:
 
     python3 examples/log.py append Hello
     python3 examples/log.py read
     python3 examples/log.py follow
 
-pip installs this file as the package `replicated_log`, whose program is `python3 -m replicated_log`.
+pip installs the same client as the package `replicated_log`, whose program is `python3 -m replicated_log`.
 """
 
-from __future__ import annotations
+from __future__ import annotations  # noqa: I001
 
 import atexit
 import builtins
@@ -34,73 +35,12 @@ from functools import partial
 from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
 from io import BytesIO
 from queue import SimpleQueue
-from typing import TYPE_CHECKING, Any, Dict, List, Literal, Protocol, TypedDict, TypeVar, Union, cast, final
+from types import FrameType
+from typing import Any, Dict, List, Literal, Protocol, TYPE_CHECKING, TypeVar, TypedDict, Union, cast, final
 from urllib.error import HTTPError
 from urllib.parse import quote, urlencode, urlsplit
 
-if sys.version_info >= (3, 11):
-    from typing import Unpack
-elif TYPE_CHECKING:
-    from typing_extensions import Unpack  # Type checkers have this module built in.
-
-# The wait of one long poll, in seconds. Short polls let the client detect a dead connection.
-WAIT_S: float = 3
-# The idle timeout of a tail, in seconds. Nodes send a keep-alive comment every 15 s.
-# A program may assign to either public name of this setting and the next.
-_DEFAULT_TAIL_IDLE_S = 40
-TAIL_IDLE_S: float = _DEFAULT_TAIL_IDLE_S
-SILENCE_S: float = _DEFAULT_TAIL_IDLE_S
-# Statuses after which another node is tried: 405 from a secondary of a fixed master, 421 from a non-master member.
-_DEFAULT_WRONG_NODE = (405, 421)
-WRONG_NODE: tuple[int, ...] = _DEFAULT_WRONG_NODE
-ELSEWHERE: tuple[int, ...] = _DEFAULT_WRONG_NODE
-# After reads have left a slow node: the timeout of a probe of that node, how long a read waits for a probe that it has
-# started, and the pause before the next probe if the node responds but lags, in seconds.
-PROBE_TIMEOUT_S: float = 10
-PROBE_WAIT_S = 0.1
-PROBE_INTERVAL_S: float = 1
-# How long a stopping worker tries to settle its last message, in seconds.
-SETTLE_S: float = 10
-# The wait of a worker's long poll, in seconds. It is short because a stopping worker waits for the response.
-POLL_S: float = 1
-# How often a waiting worker checks its `stop` event and its deadlines, in seconds.
-TICK_S = 0.05
-# While a handler runs, the consumer's ack timeout is read again after the first delay, and then at this interval.
-FIRST_REFRESH_S = 0.25
-REFRESH_S: float = 1
-# An extension tries the next node after a sixth of the ack timeout, but not sooner than this, in seconds.
-NODE_TIMEOUT_S_MIN = 0.5
-# Without a handler timeout, a stopping worker warns about its handler and cancels it after this long, in seconds.
-STOP_GRACE_S: float = 5
-# A recurring warning is emitted at most this often, in seconds.
-WARNING_INTERVAL_S: float = 10
-# A worker fails when this many of its handlers have timed out and are still running.
-ABANDONED_MAX = 100
-# The length of a nack's error, and of each cause or frame in it, in UTF-16 code units.
-ERROR_LENGTH_MAX = 1000
-DETAIL_LENGTH_MAX = 160
-# The most causes in a nack's error. It also ends a cycle.
-CAUSES_MAX = 3
-# How far down a chain of causes a worker looks for a Snooze or a PermanentError.
-WRAPPERS_MAX = 10
-# The longest delay of a nack, and the longest snooze.
-RETRY_MS_MAX = 24 * 60 * 60 * 1000
-SNOOZE_MS_MAX = 366 * RETRY_MS_MAX
-# A snooze of more than 50 years is a Unix time that was passed by mistake.
-UNIX_TIME_MS_MIN = 50 * 365 * RETRY_MS_MAX
-# The fields of a handler's result. A value with other fields was probably returned by accident.
-RESULT_FIELDS = {"message", "messages", "tags", "unless", "expectedLength", "w", "timeout"}
-# The statuses with which every result would be rejected, whatever its content.
-FATAL_STATUSES = (401, 403, 405, 507)
-STOP_SIGNALS = [getattr(signal, name) for name in ("SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT") if hasattr(signal, name)]
-JSON = {"Content-Type": "application/json"}
-NDJSON = "application/x-ndjson"
-# Hints for permanent TLS failures, by OpenSSL reason code.
-TLS_HINTS = {
-    "CERTIFICATE_VERIFY_FAILED": "set SSL_CERT_FILE to the certificate of the CA to trust",
-    "WRONG_VERSION_NUMBER": "if the node does not use TLS, address it as http://",
-    "RECORD_LAYER_FAILURE": "if the node does not use TLS, address it as http://",
-}
+# --- _types.py ---
 
 _Item_co = TypeVar("_Item_co", covariant=True)
 
@@ -259,6 +199,175 @@ _Entry = TypeVar("_Entry", Entry, _Json)
 _Delivery = TypeVar("_Delivery", Delivery, _Json)
 
 
+class Page(List[str]):
+    """The result of a read. Pass its `position` as the `after` of `follow` or of an `unless`."""
+
+    position: str | None = None  # None if the node is of an older version.
+
+
+# --- _arguments.py ---
+
+
+def _path(query: str, tags: Any) -> str:
+    """The path of a read, with one `tags` parameter for each alternative of the filter."""
+    parts = [quote(query, safe="%&=+:,;/?@!$'()*")] if query else []
+    if tags is not None:
+        for names in tags if tags and isinstance(tags[0], (list, tuple)) else [tags]:
+            # A string would be taken for a list of characters, and a comma would split a tag.
+            if isinstance(names, str) or not names or not all(isinstance(tag, str) and "," not in tag for tag in names):
+                raise ValueError(f"a filter must be a list of tags without commas, or several lists; got {tags!r}")
+            parts.append("tags=" + quote(",".join(names), safe=":,"))
+    return "/messages?" + "&".join(parts)
+
+
+def _consumer_path(name: str) -> str:
+    return "/consumers/" + quote(name, safe="")
+
+
+def _convert_to_ms(value: Any) -> Any:
+    """Converts a timedelta to milliseconds, rounded up. Returns any other value unchanged."""
+    return -(-value // timedelta(milliseconds=1)) if isinstance(value, timedelta) else value
+
+
+def _format_target(from_: object, since: object) -> _Json:
+    """The field of a reset that gives its position. A datetime without a zone is local time."""
+    if (from_ is None) == (since is None):
+        raise ValueError("a reset needs exactly one of from_ and since")
+    if since is None:
+        if from_ != "end" and not (type(from_) is int and from_ >= 1):
+            raise ValueError(f'from_ must be a seq of at least 1, or "end"; got {from_!r}')
+        return {"from": from_}
+    if isinstance(since, datetime):
+        return {"since": since.astimezone(timezone.utc).isoformat(timespec="milliseconds")}
+    if isinstance(since, timedelta) and since >= timedelta(0):
+        return {"since": f"{since.total_seconds():.3f}s"}
+    if not isinstance(since, str):
+        raise ValueError(f'since must be a datetime, a positive timedelta, or a string such as "10m"; got {since!r}')
+    return {"since": since}
+
+
+def _url(node: str | int) -> str:
+    """Normalizes a node address. Also accepts `8080` and `127.0.0.1:8080`."""
+    text = str(node).strip()
+    text = f"127.0.0.1:{text}" if text.isdigit() else text
+    text = text if "://" in text else f"http://{text}"
+    with suppress(ValueError):  # For example, a non-numeric port.
+        url = urlsplit(text)
+        if url.scheme in ("http", "https") and url.hostname and url.port != 0 and not re.search(r"[\s@?#]", text):
+            return re.sub("/(messages|health)?/*$", "", url.geturl())
+    raise ValueError(f"a node must be http://host:port; got {re.sub('//.*@', '//...@', text)!r}")
+
+
+def _authorization(token: str | None) -> dict[str, str]:
+    """The Authorization header. Strips the newline and quotes that a token from a file may have."""
+    text = re.sub(r"""^(["'])(.*)\1$""", r"\2", (token or "").strip()).strip()
+    if not re.fullmatch("[!-~]*", text):
+        raise ValueError("a token must be printable ASCII without spaces")
+    return {"Authorization": f"Bearer {text}"} if text else {}
+
+
+# --- _connections.py ---
+
+# Idle connections, by node and proxy.
+_idle: dict[tuple[str, str | None], list[HTTPConnection]] = {}
+
+
+def _connection(node: str, proxy: str | None) -> HTTPConnection:
+    """An idle connection, or a new one."""
+    try:
+        return _idle[node, proxy].pop()
+    except (KeyError, IndexError):
+        pass
+    is_secure = node.startswith("https:")
+    kind = HTTPSConnection if is_secure else HTTPConnection
+    target, via = urlsplit(node), urlsplit(proxy or node)
+    connection = kind(str(via.hostname), via.port or (443 if via.scheme == "https" else 80))
+    if proxy and is_secure:
+        connection.set_tunnel(str(target.hostname), target.port or 443)
+    return connection
+
+
+def _close_idle() -> None:
+    while _idle:
+        for connection in _idle.popitem()[1]:
+            connection.close()
+
+
+atexit.register(_close_idle)
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_close_idle)  # The parent's connections stay open.
+
+
+# --- _settings.py ---
+
+# The wait of one long poll, in seconds. Short polls let the client detect a dead connection.
+WAIT_S: float = 3
+# The idle timeout of a tail, in seconds. Nodes send a keep-alive comment every 15 s.
+# A program may assign to either public name of this setting and the next.
+_DEFAULT_TAIL_IDLE_S = 40
+TAIL_IDLE_S: float = _DEFAULT_TAIL_IDLE_S
+SILENCE_S: float = _DEFAULT_TAIL_IDLE_S
+# Statuses after which another node is tried: 405 from a secondary of a fixed master, 421 from a non-master member.
+_DEFAULT_WRONG_NODE = (405, 421)
+WRONG_NODE: tuple[int, ...] = _DEFAULT_WRONG_NODE
+ELSEWHERE: tuple[int, ...] = _DEFAULT_WRONG_NODE
+# After reads have left a slow node: the timeout of a probe of that node, how long a read waits for a probe that it has
+# started, and the pause before the next probe if the node responds but lags, in seconds.
+PROBE_TIMEOUT_S: float = 10
+PROBE_WAIT_S = 0.1
+PROBE_INTERVAL_S: float = 1
+# How long a stopping worker tries to settle its last message, in seconds.
+SETTLE_S: float = 10
+# The wait of a worker's long poll, in seconds. It is short because a stopping worker waits for the response.
+POLL_S: float = 1
+# How often a waiting worker checks its `stop` event and its deadlines, in seconds.
+TICK_S = 0.05
+# While a handler runs, the consumer's ack timeout is read again after the first delay, and then at this interval.
+FIRST_REFRESH_S = 0.25
+REFRESH_S: float = 1
+# An extension tries the next node after a sixth of the ack timeout, but not sooner than this, in seconds.
+NODE_TIMEOUT_S_MIN = 0.5
+# Without a handler timeout, a stopping worker warns about its handler and cancels it after this long, in seconds.
+STOP_GRACE_S: float = 5
+# A recurring warning is emitted at most this often, in seconds.
+WARNING_INTERVAL_S: float = 10
+# A worker fails when this many of its handlers have timed out and are still running.
+ABANDONED_MAX = 100
+# The length of a nack's error, and of each cause or frame in it, in UTF-16 code units.
+ERROR_LENGTH_MAX = 1000
+DETAIL_LENGTH_MAX = 160
+# The most causes in a nack's error. It also ends a cycle.
+CAUSES_MAX = 3
+# How far down a chain of causes a worker looks for a Snooze or a PermanentError.
+WRAPPERS_MAX = 10
+# The longest delay of a nack, and the longest snooze.
+RETRY_MS_MAX = 24 * 60 * 60 * 1000
+SNOOZE_MS_MAX = 366 * RETRY_MS_MAX
+# A snooze of more than 50 years is a Unix time that was passed by mistake.
+UNIX_TIME_MS_MIN = 50 * 365 * RETRY_MS_MAX
+# The fields of a handler's result. A value with other fields was probably returned by accident.
+RESULT_FIELDS = {"message", "messages", "tags", "unless", "expectedLength", "w", "timeout"}
+# The statuses with which every result would be rejected, whatever its content.
+FATAL_STATUSES = (401, 403, 405, 507)
+STOP_SIGNALS = [getattr(signal, name) for name in ("SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT") if hasattr(signal, name)]
+JSON = {"Content-Type": "application/json"}
+NDJSON = "application/x-ndjson"
+# Hints for permanent TLS failures, by OpenSSL reason code.
+TLS_HINTS = {
+    "CERTIFICATE_VERIFY_FAILED": "set SSL_CERT_FILE to the certificate of the CA to trust",
+    "WRONG_VERSION_NUMBER": "if the node does not use TLS, address it as http://",
+    "RECORD_LAYER_FAILURE": "if the node does not use TLS, address it as http://",
+}
+
+
+def _choose_setting(value: Any, alias: Any, default: Any) -> Any:
+    """The value of a setting with two names: the one that the program has changed, or the first if it changed both."""
+    return alias if value == default else value
+
+
+# --- _errors.py ---
+
+
 class ConflictError(HTTPError):
     """The `unless` of an append is not met (412), so nothing was appended."""
 
@@ -300,10 +409,934 @@ class _Stopped(Exception):
     """The worker began to stop while a request was being retried."""
 
 
-class Page(List[str]):
-    """The result of a read. Pass its `position` as the `after` of `follow` or of an `unless`."""
+# --- _frames.py ---
 
-    position: str | None = None  # None if the node is of an older version.
+# The globals of the client's modules. As a single file, it has only these.
+_namespaces = [globals()]
+
+
+def _is_own_frame(frame: FrameType) -> bool:
+    return any(frame.f_globals is namespace for namespace in _namespaces)
+
+
+def _warn(text: str) -> None:
+    """Emits a RuntimeWarning attributed to the caller of the client."""
+    frame, level = sys._getframe(1), 2
+    while frame.f_back and _is_own_frame(frame):
+        frame, level = frame.f_back, level + 1
+    warnings.warn(text, RuntimeWarning, stacklevel=level)
+
+
+# --- _responses.py ---
+
+
+def _events(response: HTTPResponse, after: str, is_filtered: bool) -> Iterator[tuple[str, _Json | None]]:
+    """Yields the server-sent events after `after` as (id, data). The data is None for a comment or a bare id.
+
+    With a filter, seqs have gaps, and a bare id shows how far the node has scanned. Its data is then an empty dict.
+    """
+    expected = int(after.partition("-")[0]) + 1 if after else None
+    event_id = ""
+    data: _Json | None = None
+    for line in response:
+        name, _, value = line.partition(b":")
+        if name == b"id":
+            event_id = value.strip().decode("latin-1")
+            if is_filtered and int(event_id.partition("-")[0]) + 1 >= (expected or 0):
+                data = {}
+        elif name == b"data":
+            data = _parsed(value, dict)
+        elif line == b"\n":
+            entry, data = data, None
+            seq = entry.get("seq") if entry else None
+            if seq and expected and seq > expected and not is_filtered:
+                raise HTTPException(f"the node skipped seq {expected}")
+            if seq and expected and seq < expected:
+                continue  # A duplicate: a proxy may have dropped `Last-Event-ID`.
+            if entry:
+                expected = seq + 1 if seq else entry["from"]
+            yield event_id or str(expected - 1 if expected else ""), entry
+
+
+def _page(text: bytes, response: HTTPResponse, is_ndjson: bool) -> Page:
+    page = Page([_parsed(line, dict) for line in text.splitlines()] if is_ndjson else _parsed(text, list))
+    page.position = response.headers.get("Log-Position")
+    if is_ndjson and page.position is None:
+        raise HTTPException("the response is not from a node")
+    return page
+
+
+def _parsed(text: bytes, kind: Any) -> Any:
+    content: Any = None
+    with suppress(ValueError):
+        content = json.loads(text)
+    if not isinstance(content, kind) or (kind is dict and not content.keys() & {"seq", "from", "epoch", "expired"}):
+        raise HTTPException("the response is not from a node")
+    return content
+
+
+# What nodes reject if they predate delays, pauses and resets.
+_NEWER_ROUTES = re.compile(r"/consumers/[^/]+/(pause|resume|reset)")
+_NEWER_FIELDS = re.compile("unknown field '(delayMs|retryMs)'")
+
+
+def _http_error(url: str, response: HTTPResponse) -> HTTPError:
+    """An HTTPError with the title and detail of the problem. The body can be read from the error."""
+    body = response.read(65536)
+    try:
+        problem = json.loads(body)
+        reason = f"{problem['title']}: {problem['detail']}"
+        is_unknown_route = problem.get("type") == "/problems/not-found" and _NEWER_ROUTES.search(url)
+        if is_unknown_route or _NEWER_FIELDS.match(str(problem["detail"])):
+            reason += "; the node runs an older version, so upgrade all nodes first"
+        if problem.get("type") == "/problems/conflict":
+            conflict = ConflictError(url, response.status, reason, response.headers, BytesIO(body))
+            conflict.reason, conflict.seq = problem["reason"], problem.get("seq")
+            return conflict
+    except (ValueError, KeyError, TypeError):
+        reason = response.headers.get("Location", response.reason)
+    return HTTPError(url, response.status, reason, response.headers, BytesIO(body))
+
+
+# --- _retries.py ---
+
+
+class _Detour:
+    """Reads have left `node` because it was slow. The next node may lag, so they return when `node` has recovered."""
+
+    def __init__(self, node: str) -> None:
+        self.node = node
+        self.has_responded = False
+        self.probe_at = time.monotonic()
+
+    def can_end(self, log: Log, current: str) -> bool:
+        """Whether the node responds again, and does not lag behind the `current` node."""
+        if not self.has_responded and time.monotonic() >= self.probe_at:
+            self._probe(log).join(PROBE_WAIT_S)
+        if not self.has_responded:
+            return False
+        self.has_responded, self.probe_at = False, time.monotonic() + PROBE_INTERVAL_S
+        current_position = log._position(current)
+        position = log._fetch_position(self.node, 1)
+        return position is not None and position >= current_position
+
+    def _probe(self, log: Log) -> threading.Thread:
+        """Waits for a response in the background, so that a node that still hangs does not delay reads."""
+
+        def run() -> None:
+            self.has_responded = log._fetch_position(self.node, PROBE_TIMEOUT_S) is not None
+
+        self.probe_at = time.monotonic() + PROBE_TIMEOUT_S
+        thread = threading.Thread(target=run, daemon=True)
+        thread.start()
+        return thread
+
+
+class _Attempts:
+    """The retry state of one call: yields the nodes in turn with backoff, and decides when to warn or give up."""
+
+    def __init__(
+        self,
+        log: Log,
+        timeout: float | None = None,
+        body_bytes: int = 0,
+        first_wait_s: float = float("inf"),
+        asked_wait_s: float = float("inf"),
+        is_stopping: Callable[[], bool] | None = None,
+        node_timeout_s: float = float("inf"),
+    ) -> None:
+        self.log = log
+        self.node_timeout_s = node_timeout_s  # A node that exceeds it is tried last by later calls.
+        self.asked_wait_s = asked_wait_s  # Limits the wait of a request without shortening its timeout.
+        self.is_stopping = is_stopping
+        # A shorter wait in the first round over the nodes fails a read over sooner from a node that hangs.
+        self.max_wait_s = min(first_wait_s, WAIT_S) if len(log.nodes) > 1 else WAIT_S
+        self.body_bytes = body_bytes
+        self.end = float("inf") if timeout is None else time.monotonic() + timeout
+        self.idle_timeout_s = 0.0
+        self.slow_node: str | None = None  # The first node that has timed out.
+        self.next_node: str | None = None  # Starts a new round at this node.
+        self.succeeded()
+
+    @property
+    def left_s(self) -> float:
+        return max(0, self.end - time.monotonic())
+
+    @property
+    def wait_s(self) -> int:
+        """How long a node may wait before it responds, in whole seconds."""
+        return round(min(self.max_wait_s, self.asked_wait_s, self.left_s))
+
+    def touch(self) -> None:
+        """Restarts the idle timer. Raises TimeoutError if the deadline passed more than 1 s ago."""
+        self.active_at = time.monotonic()
+        if self.active_at > self.end + 1:
+            raise TimeoutError("timed out waiting for the response")
+
+    def succeeded(self) -> None:
+        self.touch()
+        self.errors: dict[str, Exception] = {}
+        self.failing_since = 0.0  # Not failing.
+        self.has_warned = False
+        self.pause_s = 0.05
+
+    def failed(self, node: str, error: Exception) -> None:
+        """Records a failed attempt. Raises if the error is not retryable or the deadline has passed."""
+        now = time.monotonic()
+        has_timed_out = now - self.active_at >= self.idle_timeout_s
+        # An early TimeoutError comes from the program's signal handler, not from the socket.
+        if not _is_retryable(error) or (isinstance(error, TimeoutError) and not error.errno and not has_timed_out):
+            raise error
+        if isinstance(error, ssl.SSLError) and error.reason in TLS_HINTS:
+            error.strerror = f"{error.strerror}; {TLS_HINTS[error.reason]}"
+        if self.is_stopping and self.is_stopping():
+            raise _Stopped
+        if now - self.active_at >= self.node_timeout_s:
+            self.log.nodes = [*(other for other in self.log.nodes if other != node), node]
+        if has_timed_out:
+            self.slow_node = self.slow_node or node
+        self.errors[node] = error
+        reasons = "; ".join(f"{node}: {error}" for node, error in self.errors.items())
+        if now >= self.end:
+            raise TimeoutError(f"no response in time: {reasons}")
+        self.failing_since = self.failing_since or (self.active_at if has_timed_out else now)
+        if now - self.failing_since >= 3 and not self.has_warned:
+            self.has_warned = True
+            _warn(f"no response for 3 s, still retrying: {reasons}")
+
+    def update_detour(self, detour: _Detour | None, node: str) -> _Detour | None:
+        """Returns the detour that is in progress after `node` has responded."""
+        slow_node, self.slow_node = self.slow_node, None
+        if detour:
+            return None if detour.node == node else detour
+        return _Detour(slow_node) if slow_node and slow_node != node else None
+
+    def __iter__(self) -> Iterator[str]:
+        while True:
+            nodes = sorted(self.log.nodes, key=lambda node: node != self.next_node)
+            self.next_node = None
+            for node in nodes:
+                # The timeout is the wait plus 1 s, plus 1 s per MB. After the warning, that margin is ten times larger.
+                margin_s = (10 if self.has_warned else 1) * (1 + self.body_bytes / 1e6)
+                self.idle_timeout_s = min(self.max_wait_s + margin_s, self.left_s + 1, self.node_timeout_s)
+                self.touch()
+                self.failing_since = self.failing_since or self.active_at
+                yield node
+                if self.next_node:
+                    break
+            else:
+                self.max_wait_s = WAIT_S
+                if all(map(_is_permanent, self.errors.values())):
+                    raise next(iter(self.errors.values()))
+                time.sleep(min(self.pause_s, self.left_s))
+                self.pause_s = min(2 * self.pause_s, 2)
+
+
+def _is_retryable(error: Exception) -> bool:
+    """Whether the request may succeed later or at another node. 507 (log full) is the only permanent 5xx."""
+    wrong_node = _choose_setting(WRONG_NODE, ELSEWHERE, _DEFAULT_WRONG_NODE)
+    if not isinstance(error, HTTPError):
+        return True
+    return error.code in wrong_node or error.code == 408 or (error.code >= 500 and error.code != 507)
+
+
+def _is_permanent(error: Exception) -> bool:
+    """Whether the error is permanent for this node. The call gives up when every node has failed that way."""
+    if isinstance(error, ssl.SSLError):
+        return error.reason in TLS_HINTS
+    return isinstance(error, HTTPError) and error.code == 405
+
+
+def _first_wait_s(query: str) -> int:
+    """How long each node may wait for a read in the first round, in seconds. Only some queries ever wait."""
+    return 1 if re.search("minSeq|last|linearizable", query) else 0
+
+
+# --- _threads.py ---
+
+
+class _Call:
+    """A call in another thread, with the context variables of its caller."""
+
+    def __init__(self, function: Callable[..., object], *arguments: object) -> None:
+        self.work = partial(copy_context().run, function, *arguments)
+        self.done = threading.Event()
+        self.value: Any = None
+        self.error: BaseException | None = None
+
+    def run(self) -> None:
+        try:
+            self.value = self.work()
+        except BaseException as error:
+            self.error = error
+        self.done.set()
+
+    def wait(self, timeout: float = float("inf")) -> bool:
+        """Returns whether the call has ended. It waits in steps, because a signal may not interrupt a wait."""
+        end = time.monotonic() + timeout
+        while not self.done.wait(max(0, min(TICK_S, end - time.monotonic()))):
+            if time.monotonic() >= end:
+                return False
+        return True
+
+    def result(self) -> Any:
+        if self.error is not None:
+            raise self.error
+        return self.value
+
+
+class _Thread:
+    """Runs calls in order. Unlike the thread of an executor, it does not keep the process from exiting."""
+
+    def __init__(self) -> None:
+        self.calls: SimpleQueue[_Call | None] = SimpleQueue()
+        self.process: int | None = None  # The process in which the thread runs. A fork does not copy it.
+
+    def submit(self, function: Callable[..., object], *arguments: object) -> _Call:
+        if self.process != os.getpid():
+            self.process, self.calls = os.getpid(), SimpleQueue()
+            threading.Thread(target=self._run, daemon=True).start()
+        call = _Call(function, *arguments)
+        self.calls.put(call)
+        return call
+
+    def close(self, clean_up: Callable[[], None] = lambda: None) -> None:
+        """Ends the thread after its calls, of which `clean_up` is the last."""
+        self.calls.put(_Call(clean_up))
+        self.calls.put(None)
+
+    def _run(self) -> None:
+        while call := self.calls.get():
+            call.run()
+
+
+# --- _runner.py ---
+
+_cancellation: ContextVar[threading.Event] = ContextVar("cancellation")
+_GENERATOR_TEXT = "a handler must not be or return a generator, whose body would not run; use return instead of yield"
+
+
+class _Runner:
+    """Calls a handler, awaits its value if necessary, and applies its timeout."""
+
+    def __init__(self, handler: Callable[[Any], object], timeout_ms: float | None) -> None:
+        if not callable(handler):
+            raise TypeError("the second argument of consume must be a function")
+        if inspect.isgeneratorfunction(handler) or inspect.isasyncgenfunction(handler):
+            raise TypeError(_GENERATOR_TEXT)
+        if timeout_ms is not None and not (isinstance(timeout_ms, (int, float)) and timeout_ms > 0):
+            raise ValueError(f"handlerTimeoutMs must be a number above 0; got {timeout_ms!r}")
+        self.handler = handler
+        self.timeout_ms = timeout_ms
+        self.thread, self.loop = _Thread(), _EventLoop()
+        self.abandoned: list[_Call] = []
+
+    def run(self, entry: Delivery, cancellation: threading.Event) -> object:
+        if self.timeout_ms is None:
+            return self._call(self.loop, entry, cancellation)
+        self.abandoned = [call for call in self.abandoned if not call.done.is_set()]
+        if len(self.abandoned) >= ABANDONED_MAX:
+            raise _Fatal(RuntimeError(f"{ABANDONED_MAX} handlers have timed out and still run; restart the process"))
+        call = self.thread.submit(self._call, self.loop, entry, cancellation)
+        try:
+            if not call.wait(self.timeout_ms / 1000):
+                raise TimeoutError(f"the handler timed out after {self.timeout_ms} ms")
+        except BaseException:
+            # A thread cannot be killed, so the next message gets another.
+            cancellation.set()
+            self.loop.cancel()
+            self.close()
+            self.abandoned.append(call)
+            self.thread, self.loop = _Thread(), _EventLoop()
+            raise
+        return call.result()
+
+    def close(self) -> None:
+        if self.timeout_ms is None:
+            self.loop.close()
+        else:
+            self.thread.close(self.loop.close)
+
+    def _call(self, loop: _EventLoop, entry: Delivery, cancellation: threading.Event) -> object:
+        token = _cancellation.set(cancellation)
+        try:
+            # Only the value shows what is behind a lambda or a decorator.
+            value: Any = self.handler(entry)
+            while inspect.isawaitable(value):
+                value = loop.run(value)
+            is_new = inspect.isgenerator(value) and inspect.getgeneratorstate(value) == inspect.GEN_CREATED
+            # The calls behind `executor.map` have started, and its generator only waits for them.
+            if is_new and cast(Any, value).gi_frame.f_globals.get("__name__", "").startswith("concurrent.futures"):
+                return list(value)
+            if is_new or inspect.isasyncgen(value):
+                raise _Fatal(TypeError(_GENERATOR_TEXT))
+            return value
+        finally:
+            _cancellation.reset(token)
+
+
+class _EventLoop:
+    """One asyncio loop for all calls of an async handler, so that it can keep its connections."""
+
+    def __init__(self) -> None:
+        self.loop: Any = None
+        self.task: Any = None
+
+    def run(self, awaitable: Any) -> object:
+        import asyncio  # Importing it takes longer than all other modules together.
+
+        own_loop = awaitable.get_loop() if asyncio.isfuture(awaitable) else None
+        try:
+            blocked_loop = asyncio.get_running_loop()
+        except RuntimeError:
+            blocked_loop = None
+        if blocked_loop:
+            if inspect.iscoroutine(awaitable):
+                awaitable.close()
+            raise _Fatal(TypeError("consume blocks this event loop, so it cannot await a handler; call it in a thread"))
+        if own_loop and own_loop.is_running():
+            return None  # The handler has passed its work to the loop of another thread.
+        if not own_loop:
+            self.loop = self.loop or asyncio.new_event_loop()
+        self.task = asyncio.ensure_future(awaitable, loop=own_loop or self.loop)
+        try:
+            return self.task.get_loop().run_until_complete(self.task)
+        finally:
+            self.task.cancel()  # A signal handler's exception leaves it pending.
+
+    def cancel(self) -> None:
+        """Cancels the running call, from another thread."""
+        if self.task:
+            with suppress(RuntimeError):  # The loop is closed.
+                self.task.get_loop().call_soon_threadsafe(self.task.cancel)
+
+    def close(self) -> None:
+        if not self.loop:
+            return
+        import asyncio
+
+        try:
+            tasks = asyncio.all_tasks(self.loop)
+            for task in tasks:
+                task.cancel()
+            if tasks:
+                self.loop.run_until_complete(asyncio.wait(tasks, timeout=WAIT_S))
+            self.loop.run_until_complete(self.loop.shutdown_asyncgens())
+        finally:
+            self.loop.close()
+
+
+# --- _failures.py ---
+
+
+def _is_interrupt(error: BaseException) -> bool:
+    """Whether the process is being stopped from outside, so that the message is not at fault."""
+    if isinstance(error, KeyboardInterrupt):
+        return True
+    if isinstance(error, Exception):
+        return False
+    handlers = [getattr(signal.getsignal(number), "__code__", None) for number in STOP_SIGNALS]
+    caller = None
+    for frame, _ in traceback.walk_tb(error.__traceback__):
+        # A signal handler may be wrapped, or may have uninstalled itself. Its arguments are a signal and its caller.
+        _, rest, _, variables = inspect.getargvalues(frame)
+        values = [*variables.values(), *(variables[rest] if rest and isinstance(variables.get(rest), tuple) else ())]
+        has_signal = any(isinstance(value, int) and value in STOP_SIGNALS for value in values)
+        if frame.f_code in handlers or (caller and has_signal and any(value is caller for value in values)):
+            return True
+        caller = frame
+    return False
+
+
+def _is_cancellation(error: BaseException) -> bool:
+    return isinstance(error, (Cancelled, getattr(sys.modules.get("asyncio"), "CancelledError", Cancelled)))
+
+
+def _find_outcome(error: BaseException | None) -> Snooze | PermanentError | None:
+    """The outermost Snooze or PermanentError that an error wraps, as its explicit cause or as a group of one."""
+    for _ in range(WRAPPERS_MAX + 1):
+        if error is None or isinstance(error, (Snooze, PermanentError)):
+            return error
+        # The implicit context does not count: an error in a `finally` block is a failure of its own.
+        is_group = isinstance(error, getattr(builtins, "BaseExceptionGroup", ()))
+        members: Any = getattr(error, "exceptions", ()) if is_group else ()
+        error = members[0] if len(members) == 1 else error.__cause__
+    return None
+
+
+def _format_error(error: BaseException) -> str:
+    """The type, text, code, causes and frame of an error. A long text is shortened to leave room for the rest."""
+    details = _format_code(error)
+    cause = _find_cause(error)
+    for _ in range(CAUSES_MAX):
+        if cause is not None:
+            details += f"; cause: {_shorten(_format_text(cause), DETAIL_LENGTH_MAX)}{_format_code(cause)}"
+            cause = _find_cause(cause)
+    frames = [one for one in traceback.walk_tb(error.__traceback__) if not _is_own_frame(one[0])]
+    # A frame of the program says more than one in the standard library.
+    library = os.path.dirname(os.__file__)
+    is_standard = re.compile(f"<frozen |{re.escape(library)}(?!.*-packages)").match
+    for frame, line in ([one for one in frames if not is_standard(one[0].f_code.co_filename)] or frames)[-1:]:
+        place = f"{frame.f_code.co_name} ({frame.f_code.co_filename}:{line})"
+        details += f"; at {_shorten(place[::-1], DETAIL_LENGTH_MAX)[::-1]}"  # The end has the file name and the line.
+    return _shorten(_format_text(error), ERROR_LENGTH_MAX - len(details.encode("utf-16-le")) // 2) + details
+
+
+def _format_text(error: BaseException) -> str:
+    with suppress(Exception):  # `__str__` may raise.
+        return f"{type(error).__name__}: {error}"
+    return type(error).__name__
+
+
+def _format_code(error: BaseException) -> str:
+    """Empty if the error has no code, or its text already shows it."""
+    for name in ("code", "errno", "status_code", "sqlstate", "pgcode", "sqlite_errorname"):
+        with suppress(Exception):
+            code = getattr(error, name)
+            if isinstance(code, (int, str)):
+                is_shown = re.search(rf"(?<!\w){re.escape(str(code))}(?!\w)", _format_text(error)[:DETAIL_LENGTH_MAX])
+                return "" if is_shown else f" (code {_shorten(str(code), 40)})"
+    return ""
+
+
+def _find_cause(error: BaseException) -> BaseException | None:
+    """The explicit cause of an error, the first error of a group, or the error that was being handled."""
+    if error.__cause__ is not None:
+        return error.__cause__
+    with suppress(Exception):
+        if isinstance(first := getattr(error, "exceptions", [None])[0], BaseException):
+            return first
+    return None if error.__suppress_context__ else error.__context__
+
+
+def _shorten(text: str, length: int) -> str:
+    """At most `length` UTF-16 code units, as nodes count them, without lone surrogates."""
+    return text[:length].encode("utf-16-le", "replace")[: 2 * length].decode("utf-16-le", "ignore")
+
+
+# --- _gate.py ---
+
+
+class _Gate:
+    """Lets one of a process's workers of a consumer run alone. A crash costs an attempt in all of them."""
+
+    def __init__(self) -> None:
+        self.changed = threading.Condition()
+        self.active: set[_Worker] = set()  # The workers that may hold a message.
+        self.owner: _Worker | None = None  # The worker that runs alone, or waits to.
+        self.give_up_at = 0.0
+
+    def enter(self, worker: _Worker, timeout: float) -> bool:
+        """Returns whether the worker may pull, after waiting for at most `timeout` seconds."""
+        with self.changed:
+            if self.owner is worker and time.monotonic() > self.give_up_at:
+                self.reopen(worker)
+            may_pull = self.changed.wait_for(lambda: self.owner is None or self._is_alone(worker), timeout)
+            if may_pull:
+                self.active.add(worker)
+            return may_pull
+
+    def claim(self, worker: _Worker, timeout: float) -> bool:
+        """Returns whether the worker is alone now. Otherwise the others stop pulling, for at most `timeout` seconds."""
+        with self.changed:
+            if self.owner is None:
+                self.owner, self.give_up_at = worker, time.monotonic() + timeout
+            return self._is_alone(worker)
+
+    def leave(self, worker: _Worker) -> None:
+        with self.changed:
+            if worker in self.active:
+                self.active.remove(worker)
+                self.changed.notify_all()
+
+    def reopen(self, worker: _Worker) -> None:
+        with self.changed:
+            if self.owner is worker:
+                self.owner = None
+                self.changed.notify_all()
+
+    def _is_alone(self, worker: _Worker) -> bool:
+        return self.owner is worker and self.active <= {worker}
+
+
+# By process and consumer. The child of a fork has none of its parent's workers.
+_gates: dict[tuple[int, str], _Gate] = {}
+
+
+def _find_gate(name: str) -> _Gate:
+    return _gates.setdefault((os.getpid(), name), _Gate())
+
+
+# --- _worker.py ---
+
+# Set while a worker appends a result. It is no argument, because an override of `append` would take it for a term.
+_gives_up: ContextVar[Callable[[], bool] | None] = ContextVar("gives_up", default=None)
+
+
+class _Worker:
+    """One call of `consume`. It holds at most one message, so it has no prefetched message to lose in a crash."""
+
+    def __init__(self, log: Log, name: str, runner: _Runner, stop: threading.Event) -> None:
+        self.log = log
+        self.name = name
+        self.runner = runner
+        self.stop = stop
+        self.is_failing = False
+        self.gate = _find_gate(name)
+        self.puller = _Thread()  # Ctrl-C does not interrupt this thread, so it cannot lose a response.
+        self.pull: _Call | None = None  # The pull whose response has not been processed yet.
+        self.due: dict[str, list[Any]] = {}  # The settlement that the next pull carries.
+        self.filter: list[list[str]] = []  # Its alternatives.
+        self.ack_timeout_s = 0.0
+        self.max_attempts = 0
+        self.warned_at: dict[str, float] = {}  # By the kind of recurring warning.
+        self.has_reported_stop = False
+        self.has_reported_accident = False
+        self.has_reported_ignored_work = False
+        self.has_reported_old_node = False
+
+    def is_stopping(self) -> bool:
+        return self.is_failing or self.stop.is_set()
+
+    def run(self, settings: _Json) -> None:
+        process = os.getpid()
+        try:
+            self._create(settings)
+            while not self.is_stopping():
+                self._step()
+        except _Stopped:
+            pass
+        except BaseException:
+            self.is_failing = True
+            if os.getpid() == process:  # The child of a handler's fork must not settle its parent's message.
+                self._finish_pull()
+                with suppress(OSError):
+                    self._settle(WAIT_S)
+            raise
+        finally:
+            if os.getpid() == process:
+                self.gate.leave(self)
+                self.gate.reopen(self)
+                self.puller.close()
+                self.runner.close()
+        self._settle(SETTLE_S)
+
+    def _create(self, settings: _Json) -> None:
+        if settings.get("holdRetention") is not None:
+            info = self._send("PUT", settings)
+        else:
+            try:
+                info = self._send("PUT", {**settings, "holdRetention": "keep"})
+            except HTTPError as error:
+                if error.code != 400:
+                    raise
+                info = {}
+            # Nodes of an older version reject "keep". If another setting is invalid, this raises the 400 again.
+            info = info or self._send("PUT", {**settings, "holdRetention": self._read_hold()})
+            if info.get("holdRetention"):
+                self._warn(
+                    "it holds retention, and this worker leaves that unchanged; "
+                    "set holdRetention to True to confirm the hold, or to False to end it"
+                )
+        if info.get("paused"):
+            with suppress(Warning):  # Under `-W error`, a pause would keep the worker from starting.
+                self._warn("it is paused, so this worker gets no messages until it is resumed")
+        tags = info.get("tags") or []
+        self.filter = tags if _is_nested(tags) else [tags]
+
+    def _read_hold(self) -> bool:
+        try:
+            return bool(self._send("GET")["holdRetention"])
+        except HTTPError as error:
+            if error.code != 404:
+                raise
+            return False
+
+    def _step(self) -> None:
+        """Pulls at most one message, and handles it."""
+        if not self.gate.enter(self, 0 if self.due else TICK_S):
+            self._settle()
+            self.gate.leave(self)
+            return
+        sent_at, sent_at_wall = time.monotonic(), time.time()
+        self.pull = self.puller.submit(self._send, "POST", self.due, None, 0 if self.gate.owner is self else POLL_S)
+        self.pull.wait()
+        if self._fall_back_to_nack(self.pull.error):
+            self.pull = None
+            return
+        sent, response = self.due, self.pull.result()
+        self.due, self.pull = _release_all(response), None
+        self._report(response, sent)
+        for entry in response["messages"]:
+            # This message may have crashed a process, and must not take the messages of other threads with it.
+            must_run_alone = entry.get("timedOut") and entry["attempt"] >= self.max_attempts
+            if must_run_alone and not self.gate.claim(self, self.ack_timeout_s + POLL_S):
+                return  # It is released, because a crash of another handler would make it a dead letter meanwhile.
+            # The process may have been suspended since the delivery, and the monotonic clock may have paused with it.
+            age_s = max(time.monotonic() - sent_at, time.time() - sent_at_wall)
+            if age_s > min(self.ack_timeout_s / 3, 2 * POLL_S) and not self._extend(entry):
+                self.due = {}
+            elif not self.is_stopping():
+                self._handle(entry)
+        if self.gate.owner is self:
+            self._settle()
+            self.gate.reopen(self)
+
+    def _finish_pull(self) -> None:
+        """Waits for an interrupted pull, to release its message. Behind a proxy, it would outlive its connection."""
+        if self.pull and self.pull.wait(POLL_S + WAIT_S) and not self.pull.error:
+            self.due = _release_all(self.pull.result())
+
+    def _settle(self, timeout: float | None = None) -> None:
+        while self.due:
+            try:
+                response = self._send("POST", {**self.due, "max": 0}, timeout)
+            except HTTPError as error:
+                if self._fall_back_to_nack(error):
+                    continue
+                raise
+            sent, self.due = self.due, {}
+            self._report(response, sent)
+
+    def _fall_back_to_nack(self, error: BaseException | None) -> bool:
+        """If an older node has caused the rejection of a snooze or a permanent nack, makes it an ordinary nack."""
+        # An older master rejects the unknown field with 400. A newer one returns 409 while a member is older.
+        if not (isinstance(error, HTTPError) and error.code in (400, 409)):
+            return False
+        if "snooze" in self.due:
+            [snooze] = self.due["snooze"]
+            text = "snoozed, but a node runs a version without snoozes"
+            self.due = {"nack": [{**snooze, "retryMs": min(snooze["retryMs"], RETRY_MS_MAX), "error": text}]}
+        elif not ("nack" in self.due and self.due["nack"][0].pop("permanent", False)):
+            return False
+        if not self.has_reported_old_node:
+            self.has_reported_old_node = True
+            with suppress(Warning):  # Under `-W error`, the worker would end.
+                self._warn(
+                    "a node runs an older version, so snoozes and permanent errors count as ordinary failed attempts, "
+                    "and a snooze lasts at most a day; upgrade all nodes"
+                )
+        return True
+
+    def _extend(self, entry: Delivery, timeout: float | None = None) -> bool:
+        """Restarts the ack timeout. Returns False if the delivery has expired."""
+        response = self._send("POST", {"extend": [entry["id"]], "max": 0}, timeout)
+        self._report(response, {})
+        return not response["expired"]
+
+    def _handle(self, entry: Delivery) -> None:
+        """Runs the handler and appends its result. Replaces the release in `due` with an ack, a nack or a snooze."""
+        cancellation, returned, done = threading.Event(), threading.Event(), threading.Event()
+        try:
+            threading.Thread(target=self._watch, args=(entry, cancellation, returned, done), daemon=True).start()
+            try:
+                value = self.runner.run(entry.copy(), cancellation)
+                returned.set()
+                if isinstance(value, (Snooze, PermanentError)):
+                    raise value  # An ack would lose the message.
+                if isinstance(value, type) and issubclass(value, (Snooze, PermanentError)):
+                    raise TypeError(f"the handler returned the class {value.__name__}; raise {value.__name__}(...)")
+                if isinstance(value, dict) and value.keys() & {"message", "messages"}:
+                    self._append_result(dict(value), entry)
+                elif not self.has_reported_ignored_work and (ignored := _describe_ignored_work(value)):
+                    self.has_reported_ignored_work = True
+                    with suppress(Warning):  # Under `-W error`, a nack would repeat the handler's work.
+                        self._warn(f"the handler of message {entry['seq']} returned {ignored}")
+                self.due = {"ack": [entry["id"]]}
+            except _Fatal as fatal:
+                raise fatal.args[0] from None
+            except BaseException as error:
+                is_clean_exit = isinstance(error, SystemExit) and not error.code and self.is_stopping()
+                if is_clean_exit or _is_interrupt(error):
+                    raise
+                is_cancelled = _is_cancellation(error)
+                if not (is_cancelled and self.is_stopping()):
+                    self._settle_raised(entry, error)
+                if not (is_cancelled or isinstance(error, Exception)):
+                    raise
+        finally:
+            done.set()
+
+    def _settle_raised(self, entry: Delivery, error: BaseException) -> None:
+        outcome = _find_outcome(error)
+        if isinstance(outcome, Snooze):
+            self.due = {"snooze": [{"id": entry["id"], "retryMs": outcome.ms}]}
+            return
+        nack: _Json = {"id": entry["id"], "error": _format_error(error)}
+        with suppress(Exception):  # The attribute may have any type.
+            if (retry_ms := _convert_to_ms(getattr(error, "retryMs", -1))) >= 0:
+                nack["retryMs"] = round(min(retry_ms, RETRY_MS_MAX))
+        if outcome is not None:
+            nack["permanent"] = True
+        self.due = {"nack": [nack]}
+        self._warn(f"attempt {entry['attempt']} of message {entry['seq']} failed: {nack['error']}")
+
+    def _watch(
+        self, entry: Delivery, cancellation: threading.Event, returned: threading.Event, done: threading.Event
+    ) -> None:
+        """Until `done`: extends the delivery, adopts a changed ack timeout, and reports a handler that hangs."""
+        began_at = extended_at = time.monotonic()
+        refresh_at = began_at + FIRST_REFRESH_S
+        cancel_at = float("inf")
+        has_warned = False
+        while not done.wait(min(TICK_S, self.ack_timeout_s / 6)):
+            now = time.monotonic()
+            # The next pull raises a lasting error. A filter may turn a warning into an exception.
+            with suppress(OSError, Warning):
+                if self.runner.timeout_ms is None and not returned.is_set():
+                    if self.is_stopping():
+                        cancel_at = min(cancel_at, now + STOP_GRACE_S)
+                    if now >= cancel_at:
+                        cancellation.set()
+                    if not has_warned and now >= min(began_at + self.ack_timeout_s, cancel_at):
+                        has_warned = True
+                        self._warn_throttled(
+                            "slow",
+                            f"the handler of message {entry['seq']} is still running after "
+                            f"{(now - began_at) * 1000:.0f} ms, and may hang; handlerTimeoutMs sets a limit",
+                        )
+                if now >= extended_at + self.ack_timeout_s / 3:
+                    extended_at = now - self.ack_timeout_s / 4  # If it fails, it is soon due again.
+                    is_extended = self._extend(entry, self.ack_timeout_s / 3)
+                    extended_at = now if is_extended else float("inf")
+                    if not is_extended and not returned.is_set():
+                        cancellation.set()
+                if now >= refresh_at:
+                    refresh_at = now + REFRESH_S
+                    self._send("GET", None, min(REFRESH_S, self.ack_timeout_s / 3))
+
+    def _append_result(self, fields: _Json, entry: Delivery) -> None:
+        """Returns when this result, or that of an earlier attempt, is committed, or when it is not to be appended."""
+        extra = sorted(map(str, fields.keys() - RESULT_FIELDS))
+        if fields.get("unless", {}) is None:
+            del fields["unless"]
+        if extra:
+            fields = {name: fields[name] for name in ("message", "messages", "tags", "unless") if name in fields}
+            if not self.has_reported_accident:
+                self.has_reported_accident = True
+                self._warn(
+                    f"the handler of message {entry['seq']} returned an object with fields that no result has "
+                    f"({', '.join(extra[:5])}). It is appended, unless it is invalid or this consumer would receive "
+                    "the same text again; return a dict with only message and tags, or None"
+                )
+        message = fields.pop("messages" if "messages" in fields else "message")
+        if isinstance(message, (list, tuple)) and not message and "message" not in fields:
+            return
+        give_up_at = float("inf")
+
+        def gives_up() -> bool:
+            nonlocal give_up_at
+            if self.is_stopping():
+                give_up_at = min(give_up_at, time.monotonic() + SETTLE_S)
+            return time.monotonic() >= give_up_at
+
+        token = _gives_up.set(gives_up)
+        try:
+            if not (extra and self._would_receive_again(entry["message"], message, fields.get("tags"))):
+                self._call_append(message, entry["idempotencyKey"], {**fields, "w": "majority"})
+        except _Stopped:
+            text = f"the worker has stopped, but no master confirmed its last result within {SETTLE_S} s"
+            raise _Fatal(TimeoutError(f"{text}; the message may be delivered again")) from None
+        except HTTPError as error:
+            if error.code in FATAL_STATUSES:
+                raise _Fatal(error) from None
+            # After a 422, an earlier attempt has stored another result, which is committed.
+            if error.code != 422 and not (extra and error.code in (400, 413)):
+                raise
+        except (TypeError, ValueError):
+            if not extra:
+                raise
+        finally:
+            _gives_up.reset(token)
+
+    def _call_append(self, message: Any, key: str, terms: _Json) -> None:
+        """Calls `append`, which a subclass may override, unless its signature does not take these arguments."""
+        try:
+            inspect.signature(self.log.append).bind(message, key, **terms)
+        except TypeError:
+            pass
+        else:
+            self.log.append(message, key, **terms)
+            return
+        timeout = terms.pop("timeout", None)
+        self.log._append(message, key, terms, timeout)
+
+    def _would_receive_again(self, text: str, message: object, tags: Any) -> bool:
+        """Whether the result has this text, with tags that match the consumer's filter."""
+        messages = message if isinstance(message, list) else [message]
+        return any(
+            one == text and any(set(wanted) <= set(its_tags or ()) for wanted in self.filter)
+            for one, its_tags in zip(messages, tags if _is_nested(tags or ()) else [tags] * len(messages))
+        )
+
+    def _send(self, method: str, fields: _Json | None = None, timeout: float | None = None, wait_s: float = 0) -> _Json:
+        """Sends the consumer's PUT or GET, or a pull (POST). Without `timeout`, retries until the worker stops."""
+        is_stopping = None if timeout else self.is_stopping
+        # An unresponsive node must leave time for the others before a delivery expires.
+        has_others = timeout and len(self.log.nodes) > 1
+        node_timeout_s = max(NODE_TIMEOUT_S_MIN, self.ack_timeout_s / 6) if has_others else float("inf")
+        attempts = _Attempts(
+            self.log, timeout, asked_wait_s=wait_s, is_stopping=is_stopping, node_timeout_s=node_timeout_s
+        )
+        path = _consumer_path(self.name) + ("/pull" if method == "POST" else "")
+        body = None if fields is None else json.dumps(fields).encode()
+        response: _Json = self.log._request(attempts, path, JSON if body else {}, body, method)[1]
+        if "ackTimeoutMs" in response:
+            self.ack_timeout_s = response["ackTimeoutMs"] / 1000
+            self.max_attempts = response.get("maxAttempts", 1)
+        return response
+
+    def _report(self, response: _Json, sent: _Json) -> None:
+        """Warns about the skipped messages, the stop and the expired ack in the response to a pull."""
+        had_stopped, self.has_reported_stop = self.has_reported_stop, "stopped" in response
+        if response.get("skipped"):
+            self._warn(f"retention removed {response['skipped']} unprocessed messages")
+        if response.get("stopped") and not had_stopped:
+            self._warn(response["stopped"])
+        # After a reset, earlier deliveries are expired too, but their acks were not late.
+        if set(sent.get("ack", ())) & (set(response["expired"]) - set(response.get("superseded", ()))):
+            text = "a message was acknowledged after the ack timeout, and may be processed twice"
+            self._warn_throttled("expired", text)
+
+    def _warn_throttled(self, kind: str, text: str) -> None:
+        if time.monotonic() >= self.warned_at.get(kind, float("-inf")) + WARNING_INTERVAL_S:
+            self.warned_at[kind] = time.monotonic()
+            self._warn(text)
+
+    def _warn(self, text: str) -> None:
+        _warn(f"consumer {self.name}: {text}")
+
+
+def _is_nested(tags: Iterable[object]) -> bool:
+    return any(isinstance(item, (list, tuple)) for item in tags)
+
+
+def _release_all(response: _Json) -> dict[str, list[Any]]:
+    return {"release": [entry["id"] for entry in response["messages"]]} if response["messages"] else {}
+
+
+def _describe_ignored_work(value: object) -> str | None:
+    """What is wrong with a value that is no result but looks like unfinished work; None for any other value."""
+    if isinstance(value, (map, filter)):
+        return "a lazy iterator, whose function the worker does not call; return list(...) of it"
+    # Without this module there is no future, and importing it would slow every start.
+    future = getattr(sys.modules.get("concurrent.futures"), "Future", ())
+    for item in value if isinstance(value, (list, tuple)) else [value]:
+        if isinstance(item, future):
+            return "a future, which the worker does not wait for; call its result()"
+        if inspect.isawaitable(item):
+            return "a list of awaitables, which the worker does not await; use asyncio.gather"
+        if isinstance(item, dict) and item.keys() & {"message", "messages"} and item.keys() <= RESULT_FIELDS:
+            return 'a list of results, which are not appended; return {"messages": [...]}'
+    return None
+
+
+# --- _client.py ---
+
+if sys.version_info >= (3, 11):
+    from typing import Unpack
+elif TYPE_CHECKING:
+    from typing_extensions import Unpack  # Type checkers have this module built in.
 
 
 class Log:
@@ -665,990 +1698,7 @@ class Log:
                 connection.close()
 
 
-class _Detour:
-    """Reads have left `node` because it was slow. The next node may lag, so they return when `node` has recovered."""
-
-    def __init__(self, node: str) -> None:
-        self.node = node
-        self.has_responded = False
-        self.probe_at = time.monotonic()
-
-    def can_end(self, log: Log, current: str) -> bool:
-        """Whether the node responds again, and does not lag behind the `current` node."""
-        if not self.has_responded and time.monotonic() >= self.probe_at:
-            self._probe(log).join(PROBE_WAIT_S)
-        if not self.has_responded:
-            return False
-        self.has_responded, self.probe_at = False, time.monotonic() + PROBE_INTERVAL_S
-        current_position = log._position(current)
-        position = log._fetch_position(self.node, 1)
-        return position is not None and position >= current_position
-
-    def _probe(self, log: Log) -> threading.Thread:
-        """Waits for a response in the background, so that a node that still hangs does not delay reads."""
-
-        def run() -> None:
-            self.has_responded = log._fetch_position(self.node, PROBE_TIMEOUT_S) is not None
-
-        self.probe_at = time.monotonic() + PROBE_TIMEOUT_S
-        thread = threading.Thread(target=run, daemon=True)
-        thread.start()
-        return thread
-
-
-class _Attempts:
-    """The retry state of one call: yields the nodes in turn with backoff, and decides when to warn or give up."""
-
-    def __init__(
-        self,
-        log: Log,
-        timeout: float | None = None,
-        body_bytes: int = 0,
-        first_wait_s: float = float("inf"),
-        asked_wait_s: float = float("inf"),
-        is_stopping: Callable[[], bool] | None = None,
-        node_timeout_s: float = float("inf"),
-    ) -> None:
-        self.log = log
-        self.node_timeout_s = node_timeout_s  # A node that exceeds it is tried last by later calls.
-        self.asked_wait_s = asked_wait_s  # Limits the wait of a request without shortening its timeout.
-        self.is_stopping = is_stopping
-        # A shorter wait in the first round over the nodes fails a read over sooner from a node that hangs.
-        self.max_wait_s = min(first_wait_s, WAIT_S) if len(log.nodes) > 1 else WAIT_S
-        self.body_bytes = body_bytes
-        self.end = float("inf") if timeout is None else time.monotonic() + timeout
-        self.idle_timeout_s = 0.0
-        self.slow_node: str | None = None  # The first node that has timed out.
-        self.next_node: str | None = None  # Starts a new round at this node.
-        self.succeeded()
-
-    @property
-    def left_s(self) -> float:
-        return max(0, self.end - time.monotonic())
-
-    @property
-    def wait_s(self) -> int:
-        """How long a node may wait before it responds, in whole seconds."""
-        return round(min(self.max_wait_s, self.asked_wait_s, self.left_s))
-
-    def touch(self) -> None:
-        """Restarts the idle timer. Raises TimeoutError if the deadline passed more than 1 s ago."""
-        self.active_at = time.monotonic()
-        if self.active_at > self.end + 1:
-            raise TimeoutError("timed out waiting for the response")
-
-    def succeeded(self) -> None:
-        self.touch()
-        self.errors: dict[str, Exception] = {}
-        self.failing_since = 0.0  # Not failing.
-        self.has_warned = False
-        self.pause_s = 0.05
-
-    def failed(self, node: str, error: Exception) -> None:
-        """Records a failed attempt. Raises if the error is not retryable or the deadline has passed."""
-        now = time.monotonic()
-        has_timed_out = now - self.active_at >= self.idle_timeout_s
-        # An early TimeoutError comes from the program's signal handler, not from the socket.
-        if not _is_retryable(error) or (isinstance(error, TimeoutError) and not error.errno and not has_timed_out):
-            raise error
-        if isinstance(error, ssl.SSLError) and error.reason in TLS_HINTS:
-            error.strerror = f"{error.strerror}; {TLS_HINTS[error.reason]}"
-        if self.is_stopping and self.is_stopping():
-            raise _Stopped
-        if now - self.active_at >= self.node_timeout_s:
-            self.log.nodes = [*(other for other in self.log.nodes if other != node), node]
-        if has_timed_out:
-            self.slow_node = self.slow_node or node
-        self.errors[node] = error
-        reasons = "; ".join(f"{node}: {error}" for node, error in self.errors.items())
-        if now >= self.end:
-            raise TimeoutError(f"no response in time: {reasons}")
-        self.failing_since = self.failing_since or (self.active_at if has_timed_out else now)
-        if now - self.failing_since >= 3 and not self.has_warned:
-            self.has_warned = True
-            _warn(f"no response for 3 s, still retrying: {reasons}")
-
-    def update_detour(self, detour: _Detour | None, node: str) -> _Detour | None:
-        """Returns the detour that is in progress after `node` has responded."""
-        slow_node, self.slow_node = self.slow_node, None
-        if detour:
-            return None if detour.node == node else detour
-        return _Detour(slow_node) if slow_node and slow_node != node else None
-
-    def __iter__(self) -> Iterator[str]:
-        while True:
-            nodes = sorted(self.log.nodes, key=lambda node: node != self.next_node)
-            self.next_node = None
-            for node in nodes:
-                # The timeout is the wait plus 1 s, plus 1 s per MB. After the warning, that margin is ten times larger.
-                margin_s = (10 if self.has_warned else 1) * (1 + self.body_bytes / 1e6)
-                self.idle_timeout_s = min(self.max_wait_s + margin_s, self.left_s + 1, self.node_timeout_s)
-                self.touch()
-                self.failing_since = self.failing_since or self.active_at
-                yield node
-                if self.next_node:
-                    break
-            else:
-                self.max_wait_s = WAIT_S
-                if all(map(_is_permanent, self.errors.values())):
-                    raise next(iter(self.errors.values()))
-                time.sleep(min(self.pause_s, self.left_s))
-                self.pause_s = min(2 * self.pause_s, 2)
-
-
-# Set while a worker appends a result. It is no argument, because an override of `append` would take it for a term.
-_gives_up: ContextVar[Callable[[], bool] | None] = ContextVar("gives_up", default=None)
-
-
-class _Worker:
-    """One call of `consume`. It holds at most one message, so it has no prefetched message to lose in a crash."""
-
-    def __init__(self, log: Log, name: str, runner: _Runner, stop: threading.Event) -> None:
-        self.log = log
-        self.name = name
-        self.runner = runner
-        self.stop = stop
-        self.is_failing = False
-        self.gate = _find_gate(name)
-        self.puller = _Thread()  # Ctrl-C does not interrupt this thread, so it cannot lose a response.
-        self.pull: _Call | None = None  # The pull whose response has not been processed yet.
-        self.due: dict[str, list[Any]] = {}  # The settlement that the next pull carries.
-        self.filter: list[list[str]] = []  # Its alternatives.
-        self.ack_timeout_s = 0.0
-        self.max_attempts = 0
-        self.warned_at: dict[str, float] = {}  # By the kind of recurring warning.
-        self.has_reported_stop = False
-        self.has_reported_accident = False
-        self.has_reported_ignored_work = False
-        self.has_reported_old_node = False
-
-    def is_stopping(self) -> bool:
-        return self.is_failing or self.stop.is_set()
-
-    def run(self, settings: _Json) -> None:
-        process = os.getpid()
-        try:
-            self._create(settings)
-            while not self.is_stopping():
-                self._step()
-        except _Stopped:
-            pass
-        except BaseException:
-            self.is_failing = True
-            if os.getpid() == process:  # The child of a handler's fork must not settle its parent's message.
-                self._finish_pull()
-                with suppress(OSError):
-                    self._settle(WAIT_S)
-            raise
-        finally:
-            if os.getpid() == process:
-                self.gate.leave(self)
-                self.gate.reopen(self)
-                self.puller.close()
-                self.runner.close()
-        self._settle(SETTLE_S)
-
-    def _create(self, settings: _Json) -> None:
-        if settings.get("holdRetention") is not None:
-            info = self._send("PUT", settings)
-        else:
-            try:
-                info = self._send("PUT", {**settings, "holdRetention": "keep"})
-            except HTTPError as error:
-                if error.code != 400:
-                    raise
-                info = {}
-            # Nodes of an older version reject "keep". If another setting is invalid, this raises the 400 again.
-            info = info or self._send("PUT", {**settings, "holdRetention": self._read_hold()})
-            if info.get("holdRetention"):
-                self._warn(
-                    "it holds retention, and this worker leaves that unchanged; "
-                    "set holdRetention to True to confirm the hold, or to False to end it"
-                )
-        if info.get("paused"):
-            with suppress(Warning):  # Under `-W error`, a pause would keep the worker from starting.
-                self._warn("it is paused, so this worker gets no messages until it is resumed")
-        tags = info.get("tags") or []
-        self.filter = tags if _is_nested(tags) else [tags]
-
-    def _read_hold(self) -> bool:
-        try:
-            return bool(self._send("GET")["holdRetention"])
-        except HTTPError as error:
-            if error.code != 404:
-                raise
-            return False
-
-    def _step(self) -> None:
-        """Pulls at most one message, and handles it."""
-        if not self.gate.enter(self, 0 if self.due else TICK_S):
-            self._settle()
-            self.gate.leave(self)
-            return
-        sent_at, sent_at_wall = time.monotonic(), time.time()
-        self.pull = self.puller.submit(self._send, "POST", self.due, None, 0 if self.gate.owner is self else POLL_S)
-        self.pull.wait()
-        if self._fall_back_to_nack(self.pull.error):
-            self.pull = None
-            return
-        sent, response = self.due, self.pull.result()
-        self.due, self.pull = _release_all(response), None
-        self._report(response, sent)
-        for entry in response["messages"]:
-            # This message may have crashed a process, and must not take the messages of other threads with it.
-            must_run_alone = entry.get("timedOut") and entry["attempt"] >= self.max_attempts
-            if must_run_alone and not self.gate.claim(self, self.ack_timeout_s + POLL_S):
-                return  # It is released, because a crash of another handler would make it a dead letter meanwhile.
-            # The process may have been suspended since the delivery, and the monotonic clock may have paused with it.
-            age_s = max(time.monotonic() - sent_at, time.time() - sent_at_wall)
-            if age_s > min(self.ack_timeout_s / 3, 2 * POLL_S) and not self._extend(entry):
-                self.due = {}
-            elif not self.is_stopping():
-                self._handle(entry)
-        if self.gate.owner is self:
-            self._settle()
-            self.gate.reopen(self)
-
-    def _finish_pull(self) -> None:
-        """Waits for an interrupted pull, to release its message. Behind a proxy, it would outlive its connection."""
-        if self.pull and self.pull.wait(POLL_S + WAIT_S) and not self.pull.error:
-            self.due = _release_all(self.pull.result())
-
-    def _settle(self, timeout: float | None = None) -> None:
-        while self.due:
-            try:
-                response = self._send("POST", {**self.due, "max": 0}, timeout)
-            except HTTPError as error:
-                if self._fall_back_to_nack(error):
-                    continue
-                raise
-            sent, self.due = self.due, {}
-            self._report(response, sent)
-
-    def _fall_back_to_nack(self, error: BaseException | None) -> bool:
-        """If an older node has caused the rejection of a snooze or a permanent nack, makes it an ordinary nack."""
-        # An older master rejects the unknown field with 400. A newer one returns 409 while a member is older.
-        if not (isinstance(error, HTTPError) and error.code in (400, 409)):
-            return False
-        if "snooze" in self.due:
-            [snooze] = self.due["snooze"]
-            text = "snoozed, but a node runs a version without snoozes"
-            self.due = {"nack": [{**snooze, "retryMs": min(snooze["retryMs"], RETRY_MS_MAX), "error": text}]}
-        elif not ("nack" in self.due and self.due["nack"][0].pop("permanent", False)):
-            return False
-        if not self.has_reported_old_node:
-            self.has_reported_old_node = True
-            with suppress(Warning):  # Under `-W error`, the worker would end.
-                self._warn(
-                    "a node runs an older version, so snoozes and permanent errors count as ordinary failed attempts, "
-                    "and a snooze lasts at most a day; upgrade all nodes"
-                )
-        return True
-
-    def _extend(self, entry: Delivery, timeout: float | None = None) -> bool:
-        """Restarts the ack timeout. Returns False if the delivery has expired."""
-        response = self._send("POST", {"extend": [entry["id"]], "max": 0}, timeout)
-        self._report(response, {})
-        return not response["expired"]
-
-    def _handle(self, entry: Delivery) -> None:
-        """Runs the handler and appends its result. Replaces the release in `due` with an ack, a nack or a snooze."""
-        cancellation, returned, done = threading.Event(), threading.Event(), threading.Event()
-        try:
-            threading.Thread(target=self._watch, args=(entry, cancellation, returned, done), daemon=True).start()
-            try:
-                value = self.runner.run(entry.copy(), cancellation)
-                returned.set()
-                if isinstance(value, (Snooze, PermanentError)):
-                    raise value  # An ack would lose the message.
-                if isinstance(value, type) and issubclass(value, (Snooze, PermanentError)):
-                    raise TypeError(f"the handler returned the class {value.__name__}; raise {value.__name__}(...)")
-                if isinstance(value, dict) and value.keys() & {"message", "messages"}:
-                    self._append_result(dict(value), entry)
-                elif not self.has_reported_ignored_work and (ignored := _describe_ignored_work(value)):
-                    self.has_reported_ignored_work = True
-                    with suppress(Warning):  # Under `-W error`, a nack would repeat the handler's work.
-                        self._warn(f"the handler of message {entry['seq']} returned {ignored}")
-                self.due = {"ack": [entry["id"]]}
-            except _Fatal as fatal:
-                raise fatal.args[0] from None
-            except BaseException as error:
-                is_clean_exit = isinstance(error, SystemExit) and not error.code and self.is_stopping()
-                if is_clean_exit or _is_interrupt(error):
-                    raise
-                is_cancelled = _is_cancellation(error)
-                if not (is_cancelled and self.is_stopping()):
-                    self._settle_raised(entry, error)
-                if not (is_cancelled or isinstance(error, Exception)):
-                    raise
-        finally:
-            done.set()
-
-    def _settle_raised(self, entry: Delivery, error: BaseException) -> None:
-        outcome = _find_outcome(error)
-        if isinstance(outcome, Snooze):
-            self.due = {"snooze": [{"id": entry["id"], "retryMs": outcome.ms}]}
-            return
-        nack: _Json = {"id": entry["id"], "error": _format_error(error)}
-        with suppress(Exception):  # The attribute may have any type.
-            if (retry_ms := _convert_to_ms(getattr(error, "retryMs", -1))) >= 0:
-                nack["retryMs"] = round(min(retry_ms, RETRY_MS_MAX))
-        if outcome is not None:
-            nack["permanent"] = True
-        self.due = {"nack": [nack]}
-        self._warn(f"attempt {entry['attempt']} of message {entry['seq']} failed: {nack['error']}")
-
-    def _watch(
-        self, entry: Delivery, cancellation: threading.Event, returned: threading.Event, done: threading.Event
-    ) -> None:
-        """Until `done`: extends the delivery, adopts a changed ack timeout, and reports a handler that hangs."""
-        began_at = extended_at = time.monotonic()
-        refresh_at = began_at + FIRST_REFRESH_S
-        cancel_at = float("inf")
-        has_warned = False
-        while not done.wait(min(TICK_S, self.ack_timeout_s / 6)):
-            now = time.monotonic()
-            # The next pull raises a lasting error. A filter may turn a warning into an exception.
-            with suppress(OSError, Warning):
-                if self.runner.timeout_ms is None and not returned.is_set():
-                    if self.is_stopping():
-                        cancel_at = min(cancel_at, now + STOP_GRACE_S)
-                    if now >= cancel_at:
-                        cancellation.set()
-                    if not has_warned and now >= min(began_at + self.ack_timeout_s, cancel_at):
-                        has_warned = True
-                        self._warn_throttled(
-                            "slow",
-                            f"the handler of message {entry['seq']} is still running after "
-                            f"{(now - began_at) * 1000:.0f} ms, and may hang; handlerTimeoutMs sets a limit",
-                        )
-                if now >= extended_at + self.ack_timeout_s / 3:
-                    extended_at = now - self.ack_timeout_s / 4  # If it fails, it is soon due again.
-                    is_extended = self._extend(entry, self.ack_timeout_s / 3)
-                    extended_at = now if is_extended else float("inf")
-                    if not is_extended and not returned.is_set():
-                        cancellation.set()
-                if now >= refresh_at:
-                    refresh_at = now + REFRESH_S
-                    self._send("GET", None, min(REFRESH_S, self.ack_timeout_s / 3))
-
-    def _append_result(self, fields: _Json, entry: Delivery) -> None:
-        """Returns when this result, or that of an earlier attempt, is committed, or when it is not to be appended."""
-        extra = sorted(map(str, fields.keys() - RESULT_FIELDS))
-        if fields.get("unless", {}) is None:
-            del fields["unless"]
-        if extra:
-            fields = {name: fields[name] for name in ("message", "messages", "tags", "unless") if name in fields}
-            if not self.has_reported_accident:
-                self.has_reported_accident = True
-                self._warn(
-                    f"the handler of message {entry['seq']} returned an object with fields that no result has "
-                    f"({', '.join(extra[:5])}). It is appended, unless it is invalid or this consumer would receive "
-                    "the same text again; return a dict with only message and tags, or None"
-                )
-        message = fields.pop("messages" if "messages" in fields else "message")
-        if isinstance(message, (list, tuple)) and not message and "message" not in fields:
-            return
-        give_up_at = float("inf")
-
-        def gives_up() -> bool:
-            nonlocal give_up_at
-            if self.is_stopping():
-                give_up_at = min(give_up_at, time.monotonic() + SETTLE_S)
-            return time.monotonic() >= give_up_at
-
-        token = _gives_up.set(gives_up)
-        try:
-            if not (extra and self._would_receive_again(entry["message"], message, fields.get("tags"))):
-                self._call_append(message, entry["idempotencyKey"], {**fields, "w": "majority"})
-        except _Stopped:
-            text = f"the worker has stopped, but no master confirmed its last result within {SETTLE_S} s"
-            raise _Fatal(TimeoutError(f"{text}; the message may be delivered again")) from None
-        except HTTPError as error:
-            if error.code in FATAL_STATUSES:
-                raise _Fatal(error) from None
-            # After a 422, an earlier attempt has stored another result, which is committed.
-            if error.code != 422 and not (extra and error.code in (400, 413)):
-                raise
-        except (TypeError, ValueError):
-            if not extra:
-                raise
-        finally:
-            _gives_up.reset(token)
-
-    def _call_append(self, message: Any, key: str, terms: _Json) -> None:
-        """Calls `append`, which a subclass may override, unless its signature does not take these arguments."""
-        try:
-            inspect.signature(self.log.append).bind(message, key, **terms)
-        except TypeError:
-            pass
-        else:
-            self.log.append(message, key, **terms)
-            return
-        timeout = terms.pop("timeout", None)
-        self.log._append(message, key, terms, timeout)
-
-    def _would_receive_again(self, text: str, message: object, tags: Any) -> bool:
-        """Whether the result has this text, with tags that match the consumer's filter."""
-        messages = message if isinstance(message, list) else [message]
-        return any(
-            one == text and any(set(wanted) <= set(its_tags or ()) for wanted in self.filter)
-            for one, its_tags in zip(messages, tags if _is_nested(tags or ()) else [tags] * len(messages))
-        )
-
-    def _send(self, method: str, fields: _Json | None = None, timeout: float | None = None, wait_s: float = 0) -> _Json:
-        """Sends the consumer's PUT or GET, or a pull (POST). Without `timeout`, retries until the worker stops."""
-        is_stopping = None if timeout else self.is_stopping
-        # An unresponsive node must leave time for the others before a delivery expires.
-        has_others = timeout and len(self.log.nodes) > 1
-        node_timeout_s = max(NODE_TIMEOUT_S_MIN, self.ack_timeout_s / 6) if has_others else float("inf")
-        attempts = _Attempts(
-            self.log, timeout, asked_wait_s=wait_s, is_stopping=is_stopping, node_timeout_s=node_timeout_s
-        )
-        path = _consumer_path(self.name) + ("/pull" if method == "POST" else "")
-        body = None if fields is None else json.dumps(fields).encode()
-        response: _Json = self.log._request(attempts, path, JSON if body else {}, body, method)[1]
-        if "ackTimeoutMs" in response:
-            self.ack_timeout_s = response["ackTimeoutMs"] / 1000
-            self.max_attempts = response.get("maxAttempts", 1)
-        return response
-
-    def _report(self, response: _Json, sent: _Json) -> None:
-        """Warns about the skipped messages, the stop and the expired ack in the response to a pull."""
-        had_stopped, self.has_reported_stop = self.has_reported_stop, "stopped" in response
-        if response.get("skipped"):
-            self._warn(f"retention removed {response['skipped']} unprocessed messages")
-        if response.get("stopped") and not had_stopped:
-            self._warn(response["stopped"])
-        # After a reset, earlier deliveries are expired too, but their acks were not late.
-        if set(sent.get("ack", ())) & (set(response["expired"]) - set(response.get("superseded", ()))):
-            text = "a message was acknowledged after the ack timeout, and may be processed twice"
-            self._warn_throttled("expired", text)
-
-    def _warn_throttled(self, kind: str, text: str) -> None:
-        if time.monotonic() >= self.warned_at.get(kind, float("-inf")) + WARNING_INTERVAL_S:
-            self.warned_at[kind] = time.monotonic()
-            self._warn(text)
-
-    def _warn(self, text: str) -> None:
-        _warn(f"consumer {self.name}: {text}")
-
-
-def _is_nested(tags: Iterable[object]) -> bool:
-    return any(isinstance(item, (list, tuple)) for item in tags)
-
-
-def _release_all(response: _Json) -> dict[str, list[Any]]:
-    return {"release": [entry["id"] for entry in response["messages"]]} if response["messages"] else {}
-
-
-class _Gate:
-    """Lets one of a process's workers of a consumer run alone. A crash costs an attempt in all of them."""
-
-    def __init__(self) -> None:
-        self.changed = threading.Condition()
-        self.active: set[_Worker] = set()  # The workers that may hold a message.
-        self.owner: _Worker | None = None  # The worker that runs alone, or waits to.
-        self.give_up_at = 0.0
-
-    def enter(self, worker: _Worker, timeout: float) -> bool:
-        """Returns whether the worker may pull, after waiting for at most `timeout` seconds."""
-        with self.changed:
-            if self.owner is worker and time.monotonic() > self.give_up_at:
-                self.reopen(worker)
-            may_pull = self.changed.wait_for(lambda: self.owner is None or self._is_alone(worker), timeout)
-            if may_pull:
-                self.active.add(worker)
-            return may_pull
-
-    def claim(self, worker: _Worker, timeout: float) -> bool:
-        """Returns whether the worker is alone now. Otherwise the others stop pulling, for at most `timeout` seconds."""
-        with self.changed:
-            if self.owner is None:
-                self.owner, self.give_up_at = worker, time.monotonic() + timeout
-            return self._is_alone(worker)
-
-    def leave(self, worker: _Worker) -> None:
-        with self.changed:
-            if worker in self.active:
-                self.active.remove(worker)
-                self.changed.notify_all()
-
-    def reopen(self, worker: _Worker) -> None:
-        with self.changed:
-            if self.owner is worker:
-                self.owner = None
-                self.changed.notify_all()
-
-    def _is_alone(self, worker: _Worker) -> bool:
-        return self.owner is worker and self.active <= {worker}
-
-
-# By process and consumer. The child of a fork has none of its parent's workers.
-_gates: dict[tuple[int, str], _Gate] = {}
-
-
-def _find_gate(name: str) -> _Gate:
-    return _gates.setdefault((os.getpid(), name), _Gate())
-
-
-_cancellation: ContextVar[threading.Event] = ContextVar("cancellation")
-_GENERATOR_TEXT = "a handler must not be or return a generator, whose body would not run; use return instead of yield"
-
-
-def _describe_ignored_work(value: object) -> str | None:
-    """What is wrong with a value that is no result but looks like unfinished work; None for any other value."""
-    if isinstance(value, (map, filter)):
-        return "a lazy iterator, whose function the worker does not call; return list(...) of it"
-    # Without this module there is no future, and importing it would slow every start.
-    future = getattr(sys.modules.get("concurrent.futures"), "Future", ())
-    for item in value if isinstance(value, (list, tuple)) else [value]:
-        if isinstance(item, future):
-            return "a future, which the worker does not wait for; call its result()"
-        if inspect.isawaitable(item):
-            return "a list of awaitables, which the worker does not await; use asyncio.gather"
-        if isinstance(item, dict) and item.keys() & {"message", "messages"} and item.keys() <= RESULT_FIELDS:
-            return 'a list of results, which are not appended; return {"messages": [...]}'
-    return None
-
-
-class _Runner:
-    """Calls a handler, awaits its value if necessary, and applies its timeout."""
-
-    def __init__(self, handler: Callable[[Any], object], timeout_ms: float | None) -> None:
-        if not callable(handler):
-            raise TypeError("the second argument of consume must be a function")
-        if inspect.isgeneratorfunction(handler) or inspect.isasyncgenfunction(handler):
-            raise TypeError(_GENERATOR_TEXT)
-        if timeout_ms is not None and not (isinstance(timeout_ms, (int, float)) and timeout_ms > 0):
-            raise ValueError(f"handlerTimeoutMs must be a number above 0; got {timeout_ms!r}")
-        self.handler = handler
-        self.timeout_ms = timeout_ms
-        self.thread, self.loop = _Thread(), _EventLoop()
-        self.abandoned: list[_Call] = []
-
-    def run(self, entry: Delivery, cancellation: threading.Event) -> object:
-        if self.timeout_ms is None:
-            return self._call(self.loop, entry, cancellation)
-        self.abandoned = [call for call in self.abandoned if not call.done.is_set()]
-        if len(self.abandoned) >= ABANDONED_MAX:
-            raise _Fatal(RuntimeError(f"{ABANDONED_MAX} handlers have timed out and still run; restart the process"))
-        call = self.thread.submit(self._call, self.loop, entry, cancellation)
-        try:
-            if not call.wait(self.timeout_ms / 1000):
-                raise TimeoutError(f"the handler timed out after {self.timeout_ms} ms")
-        except BaseException:
-            # A thread cannot be killed, so the next message gets another.
-            cancellation.set()
-            self.loop.cancel()
-            self.close()
-            self.abandoned.append(call)
-            self.thread, self.loop = _Thread(), _EventLoop()
-            raise
-        return call.result()
-
-    def close(self) -> None:
-        if self.timeout_ms is None:
-            self.loop.close()
-        else:
-            self.thread.close(self.loop.close)
-
-    def _call(self, loop: _EventLoop, entry: Delivery, cancellation: threading.Event) -> object:
-        token = _cancellation.set(cancellation)
-        try:
-            # Only the value shows what is behind a lambda or a decorator.
-            value: Any = self.handler(entry)
-            while inspect.isawaitable(value):
-                value = loop.run(value)
-            is_new = inspect.isgenerator(value) and inspect.getgeneratorstate(value) == inspect.GEN_CREATED
-            # The calls behind `executor.map` have started, and its generator only waits for them.
-            if is_new and cast(Any, value).gi_frame.f_globals.get("__name__", "").startswith("concurrent.futures"):
-                return list(value)
-            if is_new or inspect.isasyncgen(value):
-                raise _Fatal(TypeError(_GENERATOR_TEXT))
-            return value
-        finally:
-            _cancellation.reset(token)
-
-
-class _EventLoop:
-    """One asyncio loop for all calls of an async handler, so that it can keep its connections."""
-
-    def __init__(self) -> None:
-        self.loop: Any = None
-        self.task: Any = None
-
-    def run(self, awaitable: Any) -> object:
-        import asyncio  # Importing it takes longer than all other modules together.
-
-        own_loop = awaitable.get_loop() if asyncio.isfuture(awaitable) else None
-        try:
-            blocked_loop = asyncio.get_running_loop()
-        except RuntimeError:
-            blocked_loop = None
-        if blocked_loop:
-            if inspect.iscoroutine(awaitable):
-                awaitable.close()
-            raise _Fatal(TypeError("consume blocks this event loop, so it cannot await a handler; call it in a thread"))
-        if own_loop and own_loop.is_running():
-            return None  # The handler has passed its work to the loop of another thread.
-        if not own_loop:
-            self.loop = self.loop or asyncio.new_event_loop()
-        self.task = asyncio.ensure_future(awaitable, loop=own_loop or self.loop)
-        try:
-            return self.task.get_loop().run_until_complete(self.task)
-        finally:
-            self.task.cancel()  # A signal handler's exception leaves it pending.
-
-    def cancel(self) -> None:
-        """Cancels the running call, from another thread."""
-        if self.task:
-            with suppress(RuntimeError):  # The loop is closed.
-                self.task.get_loop().call_soon_threadsafe(self.task.cancel)
-
-    def close(self) -> None:
-        if not self.loop:
-            return
-        import asyncio
-
-        try:
-            tasks = asyncio.all_tasks(self.loop)
-            for task in tasks:
-                task.cancel()
-            if tasks:
-                self.loop.run_until_complete(asyncio.wait(tasks, timeout=WAIT_S))
-            self.loop.run_until_complete(self.loop.shutdown_asyncgens())
-        finally:
-            self.loop.close()
-
-
-class _Call:
-    """A call in another thread, with the context variables of its caller."""
-
-    def __init__(self, function: Callable[..., object], *arguments: object) -> None:
-        self.work = partial(copy_context().run, function, *arguments)
-        self.done = threading.Event()
-        self.value: Any = None
-        self.error: BaseException | None = None
-
-    def run(self) -> None:
-        try:
-            self.value = self.work()
-        except BaseException as error:
-            self.error = error
-        self.done.set()
-
-    def wait(self, timeout: float = float("inf")) -> bool:
-        """Returns whether the call has ended. It waits in steps, because a signal may not interrupt a wait."""
-        end = time.monotonic() + timeout
-        while not self.done.wait(max(0, min(TICK_S, end - time.monotonic()))):
-            if time.monotonic() >= end:
-                return False
-        return True
-
-    def result(self) -> Any:
-        if self.error is not None:
-            raise self.error
-        return self.value
-
-
-class _Thread:
-    """Runs calls in order. Unlike the thread of an executor, it does not keep the process from exiting."""
-
-    def __init__(self) -> None:
-        self.calls: SimpleQueue[_Call | None] = SimpleQueue()
-        self.process: int | None = None  # The process in which the thread runs. A fork does not copy it.
-
-    def submit(self, function: Callable[..., object], *arguments: object) -> _Call:
-        if self.process != os.getpid():
-            self.process, self.calls = os.getpid(), SimpleQueue()
-            threading.Thread(target=self._run, daemon=True).start()
-        call = _Call(function, *arguments)
-        self.calls.put(call)
-        return call
-
-    def close(self, clean_up: Callable[[], None] = lambda: None) -> None:
-        """Ends the thread after its calls, of which `clean_up` is the last."""
-        self.calls.put(_Call(clean_up))
-        self.calls.put(None)
-
-    def _run(self) -> None:
-        while call := self.calls.get():
-            call.run()
-
-
-def _is_interrupt(error: BaseException) -> bool:
-    """Whether the process is being stopped from outside, so that the message is not at fault."""
-    if isinstance(error, KeyboardInterrupt):
-        return True
-    if isinstance(error, Exception):
-        return False
-    handlers = [getattr(signal.getsignal(number), "__code__", None) for number in STOP_SIGNALS]
-    caller = None
-    for frame, _ in traceback.walk_tb(error.__traceback__):
-        # A signal handler may be wrapped, or may have uninstalled itself. Its arguments are a signal and its caller.
-        _, rest, _, variables = inspect.getargvalues(frame)
-        values = [*variables.values(), *(variables[rest] if rest and isinstance(variables.get(rest), tuple) else ())]
-        has_signal = any(isinstance(value, int) and value in STOP_SIGNALS for value in values)
-        if frame.f_code in handlers or (caller and has_signal and any(value is caller for value in values)):
-            return True
-        caller = frame
-    return False
-
-
-def _is_cancellation(error: BaseException) -> bool:
-    return isinstance(error, (Cancelled, getattr(sys.modules.get("asyncio"), "CancelledError", Cancelled)))
-
-
-def _find_outcome(error: BaseException | None) -> Snooze | PermanentError | None:
-    """The outermost Snooze or PermanentError that an error wraps, as its explicit cause or as a group of one."""
-    for _ in range(WRAPPERS_MAX + 1):
-        if error is None or isinstance(error, (Snooze, PermanentError)):
-            return error
-        # The implicit context does not count: an error in a `finally` block is a failure of its own.
-        is_group = isinstance(error, getattr(builtins, "BaseExceptionGroup", ()))
-        members: Any = getattr(error, "exceptions", ()) if is_group else ()
-        error = members[0] if len(members) == 1 else error.__cause__
-    return None
-
-
-def _format_error(error: BaseException) -> str:
-    """The type, text, code, causes and frame of an error. A long text is shortened to leave room for the rest."""
-    details = _format_code(error)
-    cause = _find_cause(error)
-    for _ in range(CAUSES_MAX):
-        if cause is not None:
-            details += f"; cause: {_shorten(_format_text(cause), DETAIL_LENGTH_MAX)}{_format_code(cause)}"
-            cause = _find_cause(cause)
-    frames = [one for one in traceback.walk_tb(error.__traceback__) if one[0].f_globals is not globals()]
-    # A frame of the program says more than one in the standard library.
-    library = os.path.dirname(os.__file__)
-    is_standard = re.compile(f"<frozen |{re.escape(library)}(?!.*-packages)").match
-    for frame, line in ([one for one in frames if not is_standard(one[0].f_code.co_filename)] or frames)[-1:]:
-        place = f"{frame.f_code.co_name} ({frame.f_code.co_filename}:{line})"
-        details += f"; at {_shorten(place[::-1], DETAIL_LENGTH_MAX)[::-1]}"  # The end has the file name and the line.
-    return _shorten(_format_text(error), ERROR_LENGTH_MAX - len(details.encode("utf-16-le")) // 2) + details
-
-
-def _format_text(error: BaseException) -> str:
-    with suppress(Exception):  # `__str__` may raise.
-        return f"{type(error).__name__}: {error}"
-    return type(error).__name__
-
-
-def _format_code(error: BaseException) -> str:
-    """Empty if the error has no code, or its text already shows it."""
-    for name in ("code", "errno", "status_code", "sqlstate", "pgcode", "sqlite_errorname"):
-        with suppress(Exception):
-            code = getattr(error, name)
-            if isinstance(code, (int, str)):
-                is_shown = re.search(rf"(?<!\w){re.escape(str(code))}(?!\w)", _format_text(error)[:DETAIL_LENGTH_MAX])
-                return "" if is_shown else f" (code {_shorten(str(code), 40)})"
-    return ""
-
-
-def _find_cause(error: BaseException) -> BaseException | None:
-    """The explicit cause of an error, the first error of a group, or the error that was being handled."""
-    if error.__cause__ is not None:
-        return error.__cause__
-    with suppress(Exception):
-        if isinstance(first := getattr(error, "exceptions", [None])[0], BaseException):
-            return first
-    return None if error.__suppress_context__ else error.__context__
-
-
-def _shorten(text: str, length: int) -> str:
-    """At most `length` UTF-16 code units, as nodes count them, without lone surrogates."""
-    return text[:length].encode("utf-16-le", "replace")[: 2 * length].decode("utf-16-le", "ignore")
-
-
-# Idle connections, by node and proxy.
-_idle: dict[tuple[str, str | None], list[HTTPConnection]] = {}
-
-
-def _connection(node: str, proxy: str | None) -> HTTPConnection:
-    """An idle connection, or a new one."""
-    try:
-        return _idle[node, proxy].pop()
-    except (KeyError, IndexError):
-        pass
-    is_secure = node.startswith("https:")
-    kind = HTTPSConnection if is_secure else HTTPConnection
-    target, via = urlsplit(node), urlsplit(proxy or node)
-    connection = kind(str(via.hostname), via.port or (443 if via.scheme == "https" else 80))
-    if proxy and is_secure:
-        connection.set_tunnel(str(target.hostname), target.port or 443)
-    return connection
-
-
-def _close_idle() -> None:
-    while _idle:
-        for connection in _idle.popitem()[1]:
-            connection.close()
-
-
-atexit.register(_close_idle)
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_close_idle)  # The parent's connections stay open.
-
-
-def _events(response: HTTPResponse, after: str, is_filtered: bool) -> Iterator[tuple[str, _Json | None]]:
-    """Yields the server-sent events after `after` as (id, data). The data is None for a comment or a bare id.
-
-    With a filter, seqs have gaps, and a bare id shows how far the node has scanned. Its data is then an empty dict.
-    """
-    expected = int(after.partition("-")[0]) + 1 if after else None
-    event_id = ""
-    data: _Json | None = None
-    for line in response:
-        name, _, value = line.partition(b":")
-        if name == b"id":
-            event_id = value.strip().decode("latin-1")
-            if is_filtered and int(event_id.partition("-")[0]) + 1 >= (expected or 0):
-                data = {}
-        elif name == b"data":
-            data = _parsed(value, dict)
-        elif line == b"\n":
-            entry, data = data, None
-            seq = entry.get("seq") if entry else None
-            if seq and expected and seq > expected and not is_filtered:
-                raise HTTPException(f"the node skipped seq {expected}")
-            if seq and expected and seq < expected:
-                continue  # A duplicate: a proxy may have dropped `Last-Event-ID`.
-            if entry:
-                expected = seq + 1 if seq else entry["from"]
-            yield event_id or str(expected - 1 if expected else ""), entry
-
-
-def _page(text: bytes, response: HTTPResponse, is_ndjson: bool) -> Page:
-    page = Page([_parsed(line, dict) for line in text.splitlines()] if is_ndjson else _parsed(text, list))
-    page.position = response.headers.get("Log-Position")
-    if is_ndjson and page.position is None:
-        raise HTTPException("the response is not from a node")
-    return page
-
-
-def _parsed(text: bytes, kind: Any) -> Any:
-    content: Any = None
-    with suppress(ValueError):
-        content = json.loads(text)
-    if not isinstance(content, kind) or (kind is dict and not content.keys() & {"seq", "from", "epoch", "expired"}):
-        raise HTTPException("the response is not from a node")
-    return content
-
-
-# What nodes reject if they predate delays, pauses and resets.
-_NEWER_ROUTES = re.compile(r"/consumers/[^/]+/(pause|resume|reset)")
-_NEWER_FIELDS = re.compile("unknown field '(delayMs|retryMs)'")
-
-
-def _http_error(url: str, response: HTTPResponse) -> HTTPError:
-    """An HTTPError with the title and detail of the problem. The body can be read from the error."""
-    body = response.read(65536)
-    try:
-        problem = json.loads(body)
-        reason = f"{problem['title']}: {problem['detail']}"
-        is_unknown_route = problem.get("type") == "/problems/not-found" and _NEWER_ROUTES.search(url)
-        if is_unknown_route or _NEWER_FIELDS.match(str(problem["detail"])):
-            reason += "; the node runs an older version, so upgrade all nodes first"
-        if problem.get("type") == "/problems/conflict":
-            conflict = ConflictError(url, response.status, reason, response.headers, BytesIO(body))
-            conflict.reason, conflict.seq = problem["reason"], problem.get("seq")
-            return conflict
-    except (ValueError, KeyError, TypeError):
-        reason = response.headers.get("Location", response.reason)
-    return HTTPError(url, response.status, reason, response.headers, BytesIO(body))
-
-
-def _is_retryable(error: Exception) -> bool:
-    """Whether the request may succeed later or at another node. 507 (log full) is the only permanent 5xx."""
-    wrong_node = _choose_setting(WRONG_NODE, ELSEWHERE, _DEFAULT_WRONG_NODE)
-    if not isinstance(error, HTTPError):
-        return True
-    return error.code in wrong_node or error.code == 408 or (error.code >= 500 and error.code != 507)
-
-
-def _choose_setting(value: Any, alias: Any, default: Any) -> Any:
-    """The value of a setting with two names: the one that the program has changed, or the first if it changed both."""
-    return alias if value == default else value
-
-
-def _is_permanent(error: Exception) -> bool:
-    """Whether the error is permanent for this node. The call gives up when every node has failed that way."""
-    if isinstance(error, ssl.SSLError):
-        return error.reason in TLS_HINTS
-    return isinstance(error, HTTPError) and error.code == 405
-
-
-def _warn(text: str) -> None:
-    """Emits a RuntimeWarning attributed to the caller of this module."""
-    frame, level = sys._getframe(1), 2
-    while frame.f_back and frame.f_globals is globals():
-        frame, level = frame.f_back, level + 1
-    warnings.warn(text, RuntimeWarning, stacklevel=level)
-
-
-def _first_wait_s(query: str) -> int:
-    """How long each node may wait for a read in the first round, in seconds. Only some queries ever wait."""
-    return 1 if re.search("minSeq|last|linearizable", query) else 0
-
-
-def _path(query: str, tags: Any) -> str:
-    """The path of a read, with one `tags` parameter for each alternative of the filter."""
-    parts = [quote(query, safe="%&=+:,;/?@!$'()*")] if query else []
-    if tags is not None:
-        for names in tags if tags and isinstance(tags[0], (list, tuple)) else [tags]:
-            # A string would be taken for a list of characters, and a comma would split a tag.
-            if isinstance(names, str) or not names or not all(isinstance(tag, str) and "," not in tag for tag in names):
-                raise ValueError(f"a filter must be a list of tags without commas, or several lists; got {tags!r}")
-            parts.append("tags=" + quote(",".join(names), safe=":,"))
-    return "/messages?" + "&".join(parts)
-
-
-def _consumer_path(name: str) -> str:
-    return "/consumers/" + quote(name, safe="")
-
-
-def _convert_to_ms(value: Any) -> Any:
-    """Converts a timedelta to milliseconds, rounded up. Returns any other value unchanged."""
-    return -(-value // timedelta(milliseconds=1)) if isinstance(value, timedelta) else value
-
-
-def _format_target(from_: object, since: object) -> _Json:
-    """The field of a reset that gives its position. A datetime without a zone is local time."""
-    if (from_ is None) == (since is None):
-        raise ValueError("a reset needs exactly one of from_ and since")
-    if since is None:
-        if from_ != "end" and not (type(from_) is int and from_ >= 1):
-            raise ValueError(f'from_ must be a seq of at least 1, or "end"; got {from_!r}')
-        return {"from": from_}
-    if isinstance(since, datetime):
-        return {"since": since.astimezone(timezone.utc).isoformat(timespec="milliseconds")}
-    if isinstance(since, timedelta) and since >= timedelta(0):
-        return {"since": f"{since.total_seconds():.3f}s"}
-    if not isinstance(since, str):
-        raise ValueError(f'since must be a datetime, a positive timedelta, or a string such as "10m"; got {since!r}')
-    return {"since": since}
-
-
-def _url(node: str | int) -> str:
-    """Normalizes a node address. Also accepts `8080` and `127.0.0.1:8080`."""
-    text = str(node).strip()
-    text = f"127.0.0.1:{text}" if text.isdigit() else text
-    text = text if "://" in text else f"http://{text}"
-    with suppress(ValueError):  # For example, a non-numeric port.
-        url = urlsplit(text)
-        if url.scheme in ("http", "https") and url.hostname and url.port != 0 and not re.search(r"[\s@?#]", text):
-            return re.sub("/(messages|health)?/*$", "", url.geturl())
-    raise ValueError(f"a node must be http://host:port; got {re.sub('//.*@', '//...@', text)!r}")
-
-
-def _authorization(token: str | None) -> dict[str, str]:
-    """The Authorization header. Strips the newline and quotes that a token from a file may have."""
-    text = re.sub(r"""^(["'])(.*)\1$""", r"\2", (token or "").strip()).strip()
-    if not re.fullmatch("[!-~]*", text):
-        raise ValueError("a token must be printable ASCII without spaces")
-    return {"Authorization": f"Bearer {text}"} if text else {}
+# --- _program.py ---
 
 
 def main(command: str = "", *messages: str) -> None:
@@ -1672,6 +1722,8 @@ def _run_program() -> None:
     except (KeyboardInterrupt, OSError, ValueError) as error:
         sys.exit(f"{type(error).__name__}: {error}")
 
+
+# --- __init__.py ---
 
 # A star import replaces only these names of a program. Do not add any: existing programs may use them for other things.
 _REPLACING_NAMES = """

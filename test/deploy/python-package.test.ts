@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { pathToFileURL } from 'node:url';
+import { bundle } from '../../tools/python/bundle.mjs';
 import { PYTHON, python, skip } from '../client/python-support.ts';
 import { ROOT, textOf } from '../docs/pages.ts';
 import { DOCUMENT } from '../openapi/document.ts';
@@ -19,8 +20,15 @@ import { startCluster } from '../support/nodes/local.ts';
 const MANIFEST = JSON.parse(textOf('package.json'));
 const PROGRAM = join(ROOT, 'test/deploy/python/program.py');
 const MISTAKES = join(ROOT, 'test/deploy/python/mistakes.py');
-const SOURCES = ['examples/log.py', 'deploy/python/build_backend.py'];
-const BUILD_FILES = [...SOURCES, 'pyproject.toml'];
+const PACKAGE = 'python/replicated_log';
+const MODULES = fs
+  .readdirSync(join(ROOT, PACKAGE))
+  .filter((name) => name.endsWith('.py'))
+  .sort();
+const BACKEND = 'tools/python/build_backend.py';
+const FORMER_BACKEND = 'deploy/python/build_backend.py';
+const SOURCES = [...MODULES.map((name) => `${PACKAGE}/${name}`), 'examples/log.py', BACKEND];
+const BUILD_FILES = [...SOURCES, `${PACKAGE}/py.typed`, 'pyproject.toml'];
 
 const PROGRAM_OUTPUT = `2 2
 40 a
@@ -36,12 +44,12 @@ True 1
 1 None
 `;
 
-/** Prints the version, the files of the package, and whether its module is the file in argv. */
+/** Prints the version, the files of the package, and whether they equal those of the folder in argv. */
 const INSPECT = `
 import importlib.metadata, pathlib, replicated_log, sys
 module = pathlib.Path(replicated_log.__file__)
 print(importlib.metadata.version("replicated_log"), *sorted(path.name for path in module.parent.glob("*.*")))
-print(module.read_bytes() == pathlib.Path(sys.argv[1]).read_bytes())`;
+print(all(path.read_bytes() == pathlib.Path(sys.argv[1], path.name).read_bytes() for path in module.parent.glob("*.*")))`;
 
 /** The reason to skip a test that needs this command; false if the command works. */
 function missing(name: string, command = [name, '--version']): string | false {
@@ -98,8 +106,8 @@ if (isInDepth) {
     async function install(t: TestContext, ...args: string[]): Promise<void> {
       await run(t, [...pip(), 'install', '--no-index', '--force-reinstall', ...args]);
       assert.equal(
-        await run(t, [interpreter, '-Ic', INSPECT, join(ROOT, 'examples/log.py')]),
-        `${MANIFEST.version} __init__.py __main__.py py.typed\nTrue\n`,
+        await run(t, [interpreter, '-Ic', INSPECT, join(ROOT, PACKAGE)]),
+        `${MANIFEST.version} ${MODULES.join(' ')} py.typed\nTrue\n`,
       );
     }
 
@@ -125,11 +133,17 @@ if (isInDepth) {
       assert.equal(await run(t, ['git', '-C', repository, 'status', '--porcelain']), '');
     });
 
+    it('installs as editable, as uv does for a folder inside a project', {
+      skip: missing('git'),
+    }, async (t) => {
+      await install(t, '-e', await createRepository(t));
+    });
+
     it('installs from its sdist', async (t) => {
       const build = `
 import os, runpy, sys
 os.chdir(sys.argv[1])
-print(runpy.run_path("deploy/python/build_backend.py")["build_sdist"](sys.argv[2]), end="")`;
+print(runpy.run_path("${FORMER_BACKEND}")["build_sdist"](sys.argv[2]), end="")`;
       const name = await run(t, [interpreter, '-Ic', build, ROOT, folder]);
       assert.equal(name, `replicated_log-${MANIFEST.version}.tar.gz`);
       await install(t, join(folder, name));
@@ -182,8 +196,41 @@ replicated_log.Log(sys.argv[1]).append("a")`;
 }
 
 describe('the Python sources', () => {
+  const IMPORT_PACKAGE = `sys.path.append(${JSON.stringify(join(ROOT, 'python'))})\nimport replicated_log`;
+
+  it('match the generated single file', () => {
+    assert(textOf('examples/log.py') === bundle(), 'examples/log.py is stale; run npm run python');
+  });
+
+  it('export the same names as the single file', { skip }, async (t) => {
+    const program = `${IMPORT_PACKAGE}
+single, package = {"datetime": "own"}, {"datetime": "own"}
+exec("from log import *", single)
+exec("from replicated_log import *", package)
+print(single.keys() ^ package.keys(), package["datetime"])`;
+    assert.equal(await python(t, [], program).succeeded(), 'set() own\n');
+  });
+
+  it('attribute a warning and a nack to the program', { skip }, async (t) => {
+    const { master } = await startCluster(t, { count: 1 });
+    const program = `${IMPORT_PACKAGE}
+import warnings
+warnings.showwarning = lambda text, kind, file, *rest: print(file, text)
+log, stop = replicated_log.Log(*nodes), threading.Event()
+log.append("a")
+log.consume("jobs", lambda _: stop.set() or log.read(tags="a"), stop=stop)`;
+    assert.match(
+      await python(t, [master], program).succeeded(),
+      /^<string> .*; at <lambda> \(<string>:/,
+    );
+  });
+
   it('pass the linter and the formatter of ruff', { skip: missing('ruff') }, async (t) => {
-    const files = [...SOURCES.map((path) => join(ROOT, path)), PROGRAM, MISTAKES];
+    const files = [
+      ...[...SOURCES, FORMER_BACKEND].map((path) => join(ROOT, path)),
+      PROGRAM,
+      MISTAKES,
+    ];
     await check(t, ['ruff', 'check', '--no-cache', ...files]);
     await check(t, ['ruff', 'format', '--no-cache', '--diff', ...files]);
   });

@@ -1,0 +1,69 @@
+"""Validates arguments, and converts them to URLs, headers and request fields."""
+
+from __future__ import annotations
+
+import re
+from contextlib import suppress
+from datetime import datetime, timedelta, timezone
+from typing import Any
+from urllib.parse import quote, urlsplit
+
+from ._types import _Json
+
+
+def _path(query: str, tags: Any) -> str:
+    """The path of a read, with one `tags` parameter for each alternative of the filter."""
+    parts = [quote(query, safe="%&=+:,;/?@!$'()*")] if query else []
+    if tags is not None:
+        for names in tags if tags and isinstance(tags[0], (list, tuple)) else [tags]:
+            # A string would be taken for a list of characters, and a comma would split a tag.
+            if isinstance(names, str) or not names or not all(isinstance(tag, str) and "," not in tag for tag in names):
+                raise ValueError(f"a filter must be a list of tags without commas, or several lists; got {tags!r}")
+            parts.append("tags=" + quote(",".join(names), safe=":,"))
+    return "/messages?" + "&".join(parts)
+
+
+def _consumer_path(name: str) -> str:
+    return "/consumers/" + quote(name, safe="")
+
+
+def _convert_to_ms(value: Any) -> Any:
+    """Converts a timedelta to milliseconds, rounded up. Returns any other value unchanged."""
+    return -(-value // timedelta(milliseconds=1)) if isinstance(value, timedelta) else value
+
+
+def _format_target(from_: object, since: object) -> _Json:
+    """The field of a reset that gives its position. A datetime without a zone is local time."""
+    if (from_ is None) == (since is None):
+        raise ValueError("a reset needs exactly one of from_ and since")
+    if since is None:
+        if from_ != "end" and not (type(from_) is int and from_ >= 1):
+            raise ValueError(f'from_ must be a seq of at least 1, or "end"; got {from_!r}')
+        return {"from": from_}
+    if isinstance(since, datetime):
+        return {"since": since.astimezone(timezone.utc).isoformat(timespec="milliseconds")}
+    if isinstance(since, timedelta) and since >= timedelta(0):
+        return {"since": f"{since.total_seconds():.3f}s"}
+    if not isinstance(since, str):
+        raise ValueError(f'since must be a datetime, a positive timedelta, or a string such as "10m"; got {since!r}')
+    return {"since": since}
+
+
+def _url(node: str | int) -> str:
+    """Normalizes a node address. Also accepts `8080` and `127.0.0.1:8080`."""
+    text = str(node).strip()
+    text = f"127.0.0.1:{text}" if text.isdigit() else text
+    text = text if "://" in text else f"http://{text}"
+    with suppress(ValueError):  # For example, a non-numeric port.
+        url = urlsplit(text)
+        if url.scheme in ("http", "https") and url.hostname and url.port != 0 and not re.search(r"[\s@?#]", text):
+            return re.sub("/(messages|health)?/*$", "", url.geturl())
+    raise ValueError(f"a node must be http://host:port; got {re.sub('//.*@', '//...@', text)!r}")
+
+
+def _authorization(token: str | None) -> dict[str, str]:
+    """The Authorization header. Strips the newline and quotes that a token from a file may have."""
+    text = re.sub(r"""^(["'])(.*)\1$""", r"\2", (token or "").strip()).strip()
+    if not re.fullmatch("[!-~]*", text):
+        raise ValueError("a token must be printable ASCII without spaces")
+    return {"Authorization": f"Bearer {text}"} if text else {}

@@ -1,0 +1,409 @@
+"""`Log`, which has all public calls."""
+
+from __future__ import annotations
+
+import json
+import os
+import random
+import re
+import ssl
+import sys
+import threading
+import time
+import uuid
+from collections.abc import Callable, Generator, Iterator, Mapping
+from contextlib import contextmanager
+from datetime import datetime, timedelta
+from http.client import HTTPException, HTTPResponse
+from typing import TYPE_CHECKING, Any, Literal, cast
+from urllib.error import HTTPError
+from urllib.parse import urlencode, urlsplit
+
+from ._arguments import _authorization, _consumer_path, _convert_to_ms, _format_target, _path, _url
+from ._connections import _connection, _idle
+from ._errors import ConflictError, _Stopped
+from ._frames import _warn
+from ._responses import _events, _http_error, _page, _parsed
+from ._retries import _Attempts, _Detour, _first_wait_s
+from ._runner import _cancellation, _Runner
+from ._settings import _DEFAULT_TAIL_IDLE_S, JSON, NDJSON, SILENCE_S, TAIL_IDLE_S, WAIT_S, _choose_setting
+from ._types import (
+    AppendTerms,
+    ConsumerInfo,
+    ConsumerSettings,
+    Filter,
+    LogReset,
+    Page,
+    Receipt,
+    ResetPreview,
+    TailEntry,
+    _DecideTerms,
+    _Delivery,
+    _Entry,
+    _Json,
+)
+from ._worker import _gives_up, _Worker
+
+if sys.version_info >= (3, 11):
+    from typing import Unpack
+elif TYPE_CHECKING:
+    from typing_extensions import Unpack  # Type checkers have this module built in.
+
+
+class Log:
+    """A thread-safe client of the cluster with these nodes.
+
+    Calls retry until a node responds, and warn after 3 s. Errors that a retry cannot fix are raised at once, such as an
+    HTTPError for a rejected request. Proxy environment variables are ignored; pass `proxy` to use an HTTP proxy.
+    """
+
+    _detour: _Detour | None = None
+
+    def __init__(self, *nodes: str | int, token: str | None = None, proxy: str | None = None) -> None:
+        self.nodes = [_url(node) for node in nodes if str(node).strip()]  # The last node to respond is first.
+        if not self.nodes:
+            raise ValueError("a Log needs the address of a node, such as http://127.0.0.1:8080")
+        # A list of ports is a valid host name, which never resolves.
+        if all("," in url.split("/")[2] for url in self.nodes):
+            raise ValueError(f'each node must be its own argument, as in Log(*nodes.split(",")); got {nodes[0]!r}')
+        self.headers = _authorization(token)
+        self.proxy = _url(proxy) if proxy else None
+
+    def append(
+        self,
+        message: str | list[str],
+        key: str | uuid.UUID | None = None,
+        *,
+        timeout: float | None = None,
+        **terms: Unpack[AppendTerms],
+    ) -> Receipt:
+        """Appends a message, or a list as an atomic batch, exactly once.
+
+        `terms` are request fields, such as `w=2`, `tags=["order:17"]` or `unless={"tags": ["order:17"], "after": 42}`.
+
+        Returns the receipt when `w` nodes have stored the message, or after `timeout` seconds with fewer in `acked`.
+        Raises TimeoutError if no node has responded by then, and HTTPError for a permanent rejection, such as 412 when
+        the log's length differs from `expectedLength`. An unmet `unless` raises ConflictError, an HTTPError.
+        """
+        return self._append(message, key, terms, timeout)
+
+    def _append(self, message: Any, key: Any, terms: Mapping[str, object], timeout: float | None) -> Receipt:
+        gives_up = _gives_up.get()
+        key = str(key or uuid.uuid4())
+        if not re.fullmatch("[ -~]{1,255}", key):
+            raise ValueError(f"a key must be 1 to 255 printable ASCII characters; got {key!r}")
+        headers = {**JSON, "Idempotency-Key": json.dumps(key)}
+        body = json.dumps({"messages" if isinstance(message, list) else "message": message, **terms}).encode()
+        attempts = _Attempts(self, timeout, len(body), is_stopping=gives_up)
+        hint = f"the message may have been appended: retry with key={key!r} to avoid a duplicate"
+        has_warned = False
+        try:
+            while True:
+                status, receipt = self._request(attempts, "/messages", headers, body)
+                if status != 202 or attempts.wait_s == 0:
+                    return cast(Receipt, receipt)
+                if gives_up and gives_up():
+                    raise _Stopped
+                if not has_warned:
+                    has_warned = True
+                    names = ", ".join(receipt["pending"])
+                    _warn(f"message {receipt['seq']} is stored, but append waits for {names}; lower w to avoid this")
+        except HTTPError as error:
+            if any(getattr(earlier, "code", 500) >= 500 for earlier in attempts.errors.values()):
+                error.msg += f"; {hint}"
+            raise
+        except TimeoutError as error:
+            raise TimeoutError(f"{error}; {hint}") from None
+        except BaseException as error:  # Interrupted by Ctrl-C or by the program's signal handler.
+            error.args += (hint,)
+            raise
+
+    def read(self, query: str = "", *, tags: Filter | None = None, timeout: float | None = None) -> Page:
+        """Reads messages from one node: the whole log, or the range of a query such as `last=10`.
+
+        `tags` is a filter: `["a", "b"]` matches messages with both tags, and `[["a", "b"], ["c"]]` also those with `c`.
+        """
+        # With a `timeout`, a slow node gets its share of that time.
+        share_s = 0 if timeout is None else min(WAIT_S, timeout / max(1, len(self.nodes)) - 1)
+        attempts = _Attempts(self, timeout, first_wait_s=max(_first_wait_s(query), share_s))
+        return self._read(attempts, _path(query, tags), {})
+
+    def decide(
+        self,
+        tags: Filter,
+        decider: Callable[[list[_Entry]], Mapping[str, object] | None],
+        *,
+        timeout: float | None = None,
+        **terms: Unpack[_DecideTerms],
+    ) -> Receipt | None:
+        """Calls `decider` with the committed entries that match `tags`, and appends its result unless another match
+        has arrived meanwhile. Starts over after a conflict, so `decider` may run many times.
+
+        `decider` returns `{"message": ..., "tags": [...]}`, the same with `messages`, or None to append nothing.
+        Returns the receipt or None. Raises as `append` does, and ConflictError if conflicts last for `timeout` seconds.
+        """
+        end = time.monotonic() + (float("inf") if timeout is None else timeout)
+        path, pause_s = _path("readConcern=majority", () if tags is None else tags), 0.05
+        while True:
+            attempts = _Attempts(self, end - time.monotonic(), first_wait_s=0)
+            entries = self._read(attempts, path, {"Accept": NDJSON})
+            unless = {"tags": tags, "after": entries.position}
+            decision = decider(cast(Any, entries))  # As NDJSON, a page has entries instead of strings.
+            if decision is None:
+                return None
+            if "unless" in {**terms, **decision}:
+                _warn("decide ignores 'unless', because it sets its own condition")
+            fields: _Json = {**terms, **decision, "unless": unless}
+            message = fields.pop("messages" if "messages" in fields else "message")
+            try:
+                return self.append(message, timeout=end - time.monotonic(), **fields)
+            except ConflictError:
+                if time.monotonic() + pause_s >= end:
+                    raise
+            time.sleep(random.uniform(0, pause_s))
+            pause_s = min(2 * pause_s, 2)
+
+    def follow(
+        self, after: str | int | None = "", query: str = "", *, tags: Filter | None = None
+    ) -> Generator[TailEntry | LogReset, None, None]:
+        """Yields all entries and follows new ones, across node failures. To resume, pass the last `id` as `after`.
+
+        An entry has `seq`, `message`, `id`, and `tags` if it has any. If the log is truncated, replaced or trimmed,
+        yields a reset instead: a dict with `reason`, and with the seq at which the tail resumes in `from`. `tags` is a
+        filter, as for `read`.
+        """
+        after = "" if after is None else str(after)
+        path = _path(query, tags)
+        is_filtered = bool(re.search("[?&]tags=", path))
+        newest = (0, 0)
+        self._end_detour()
+        detour = self._detour
+        attempts = _Attempts(self, first_wait_s=_first_wait_s(query))
+        for node in attempts:
+            process = os.getpid()
+            idle_s = _choose_setting(TAIL_IDLE_S, SILENCE_S, _DEFAULT_TAIL_IDLE_S)
+            headers = {"Accept": "text/event-stream", "Last-Event-ID": after}
+            try:
+                with self._open(node, path, headers, None, attempts.idle_timeout_s, idle_s) as response:
+                    attempts.idle_timeout_s = idle_s
+                    detour = attempts.update_detour(detour, node)
+                    for event_id, entry in _events(response, after, is_filtered):
+                        attempts.succeeded()
+                        # The preferred node sends this event again, because `after` does not include it yet.
+                        if detour and after and detour.can_end(self, node):
+                            attempts.next_node, detour = detour.node, None
+                            break
+                        if entry:
+                            after = event_id
+                            yield cast("TailEntry | LogReset", {**entry, "id": after})
+                            attempts.touch()
+                            if os.getpid() != process:
+                                break  # After a fork the connection belongs to the other process.
+                            continue
+                        if entry is not None:  # A resumed tail need not scan up to this id again.
+                            after = event_id
+                            continue
+                        after = after or event_id  # With `last=0`, a bare id is the resume point.
+                        if self._position(node) < newest:  # A random node's position at the previous check.
+                            raise HTTPException("the node lags behind another node")
+                        newest = self._position(random.choice(self.nodes))
+                if not attempts.next_node:
+                    raise HTTPException("the node closed the event stream")
+            except (OSError, HTTPException) as error:
+                attempts.failed(node, error)
+
+    def consume(
+        self,
+        name: str,
+        handler: Callable[[_Delivery], object],
+        *,
+        stop: threading.Event | None = None,
+        handlerTimeoutMs: float | timedelta | None = None,
+        **settings: Unpack[ConsumerSettings],
+    ) -> None:
+        """Runs a worker of the consumer `name`, which it creates with `settings` such as `tags=["paid"]`,
+        `orderBy="order:"`, `delayMs=60_000` or `from_="end"`. Calls `handler` with one entry at a time; call `consume`
+        in several threads for more.
+
+        Returning acknowledges the entry, after a returned `{"message": ..., "tags": [...]}` has been appended exactly
+        once. An exception is a nack, with a warning. SystemExit is a nack too, and propagates. KeyboardInterrupt,
+        SystemExit from the handler of a signal such as SIGTERM, and `sys.exit(0)` after `stop` release the entry.
+        Snooze postpones the entry, and PermanentError makes it a dead letter.
+
+        `handler` may be async, but not a generator. With `handlerTimeoutMs` it runs in another thread, and a call that
+        takes longer is a nack.
+
+        Returns within a second of `stop` being set, once the running handler has finished and is acknowledged.
+        Raises HTTPError if the consumer is deleted (404) or has other settings (409).
+        """
+        runner = _Runner(handler, _convert_to_ms(handlerTimeoutMs))
+        fields = {key: _convert_to_ms(value) if key.endswith("Ms") else value for key, value in settings.items()}
+        if "from_" in fields and "from" not in fields:
+            fields["from"] = fields.pop("from_")
+        for setting in ("delayMs", "retryMs"):
+            if fields.get(setting) is None:
+                fields.pop(setting, None)  # Older nodes reject these fields even if they are null.
+        _Worker(self, name, runner, stop or threading.Event()).run(fields)
+
+    def pause_consumer(self, name: str, *, timeout: float | None = None) -> ConsumerInfo:
+        """Stops the deliveries of a consumer, and returns its status. Its workers keep waiting, and acks count."""
+        return self._change_consumer(name, "pause", {}, timeout)
+
+    def resume_consumer(self, name: str, *, timeout: float | None = None) -> ConsumerInfo:
+        """Resumes the deliveries of a paused consumer, and returns its status."""
+        return self._change_consumer(name, "resume", {}, timeout)
+
+    def reset_consumer(
+        self,
+        name: str,
+        *,
+        from_: int | Literal["end"] | None = None,
+        since: datetime | timedelta | str | None = None,
+        newKeys: bool = False,
+        timeout: float | None = None,
+    ) -> ConsumerInfo:
+        """Moves a consumer to `from_`, a seq or "end", or to `since`, a time or an age, and returns its status.
+
+        The consumer forgets what is in flight, delayed or dead, and its workers keep running. A replay appends no
+        second result, unless `newKeys` changes the idempotency keys. Raises HTTPError (410) for a trimmed seq.
+        """
+        fields = {**_format_target(from_, since), **({"newKeys": newKeys} if newKeys else {})}
+        return self._change_consumer(name, "reset", fields, timeout, {"Idempotency-Key": f'"{uuid.uuid4()}"'})
+
+    def preview_consumer_reset(
+        self,
+        name: str,
+        *,
+        from_: int | Literal["end"] | None = None,
+        since: datetime | timedelta | str | None = None,
+        timeout: float | None = None,
+    ) -> ResetPreview:
+        """Changes nothing, and returns what such a reset would do: the new position in `from`, how many messages would
+        be delivered again in `replayed`, and how many unfinished ones would be passed over in `dropped`.
+        """
+        path = f"{_consumer_path(name)}/reset-preview?{urlencode(_format_target(from_, since))}"
+        return cast(ResetPreview, self._request(_Attempts(self, timeout), path, {}, None, "GET")[1])
+
+    @staticmethod
+    def cancellation() -> threading.Event:
+        """In a handler of `consume`: an event that is set when the handler has timed out or its delivery has expired.
+
+        Without `handlerTimeoutMs`, it is also set when a stopping worker has waited for 5 s.
+        """
+        try:
+            return _cancellation.get()
+        except LookupError:
+            raise RuntimeError("cancellation() must be called in a handler of consume") from None
+
+    def _change_consumer(
+        self, name: str, action: str, fields: _Json, timeout: float | None, headers: dict[str, str] | None = None
+    ) -> ConsumerInfo:
+        path, body = f"{_consumer_path(name)}/{action}", json.dumps(fields).encode()
+        try:
+            return cast(
+                ConsumerInfo, self._request(_Attempts(self, timeout), path, {**JSON, **(headers or {})}, body)[1]
+            )
+        except TimeoutError as error:
+            raise TimeoutError(f"{error}; the {action} may have taken effect") from None
+
+    def _read(self, attempts: _Attempts, path: str, headers: dict[str, str]) -> Page:
+        self._end_detour()
+        page: Page = self._request(attempts, path, headers)[1]
+        self._detour = attempts.update_detour(self._detour, self.nodes[0])
+        return page
+
+    def _end_detour(self) -> None:
+        """Returns to the node that an earlier read has left because it was slow, if it has recovered."""
+        detour, nodes = self._detour, self.nodes
+        if detour and detour.node not in nodes[1:]:
+            self._detour = None
+        elif detour and detour.can_end(self, nodes[0]):
+            self._detour = None
+            self._prefer(detour.node)
+
+    def _position(self, node: str) -> tuple[int, int]:
+        """The epoch and log length of a node; (0, 0) if it does not respond."""
+        return self._fetch_position(node, 1) or (0, 0)
+
+    def _fetch_position(self, node: str, timeout_s: float) -> tuple[int, int] | None:
+        try:
+            with self._open(node, "/health", {}, None, timeout_s) as response:
+                health = _parsed(response.read(), dict)
+                return health.get("epoch", 0), health.get("length", 0)
+        except (OSError, HTTPException):
+            return None
+
+    def _request(
+        self, attempts: _Attempts, path: str, headers: dict[str, str], body: bytes | None = None, method: str = ""
+    ) -> tuple[int, Any]:
+        """Retries a request across the nodes. Returns the status and parsed body of the first valid response.
+
+        Without `method`, it is a POST if it has a body, and otherwise the GET of a page.
+        """
+        for node in attempts:
+            all_headers = {**headers, "Prefer": f"wait={attempts.wait_s}"}
+            try:
+                with self._open(node, path, all_headers, body, attempts.idle_timeout_s, method=method) as response:
+                    parts = []
+                    while part := response.read(65536):
+                        parts.append(part)
+                        attempts.touch()
+                text = b"".join(parts)
+                is_ndjson = headers.get("Accept") == NDJSON
+                content = _parsed(text, dict) if body or method else _page(text, response, is_ndjson)
+            except (OSError, HTTPException) as error:
+                if isinstance(error, ConflictError) or getattr(error, "code", 0) in (400, 422):
+                    self._prefer(node)  # The next read goes to this node, because others may be stale.
+                attempts.failed(node, error)
+                continue
+            attempts.succeeded()
+            self._prefer(node)
+            return response.status, content
+        raise AssertionError("unreachable: attempts end only by raising")
+
+    def _prefer(self, node: str) -> None:
+        self.nodes = [node, *(other for other in self.nodes if other != node)]
+
+    @contextmanager
+    def _open(
+        self,
+        node: str,
+        path: str,
+        headers: dict[str, str],
+        body: bytes | None,
+        timeout_s: float,
+        idle_s: float | None = None,
+        method: str = "",
+    ) -> Iterator[HTTPResponse]:
+        """Sends one request. The socket timeout is `timeout_s` until the headers arrive, then `idle_s`.
+
+        Raises HTTPError for a non-2xx status. The connection is reused if the whole response has been read.
+        """
+        while True:
+            connection = _connection(node, self.proxy)
+            is_reused = connection.sock is not None
+            connection.timeout = timeout_s
+            if is_reused:
+                connection.sock.settimeout(timeout_s)
+            target = node + path if self.proxy and node.startswith("http:") else urlsplit(node).path + path
+            try:
+                connection.request(method or ("POST" if body else "GET"), target, body, {**self.headers, **headers})
+                sock = connection.sock
+                response = connection.getresponse()
+                break
+            except BaseException as error:
+                connection.close()
+                # Nodes close idle connections after a few seconds, so retry if a reused connection fails.
+                if not (is_reused and isinstance(error, (ConnectionError, ssl.SSLError))):
+                    raise
+        try:
+            if not 200 <= response.status < 300:
+                raise _http_error(node + path, response)
+            sock.settimeout(idle_s or timeout_s)
+            yield response
+        finally:
+            if response.isclosed() and connection.sock:
+                _idle.setdefault((node, self.proxy), []).append(connection)
+            else:
+                response.close()
+                connection.close()

@@ -1,0 +1,83 @@
+"""Parses pages, event streams and problems."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator
+from contextlib import suppress
+from http.client import HTTPException, HTTPResponse
+from io import BytesIO
+from typing import Any
+from urllib.error import HTTPError
+
+from ._errors import ConflictError
+from ._types import Page, _Json
+
+
+def _events(response: HTTPResponse, after: str, is_filtered: bool) -> Iterator[tuple[str, _Json | None]]:
+    """Yields the server-sent events after `after` as (id, data). The data is None for a comment or a bare id.
+
+    With a filter, seqs have gaps, and a bare id shows how far the node has scanned. Its data is then an empty dict.
+    """
+    expected = int(after.partition("-")[0]) + 1 if after else None
+    event_id = ""
+    data: _Json | None = None
+    for line in response:
+        name, _, value = line.partition(b":")
+        if name == b"id":
+            event_id = value.strip().decode("latin-1")
+            if is_filtered and int(event_id.partition("-")[0]) + 1 >= (expected or 0):
+                data = {}
+        elif name == b"data":
+            data = _parsed(value, dict)
+        elif line == b"\n":
+            entry, data = data, None
+            seq = entry.get("seq") if entry else None
+            if seq and expected and seq > expected and not is_filtered:
+                raise HTTPException(f"the node skipped seq {expected}")
+            if seq and expected and seq < expected:
+                continue  # A duplicate: a proxy may have dropped `Last-Event-ID`.
+            if entry:
+                expected = seq + 1 if seq else entry["from"]
+            yield event_id or str(expected - 1 if expected else ""), entry
+
+
+def _page(text: bytes, response: HTTPResponse, is_ndjson: bool) -> Page:
+    page = Page([_parsed(line, dict) for line in text.splitlines()] if is_ndjson else _parsed(text, list))
+    page.position = response.headers.get("Log-Position")
+    if is_ndjson and page.position is None:
+        raise HTTPException("the response is not from a node")
+    return page
+
+
+def _parsed(text: bytes, kind: Any) -> Any:
+    content: Any = None
+    with suppress(ValueError):
+        content = json.loads(text)
+    if not isinstance(content, kind) or (kind is dict and not content.keys() & {"seq", "from", "epoch", "expired"}):
+        raise HTTPException("the response is not from a node")
+    return content
+
+
+# What nodes reject if they predate delays, pauses and resets.
+_NEWER_ROUTES = re.compile(r"/consumers/[^/]+/(pause|resume|reset)")
+_NEWER_FIELDS = re.compile("unknown field '(delayMs|retryMs)'")
+
+
+def _http_error(url: str, response: HTTPResponse) -> HTTPError:
+    """An HTTPError with the title and detail of the problem. The body can be read from the error."""
+    body = response.read(65536)
+    try:
+        problem = json.loads(body)
+        reason = f"{problem['title']}: {problem['detail']}"
+        is_unknown_route = problem.get("type") == "/problems/not-found" and _NEWER_ROUTES.search(url)
+        if is_unknown_route or _NEWER_FIELDS.match(str(problem["detail"])):
+            reason += "; the node runs an older version, so upgrade all nodes first"
+        if problem.get("type") == "/problems/conflict":
+            conflict = ConflictError(url, response.status, reason, response.headers, BytesIO(body))
+            conflict.reason, conflict.seq = problem["reason"], problem.get("seq")
+            return conflict
+    except (ValueError, KeyError, TypeError):
+        reason = response.headers.get("Location", response.reason)
+    return HTTPError(url, response.status, reason, response.headers, BytesIO(body))

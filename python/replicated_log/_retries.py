@@ -1,0 +1,179 @@
+"""Retries and failover: which node a call tries next, and when it gives up."""
+
+from __future__ import annotations
+
+import re
+import ssl
+import threading
+import time
+from collections.abc import Callable, Iterator
+from typing import TYPE_CHECKING
+from urllib.error import HTTPError
+
+from ._errors import _Stopped
+from ._frames import _warn
+from ._settings import (
+    _DEFAULT_WRONG_NODE,
+    ELSEWHERE,
+    PROBE_INTERVAL_S,
+    PROBE_TIMEOUT_S,
+    PROBE_WAIT_S,
+    TLS_HINTS,
+    WAIT_S,
+    WRONG_NODE,
+    _choose_setting,
+)
+
+if TYPE_CHECKING:
+    from ._client import Log
+
+
+class _Detour:
+    """Reads have left `node` because it was slow. The next node may lag, so they return when `node` has recovered."""
+
+    def __init__(self, node: str) -> None:
+        self.node = node
+        self.has_responded = False
+        self.probe_at = time.monotonic()
+
+    def can_end(self, log: Log, current: str) -> bool:
+        """Whether the node responds again, and does not lag behind the `current` node."""
+        if not self.has_responded and time.monotonic() >= self.probe_at:
+            self._probe(log).join(PROBE_WAIT_S)
+        if not self.has_responded:
+            return False
+        self.has_responded, self.probe_at = False, time.monotonic() + PROBE_INTERVAL_S
+        current_position = log._position(current)
+        position = log._fetch_position(self.node, 1)
+        return position is not None and position >= current_position
+
+    def _probe(self, log: Log) -> threading.Thread:
+        """Waits for a response in the background, so that a node that still hangs does not delay reads."""
+
+        def run() -> None:
+            self.has_responded = log._fetch_position(self.node, PROBE_TIMEOUT_S) is not None
+
+        self.probe_at = time.monotonic() + PROBE_TIMEOUT_S
+        thread = threading.Thread(target=run, daemon=True)
+        thread.start()
+        return thread
+
+
+class _Attempts:
+    """The retry state of one call: yields the nodes in turn with backoff, and decides when to warn or give up."""
+
+    def __init__(
+        self,
+        log: Log,
+        timeout: float | None = None,
+        body_bytes: int = 0,
+        first_wait_s: float = float("inf"),
+        asked_wait_s: float = float("inf"),
+        is_stopping: Callable[[], bool] | None = None,
+        node_timeout_s: float = float("inf"),
+    ) -> None:
+        self.log = log
+        self.node_timeout_s = node_timeout_s  # A node that exceeds it is tried last by later calls.
+        self.asked_wait_s = asked_wait_s  # Limits the wait of a request without shortening its timeout.
+        self.is_stopping = is_stopping
+        # A shorter wait in the first round over the nodes fails a read over sooner from a node that hangs.
+        self.max_wait_s = min(first_wait_s, WAIT_S) if len(log.nodes) > 1 else WAIT_S
+        self.body_bytes = body_bytes
+        self.end = float("inf") if timeout is None else time.monotonic() + timeout
+        self.idle_timeout_s = 0.0
+        self.slow_node: str | None = None  # The first node that has timed out.
+        self.next_node: str | None = None  # Starts a new round at this node.
+        self.succeeded()
+
+    @property
+    def left_s(self) -> float:
+        return max(0, self.end - time.monotonic())
+
+    @property
+    def wait_s(self) -> int:
+        """How long a node may wait before it responds, in whole seconds."""
+        return round(min(self.max_wait_s, self.asked_wait_s, self.left_s))
+
+    def touch(self) -> None:
+        """Restarts the idle timer. Raises TimeoutError if the deadline passed more than 1 s ago."""
+        self.active_at = time.monotonic()
+        if self.active_at > self.end + 1:
+            raise TimeoutError("timed out waiting for the response")
+
+    def succeeded(self) -> None:
+        self.touch()
+        self.errors: dict[str, Exception] = {}
+        self.failing_since = 0.0  # Not failing.
+        self.has_warned = False
+        self.pause_s = 0.05
+
+    def failed(self, node: str, error: Exception) -> None:
+        """Records a failed attempt. Raises if the error is not retryable or the deadline has passed."""
+        now = time.monotonic()
+        has_timed_out = now - self.active_at >= self.idle_timeout_s
+        # An early TimeoutError comes from the program's signal handler, not from the socket.
+        if not _is_retryable(error) or (isinstance(error, TimeoutError) and not error.errno and not has_timed_out):
+            raise error
+        if isinstance(error, ssl.SSLError) and error.reason in TLS_HINTS:
+            error.strerror = f"{error.strerror}; {TLS_HINTS[error.reason]}"
+        if self.is_stopping and self.is_stopping():
+            raise _Stopped
+        if now - self.active_at >= self.node_timeout_s:
+            self.log.nodes = [*(other for other in self.log.nodes if other != node), node]
+        if has_timed_out:
+            self.slow_node = self.slow_node or node
+        self.errors[node] = error
+        reasons = "; ".join(f"{node}: {error}" for node, error in self.errors.items())
+        if now >= self.end:
+            raise TimeoutError(f"no response in time: {reasons}")
+        self.failing_since = self.failing_since or (self.active_at if has_timed_out else now)
+        if now - self.failing_since >= 3 and not self.has_warned:
+            self.has_warned = True
+            _warn(f"no response for 3 s, still retrying: {reasons}")
+
+    def update_detour(self, detour: _Detour | None, node: str) -> _Detour | None:
+        """Returns the detour that is in progress after `node` has responded."""
+        slow_node, self.slow_node = self.slow_node, None
+        if detour:
+            return None if detour.node == node else detour
+        return _Detour(slow_node) if slow_node and slow_node != node else None
+
+    def __iter__(self) -> Iterator[str]:
+        while True:
+            nodes = sorted(self.log.nodes, key=lambda node: node != self.next_node)
+            self.next_node = None
+            for node in nodes:
+                # The timeout is the wait plus 1 s, plus 1 s per MB. After the warning, that margin is ten times larger.
+                margin_s = (10 if self.has_warned else 1) * (1 + self.body_bytes / 1e6)
+                self.idle_timeout_s = min(self.max_wait_s + margin_s, self.left_s + 1, self.node_timeout_s)
+                self.touch()
+                self.failing_since = self.failing_since or self.active_at
+                yield node
+                if self.next_node:
+                    break
+            else:
+                self.max_wait_s = WAIT_S
+                if all(map(_is_permanent, self.errors.values())):
+                    raise next(iter(self.errors.values()))
+                time.sleep(min(self.pause_s, self.left_s))
+                self.pause_s = min(2 * self.pause_s, 2)
+
+
+def _is_retryable(error: Exception) -> bool:
+    """Whether the request may succeed later or at another node. 507 (log full) is the only permanent 5xx."""
+    wrong_node = _choose_setting(WRONG_NODE, ELSEWHERE, _DEFAULT_WRONG_NODE)
+    if not isinstance(error, HTTPError):
+        return True
+    return error.code in wrong_node or error.code == 408 or (error.code >= 500 and error.code != 507)
+
+
+def _is_permanent(error: Exception) -> bool:
+    """Whether the error is permanent for this node. The call gives up when every node has failed that way."""
+    if isinstance(error, ssl.SSLError):
+        return error.reason in TLS_HINTS
+    return isinstance(error, HTTPError) and error.code == 405
+
+
+def _first_wait_s(query: str) -> int:
+    """How long each node may wait for a read in the first round, in seconds. Only some queries ever wait."""
+    return 1 if re.search("minSeq|last|linearizable", query) else 0

@@ -1,0 +1,70 @@
+"""Timeouts, limits and other constants. A program may assign to them, so read them when they are used."""
+
+from __future__ import annotations
+
+import signal
+from typing import Any
+
+# The wait of one long poll, in seconds. Short polls let the client detect a dead connection.
+WAIT_S: float = 3
+# The idle timeout of a tail, in seconds. Nodes send a keep-alive comment every 15 s.
+# A program may assign to either public name of this setting and the next.
+_DEFAULT_TAIL_IDLE_S = 40
+TAIL_IDLE_S: float = _DEFAULT_TAIL_IDLE_S
+SILENCE_S: float = _DEFAULT_TAIL_IDLE_S
+# Statuses after which another node is tried: 405 from a secondary of a fixed master, 421 from a non-master member.
+_DEFAULT_WRONG_NODE = (405, 421)
+WRONG_NODE: tuple[int, ...] = _DEFAULT_WRONG_NODE
+ELSEWHERE: tuple[int, ...] = _DEFAULT_WRONG_NODE
+# After reads have left a slow node: the timeout of a probe of that node, how long a read waits for a probe that it has
+# started, and the pause before the next probe if the node responds but lags, in seconds.
+PROBE_TIMEOUT_S: float = 10
+PROBE_WAIT_S = 0.1
+PROBE_INTERVAL_S: float = 1
+# How long a stopping worker tries to settle its last message, in seconds.
+SETTLE_S: float = 10
+# The wait of a worker's long poll, in seconds. It is short because a stopping worker waits for the response.
+POLL_S: float = 1
+# How often a waiting worker checks its `stop` event and its deadlines, in seconds.
+TICK_S = 0.05
+# While a handler runs, the consumer's ack timeout is read again after the first delay, and then at this interval.
+FIRST_REFRESH_S = 0.25
+REFRESH_S: float = 1
+# An extension tries the next node after a sixth of the ack timeout, but not sooner than this, in seconds.
+NODE_TIMEOUT_S_MIN = 0.5
+# Without a handler timeout, a stopping worker warns about its handler and cancels it after this long, in seconds.
+STOP_GRACE_S: float = 5
+# A recurring warning is emitted at most this often, in seconds.
+WARNING_INTERVAL_S: float = 10
+# A worker fails when this many of its handlers have timed out and are still running.
+ABANDONED_MAX = 100
+# The length of a nack's error, and of each cause or frame in it, in UTF-16 code units.
+ERROR_LENGTH_MAX = 1000
+DETAIL_LENGTH_MAX = 160
+# The most causes in a nack's error. It also ends a cycle.
+CAUSES_MAX = 3
+# How far down a chain of causes a worker looks for a Snooze or a PermanentError.
+WRAPPERS_MAX = 10
+# The longest delay of a nack, and the longest snooze.
+RETRY_MS_MAX = 24 * 60 * 60 * 1000
+SNOOZE_MS_MAX = 366 * RETRY_MS_MAX
+# A snooze of more than 50 years is a Unix time that was passed by mistake.
+UNIX_TIME_MS_MIN = 50 * 365 * RETRY_MS_MAX
+# The fields of a handler's result. A value with other fields was probably returned by accident.
+RESULT_FIELDS = {"message", "messages", "tags", "unless", "expectedLength", "w", "timeout"}
+# The statuses with which every result would be rejected, whatever its content.
+FATAL_STATUSES = (401, 403, 405, 507)
+STOP_SIGNALS = [getattr(signal, name) for name in ("SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT") if hasattr(signal, name)]
+JSON = {"Content-Type": "application/json"}
+NDJSON = "application/x-ndjson"
+# Hints for permanent TLS failures, by OpenSSL reason code.
+TLS_HINTS = {
+    "CERTIFICATE_VERIFY_FAILED": "set SSL_CERT_FILE to the certificate of the CA to trust",
+    "WRONG_VERSION_NUMBER": "if the node does not use TLS, address it as http://",
+    "RECORD_LAYER_FAILURE": "if the node does not use TLS, address it as http://",
+}
+
+
+def _choose_setting(value: Any, alias: Any, default: Any) -> Any:
+    """The value of a setting with two names: the one that the program has changed, or the first if it changed both."""
+    return alias if value == default else value

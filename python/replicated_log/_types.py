@@ -1,0 +1,170 @@
+"""The types of arguments and results."""
+
+from __future__ import annotations
+
+import uuid
+from collections.abc import Iterator
+from datetime import timedelta
+from typing import Any, Dict, List, Literal, Protocol, TypedDict, TypeVar, Union, final
+
+_Item_co = TypeVar("_Item_co", covariant=True)
+
+
+class _Sequence(Protocol[_Item_co]):
+    """A list or a tuple, but not a string, whose `__contains__` takes only strings. `Sequence[str]` allows a string."""
+
+    def __contains__(self, value: object, /) -> bool: ...
+    def __getitem__(self, index: int, /) -> _Item_co: ...
+    def __iter__(self) -> Iterator[_Item_co]: ...
+    def __len__(self) -> int: ...
+
+
+Filter = Union[_Sequence[str], _Sequence[_Sequence[str]]]
+WriteConcern = Union[int, Literal["majority", "all"]]
+_Json = Dict[str, Any]
+# `from` is a keyword, so a class cannot declare it.
+_FromSeq = TypedDict("_FromSeq", {"from": int})
+_FromSetting = TypedDict("_FromSetting", {"from": Union[int, Literal["end"], None]})
+
+
+class Condition(TypedDict, total=False):
+    """The `unless` of an append, which fails if a message after `after` matches `tags`."""
+
+    tags: Filter
+    after: int | str | None  # None is allowed only so that `Page.position` fits. Nodes reject it.
+
+
+class _Terms(TypedDict, total=False):
+    w: WriteConcern
+    expectedLength: int
+
+
+class _DecideTerms(_Terms, total=False):
+    key: str | uuid.UUID | None
+
+
+class AppendTerms(_Terms, total=False):
+    """The further keyword arguments of `append`."""
+
+    tags: _Sequence[str] | _Sequence[_Sequence[str] | None]  # Those of all messages, or of each message of a batch.
+    unless: Condition
+
+
+class Result(AppendTerms, total=False):
+    """What a handler or a decider returns to have it appended. It has either `message` or `messages`."""
+
+    message: str
+    messages: list[str]
+
+
+class _ReceiptFields(TypedDict):
+    seq: int
+    epoch: int
+    w: int
+    acked: list[str]
+    pending: list[str]
+
+
+class Receipt(_ReceiptFields, total=False):
+    """The response to an append. Only that of a batch has `count`."""
+
+    count: int
+
+
+class _EntryFields(TypedDict):
+    seq: int
+    message: str
+
+
+class Entry(_EntryFields, total=False):
+    """A message in the log. It lacks `tags` if it has none, and `time` if an older version has appended it."""
+
+    time: str
+    tags: list[str]
+
+
+# Type checkers narrow a union by `"seq" in event` only if its members are final.
+@final
+class TailEntry(Entry):
+    """An entry from `follow`."""
+
+    id: str
+
+
+@final
+class LogReset(_FromSeq):
+    """From `follow`: the log was truncated, replaced or trimmed, and the tail resumes at the seq `from`."""
+
+    logId: str
+    reason: Literal["cut", "other-log", "trimmed"]
+    id: str
+
+
+class _DeliveryFields(Entry):
+    id: str
+    attempt: int
+    idempotencyKey: str
+
+
+class Delivery(_DeliveryFields, total=False):
+    """The argument of a handler. It has `timedOut` if the previous delivery timed out."""
+
+    timedOut: bool
+
+
+class ConsumerSettings(TypedDict, total=False):
+    """The further keyword arguments of `consume`. None is the same as omitting one."""
+
+    tags: Filter | None
+    from_: int | Literal["end"] | None
+    orderBy: str | None
+    ackTimeoutMs: int | timedelta | None
+    maxAttempts: int | None
+    maxInFlight: int | None
+    holdRetention: bool | Literal["keep"] | None
+    delayMs: int | timedelta | None
+    retryMs: int | timedelta | None
+
+
+class _ConsumerFields(_FromSetting):
+    name: str
+    tags: list[str] | list[list[str]] | None
+    orderBy: str | None
+    ackTimeoutMs: int
+    maxAttempts: int
+    maxInFlight: int
+    holdRetention: bool
+    delayMs: int
+    retryMs: int
+    paused: bool
+    backlog: int
+    delayed: int
+    inFlight: int
+    dead: int
+    acked: int
+    skipped: int
+    lagMs: int
+
+
+class ConsumerInfo(_ConsumerFields, total=False):
+    """The settings and status of a consumer. It has `stopped`, with the reason, if it has too many dead letters."""
+
+    stopped: str
+
+
+class ResetPreview(_FromSeq):
+    """What a reset to the position `from` would do."""
+
+    replayed: int
+    dropped: int
+
+
+# A handler or a decider may also declare its entries as plain dicts.
+_Entry = TypeVar("_Entry", Entry, _Json)
+_Delivery = TypeVar("_Delivery", Delivery, _Json)
+
+
+class Page(List[str]):
+    """The result of a read. Pass its `position` as the `after` of `follow` or of an `unless`."""
+
+    position: str | None = None  # None if the node is of an older version.

@@ -1,0 +1,405 @@
+"""The loop of `consume`: it pulls a message, runs the handler, and settles the message."""
+
+from __future__ import annotations
+
+import inspect
+import json
+import os
+import sys
+import threading
+import time
+from collections.abc import Callable, Iterable
+from contextlib import suppress
+from contextvars import ContextVar
+from typing import TYPE_CHECKING, Any
+from urllib.error import HTTPError
+
+from ._arguments import _consumer_path, _convert_to_ms
+from ._errors import PermanentError, Snooze, _Fatal, _Stopped
+from ._failures import _find_outcome, _format_error, _is_cancellation, _is_interrupt
+from ._frames import _warn
+from ._gate import _find_gate
+from ._retries import _Attempts
+from ._runner import _Runner
+from ._settings import (
+    FATAL_STATUSES,
+    FIRST_REFRESH_S,
+    JSON,
+    NODE_TIMEOUT_S_MIN,
+    POLL_S,
+    REFRESH_S,
+    RESULT_FIELDS,
+    RETRY_MS_MAX,
+    SETTLE_S,
+    STOP_GRACE_S,
+    TICK_S,
+    WAIT_S,
+    WARNING_INTERVAL_S,
+)
+from ._threads import _Call, _Thread
+from ._types import Delivery, _Json
+
+if TYPE_CHECKING:
+    from ._client import Log
+
+
+# Set while a worker appends a result. It is no argument, because an override of `append` would take it for a term.
+_gives_up: ContextVar[Callable[[], bool] | None] = ContextVar("gives_up", default=None)
+
+
+class _Worker:
+    """One call of `consume`. It holds at most one message, so it has no prefetched message to lose in a crash."""
+
+    def __init__(self, log: Log, name: str, runner: _Runner, stop: threading.Event) -> None:
+        self.log = log
+        self.name = name
+        self.runner = runner
+        self.stop = stop
+        self.is_failing = False
+        self.gate = _find_gate(name)
+        self.puller = _Thread()  # Ctrl-C does not interrupt this thread, so it cannot lose a response.
+        self.pull: _Call | None = None  # The pull whose response has not been processed yet.
+        self.due: dict[str, list[Any]] = {}  # The settlement that the next pull carries.
+        self.filter: list[list[str]] = []  # Its alternatives.
+        self.ack_timeout_s = 0.0
+        self.max_attempts = 0
+        self.warned_at: dict[str, float] = {}  # By the kind of recurring warning.
+        self.has_reported_stop = False
+        self.has_reported_accident = False
+        self.has_reported_ignored_work = False
+        self.has_reported_old_node = False
+
+    def is_stopping(self) -> bool:
+        return self.is_failing or self.stop.is_set()
+
+    def run(self, settings: _Json) -> None:
+        process = os.getpid()
+        try:
+            self._create(settings)
+            while not self.is_stopping():
+                self._step()
+        except _Stopped:
+            pass
+        except BaseException:
+            self.is_failing = True
+            if os.getpid() == process:  # The child of a handler's fork must not settle its parent's message.
+                self._finish_pull()
+                with suppress(OSError):
+                    self._settle(WAIT_S)
+            raise
+        finally:
+            if os.getpid() == process:
+                self.gate.leave(self)
+                self.gate.reopen(self)
+                self.puller.close()
+                self.runner.close()
+        self._settle(SETTLE_S)
+
+    def _create(self, settings: _Json) -> None:
+        if settings.get("holdRetention") is not None:
+            info = self._send("PUT", settings)
+        else:
+            try:
+                info = self._send("PUT", {**settings, "holdRetention": "keep"})
+            except HTTPError as error:
+                if error.code != 400:
+                    raise
+                info = {}
+            # Nodes of an older version reject "keep". If another setting is invalid, this raises the 400 again.
+            info = info or self._send("PUT", {**settings, "holdRetention": self._read_hold()})
+            if info.get("holdRetention"):
+                self._warn(
+                    "it holds retention, and this worker leaves that unchanged; "
+                    "set holdRetention to True to confirm the hold, or to False to end it"
+                )
+        if info.get("paused"):
+            with suppress(Warning):  # Under `-W error`, a pause would keep the worker from starting.
+                self._warn("it is paused, so this worker gets no messages until it is resumed")
+        tags = info.get("tags") or []
+        self.filter = tags if _is_nested(tags) else [tags]
+
+    def _read_hold(self) -> bool:
+        try:
+            return bool(self._send("GET")["holdRetention"])
+        except HTTPError as error:
+            if error.code != 404:
+                raise
+            return False
+
+    def _step(self) -> None:
+        """Pulls at most one message, and handles it."""
+        if not self.gate.enter(self, 0 if self.due else TICK_S):
+            self._settle()
+            self.gate.leave(self)
+            return
+        sent_at, sent_at_wall = time.monotonic(), time.time()
+        self.pull = self.puller.submit(self._send, "POST", self.due, None, 0 if self.gate.owner is self else POLL_S)
+        self.pull.wait()
+        if self._fall_back_to_nack(self.pull.error):
+            self.pull = None
+            return
+        sent, response = self.due, self.pull.result()
+        self.due, self.pull = _release_all(response), None
+        self._report(response, sent)
+        for entry in response["messages"]:
+            # This message may have crashed a process, and must not take the messages of other threads with it.
+            must_run_alone = entry.get("timedOut") and entry["attempt"] >= self.max_attempts
+            if must_run_alone and not self.gate.claim(self, self.ack_timeout_s + POLL_S):
+                return  # It is released, because a crash of another handler would make it a dead letter meanwhile.
+            # The process may have been suspended since the delivery, and the monotonic clock may have paused with it.
+            age_s = max(time.monotonic() - sent_at, time.time() - sent_at_wall)
+            if age_s > min(self.ack_timeout_s / 3, 2 * POLL_S) and not self._extend(entry):
+                self.due = {}
+            elif not self.is_stopping():
+                self._handle(entry)
+        if self.gate.owner is self:
+            self._settle()
+            self.gate.reopen(self)
+
+    def _finish_pull(self) -> None:
+        """Waits for an interrupted pull, to release its message. Behind a proxy, it would outlive its connection."""
+        if self.pull and self.pull.wait(POLL_S + WAIT_S) and not self.pull.error:
+            self.due = _release_all(self.pull.result())
+
+    def _settle(self, timeout: float | None = None) -> None:
+        while self.due:
+            try:
+                response = self._send("POST", {**self.due, "max": 0}, timeout)
+            except HTTPError as error:
+                if self._fall_back_to_nack(error):
+                    continue
+                raise
+            sent, self.due = self.due, {}
+            self._report(response, sent)
+
+    def _fall_back_to_nack(self, error: BaseException | None) -> bool:
+        """If an older node has caused the rejection of a snooze or a permanent nack, makes it an ordinary nack."""
+        # An older master rejects the unknown field with 400. A newer one returns 409 while a member is older.
+        if not (isinstance(error, HTTPError) and error.code in (400, 409)):
+            return False
+        if "snooze" in self.due:
+            [snooze] = self.due["snooze"]
+            text = "snoozed, but a node runs a version without snoozes"
+            self.due = {"nack": [{**snooze, "retryMs": min(snooze["retryMs"], RETRY_MS_MAX), "error": text}]}
+        elif not ("nack" in self.due and self.due["nack"][0].pop("permanent", False)):
+            return False
+        if not self.has_reported_old_node:
+            self.has_reported_old_node = True
+            with suppress(Warning):  # Under `-W error`, the worker would end.
+                self._warn(
+                    "a node runs an older version, so snoozes and permanent errors count as ordinary failed attempts, "
+                    "and a snooze lasts at most a day; upgrade all nodes"
+                )
+        return True
+
+    def _extend(self, entry: Delivery, timeout: float | None = None) -> bool:
+        """Restarts the ack timeout. Returns False if the delivery has expired."""
+        response = self._send("POST", {"extend": [entry["id"]], "max": 0}, timeout)
+        self._report(response, {})
+        return not response["expired"]
+
+    def _handle(self, entry: Delivery) -> None:
+        """Runs the handler and appends its result. Replaces the release in `due` with an ack, a nack or a snooze."""
+        cancellation, returned, done = threading.Event(), threading.Event(), threading.Event()
+        try:
+            threading.Thread(target=self._watch, args=(entry, cancellation, returned, done), daemon=True).start()
+            try:
+                value = self.runner.run(entry.copy(), cancellation)
+                returned.set()
+                if isinstance(value, (Snooze, PermanentError)):
+                    raise value  # An ack would lose the message.
+                if isinstance(value, type) and issubclass(value, (Snooze, PermanentError)):
+                    raise TypeError(f"the handler returned the class {value.__name__}; raise {value.__name__}(...)")
+                if isinstance(value, dict) and value.keys() & {"message", "messages"}:
+                    self._append_result(dict(value), entry)
+                elif not self.has_reported_ignored_work and (ignored := _describe_ignored_work(value)):
+                    self.has_reported_ignored_work = True
+                    with suppress(Warning):  # Under `-W error`, a nack would repeat the handler's work.
+                        self._warn(f"the handler of message {entry['seq']} returned {ignored}")
+                self.due = {"ack": [entry["id"]]}
+            except _Fatal as fatal:
+                raise fatal.args[0] from None
+            except BaseException as error:
+                is_clean_exit = isinstance(error, SystemExit) and not error.code and self.is_stopping()
+                if is_clean_exit or _is_interrupt(error):
+                    raise
+                is_cancelled = _is_cancellation(error)
+                if not (is_cancelled and self.is_stopping()):
+                    self._settle_raised(entry, error)
+                if not (is_cancelled or isinstance(error, Exception)):
+                    raise
+        finally:
+            done.set()
+
+    def _settle_raised(self, entry: Delivery, error: BaseException) -> None:
+        outcome = _find_outcome(error)
+        if isinstance(outcome, Snooze):
+            self.due = {"snooze": [{"id": entry["id"], "retryMs": outcome.ms}]}
+            return
+        nack: _Json = {"id": entry["id"], "error": _format_error(error)}
+        with suppress(Exception):  # The attribute may have any type.
+            if (retry_ms := _convert_to_ms(getattr(error, "retryMs", -1))) >= 0:
+                nack["retryMs"] = round(min(retry_ms, RETRY_MS_MAX))
+        if outcome is not None:
+            nack["permanent"] = True
+        self.due = {"nack": [nack]}
+        self._warn(f"attempt {entry['attempt']} of message {entry['seq']} failed: {nack['error']}")
+
+    def _watch(
+        self, entry: Delivery, cancellation: threading.Event, returned: threading.Event, done: threading.Event
+    ) -> None:
+        """Until `done`: extends the delivery, adopts a changed ack timeout, and reports a handler that hangs."""
+        began_at = extended_at = time.monotonic()
+        refresh_at = began_at + FIRST_REFRESH_S
+        cancel_at = float("inf")
+        has_warned = False
+        while not done.wait(min(TICK_S, self.ack_timeout_s / 6)):
+            now = time.monotonic()
+            # The next pull raises a lasting error. A filter may turn a warning into an exception.
+            with suppress(OSError, Warning):
+                if self.runner.timeout_ms is None and not returned.is_set():
+                    if self.is_stopping():
+                        cancel_at = min(cancel_at, now + STOP_GRACE_S)
+                    if now >= cancel_at:
+                        cancellation.set()
+                    if not has_warned and now >= min(began_at + self.ack_timeout_s, cancel_at):
+                        has_warned = True
+                        self._warn_throttled(
+                            "slow",
+                            f"the handler of message {entry['seq']} is still running after "
+                            f"{(now - began_at) * 1000:.0f} ms, and may hang; handlerTimeoutMs sets a limit",
+                        )
+                if now >= extended_at + self.ack_timeout_s / 3:
+                    extended_at = now - self.ack_timeout_s / 4  # If it fails, it is soon due again.
+                    is_extended = self._extend(entry, self.ack_timeout_s / 3)
+                    extended_at = now if is_extended else float("inf")
+                    if not is_extended and not returned.is_set():
+                        cancellation.set()
+                if now >= refresh_at:
+                    refresh_at = now + REFRESH_S
+                    self._send("GET", None, min(REFRESH_S, self.ack_timeout_s / 3))
+
+    def _append_result(self, fields: _Json, entry: Delivery) -> None:
+        """Returns when this result, or that of an earlier attempt, is committed, or when it is not to be appended."""
+        extra = sorted(map(str, fields.keys() - RESULT_FIELDS))
+        if fields.get("unless", {}) is None:
+            del fields["unless"]
+        if extra:
+            fields = {name: fields[name] for name in ("message", "messages", "tags", "unless") if name in fields}
+            if not self.has_reported_accident:
+                self.has_reported_accident = True
+                self._warn(
+                    f"the handler of message {entry['seq']} returned an object with fields that no result has "
+                    f"({', '.join(extra[:5])}). It is appended, unless it is invalid or this consumer would receive "
+                    "the same text again; return a dict with only message and tags, or None"
+                )
+        message = fields.pop("messages" if "messages" in fields else "message")
+        if isinstance(message, (list, tuple)) and not message and "message" not in fields:
+            return
+        give_up_at = float("inf")
+
+        def gives_up() -> bool:
+            nonlocal give_up_at
+            if self.is_stopping():
+                give_up_at = min(give_up_at, time.monotonic() + SETTLE_S)
+            return time.monotonic() >= give_up_at
+
+        token = _gives_up.set(gives_up)
+        try:
+            if not (extra and self._would_receive_again(entry["message"], message, fields.get("tags"))):
+                self._call_append(message, entry["idempotencyKey"], {**fields, "w": "majority"})
+        except _Stopped:
+            text = f"the worker has stopped, but no master confirmed its last result within {SETTLE_S} s"
+            raise _Fatal(TimeoutError(f"{text}; the message may be delivered again")) from None
+        except HTTPError as error:
+            if error.code in FATAL_STATUSES:
+                raise _Fatal(error) from None
+            # After a 422, an earlier attempt has stored another result, which is committed.
+            if error.code != 422 and not (extra and error.code in (400, 413)):
+                raise
+        except (TypeError, ValueError):
+            if not extra:
+                raise
+        finally:
+            _gives_up.reset(token)
+
+    def _call_append(self, message: Any, key: str, terms: _Json) -> None:
+        """Calls `append`, which a subclass may override, unless its signature does not take these arguments."""
+        try:
+            inspect.signature(self.log.append).bind(message, key, **terms)
+        except TypeError:
+            pass
+        else:
+            self.log.append(message, key, **terms)
+            return
+        timeout = terms.pop("timeout", None)
+        self.log._append(message, key, terms, timeout)
+
+    def _would_receive_again(self, text: str, message: object, tags: Any) -> bool:
+        """Whether the result has this text, with tags that match the consumer's filter."""
+        messages = message if isinstance(message, list) else [message]
+        return any(
+            one == text and any(set(wanted) <= set(its_tags or ()) for wanted in self.filter)
+            for one, its_tags in zip(messages, tags if _is_nested(tags or ()) else [tags] * len(messages))
+        )
+
+    def _send(self, method: str, fields: _Json | None = None, timeout: float | None = None, wait_s: float = 0) -> _Json:
+        """Sends the consumer's PUT or GET, or a pull (POST). Without `timeout`, retries until the worker stops."""
+        is_stopping = None if timeout else self.is_stopping
+        # An unresponsive node must leave time for the others before a delivery expires.
+        has_others = timeout and len(self.log.nodes) > 1
+        node_timeout_s = max(NODE_TIMEOUT_S_MIN, self.ack_timeout_s / 6) if has_others else float("inf")
+        attempts = _Attempts(
+            self.log, timeout, asked_wait_s=wait_s, is_stopping=is_stopping, node_timeout_s=node_timeout_s
+        )
+        path = _consumer_path(self.name) + ("/pull" if method == "POST" else "")
+        body = None if fields is None else json.dumps(fields).encode()
+        response: _Json = self.log._request(attempts, path, JSON if body else {}, body, method)[1]
+        if "ackTimeoutMs" in response:
+            self.ack_timeout_s = response["ackTimeoutMs"] / 1000
+            self.max_attempts = response.get("maxAttempts", 1)
+        return response
+
+    def _report(self, response: _Json, sent: _Json) -> None:
+        """Warns about the skipped messages, the stop and the expired ack in the response to a pull."""
+        had_stopped, self.has_reported_stop = self.has_reported_stop, "stopped" in response
+        if response.get("skipped"):
+            self._warn(f"retention removed {response['skipped']} unprocessed messages")
+        if response.get("stopped") and not had_stopped:
+            self._warn(response["stopped"])
+        # After a reset, earlier deliveries are expired too, but their acks were not late.
+        if set(sent.get("ack", ())) & (set(response["expired"]) - set(response.get("superseded", ()))):
+            text = "a message was acknowledged after the ack timeout, and may be processed twice"
+            self._warn_throttled("expired", text)
+
+    def _warn_throttled(self, kind: str, text: str) -> None:
+        if time.monotonic() >= self.warned_at.get(kind, float("-inf")) + WARNING_INTERVAL_S:
+            self.warned_at[kind] = time.monotonic()
+            self._warn(text)
+
+    def _warn(self, text: str) -> None:
+        _warn(f"consumer {self.name}: {text}")
+
+
+def _is_nested(tags: Iterable[object]) -> bool:
+    return any(isinstance(item, (list, tuple)) for item in tags)
+
+
+def _release_all(response: _Json) -> dict[str, list[Any]]:
+    return {"release": [entry["id"] for entry in response["messages"]]} if response["messages"] else {}
+
+
+def _describe_ignored_work(value: object) -> str | None:
+    """What is wrong with a value that is no result but looks like unfinished work; None for any other value."""
+    if isinstance(value, (map, filter)):
+        return "a lazy iterator, whose function the worker does not call; return list(...) of it"
+    # Without this module there is no future, and importing it would slow every start.
+    future = getattr(sys.modules.get("concurrent.futures"), "Future", ())
+    for item in value if isinstance(value, (list, tuple)) else [value]:
+        if isinstance(item, future):
+            return "a future, which the worker does not wait for; call its result()"
+        if inspect.isawaitable(item):
+            return "a list of awaitables, which the worker does not await; use asyncio.gather"
+        if isinstance(item, dict) and item.keys() & {"message", "messages"} and item.keys() <= RESULT_FIELDS:
+            return 'a list of results, which are not appended; return {"messages": [...]}'
+    return None
