@@ -204,7 +204,10 @@ class _Worker:
         try:
             threading.Thread(target=self._watch, args=(entry, cancellation, returned, done), daemon=True).start()
             try:
-                value = self.runner.run(entry.copy(), cancellation)
+                given = entry.copy()
+                if "tags" in entry:
+                    given["tags"] = list(entry["tags"])
+                value = self.runner.run(given, cancellation)
                 returned.set()
                 if isinstance(value, (Snooze, PermanentError)):
                     raise value  # An ack would lose the message.
@@ -282,16 +285,17 @@ class _Worker:
     def _append_result(self, fields: _Json, entry: Delivery) -> None:
         """Returns when this result, or that of an earlier attempt, is committed, or when it is not to be appended."""
         extra = sorted(map(str, fields.keys() - RESULT_FIELDS))
+        is_accident = bool(extra) and not _is_retagged(fields, entry)
         if fields.get("unless", {}) is None:
             del fields["unless"]
         if extra:
             fields = {name: fields[name] for name in ("message", "messages", "tags", "unless") if name in fields}
-            if not self.has_reported_accident:
+            if is_accident and not self.has_reported_accident:
                 self.has_reported_accident = True
                 self._warn(
                     f"the handler of message {entry['seq']} returned an object with fields that no result has "
                     f"({', '.join(extra[:5])}). It is appended, unless it is invalid or this consumer would receive "
-                    "the same text again; return a dict with only message and tags, or None"
+                    "the same message again; return a dict with only message and tags, or None"
                 )
         message = fields.pop("messages" if "messages" in fields else "message")
         if isinstance(message, (list, tuple)) and not message and "message" not in fields:
@@ -306,7 +310,7 @@ class _Worker:
 
         token = _gives_up.set(gives_up)
         try:
-            if not (extra and self._would_receive_again(entry["message"], message, fields.get("tags"))):
+            if not (is_accident and self._would_receive_again(entry, message, fields.get("tags"))):
                 self._call_append(message, entry["idempotencyKey"], {**fields, "w": "majority"})
         except _Stopped:
             text = f"the worker has stopped, but no master confirmed its last result within {SETTLE_S} s"
@@ -315,10 +319,10 @@ class _Worker:
             if error.code in FATAL_STATUSES:
                 raise _Fatal(error) from None
             # After a 422, an earlier attempt has stored another result, which is committed.
-            if error.code != 422 and not (extra and error.code in (400, 413)):
+            if error.code != 422 and not (is_accident and error.code in (400, 413)):
                 raise
         except (TypeError, ValueError):
-            if not extra:
+            if not is_accident:
                 raise
         finally:
             _gives_up.reset(token)
@@ -335,11 +339,13 @@ class _Worker:
         timeout = terms.pop("timeout", None)
         self.log._append(message, key, terms, timeout)
 
-    def _would_receive_again(self, text: str, message: object, tags: Any) -> bool:
-        """Whether the result has this text, with tags that match the consumer's filter."""
+    def _would_receive_again(self, entry: Delivery, message: object, tags: Any) -> bool:
+        """Whether the result has the entry's text, sets no other tags, and matches the consumer's filter."""
         messages = message if isinstance(message, list) else [message]
         return any(
-            one == text and any(set(wanted) <= set(its_tags or ()) for wanted in self.filter)
+            one == entry["message"]
+            and (tags is None or _has_same_tags(entry, its_tags))
+            and any(set(wanted) <= set(its_tags or ()) for wanted in self.filter)
             for one, its_tags in zip(messages, tags if _is_nested(tags or ()) else [tags] * len(messages))
         )
 
@@ -403,3 +409,13 @@ def _describe_ignored_work(value: object) -> str | None:
         if isinstance(item, dict) and item.keys() & {"message", "messages"} and item.keys() <= RESULT_FIELDS:
             return 'a list of results, which are not appended; return {"messages": [...]}'
     return None
+
+
+def _is_retagged(result: _Json, entry: Delivery) -> bool:
+    """Whether a result is the handler's entry with other tags, which is no accident."""
+    is_copy = result.get("idempotencyKey") == entry["idempotencyKey"]
+    return is_copy and result.get("tags") is not None and not _has_same_tags(entry, result["tags"])
+
+
+def _has_same_tags(entry: Delivery, tags: object) -> bool:
+    return isinstance(tags, (list, tuple)) and set(map(str, tags)) == set(entry.get("tags", ()))
