@@ -90,7 +90,7 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
     'A message that is not acknowledged in time is delivered again':
       'test/lib/consumers/consumer.test.ts: redelivers a message, and wakes a pull',
     'Workers get the messages of one key in order':
-      'test/client/consume.test.ts: shares the matches among workers, in order per key, with few requests',
+      'test/client/consume/consume.test.ts: shares the matches among workers, in order per key, with few requests',
     'A dead letter blocks only its own key':
       'test/lib/consumers/consumer.test.ts: blocks only the key of a dead letter, until that is acknowledged',
     'A failover repeats no acknowledged message':
@@ -98,7 +98,7 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
     'A pull waits for a majority':
       'test/lib/consumers/coordinator.test.ts: ends when a majority has its version',
     'A result is in the log exactly once':
-      'test/client/consume.test.ts: continues through a failover, with each result in the log once',
+      'test/client/consume/consume.test.ts: continues through a failover, with each result in the log once',
     'No message is delivered before it is due':
       'test/processes/consumers/delays.test.ts: a snooze keeps its due time through a failover',
     'A pause and a reset survive a crash':

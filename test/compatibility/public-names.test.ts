@@ -11,7 +11,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import * as client from '../../src/client.ts';
-import { PYTHON, skip } from '../client/python-support.ts';
+import { PYTHON, skip } from '../client/python/support.ts';
 import { ROOT, textOf } from '../docs/pages.ts';
 import {
   missingHistory,

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { bundle } from '../../tools/python/bundle.mjs';
-import { PYTHON, python, skip } from '../client/python-support.ts';
+import { PYTHON, python, skip } from '../client/python/support.ts';
 import { ROOT, textOf } from '../docs/pages.ts';
 import { DOCUMENT } from '../openapi/document.ts';
 import { CommandRun } from '../support/command.ts';

@@ -57,8 +57,8 @@ const RELEASE_ONLY = [
   'test/processes/storage/bounded-work.test.ts',
   'test/processes/storage/large-log.test.ts',
   // Long scenarios of faults.
-  'test/client/append-model.test.ts',
-  'test/client/elections.test.ts',
+  'test/client/append/model.test.ts',
+  'test/client/routing/elections.test.ts',
   'test/client/tags-race.test.ts',
   'test/processes/backup/crashes.test.ts',
   'test/processes/reads/last-without-master.test.ts',
@@ -70,10 +70,10 @@ const RELEASE_ONLY = [
   'test/streams/compaction.test.ts',
   'test/streams/faults.test.ts',
   // A client opens these streams only while its requests are fast, which takes long on a busy machine.
-  'test/client/bulk-stream.test.ts',
-  'test/client/pull-stream.test.ts',
+  'test/client/append/bulk-stream.test.ts',
+  'test/client/consume/pull-stream.test.ts',
   // The shared worker scenarios and the platform suite cover the main cases of these.
-  'test/client/python-consume.test.ts',
+  'test/client/python/consume.test.ts',
   'test/processes/backup/command.test.ts',
   'test/processes/testing/start-log.test.ts',
   // Less common programs and environments of earlier releases.

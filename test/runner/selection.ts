@@ -15,21 +15,21 @@ const LONG_SIMULATIONS = [
 /** Left out of `make test`: tests that start many processes or a browser, or that try many cases. */
 const SLOW = [
   'test/browser/',
-  'test/client/append-calls.test.ts',
-  'test/client/append-model.test.ts',
-  'test/client/append-order.test.ts',
-  'test/client/bulk-stream.test.ts',
+  'test/client/append/calls.test.ts',
+  'test/client/append/model.test.ts',
+  'test/client/append/order.test.ts',
+  'test/client/append/bulk-stream.test.ts',
   'test/client/cluster.test.ts',
-  'test/client/consume-reset.test.ts',
-  'test/client/consume.test.ts',
-  'test/client/elections.test.ts',
+  'test/client/consume/reset.test.ts',
+  'test/client/consume/consume.test.ts',
+  'test/client/routing/elections.test.ts',
   'test/client/examples.test.ts',
-  'test/client/pull-stream.test.ts',
-  'test/client/python-consume.test.ts',
-  'test/client/python.test.ts',
+  'test/client/consume/pull-stream.test.ts',
+  'test/client/python/consume.test.ts',
+  'test/client/python/python.test.ts',
   'test/client/tags-race.test.ts',
   'test/client/tags.test.ts',
-  'test/client/unreachable-master.test.ts',
+  'test/client/routing/unreachable-master.test.ts',
   'test/client/workers/',
   'test/compatibility/',
   'test/deploy/',
@@ -82,7 +82,7 @@ const DOCKER = ['test/deploy/docker.test.ts'];
 const SOAK = ['test/deploy/docker-variants.test.ts', 'test/deploy/git-address.test.ts'];
 
 /** Files that need their own process, because their timers keep running after the test, or are faked beside sockets. */
-const ISOLATED = ['test/lib/ui/', 'test/client/consume-fake-timers.test.ts'];
+const ISOLATED = ['test/lib/ui/', 'test/client/consume/fake-timers.test.ts'];
 
 /** The unit tests of the deterministic rules, which must cover them completely. */
 const CORE = ['test/lib/consumers/', 'test/lib/core/', 'test/lib/replication/backup-rules.test.ts'];

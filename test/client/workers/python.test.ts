@@ -2,7 +2,7 @@
 import { describe } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { CommandRun } from '../../support/command.ts';
-import { EXAMPLES, PYTHON, skip } from '../python-support.ts';
+import { EXAMPLES, PYTHON, skip } from '../python/support.ts';
 import { runScenarios } from './runner.ts';
 
 /** Without `-u`, Python 3.8 buffers its warnings until it exits. */

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { python, skip } from '../../client/python-support.ts';
+import { python, skip } from '../../client/python/support.ts';
 import { missingHistory, RELEASES, releasedPaths, releasedText } from '../../releases/history.ts';
 import { newDirectory } from '../../support/directory.ts';
 import { startRecovered } from '../../support/nodes/local.ts';

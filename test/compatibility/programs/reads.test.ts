@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { connect, createServer, type Socket } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import { ReplicatedLogClient } from '../../../src/client.ts';
-import { python, skip } from '../../client/python-support.ts';
+import { python, skip } from '../../client/python/support.ts';
 import {
   collected,
   disableHedging,
