@@ -47,7 +47,7 @@ export const DELAY_BUGS: Bugs = {
   'core/due-queue.ts': {
     'delays: the queue is not ordered by due time': {
       text: '(a.dueAt - b.dueAt || a.rank - b.rank) < 0',
-      replacement: 'a.message.seq < b.message.seq',
+      replacement: 'a.rank < b.rank',
       breaks: ['polls-wake'],
       test: ['consumers/consumer.test.ts', 'can set its own delay'],
     },
