@@ -881,6 +881,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/From'
         - $ref: '#/components/parameters/Limit'
+        - $ref: '#/components/parameters/Tags'
       responses:
         '200':
           description: The dead letters
@@ -908,6 +909,58 @@ paths:
         '503': { $ref: '#/components/responses/ConsumersUnavailable' }
         default: { $ref: '#/components/responses/AnyRequest' }
 
+  /consumers/{name}/pending:
+    parameters:
+      - $ref: '#/components/parameters/RequestId'
+      - $ref: '#/components/parameters/ConsumerName'
+    get:
+      tags: [master, secondary]
+      operationId: listPendingMessages
+      summary: List a consumer's pending messages
+      description: |
+        Returns the unfinished messages that the consumer has taken from the log, in log order. Acknowledging the `id` of a
+        retrying, snoozed or dead message discards it.
+      security: [{}, { apiToken: [] }]
+      parameters:
+        - $ref: '#/components/parameters/From'
+        - $ref: '#/components/parameters/Limit'
+        - $ref: '#/components/parameters/Tags'
+        - name: state
+          in: query
+          description: Only the messages in this state
+          schema: { $ref: '#/components/schemas/PendingState' }
+        - name: key
+          in: query
+          description: Only the pending message of this `orderBy` key, and those that are `blocked` behind it
+          schema: { $ref: '#/components/schemas/Tag' }
+      responses:
+        '200':
+          description: The pending messages
+          headers:
+            Cache-Control: { $ref: '#/components/headers/NoStore' }
+            Log-Committed: { $ref: '#/components/headers/LogCommittedAlways' }
+            Log-Id: { $ref: '#/components/headers/LogId' }
+            Log-Start: { $ref: '#/components/headers/LogStartAlways' }
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/PendingMessages' }
+              example:
+                messages:
+                  - id: Zk3vQ1x8TtLm0.17.6
+                    seq: 17
+                    message: Msg17
+                    attempt: 5
+                    idempotencyKey: Zk3vQ1x8TtLmh
+                    state: dead
+                    error: no such mailbox
+        '400': { $ref: '#/components/responses/BadConsumerRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '404': { $ref: '#/components/responses/NoSuchConsumer' }
+        '409': { $ref: '#/components/responses/ConsumerConflict' }
+        '421': { $ref: '#/components/responses/NotMaster' }
+        '503': { $ref: '#/components/responses/ConsumersUnavailable' }
+        default: { $ref: '#/components/responses/AnyRequest' }
+
   /consumers/{name}/retry:
     parameters:
       - $ref: '#/components/parameters/RequestId'
@@ -915,9 +968,9 @@ paths:
     post:
       tags: [master, secondary]
       operationId: retryDeadLetters
-      summary: Deliver dead letters again
+      summary: Deliver dead letters again, or delayed messages now
       description: |
-        Their attempts are counted from 1 again. A seq that is not a dead letter is ignored.
+        The attempts of a dead letter are counted from 1 again. A seq in any other state is ignored, unless `delayed` applies.
       security: [{}, { apiToken: [] }]
       requestBody:
         description: Up to 4 MiB. An absent body means `{}`.
@@ -1013,6 +1066,128 @@ paths:
         '507': { $ref: '#/components/responses/ConsumersNotStored' }
         default: { $ref: '#/components/responses/AnyRequest' }
 
+  /consumers/{name}/replay:
+    parameters:
+      - $ref: '#/components/parameters/RequestId'
+      - $ref: '#/components/parameters/ConsumerName'
+    post:
+      tags: [master, secondary]
+      operationId: replayConsumer
+      summary: Deliver messages again
+      description: |
+        Delivers every match from the target on again, or only those of one key. Unfinished messages before the target keep
+        their state. Workers keep running, and a paused consumer stays paused. Messages keep their `idempotencyKey`, unless
+        the request has `newKeys`. Returns once a majority has stored the replay, on disk where there are disks.
+      security: [{}, { apiToken: [] }]
+      parameters:
+        - name: Idempotency-Key
+          in: header
+          description: >-
+            1 to 255 printable ASCII characters. A retry with the key of one of this consumer's last 16 resets and replays
+            changes nothing.
+          schema: { type: string, pattern: '^[\x20-\x7e]+$' }
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: '#/components/schemas/ReplayRequest' }
+            example: { from: 1 }
+      responses:
+        '200': { $ref: '#/components/responses/ChangedConsumer' }
+        '400': { $ref: '#/components/responses/BadConsumerRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/TokenLacksRight' }
+        '404': { $ref: '#/components/responses/NoSuchConsumer' }
+        '405': { $ref: '#/components/responses/NotAtSecondary' }
+        '409': { $ref: '#/components/responses/ConsumerConflict' }
+        '410': { $ref: '#/components/responses/Trimmed' }
+        '413': { $ref: '#/components/responses/ContentTooLarge' }
+        '415': { $ref: '#/components/responses/UnsupportedMediaType' }
+        '421': { $ref: '#/components/responses/NotMaster' }
+        '422': { $ref: '#/components/responses/ResetKeyReused' }
+        '503': { $ref: '#/components/responses/ConsumersUnavailable' }
+        '507': { $ref: '#/components/responses/ConsumersNotStored' }
+        default: { $ref: '#/components/responses/AnyRequest' }
+
+  /consumers/{name}/replay-preview:
+    parameters:
+      - $ref: '#/components/parameters/RequestId'
+      - $ref: '#/components/parameters/ConsumerName'
+    get:
+      tags: [master, secondary]
+      operationId: previewConsumerReplay
+      summary: Count the messages that a replay would deliver again
+      description: |
+        Needs either `from` or `since`, as a replay does. Changes nothing.
+      security: [{}, { apiToken: [] }]
+      parameters:
+        - name: from
+          in: query
+          description: A seq
+          schema: { $ref: '#/components/schemas/Position' }
+          example: 1
+        - name: since
+          in: query
+          description: A time, as in `GET /messages`
+          schema: { type: string }
+        - name: key
+          in: query
+          description: Only the messages of this `orderBy` key
+          schema: { $ref: '#/components/schemas/Tag' }
+      responses:
+        '200':
+          description: What a replay would do now
+          headers:
+            Cache-Control: { $ref: '#/components/headers/NoStore' }
+            Log-Committed: { $ref: '#/components/headers/LogCommittedAlways' }
+            Log-Id: { $ref: '#/components/headers/LogId' }
+            Log-Start: { $ref: '#/components/headers/LogStartAlways' }
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/ReplayPreview' }
+              example: { from: 1, replayed: 5310 }
+        '400': { $ref: '#/components/responses/BadConsumerRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '404': { $ref: '#/components/responses/NoSuchConsumer' }
+        '409': { $ref: '#/components/responses/ConsumerConflict' }
+        '410': { $ref: '#/components/responses/Trimmed' }
+        '421': { $ref: '#/components/responses/NotMaster' }
+        '503': { $ref: '#/components/responses/ConsumersUnavailable' }
+        default: { $ref: '#/components/responses/AnyRequest' }
+
+  /consumers/{name}/filter:
+    parameters:
+      - $ref: '#/components/parameters/RequestId'
+      - $ref: '#/components/parameters/ConsumerName'
+    put:
+      tags: [master, secondary]
+      operationId: setConsumerFilter
+      summary: Replace a consumer's filter
+      description: |
+        The consumer keeps its position, its pending messages and its idempotency keys. The new filter decides every message
+        that is appended afterwards. Returns once a majority has stored it, on disk where there are disks.
+      security: [{}, { apiToken: [] }]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: '#/components/schemas/FilterRequest' }
+            example: { tags: [[paid], [refunded]] }
+      responses:
+        '200': { $ref: '#/components/responses/ChangedConsumer' }
+        '400': { $ref: '#/components/responses/BadConsumerRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/TokenLacksRight' }
+        '404': { $ref: '#/components/responses/NoSuchConsumer' }
+        '405': { $ref: '#/components/responses/NotAtSecondary' }
+        '409': { $ref: '#/components/responses/ConsumerConflict' }
+        '413': { $ref: '#/components/responses/ContentTooLarge' }
+        '415': { $ref: '#/components/responses/UnsupportedMediaType' }
+        '421': { $ref: '#/components/responses/NotMaster' }
+        '503': { $ref: '#/components/responses/ConsumersUnavailable' }
+        '507': { $ref: '#/components/responses/ConsumersNotStored' }
+        default: { $ref: '#/components/responses/AnyRequest' }
+
   /consumers/{name}/reset:
     parameters:
       - $ref: '#/components/parameters/RequestId'
@@ -1030,8 +1205,8 @@ paths:
         - name: Idempotency-Key
           in: header
           description: >-
-            1 to 255 printable ASCII characters. A retry with the key of one of this consumer's last 16 resets changes
-            nothing.
+            1 to 255 printable ASCII characters. A retry with the key of one of this consumer's last 16 resets and replays
+            changes nothing.
           schema: { type: string, pattern: '^[\x20-\x7e]+$' }
       requestBody:
         required: true
@@ -2954,7 +3129,7 @@ components:
       description: >-
         Nothing was changed. Only `PUT` gets `consumer-differs` and `too-many-consumers`. Any request gets `old-member` if
         the master runs a version without consumers. So does a consumer's first delay, snooze, permanent nack, pause or
-        reset while any member runs a version without them.
+        reset, and any replay or new filter, while any member runs a version without them.
       headers:
         Cache-Control: { $ref: '#/components/headers/Uncached' }
         Log-Committed: { $ref: '#/components/headers/LogCommitted' }
@@ -3444,8 +3619,11 @@ components:
           description: Messages that were acknowledged since the consumer's creation; it may fall back after a crash
           $ref: '#/components/schemas/Count'
         paused: { type: boolean }
+        filterChanges:
+          description: How often the filter was replaced; absent if never
+          $ref: '#/components/schemas/Count'
         stopped:
-          description: Why the consumer delivers nothing; present only at the limit of 10,000 dead letters
+          description: Why the consumer delivers nothing new; present only at a limit of dead letters or pending messages
           type: string
     ConsumerList:
       type: object
@@ -3596,6 +3774,81 @@ components:
         messages:
           type: array
           items: { $ref: '#/components/schemas/DeadLetter' }
+    PendingMessage:
+      description: A blocked message has no `id`. A node that cannot read the entry omits its fields.
+      type: object
+      required: [seq, attempt, state]
+      properties:
+        id: { $ref: '#/components/schemas/DeliveryId' }
+        seq: { $ref: '#/components/schemas/Position' }
+        time: { $ref: '#/components/schemas/EntryTime' }
+        tags: { $ref: '#/components/schemas/EntryTags' }
+        message: { $ref: '#/components/schemas/Message' }
+        attempt:
+          description: The attempts so far
+          $ref: '#/components/schemas/Count'
+        idempotencyKey:
+          description: >-
+            The same in every attempt, and different for every consumer. A result that is appended under this key is
+            stored exactly once.
+          type: string
+        state: { $ref: '#/components/schemas/PendingState' }
+        key:
+          description: Its `orderBy` key
+          $ref: '#/components/schemas/Tag'
+        dueAt:
+          description: When a retrying or snoozed message is delivered again
+          $ref: '#/components/schemas/EntryTime'
+        error:
+          description: The last error of a nacked message or a dead letter; empty if there was none, or no room for it
+          type: string
+    PendingMessages:
+      type: object
+      required: [messages]
+      properties:
+        messages:
+          type: array
+          items: { $ref: '#/components/schemas/PendingMessage' }
+    PendingState:
+      type: string
+      enum: [ready, in-flight, retrying, snoozed, dead, blocked]
+    ReplayRequest:
+      type: object
+      additionalProperties: false
+      oneOf: [{ required: [from] }, { required: [since] }]
+      properties:
+        from:
+          description: The first seq to deliver again, at most the log's length plus 1
+          $ref: '#/components/schemas/Position'
+        since:
+          description: A time as in `GET /messages`, such as `10m`, at most a minute ahead
+          type: string
+        key:
+          description: Replays only this `orderBy` key, such as `order:17`; not with `newKeys`
+          $ref: '#/components/schemas/Tag'
+        newKeys:
+          description: Gives the messages from the target on a new `idempotencyKey`
+          type: boolean
+    ReplayPreview:
+      type: object
+      required: [from, replayed]
+      properties:
+        from:
+          description: The seq of the target
+          $ref: '#/components/schemas/Position'
+        replayed:
+          description: Messages that would be delivered again, counted up to 100,000
+          $ref: '#/components/schemas/Count'
+    FilterRequest:
+      type: object
+      additionalProperties: false
+      required: [tags]
+      properties:
+        tags:
+          description: The new filter; null for all messages
+          anyOf:
+            - $ref: '#/components/schemas/Filter'
+            - { type: 'null' }
     ResetRequest:
       type: object
       additionalProperties: false
@@ -3615,8 +3868,7 @@ components:
           description: Whether every message gets a new `idempotencyKey`, so that its result is appended again
           type: boolean
     ResetPreview:
-      description: >-
-        Both counts end at 100,000. With `orderBy`, they are estimates if the position is among the unfinished messages.
+      description: Both counts end at 100,000
       type: object
       required: [from, replayed, dropped]
       properties:
@@ -3634,16 +3886,22 @@ components:
       additionalProperties: false
       properties:
         seqs:
-          description: The dead letters to deliver again; by default all
+          description: Only the messages at these seqs; by default all
           type: array
           maxItems: 10000
           items: { $ref: '#/components/schemas/Position' }
+        tags:
+          description: Only the messages that match this filter
+          $ref: '#/components/schemas/Filter'
+        delayed:
+          description: Also makes retrying and snoozed messages due now. They keep their count of attempts.
+          type: boolean
     Retried:
       type: object
       required: [retried]
       properties:
         retried:
-          description: How many dead letters will be delivered again
+          description: How many messages will be delivered again
           $ref: '#/components/schemas/Count'
 
     Member:
@@ -4341,6 +4599,9 @@ components:
         features:
           description: On the routes of consumers, so that a client can recognize a node that is too old for its request
           $ref: '#/components/schemas/Features'
+        reason:
+          description: For a request that does not fit the consumer, the same as `detail`
+          type: string
         limit:
           description: For a `delayMs` that retention would overtake, the value of `RETAIN_MS`
           $ref: '#/components/schemas/Count'

@@ -11,7 +11,7 @@
 import { DamagedError } from '../core/log/cold-log.ts';
 import type { TagFilter } from '../core/tags/tags.ts';
 import { Cursor } from './cursor.ts';
-import type { Delivery, DeliveryId, Settled, Settlement } from './delivery.ts';
+import type { Delivery, DeliveryId, Settled, Settlement, Snooze } from './delivery.ts';
 import { DEAD_MAX, ERROR_LENGTH_MAX, OPEN_MAX } from './limits.ts';
 import type { MeteredLog } from './metered-log.ts';
 import { NO_SUCCESSOR, OrderKeys } from './order-keys.ts';
@@ -19,9 +19,11 @@ import { Schedule } from './schedule.ts';
 import { computeRetryDelay } from './settings.ts';
 import {
   type ConsumerState,
+  createOpenMessage,
   DEAD,
   DELAYED,
   findFloor,
+  findRound,
   IN_FLIGHT,
   type OpenMessage,
   READY,
@@ -35,11 +37,13 @@ export interface ConsumerHost {
   deriveIdPrefix(state: ConsumerState, seq: number): string;
   /** Whether a consumer with this many open messages may open another. */
   mayOpen(open: number): boolean;
-  /** Whether the errors of all dead letters leave room for one of this length. */
-  mayKeepError(length: number): boolean;
+  /** Whether there is room for an error of this length. For a dead letter, drops other errors to make it. */
+  makeErrorRoom(length: number, isDead: boolean): boolean;
+  /** Called for each snooze that takes effect. */
+  snoozed(consumer: Consumer, snooze: Snooze, now: number): void;
   /** Adds to the number of open messages of all consumers; negative to subtract. */
   addOpen(count: number): void;
-  /** Adds to the length of the errors of all dead letters; negative to subtract. */
+  /** Adds to the length of the errors of all consumers; negative to subtract. */
   addErrorLength(length: number): void;
   /** Requests a call of `expire` at this time or earlier, in ms. */
   scheduleTick(at: number): void;
@@ -58,7 +62,9 @@ export class Consumer {
   readonly listeners = new Set<() => void>();
   /** The functions that end the named long polls. */
   readonly polls = new Map<string, () => void>();
-  readonly #cursor: Cursor;
+  /** Counts the changes after which the consumer's messages must be searched again. */
+  moves = 0;
+  #cursor: Cursor;
   readonly #host: ConsumerHost;
   #ready = new Set<OpenMessage>();
   /** The last of the ready messages that were sorted by seq; null once it has left them. */
@@ -67,7 +73,9 @@ export class Consumer {
    * The ack deadlines. All messages have the same timeout, so insertion order is deadline order.
    */
   readonly #inFlight = new Map<OpenMessage, number>();
-  #schedule: Schedule;
+  readonly #schedule: Schedule;
+  /** The delayed messages that have an error. */
+  readonly #retryErrors = new Set<OpenMessage>();
   /**
    * Whether to open a new message before the next delivery. Set after each delivery of a snoozed message,
    * because no attempt limit ends its snoozes, and they could otherwise keep the workers busy forever.
@@ -79,7 +87,7 @@ export class Consumer {
   /** The open messages that have a pending ack. They do not time out. */
   readonly #acked = new Set<OpenMessage>();
   /** Null without `orderBy`. */
-  #orderKeys: OrderKeys | null;
+  #orderKeys: OrderKeys | null = null;
 
   constructor(state: ConsumerState, host: ConsumerHost, now: number) {
     this.state = state;
@@ -89,7 +97,7 @@ export class Consumer {
     this.#schedule = new Schedule(state, now);
     for (const message of [...state.open.values()].sort((a, b) => a.seq - b.seq)) {
       host.addOpen(1);
-      host.addErrorLength(message.error.length);
+      if (message.error !== '') this.#countError(message);
       // The table does not record why an attempt has failed.
       if (message.status === READY && message.attempts > 0) this.#timedOut.add(message);
       this.#enter(message, now);
@@ -98,7 +106,14 @@ export class Consumer {
 
   #createOrderKeys(): OrderKeys | null {
     const { orderBy } = this.state.settings;
-    return orderBy === null ? null : new OrderKeys(this.state, orderBy, this.filter);
+    return orderBy === null
+      ? null
+      : new OrderKeys(this.state, orderBy, this.filter, this.#orderKeys);
+  }
+
+  /** The seq of this key's open message, if any. Requires `orderBy`. */
+  findOpenSeq(key: string, log: MeteredLog): number | undefined {
+    return (this.#orderKeys as OrderKeys).findOpenSeq(key, log);
   }
 
   /** Null if every message matches. */
@@ -116,7 +131,7 @@ export class Consumer {
    * waits for an earlier match to be due.
    */
   get isBlocked(): boolean {
-    return !this.#mayDeliver || !this.#mayOpen || this.#schedule.holdsNextMatch;
+    return !this.#mayDeliver || !this.mayOpen || this.#schedule.holdsNextMatch;
   }
 
   get #mayDeliver(): boolean {
@@ -124,7 +139,7 @@ export class Consumer {
     return !paused && !this.isStopped && this.#inFlight.size < settings.maxInFlight;
   }
 
-  get #mayOpen(): boolean {
+  get mayOpen(): boolean {
     const { size } = this.state.open;
     return size < OPEN_MAX && this.#host.mayOpen(size);
   }
@@ -148,7 +163,10 @@ export class Consumer {
         this.#timedOut.delete(message);
         const delayMs = retryMs ?? computeRetryDelay(this.state.settings, message.attempts);
         if (isPermanent || !this.#hasAttempts(message)) this.#moveToDead(message, error, now);
-        else this.#postpone(message, delayMs, now, time);
+        else {
+          this.#postpone(message, delayMs, now, time);
+          if (delayMs > 0) this.#setError(message, error);
+        }
       });
     }
     for (const { id, retryMs } of snooze) {
@@ -157,6 +175,7 @@ export class Consumer {
         message.attempts -= 1;
         message.snoozedUntil = Math.ceil(time + retryMs);
         this.#postpone(message, retryMs, now, time);
+        this.#host.snoozed(this, { id, retryMs }, now);
       });
     }
     for (const id of extend) inFlight(id, (message) => this.#restartTimeout(message, now));
@@ -177,18 +196,19 @@ export class Consumer {
   }
 
   #ack(id: DeliveryId, { expired, pendingAcks }: Settled): void {
-    if (!this.isOwn(id)) {
+    const message = this.state.open.get(id.seq);
+    if (!this.isOwn(id) || isReplayed(message, id)) {
       expired.push(id);
       return;
     }
-    const message = this.state.open.get(id.seq);
     // After a crash of a majority, the table may be older than the delivery.
     const isAhead = id.seq >= this.state.next;
     if (isAhead) expired.push(id);
     if (isAhead || this.#orderKeys !== null) pendingAcks.push(id);
     if (message === undefined) return;
-    const isAwaited = message.status === IN_FLIGHT || message.status === DEAD;
-    if (!isAwaited || message.serial !== id.serial) expired.push(id);
+    // A delayed message is discarded by the id of its next delivery; see `pending.ts`.
+    const awaited = message.serial + (message.status === DELAYED ? 1 : 0);
+    if (message.status === READY || id.serial !== awaited) expired.push(id);
     if (this.#orderKeys !== null) this.#acked.add(message);
     else {
       this.#close(message);
@@ -212,20 +232,21 @@ export class Consumer {
           if (!expired.includes(id)) expired.push(id);
           continue;
         }
-        while (state.next <= id.seq && id.seq <= committed && this.#mayOpen) {
+        while (state.next <= id.seq && id.seq <= committed && this.mayOpen) {
           const seq = this.#cursor.seek(id.seq, log);
           if (seq !== undefined) this.#passMatch(seq, log);
           // Only afterwards, so that every turn makes progress.
           log.spend(1);
         }
         const message = state.open.get(id.seq);
-        if (message !== undefined) {
+        if (message !== undefined && !isReplayed(message, id)) {
           this.#finish(message, 0, log);
           state.acked += 1;
           continue;
         }
-        // An earlier message of its key is delivered again, and this one must follow it.
-        if (this.#orderKeys?.isWaiting(id.seq, log) && !expired.includes(id)) expired.push(id);
+        // It is replayed, or must follow an earlier message of its key that is delivered again.
+        const isRepeated = message !== undefined || this.#orderKeys?.isWaiting(id.seq, log);
+        if (isRepeated && !expired.includes(id)) expired.push(id);
       }
     } catch (error) {
       if (error instanceof DamagedError)
@@ -243,7 +264,7 @@ export class Consumer {
   }
 
   #hasNew(committed: number): boolean {
-    return this.#mayOpen && !this.#schedule.holdsNextMatch && this.state.next <= committed;
+    return this.mayOpen && !this.#schedule.holdsNextMatch && this.state.next <= committed;
   }
 
   /**
@@ -339,6 +360,30 @@ export class Consumer {
     return count;
   }
 
+  /** Makes the nacked and snoozed messages at `seqs` due now. Returns how many. */
+  expedite(seqs: readonly number[], now: number, time: number): number {
+    let count = 0;
+    for (const seq of seqs) {
+      const message = this.state.open.get(seq);
+      if (message?.status !== DELAYED) continue;
+      message.snoozedUntil = Math.min(message.snoozedUntil, Math.ceil(time));
+      this.#move(message, READY, now);
+      count += 1;
+    }
+    this.wake();
+    return count;
+  }
+
+  /** Drops errors of retrying messages, oldest first, while `isNeeded`. */
+  dropRetryErrors(isNeeded: () => boolean): void {
+    for (const message of this.#retryErrors) {
+      if (!isNeeded()) return;
+      this.#host.changed(this);
+      this.changedSeqs.add(message.seq);
+      this.#clearError(message);
+    }
+  }
+
   /**
    * Returns the number of skipped matches that no pull has reported yet, and marks them as
    * reported.
@@ -363,16 +408,27 @@ export class Consumer {
   }
 
   /**
-   * Call after a reset has replaced the position and the open messages. The consumer itself stays, so that
-   * its long polls keep waiting.
+   * Call after a reset, a replay or a new filter has been stored. The consumer itself stays, so that its long
+   * polls keep waiting, and the open messages that remain keep their timers.
+   * @param previous the open messages before that change
    */
-  restart(now: number): void {
-    for (const set of [this.changedSeqs, this.#ready, this.#inFlight, this.#acked]) set.clear();
-    this.#lastSorted = null;
-    this.#dead = 0;
-    this.#schedule = new Schedule(this.state, now);
+  restart(previous: ConsumerState['open'], now: number): void {
+    const { state } = this;
+    for (const [seq, message] of previous) {
+      if (state.open.get(seq) === message) continue;
+      this.#leave(message);
+      this.#acked.delete(message);
+    }
+    for (const [seq, message] of state.open)
+      if (previous.get(seq) !== message) this.#enter(message, now);
+    this.#host.addOpen(state.open.size - previous.size);
+    this.#host.changed(this);
+    this.changedSeqs.clear();
+    this.moves += 1;
+    this.#schedule.forgetNextMatch();
+    this.#cursor = new Cursor(state, () => this.#host.changed(this));
     this.#orderKeys = this.#createOrderKeys();
-    this.#cursor.jumpTo(this.state.next);
+    this.wake();
   }
 
   wake(): void {
@@ -481,6 +537,7 @@ export class Consumer {
     this.#cursor.jumpTo(isRestarted ? start : Math.max(start, state.next));
     if (isRestarted) {
       state.waiting = 0;
+      this.moves += 1;
       this.#schedule.forgetNextMatch();
       this.#orderKeys = this.#createOrderKeys();
     }
@@ -499,15 +556,7 @@ export class Consumer {
   }
 
   #open(seq: number): void {
-    const message = {
-      seq,
-      status: READY,
-      attempts: 0,
-      serial: 0,
-      error: '',
-      dueAt: 0,
-      snoozedUntil: 0,
-    };
+    const message = createOpenMessage(seq, this.state.reset?.round);
     this.state.open.set(seq, message);
     this.#host.addOpen(1);
     this.changedSeqs.add(seq);
@@ -555,9 +604,26 @@ export class Consumer {
     // A dead letter has an id of its own, so that a late ack of its delivery is reported as
     // expired.
     message.serial += 1;
+    this.#setError(message, error);
+  }
+
+  #setError(message: OpenMessage, error: string): void {
+    const isDead = message.status === DEAD;
     const text = error.slice(0, ERROR_LENGTH_MAX).toWellFormed();
-    message.error = this.#host.mayKeepError(text.length) ? text : NOT_KEPT;
+    if (this.#host.makeErrorRoom(text.length, isDead)) message.error = text;
+    else if (isDead) message.error = NOT_KEPT;
+    if (message.error !== '') this.#countError(message);
+  }
+
+  #countError(message: OpenMessage): void {
     this.#host.addErrorLength(message.error.length);
+    if (message.status !== DEAD) this.#retryErrors.add(message);
+  }
+
+  #clearError(message: OpenMessage): void {
+    this.#host.addErrorLength(-message.error.length);
+    this.#retryErrors.delete(message);
+    message.error = '';
   }
 
   #restartTimeout(message: OpenMessage, now: number): void {
@@ -578,11 +644,8 @@ export class Consumer {
     this.#schedule.queue.delete(message);
     if (message.status === READY) this.#leaveReady(message);
     else if (message.status === IN_FLIGHT) this.#inFlight.delete(message);
-    else if (message.status === DEAD) {
-      this.#dead -= 1;
-      this.#host.addErrorLength(-message.error.length);
-      message.error = '';
-    }
+    else if (message.status === DEAD) this.#dead -= 1;
+    if (message.error !== '') this.#clearError(message);
   }
 
   #leaveReady(message: OpenMessage): void {
@@ -599,4 +662,9 @@ export class Consumer {
       this.#host.scheduleTick(deadline);
     } else this.#schedule.queue.set(message, message.dueAt);
   }
+}
+
+/** Whether a replay has opened the message again since this delivery. */
+function isReplayed(message: OpenMessage | undefined, id: DeliveryId): boolean {
+  return message !== undefined && findRound(message) !== findRound(id);
 }

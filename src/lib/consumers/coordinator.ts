@@ -14,7 +14,7 @@ import { damageRejection, type Rejection } from '../core/rejection.ts';
 import { NO_VERSION } from '../core/side-table.ts';
 import { BackgroundWork } from './background-work.ts';
 import { Consumer, type ConsumerHost } from './consumer.ts';
-import type { Settlement } from './delivery.ts';
+import type { Settlement, Snooze } from './delivery.ts';
 import { deriveIdPrefix, isOpenIdempotencyKey } from './idempotency-keys.ts';
 import {
   CONSUMERS_MAX,
@@ -22,6 +22,8 @@ import {
   TABLE_ERRORS_LENGTH_MAX,
   TABLE_OPEN_MAX,
 } from './limits.ts';
+import type { MeteredLog } from './metered-log.ts';
+import type { ReplayPlan } from './replay.ts';
 import type { ConsumerReplica } from './replica.ts';
 import { buildReset, findEarlierReset, type ResetRequest, resolveTarget } from './reset.ts';
 import {
@@ -30,6 +32,7 @@ import {
   findFixedDifference,
   pickChangeable,
   type SettingsRequest,
+  type SortedFilter,
   type TableFeature,
 } from './settings.ts';
 import { type ConsumerState, DEAD, listNeededFeatures } from './state.ts';
@@ -37,10 +40,13 @@ import { encodeDefinition } from './stored-definition.ts';
 import { newState } from './table.ts';
 import { TableFeed } from './table-feed.ts';
 import { TrimGate } from './trim-gate.ts';
+import { Warnings } from './warnings.ts';
 
 /** How many of the log's newest epochs the table records. */
 const EPOCHS_KEPT = 32;
 const DISK_FULL: Rejection = { kind: 'rejected', problem: 'disk-full' };
+const KEY_REUSED: Rejection = { kind: 'rejected', problem: 'reset-key-reused' };
+const LACKS_REPLAY: Rejection = { kind: 'rejected', problem: 'old-member', feature: 'replay' };
 
 export type ReplicatedEnd = 'acked' | 'timeout' | 'fenced' | 'stopping';
 
@@ -64,6 +70,7 @@ export class Coordinator implements MasterService, ConsumerHost {
   readonly #host: ServiceHost;
   readonly #consumers = new Map<string, Consumer>();
   readonly #background: BackgroundWork;
+  readonly #warnings: Warnings;
   #leadership: Prepare | null = null;
   /** The first seq of this master's epoch. No other master has delivered the entries from there on. */
   #firstOwnSeq = 1;
@@ -81,6 +88,7 @@ export class Coordinator implements MasterService, ConsumerHost {
     this.#host = host;
     this.feed = new TableFeed(replica.table);
     this.#background = new BackgroundWork(replica);
+    this.#warnings = new Warnings(host, replica.ages);
     this.trimGate = new TrimGate(replica, this.#consumers, this.feed, this.#background, (own) =>
       host.replicated(own),
     );
@@ -201,22 +209,14 @@ export class Coordinator implements MasterService, ConsumerHost {
   reset(consumer: Consumer, request: ResetRequest, now: number): Rejection | null {
     const { state } = consumer;
     const earlier = findEarlierReset(state, request);
-    if (earlier === 'applied') return this.#confirmUnchanged(consumer);
-    if (earlier === 'reused') return { kind: 'rejected', problem: 'reset-key-reused' };
+    if (earlier !== null)
+      return earlier === 'applied' ? this.#confirmUnchanged(consumer) : KEY_REUSED;
     const next = unlessDamaged(() => resolveTarget(request.target, this.#replica), damageRejection);
     if (typeof next !== 'number') return next;
     const { open } = state;
     const previous = consumer.floor;
-    // After the move, an upgrade of the keys could not tell which messages were delivered with the old ones.
-    const epochKeysFrom = state.epochKeysFrom ?? this.#findFirstUndelivered(state);
-    const rejection = this.#redefine(consumer, {
-      ...buildReset(state, request, next),
-      epochKeysFrom,
-    });
+    const rejection = this.#move(consumer, buildReset(state, request, next), now);
     if (rejection !== null) return rejection;
-    this.#subtractOpen(open);
-    consumer.restart(now);
-    consumer.wake();
     const dropped = [...open.values()].filter(({ seq, status }) => seq < next && status === DEAD);
     const fields = {
       from: previous,
@@ -226,6 +226,62 @@ export class Coordinator implements MasterService, ConsumerHost {
     };
     this.#logDefinition('consumer-reset', state.name, fields);
     return null;
+  }
+
+  /** Delivers messages again. A repeated request changes nothing. May throw `Paused` or a `DamagedError`. */
+  replay(consumer: Consumer, plan: ReplayPlan, now: number, log: MeteredLog): Rejection | null {
+    const { state } = consumer;
+    const { request } = plan;
+    const repeat = findEarlierReset(state, request);
+    if (repeat !== null)
+      return repeat === 'applied' ? this.#confirmUnchanged(consumer) : KEY_REUSED;
+    if (!this.#host.supports('replay')) return LACKS_REPLAY;
+    const from = plan.resolve(state, this.#replica);
+    if (typeof from !== 'number') return from;
+    const fields = plan.build(consumer, from, this.#replica.committed, log);
+    const rejection = 'problem' in fields ? fields : this.#move(consumer, fields, now);
+    if (rejection !== null) return rejection;
+    const { orderKey: key, hasNewKeys: newKeys } = request;
+    this.#logDefinition('consumer-replayed', state.name, {
+      from,
+      newKeys,
+      ...(key !== null && { key }),
+    });
+    return null;
+  }
+
+  /** Replaces the filter. The consumer keeps its position and its open messages. */
+  setFilter(consumer: Consumer, tags: SortedFilter | null, now: number): Rejection | null {
+    const { name, open, settings: before, filterChanges = 0 } = consumer.state;
+    if (!this.#host.supports('replay')) return LACKS_REPLAY;
+    const settings = { ...before, tags };
+    if (findFixedDifference(before, settings) === undefined)
+      return this.#confirmUnchanged(consumer);
+    const uncounted = { countedTo: 0, ahead: 0, waiting: null };
+    const rejection = this.#redefine(consumer, {
+      settings,
+      filterChanges: filterChanges + 1,
+      ...uncounted,
+    });
+    if (rejection !== null) return rejection;
+    this.#restart(consumer, open, now);
+    this.#logDefinition('consumer-changed', name, { from: { tags: before.tags }, to: { tags } });
+    return null;
+  }
+
+  #move(consumer: Consumer, fields: Partial<ConsumerState>, now: number): Rejection | null {
+    const { state } = consumer;
+    const { open } = state;
+    // After the move, an upgrade of the keys could not tell which messages were delivered with the old ones.
+    const epochKeysFrom = state.epochKeysFrom ?? this.#findFirstUndelivered(state);
+    const rejection = this.#redefine(consumer, { ...fields, epochKeysFrom });
+    if (rejection === null) this.#restart(consumer, open, now);
+    return rejection;
+  }
+
+  #restart(consumer: Consumer, previous: ConsumerState['open'], now: number): void {
+    consumer.restart(previous, now);
+    this.#background.add(consumer);
   }
 
   /**
@@ -263,7 +319,13 @@ export class Coordinator implements MasterService, ConsumerHost {
     if (rejection !== null) return rejection;
     // The pending changes describe the state before this one.
     this.feed.endVersion();
-    const before = { epochKeysFrom: undefined, paused: undefined, reset: undefined, ...state };
+    const before = {
+      epochKeysFrom: undefined,
+      paused: undefined,
+      reset: undefined,
+      filterChanges: undefined,
+      ...state,
+    };
     Object.assign(state, after);
     if (this.#define(() => {})) return null;
     Object.assign(state, before);
@@ -422,7 +484,15 @@ export class Coordinator implements MasterService, ConsumerHost {
     this.#timerAt = Number.POSITIVE_INFINITY;
     this.#endWaits('timeout', ({ deadline }) => deadline <= now);
     for (const { deadline } of this.#waits) this.scheduleTick(deadline);
-    for (const consumer of this.#consumers.values()) consumer.expire(now);
+    for (const consumer of this.#consumers.values()) {
+      consumer.expire(now);
+      this.checkStop(consumer, now);
+    }
+  }
+
+  /** Logs a warning if the consumer has just reached a limit. */
+  checkStop(consumer: Consumer, now: number): void {
+    this.#warnings.checkStop(consumer, this.#open, now);
   }
 
   // --- for the consumers -----------------------------------------------------------------------
@@ -440,8 +510,15 @@ export class Coordinator implements MasterService, ConsumerHost {
     return open < OPEN_GUARANTEED || this.#open < TABLE_OPEN_MAX;
   }
 
-  mayKeepError(length: number): boolean {
-    return this.#errorsLength + length <= TABLE_ERRORS_LENGTH_MAX;
+  makeErrorRoom(length: number, isDead: boolean): boolean {
+    const isFull = () => this.#errorsLength + length > TABLE_ERRORS_LENGTH_MAX;
+    if (isDead && isFull())
+      for (const consumer of this.#consumers.values()) consumer.dropRetryErrors(isFull);
+    return !isFull();
+  }
+
+  snoozed(consumer: Consumer, snooze: Snooze, now: number): void {
+    this.#warnings.checkSnooze(consumer, snooze, now);
   }
 
   addOpen(count: number): void {

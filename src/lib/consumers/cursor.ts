@@ -3,9 +3,10 @@
  * is counted once, and subtracted when the position passes it, so the backlog is known without a search.
  */
 
-import { TagFilter } from '../core/tags/tags.ts';
+import type { TagFilter } from '../core/tags/tags.ts';
 import { BACKLOG_MAX } from './limits.ts';
 import type { MeteredLog } from './metered-log.ts';
+import { createFilter } from './settings.ts';
 import type { ConsumerState } from './state.ts';
 
 /** The most matches that one step of a search returns. */
@@ -22,8 +23,7 @@ export class Cursor {
 
   /** @param onChange is called before each change of `state` */
   constructor(state: ConsumerState, onChange: () => void) {
-    const { tags } = state.settings;
-    this.filter = tags && new TagFilter(tags);
+    this.filter = createFilter(state.settings);
     this.#state = state;
     this.#onChange = onChange;
   }

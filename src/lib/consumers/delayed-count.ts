@@ -7,6 +7,7 @@
 import type { TagFilter } from '../core/tags/tags.ts';
 import { BACKLOG_MAX } from './limits.ts';
 import type { MeteredLog } from './metered-log.ts';
+import type { SortedFilter } from './settings.ts';
 import { type ConsumerState, DELAYED, READY } from './state.ts';
 
 const counts = new WeakMap<ConsumerState, DelayedCount>();
@@ -20,6 +21,8 @@ export class DelayedCount {
   #from = 0;
   #end = 0;
   #matches = 0;
+  /** The filter for which they are counted. */
+  #tags: SortedFilter | null = null;
 
   private constructor(state: ConsumerState) {
     this.#state = state;
@@ -46,11 +49,13 @@ export class DelayedCount {
   complete(filter: TagFilter | null, committed: number, log: MeteredLog): void {
     const start = this.#findWindowStart(log);
     if (filter === null) return;
-    const mustRestart = start < this.#from || this.#from < log.log.start;
+    const { tags } = this.#state.settings;
+    const mustRestart = tags !== this.#tags || start < this.#from || this.#from < log.log.start;
     if (mustRestart || start - this.#from >= this.#end - start) {
       this.#from = start;
       this.#end = start;
       this.#matches = 0;
+      this.#tags = tags;
     }
     while (this.#from < start) {
       const [seqs, searchedTo] = log.search(filter, this.#from, start - 1, BACKLOG_MAX);

@@ -1,7 +1,7 @@
 /**
  * The idempotency key and the delivery id of a message. After a restore or an accepted loss, a new message
  * takes the seq of a lost one, but never its epoch. Both therefore depend on the epoch that wrote the entry.
- * A reset keeps the keys, unless it asks for new ones.
+ * A reset or a replay keeps the keys, unless it asks for new ones.
  *
  * Other systems store these keys, so the derivation must never change.
  */
@@ -42,7 +42,8 @@ export function isOpenIdempotencyKey(state: ConsumerState, epochs: Epochs, key: 
 
 function deriveKeyPrefix(state: ConsumerState, epochs: Epochs, seq: number): string {
   const { id, epochKeysFrom = Number.POSITIVE_INFINITY } = state;
-  const salt = state.reset?.keySalt ?? '';
+  const earlier = state.reset?.earlierSalts?.find(([before]) => seq < before);
+  const salt = earlier?.[1] ?? state.reset?.keySalt ?? '';
   const start = seq < epochKeysFrom && salt === '' ? undefined : findEpochStart(epochs, seq);
   if (start === undefined) return id;
   const last = lastUsed.get(state);

@@ -12,11 +12,11 @@ export const TABLE_OPEN_MAX = 500_000;
 export const OPEN_GUARANTEED = 1000;
 /** A backlog is counted up to this many messages. */
 export const BACKLOG_MAX = 100_000;
-/** A dead letter's error is shortened to this many characters. */
+/** An error is shortened to this many characters. */
 export const ERROR_LENGTH_MAX = 1000;
 /**
- * The limit for the errors of all dead letters together, in characters. Further errors are not
- * kept.
+ * The limit for the errors of all dead letters and retrying messages together, in characters. Further errors
+ * are not kept, but that of a dead letter displaces those of retrying messages.
  */
 export const TABLE_ERRORS_LENGTH_MAX = 4_000_000;
 /** The delay after a nack doubles up to this. */

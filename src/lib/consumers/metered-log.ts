@@ -31,6 +31,9 @@ export class Paused extends Error {
   }
 }
 
+/** Work that keeps its progress. Call it once per turn, until it no longer throws `Paused`. */
+export type Metered<Result> = (log: MeteredLog) => Result;
+
 /** Calls `run`, and returns what has stopped it; null if it has finished. */
 export function catchStop(run: () => void): Paused | DamagedError | null {
   try {

@@ -4,8 +4,8 @@
  * the log, and searches it for the waiting messages.
  */
 
-import type { HashKey } from '../core/keys/half-sip-hash.ts';
-import { hashTag, splitTags, TagFilter } from '../core/tags/tags.ts';
+import type { TagFilter } from '../core/tags/tags.ts';
+import { findKeyTag, KeyFilter } from './key-filter.ts';
 import { BACKLOG_MAX } from './limits.ts';
 import type { MeteredLog } from './metered-log.ts';
 import type { ConsumerState } from './state.ts';
@@ -53,13 +53,28 @@ export class OrderKeys {
   readonly #uncounted = new Map<OrderKey, number>();
   #waiting: number;
 
-  constructor(state: ConsumerState, prefix: string, filter: TagFilter | null) {
+  /** @param previous the consumer's keys before a replay or a new filter, which need not be read again */
+  constructor(
+    state: ConsumerState,
+    prefix: string,
+    filter: TagFilter | null,
+    previous: OrderKeys | null = null,
+  ) {
     this.#state = state;
     this.#prefix = prefix;
     this.#filter = filter;
     this.#inheritedTo = state.next - 1;
     this.#unread = new Set([...state.open.keys()].sort((a, b) => a - b));
     this.#waiting = state.waiting ?? 0;
+    if (previous === null) return;
+    for (const [seq, { tag }] of previous.#bySeq)
+      if (this.#unread.delete(seq)) this.#inheritKey(tag, seq);
+  }
+
+  /** The seq of the open message that has this key, if any. */
+  findOpenSeq(tag: string, log: MeteredLog): number | undefined {
+    this.#readAllKeys(log);
+    return this.#byTag.get(tag)?.openSeq;
   }
 
   /** The number of waiting messages; a lower bound while `state.waiting` is unknown. */
@@ -167,7 +182,10 @@ export class OrderKeys {
     // The log of a secondary may lack an open message.
     const tag = log.isRetained(seq) ? this.#readTag(seq, log) : undefined;
     this.#unread.delete(seq);
-    if (tag === undefined) return;
+    if (tag !== undefined) this.#inheritKey(tag, seq);
+  }
+
+  #inheritKey(tag: string, seq: number): void {
     const key = this.#addKey(tag, seq, this.#inheritedTo);
     if (this.#state.waiting === null) this.#uncounted.set(key, seq + 1);
   }
@@ -185,36 +203,5 @@ export class OrderKeys {
 
   #search({ tag }: OrderKey, from: number, to: number, limit: number, log: MeteredLog) {
     return log.search(new KeyFilter(tag, this.#prefix, this.#filter), from, to, limit);
-  }
-}
-
-function findKeyTag(tags: string, prefix: string): string | undefined {
-  return splitTags(tags).find((tag) => tag.startsWith(prefix));
-}
-
-/**
- * The matches of a consumer's filter that have one key. The indexes rule out the blocks that lack
- * either. The key's tag comes first in each alternative, because it is usually the rarest.
- */
-class KeyFilter extends TagFilter {
-  readonly #tag: string;
-  readonly #prefix: string;
-  readonly #filter: TagFilter | null;
-
-  constructor(tag: string, prefix: string, filter: TagFilter | null) {
-    super((filter?.alternatives ?? [[]]).map((tags) => [tag, ...tags]));
-    this.#tag = tag;
-    this.#prefix = prefix;
-    this.#filter = filter;
-  }
-
-  override matches(tags: string): boolean {
-    return findKeyTag(tags, this.#prefix) === this.#tag && super.matches(tags);
-  }
-
-  /** Reuses the hashes of the consumer's filter, which may have 512 tags. */
-  protected override computeHashes(key: HashKey): readonly (readonly number[])[] {
-    const hash = hashTag(this.#tag, key);
-    return (this.#filter?.hashes(key) ?? [[]]).map((hashes) => [hash, ...hashes]);
   }
 }

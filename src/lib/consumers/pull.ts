@@ -73,8 +73,8 @@ export class Pull {
   /** Why the pull has been rejected before it settled anything. */
   readonly #rejection: Rejection | null;
   #max: number;
-  /** The consumer's generation when the pull took its first message. */
-  #generation = 0;
+  /** The consumer's `moves` when the pull took its first message. */
+  #moves = 0;
   #skipped = 0;
   /** When the pull stops taking messages, so that those it has do not time out before the response. */
   #collectUntil = Number.POSITIVE_INFINITY;
@@ -172,7 +172,10 @@ export class Pull {
   /** Calls `onEnd` once, possibly synchronously, when the response may be sent or has failed. */
   confirm(now: number, onEnd: (outcome: PullReport | Rejection) => void): void {
     const consumer = this.#consumer;
-    if (this.#isActive) this.#skipped = consumer.reportSkipped();
+    if (this.#isActive) {
+      this.#skipped = consumer.reportSkipped();
+      this.#coordinator.checkStop(consumer, now);
+    }
     awaitMajority(this.#master, now, (rejection) => {
       const { expired } = this.#settled;
       const superseded = expired.filter((id) => !consumer.isOwn(id));
@@ -217,15 +220,15 @@ export class Pull {
   #take(log: MeteredLog, now: number, time: number): void {
     const consumer = this.#consumer;
     const taken = this.#taken;
-    // After a reset, the response could have the same message twice.
-    const isReset = taken.length > 0 && this.#generation !== consumer.state.generation;
+    // After a reset or a replay, the response could have the same message twice.
+    const isReset = taken.length > 0 && this.#moves !== consumer.moves;
     if (isReset || now > this.#collectUntil) return;
     const collectMs = COLLECT_SHARE_MAX * consumer.state.settings.ackTimeoutMs;
     const deliver = (delivery: Delivery) => {
       const hasRoom = this.#response.add(delivery);
       if (taken.push(delivery) === 1) {
         this.#collectUntil = now + collectMs;
-        this.#generation = consumer.state.generation;
+        this.#moves = consumer.moves;
         this.#coordinator.unsent.add(this);
       }
       return hasRoom && taken.length < this.#max;

@@ -1,14 +1,11 @@
-/** What a reset does to a consumer's state, and how many messages it would affect. */
+/** What a reset does to a consumer's state. A replay shares its target and its idempotency key. */
 
 import type { Replica } from '../core/log/replica.ts';
 import type { Rejection } from '../core/rejection.ts';
-import type { TagFilter } from '../core/tags/tags.ts';
 import { hashToPrefix } from './idempotency-keys.ts';
-import { BACKLOG_MAX } from './limits.ts';
-import type { MeteredLog } from './metered-log.ts';
-import { type ConsumerState, findFloor } from './state.ts';
+import type { ConsumerState } from './state.ts';
 
-/** How many resets of one consumer are recognized when they are retried. */
+/** How many resets and replays of one consumer are recognized when they are retried. */
 export const RESETS_KEPT = 16;
 
 /** A seq, the end of the log, or the first entry since a time in ms since 1970. */
@@ -47,65 +44,38 @@ export function findEarlierReset(
   return earlier === hash + hashToPrefix(fingerprint) ? 'applied' : 'reused';
 }
 
+/** The requests that a consumer recognizes once it has applied this one. */
+export function rememberRequest(
+  { reset }: ConsumerState,
+  { idempotencyKey, fingerprint }: ResetRequest,
+): string[] {
+  const request = hashToPrefix(idempotencyKey) + hashToPrefix(fingerprint);
+  return [...(reset?.requests ?? []), request].slice(-RESETS_KEPT);
+}
+
+/** The salt for a request with `newKeys`. */
+export function deriveKeySalt(
+  { generation }: ConsumerState,
+  { idempotencyKey }: ResetRequest,
+): string {
+  return hashToPrefix(`${generation + 1}/${idempotencyKey}`);
+}
+
 /** The fields that a reset to `next` replaces. The new generation expires all earlier delivery ids. */
 export function buildReset(
   state: ConsumerState,
-  { target, hasNewKeys, idempotencyKey, fingerprint }: ResetRequest,
+  request: ResetRequest,
   next: number,
 ): Partial<ConsumerState> {
+  const { target, hasNewKeys } = request;
   const generation = state.generation + 1;
-  const request = hashToPrefix(idempotencyKey) + hashToPrefix(fingerprint);
+  const earlierSalts = hasNewKeys ? undefined : state.reset?.earlierSalts;
   const reset = {
     from: 'from' in target && target.from !== 'end' ? target.from : 1,
-    keySalt: hasNewKeys
-      ? hashToPrefix(`${generation}/${idempotencyKey}`)
-      : (state.reset?.keySalt ?? ''),
-    requests: [...(state.reset?.requests ?? []), request].slice(-RESETS_KEPT),
+    keySalt: hasNewKeys ? deriveKeySalt(state, request) : (state.reset?.keySalt ?? ''),
+    requests: rememberRequest(state, request),
+    ...(earlierSalts && { earlierSalts }),
   };
   const waiting = state.settings.orderBy === null ? null : 0;
   return { generation, reset, next, open: new Map(), countedTo: 0, ahead: 0, waiting };
-}
-
-export interface ResetPreview {
-  readonly from: number;
-  /** The messages that would be delivered again. */
-  readonly replayed: number;
-  /** The unfinished messages that would be passed over. */
-  readonly dropped: number;
-}
-
-/**
- * Begins to count what a reset to `from` would do now. Call the result until it no longer throws `Paused`.
- * The seqs of the messages that wait for a key are unknown, so they count only if all are on one side of `from`.
- */
-export function beginPreview(
-  state: ConsumerState,
-  filter: TagFilter | null,
-  from: number,
-  committed: number,
-): (log: MeteredLog) => ResetPreview {
-  const { next } = state;
-  const waiting = state.waiting ?? 0;
-  let undelivered = from <= findFloor(state) ? waiting : 0;
-  let dropped = from >= next ? waiting : 0;
-  for (const { seq, serial } of state.open.values()) {
-    if (seq < from) dropped += 1;
-    else if (serial === 0) undelivered += 1;
-  }
-  let position = Math.min(from, next);
-  const last = Math.min(Math.max(from, next) - 1, committed);
-  let matches = filter === null ? Math.max(0, last + 1 - position) : 0;
-  return (log) => {
-    while (filter !== null && position <= last && matches < BACKLOG_MAX + undelivered) {
-      const [seqs, searchedTo] = log.search(filter, position, last, BACKLOG_MAX);
-      matches += seqs.length;
-      position = searchedTo + 1;
-    }
-    const replayed = from < next ? Math.max(0, matches - undelivered) : 0;
-    return {
-      from,
-      replayed: Math.min(replayed, BACKLOG_MAX),
-      dropped: Math.min(dropped + (from < next ? 0 : matches), BACKLOG_MAX),
-    };
-  };
 }

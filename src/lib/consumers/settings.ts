@@ -2,7 +2,9 @@
  * The settings of a consumer, in one table. Their type, the parser of a `PUT`, the stored form, the client's
  * request and the manual's table are derived from it.
  */
+
 import type { Feature } from '../core/features.ts';
+import { TagFilter } from '../core/tags/tags.ts';
 import { DELAY_MS_MAX, IN_FLIGHT_MAX, NACK_DELAY_MS_MAX, RETRY_MAX_MS } from './limits.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
@@ -179,4 +181,9 @@ export function computeRetryDelay({ retryMs }: ConsumerSettings, attempt: number
 
 export function isIntegerIn(value: unknown, min: number, max: number): boolean {
   return Number.isInteger(value) && (value as number) >= min && (value as number) <= max;
+}
+
+/** Null if every message matches. */
+export function createFilter({ tags }: ConsumerSettings): TagFilter | null {
+  return tags && new TagFilter(tags);
 }

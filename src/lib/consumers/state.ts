@@ -29,9 +29,9 @@ export interface OpenMessage {
   readonly seq: number;
   status: number;
   attempts: number;
-  /** Numbers the deliveries. Unlike `attempts`, it does not decrease after a retry or a release. */
+  /** Numbers the deliveries. Unlike `attempts`, it does not decrease after a retry or a release. See `findRound`. */
   serial: number;
-  /** Why a dead letter has failed; empty for any other message. */
+  /** Why a dead letter or a nacked message has failed; empty for any other message. */
   error: string;
   /** When a delayed message becomes ready, in ms since 1970; 0 if an older version has delayed it. */
   dueAt: number;
@@ -39,7 +39,7 @@ export interface OpenMessage {
   snoozedUntil: number;
 }
 
-/** What the resets of a consumer have left in its definition; see `reset.ts`. */
+/** What the resets and replays of a consumer have left in its definition; see `reset.ts` and `replay.ts`. */
 export interface ResetRecord {
   /** Replaces the setting `from` as the earliest seq to which a lost log can rewind the consumer. */
   readonly from: number;
@@ -47,6 +47,31 @@ export interface ResetRecord {
   readonly keySalt: string;
   /** For each of the newest resets: the hash of its idempotency key, followed by that of its request. */
   readonly requests: readonly string[];
+  /** The salts of the messages before the targets of replays with `newKeys`, by ascending seq. */
+  readonly earlierSalts?: readonly (readonly [before: number, salt: string])[];
+  /** The round in which messages are opened; default 0. */
+  readonly round?: number;
+}
+
+const SERIALS_PER_ROUND = 100_000_000;
+/** Rounds repeat after this many, so that a serial fits into a delivery id. */
+export const ROUNDS = 1_000_000;
+
+/**
+ * The round in which a message was opened. A replay of one key begins a new round instead of a new generation.
+ * An ack counts only in its own round, so the deliveries of the other keys stay valid.
+ */
+export function findRound({ serial }: Pick<OpenMessage, 'serial'>): number {
+  return Math.floor(serial / SERIALS_PER_ROUND);
+}
+
+export function wasDelivered({ serial }: OpenMessage): boolean {
+  return serial % SERIALS_PER_ROUND > 0;
+}
+
+export function createOpenMessage(seq: number, round = 0): OpenMessage {
+  const serial = round * SERIALS_PER_ROUND;
+  return { seq, status: READY, attempts: 0, serial, error: '', dueAt: 0, snoozedUntil: 0 };
 }
 
 export interface Definition {
@@ -56,7 +81,7 @@ export interface Definition {
    */
   readonly id: string;
   /**
-   * Incremented by a reset, and when the log has lost entries that the consumer had passed. Part of each
+   * Incremented by a reset, by a replay of all keys, and when the log has lost entries that the consumer had passed. Part of each
    * delivery id.
    */
   generation: number;
@@ -70,6 +95,8 @@ export interface Definition {
   epochKeysFrom?: number | undefined;
   paused?: true | undefined;
   reset?: ResetRecord | undefined;
+  /** Lets a running worker distinguish a new filter from a new consumer of the same name. */
+  filterChanges?: number | undefined;
 }
 
 /** The features without which a version would run this consumer incorrectly. */

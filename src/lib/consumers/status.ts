@@ -23,7 +23,7 @@ export interface ConsumerCounts {
 const ignore = () => {};
 
 /** Receives the changes of a copy, which are not replicated. */
-const NO_HOST: Omit<ConsumerHost, 'mayOpen' | 'mayKeepError' | 'deriveIdPrefix'> = {
+const NO_HOST: Omit<ConsumerHost, 'mayOpen' | 'makeErrorRoom' | 'snoozed' | 'deriveIdPrefix'> = {
   changed: ignore,
   addOpen: ignore,
   addErrorLength: ignore,

@@ -30,11 +30,12 @@ const storedForms = new WeakMap<
 
 /** Copies a definition in the order in which it is stored, without its absent fields. */
 export function pickDefinition(source: StoredDefinition): StoredDefinition {
-  const { name, id, generation, settings, epochKeysFrom, paused, reset } = source;
+  const { name, id, generation, settings, epochKeysFrom, paused, reset, filterChanges } = source;
   const optional = {
     ...(epochKeysFrom !== undefined && { epochKeysFrom }),
     ...(paused && { paused }),
     ...(reset && { reset }),
+    ...(filterChanges && { filterChanges }),
   };
   return { id, generation, settings, ...optional, name };
 }

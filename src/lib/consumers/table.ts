@@ -93,6 +93,11 @@ export class ConsumerTable implements SideTable {
     return this.head === null ? new Map() : this.#consumers;
   }
 
+  /** The open messages of all consumers. */
+  get openCount(): number {
+    return [...this.consumers.values()].reduce((sum, { open }) => sum + open.size, 0);
+  }
+
   /** The first seq that any consumer still needs; Infinity if there is no consumer. */
   get neededFrom(): number {
     return Math.min(...Array.from(this.consumers.values(), findFloor));

@@ -45,6 +45,7 @@ export type Rejection = { readonly kind: 'rejected' } & (
   | { readonly problem: 'consumer-differs'; readonly setting: string }
   | { readonly problem: 'too-many-consumers'; readonly limit: number }
   | { readonly problem: 'delay-exceeds-retention'; readonly limit: number }
+  | { readonly problem: 'bad-consumer-request'; readonly reason: string }
   | { readonly problem: 'reset-key-reused' }
   | { readonly problem: 'reset-beyond-end'; readonly length: number }
   | { readonly problem: 'trimmed'; readonly start: number }

@@ -144,6 +144,7 @@ export function toHttpProblem(rejection: Rejection): HttpProblem {
 const PUBLIC_NAMES = {
   'disk-full': 'log-full',
   'delay-exceeds-retention': 'bad-request',
+  'bad-consumer-request': 'bad-request',
   'reset-beyond-end': 'bad-request',
   'reset-key-reused': 'idempotency-key-reused',
 } as const;
@@ -182,6 +183,7 @@ function describeRejection(rejection: Rejection): string {
     case 'members-mismatch':
       return `this node's member list is ${rejection.members}`;
     case 'other-cluster':
+    case 'bad-consumer-request':
       return rejection.reason;
     case 'fixed-members':
       return 'the secondaries are set by SECONDARIES: change that setting and restart the master';
@@ -190,6 +192,8 @@ function describeRejection(rejection: Rejection): string {
     case 'is-master':
       return 'this node is the master: transfer leadership first (POST /handover), then send this request to the new master';
     case 'old-member':
+      if (rejection.feature === 'replay')
+        return 'a member runs a version that does not support replays, pending messages and new filters: upgrade all members first';
       if (rejection.feature === 'delays')
         return 'a member runs a version that does not support delays, snoozes, permanent nacks, pauses and resets: upgrade all members first';
       return `a member runs a version that does not support ${rejection.feature ?? 'membership changes'}: upgrade all members first`;
@@ -204,6 +208,8 @@ function describeRejection(rejection: Rejection): string {
     case 'not-replicated':
       return `no majority has stored the consumers' new state within ${MAJORITY_WAIT_MS} ms; the request may still take effect, and is safe to retry`;
     case 'consumer-differs':
+      if (rejection.setting === 'tags')
+        return "this consumer exists with another value of 'tags'; to change its filter and keep its progress, use PUT /consumers/{name}/filter, setConsumerFilter() or 'consumers filter'";
       return `this consumer exists with another value of '${rejection.setting}', which cannot change; delete it first, or use another name. Unless 'from' is set, a new consumer starts over and delivers all old messages again, with new idempotency keys`;
     case 'too-many-consumers':
       return `the limit of ${rejection.limit} consumers is reached; delete one first`;
@@ -212,7 +218,7 @@ function describeRejection(rejection: Rejection): string {
     case 'reset-beyond-end':
       return `'from' is beyond the end of the log, whose length is ${rejection.length}; use "end" for new messages only, or 'since' for a time`;
     case 'reset-key-reused':
-      return 'this key was used for another reset of this consumer';
+      return 'this key was used for another reset or replay of this consumer';
     case 'trimmed':
       return `this log begins at seq ${rejection.start}; older messages are trimmed`;
     case 'no-such-reader':

@@ -1,9 +1,8 @@
-/** Parses the requests of the consumer API, and encodes delivery ids. */
+/** Parses the requests of workers, and encodes delivery ids. */
 
 import type { DeliveryId, Nack, Snooze } from '../consumers/delivery.ts';
-import { DEAD_MAX, DELAY_MS_MAX, IN_FLIGHT_MAX, NACK_DELAY_MS_MAX } from '../consumers/limits.ts';
+import { DELAY_MS_MAX, IN_FLIGHT_MAX, NACK_DELAY_MS_MAX } from '../consumers/limits.ts';
 import type { PollOptions, PullRequest } from '../consumers/pull.ts';
-import type { ResetRequest, ResetTarget } from '../consumers/reset.ts';
 import {
   isIntegerIn,
   SETTING_NAMES,
@@ -15,7 +14,6 @@ import {
 } from '../consumers/settings.ts';
 import { brokenTagRule } from '../core/tags/tags.ts';
 import { HttpProblem } from '../http/problems.ts';
-import { requireTime } from '../http/server/query.ts';
 import { badRequest, describeType, type Fields, isSeq, requireObject } from './fields.ts';
 import { parseFilter } from './tags.ts';
 
@@ -70,12 +68,12 @@ function parseSetting(name: SettingName, value: unknown): SettingsRequest[Settin
   }
 }
 
-function parseFrom(value: unknown): number | 'end' {
+export function parseFrom(value: unknown): number | 'end' {
   if (value === 'end' || isSeq(value)) return value;
   throw badRequest('\'from\' must be a seq from 1, or "end"');
 }
 
-function parseFlag(value: unknown, name: string): boolean {
+export function parseFlag(value: unknown, name: string): boolean {
   if (value === undefined || typeof value === 'boolean') return value === true;
   throw badRequest(`'${name}' must be true or false, not ${describeType(value)}`);
 }
@@ -148,7 +146,11 @@ export function parsePullLine(
   };
 }
 
-function parseList(value: unknown, name: string, lengthMax = IN_FLIGHT_MAX): readonly unknown[] {
+export function parseList(
+  value: unknown,
+  name: string,
+  lengthMax = IN_FLIGHT_MAX,
+): readonly unknown[] {
   if (value === undefined) return [];
   if (Array.isArray(value) && value.length <= lengthMax) return value;
   throw badRequest(`'${name}' must be a list of at most ${lengthMax} items`);
@@ -189,32 +191,4 @@ function parseDeliveryId(value: unknown, list: string): DeliveryId {
 
 export function deliveryIdText({ prefix, seq, serial }: DeliveryId): string {
   return `${prefix}.${seq}.${serial}`;
-}
-
-/** Parses the body of `POST /consumers/{name}/retry`: the seqs, or null for all dead letters. */
-export function parseRetry(body: unknown): readonly number[] | null {
-  const { seqs } = requireObject(body, 'POST /consumers/{name}/retry');
-  if (seqs === undefined) return null;
-  const list = parseList(seqs, 'seqs', DEAD_MAX);
-  if (list.every(isSeq)) return list;
-  throw badRequest("'seqs' must be a list of integers from 1");
-}
-
-/** Parses the body of `POST /consumers/{name}/reset`. */
-export function parseReset(body: unknown): Omit<ResetRequest, 'idempotencyKey'> {
-  const { from, since, newKeys } = requireObject(body, 'POST /consumers/{name}/reset');
-  const target = parseResetTarget(from, since);
-  const hasNewKeys = parseFlag(newKeys, 'newKeys');
-  return { target, hasNewKeys, fingerprint: JSON.stringify([from, since, hasNewKeys]) };
-}
-
-/** Parses the fields or the query parameters that name the position of a reset. */
-export function parseResetTarget(from: unknown, since: unknown): ResetTarget {
-  if ((from === undefined) === (since === undefined))
-    throw badRequest("a reset needs either 'from', a seq or \"end\", or 'since', a time");
-  if (from !== undefined) return { from: parseFrom(from) };
-  if (typeof since === 'string') return { since: requireTime(since, 'since', 'bad-request') };
-  throw badRequest(
-    `'since' must be a string, such as "2026-12-24T18:00:00Z" or "10m", not ${describeType(since)}`,
-  );
 }

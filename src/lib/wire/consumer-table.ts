@@ -1,6 +1,7 @@
 /** Validates the consumer table and its changes, as other nodes send them and the disk stores them. */
 
-import { DEAD, OPEN_ROW } from '../consumers/state.ts';
+import { isIntegerIn } from '../consumers/settings.ts';
+import { DEAD, OPEN_ROW, ROUNDS } from '../consumers/state.ts';
 import { isStoredSettings } from '../consumers/stored-definition.ts';
 import type { TableSnapshot, TableUpdate } from '../consumers/table.ts';
 import type { TableVersion } from '../core/side-table.ts';
@@ -8,6 +9,7 @@ import { isConsumerName } from './consumer-requests.ts';
 import { type Fields, isCount, isEpochOrNone, isPeerName, isSeq } from './fields.ts';
 
 const isString = (value: unknown) => typeof value === 'string';
+const isSeqAndString = (pair: Fields) => isSeq(pair[0]) && isString(pair[1]);
 
 function isListOf(value: unknown, isItem: (item: Fields, index: number) => boolean): boolean {
   return Array.isArray(value) && value.every((item, i) => item !== null && isItem(item, i));
@@ -30,7 +32,7 @@ function isChange(change: Fields): boolean {
     [skipped, reported, countedTo, ahead, waiting, acked].every(isCount) &&
     isListOf(open, isCell) &&
     (open as unknown[]).length % OPEN_ROW === 0 &&
-    isListOf(errors, (pair) => isSeq(pair[0]) && isString(pair[1])) &&
+    isListOf(errors, isSeqAndString) &&
     isListOf(due, isCount) &&
     isListOf(snoozed, isCount) &&
     isListOf(finished, isSeq)
@@ -38,17 +40,32 @@ function isChange(change: Fields): boolean {
 }
 
 function isResetRecord(value: unknown): boolean {
-  const { from, keySalt, requests } = (value ?? {}) as Fields;
-  return isSeq(from) && isString(keySalt) && isListOf(requests, isString);
+  const { from, keySalt, requests, earlierSalts = [], round = 0 } = (value ?? {}) as Fields;
+  return (
+    isSeq(from) &&
+    isString(keySalt) &&
+    isListOf(requests, isString) &&
+    isListOf(earlierSalts, isSeqAndString) &&
+    isIntegerIn(round, 0, ROUNDS - 1)
+  );
 }
 
 /** @param hasValidSettings whether the settings are known to be valid */
 export function isConsumerRow(row: Fields, hasValidSettings: boolean): boolean {
-  const { id, generation, settings, epochKeysFrom = 1, paused = true, reset } = row;
+  const {
+    id,
+    generation,
+    settings,
+    epochKeysFrom = 1,
+    paused = true,
+    reset,
+    filterChanges = 0,
+  } = row;
   return (
     isString(id) &&
     /^[\w-]+$/.test(id) &&
     isCount(generation) &&
+    isCount(filterChanges) &&
     isSeq(epochKeysFrom) &&
     paused === true &&
     (reset === undefined || isResetRecord(reset)) &&

@@ -101,7 +101,9 @@ const BODIES = {
   'POST /consumers/{name}/resume': [] as string[],
   'POST /consumers/{name}/reset': ['from', 'since', 'newKeys'],
   'a line of a pull stream': ['pull', 'poll', 'maxAfterWait'],
-  'POST /consumers/{name}/retry': ['seqs'],
+  'POST /consumers/{name}/retry': ['seqs', 'tags', 'delayed'],
+  'POST /consumers/{name}/replay': ['from', 'since', 'key', 'newKeys'],
+  'PUT /consumers/{name}/filter': ['tags'],
   'POST /replicate': ['logId', 'epoch', 'from'],
 };
 const CONSUMER_BODY = /consumers|nack|snooze|pull/;

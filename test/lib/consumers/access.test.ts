@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { runCommand } from '../../../src/lib/consumers/access.ts';
-import { deleteConsumer, retryDead } from '../../../src/lib/consumers/commands.ts';
+import { ALL_DEAD, deleteConsumer, retryMessages } from '../../../src/lib/consumers/commands.ts';
 import { MAJORITY_WAIT_MS } from '../../../src/lib/consumers/limits.ts';
+import { MeteredLog } from '../../../src/lib/consumers/metered-log.ts';
 import { ConsumerReplica } from '../../../src/lib/consumers/replica.ts';
 import { MASTER } from '../core/master-harness.ts';
 import { journalWith, ManualStore } from './consumer-harness.ts';
@@ -14,7 +15,12 @@ function remove(harness: RequestHarness): RequestHarness {
 }
 
 function retry(harness: RequestHarness): RequestHarness {
-  runCommand(harness.node, retryDead('c', null), harness.now, harness.onEnd);
+  runCommand(
+    harness.node,
+    retryMessages('c', ALL_DEAD, 0)(new MeteredLog(harness.node.log)),
+    harness.now,
+    harness.onEnd,
+  );
   return harness;
 }
 

@@ -7,8 +7,9 @@ import { resetConsumer, setPaused } from '../../../src/lib/consumers/commands.ts
 import { getCoordinator } from '../../../src/lib/consumers/coordinator.ts';
 import { deriveIdempotencyKey } from '../../../src/lib/consumers/idempotency-keys.ts';
 import { BACKLOG_MAX, TABLE_OPEN_MAX } from '../../../src/lib/consumers/limits.ts';
+import { beginPreview } from '../../../src/lib/consumers/preview.ts';
 import type { PullWait } from '../../../src/lib/consumers/pull.ts';
-import { beginPreview, RESETS_KEPT, resolveTarget } from '../../../src/lib/consumers/reset.ts';
+import { RESETS_KEPT, resolveTarget } from '../../../src/lib/consumers/reset.ts';
 import { ConsumerHarness, consumerOf, NO_SETTLEMENT, repeat, seqsOf } from './consumer-harness.ts';
 import { consuming, type RequestHarness } from './request-harness.ts';
 
@@ -240,7 +241,7 @@ describe('an older member', () => {
 describe('the preview of a reset', () => {
   function preview(harness: ConsumerHarness, from: number): number[] {
     const { consumer, replica } = harness;
-    const count = beginPreview(consumer.state, consumer.filter, from, replica.committed);
+    const count = beginPreview(consumer.state, from, replica.committed);
     const { replayed, dropped } = harness.run(count);
     return [replayed, dropped];
   }

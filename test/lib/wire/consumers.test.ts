@@ -4,11 +4,11 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { DEFAULT_SETTINGS } from '../../../src/lib/consumers/settings.ts';
 import { parseAck } from '../../../src/lib/wire/ack.ts';
+import { parseRetry } from '../../../src/lib/wire/consumer-operations.ts';
 import {
   deliveryIdText,
   parseConsumerName,
   parsePull,
-  parseRetry,
   parseSettingsRequest,
 } from '../../../src/lib/wire/consumer-requests.ts';
 import {
@@ -110,7 +110,10 @@ describe('parsePull', () => {
 
 describe('parseRetry', () => {
   it('returns null for all dead letters, which an empty list is not', () => {
-    assert.deepEqual([{}, { seqs: [] }, { seqs: [3] }].map(parseRetry), [null, [], [3]]);
+    assert.deepEqual(
+      [{}, { seqs: [] }, { seqs: [3] }].map((body) => parseRetry(body).seqs),
+      [null, [], [3]],
+    );
   });
 
   itRejects<unknown>(parseRetry, 'bad-request', [

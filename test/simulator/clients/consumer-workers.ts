@@ -5,9 +5,9 @@
  */
 
 import { runCommand, withConsumer } from '../../../src/lib/consumers/access.ts';
-import { putConsumer, retryDead } from '../../../src/lib/consumers/commands.ts';
+import { ALL_DEAD, putConsumer, retryMessages } from '../../../src/lib/consumers/commands.ts';
 import type { DeliveryId, Nack, Snooze } from '../../../src/lib/consumers/delivery.ts';
-import { WORK_MAX } from '../../../src/lib/consumers/metered-log.ts';
+import { MeteredLog, WORK_MAX } from '../../../src/lib/consumers/metered-log.ts';
 import {
   DEFAULT_SETTINGS,
   pickSettings,
@@ -256,7 +256,12 @@ class Worker {
       // A dead letter would hold retention forever, so the operator retries it after the faults.
       const mustRetry = workload.isSettling && this.#settings.holdRetention;
       if (consumer.dead > 0 && (mustRetry || workload.fails(0.03))) {
-        runCommand(node, retryDead(this.#name, null), clock, () => {});
+        runCommand(
+          node,
+          retryMessages(this.#name, ALL_DEAD, 0)(new MeteredLog(node.log)),
+          clock,
+          () => {},
+        );
         this.#world.reached('dead-letter-retried');
       }
       const request = { ...report, max: choices.upTo(7) - 1 || (this.#world.isHealed ? 1 : 0) };

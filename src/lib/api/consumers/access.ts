@@ -1,4 +1,5 @@
 /** Runs the requests of `consumers/access.ts`, and turns their rejections into problems. */
+import type { MeteredLog } from '../../consumers/metered-log.ts';
 import type { Rejection } from '../../core/rejection.ts';
 import { toHttpProblem } from '../../http/problems.ts';
 import type { NodePort } from '../ports.ts';
@@ -14,5 +15,21 @@ export function runRequest<Result extends object | null>(
       else resolve(outcome);
     });
     port.flushSoon();
+  });
+}
+
+/** As `runRequest`, for a request that may pause before it changes anything. */
+export function runMeteredRequest<Result extends object>(
+  port: NodePort,
+  start: (log: MeteredLog, now: number, onEnd: (outcome: Result | Rejection) => void) => void,
+): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    const step = (log: MeteredLog) => {
+      start(log, port.now(), (outcome) =>
+        'problem' in outcome ? reject(toHttpProblem(outcome)) : resolve(outcome),
+      );
+      port.flushSoon();
+    };
+    port.consumerViews.turns.run(step).catch(reject);
   });
 }

@@ -1,18 +1,18 @@
 /** The parts of a response that pulls share with the descriptions of consumers. */
 
-import type { Delivery } from '../../consumers/delivery.ts';
-import { deriveIdempotencyKey } from '../../consumers/idempotency-keys.ts';
-import { DEAD_MAX } from '../../consumers/limits.ts';
+import type { Delivery, DeliveryId } from '../../consumers/delivery.ts';
+import { deriveIdempotencyKey, deriveIdPrefix } from '../../consumers/idempotency-keys.ts';
+import { findKeyTag } from '../../consumers/key-filter.ts';
+import type { Pending } from '../../consumers/pending.ts';
 import type { PullReport } from '../../consumers/pull.ts';
 import type { ConsumerState } from '../../consumers/state.ts';
+import { TOO_MANY_DEAD } from '../../consumers/warnings.ts';
 import type { Log } from '../../core/log/log.ts';
 import { deliveryIdText } from '../../wire/consumer-requests.ts';
 import { PULL_STREAM } from '../../wire/pull-stream.ts';
 import { PULL_OFFER_BYTES_MAX } from '../limits.ts';
 import { formatDeliveredStart } from '../read/entry-json.ts';
 import type { ResponseWriter } from '../read/response-writer.ts';
-
-export const STOPPED = `the consumer has ${DEAD_MAX} dead letters, and delivers nothing until some are retried or acknowledged`;
 
 type TextWriter = Pick<ResponseWriter, 'addText' | 'addMessage'>;
 
@@ -23,19 +23,20 @@ export interface Source {
 
 /**
  * Adds a delivery to a list.
+ * @param id the result of `formatId`, or empty
  * @param fields more JSON members, each with a leading comma
  */
-export function addDelivery(
+function addDelivery(
   writer: TextWriter,
   separator: string,
   { log, state }: Source,
-  delivery: Omit<Delivery, 'timedOut'>,
+  id: string,
+  { seq, attempt }: Pick<Delivery, 'seq' | 'attempt'>,
   fields: string,
 ): void {
-  const { seq, attempt } = delivery;
   const key = deriveIdempotencyKey(state, log.epochs, seq);
   const entry = formatDeliveredStart(log, seq);
-  writer.addText(`${separator}{"id":"${deliveryIdText(delivery)}",${entry}`);
+  writer.addText(`${separator}{${id}${entry}`);
   writer.addMessage(seq);
   writer.addText(`,"attempt":${attempt},"idempotencyKey":"${key}"${fields}}`);
 }
@@ -47,7 +48,40 @@ export function addPulled(
   source: Source,
   delivery: Delivery,
 ): void {
-  addDelivery(writer, separator, source, delivery, delivery.timedOut ? ',"timedOut":true' : '');
+  addDelivery(
+    writer,
+    separator,
+    source,
+    formatId(delivery),
+    delivery,
+    delivery.timedOut ? ',"timedOut":true' : '',
+  );
+}
+
+/** Adds a pending message to a list. If this node lags or has damage, it lacks the fields of its entry. */
+export function addPending(
+  writer: TextWriter,
+  separator: string,
+  source: Source,
+  pending: Pending,
+  { isReadable, route }: { readonly isReadable: boolean; readonly route: 'pending' | 'dead' },
+): void {
+  const { log, state: consumer } = source;
+  const { seq, serial, attempt, state, error } = pending;
+  const { orderBy } = consumer.settings;
+  const id =
+    serial === undefined
+      ? ''
+      : formatId({ prefix: deriveIdPrefix(consumer, log.epochs, seq), seq, serial });
+  const key = isReadable && orderBy !== null ? findKeyTag(log.tagsAt(seq), orderBy) : undefined;
+  const dueAt = pending.dueAt && new Date(pending.dueAt);
+  const fields = `,${JSON.stringify(route === 'dead' ? { error } : { state, key, dueAt, error }).slice(1, -1)}`;
+  if (isReadable) addDelivery(writer, separator, source, id, pending, fields);
+  else writer.addText(`${separator}{${id}"seq":${seq},"attempt":${attempt}${fields}}`);
+}
+
+function formatId(id: DeliveryId): string {
+  return `"id":"${deliveryIdText(id)}",`;
 }
 
 /** The response of a pull from the end of its last message on. */
@@ -56,7 +90,7 @@ export function formatReport(report: PullReport): string {
     expired: report.expired.map(deliveryIdText),
     superseded: report.superseded.length > 0 ? report.superseded.map(deliveryIdText) : undefined,
     skipped: report.skipped || undefined,
-    stopped: report.isStopped ? STOPPED : undefined,
+    stopped: report.isStopped ? TOO_MANY_DEAD : undefined,
   });
   return `],${rest.slice(1)}`;
 }

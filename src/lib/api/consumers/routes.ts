@@ -9,10 +9,13 @@ import {
   type Changed,
   deleteConsumer,
   putConsumer,
+  replayConsumer,
   resetConsumer,
-  retryDead,
+  retryMessages,
+  setFilter,
   setPaused,
 } from '../../consumers/commands.ts';
+import type { Metered } from '../../consumers/metered-log.ts';
 import { getTable } from '../../consumers/replica.ts';
 import { listSettingFeatures, type SettingFields } from '../../consumers/settings.ts';
 import type { ConsumerState } from '../../consumers/state.ts';
@@ -20,21 +23,22 @@ import { FEATURES } from '../../core/features.ts';
 import type { Rejection } from '../../core/rejection.ts';
 import { parseIdempotencyKey, requireContentType } from '../../http/headers.ts';
 import { HttpProblem, toHttpProblem } from '../../http/problems.ts';
-import {
-  decodePathSegment,
-  parsePosition,
-  parseQuery,
-  positiveParameter,
-} from '../../http/server/query.ts';
+import { decodePathSegment, parseQuery } from '../../http/server/query.ts';
 import { type RequestContext, sendJson } from '../../http/server/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../../http/server/server.ts';
 import { NDJSON } from '../../wire/bulk-request.ts';
 import {
+  parseNewFilter,
+  parsePendingQuery,
+  parseReplay,
+  parseReplayQuery,
+  parseReset,
+  parseResetQuery,
+  parseRetry,
+} from '../../wire/consumer-operations.ts';
+import {
   parseConsumerName,
   parsePull,
-  parseReset,
-  parseResetTarget,
-  parseRetry,
   parseSettingsRequest,
 } from '../../wire/consumer-requests.ts';
 import { parseJson, requireObject } from '../../wire/fields.ts';
@@ -43,7 +47,7 @@ import type { AtMaster, RequestForMaster } from '../forward/at-master.ts';
 import { readJsonBody } from '../json-body.ts';
 import { CONSUMER_BODY_BYTES_MAX } from '../limits.ts';
 import type { NodePort } from '../ports.ts';
-import { runRequest } from './access.ts';
+import { runMeteredRequest, runRequest } from './access.ts';
 import { NamedLines } from './named-lines.ts';
 import { parsePoll, servePull } from './pull.ts';
 import { PullStreamRequest } from './pull-stream.ts';
@@ -52,7 +56,7 @@ import type { ConsumerViews } from './views.ts';
 /** Twelve characters in base64, the prefix length of a key with a counter (`key-parts.ts`). */
 const ID_BYTES = 9;
 const NO_BODY = Buffer.from('{}');
-const ROUTES_WITH_QUERY = ['/{}/dead', '/{}/reset-preview'];
+const ROUTES_WITH_QUERY = ['/{}/dead', '/{}/pending', '/{}/reset-preview', '/{}/replay-preview'];
 
 type Serve = () => Promise<void>;
 
@@ -66,6 +70,8 @@ interface Parsed extends Forwarding {
 
 const CONSUMERS: NeededFeatures = { route: 'consumers' };
 const DELAYS: NeededFeatures = { route: 'delays' };
+const REPLAY: NeededFeatures = { route: 'replay' };
+const REPLAY_FIELDS: NeededFeatures = { ...CONSUMERS, fields: ['replay'] };
 
 export function consumerRoutes(port: NodePort, atMaster: AtMaster): Route[] {
   const api = new ConsumerApi(port, atMaster);
@@ -79,7 +85,8 @@ export function consumerRoutes(port: NodePort, atMaster: AtMaster): Route[] {
   return [
     one('GET', '', (context) => api.list(context)),
     one('GET', '/{}', (context) => api.describe(context)),
-    one('GET', '/{}/dead', (context) => api.dead(context)),
+    one('GET', '/{}/dead', (context) => api.listPending(context, 'dead')),
+    one('GET', '/{}/pending', (context) => api.listPending(context, 'pending')),
     { ...one('PUT', '/{}', (context) => api.put(context)), grantedTo: 'append' },
     one('DELETE', '/{}', (context) => api.delete(context)),
     { ...one('POST', '/{}/pull', (context) => api.pull(context)), grantedTo: 'append' },
@@ -93,6 +100,9 @@ export function consumerRoutes(port: NodePort, atMaster: AtMaster): Route[] {
     one('POST', '/{}/resume', (context) => api.setPaused(context, 'resume')),
     one('POST', '/{}/reset', (context) => api.reset(context)),
     one('GET', '/{}/reset-preview', (context) => api.previewReset(context)),
+    one('POST', '/{}/replay', (context) => api.replay(context)),
+    one('GET', '/{}/replay-preview', (context) => api.previewReplay(context)),
+    one('PUT', '/{}/filter', (context) => api.setFilter(context)),
   ];
 }
 
@@ -119,14 +129,12 @@ class ConsumerApi {
     });
   }
 
-  dead(context: RequestContext): Promise<void> {
+  listPending(context: RequestContext, route: 'pending' | 'dead'): Promise<void> {
     const name = consumerName(context);
-    const parameters = parseQuery(context.query, ['from', 'limit']);
-    const from = positiveParameter(parameters, 'from', 1);
-    const limit = positiveParameter(parameters, 'limit', Number.MAX_SAFE_INTEGER);
-    return this.#read(context, () =>
-      this.#views.sendDead(this.#requireState(name), from, limit, context),
-    );
+    const query = parsePendingQuery(context.query, route);
+    const serve = () => this.#views.sendPending(this.#requireState(name), query, route, context);
+    const needsOfDead = query.filter === null ? CONSUMERS : REPLAY_FIELDS;
+    return this.#read(context, serve, route === 'dead' ? needsOfDead : REPLAY);
   }
 
   put(context: RequestContext): void {
@@ -175,8 +183,11 @@ class ConsumerApi {
 
   retry(context: RequestContext): void {
     this.#write(context, 'seqs=@(17)', (name, body) => {
-      const command = retryDead(name, parseRetry(body));
-      return { serve: async () => respond(context, 200, await this.#run(command)) };
+      const request = parseRetry(body);
+      const serve = async () =>
+        respond(context, 200, await this.#runMetered(retryMessages(name, request, Date.now())));
+      const hasNewerField = Object.keys(body as object).some((field) => field !== 'seqs');
+      return { serve, needs: hasNewerField ? REPLAY_FIELDS : CONSUMERS };
     });
   }
 
@@ -184,28 +195,53 @@ class ConsumerApi {
     this.#write(context, '', (name, body) => {
       requireObject(body, `POST /consumers/{name}/${action}`);
       const command = setPaused(name, action === 'pause');
-      return { serve: () => this.#change(context, command), needs: DELAYS };
+      return { serve: () => this.#respondChanged(context, this.#run(command)), needs: DELAYS };
     });
   }
 
   reset(context: RequestContext): void {
-    // This node may retry the request at the next master, so it needs a key even if the client has sent none.
-    const idempotencyKey = parseIdempotencyKey(context.req) ?? randomUUID();
-    const header = String(context.req.headers['idempotency-key'] ?? idempotencyKey);
+    const { idempotencyKey, header } = chooseIdempotencyKey(context);
     this.#write(context, 'from=1', (name, body) => {
       const command = resetConsumer(name, { ...parseReset(body), idempotencyKey });
-      return { serve: () => this.#change(context, command), needs: DELAYS, idempotencyKey: header };
+      return {
+        serve: () => this.#respondChanged(context, this.#run(command)),
+        needs: DELAYS,
+        idempotencyKey: header,
+      };
     });
   }
 
   previewReset(context: RequestContext): Promise<void> {
     const name = consumerName(context);
-    const parameters = parseQuery(context.query, ['from', 'since']);
-    const from = parameters.get('from');
-    const target = parseResetTarget(from && (parsePosition(from) ?? from), parameters.get('since'));
+    const target = parseResetQuery(context.query);
     const serve = () =>
       respondCounted(context, 200, this.#views.previewReset(this.#requireState(name), target));
     return this.#read(context, serve, DELAYS);
+  }
+
+  replay(context: RequestContext): void {
+    const { idempotencyKey, header } = chooseIdempotencyKey(context);
+    this.#write(context, "since='1h'", (name, body) => {
+      const request = { ...parseReplay(body), idempotencyKey };
+      const serve = () =>
+        this.#respondChanged(context, this.#runMetered(replayConsumer(name, request)));
+      return { serve, needs: REPLAY, idempotencyKey: header };
+    });
+  }
+
+  previewReplay(context: RequestContext): Promise<void> {
+    const name = consumerName(context);
+    const request = parseReplayQuery(context.query);
+    const serve = () =>
+      respondCounted(context, 200, this.#views.previewReplay(this.#requireState(name), request));
+    return this.#read(context, serve, REPLAY);
+  }
+
+  setFilter(context: RequestContext): void {
+    this.#write(context, "tags=@('paid')", (name, body) => {
+      const command = setFilter(name, parseNewFilter(body));
+      return { serve: () => this.#respondChanged(context, this.#run(command)), needs: REPLAY };
+    });
   }
 
   #requireState(name: string): ConsumerState {
@@ -219,9 +255,16 @@ class ConsumerApi {
     return runRequest<Result>(port, (now, onEnd) => runCommand(port.core, command, now, onEnd));
   }
 
-  /** Runs a command, and responds with the consumer's status. */
-  async #change(context: RequestContext, command: Command<Changed>): Promise<void> {
-    const { state } = await this.#run(command);
+  #runMetered<Result extends object>(command: Metered<Command<Result>>): Promise<Result> {
+    const port = this.#port;
+    return runMeteredRequest<Result>(port, (log, now, onEnd) =>
+      runCommand(port.core, command(log), now, onEnd),
+    );
+  }
+
+  /** Responds with the consumer's status. */
+  async #respondChanged(context: RequestContext, change: Promise<Changed>): Promise<void> {
+    const { state } = await change;
     await respondCounted(context, 200, this.#views.describe(state));
   }
 
@@ -276,10 +319,11 @@ class ConsumerApi {
     else readJsonBody(context, CONSUMER_BODY_BYTES_MAX, example, onBody);
   }
 
-  #requireWritesHere({ req }: RequestContext): void {
+  #requireWritesHere({ req, path }: RequestContext): void {
     if (this.#atMaster.usesElections || this.#port.core.activeMaster !== null) return;
     const detail = 'this request goes to the master; a secondary only lists the consumers';
-    const headers = { Allow: req.method === 'POST' ? '' : 'GET, HEAD' };
+    const isWriteOnly = req.method === 'POST' || path.split('/').length > 3;
+    const headers = { Allow: isWriteOnly ? '' : 'GET, HEAD' };
     throw new HttpProblem('method-not-allowed', detail, {}, headers);
   }
 }
@@ -287,6 +331,12 @@ class ConsumerApi {
 /** An id may begin a key or a delivery id, which commands would take for an option if it began with a dash. */
 function generateId(): string {
   return randomBytes(ID_BYTES).toString('base64url').replace(/^-/, '_');
+}
+
+/** This node may retry the request at the next master, so it needs a key even if the client has sent none. */
+function chooseIdempotencyKey({ req }: RequestContext) {
+  const idempotencyKey = parseIdempotencyKey(req) ?? randomUUID();
+  return { idempotencyKey, header: String(req.headers['idempotency-key'] ?? idempotencyKey) };
 }
 
 function consumerName({ parameter }: RequestContext): string {

@@ -1,34 +1,30 @@
-/** Describes the consumers, on any node: their settings and counts, and their dead letters. */
+/** Describes the consumers, on any node: their settings and counts, and their pending messages. */
 
 import type { Consumer } from '../../consumers/consumer.ts';
 import { getCoordinator } from '../../consumers/coordinator.ts';
 import { DelayedCount } from '../../consumers/delayed-count.ts';
-import { deriveIdPrefix } from '../../consumers/idempotency-keys.ts';
-import { DEAD_MAX } from '../../consumers/limits.ts';
-import type { MeteredLog } from '../../consumers/metered-log.ts';
+import { checkOrderKey } from '../../consumers/key-filter.ts';
+import type { Metered, MeteredLog } from '../../consumers/metered-log.ts';
+import { beginListing, type Pending, type PendingQuery } from '../../consumers/pending.ts';
+import { beginKeyPreview, beginPreview, type ResetPreview } from '../../consumers/preview.ts';
+import { type ReplayRequest, resolveReplay } from '../../consumers/replay.ts';
 import { getTable } from '../../consumers/replica.ts';
-import {
-  beginPreview,
-  type ResetPreview,
-  type ResetTarget,
-  resolveTarget,
-} from '../../consumers/reset.ts';
-import { type ConsumerState, DEAD, type OpenMessage } from '../../consumers/state.ts';
+import { type ResetTarget, resolveTarget } from '../../consumers/reset.ts';
+import type { ConsumerState } from '../../consumers/state.ts';
 import {
   type ConsumerCounts,
   completeCount,
   copyConsumer,
   readCounts,
 } from '../../consumers/status.ts';
+import { explainStop } from '../../consumers/warnings.ts';
 import { unlessDamaged } from '../../core/log/cold-log.ts';
 import type { Node } from '../../core/node.ts';
-import { TagFilter } from '../../core/tags/tags.ts';
 import { toHttpProblem } from '../../http/problems.ts';
 import type { HeaderList, RequestContext } from '../../http/server/request-context.ts';
-import { deliveryIdText } from '../../wire/consumer-requests.ts';
 import { yieldToOthers } from '../read/read-queue.ts';
 import { ResponseWriter } from '../read/response-writer.ts';
-import { addDelivery, STOPPED } from './encoding.ts';
+import { addPending } from './encoding.ts';
 import { ConsumerTurns } from './turns.ts';
 
 /** How long a scrape waits for backlogs that are still being counted, in ms. */
@@ -65,8 +61,12 @@ export class ConsumerViews {
   async sendList(context: RequestContext): Promise<void> {
     const headers = context.logHeaders();
     const views = await this.#list(null);
-    await this.#sendItems(context, headers, 'consumers', views, (writer, separator, view) =>
-      writer.addText(separator + JSON.stringify(view)),
+    await this.#sendItems(
+      context,
+      headers,
+      'consumers',
+      () => views.splice(0),
+      (writer, separator, view) => writer.addText(separator + JSON.stringify(view)),
     );
   }
 
@@ -80,13 +80,14 @@ export class ConsumerViews {
 
   /** @param deadline when to stop counting; null to wait for the exact backlog */
   async describe(state: ConsumerState, deadline: number | null = null) {
-    const { name, settings, acked, paused = false } = state;
+    const { name, settings, acked, paused = false, filterChanges } = state;
     const { oldestTime, delayed, ...counts } = await this.#count(state, deadline);
     const lagMs = oldestTime === 0 ? 0 : Math.max(0, Date.now() - oldestTime);
     // One alternative is shown in the short form, as it is usually written.
     const tags = settings.tags?.length === 1 ? settings.tags[0] : settings.tags;
-    const stopped = counts.dead >= DEAD_MAX ? { stopped: STOPPED } : {};
-    return { name, ...settings, tags, ...counts, lagMs, delayed, acked, paused, ...stopped };
+    const stopped = explainStop(counts.dead, state.open.size, getTable(this.#core).openCount);
+    const optional = { ...(filterChanges && { filterChanges }), ...(stopped && { stopped }) };
+    return { name, ...settings, tags, ...counts, lagMs, delayed, acked, paused, ...optional };
   }
 
   /** On the master, all requests and its own background work advance the same count. */
@@ -118,78 +119,86 @@ export class ConsumerViews {
     const { committed } = this.#core;
     const from = resolveTarget(target, this.#core);
     if (typeof from !== 'number') throw toHttpProblem(from);
-    const { tags } = state.settings;
-    return this.turns.run(beginPreview(state, tags && new TagFilter(tags), from, committed));
+    return this.turns.run(beginPreview(state, from, committed));
   }
 
-  /** Responds with the dead letters in log order: at most `limit`, beginning at seq `from`. */
-  async sendDead(
-    state: ConsumerState,
-    from: number,
-    limit: number,
+  async previewReplay(state: ConsumerState, request: Pick<ReplayRequest, 'target' | 'orderKey'>) {
+    const from = resolveReplay(state, request, this.#core);
+    if (typeof from !== 'number') throw toHttpProblem(from);
+    if (from >= state.next) return { from, replayed: 0 };
+    if (request.orderKey !== null)
+      return {
+        from,
+        replayed: await this.turns.run(beginKeyPreview(state, request.orderKey, from)),
+      };
+    const { replayed } = await this.turns.run(beginPreview(state, from, this.#core.committed));
+    return { from, replayed };
+  }
+
+  /** Responds with pending messages in log order. */
+  async sendPending(
+    live: ConsumerState,
+    query: PendingQuery,
+    route: 'pending' | 'dead',
     context: RequestContext,
   ): Promise<void> {
-    const dead = [...state.open.values()]
-      .filter(({ status, seq }) => status === DEAD && seq >= from)
-      .map((message) => ({ ...message }))
-      .sort((a, b) => a.seq - b.seq)
-      .slice(0, limit);
-    await this.#sendItems(
-      context,
-      context.logHeaders(),
-      'messages',
-      dead,
-      this.#createDeadFormat(state),
-    );
+    const core = this.#core;
+    // An id must not get the generation of a later replay.
+    const state = { ...live };
+    const rejection = checkOrderKey(state.settings, query.orderKey);
+    if (rejection !== null) throw toHttpProblem(rejection);
+    const addItem: AddItem<Pending> = (writer, separator, pending, log) => {
+      const add = (isReadable: boolean) =>
+        addPending(writer, separator, { log: log.log, state }, pending, { isReadable, route });
+      if (!log.isRetained(pending.seq) || pending.seq > core.committed) return add(false);
+      log.access(pending.seq);
+      unlessDamaged(
+        () => add(true),
+        (damage) => {
+          if (damage.isTransient) throw damage;
+          add(false);
+        },
+      );
+    };
+    const listMore = beginListing(state, query, core.committed, Date.now());
+    await this.#sendItems(context, context.logHeaders(), 'messages', listMore, addItem);
   }
 
   /**
    * Responds with an object that has one list. A long list is sent in chunks, as the client reads them.
    * @param headers the log's headers from before the items were collected
+   * @param listMore returns the next items, and finally none
    */
   async #sendItems<Item>(
     { res }: RequestContext,
     headers: HeaderList,
     name: string,
-    items: readonly Item[],
+    listMore: Metered<Item[]>,
     addItem: AddItem<Item>,
   ): Promise<void> {
     const writer = new ResponseWriter(res, this.#core.log);
     writer.addText(`{"${name}":[`);
-    let index = 0;
+    let separator = '';
+    /** In reverse order. */
+    let items: Item[] = [];
     const fillChunk = (log: MeteredLog) => {
-      for (; index < items.length && !writer.isFull(CHUNK_BYTES) && !res.destroyed; index += 1)
-        addItem(writer, index === 0 ? '' : ',', items[index] as Item, log);
+      while (!res.destroyed) {
+        if (items.length === 0) items = listMore(log).reverse();
+        if (items.length === 0 || writer.isFull(CHUNK_BYTES)) return;
+        addItem(writer, separator, items.at(-1) as Item, log);
+        items.pop();
+        separator = ',';
+      }
     };
     for (;;) {
       await this.turns.run(fillChunk);
       if (res.destroyed) return;
-      if (index === items.length) break;
+      if (items.length === 0) break;
       if (!res.headersSent) res.writeHead(200, [...JSON_HEADERS, ...headers]);
       await writer.flush();
       await yieldToOthers();
     }
     writer.addText(res.headersSent ? ']}\n' : ']}');
     await (res.headersSent ? writer.end() : writer.endAsJson(200, headers));
-  }
-
-  /** If this node lags or has damage, a dead letter is listed without its message. */
-  #createDeadFormat(state: ConsumerState): AddItem<OpenMessage> {
-    return (writer, separator, { seq, attempts, serial, error }, log) => {
-      const errorField = `,"error":${JSON.stringify(error)}`;
-      const prefix = deriveIdPrefix(state, log.log.epochs, seq);
-      const delivery = { prefix, seq, serial, attempt: attempts };
-      const id = deliveryIdText(delivery);
-      const bare = `${separator}{"id":"${id}","seq":${seq},"attempt":${attempts}${errorField}}`;
-      if (!log.isRetained(seq) || seq > this.#core.committed) return writer.addText(bare);
-      const source = { log: log.access(seq), state };
-      unlessDamaged(
-        () => addDelivery(writer, separator, source, delivery, errorField),
-        (damage) => {
-          if (damage.isTransient) throw damage;
-          writer.addText(bare);
-        },
-      );
-    };
   }
 }

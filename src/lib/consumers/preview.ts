@@ -1,0 +1,82 @@
+/** Counts the messages that a reset or a replay would affect, on any node, as of the request. */
+
+import type { TagFilter } from '../core/tags/tags.ts';
+import { KeyFilter } from './key-filter.ts';
+import { BACKLOG_MAX } from './limits.ts';
+import type { Metered } from './metered-log.ts';
+import { OrderKeys } from './order-keys.ts';
+import { beginKeySelection } from './pending.ts';
+import { moveBack } from './replay.ts';
+import { MatchCount } from './searches.ts';
+import { createFilter } from './settings.ts';
+import { type ConsumerState, wasDelivered } from './state.ts';
+
+export interface ResetPreview {
+  readonly from: number;
+  /** The messages that would be delivered again. */
+  readonly replayed: number;
+  /** The unfinished messages that would be passed over. */
+  readonly dropped: number;
+}
+
+export function beginPreview(
+  state: ConsumerState,
+  from: number,
+  committed: number,
+): Metered<ResetPreview> {
+  const { next } = state;
+  const filter = createFilter(state.settings);
+  const open = [...state.open.values()];
+  const openBefore = open.filter(({ seq }) => seq < from).length;
+  const openUndelivered = open.filter(
+    (message) => message.seq >= from && !wasDelivered(message),
+  ).length;
+  const countWaitingBefore = beginWaitingCount(state, filter, from);
+  const countWaiting = beginWaitingCount(state, filter, next);
+  const first = Math.min(from, next);
+  const last = Math.min(Math.max(from, next) - 1, committed);
+  const matches = filter && new MatchCount(filter, first);
+  return (log) => {
+    const waitingBefore = countWaitingBefore(log);
+    const undelivered = from < next ? openUndelivered + countWaiting(log) - waitingBefore : 0;
+    const between =
+      matches?.extend(last, log, BACKLOG_MAX + undelivered) ?? Math.max(0, last + 1 - first);
+    const replayed = from < next ? Math.max(0, between - undelivered) : 0;
+    const dropped = openBefore + waitingBefore + (from < next ? 0 : between);
+    return {
+      from,
+      replayed: Math.min(replayed, BACKLOG_MAX),
+      dropped: Math.min(dropped, BACKLOG_MAX),
+    };
+  };
+}
+
+/** Counts the messages before `end` that wait for their key. */
+function beginWaitingCount(
+  state: ConsumerState,
+  filter: TagFilter | null,
+  end: number,
+): Metered<number> {
+  const { orderBy } = state.settings;
+  if (orderBy === null) return () => 0;
+  const keys = new OrderKeys({ ...state, ...moveBack(state, end) }, orderBy, filter);
+  return (log) => {
+    keys.count(log);
+    return keys.waiting;
+  };
+}
+
+/** Counts the messages of one key that a replay would deliver again. */
+export function beginKeyPreview(state: ConsumerState, key: string, from: number): Metered<number> {
+  const { next, settings } = state;
+  const findOpen = beginKeySelection(state, key);
+  const matches = new MatchCount(
+    new KeyFilter(key, settings.orderBy as string, createFilter(settings)),
+    from,
+  );
+  return (log) => {
+    const [open] = findOpen(log);
+    const firstUndelivered = open === undefined ? next : open.seq + Number(wasDelivered(open));
+    return Math.min(matches.extend(firstUndelivered - 1, log), BACKLOG_MAX);
+  };
+}

@@ -1,0 +1,57 @@
+/** Searches of the log that continue over several turns. */
+import type { TagFilter } from '../core/tags/tags.ts';
+import { BACKLOG_MAX } from './limits.ts';
+import type { Metered, MeteredLog } from './metered-log.ts';
+
+/** Counts the matches from a seq on. */
+export class MatchCount {
+  first: number | undefined;
+  count = 0;
+  readonly #filter: TagFilter;
+  #searchedTo: number;
+
+  constructor(filter: TagFilter, from: number) {
+    this.#filter = filter;
+    this.#searchedTo = from - 1;
+  }
+
+  /** Extends the count to `to`, or until it has reached `limit`. Returns the count. */
+  extend(to: number, log: MeteredLog, limit = BACKLOG_MAX): number {
+    while (this.#searchedTo < to && this.count < limit) {
+      const [seqs, searchedTo] = log.search(this.#filter, this.#searchedTo + 1, to, BACKLOG_MAX);
+      this.first ??= seqs[0];
+      this.count += seqs.length;
+      this.#searchedTo = searchedTo;
+    }
+    return this.count;
+  }
+}
+
+/**
+ * Selects the first `limit` of these messages that match, in log order. The indexes rule out most blocks, and
+ * the search never loads a block between two of the messages.
+ */
+export function beginSelection<Message extends { readonly seq: number }>(
+  messages: readonly Message[],
+  filter: TagFilter | null,
+  limit = messages.length,
+): Metered<Message[]> {
+  const sorted = messages.toSorted((a, b) => a.seq - b.seq);
+  const selected: Message[] = filter === null ? sorted : [];
+  const seqAt = (index: number) => sorted[index]?.seq ?? Number.POSITIVE_INFINITY;
+  let index = 0;
+  return (log) => {
+    while (filter !== null && index < sorted.length && selected.length < limit) {
+      const [seqs, searchedTo] = log.search(
+        filter,
+        seqAt(index),
+        seqAt(sorted.length - 1),
+        BACKLOG_MAX,
+      );
+      const matches = new Set(seqs);
+      for (; seqAt(index) <= searchedTo; index += 1)
+        if (matches.has(seqAt(index))) selected.push(sorted[index] as Message);
+    }
+    return selected.slice(0, limit);
+  };
+}
