@@ -1,9 +1,10 @@
 /**
  * The size limit of the master's log: rejects the appends that do not fit, and logs why the log is
- * full. A limit that was derived from the node's memory never undercuts retention, because a log
- * that is full before retention trims it would stay full.
+ * full. A limit that was derived from the node's memory gives way to retention while memory is
+ * left, because a log that is full before retention trims it may stay full.
  */
 import type { Replica } from './log/replica.ts';
+import { estimateUncountedBytes } from './log/uncounted-memory.ts';
 import type { LogEvent, Rejection } from './rejection.ts';
 import type { FullLogCause, Retention } from './retention.ts';
 
@@ -12,6 +13,8 @@ export interface LogLimits {
   readonly logBytesMax: number;
   /** Whether `logBytesMax` was derived from the node's memory, and not configured. */
   readonly isLogLimitDerived?: boolean;
+  /** The memory that the log may use whatever retention keeps, in bytes; by default unlimited. */
+  readonly logMemoryBytesMax?: number | undefined;
   /**
    * How far the results of consumers with `holdRetention` may exceed `logBytesMax`, in bytes; default 0.
    * Retention frees no room until those results are stored.
@@ -25,6 +28,10 @@ export const RETENTION_LAG_SHARE = 1 / 4;
 export const FULL_LOG_INTERVAL_MS = 10_000;
 /** `log-over-limit` is logged again when the log has grown by this factor. */
 const GROWTH_FACTOR = 1.125;
+/** How far results may exceed `logMemoryBytesMax`. They take the memory of the rejected producers. */
+const RESULT_MEMORY_BYTES = 16 * 2 ** 20;
+/** The log's memory is estimated again when the log has grown by this share of `logMemoryBytesMax`. */
+const ESTIMATE_STEP_SHARE = 1 / 1024;
 
 const REMEDIES: Record<FullLogCause['cause'], string> = {
   'no-retention': 'trim the log, or set RETAIN_BYTES, RETAIN_MESSAGES or RETAIN_MS',
@@ -48,6 +55,8 @@ export class LogLimit {
   #quietUntil = Number.NEGATIVE_INFINITY;
   /** The size of the log at the last `log-over-limit` event. */
   #reportedBytes = 0;
+  /** The last estimate of the uncounted memory, with the log's start and size at that time. */
+  #estimate = { start: 0, bytes: 0, uncountedBytes: 0 };
 
   constructor(
     limits: LogLimits,
@@ -68,15 +77,18 @@ export class LogLimit {
     const { logBytesMax, isLogLimitDerived, overflowBytesMax = 0 } = this.#limits;
     const used = this.#replica.bytes;
     const needed = used + addedBytes;
-    if (needed <= logBytesMax) return null;
-    const base = Math.max(logBytesMax, isLogLimitDerived ? this.#retention.requiredBytes : 0);
+    const allowed = Math.max(logBytesMax, isLogLimitDerived ? this.#retention.requiredBytes : 0);
+    const capacity = this.#estimateCapacity(used);
+    const base = Math.min(allowed, capacity);
     if (needed <= base) {
-      this.#logGrowth(needed);
+      if (needed > logBytesMax) this.#logGrowth(needed);
       return null;
     }
     // After this rejection, the appends of a bulk request are checked one by one.
     const isResult = key !== null && this.#isResultKey(key);
-    const limit = base + (isResult ? overflowBytesMax : 0);
+    const limit = isResult
+      ? Math.min(base + overflowBytesMax, capacity + RESULT_MEMORY_BYTES)
+      : base;
     if (needed <= limit) return null;
     this.#logFull(used, limit, isResult, now);
     return { kind: 'rejected', problem: 'log-full', limit, used };
@@ -84,6 +96,17 @@ export class LogLimit {
 
   get isSet(): boolean {
     return this.#limits.logBytesMax > 0;
+  }
+
+  /** The counted size at which the log has used up its memory, in bytes. */
+  #estimateCapacity(bytes: number): number {
+    const { logMemoryBytesMax } = this.#limits;
+    if (logMemoryBytesMax === undefined) return Number.POSITIVE_INFINITY;
+    const { start } = this.#replica.log;
+    const hasGrown = bytes - this.#estimate.bytes > ESTIMATE_STEP_SHARE * logMemoryBytesMax;
+    if (hasGrown || start !== this.#estimate.start)
+      this.#estimate = { start, bytes, uncountedBytes: estimateUncountedBytes(this.#replica) };
+    return Math.max(1, logMemoryBytesMax - this.#estimate.uncountedBytes);
   }
 
   #logFull(used: number, limit: number, isResult: boolean, now: number): void {
@@ -98,13 +121,13 @@ export class LogLimit {
     this.#logEvent({ level: 'warn', event: 'log-full', fields: { used, limit, ...cause, advice } });
   }
 
-  /** A node that runs out of memory is killed without a message, so it warns on the way there. */
+  /** Beyond the derived limit, the log takes the memory that is set aside for concurrent requests. */
   #logGrowth(used: number): void {
     if (used < GROWTH_FACTOR * this.#reportedBytes) return;
     this.#reportedBytes = used;
     const advice =
-      'retention keeps more than the default of MAX_LOG_BYTES, so the node may run out of memory: ' +
-      'lower RETAIN_*, raise the memory limit, or set MAX_LOG_BYTES to get 507 instead';
+      'retention keeps more than the default of MAX_LOG_BYTES, and appends get 507 when the memory is used up: ' +
+      'lower RETAIN_*, raise the memory limit, or set DATA_DIR';
     const fields = { used, limit: this.#limits.logBytesMax, advice };
     this.#logEvent({ level: 'warn', event: 'log-over-limit', fields });
   }

@@ -36,6 +36,17 @@ for (const retention of [{ RETAIN_BYTES: 20e6 }, { RETAIN_MESSAGES: 2000 }])
     await waitFor('a trim', async () => (await health(master)).start > 900);
   });
 
+for (const retention of [{ RETAIN_MS: '7d' }, { RETAIN_MESSAGES: 1e6 }, { RETAIN_BYTES: '1GiB' }])
+  it(`a master without a disk returns 507 before ${JSON.stringify(retention)} outgrows its container`, async (t) => {
+    const master = await startInContainer(t, retention);
+    let megabytes = 0;
+    while (megabytes < 50 && (await append(master, BATCH)).status === 201) megabytes += 1;
+    assert.equal(megabytes, 41);
+    assert.equal((await append(master, BATCH)).status, 507);
+    const event = await waitFor('the warning', () => master.events('log-full')[0]);
+    assert.equal(event.cause, 'retention');
+  });
+
 it('a master whose log is full logs the remedy', async (t) => {
   const master = await startInContainer(t, {});
   for (const _ of range(1, 16)) await append(master, BATCH);

@@ -15,6 +15,11 @@ export class ChunkTimes {
   #times = new Float64Array(CAPACITY_MIN);
   #count = 0;
 
+  /** The allocated memory. */
+  get bytes(): number {
+    return this.#from.byteLength + this.#times.byteLength;
+  }
+
   /** Sets the timestamp of the messages from `index` on, replacing earlier values. */
   set(index: number, time: number): void {
     while (this.#count > 0 && (this.#from[this.#count - 1] as number) >= index) this.#count -= 1;

@@ -8,6 +8,7 @@ import type { WriteConcern } from '../../core/concerns/write-concern.ts';
 import type { Faults } from '../../core/faults.ts';
 import type { MasterConfig } from '../../core/master-ports.ts';
 import { readCertificateFiles } from '../certificate.ts';
+import { logMemoryWithin } from '../process/memory-limit.ts';
 import { type Environment, EnvParser } from './env-parser.ts';
 import { defaultLogBytes } from './log-size.ts';
 import {
@@ -124,7 +125,9 @@ export function withMemoryLimit<Config extends NodeConfig & { readonly core: Mas
     'MAX_OVERFLOW_BYTES',
     defaultOverflowBytes(logBytesMax, limitBytes ?? totalmem()),
   );
-  const core = config.core && { ...config.core, logBytesMax, isLogLimitDerived, overflowBytesMax };
+  const logMemoryBytesMax = isLogLimitDerived ? logMemoryWithin(limitBytes) : undefined;
+  const limits = { logBytesMax, isLogLimitDerived, logMemoryBytesMax, overflowBytesMax };
+  const core = config.core && { ...config.core, ...limits };
   return { ...config, core, memoryLimitBytes: limitBytes };
 }
 

@@ -1,7 +1,7 @@
 /** Reconciles `MAX_LOG_BYTES` with the retention settings. */
 import { RETENTION_LAG_SHARE } from '../../core/log-limit.ts';
 import { KEEP_ALL, type RetentionLimits } from '../../core/retention.ts';
-import { estimateMemory, logBytesWithin } from '../process/memory-limit.ts';
+import { estimateMemory, logBytesWithin, logMemoryWithin } from '../process/memory-limit.ts';
 
 /** The counted size of an empty message. */
 const MESSAGE_BYTES_MIN = 7;
@@ -13,7 +13,10 @@ const MESSAGE_BYTES_MIN = 7;
 export function defaultLogBytes(memoryLimitBytes: number, retention = KEEP_ALL): number {
   const retainedBytes = retention.messages + retention.ms === 0 ? retention.bytes : 0;
   const withLag = Math.ceil(retainedBytes / (1 - RETENTION_LAG_SHARE));
-  return Math.max(logBytesWithin(memoryLimitBytes), withLag);
+  return Math.max(
+    logBytesWithin(memoryLimitBytes),
+    Math.min(withLag, logMemoryWithin(memoryLimitBytes)),
+  );
 }
 
 interface SizeSettings {
@@ -36,7 +39,7 @@ export function checkRetentionFits(
     if (!isLogLimitDerived && bytes >= logBytesMax)
       return `the log is full before ${name} trims it, and appends then get 507: lower ${name}, or raise MAX_LOG_BYTES`;
     if (isLogLimitDerived && estimateMemory(bytes) > (memoryLimitBytes as number))
-      return `the node may run out of memory before ${name} trims the log: lower ${name}, raise the memory limit, or set DATA_DIR`;
+      return `the log may run out of memory before ${name} trims it, and appends then get 507: lower ${name}, raise the memory limit, or set DATA_DIR`;
   }
   return null;
 }

@@ -18,6 +18,11 @@ const LOG_SHARE = 0.4;
 /** Room for one message of the default maximum size, even in the smallest container. */
 const LOG_BYTES_MIN = 2 * MEBIBYTE;
 
+/** The most of a large container that retention may fill. Such a node serves more requests at once. */
+const RETAINED_SHARE_MAX = 0.9;
+/** The share that retention may fill even in a container that is smaller than the reserve. */
+const RETAINED_SHARE_MIN = 1 / 8;
+
 /** The memory per counted byte of a typical log, which preallocates its chunks. */
 const MEMORY_PER_LOG_BYTE = 1.6;
 
@@ -103,6 +108,12 @@ function readHeapLimit(): number {
 /** The default of `MAX_LOG_BYTES` for an in-memory log under a memory limit. Both are in bytes. */
 export function logBytesWithin(memoryLimitBytes: number): number {
   return Math.max(LOG_BYTES_MIN, Math.floor((memoryLimitBytes - RESERVED_BYTES) * LOG_SHARE));
+}
+
+/** The memory that an in-memory log may use if retention keeps more than that default. Both are in bytes. */
+export function logMemoryWithin(memoryLimitBytes: number): number {
+  const spare = Math.min(memoryLimitBytes - RESERVED_BYTES, RETAINED_SHARE_MAX * memoryLimitBytes);
+  return Math.floor(Math.max(spare, RETAINED_SHARE_MIN * memoryLimitBytes));
 }
 
 /** The memory that a node needs for an in-memory log of this size. Both are in bytes. */

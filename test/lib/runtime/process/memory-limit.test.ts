@@ -124,6 +124,15 @@ describe('MAX_LOG_BYTES under a memory limit', () => {
     assert.equal(logBytesOf({ RETAIN_BYTES: '30MiB', MAX_LOG_BYTES: '1MiB' }), MIB);
   });
 
+  it('gives way to retention up to the memory that docs/configuration.md states, unless it is set', () => {
+    const memoryOf = (limitMib: number, env = {}) =>
+      parseConfig('master', env, false, limitMib * MIB).core?.logMemoryBytesMax;
+    const sizes = [64, 128, 256, 1024].map((limit) => Math.floor(Number(memoryOf(limit)) / MIB));
+    assert.deepEqual(sizes, [8, 40, 168, 921]);
+    assert.equal(memoryOf(128, { MAX_LOG_BYTES: '1GiB' }), undefined);
+    assert.equal(logBytesOf({ RETAIN_BYTES: '1GiB' }), 40 * MIB);
+  });
+
   it('warns at startup of retention that cannot take effect', () => {
     const cases: [env: Record<string, string>, expected: RegExp][] = [
       [{ RETAIN_BYTES: '200MB' }, /^$/],
