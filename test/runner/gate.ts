@@ -85,6 +85,7 @@ const RELEASE_ONLY = [
   'test/compatibility/programs/rollout.test.ts',
   'test/compatibility/telemetry.test.ts',
   'test/processes/consumers/delays-older-versions.test.ts',
+  'test/processes/upgrades/downgrade.test.ts',
   'test/processes/upgrades/tags-mixed-versions.test.ts',
   // Installations, terminals, examples and runbooks.
   'test/client/examples.test.ts',
