@@ -18,8 +18,9 @@ const LOG_SHARE = 0.4;
 /** Room for one message of the default maximum size, even in the smallest container. */
 const LOG_BYTES_MIN = 2 * MEBIBYTE;
 
-/** The most of a large container that retention may fill. Such a node serves more requests at once. */
-const RETAINED_SHARE_MAX = 0.9;
+/** Retention may fill this share of the memory, less the reserve below. A larger node has more garbage. */
+const RETAINED_SHARE = 15 / 16;
+const RETAINED_RESERVE_BYTES = 80 * MEBIBYTE;
 /** The share that retention may fill even in a container that is smaller than the reserve. */
 const RETAINED_SHARE_MIN = 1 / 8;
 
@@ -112,7 +113,7 @@ export function logBytesWithin(memoryLimitBytes: number): number {
 
 /** The memory that an in-memory log may use if retention keeps more than that default. Both are in bytes. */
 export function logMemoryWithin(memoryLimitBytes: number): number {
-  const spare = Math.min(memoryLimitBytes - RESERVED_BYTES, RETAINED_SHARE_MAX * memoryLimitBytes);
+  const spare = RETAINED_SHARE * memoryLimitBytes - RETAINED_RESERVE_BYTES;
   return Math.floor(Math.max(spare, RETAINED_SHARE_MIN * memoryLimitBytes));
 }
 

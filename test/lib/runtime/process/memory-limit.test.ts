@@ -128,7 +128,7 @@ describe('MAX_LOG_BYTES under a memory limit', () => {
     const memoryOf = (limitMib: number, env = {}) =>
       parseConfig('master', env, false, limitMib * MIB).core?.logMemoryBytesMax;
     const sizes = [64, 128, 256, 1024].map((limit) => Math.floor(Number(memoryOf(limit)) / MIB));
-    assert.deepEqual(sizes, [8, 40, 168, 921]);
+    assert.deepEqual(sizes, [8, 40, 160, 880]);
     assert.equal(memoryOf(128, { MAX_LOG_BYTES: '1GiB' }), undefined);
     assert.equal(logBytesOf({ RETAIN_BYTES: '1GiB' }), 40 * MIB);
   });
