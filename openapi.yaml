@@ -3088,6 +3088,7 @@ components:
       headers:
         Log-Committed: { $ref: '#/components/headers/LogCommittedAlways' }
         Log-Id: { $ref: '#/components/headers/LogId' }
+        Log-Start: { $ref: '#/components/headers/LogStart' }
       content:
         application/json:
           schema: { $ref: '#/components/schemas/Consumer' }

@@ -128,6 +128,8 @@ describe('pause, resume and reset', () => {
       await assertStatus(status, mailer.pause(headers));
       await assertStatus(status, mailer.resume(headers));
       await assertStatus(status, mailer.reset({ from: 1 }, headers));
+      await assertStatus(status, mailer.replay({ from: 1 }, headers));
+      await assertStatus(status, mailer.setFilter({ tags: null }, headers));
     }
   });
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { runCommand } from '../../../src/lib/consumers/access.ts';
+import { runCommand, withConsumer } from '../../../src/lib/consumers/access.ts';
 import { ALL_DEAD, deleteConsumer, retryMessages } from '../../../src/lib/consumers/commands.ts';
 import { MAJORITY_WAIT_MS } from '../../../src/lib/consumers/limits.ts';
 import { MeteredLog } from '../../../src/lib/consumers/metered-log.ts';
@@ -55,6 +55,9 @@ describe('a consumer request', () => {
   it('is rejected on the basis of the table only after a leadership check', () => {
     consuming(0).put({ from: 5 }).ended().beat().ended('consumer-differs');
     retry(electedWith(0)).ended().beat().ended('no-such-consumer');
+    const harness = electedWith(0);
+    withConsumer(harness.node, 'c', harness.now, harness.onEnd, () => assert.fail());
+    harness.ended().beat().ended('no-such-consumer');
     consuming(0).put({ from: 5 }).heartbeat(9).ended('fenced');
   });
 

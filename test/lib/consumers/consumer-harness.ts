@@ -4,11 +4,19 @@
  */
 
 import assert from 'node:assert/strict';
+import { replayConsumer, retryMessages, setFilter } from '../../../src/lib/consumers/commands.ts';
 import type { Consumer } from '../../../src/lib/consumers/consumer.ts';
 import { Coordinator } from '../../../src/lib/consumers/coordinator.ts';
 import { DelayedCount } from '../../../src/lib/consumers/delayed-count.ts';
 import type { Delivery, DeliveryId, Settlement } from '../../../src/lib/consumers/delivery.ts';
-import { MeteredLog, Paused, WORK_MAX } from '../../../src/lib/consumers/metered-log.ts';
+import { DELAY_MS_MAX } from '../../../src/lib/consumers/limits.ts';
+import {
+  type Metered,
+  MeteredLog,
+  Paused,
+  WORK_MAX,
+} from '../../../src/lib/consumers/metered-log.ts';
+import { beginListing, type Pending } from '../../../src/lib/consumers/pending.ts';
 import { type ConsumerJournal, ConsumerReplica } from '../../../src/lib/consumers/replica.ts';
 import type { ResetRequest, ResetTarget } from '../../../src/lib/consumers/reset.ts';
 import {
@@ -17,6 +25,7 @@ import {
   pickSettings,
   SETTINGS,
   type SettingFields,
+  type SortedFilter,
 } from '../../../src/lib/consumers/settings.ts';
 import {
   type ConsumerCounts,
@@ -29,7 +38,12 @@ import type { Feature } from '../../../src/lib/core/features.ts';
 import type { ColdLog } from '../../../src/lib/core/log/cold-log.ts';
 import { MEMORY } from '../../../src/lib/core/log/journal.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
-import type { LogEvent } from '../../../src/lib/core/rejection.ts';
+import type { LogEvent, Rejection } from '../../../src/lib/core/rejection.ts';
+import {
+  parsePendingQuery,
+  parseReplay,
+  parseRetry,
+} from '../../../src/lib/wire/consumer-operations.ts';
 import { parseSettingsRequest } from '../../../src/lib/wire/consumer-requests.ts';
 import type { SimColdLog } from '../../simulator/world/sim-cold-log.ts';
 import { ballotOf } from '../core/fixtures.ts';
@@ -247,6 +261,13 @@ export class ConsumerHarness {
     return this;
   }
 
+  /** Pulls and snoozes until nothing more is delivered. */
+  snoozeAll(): this {
+    for (let ids = this.pull(); ids.length > 0; ids = this.pull())
+      this.settle({ snooze: ids.map((id) => ({ id, retryMs: DELAY_MS_MAX })) });
+    return this;
+  }
+
   setPaused(isPaused: boolean): this {
     assert.equal(this.coordinator.setPaused(this.consumer, isPaused), null);
     return this;
@@ -262,6 +283,46 @@ export class ConsumerHarness {
   reset(...request: Parameters<ConsumerHarness['tryReset']>): this {
     assert.equal(this.tryReset(...request), null);
     return this;
+  }
+
+  planReplay(body: object, idempotencyKey = `replay ${this.#resets++}`): Metered<Rejection | null> {
+    const command = replayConsumer('c', { ...parseReplay(body), idempotencyKey });
+    return (log) => {
+      const outcome = command(log)(this.coordinator, this.now);
+      return 'problem' in outcome ? outcome : null;
+    };
+  }
+
+  tryReplay(...request: Parameters<ConsumerHarness['planReplay']>): Rejection | null {
+    return this.run(this.planReplay(...request));
+  }
+
+  replay(...request: Parameters<ConsumerHarness['planReplay']>): this {
+    assert.equal(this.tryReplay(...request), null);
+    return this;
+  }
+
+  setFilter(tags: SortedFilter | null): this {
+    assert.ok('state' in setFilter('c', tags)(this.coordinator, this.now));
+    return this;
+  }
+
+  retries(body: object, retried: number): this {
+    const command = retryMessages('c', parseRetry(body), this.time);
+    assert.deepEqual(
+      this.run((log) => command(log)(this.coordinator, this.now)),
+      { retried },
+    );
+    return this;
+  }
+
+  listPending(query = ''): Pending[] {
+    const parsed = parsePendingQuery(query, 'pending');
+    const listMore = beginListing(this.consumer.state, parsed, this.replica.committed, this.time);
+    const all: Pending[] = [];
+    for (let more = this.run(listMore); more.length > 0; more = this.run(listMore))
+      all.push(...more);
+    return all;
   }
 
   tick(now: number): this {

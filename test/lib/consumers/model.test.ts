@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { catchStop, MeteredLog, WORK_MAX } from '../../../src/lib/consumers/metered-log.ts';
+import { beginKeyPreview, beginPreview } from '../../../src/lib/consumers/preview.ts';
 import type { ConsumerSettings } from '../../../src/lib/consumers/settings.ts';
 import { DELAYED } from '../../../src/lib/consumers/state.ts';
 import { copyConsumer } from '../../../src/lib/consumers/status.ts';
@@ -38,6 +39,8 @@ class Comparison {
   readonly #appended: Match[] = [];
   /** The unfinished matches. */
   #matches: Match[] = [];
+  /** The deliveries whose message has been replayed since. */
+  readonly #outdated = new Set<Delivery>();
   #isPaused = false;
   #skipped = 0;
 
@@ -116,6 +119,11 @@ class Comparison {
       assert.deepEqual(this.#harness.settle(report), [id.seq]);
       return;
     }
+    if (this.#outdated.has(id)) {
+      const expired = this.#harness.settle(report);
+      if (match !== undefined) assert.deepEqual(expired, [id.seq]);
+      return;
+    }
     const isExpired = !isCurrent && (kind !== 'ack' || match !== undefined);
     const expired = this.#harness.settle(report);
     // An id depends on the epoch of its message, which the log may have forgotten after a trim.
@@ -143,8 +151,42 @@ class Comparison {
   reset(): void {
     const { log } = this.#harness.replica;
     const from = this.#dice.integer(log.start, log.length + 1);
+    const { consumer, replica } = this.#harness;
+    const { dropped } = this.#harness.run(beginPreview(consumer.state, from, replica.committed));
+    assert.equal(dropped, this.#committed.filter(({ seq }) => seq < from).length);
     this.#harness.reset({ from });
     this.#matches = this.#appended.filter(({ seq }) => seq >= from).map((match) => ({ ...match }));
+  }
+
+  replay(): void {
+    const harness = this.#harness;
+    const { log, committed } = harness.replica;
+    const { state } = harness.consumer;
+    const { generation } = state;
+    const from = this.#dice.integer(log.start, log.length + 1);
+    const mayHaveKey = this.#settings.orderBy !== null && state.next <= committed + 1;
+    const key = mayHaveKey ? this.#dice.pick([undefined, 'k:a', 'k:b']) : undefined;
+    const isReplayed = (match: Match) => match.seq >= from && match.key === (key ?? match.key);
+    const replayed = this.#appended.filter(isReplayed).map((match) => ({ ...match }));
+    const kept = this.#matches.filter((match) => !isReplayed(match));
+    const repeated = replayed.filter(
+      ({ seq }) =>
+        !this.#matches.some((match) => match.seq === seq && !match.delivery) && seq <= committed,
+    );
+    const previewed =
+      key === undefined
+        ? harness.run(beginPreview(state, from, committed)).replayed
+        : harness.run(beginKeyPreview(state, key, from));
+    assert.equal(previewed, repeated.length);
+    harness.replay({ from, key });
+    for (const id of this.#deliveries)
+      if (replayed.some(({ seq }) => seq === id.seq)) this.#outdated.add(id);
+    assert.ok(key === undefined || state.generation === generation);
+    for (const match of kept) {
+      if (match.status === 'in-flight' && state.generation !== generation)
+        Object.assign(match, { status: 'ready', attempts: match.attempts - 1 });
+    }
+    this.#matches = [...kept, ...replayed].sort((a, b) => a.seq - b.seq);
   }
 
   wait(): void {
@@ -256,17 +298,17 @@ class Comparison {
   }
 }
 
-it('a consumer behaves like a naive model through random failovers, trims and resets', () => {
+it('a consumer behaves like a naive model through random failovers, trims, resets and replays', () => {
   const often = ['append', 'pull', 'settle', 'settle', 'wait'] as const;
   const rarely = ['retry', 'trim', 'replicate', 'failOver'] as const;
-  const operations = ['togglePause', 'changeDelay', 'reset'] as const;
+  const operations = ['togglePause', 'changeDelay', 'reset', 'replay', 'replay', 'replay'] as const;
   for (const seed of seeds(200)) {
     const comparison = new Comparison(seed);
     const dice = new Dice(seed + 1000);
     for (let step = 0; step < 300; step += 1) {
       const action = dice.chance(0.8)
         ? dice.pick(often)
-        : dice.pick(dice.chance(0.8) ? rarely : operations);
+        : dice.pick(dice.chance(0.65) ? rarely : operations);
       try {
         comparison[action]();
         comparison.compareCounts();

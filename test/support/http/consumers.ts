@@ -67,6 +67,14 @@ export class ConsumerAt {
     return post(`${this.url}/reset`, body, headers);
   }
 
+  replay(body: object, headers = {}): Promise<TestResponse> {
+    return post(`${this.url}/replay`, body, headers);
+  }
+
+  setFilter(body: object, headers = {}): Promise<TestResponse> {
+    return put(`${this.url}/filter`, body, headers);
+  }
+
   /** Waits until the consumer's description has these field values. */
   async until(fields: object): Promise<void> {
     await waitFor(`${this.url} to report ${JSON.stringify(fields)}`, async () => {
