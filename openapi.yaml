@@ -3869,7 +3869,7 @@ components:
           description: Whether every message gets a new `idempotencyKey`, so that its result is appended again
           type: boolean
     ResetPreview:
-      description: Both counts end at 100,000
+      description: Both counts end at 100,000. With `orderBy`, they are upper bounds if counting takes more than 3 s.
       type: object
       required: [from, replayed, dropped]
       properties:

@@ -4,6 +4,7 @@
  * the log, and searches it for the waiting messages.
  */
 
+import { DueQueue } from '../core/due-queue.ts';
 import type { TagFilter } from '../core/tags/tags.ts';
 import { findKeyTag, KeyFilter } from './key-filter.ts';
 import { BACKLOG_MAX } from './limits.ts';
@@ -14,6 +15,8 @@ import type { ConsumerState } from './state.ts';
 const FOUND_MAX = 8;
 /** How many one search keeps. It visits all of the key's messages in a chunk, however few it returns. */
 const SEARCH_FOUND_MAX = 64;
+/** Limits the filters that a count keeps, by the sum of their alternatives. */
+const KEPT_ALTERNATIVES_MAX = 16_384;
 
 interface OrderKey {
   readonly tag: string;
@@ -48,9 +51,11 @@ export class OrderKeys {
   readonly #unread: Set<number>;
   /**
    * Only while `state.waiting` is unknown: for each key, the seq from which its waiting messages up to
-   * `#inheritedTo` are not counted yet.
+   * `#inheritedTo` are not counted yet. The lowest goes first, so that all keys share each load of a block.
    */
-  readonly #uncounted = new Map<OrderKey, number>();
+  readonly #uncounted = new DueQueue<OrderKey>(() => 0);
+  /** A search with the same filter object reuses what it has read from the indexes on disk. */
+  readonly #countFilters = new Map<OrderKey, KeyFilter>();
   #waiting: number;
 
   /** @param previous the consumer's keys before a replay or a new filter, which need not be read again */
@@ -148,18 +153,33 @@ export class OrderKeys {
   count(log: MeteredLog): boolean {
     if (this.#state.waiting !== null) return false;
     this.#readAllKeys(log);
-    for (let [key, from] of this.#uncounted) {
-      while (from <= this.#inheritedTo) {
-        if (this.#waiting >= BACKLOG_MAX) return false;
-        const [seqs, searchedTo] = this.#search(key, from, this.#inheritedTo, BACKLOG_MAX, log);
-        this.#waiting += seqs.length;
-        from = searchedTo + 1;
-        this.#uncounted.set(key, from);
+    for (let key = this.#uncounted.first; key !== undefined; key = this.#uncounted.first) {
+      const from = this.#uncounted.nextDueAt;
+      if (from > this.#inheritedTo) break;
+      if (this.#waiting >= BACKLOG_MAX) return false;
+      const [seqs, searchedTo] = log.search(
+        this.#keepFilter(key),
+        from,
+        this.#inheritedTo,
+        BACKLOG_MAX,
+      );
+      this.#waiting += seqs.length;
+      if (searchedTo < this.#inheritedTo) this.#uncounted.set(key, searchedTo + 1);
+      else {
+        this.#uncounted.delete(key);
+        this.#countFilters.delete(key);
       }
-      this.#uncounted.delete(key);
     }
+    this.#countFilters.clear();
     this.#state.waiting = this.#waiting;
     return true;
+  }
+
+  #keepFilter(key: OrderKey): KeyFilter {
+    const filters = this.#countFilters;
+    const filter = filters.get(key) ?? new KeyFilter(key.tag, this.#prefix, this.#filter);
+    if (filters.size * filter.alternatives.length < KEPT_ALTERNATIVES_MAX) filters.set(key, filter);
+    return filter;
   }
 
   #subtractWaiting(key: OrderKey, seqs: readonly number[]): void {

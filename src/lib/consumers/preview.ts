@@ -9,7 +9,7 @@ import { beginKeySelection } from './pending.ts';
 import { moveBack } from './replay.ts';
 import { MatchCount } from './searches.ts';
 import { createFilter } from './settings.ts';
-import { type ConsumerState, wasDelivered } from './state.ts';
+import { type ConsumerState, findFloor, wasDelivered } from './state.ts';
 
 export interface ResetPreview {
   readonly from: number;
@@ -19,10 +19,15 @@ export interface ResetPreview {
   readonly dropped: number;
 }
 
+/**
+ * @param isLate whether to stop searching for the messages that wait for a key. They then count as if all were
+ *   before `from`, so the figures may be too high.
+ */
 export function beginPreview(
   state: ConsumerState,
   from: number,
   committed: number,
+  isLate = () => false,
 ): Metered<ResetPreview> {
   const { next } = state;
   const filter = createFilter(state.settings);
@@ -31,8 +36,8 @@ export function beginPreview(
   const openUndelivered = open.filter(
     (message) => message.seq >= from && !wasDelivered(message),
   ).length;
-  const countWaitingBefore = beginWaitingCount(state, filter, from);
-  const countWaiting = beginWaitingCount(state, filter, next);
+  const countWaitingBefore = beginWaitingCount(state, filter, from, isLate);
+  const countWaiting = beginWaitingCount(state, filter, next, isLate);
   const first = Math.min(from, next);
   const last = Math.min(Math.max(from, next) - 1, committed);
   const matches = filter && new MatchCount(filter, first);
@@ -56,11 +61,15 @@ function beginWaitingCount(
   state: ConsumerState,
   filter: TagFilter | null,
   end: number,
+  isLate: () => boolean,
 ): Metered<number> {
   const { orderBy } = state.settings;
-  if (orderBy === null) return () => 0;
-  const keys = new OrderKeys({ ...state, ...moveBack(state, end) }, orderBy, filter);
+  if (orderBy === null || end <= findFloor(state)) return () => 0;
+  const all = state.waiting ?? BACKLOG_MAX;
+  const before = { ...state, ...moveBack(state, end) };
+  const keys = new OrderKeys(before, orderBy, filter);
   return (log) => {
+    if (isLate()) return before.waiting ?? all;
     keys.count(log);
     return keys.waiting;
   };

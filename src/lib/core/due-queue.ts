@@ -1,4 +1,4 @@
-/** Items that wait for a time: a binary min-heap, ordered by due time and then by rank. */
+/** Items that wait for a time or a position: a binary min-heap, ordered by due time and then by rank. */
 
 interface Slot<Item> {
   readonly item: Item;
@@ -28,6 +28,16 @@ export class DueQueue<Item> {
   /** The earliest due time; Infinity if the queue is empty. */
   get nextDueAt(): number {
     return this.#heap[0]?.dueAt ?? Number.POSITIVE_INFINITY;
+  }
+
+  /** The item that is due first. */
+  get first(): Item | undefined {
+    return this.#heap[0]?.item;
+  }
+
+  /** The due time of an item, if it is queued. */
+  get(item: Item): number | undefined {
+    return this.#slots.get(item)?.dueAt;
   }
 
   /** All items, in no particular order. */

@@ -259,3 +259,12 @@ describe('the backlog', () => {
 it('catchStop does not hide a defect', () => {
   assert.throws(() => catchStop(() => assert.fail('defect')), /defect/);
 });
+
+it('a count of the waiting messages loads each block once, however many keys it has', () => {
+  const harness = new ColdHarness((seq) => `k:${seq % BLOCK}`, BY_KEY);
+  harness.pullAll();
+  const { loads } = harness.measure(() =>
+    harness.replay({ from: LENGTH }).has({ backlog: LENGTH + 1 }),
+  );
+  assert.ok(loads < 1.1 * BLOCKS, String(loads));
+});

@@ -266,6 +266,13 @@ describe('the preview of a reset', () => {
     assert.deepEqual([preview(harness, 1), preview(harness, 5)].map(String), ['2,0', '0,2']);
   });
 
+  it('counts the waiting messages before the position, or all of them once it is late', () => {
+    const harness = consumerOf(repeat(5, 'k:a'), { orderBy: 'k:' }).delivers(1);
+    const countLate = (from: number) =>
+      harness.run(beginPreview(harness.consumer.state, from, 5, () => true)).dropped;
+    assert.deepEqual([preview(harness, 3), countLate(1), countLate(3)], [[0, 2], 0, 5]);
+  });
+
   it('counts up to the limit of the backlog', () => {
     const harness = consumerOf(repeat(BACKLOG_MAX + 5000, 'x'), { tags: [['x']] });
     assert.deepEqual(preview(harness, 1e9), [0, BACKLOG_MAX]);

@@ -29,6 +29,8 @@ import { ConsumerTurns } from './turns.ts';
 
 /** How long a scrape waits for backlogs that are still being counted, in ms. */
 const SCRAPE_WAIT_MS = 1000;
+/** How long a preview searches for the messages that wait for a key, in ms. Clients time out after 5 s. */
+const PREVIEW_WAIT_MS = 3000;
 /** A list is written in chunks of about this size. */
 const CHUNK_BYTES = 64 * 1024;
 const JSON_HEADERS = ['Content-Type', 'application/json', 'Cache-Control', 'no-store'];
@@ -116,10 +118,15 @@ export class ConsumerViews {
   }
 
   async previewReset(state: ConsumerState, target: ResetTarget): Promise<ResetPreview> {
-    const { committed } = this.#core;
     const from = resolveTarget(target, this.#core);
     if (typeof from !== 'number') throw toHttpProblem(from);
-    return this.turns.run(beginPreview(state, from, committed));
+    return this.#preview(state, from);
+  }
+
+  #preview(state: ConsumerState, from: number): Promise<ResetPreview> {
+    const deadline = performance.now() + PREVIEW_WAIT_MS;
+    const isLate = () => performance.now() > deadline;
+    return this.turns.run(beginPreview(state, from, this.#core.committed, isLate));
   }
 
   async previewReplay(state: ConsumerState, request: Pick<ReplayRequest, 'target' | 'orderKey'>) {
@@ -131,7 +138,7 @@ export class ConsumerViews {
         from,
         replayed: await this.turns.run(beginKeyPreview(state, request.orderKey, from)),
       };
-    const { replayed } = await this.turns.run(beginPreview(state, from, this.#core.committed));
+    const { replayed } = await this.#preview(state, from);
     return { from, replayed };
   }
 
