@@ -32,7 +32,7 @@ from contextlib import contextmanager, suppress
 from contextvars import ContextVar, copy_context
 from datetime import datetime, timedelta, timezone
 from functools import partial
-from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
+from http.client import HTTPConnection, HTTPException, HTTPMessage, HTTPResponse, HTTPSConnection
 from io import BytesIO
 from queue import SimpleQueue
 from types import FrameType
@@ -56,6 +56,7 @@ class _Sequence(Protocol[_Item_co]):
 
 Filter = Union[_Sequence[str], _Sequence[_Sequence[str]]]
 WriteConcern = Union[int, Literal["majority", "all"]]
+PendingState = Literal["ready", "in-flight", "retrying", "snoozed", "dead", "blocked"]
 _Json = Dict[str, Any]
 # `from` is a keyword, so a class cannot declare it.
 _FromSeq = TypedDict("_FromSeq", {"from": int})
@@ -182,9 +183,10 @@ class _ConsumerFields(_FromSetting):
 
 
 class ConsumerInfo(_ConsumerFields, total=False):
-    """The settings and status of a consumer. It has `stopped`, with the reason, if it has too many dead letters."""
+    """The settings and status of a consumer. It has `stopped`, with the reason, if a limit has stopped it."""
 
     stopped: str
+    filterChanges: int  # Absent if the filter was never replaced.
 
 
 class ResetPreview(_FromSeq):
@@ -192,6 +194,31 @@ class ResetPreview(_FromSeq):
 
     replayed: int
     dropped: int
+
+
+class ReplayPreview(_FromSeq):
+    """What a replay from the seq `from` would do."""
+
+    replayed: int
+
+
+class _PendingFields(TypedDict):
+    seq: int
+    attempt: int
+    state: PendingState
+
+
+class PendingMessage(_PendingFields, total=False):
+    """An unfinished message. It lacks `id` if it is blocked, and the fields of its entry if the node cannot read it."""
+
+    id: str
+    message: str
+    time: str
+    tags: list[str]
+    idempotencyKey: str
+    key: str
+    dueAt: str
+    error: str
 
 
 # A handler or a decider may also declare its entries as plain dicts.
@@ -208,7 +235,7 @@ class Page(List[str]):
 # --- _arguments.py ---
 
 
-def _path(query: str, tags: Any) -> str:
+def _path(query: str, tags: Any, route: str = "/messages") -> str:
     """The path of a read, with one `tags` parameter for each alternative of the filter."""
     parts = [quote(query, safe="%&=+:,;/?@!$'()*")] if query else []
     if tags is not None:
@@ -217,7 +244,7 @@ def _path(query: str, tags: Any) -> str:
             if isinstance(names, str) or not names or not all(isinstance(tag, str) and "," not in tag for tag in names):
                 raise ValueError(f"a filter must be a list of tags without commas, or several lists; got {tags!r}")
             parts.append("tags=" + quote(",".join(names), safe=":,"))
-    return "/messages?" + "&".join(parts)
+    return f"{route}?" + "&".join(parts)
 
 
 def _consumer_path(name: str) -> str:
@@ -229,12 +256,24 @@ def _convert_to_ms(value: Any) -> Any:
     return -(-value // timedelta(milliseconds=1)) if isinstance(value, timedelta) else value
 
 
-def _format_target(from_: object, since: object) -> _Json:
-    """The field of a reset that gives its position. A datetime without a zone is local time."""
+def _omit_none(fields: _Json) -> _Json:
+    return {name: value for name, value in fields.items() if value is not None}
+
+
+def _list_items(value: object) -> list[Any]:
+    """The items of an argument that is one message or seq, or any iterable of them."""
+    return list(value) if isinstance(value, Iterable) and not isinstance(value, (dict, str, bytes)) else [value]
+
+
+def _format_target(from_: object, since: object, action: str = "reset") -> _Json:
+    """The field of a reset or a replay that gives its position. A datetime without a zone is local time."""
     if (from_ is None) == (since is None):
-        raise ValueError("a reset needs exactly one of from_ and since")
+        raise ValueError(f"a {action} needs exactly one of from_ and since")
     if since is None:
-        if from_ != "end" and not (type(from_) is int and from_ >= 1):
+        is_seq = type(from_) is int and from_ >= 1
+        if action == "replay" and not is_seq:
+            raise ValueError(f"from_ of a replay must be a seq of at least 1; got {from_!r}")
+        if from_ != "end" and not is_seq:
             raise ValueError(f'from_ must be a seq of at least 1, or "end"; got {from_!r}')
         return {"from": from_}
     if isinstance(since, datetime):
@@ -466,11 +505,18 @@ def _page(text: bytes, response: HTTPResponse, is_ndjson: bool) -> Page:
     return page
 
 
-def _parsed(text: bytes, kind: Any) -> Any:
+def _parse_object(text: bytes, path: str) -> Any:
+    route = re.sub(r"^/consumers/[^/]+/|\?.*", "", path)
+    return _parsed(text, dict, {"pending": "messages", "retry": "retried"}.get(route, ""))
+
+
+def _parsed(text: bytes, kind: Any, marker: str = "") -> Any:
+    """Parses a body. A dict must have the field `marker`, or by default one of those that most responses have."""
+    markers = {marker} if marker else {"seq", "from", "epoch", "expired"}
     content: Any = None
     with suppress(ValueError):
         content = json.loads(text)
-    if not isinstance(content, kind) or (kind is dict and not content.keys() & {"seq", "from", "epoch", "expired"}):
+    if not isinstance(content, kind) or (kind is dict and not content.keys() & markers):
         raise HTTPException("the response is not from a node")
     return content
 
@@ -496,6 +542,19 @@ def _http_error(url: str, response: HTTPResponse) -> HTTPError:
     except (ValueError, KeyError, TypeError):
         reason = response.headers.get("Location", response.reason)
     return HTTPError(url, response.status, reason, response.headers, BytesIO(body))
+
+
+def _peek_problem(error: HTTPError) -> _Json:
+    """The problem in a result of `_http_error`, or an empty dict. The program can still read the body."""
+    with suppress(HTTPException):
+        return cast(_Json, _parsed(cast(BytesIO, error.fp).getvalue(), dict, "type"))
+    return {}
+
+
+def _create_conflict(url: str, kind: str, title: str, detail: str, **fields: str) -> HTTPError:
+    """A 409 that the client has detected itself, with a problem as a node would send it."""
+    problem = {"type": f"/problems/{kind}", "title": title, "status": 409, "detail": detail, **fields}
+    return HTTPError(url, 409, f"{title}: {detail}", HTTPMessage(), BytesIO(json.dumps(problem).encode()))
 
 
 # --- _retries.py ---
@@ -650,6 +709,73 @@ def _is_permanent(error: Exception) -> bool:
 def _first_wait_s(query: str) -> int:
     """How long each node may wait for a read in the first round, in seconds. Only some queries ever wait."""
     return 1 if re.search("minSeq|last|linearizable", query) else 0
+
+
+# --- _operations.py ---
+
+# The most seqs or ids in one request.
+_LIST_MAX = 10_000
+
+
+@contextmanager
+def _explain_older_node(has_newer_fields: bool = False) -> Iterator[None]:
+    """Turns the rejection by a node without the feature `replay` into 409 `old-member`, as a forwarding member does."""
+    try:
+        yield
+    except HTTPError as error:
+        problem = _peek_problem(error)
+        lacks_field = problem.get("type") == "/problems/bad-request" and "replay" not in problem.get("features", ())
+        if problem.get("type") != "/problems/not-found" and not (has_newer_fields and lacks_field):
+            raise
+        title = "A member runs an older version"
+        detail = "the node does not support replays, pending messages and new filters: upgrade all nodes first"
+        raise _create_conflict(error.url, "old-member", title, detail, feature="replay") from None
+
+
+def _send_query(attempts: _Attempts, name: str, route: str) -> Any:
+    with _explain_older_node():
+        return attempts.log._request(attempts, f"{_consumer_path(name)}/{route}", {}, None, "GET")[1]
+
+
+def _send_change(attempts: _Attempts, name: str, route: str, fields: _Json) -> Any:
+    path, body = f"{_consumer_path(name)}/{route}", json.dumps(fields).encode()
+    headers = {**JSON, "Idempotency-Key": f'"{uuid.uuid4()}"'} if route in ("reset", "replay") else JSON
+    try:
+        return attempts.log._request(attempts, path, headers, body, "PUT" if route == "filter" else "POST")[1]
+    except TimeoutError as error:
+        raise TimeoutError(f"{error}; the {'discard' if route == 'pull' else route} may have taken effect") from None
+
+
+def _retry_messages(attempts: _Attempts, name: str, messages: object, fields: _Json) -> int:
+    bodies = [fields]
+    if messages is not None:
+        seqs = [item.get("seq") if isinstance(item, dict) else item for item in _list_items(messages)]
+        if not all(type(seq) is int and seq >= 1 for seq in seqs):
+            raise ValueError(f"retry_messages takes seqs from 1, or results of pending_messages; got {messages!r:.100}")
+        bodies = [{**fields, "seqs": part} for part in _split_list(seqs)]
+    with _explain_older_node(has_newer_fields=bool(fields)):
+        return sum(_send_change(attempts, name, "retry", body)["retried"] for body in bodies)
+
+
+def _discard_messages(attempts: _Attempts, name: str, messages: object) -> None:
+    items = _list_items(messages)
+    for item in items:
+        if not (isinstance(item, dict) and isinstance(item.get("id"), str)):
+            text = "discard_messages takes results of pending_messages with an id, which a blocked message lacks"
+            raise ValueError(f"{text}; got {item!r:.100}")
+    # The id of a ready message is reported as expired even if it takes effect.
+    ready = {item["id"] for item in items if item.get("state") == "ready"}
+    stale: set[str] = set()
+    for ids in _split_list([item["id"] for item in items]):
+        response = _send_change(attempts, name, "pull", {"ack": ids, "max": 0})
+        stale.update(set(response["expired"]) - ready, response.get("superseded", ()))
+    if stale:
+        _warn(f"consumer {name}: {len(stale)} of the messages have changed, and may not be discarded; list them again")
+
+
+def _split_list(items: list[Any]) -> list[list[Any]]:
+    """An empty list is sent too, so that an unknown consumer is still reported."""
+    return [items[start : start + _LIST_MAX] for start in range(0, len(items) or 1, _LIST_MAX)]
 
 
 # --- _threads.py ---
@@ -987,7 +1113,10 @@ class _Worker:
         self.pull: _Call | None = None  # The pull whose response has not been processed yet.
         self.due: dict[str, list[Any]] = {}  # The settlement that the next pull carries.
         self.filter: list[list[str]] = []  # Its alternatives.
+        self.filter_changes = 0
         self.ack_timeout_s = 0.0
+        self.renewed_at = 0.0  # The current delivery's ack timeout began no earlier than this wall-clock time.
+        self.was_replaced = False  # Whether an extension has found it expired before its ack timeout.
         self.max_attempts = 0
         self.warned_at: dict[str, float] = {}  # By the kind of recurring warning.
         self.has_reported_stop = False
@@ -1041,8 +1170,39 @@ class _Worker:
         if info.get("paused"):
             with suppress(Warning):  # Under `-W error`, a pause would keep the worker from starting.
                 self._warn("it is paused, so this worker gets no messages until it is resumed")
-        tags = info.get("tags") or []
-        self.filter = tags if _is_nested(tags) else [tags]
+        if info.get("delayMs") and "delayMs" not in settings:
+            with suppress(Warning):
+                self._warn(
+                    f"it delays messages by {info['delayMs']} ms, and this worker leaves that unchanged; "
+                    "set delayMs to that value to confirm the delay, or to 0 to end it"
+                )
+        self.filter, self.filter_changes = _read_filter(info), info.get("filterChanges", 0)
+
+    def _refresh(self, timeout: float | None = None) -> _Json:
+        """Returns the consumer's status, and adopts a filter that has replaced the known one."""
+        info = self._send("GET", None, timeout)
+        if info.get("filterChanges", 0) > self.filter_changes:
+            previous = self.filter
+            self.filter, self.filter_changes = _read_filter(info), info["filterChanges"]
+            if self.filter != previous:
+                with suppress(Warning):  # Under `-W error`, the worker would end.
+                    self._warn(
+                        f"its filter is now {info['tags']}; this worker continues, but needs these tags to start again"
+                    )
+        return info
+
+    def _check_filter(self, entry: Delivery) -> None:
+        """A pull does not report a new filter, so a message that does not match the known one is the first sign."""
+        if self._matches(entry.get("tags")) or _read_filter(self._refresh()) == self.filter:
+            return
+        title = "The consumer exists with other settings"
+        detail = f"the consumer '{self.name}' was deleted and created again with another 'tags'"
+        raise _create_conflict(
+            self.log.nodes[0] + _consumer_path(self.name), "consumer-differs", title, detail, setting="tags"
+        )
+
+    def _matches(self, tags: Iterable[str] | None) -> bool:
+        return any(set(wanted) <= set(tags or ()) for wanted in self.filter)
 
     def _read_hold(self) -> bool:
         try:
@@ -1068,6 +1228,8 @@ class _Worker:
         self.due, self.pull = _release_all(response), None
         self._report(response, sent)
         for entry in response["messages"]:
+            self.renewed_at, self.was_replaced = sent_at_wall, False
+            self._check_filter(entry)
             # This message may have crashed a process, and must not take the messages of other threads with it.
             must_run_alone = entry.get("timedOut") and entry["attempt"] >= self.max_attempts
             if must_run_alone and not self.gate.claim(self, self.ack_timeout_s + POLL_S):
@@ -1120,9 +1282,17 @@ class _Worker:
 
     def _extend(self, entry: Delivery, timeout: float | None = None) -> bool:
         """Restarts the ack timeout. Returns False if the delivery has expired."""
+        sent_at = time.time()
         response = self._send("POST", {"extend": [entry["id"]], "max": 0}, timeout)
+        if response["expired"]:
+            self.was_replaced = self._is_in_time()
+        else:
+            self.renewed_at = sent_at
         self._report(response, {})
         return not response["expired"]
+
+    def _is_in_time(self) -> bool:
+        return time.time() < self.renewed_at + self.ack_timeout_s
 
     def _handle(self, entry: Delivery) -> None:
         """Runs the handler and appends its result. Replaces the release in `due` with an ack, a nack or a snooze."""
@@ -1206,7 +1376,7 @@ class _Worker:
                         cancellation.set()
                 if now >= refresh_at:
                     refresh_at = now + REFRESH_S
-                    self._send("GET", None, min(REFRESH_S, self.ack_timeout_s / 3))
+                    self._refresh(min(REFRESH_S, self.ack_timeout_s / 3))
 
     def _append_result(self, fields: _Json, entry: Delivery) -> None:
         """Returns when this result, or that of an earlier attempt, is committed, or when it is not to be appended."""
@@ -1269,9 +1439,7 @@ class _Worker:
         """Whether the result has the entry's text, sets no other tags, and matches the consumer's filter."""
         messages = message if isinstance(message, list) else [message]
         return any(
-            one == entry["message"]
-            and (tags is None or _has_same_tags(entry, its_tags))
-            and any(set(wanted) <= set(its_tags or ()) for wanted in self.filter)
+            one == entry["message"] and (tags is None or _has_same_tags(entry, its_tags)) and self._matches(its_tags)
             for one, its_tags in zip(messages, tags if _is_nested(tags or ()) else [tags] * len(messages))
         )
 
@@ -1301,8 +1469,13 @@ class _Worker:
             self._warn(response["stopped"])
         # After a reset, earlier deliveries are expired too, but their acks were not late.
         if set(sent.get("ack", ())) & (set(response["expired"]) - set(response.get("superseded", ()))):
-            text = "a message was acknowledged after the ack timeout, and may be processed twice"
-            self._warn_throttled("expired", text)
+            if self.was_replaced or self._is_in_time():
+                text = "a delivery expired early, as after a replay of its key, so its message may be processed twice"
+                with suppress(Warning):  # Under `-W error`, a replay would end the worker.
+                    self._warn_throttled("replaced", text)
+            else:
+                text = "a message was acknowledged after the ack timeout, and may be processed twice"
+                self._warn_throttled("expired", text)
 
     def _warn_throttled(self, kind: str, text: str) -> None:
         if time.monotonic() >= self.warned_at.get(kind, float("-inf")) + WARNING_INTERVAL_S:
@@ -1315,6 +1488,11 @@ class _Worker:
 
 def _is_nested(tags: Iterable[object]) -> bool:
     return any(isinstance(item, (list, tuple)) for item in tags)
+
+
+def _read_filter(info: _Json) -> list[list[str]]:
+    tags: list[Any] = info.get("tags") or []
+    return tags if _is_nested(tags) else [tags]
 
 
 def _release_all(response: _Json) -> dict[str, list[Any]]:
@@ -1552,11 +1730,11 @@ class Log:
 
     def pause_consumer(self, name: str, *, timeout: float | None = None) -> ConsumerInfo:
         """Stops the deliveries of a consumer, and returns its status. Its workers keep waiting, and acks count."""
-        return self._change_consumer(name, "pause", {}, timeout)
+        return cast(ConsumerInfo, _send_change(_Attempts(self, timeout), name, "pause", {}))
 
     def resume_consumer(self, name: str, *, timeout: float | None = None) -> ConsumerInfo:
         """Resumes the deliveries of a paused consumer, and returns its status."""
-        return self._change_consumer(name, "resume", {}, timeout)
+        return cast(ConsumerInfo, _send_change(_Attempts(self, timeout), name, "resume", {}))
 
     def reset_consumer(
         self,
@@ -1569,11 +1747,12 @@ class Log:
     ) -> ConsumerInfo:
         """Moves a consumer to `from_`, a seq or "end", or to `since`, a time or an age, and returns its status.
 
-        The consumer forgets what is in flight, delayed or dead, and its workers keep running. A replay appends no
-        second result, unless `newKeys` changes the idempotency keys. Raises HTTPError (410) for a trimmed seq.
+        The consumer forgets what is in flight, delayed or dead; `replay_consumer` keeps those. Workers keep running,
+        and append no second result unless `newKeys` changes the idempotency keys. Raises HTTPError (410) for a trimmed
+        seq.
         """
         fields = {**_format_target(from_, since), **({"newKeys": newKeys} if newKeys else {})}
-        return self._change_consumer(name, "reset", fields, timeout, {"Idempotency-Key": f'"{uuid.uuid4()}"'})
+        return cast(ConsumerInfo, _send_change(_Attempts(self, timeout), name, "reset", fields))
 
     def preview_consumer_reset(
         self,
@@ -1589,6 +1768,91 @@ class Log:
         path = f"{_consumer_path(name)}/reset-preview?{urlencode(_format_target(from_, since))}"
         return cast(ResetPreview, self._request(_Attempts(self, timeout), path, {}, None, "GET")[1])
 
+    def replay_consumer(
+        self,
+        name: str,
+        *,
+        from_: int | None = None,
+        since: datetime | timedelta | str | None = None,
+        key: str | None = None,
+        newKeys: bool = False,
+        timeout: float | None = None,
+    ) -> ConsumerInfo:
+        """Delivers the messages from the seq `from_`, or from `since` on, again, and returns the consumer's status.
+
+        With `key`, such as "order:17", only that key of `orderBy` is replayed. Earlier unfinished messages keep their
+        state. Workers keep running, and append no second result unless `newKeys` changes the idempotency keys.
+        """
+        fields = _omit_none({**_format_target(from_, since, "replay"), "key": key, "newKeys": newKeys or None})
+        with _explain_older_node():
+            return cast(ConsumerInfo, _send_change(_Attempts(self, timeout), name, "replay", fields))
+
+    def preview_consumer_replay(
+        self,
+        name: str,
+        *,
+        from_: int | None = None,
+        since: datetime | timedelta | str | None = None,
+        key: str | None = None,
+        timeout: float | None = None,
+    ) -> ReplayPreview:
+        """Changes nothing, and returns the first seq of such a replay in `from`, and its count in `replayed`."""
+        query = urlencode(_omit_none({**_format_target(from_, since, "replay"), "key": key}))
+        return cast(ReplayPreview, _send_query(_Attempts(self, timeout), name, f"replay-preview?{query}"))
+
+    def pending_messages(
+        self,
+        name: str,
+        *,
+        state: PendingState | None = None,
+        key: str | None = None,
+        tags: Filter | None = None,
+        from_: int | None = None,
+        limit: int | None = None,
+        timeout: float | None = None,
+    ) -> list[PendingMessage]:
+        """Lists the unfinished messages that a consumer has taken from the log, in log order.
+
+        `state="dead"` lists the dead letters. With `key`, the list includes the messages that are blocked behind it.
+        """
+        route = _path(
+            urlencode(_omit_none({"state": state, "key": key, "from": from_, "limit": limit})), tags, "pending"
+        )
+        return list(_send_query(_Attempts(self, timeout), name, route)["messages"])
+
+    def retry_messages(
+        self,
+        name: str,
+        seqs: int | PendingMessage | Iterable[int | PendingMessage] | None = None,
+        *,
+        tags: Filter | None = None,
+        delayed: bool = False,
+        timeout: float | None = None,
+    ) -> int:
+        """Delivers dead letters again. With `delayed`, also makes retrying and snoozed messages due. Returns how many.
+
+        `seqs`, which may be pending messages, and `tags` narrow the selection. An empty `seqs` selects nothing.
+        """
+        fields = _omit_none({"tags": tags, "delayed": delayed or None})
+        return _retry_messages(_Attempts(self, timeout), name, seqs, fields)
+
+    def discard_messages(
+        self, name: str, messages: PendingMessage | Iterable[PendingMessage], *, timeout: float | None = None
+    ) -> None:
+        """Acknowledges results of `pending_messages` without a delivery. Warns if any has changed since it was listed.
+
+        Raises ValueError, and discards nothing, if one of them is blocked.
+        """
+        _discard_messages(_Attempts(self, timeout), name, messages)
+
+    def set_consumer_filter(self, name: str, tags: Filter | None, *, timeout: float | None = None) -> ConsumerInfo:
+        """Replaces a consumer's filter, and returns its status. None matches all messages.
+
+        The consumer keeps its position and its pending messages, and its workers keep running.
+        """
+        with _explain_older_node():
+            return cast(ConsumerInfo, _send_change(_Attempts(self, timeout), name, "filter", {"tags": tags}))
+
     @staticmethod
     def cancellation() -> threading.Event:
         """In a handler of `consume`: an event that is set when the handler has timed out or its delivery has expired.
@@ -1599,17 +1863,6 @@ class Log:
             return _cancellation.get()
         except LookupError:
             raise RuntimeError("cancellation() must be called in a handler of consume") from None
-
-    def _change_consumer(
-        self, name: str, action: str, fields: _Json, timeout: float | None, headers: dict[str, str] | None = None
-    ) -> ConsumerInfo:
-        path, body = f"{_consumer_path(name)}/{action}", json.dumps(fields).encode()
-        try:
-            return cast(
-                ConsumerInfo, self._request(_Attempts(self, timeout), path, {**JSON, **(headers or {})}, body)[1]
-            )
-        except TimeoutError as error:
-            raise TimeoutError(f"{error}; the {action} may have taken effect") from None
 
     def _read(self, attempts: _Attempts, path: str, headers: dict[str, str]) -> Page:
         self._end_detour()
@@ -1655,7 +1908,7 @@ class Log:
                         attempts.touch()
                 text = b"".join(parts)
                 is_ndjson = headers.get("Accept") == NDJSON
-                content = _parsed(text, dict) if body or method else _page(text, response, is_ndjson)
+                content = _parse_object(text, path) if body or method else _page(text, response, is_ndjson)
             except (OSError, HTTPException) as error:
                 if isinstance(error, ConflictError) or getattr(error, "code", 0) in (400, 422):
                     self._prefer(node)  # The next read goes to this node, because others may be stale.

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable
 from contextlib import suppress
 from datetime import datetime, timedelta, timezone
 from typing import Any
@@ -11,7 +12,7 @@ from urllib.parse import quote, urlsplit
 from ._types import _Json
 
 
-def _path(query: str, tags: Any) -> str:
+def _path(query: str, tags: Any, route: str = "/messages") -> str:
     """The path of a read, with one `tags` parameter for each alternative of the filter."""
     parts = [quote(query, safe="%&=+:,;/?@!$'()*")] if query else []
     if tags is not None:
@@ -20,7 +21,7 @@ def _path(query: str, tags: Any) -> str:
             if isinstance(names, str) or not names or not all(isinstance(tag, str) and "," not in tag for tag in names):
                 raise ValueError(f"a filter must be a list of tags without commas, or several lists; got {tags!r}")
             parts.append("tags=" + quote(",".join(names), safe=":,"))
-    return "/messages?" + "&".join(parts)
+    return f"{route}?" + "&".join(parts)
 
 
 def _consumer_path(name: str) -> str:
@@ -32,12 +33,24 @@ def _convert_to_ms(value: Any) -> Any:
     return -(-value // timedelta(milliseconds=1)) if isinstance(value, timedelta) else value
 
 
-def _format_target(from_: object, since: object) -> _Json:
-    """The field of a reset that gives its position. A datetime without a zone is local time."""
+def _omit_none(fields: _Json) -> _Json:
+    return {name: value for name, value in fields.items() if value is not None}
+
+
+def _list_items(value: object) -> list[Any]:
+    """The items of an argument that is one message or seq, or any iterable of them."""
+    return list(value) if isinstance(value, Iterable) and not isinstance(value, (dict, str, bytes)) else [value]
+
+
+def _format_target(from_: object, since: object, action: str = "reset") -> _Json:
+    """The field of a reset or a replay that gives its position. A datetime without a zone is local time."""
     if (from_ is None) == (since is None):
-        raise ValueError("a reset needs exactly one of from_ and since")
+        raise ValueError(f"a {action} needs exactly one of from_ and since")
     if since is None:
-        if from_ != "end" and not (type(from_) is int and from_ >= 1):
+        is_seq = type(from_) is int and from_ >= 1
+        if action == "replay" and not is_seq:
+            raise ValueError(f"from_ of a replay must be a seq of at least 1; got {from_!r}")
+        if from_ != "end" and not is_seq:
             raise ValueError(f'from_ must be a seq of at least 1, or "end"; got {from_!r}')
         return {"from": from_}
     if isinstance(since, datetime):

@@ -11,7 +11,7 @@ import sys
 import threading
 import time
 import uuid
-from collections.abc import Callable, Generator, Iterator, Mapping
+from collections.abc import Callable, Generator, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from datetime import datetime, timedelta
 from http.client import HTTPException, HTTPResponse
@@ -19,11 +19,12 @@ from typing import TYPE_CHECKING, Any, Literal, cast
 from urllib.error import HTTPError
 from urllib.parse import urlencode, urlsplit
 
-from ._arguments import _authorization, _consumer_path, _convert_to_ms, _format_target, _path, _url
+from ._arguments import _authorization, _consumer_path, _convert_to_ms, _format_target, _omit_none, _path, _url
 from ._connections import _connection, _idle
 from ._errors import ConflictError, _Stopped
 from ._frames import _warn
-from ._responses import _events, _http_error, _page, _parsed
+from ._operations import _discard_messages, _explain_older_node, _retry_messages, _send_change, _send_query
+from ._responses import _events, _http_error, _page, _parse_object, _parsed
 from ._retries import _Attempts, _Detour, _first_wait_s
 from ._runner import _cancellation, _Runner
 from ._settings import _DEFAULT_TAIL_IDLE_S, JSON, NDJSON, SILENCE_S, TAIL_IDLE_S, WAIT_S, _choose_setting
@@ -34,7 +35,10 @@ from ._types import (
     Filter,
     LogReset,
     Page,
+    PendingMessage,
+    PendingState,
     Receipt,
+    ReplayPreview,
     ResetPreview,
     TailEntry,
     _DecideTerms,
@@ -247,11 +251,11 @@ class Log:
 
     def pause_consumer(self, name: str, *, timeout: float | None = None) -> ConsumerInfo:
         """Stops the deliveries of a consumer, and returns its status. Its workers keep waiting, and acks count."""
-        return self._change_consumer(name, "pause", {}, timeout)
+        return cast(ConsumerInfo, _send_change(_Attempts(self, timeout), name, "pause", {}))
 
     def resume_consumer(self, name: str, *, timeout: float | None = None) -> ConsumerInfo:
         """Resumes the deliveries of a paused consumer, and returns its status."""
-        return self._change_consumer(name, "resume", {}, timeout)
+        return cast(ConsumerInfo, _send_change(_Attempts(self, timeout), name, "resume", {}))
 
     def reset_consumer(
         self,
@@ -264,11 +268,12 @@ class Log:
     ) -> ConsumerInfo:
         """Moves a consumer to `from_`, a seq or "end", or to `since`, a time or an age, and returns its status.
 
-        The consumer forgets what is in flight, delayed or dead, and its workers keep running. A replay appends no
-        second result, unless `newKeys` changes the idempotency keys. Raises HTTPError (410) for a trimmed seq.
+        The consumer forgets what is in flight, delayed or dead; `replay_consumer` keeps those. Workers keep running,
+        and append no second result unless `newKeys` changes the idempotency keys. Raises HTTPError (410) for a trimmed
+        seq.
         """
         fields = {**_format_target(from_, since), **({"newKeys": newKeys} if newKeys else {})}
-        return self._change_consumer(name, "reset", fields, timeout, {"Idempotency-Key": f'"{uuid.uuid4()}"'})
+        return cast(ConsumerInfo, _send_change(_Attempts(self, timeout), name, "reset", fields))
 
     def preview_consumer_reset(
         self,
@@ -284,6 +289,91 @@ class Log:
         path = f"{_consumer_path(name)}/reset-preview?{urlencode(_format_target(from_, since))}"
         return cast(ResetPreview, self._request(_Attempts(self, timeout), path, {}, None, "GET")[1])
 
+    def replay_consumer(
+        self,
+        name: str,
+        *,
+        from_: int | None = None,
+        since: datetime | timedelta | str | None = None,
+        key: str | None = None,
+        newKeys: bool = False,
+        timeout: float | None = None,
+    ) -> ConsumerInfo:
+        """Delivers the messages from the seq `from_`, or from `since` on, again, and returns the consumer's status.
+
+        With `key`, such as "order:17", only that key of `orderBy` is replayed. Earlier unfinished messages keep their
+        state. Workers keep running, and append no second result unless `newKeys` changes the idempotency keys.
+        """
+        fields = _omit_none({**_format_target(from_, since, "replay"), "key": key, "newKeys": newKeys or None})
+        with _explain_older_node():
+            return cast(ConsumerInfo, _send_change(_Attempts(self, timeout), name, "replay", fields))
+
+    def preview_consumer_replay(
+        self,
+        name: str,
+        *,
+        from_: int | None = None,
+        since: datetime | timedelta | str | None = None,
+        key: str | None = None,
+        timeout: float | None = None,
+    ) -> ReplayPreview:
+        """Changes nothing, and returns the first seq of such a replay in `from`, and its count in `replayed`."""
+        query = urlencode(_omit_none({**_format_target(from_, since, "replay"), "key": key}))
+        return cast(ReplayPreview, _send_query(_Attempts(self, timeout), name, f"replay-preview?{query}"))
+
+    def pending_messages(
+        self,
+        name: str,
+        *,
+        state: PendingState | None = None,
+        key: str | None = None,
+        tags: Filter | None = None,
+        from_: int | None = None,
+        limit: int | None = None,
+        timeout: float | None = None,
+    ) -> list[PendingMessage]:
+        """Lists the unfinished messages that a consumer has taken from the log, in log order.
+
+        `state="dead"` lists the dead letters. With `key`, the list includes the messages that are blocked behind it.
+        """
+        route = _path(
+            urlencode(_omit_none({"state": state, "key": key, "from": from_, "limit": limit})), tags, "pending"
+        )
+        return list(_send_query(_Attempts(self, timeout), name, route)["messages"])
+
+    def retry_messages(
+        self,
+        name: str,
+        seqs: int | PendingMessage | Iterable[int | PendingMessage] | None = None,
+        *,
+        tags: Filter | None = None,
+        delayed: bool = False,
+        timeout: float | None = None,
+    ) -> int:
+        """Delivers dead letters again. With `delayed`, also makes retrying and snoozed messages due. Returns how many.
+
+        `seqs`, which may be pending messages, and `tags` narrow the selection. An empty `seqs` selects nothing.
+        """
+        fields = _omit_none({"tags": tags, "delayed": delayed or None})
+        return _retry_messages(_Attempts(self, timeout), name, seqs, fields)
+
+    def discard_messages(
+        self, name: str, messages: PendingMessage | Iterable[PendingMessage], *, timeout: float | None = None
+    ) -> None:
+        """Acknowledges results of `pending_messages` without a delivery. Warns if any has changed since it was listed.
+
+        Raises ValueError, and discards nothing, if one of them is blocked.
+        """
+        _discard_messages(_Attempts(self, timeout), name, messages)
+
+    def set_consumer_filter(self, name: str, tags: Filter | None, *, timeout: float | None = None) -> ConsumerInfo:
+        """Replaces a consumer's filter, and returns its status. None matches all messages.
+
+        The consumer keeps its position and its pending messages, and its workers keep running.
+        """
+        with _explain_older_node():
+            return cast(ConsumerInfo, _send_change(_Attempts(self, timeout), name, "filter", {"tags": tags}))
+
     @staticmethod
     def cancellation() -> threading.Event:
         """In a handler of `consume`: an event that is set when the handler has timed out or its delivery has expired.
@@ -294,17 +384,6 @@ class Log:
             return _cancellation.get()
         except LookupError:
             raise RuntimeError("cancellation() must be called in a handler of consume") from None
-
-    def _change_consumer(
-        self, name: str, action: str, fields: _Json, timeout: float | None, headers: dict[str, str] | None = None
-    ) -> ConsumerInfo:
-        path, body = f"{_consumer_path(name)}/{action}", json.dumps(fields).encode()
-        try:
-            return cast(
-                ConsumerInfo, self._request(_Attempts(self, timeout), path, {**JSON, **(headers or {})}, body)[1]
-            )
-        except TimeoutError as error:
-            raise TimeoutError(f"{error}; the {action} may have taken effect") from None
 
     def _read(self, attempts: _Attempts, path: str, headers: dict[str, str]) -> Page:
         self._end_detour()
@@ -350,7 +429,7 @@ class Log:
                         attempts.touch()
                 text = b"".join(parts)
                 is_ndjson = headers.get("Accept") == NDJSON
-                content = _parsed(text, dict) if body or method else _page(text, response, is_ndjson)
+                content = _parse_object(text, path) if body or method else _page(text, response, is_ndjson)
             except (OSError, HTTPException) as error:
                 if isinstance(error, ConflictError) or getattr(error, "code", 0) in (400, 422):
                     self._prefer(node)  # The next read goes to this node, because others may be stale.

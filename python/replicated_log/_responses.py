@@ -6,9 +6,9 @@ import json
 import re
 from collections.abc import Iterator
 from contextlib import suppress
-from http.client import HTTPException, HTTPResponse
+from http.client import HTTPException, HTTPMessage, HTTPResponse
 from io import BytesIO
-from typing import Any
+from typing import Any, cast
 from urllib.error import HTTPError
 
 from ._errors import ConflictError
@@ -51,11 +51,18 @@ def _page(text: bytes, response: HTTPResponse, is_ndjson: bool) -> Page:
     return page
 
 
-def _parsed(text: bytes, kind: Any) -> Any:
+def _parse_object(text: bytes, path: str) -> Any:
+    route = re.sub(r"^/consumers/[^/]+/|\?.*", "", path)
+    return _parsed(text, dict, {"pending": "messages", "retry": "retried"}.get(route, ""))
+
+
+def _parsed(text: bytes, kind: Any, marker: str = "") -> Any:
+    """Parses a body. A dict must have the field `marker`, or by default one of those that most responses have."""
+    markers = {marker} if marker else {"seq", "from", "epoch", "expired"}
     content: Any = None
     with suppress(ValueError):
         content = json.loads(text)
-    if not isinstance(content, kind) or (kind is dict and not content.keys() & {"seq", "from", "epoch", "expired"}):
+    if not isinstance(content, kind) or (kind is dict and not content.keys() & markers):
         raise HTTPException("the response is not from a node")
     return content
 
@@ -81,3 +88,16 @@ def _http_error(url: str, response: HTTPResponse) -> HTTPError:
     except (ValueError, KeyError, TypeError):
         reason = response.headers.get("Location", response.reason)
     return HTTPError(url, response.status, reason, response.headers, BytesIO(body))
+
+
+def _peek_problem(error: HTTPError) -> _Json:
+    """The problem in a result of `_http_error`, or an empty dict. The program can still read the body."""
+    with suppress(HTTPException):
+        return cast(_Json, _parsed(cast(BytesIO, error.fp).getvalue(), dict, "type"))
+    return {}
+
+
+def _create_conflict(url: str, kind: str, title: str, detail: str, **fields: str) -> HTTPError:
+    """A 409 that the client has detected itself, with a problem as a node would send it."""
+    problem = {"type": f"/problems/{kind}", "title": title, "status": 409, "detail": detail, **fields}
+    return HTTPError(url, 409, f"{title}: {detail}", HTTPMessage(), BytesIO(json.dumps(problem).encode()))

@@ -21,6 +21,7 @@ class _Sequence(Protocol[_Item_co]):
 
 Filter = Union[_Sequence[str], _Sequence[_Sequence[str]]]
 WriteConcern = Union[int, Literal["majority", "all"]]
+PendingState = Literal["ready", "in-flight", "retrying", "snoozed", "dead", "blocked"]
 _Json = Dict[str, Any]
 # `from` is a keyword, so a class cannot declare it.
 _FromSeq = TypedDict("_FromSeq", {"from": int})
@@ -147,9 +148,10 @@ class _ConsumerFields(_FromSetting):
 
 
 class ConsumerInfo(_ConsumerFields, total=False):
-    """The settings and status of a consumer. It has `stopped`, with the reason, if it has too many dead letters."""
+    """The settings and status of a consumer. It has `stopped`, with the reason, if a limit has stopped it."""
 
     stopped: str
+    filterChanges: int  # Absent if the filter was never replaced.
 
 
 class ResetPreview(_FromSeq):
@@ -157,6 +159,31 @@ class ResetPreview(_FromSeq):
 
     replayed: int
     dropped: int
+
+
+class ReplayPreview(_FromSeq):
+    """What a replay from the seq `from` would do."""
+
+    replayed: int
+
+
+class _PendingFields(TypedDict):
+    seq: int
+    attempt: int
+    state: PendingState
+
+
+class PendingMessage(_PendingFields, total=False):
+    """An unfinished message. It lacks `id` if it is blocked, and the fields of its entry if the node cannot read it."""
+
+    id: str
+    message: str
+    time: str
+    tags: list[str]
+    idempotencyKey: str
+    key: str
+    dueAt: str
+    error: str
 
 
 # A handler or a decider may also declare its entries as plain dicts.

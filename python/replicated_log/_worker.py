@@ -19,6 +19,7 @@ from ._errors import PermanentError, Snooze, _Fatal, _Stopped
 from ._failures import _find_outcome, _format_error, _is_cancellation, _is_interrupt
 from ._frames import _warn
 from ._gate import _find_gate
+from ._responses import _create_conflict
 from ._retries import _Attempts
 from ._runner import _Runner
 from ._settings import (
@@ -61,7 +62,10 @@ class _Worker:
         self.pull: _Call | None = None  # The pull whose response has not been processed yet.
         self.due: dict[str, list[Any]] = {}  # The settlement that the next pull carries.
         self.filter: list[list[str]] = []  # Its alternatives.
+        self.filter_changes = 0
         self.ack_timeout_s = 0.0
+        self.renewed_at = 0.0  # The current delivery's ack timeout began no earlier than this wall-clock time.
+        self.was_replaced = False  # Whether an extension has found it expired before its ack timeout.
         self.max_attempts = 0
         self.warned_at: dict[str, float] = {}  # By the kind of recurring warning.
         self.has_reported_stop = False
@@ -115,8 +119,39 @@ class _Worker:
         if info.get("paused"):
             with suppress(Warning):  # Under `-W error`, a pause would keep the worker from starting.
                 self._warn("it is paused, so this worker gets no messages until it is resumed")
-        tags = info.get("tags") or []
-        self.filter = tags if _is_nested(tags) else [tags]
+        if info.get("delayMs") and "delayMs" not in settings:
+            with suppress(Warning):
+                self._warn(
+                    f"it delays messages by {info['delayMs']} ms, and this worker leaves that unchanged; "
+                    "set delayMs to that value to confirm the delay, or to 0 to end it"
+                )
+        self.filter, self.filter_changes = _read_filter(info), info.get("filterChanges", 0)
+
+    def _refresh(self, timeout: float | None = None) -> _Json:
+        """Returns the consumer's status, and adopts a filter that has replaced the known one."""
+        info = self._send("GET", None, timeout)
+        if info.get("filterChanges", 0) > self.filter_changes:
+            previous = self.filter
+            self.filter, self.filter_changes = _read_filter(info), info["filterChanges"]
+            if self.filter != previous:
+                with suppress(Warning):  # Under `-W error`, the worker would end.
+                    self._warn(
+                        f"its filter is now {info['tags']}; this worker continues, but needs these tags to start again"
+                    )
+        return info
+
+    def _check_filter(self, entry: Delivery) -> None:
+        """A pull does not report a new filter, so a message that does not match the known one is the first sign."""
+        if self._matches(entry.get("tags")) or _read_filter(self._refresh()) == self.filter:
+            return
+        title = "The consumer exists with other settings"
+        detail = f"the consumer '{self.name}' was deleted and created again with another 'tags'"
+        raise _create_conflict(
+            self.log.nodes[0] + _consumer_path(self.name), "consumer-differs", title, detail, setting="tags"
+        )
+
+    def _matches(self, tags: Iterable[str] | None) -> bool:
+        return any(set(wanted) <= set(tags or ()) for wanted in self.filter)
 
     def _read_hold(self) -> bool:
         try:
@@ -142,6 +177,8 @@ class _Worker:
         self.due, self.pull = _release_all(response), None
         self._report(response, sent)
         for entry in response["messages"]:
+            self.renewed_at, self.was_replaced = sent_at_wall, False
+            self._check_filter(entry)
             # This message may have crashed a process, and must not take the messages of other threads with it.
             must_run_alone = entry.get("timedOut") and entry["attempt"] >= self.max_attempts
             if must_run_alone and not self.gate.claim(self, self.ack_timeout_s + POLL_S):
@@ -194,9 +231,17 @@ class _Worker:
 
     def _extend(self, entry: Delivery, timeout: float | None = None) -> bool:
         """Restarts the ack timeout. Returns False if the delivery has expired."""
+        sent_at = time.time()
         response = self._send("POST", {"extend": [entry["id"]], "max": 0}, timeout)
+        if response["expired"]:
+            self.was_replaced = self._is_in_time()
+        else:
+            self.renewed_at = sent_at
         self._report(response, {})
         return not response["expired"]
+
+    def _is_in_time(self) -> bool:
+        return time.time() < self.renewed_at + self.ack_timeout_s
 
     def _handle(self, entry: Delivery) -> None:
         """Runs the handler and appends its result. Replaces the release in `due` with an ack, a nack or a snooze."""
@@ -280,7 +325,7 @@ class _Worker:
                         cancellation.set()
                 if now >= refresh_at:
                     refresh_at = now + REFRESH_S
-                    self._send("GET", None, min(REFRESH_S, self.ack_timeout_s / 3))
+                    self._refresh(min(REFRESH_S, self.ack_timeout_s / 3))
 
     def _append_result(self, fields: _Json, entry: Delivery) -> None:
         """Returns when this result, or that of an earlier attempt, is committed, or when it is not to be appended."""
@@ -343,9 +388,7 @@ class _Worker:
         """Whether the result has the entry's text, sets no other tags, and matches the consumer's filter."""
         messages = message if isinstance(message, list) else [message]
         return any(
-            one == entry["message"]
-            and (tags is None or _has_same_tags(entry, its_tags))
-            and any(set(wanted) <= set(its_tags or ()) for wanted in self.filter)
+            one == entry["message"] and (tags is None or _has_same_tags(entry, its_tags)) and self._matches(its_tags)
             for one, its_tags in zip(messages, tags if _is_nested(tags or ()) else [tags] * len(messages))
         )
 
@@ -375,8 +418,13 @@ class _Worker:
             self._warn(response["stopped"])
         # After a reset, earlier deliveries are expired too, but their acks were not late.
         if set(sent.get("ack", ())) & (set(response["expired"]) - set(response.get("superseded", ()))):
-            text = "a message was acknowledged after the ack timeout, and may be processed twice"
-            self._warn_throttled("expired", text)
+            if self.was_replaced or self._is_in_time():
+                text = "a delivery expired early, as after a replay of its key, so its message may be processed twice"
+                with suppress(Warning):  # Under `-W error`, a replay would end the worker.
+                    self._warn_throttled("replaced", text)
+            else:
+                text = "a message was acknowledged after the ack timeout, and may be processed twice"
+                self._warn_throttled("expired", text)
 
     def _warn_throttled(self, kind: str, text: str) -> None:
         if time.monotonic() >= self.warned_at.get(kind, float("-inf")) + WARNING_INTERVAL_S:
@@ -389,6 +437,11 @@ class _Worker:
 
 def _is_nested(tags: Iterable[object]) -> bool:
     return any(isinstance(item, (list, tuple)) for item in tags)
+
+
+def _read_filter(info: _Json) -> list[list[str]]:
+    tags: list[Any] = info.get("tags") or []
+    return tags if _is_nested(tags) else [tags]
 
 
 def _release_all(response: _Json) -> dict[str, list[Any]]:

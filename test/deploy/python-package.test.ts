@@ -254,6 +254,8 @@ log.consume("jobs", lambda _: stop.set() or log.read(tags="a"), stop=stop)`;
       ConsumerSettings: 'ConsumerSettings',
       ConsumerInfo: 'Consumer',
       ResetPreview: 'ResetPreview',
+      ReplayPreview: 'ReplayPreview',
+      PendingMessage: 'PendingMessage',
     };
     const program = `
 import log

@@ -1,0 +1,81 @@
+"""Sends the requests that inspect and repair a consumer, and recognizes a node that is too old for them."""
+
+from __future__ import annotations
+
+import json
+import uuid
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import Any
+from urllib.error import HTTPError
+
+from ._arguments import _consumer_path, _list_items
+from ._frames import _warn
+from ._responses import _create_conflict, _peek_problem
+from ._retries import _Attempts
+from ._settings import JSON
+from ._types import _Json
+
+# The most seqs or ids in one request.
+_LIST_MAX = 10_000
+
+
+@contextmanager
+def _explain_older_node(has_newer_fields: bool = False) -> Iterator[None]:
+    """Turns the rejection by a node without the feature `replay` into 409 `old-member`, as a forwarding member does."""
+    try:
+        yield
+    except HTTPError as error:
+        problem = _peek_problem(error)
+        lacks_field = problem.get("type") == "/problems/bad-request" and "replay" not in problem.get("features", ())
+        if problem.get("type") != "/problems/not-found" and not (has_newer_fields and lacks_field):
+            raise
+        title = "A member runs an older version"
+        detail = "the node does not support replays, pending messages and new filters: upgrade all nodes first"
+        raise _create_conflict(error.url, "old-member", title, detail, feature="replay") from None
+
+
+def _send_query(attempts: _Attempts, name: str, route: str) -> Any:
+    with _explain_older_node():
+        return attempts.log._request(attempts, f"{_consumer_path(name)}/{route}", {}, None, "GET")[1]
+
+
+def _send_change(attempts: _Attempts, name: str, route: str, fields: _Json) -> Any:
+    path, body = f"{_consumer_path(name)}/{route}", json.dumps(fields).encode()
+    headers = {**JSON, "Idempotency-Key": f'"{uuid.uuid4()}"'} if route in ("reset", "replay") else JSON
+    try:
+        return attempts.log._request(attempts, path, headers, body, "PUT" if route == "filter" else "POST")[1]
+    except TimeoutError as error:
+        raise TimeoutError(f"{error}; the {'discard' if route == 'pull' else route} may have taken effect") from None
+
+
+def _retry_messages(attempts: _Attempts, name: str, messages: object, fields: _Json) -> int:
+    bodies = [fields]
+    if messages is not None:
+        seqs = [item.get("seq") if isinstance(item, dict) else item for item in _list_items(messages)]
+        if not all(type(seq) is int and seq >= 1 for seq in seqs):
+            raise ValueError(f"retry_messages takes seqs from 1, or results of pending_messages; got {messages!r:.100}")
+        bodies = [{**fields, "seqs": part} for part in _split_list(seqs)]
+    with _explain_older_node(has_newer_fields=bool(fields)):
+        return sum(_send_change(attempts, name, "retry", body)["retried"] for body in bodies)
+
+
+def _discard_messages(attempts: _Attempts, name: str, messages: object) -> None:
+    items = _list_items(messages)
+    for item in items:
+        if not (isinstance(item, dict) and isinstance(item.get("id"), str)):
+            text = "discard_messages takes results of pending_messages with an id, which a blocked message lacks"
+            raise ValueError(f"{text}; got {item!r:.100}")
+    # The id of a ready message is reported as expired even if it takes effect.
+    ready = {item["id"] for item in items if item.get("state") == "ready"}
+    stale: set[str] = set()
+    for ids in _split_list([item["id"] for item in items]):
+        response = _send_change(attempts, name, "pull", {"ack": ids, "max": 0})
+        stale.update(set(response["expired"]) - ready, response.get("superseded", ()))
+    if stale:
+        _warn(f"consumer {name}: {len(stale)} of the messages have changed, and may not be discarded; list them again")
+
+
+def _split_list(items: list[Any]) -> list[list[Any]]:
+    """An empty list is sent too, so that an unknown consumer is still reported."""
+    return [items[start : start + _LIST_MAX] for start in range(0, len(items) or 1, _LIST_MAX)]
