@@ -8,15 +8,21 @@ import type { Environment } from '../measure/processes.ts';
 import { Master } from '../tags/master.ts';
 
 const FILL_BATCH = 2000;
-const TOPICS = 100;
+export const TOPICS = 100;
 /** About half a segment. */
-const OPEN_MESSAGES = 28_000;
+export const OPEN_MESSAGES = 28_000;
 const POLL_MS = 100;
 
 export class OrdinaryLog {
   readonly #env: Environment = onDisk();
   #master: Master | null = null;
+  readonly #findSharedTag: (index: number) => string | undefined;
   length = 0;
+
+  /** @param findSharedTag for a few messages, returns a tag that replaces the unique one */
+  constructor(findSharedTag: (index: number) => string | undefined) {
+    this.#findSharedTag = findSharedTag;
+  }
 
   get master(): Master {
     if (this.#master === null) throw new Error('the master is not running');
@@ -69,7 +75,7 @@ export class OrdinaryLog {
   async append(count: number, isConditional = false): Promise<void> {
     const keys = Array.from({ length: count }, () => randomUUID());
     const tags = keys.map((_, i) => [
-      `order:${randomUUID()}`,
+      (isConditional ? undefined : this.#findSharedTag(this.length + i)) ?? `order:${randomUUID()}`,
       `topic:${(this.length + i) % TOPICS}`,
     ]);
     const unless = isConditional ? tags.map(([tag]) => ({ tags: [tag] })) : undefined;

@@ -3,6 +3,7 @@
  * other. `docs/benchmark.md` describes the method.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { BusyConsumer, KEY_MESSAGES, PAGE, ReplayedKeys } from '../growth/busy-consumer.ts';
 import { OrdinaryLog } from '../growth/ordinary-log.ts';
 import { buildPackage } from '../large-log/master.ts';
 import { MEBIBYTE } from '../large-log/phases.ts';
@@ -18,18 +19,23 @@ const SHORT = settings.isQuick ? 60_000 : 500_000;
 const LONG = settings.isQuick ? 300_000 : 10 * SHORT;
 const REST_MS = settings.isQuick ? 100 : 1000;
 const BULK = 1000;
+const REPAIR_STEPS = settings.isQuick ? 5 : 10;
+/** The long log begins as a copy of the short one, so each has its keys in another topic. */
+const SHORT_KEYS = new ReplayedKeys(1, SHORT);
+const LONG_KEYS = new ReplayedKeys(2, LONG);
 
 type Logs = readonly [short: OrdinaryLog, long: OrdinaryLog];
 
 export const growth: Scenario = {
   name: 'growth',
   shows: `a log on disk with ${numberText(LONG)} messages to one with ${numberText(SHORT)}; each message has a random key and a unique tag`,
-  timeoutFactor: 2,
+  timeoutFactor: 3,
   async run() {
     // Tags and lookup files make a message half as large again.
     requireDiskSpace(settings.diskDirectory, 1.5 * (SHORT + LONG));
     buildPackage();
-    const logs: Logs = [new OrdinaryLog(), new OrdinaryLog()];
+    const findKey = (index: number) => SHORT_KEYS.findKey(index) ?? LONG_KEYS.findKey(index);
+    const logs: Logs = [new OrdinaryLog(findKey), new OrdinaryLog(findKey)];
     const [short, long] = logs;
     await short.fillTo(SHORT);
     long.copyFrom(short);
@@ -41,6 +47,7 @@ export const growth: Scenario = {
       await compare(logs, 'the same in bulk', '1.5', 2, BULK, (log) => log.append(BULK, true)),
       await compare(logs, 'a new key in bulk', null, 2, BULK, (log) => log.append(BULK)),
       ...(await measureMetrics(logs)),
+      ...(await measureRepairs(logs)),
     ];
     for (const log of logs) await log.stop();
     return { tables: [{ title: growth.shows, columns, rows }] };
@@ -85,15 +92,39 @@ async function measureMetrics(logs: Logs): Promise<Cell[][]> {
   for (const { master } of logs)
     await master.send('/consumers/topic', { tags: ['topic:7'] }, 'PUT');
   const scrape = ({ master }: OrdinaryLog) => master.send('/metrics');
-  const firstMs = await afterStarts(logs, async (log) => {
-    const before = readPreciseCpuMs(log.master.pid);
-    await scrape(log);
-    return readPreciseCpuMs(log.master.pid) - before;
-  });
+  const firstMs = await measureFirstMs(logs, scrape);
   return [
     buildRow('the first /metrics with a filtered consumer behind: CPU ms', '1.2', firstMs),
     await compare(logs, 'later ones', '1.2', 50, 1, scrape),
   ];
+}
+
+async function measureRepairs(logs: Logs): Promise<Cell[][]> {
+  const short = new BusyConsumer(logs[0], SHORT_KEYS);
+  const long = new BusyConsumer(logs[1], LONG_KEYS);
+  for (const consumer of [short, long]) await consumer.create();
+  const pick = (log: OrdinaryLog) => (log === logs[0] ? short : long);
+  const compareCall = (name: string, call: 'replayKey' | 'listPage' | 'listKey') =>
+    compare(logs, name, '1.5', REPAIR_STEPS, 1, (log) => pick(log)[call]());
+  return [
+    await compareCall(`a page of ${PAGE} pending messages`, 'listPage'),
+    await compareCall(`a replay of one key with ${KEY_MESSAGES} messages`, 'replayKey'),
+    await compareCall('the pending messages of that key', 'listKey'),
+    buildRow(
+      'the first replay of a key after a start: CPU ms',
+      null,
+      await measureFirstMs(logs, (log) => pick(log).replayKey()),
+    ),
+  ];
+}
+
+/** The CPU time of the first request after each start, by log. */
+function measureFirstMs(logs: Logs, send: (log: OrdinaryLog) => Promise<unknown>) {
+  return afterStarts(logs, async (log) => {
+    const before = readPreciseCpuMs(log.master.pid);
+    await send(log);
+    return readPreciseCpuMs(log.master.pid) - before;
+  });
 }
 
 /** @param operations the number of operations in one step */
