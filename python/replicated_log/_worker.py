@@ -19,7 +19,6 @@ from ._errors import PermanentError, Snooze, _Fatal, _Stopped
 from ._failures import _find_outcome, _format_error, _is_cancellation, _is_interrupt
 from ._frames import _warn
 from ._gate import _find_gate
-from ._responses import _create_conflict
 from ._retries import _Attempts
 from ._runner import _Runner
 from ._settings import (
@@ -62,7 +61,6 @@ class _Worker:
         self.pull: _Call | None = None  # The pull whose response has not been processed yet.
         self.due: dict[str, list[Any]] = {}  # The settlement that the next pull carries.
         self.filter: list[list[str]] = []  # Its alternatives.
-        self.filter_changes = 0
         self.ack_timeout_s = 0.0
         self.renewed_at = 0.0  # The current delivery's ack timeout began no earlier than this wall-clock time.
         self.was_replaced = False  # Whether an extension has found it expired before its ack timeout.
@@ -125,30 +123,17 @@ class _Worker:
                     f"it delays messages by {info['delayMs']} ms, and this worker leaves that unchanged; "
                     "set delayMs to that value to confirm the delay, or to 0 to end it"
                 )
-        self.filter, self.filter_changes = _read_filter(info), info.get("filterChanges", 0)
+        self.filter = _read_filter(info)
 
-    def _refresh(self, timeout: float | None = None) -> _Json:
-        """Returns the consumer's status, and adopts a filter that has replaced the known one."""
+    def _refresh(self, timeout: float | None = None) -> None:
+        """Reads the consumer's status, and adopts a new filter."""
         info = self._send("GET", None, timeout)
-        if info.get("filterChanges", 0) > self.filter_changes:
-            previous = self.filter
-            self.filter, self.filter_changes = _read_filter(info), info["filterChanges"]
-            if self.filter != previous:
-                with suppress(Warning):  # Under `-W error`, the worker would end.
-                    self._warn(
-                        f"its filter is now {info['tags']}; this worker continues, but needs these tags to start again"
-                    )
-        return info
-
-    def _check_filter(self, entry: Delivery) -> None:
-        """A pull does not report a new filter, so a message that does not match the known one is the first sign."""
-        if self._matches(entry.get("tags")) or _read_filter(self._refresh()) == self.filter:
-            return
-        title = "The consumer exists with other settings"
-        detail = f"the consumer '{self.name}' was deleted and created again with another 'tags'"
-        raise _create_conflict(
-            self.log.nodes[0] + _consumer_path(self.name), "consumer-differs", title, detail, setting="tags"
-        )
+        previous, self.filter = self.filter, _read_filter(info)
+        if self.filter != previous:
+            with suppress(Warning):  # Under `-W error`, the worker would end.
+                self._warn(
+                    f"its filter is now {info['tags']}; this worker continues, but needs these tags to start again"
+                )
 
     def _matches(self, tags: Iterable[str] | None) -> bool:
         return any(set(wanted) <= set(tags or ()) for wanted in self.filter)
@@ -178,7 +163,8 @@ class _Worker:
         self._report(response, sent)
         for entry in response["messages"]:
             self.renewed_at, self.was_replaced = sent_at_wall, False
-            self._check_filter(entry)
+            if not self._matches(entry.get("tags")):  # A pull does not report a new filter.
+                self._refresh()
             # This message may have crashed a process, and must not take the messages of other threads with it.
             must_run_alone = entry.get("timedOut") and entry["attempt"] >= self.max_attempts
             if must_run_alone and not self.gate.claim(self, self.ack_timeout_s + POLL_S):

@@ -175,14 +175,14 @@ print(work(2, handle, tags=["job"]), *log.read())`;
     assert.deepEqual(await run(t, program), ['[1, 2] a b']);
   });
 
-  it('raises 409 and releases the message if the consumer was created again with another filter', async (t) => {
+  it('continues if the consumer was created again with another filter', async (t) => {
     const program = `
 log.append(["a", "b"], tags=[["job"], ["other"]])
 def recreate(entry):
+    if entry["seq"] > 1: return
     for method, body in ("DELETE", None), ("PUT", b'{"tags": ["other"]}'):
         with log._open(nodes[0], "/consumers/jobs", {"Content-Type": "application/json"}, body, 60, method=method): pass
-fail(lambda _: work(2, recreate, tags=["job"]))
-show()`;
-    assert.deepEqual(await run(t, program), ['409 /problems/consumer-differs', '2:ready']);
+print(work(2, recreate, tags=["job"]))`;
+    assert.deepEqual(await run(t, program), ['[1, 2]']);
   });
 });
