@@ -227,8 +227,9 @@ export class Consumer {
     try {
       for (; pendingAcks.length > 0; pendingAcks.pop()) {
         const id = pendingAcks.at(-1) as DeliveryId;
-        // A reset may have come between two turns.
+        // A reset or a replay may have come between two turns. A replay keeps earlier messages open.
         if (!this.isOwn(id)) {
+          this.#acked.delete(state.open.get(id.seq) as OpenMessage);
           if (!expired.includes(id)) expired.push(id);
           continue;
         }

@@ -43,6 +43,14 @@ describe('a replay', () => {
     harness.replay({ from: 4 }).ack(1).delivers(2, 3, 4);
   });
 
+  it('lets a message time out after it has superseded an ack that was waiting for its turn', () => {
+    const harness = consumerOf(['k:a', 'k:b'], { ...BY_KEY, ackTimeoutMs: 1000 }).delivers(1, 2);
+    const { consumer } = harness.tick(1000);
+    const late = consumer.settle({ ...NO_SETTLEMENT, ack: [harness.id(1)] }, 1000, harness.time);
+    harness.replay({ from: 2 }).run((log) => consumer.applyAcks(late, 2, log));
+    harness.delivers(1, 2).tick(2000).delivers(1, 2).nack(1);
+  });
+
   it('takes effect once for an idempotency key, and leaves a pause', () => {
     const harness = consumerOf(1, { from: 2 })
       .setPaused(true)
