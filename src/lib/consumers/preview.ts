@@ -7,7 +7,7 @@ import type { Metered } from './metered-log.ts';
 import { OrderKeys } from './order-keys.ts';
 import { beginKeySelection } from './pending.ts';
 import { moveBack } from './replay.ts';
-import { MatchCount } from './searches.ts';
+import { beginSelection, MatchCount } from './searches.ts';
 import { createFilter } from './settings.ts';
 import { type ConsumerState, findFloor, wasDelivered } from './state.ts';
 
@@ -33,9 +33,11 @@ export function beginPreview(
   const filter = createFilter(state.settings);
   const open = [...state.open.values()];
   const openBefore = open.filter(({ seq }) => seq < from).length;
-  const openUndelivered = open.filter(
-    (message) => message.seq >= from && !wasDelivered(message),
-  ).length;
+  // After a new filter, an open message need not be a match.
+  const selectUndelivered = beginSelection(
+    open.filter((message) => message.seq >= from && !wasDelivered(message)),
+    state.filterChanges === undefined ? null : filter,
+  );
   const countWaitingBefore = beginWaitingCount(state, filter, from, isLate);
   const countWaiting = beginWaitingCount(state, filter, next, isLate);
   const first = Math.min(from, next);
@@ -43,6 +45,7 @@ export function beginPreview(
   const matches = filter && new MatchCount(filter, first);
   return (log) => {
     const waitingBefore = countWaitingBefore(log);
+    const openUndelivered = selectUndelivered(log).length;
     const undelivered = from < next ? openUndelivered + countWaiting(log) - waitingBefore : 0;
     const between =
       matches?.extend(last, log, BACKLOG_MAX + undelivered) ?? Math.max(0, last + 1 - first);

@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { deriveIdempotencyKey } from '../../../src/lib/consumers/idempotency-keys.ts';
 import { BACKLOG_MAX, OPEN_MAX } from '../../../src/lib/consumers/limits.ts';
 import { MeteredLog, Paused } from '../../../src/lib/consumers/metered-log.ts';
+import { beginPreview } from '../../../src/lib/consumers/preview.ts';
 import { EARLIER_SALTS_MAX } from '../../../src/lib/consumers/replay.ts';
 import { CachingColdLog } from './caching-cold-log.ts';
 import { ConsumerHarness, consumerOf, NO_SETTLEMENT, repeat } from './consumer-harness.ts';
@@ -189,6 +190,12 @@ describe('a new filter', () => {
       .delivers(4);
     assert.equal(harness.setFilter([['b']]).restart().consumer.state.filterChanges, 1);
     assert.deepEqual(harness.consumer.state.features, ['consumers']);
+  });
+
+  it('leaves the preview exact if an open message no longer matches', () => {
+    const harness = consumerOf(['k:a,new', 'k:a'], BY_KEY).delivers(1).ack(1);
+    const { state } = harness.setFilter([['new']]).consumer;
+    assert.equal(harness.run(beginPreview(state, 1, 2)).replayed, 1);
   });
 
   it('counts the backlog and the delayed messages again', () => {
