@@ -54,7 +54,7 @@ export const CONSUMER_BUGS: Bugs = {
       breaks: ['backlog-is-exact'],
       test: [
         'consumers/model.test.ts',
-        'a consumer behaves like a naive model through random failovers, trims and resets',
+        'a consumer behaves like a naive model through random failovers, trims, resets and replays',
       ],
     },
   },

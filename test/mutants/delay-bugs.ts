@@ -63,7 +63,7 @@ export const DELAY_BUGS: Bugs = {
       breaks: ['delayed-is-exact'],
       test: [
         'consumers/model.test.ts',
-        'a consumer behaves like a naive model through random failovers, trims and resets',
+        'a consumer behaves like a naive model through random failovers, trims, resets and replays',
       ],
     },
   },
@@ -89,8 +89,8 @@ export const DELAY_BUGS: Bugs = {
       breaks: ['pause-holds'],
     },
     'delays: a reset keeps the keys of the forgotten messages blocked': {
-      text: 'this.#orderKeys = this.#createOrderKeys(); this.#cursor.jumpTo(this.state.next);',
-      replacement: 'this.#cursor.jumpTo(this.state.next);',
+      text: 'this.#orderKeys = this.#createOrderKeys(); this.wake();',
+      replacement: 'this.wake();',
       breaks: ['backlog-is-exact', 'matches-are-delivered', 'keys-in-order'],
       test: [
         'consumers/reset.test.ts',
@@ -98,14 +98,14 @@ export const DELAY_BUGS: Bugs = {
       ],
     },
     'delays: a reset keeps the matches that were found at the old position': {
-      text: 'this.#cursor.jumpTo(this.state.next);',
+      text: 'this.#cursor = new Cursor(state, () => this.#host.changed(this));',
       breaks: ['reset-is-exact', 'matches-are-delivered', 'keys-in-order', 'backlog-is-exact'],
     },
   },
   'consumers/settings.ts': {
     'delays: a nack ignores the setting retryMs': {
       text: 'const doubled = retryMs * 2',
-      replacement: 'const doubled = RETRY_BASE_MS * 2',
+      replacement: 'const doubled = 1000 * 2',
       breaks: ['retry-delay-holds'],
       test: ['consumers/delays.test.ts', 'is the delay after the first nack, and doubles'],
     },
@@ -137,8 +137,8 @@ export const DELAY_BUGS: Bugs = {
       test: ['consumers/reset.test.ts', 'delivers nothing, and counts acks'],
     },
     'delays: a reset wakes no long poll': {
-      text: 'consumer.restart(now); consumer.wake();',
-      replacement: 'consumer.restart(now);',
+      text: 'consumer.restart(previous, now);',
+      replacement: 'consumer.listeners.clear(); consumer.restart(previous, now);',
       breaks: ['polls-wake'],
       test: [
         'consumers/reset.test.ts',
@@ -146,7 +146,8 @@ export const DELAY_BUGS: Bugs = {
       ],
     },
     'delays: a retried reset is applied again': {
-      text: "if (earlier === 'applied') return this.#confirmUnchanged(consumer);",
+      text: 'if (earlier !== null)',
+      replacement: "if (earlier === 'reused')",
       breaks: ['reset-applies-once'],
     },
   },
