@@ -1,5 +1,5 @@
 /** All mutants, each with the simulator that must kill it. */
-import { delaySeeds, workloadSeeds } from '../simulator/clients/workloads.ts';
+import { delaySeeds, replaySeeds, workloadSeeds } from '../simulator/clients/workloads.ts';
 import { consumerFailoverSeeds } from '../simulator/faults/consumer-failovers.ts';
 import { consumerTrimSeeds } from '../simulator/faults/consumer-trims.ts';
 import type { KindName } from '../simulator/kinds.ts';
@@ -13,6 +13,7 @@ import { MEMBERSHIP_BUGS } from './membership-bugs.ts';
 import type { Bugs, Mutant } from './mutant.ts';
 import { PLACEMENT_BUGS } from './placement-bugs.ts';
 import { RECOVERY_BUGS } from './recovery-bugs.ts';
+import { REPLAY_BUGS } from './replay-bugs.ts';
 import { CONSUMER_TRIM_BUGS, RETENTION_BUGS } from './retention-bugs.ts';
 import { SECONDARY_BUGS } from './secondary-bugs.ts';
 import { TAG_BUGS } from './tag-bugs.ts';
@@ -34,6 +35,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...withSeeds(consumerTrimSeeds, mutantsFor('elections', CONSUMER_TRIM_BUGS)),
   ...withSeeds(consumerFailoverSeeds, mutantsFor('elections', CONSUMER_FAILOVER_BUGS)),
   ...withSeeds(delaySeeds, mutantsFor('elections', DELAY_BUGS)),
+  ...withSeeds(replaySeeds, mutantsFor('elections', REPLAY_BUGS)),
 ];
 
 function withSeeds(listSeeds: (count: number) => number[], mutants: readonly Mutant[]): Mutant[] {

@@ -1,11 +1,11 @@
-/** Simulations whose consumers are delayed, paused and reset. */
+/** Simulations whose consumers are delayed, paused, reset and replayed. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isInDepth } from '../support/depth.ts';
 import { play } from './kinds.ts';
-import { DELAY_SEEDS } from './test-seeds.ts';
+import { DELAY_SEEDS, REPLAY_SEEDS } from './test-seeds.ts';
 
-const STATES = [
+const DELAY_STATES = [
   'delayed-counted',
   'delayed-delivery',
   'delivery-superseded',
@@ -17,21 +17,44 @@ const STATES = [
   'wall-clock-jump',
 ];
 
+const REPLAY_STATES = [
+  'ack-after-replay',
+  'command-paused',
+  'delayed-retried',
+  'discarded',
+  'failover-after-filter',
+  'failover-after-replay',
+  'open-without-match',
+  'released-by-replay',
+  'replay-repeated',
+  'replayed-after-trim',
+  'replayed-all-keys',
+  'replayed-in-flight',
+  'replayed-one-key',
+  'replayed-with-new-keys',
+  'retried-by-tags',
+];
+
 const KINDS = ['', 'elections'] as const;
 
-describe('simulated clusters of both kinds, with delays, pauses and resets', () => {
-  if (isInDepth) {
-    it('produce the same trace for the same seed', () => {
-      const seed = DELAY_SEEDS[0] as number;
-      assert.deepEqual(play('elections', seed).trace, play('elections', seed).trace);
-    });
-  }
+for (const [title, seeds, states] of [
+  ['delays, pauses and resets', DELAY_SEEDS, DELAY_STATES],
+  ['replays, retries, discards and new filters', REPLAY_SEEDS, REPLAY_STATES],
+] as const) {
+  describe(`simulated clusters of both kinds, with ${title}`, () => {
+    if (isInDepth) {
+      it('produce the same trace for the same seed', () => {
+        const seed = seeds[0] as number;
+        assert.deepEqual(play('elections', seed).trace, play('elections', seed).trace);
+      });
+    }
 
-  it(`keep every invariant for ${DELAY_SEEDS.length} seeds each, and in depth reach all required states`, () => {
-    const reached = new Set(
-      KINDS.flatMap((name) => DELAY_SEEDS.flatMap((seed) => [...play(name, seed).states])),
-    );
-    const missed = STATES.filter((state) => !reached.has(state));
-    if (isInDepth) assert.deepEqual(missed, [], 'required states that no simulation reached');
+    it(`keep every invariant for ${seeds.length} seeds each, and in depth reach all required states`, () => {
+      const reached = new Set(
+        KINDS.flatMap((name) => seeds.flatMap((seed) => [...play(name, seed).states])),
+      );
+      const missed = states.filter((state) => !reached.has(state));
+      if (isInDepth) assert.deepEqual(missed, [], 'required states that no simulation reached');
+    });
   });
-});
+}

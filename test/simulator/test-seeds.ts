@@ -5,7 +5,7 @@
  */
 import { isInDepth } from '../support/depth.ts';
 import { range } from '../support/range.ts';
-import { delaySeeds, workloadSeeds } from './clients/workloads.ts';
+import { delaySeeds, replaySeeds, workloadSeeds } from './clients/workloads.ts';
 
 const QUICK_SEED_MAX = 2;
 
@@ -19,3 +19,5 @@ export const THOROUGH_SEEDS = isInDepth
 export const WORKLOAD_SEEDS = workloadSeeds(isInDepth ? 30 : 10);
 /** For `delays.test.ts`: seeds with delays, pauses and resets. */
 export const DELAY_SEEDS = delaySeeds(isInDepth ? 9 : 3);
+/** For `delays.test.ts` too: seeds that add replays, retries, discards and new filters. */
+export const REPLAY_SEEDS = replaySeeds(isInDepth ? 9 : 2);

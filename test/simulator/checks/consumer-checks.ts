@@ -8,7 +8,7 @@ import type { DeliveryId } from '../../../src/lib/consumers/delivery.ts';
 import { deriveIdPrefix } from '../../../src/lib/consumers/idempotency-keys.ts';
 import type { PullReport } from '../../../src/lib/consumers/pull.ts';
 import { getTable } from '../../../src/lib/consumers/replica.ts';
-import { type ConsumerState, DEAD } from '../../../src/lib/consumers/state.ts';
+import { type ConsumerState, DEAD, findRound } from '../../../src/lib/consumers/state.ts';
 import type { Accepted } from '../../../src/lib/core/appends.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
 import type {
@@ -19,7 +19,14 @@ import type {
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { Call, Observer, SentAppends } from './checker.ts';
-import type { DefinitionChecks, Model, Pass } from './definition-checks.ts';
+import {
+  type DefinitionChecks,
+  findReplay,
+  type Model,
+  nameJob,
+  nameKey,
+  type Pass,
+} from './definition-checks.ts';
 import { must } from './invariant-ids.ts';
 import { readMessages, textAt } from './log-checks.ts';
 import { isNewer, matchesFilter } from './oracle.ts';
@@ -33,9 +40,12 @@ export interface PullRecord {
   readonly crashes: number;
   /** Its acks for this consumer, and those among them whose message was open. */
   readonly acks: readonly DeliveryId[];
-  readonly openAcks: readonly DeliveryId[];
+  openAcks: readonly DeliveryId[];
+  /** Its acks from before a replay, whose message was open again. */
+  readonly staleAcks: readonly DeliveryId[];
+  readonly generation: number;
   /** The messages that it delivers, each with the number of pulls whose acks were applied before. */
-  readonly taken: (readonly [seq: number, after: number, pass: Pass])[];
+  readonly taken: (readonly [seq: number, after: number, model: Model])[];
   /** Set when its acks are applied: its number among all pulls, and the version of the table with them. */
   number: number;
   version: number;
@@ -54,14 +64,14 @@ interface Tracked {
   isCovered: boolean;
   /** Whether it may have begun again at the log start; see `Consumer.dropBefore`. */
   isRestarted: boolean;
-  /** The messages whose ack has reached any master. */
-  readonly acked: Set<number>;
-  readonly confirmed: Map<number, ConfirmedAck>;
+  /** The jobs whose ack has reached any master. */
+  readonly acked: Set<string>;
+  readonly confirmed: Map<string, ConfirmedAck>;
 }
 
 /** The text of a worker's result, which is the same whenever the message has the same key. */
-export function resultText({ keysName }: Pass, seq: number, message: string): string {
-  return `result ${keysName}${seq} ${message}`;
+export function resultText(model: Model, seq: number, message: string): string {
+  return `result ${nameKey(model, seq)} ${message}`;
 }
 
 export function isResult(text: string): boolean {
@@ -72,8 +82,10 @@ export class ConsumerChecks implements Observer {
   readonly #world: World;
   readonly #definitions: DefinitionChecks;
   readonly #passes = new Map<Pass, Tracked>();
-  /** The pass in which each delivery was taken. */
-  readonly #deliveries = new WeakMap<DeliveryId, Pass>();
+  /** The consumer when each delivery was taken or listed. */
+  readonly #deliveries = new WeakMap<DeliveryId, Model>();
+  /** The jobs that an operator has tried to discard. They need no result. */
+  readonly #discarded = new Set<string>();
   /** By candidate and peer: the incarnation that responded last. */
   readonly #responders = new WeakMap<Master, Map<string, string>>();
   /** Every takeover, with the incarnations whose tables were compared. */
@@ -102,8 +114,21 @@ export class ConsumerChecks implements Observer {
     return isCovered && this.#definitions.isIntact(state, logId);
   }
 
-  #isMatch({ settings }: ConsumerState, text: string): boolean {
-    return matchesFilter(settings.tags, this.#world.tagsOf(text));
+  #isMatch(state: ConsumerState, text: string): boolean {
+    return matchesFilter(this.#definitions.get(state).tags, this.#world.tagsOf(text));
+  }
+
+  /** Whether the message must be delivered, in a pass that begins at `first`. */
+  #isRequired(state: ConsumerState, seq: number, text: string, first: number): boolean {
+    const model = this.#definitions.get(state);
+    const isInRange = seq >= first || findReplay(model, seq) !== undefined;
+    return isInRange && this.#isMatch(state, text) && model.optional.get(seq) !== text;
+  }
+
+  /** Whether the message has been replayed since this delivery, within the same pass. */
+  #isStale(model: Model, id: DeliveryId): boolean {
+    const earlier = this.#deliveries.get(id) as Model;
+    return earlier.pass === model.pass && nameJob(earlier, id.seq) !== nameJob(model, id.seq);
   }
 
   #findKey({ settings: { orderBy } }: ConsumerState, text: string): string | undefined {
@@ -112,18 +137,52 @@ export class ConsumerChecks implements Observer {
 
   // --- pulls -------------------------------------------------------------------------------------
 
+  /** An operator has listed this id, and will acknowledge it. */
+  discarding(state: ConsumerState, id: DeliveryId): void {
+    const model = this.#definitions.get(state);
+    this.#deliveries.set(id, model);
+    this.#discarded.add(nameJob(model, id.seq));
+  }
+
+  /** Runs one turn of a pull that has these acks. */
+  watchAcks<Result>(
+    { state, master }: PullRecord,
+    ids: readonly DeliveryId[],
+    run: () => Result,
+  ): Result {
+    const model = this.#definitions.get(state);
+    const current = ids.filter((id) => !this.#isStale(model, id)).map(({ seq }) => seq);
+    const kept = ids.filter(({ seq }) => state.open.has(seq) && !current.includes(seq));
+    const result = run();
+    if (!this.#isCovered(state, (master.leadership as Prepare).logId)) return result;
+    for (const { seq } of kept) {
+      must(
+        'stale-acks-expire',
+        state.open.has(seq),
+        `an earlier ack finishes ${nameJob(model, seq)}`,
+      );
+      this.#world.reached('ack-after-replay');
+    }
+    return result;
+  }
+
   /** Call before the master applies the acks of a pull. */
   received({ id, node }: Machine, state: ConsumerState, ids: readonly DeliveryId[]): PullRecord {
     const model = this.#definitions.get(state);
-    const acks = ids.filter(
-      ({ prefix, seq }) => prefix === deriveIdPrefix(state, node.log.epochs, seq),
-    );
-    const openAcks = acks.filter(({ seq }) => state.open.has(seq));
-    for (const { seq } of acks) this.#getTracked(model.pass).acked.add(seq);
+    const acks = ids
+      .filter(({ prefix, seq }) => prefix === deriveIdPrefix(state, node.log.epochs, seq))
+      .filter((ack) => !this.#isStale(model, ack));
+    // If a crash has lost the delivery, its message may have been opened again in a later round.
+    const openAcks = acks.filter((ack) => {
+      const message = state.open.get(ack.seq);
+      return message !== undefined && findRound(message) === findRound(ack);
+    });
+    const staleAcks = ids.filter((ack) => this.#isStale(model, ack) && state.open.has(ack.seq));
+    for (const { seq } of acks) this.#getTracked(model.pass).acked.add(nameJob(model, seq));
     if (acks.length > 0)
       this.#world.log(`${id}: ${state.id} gets acks for ${acks.map(({ seq }) => seq)}`);
     if (acks.some(({ seq }) => seq >= state.next)) this.#world.reached('ack-ahead-of-table');
-    const arrival = { model, crashes: this.#crashes };
+    const arrival = { model, crashes: this.#crashes, generation: state.generation, staleAcks };
     const master = node.master as Master;
     return { state, master, ...arrival, acks, openAcks, taken: [], number: 0, version: 0 };
   }
@@ -134,9 +193,12 @@ export class ConsumerChecks implements Observer {
     pull.number = this.#pulls;
     pull.version = getCoordinator(pull.master).feed.version;
     if (pull.master.fencedBy === null) this.#checkCounts(machine, pull.state);
+    // A replay of all keys between two turns supersedes the remaining acks.
+    const isSamePass = this.#getPass(pull.state) === pull.model.pass;
+    if (isSamePass && pull.state.generation !== pull.generation) pull.openAcks = [];
     for (const { seq } of pull.openAcks) {
       const isRetaken = pull.taken.some(
-        ([taken, , pass]) => taken === seq && pass === pull.model.pass,
+        ([taken, , model]) => nameJob(model, taken) === nameJob(pull.model, seq),
       );
       must('acks-are-final', !isRetaken, `${machine.id}: a pull gets seq ${seq} with its ack`);
     }
@@ -146,19 +208,20 @@ export class ConsumerChecks implements Observer {
   taken({ id, node }: Machine, { state, taken }: PullRecord, delivery: DeliveryId): void {
     const { log, committed, logId } = node;
     const { seq } = delivery;
-    const pass = this.#getPass(state);
+    const model = this.#definitions.get(state);
+    const { pass } = model;
     const tracked = this.#getTracked(pass);
     const text = textAt(log, seq);
-    taken.push([seq, this.#pulls, pass]);
-    this.#deliveries.set(delivery, pass);
+    taken.push([seq, this.#pulls, model]);
+    this.#deliveries.set(delivery, model);
     this.#world.log(`${id}: ${pass.name} delivers ${seq}`);
     // A new master redelivers messages before it learns that they are committed.
     const known = Math.max(committed, this.#world.checker.durability.maxCommittedLength(logId));
-    const isDue = seq <= known && this.#isMatch(state, text);
+    const isDue = seq <= known && (this.#isMatch(state, text) || model.optional.get(seq) === text);
     tracked.isCovered = this.#isCovered(state, logId);
     if (!tracked.isCovered) return;
     must('matches-are-delivered', isDue, `${id}: seq ${seq} is uncommitted, or does not match`);
-    const isPassedOver = seq < pass.first - pass.uncommitted.length;
+    const isPassedOver = seq < pass.first - pass.uncommitted.length && !findReplay(model, seq);
     must(
       'reset-is-exact',
       !isPassedOver,
@@ -166,10 +229,14 @@ export class ConsumerChecks implements Observer {
     );
     const key = this.#findKey(state, text);
     if (key === undefined) return;
-    const from = Math.max(pass.first, log.start);
+    const from = log.start;
     const overtaken = readMessages(log, from)
       .slice(0, Math.max(0, seq - from))
-      .filter((other, index) => !tracked.acked.has(from + index) && this.#isMatch(state, other))
+      .filter(
+        (other, index) =>
+          this.#isRequired(state, from + index, other, pass.first) &&
+          !tracked.acked.has(nameJob(model, from + index)),
+      )
       .filter((other) => this.#findKey(state, other) === key);
     // Messages are counted as skipped some time before they are trimmed.
     const message = `${id}: ${state.id} delivers seq ${seq} before ${overtaken} of the same key`;
@@ -184,7 +251,7 @@ export class ConsumerChecks implements Observer {
     let waiting = 0;
     for (const [index, text] of readMessages(log, log.start).entries()) {
       const seq = log.start + index;
-      if (!this.#isMatch(state, text)) continue;
+      if (!this.#isMatch(state, text) && !state.open.has(seq)) continue;
       const key = this.#findKey(state, text);
       if (seq >= state.next) ahead += seq <= state.countedTo ? 1 : 0;
       else if (state.open.has(seq)) keys.add(key);
@@ -201,9 +268,15 @@ export class ConsumerChecks implements Observer {
     const { state, master, version } = pull;
     const ballot = master.leadership as Prepare;
     if (!this.#isCovered(state, ballot.logId)) return;
-    for (const [seq, after, pass] of pull.taken) {
-      const { confirmed, isRestarted } = this.#getTracked(pass);
-      const ack = confirmed.get(seq);
+    for (const ack of pull.staleAcks)
+      must(
+        'stale-acks-expire',
+        expired.includes(ack),
+        `${id} accepts an earlier ack of seq ${ack.seq}`,
+      );
+    for (const [seq, after, model] of pull.taken) {
+      const { confirmed, isRestarted } = this.#getTracked(model.pass);
+      const ack = confirmed.get(nameJob(model, seq));
       if (ack === undefined) continue;
       const earlier = ack.pull.master.leadership as Prepare;
       const isLater =
@@ -220,14 +293,14 @@ export class ConsumerChecks implements Observer {
       .filter(({ node }) => (getTable(node.secondary).countUnder(ballot) ?? -1) >= version)
       .map(({ node }) => node.bootId);
     const { confirmed } = this.#getTracked(pull.model.pass);
-    for (const { seq } of acks) confirmed.set(seq, { pull, holders });
+    for (const { seq } of acks) confirmed.set(nameJob(pull.model, seq), { pull, holders });
   }
 
   /** The response to a pull must report each of its ids that is from before a reset. */
   checkSuperseded(pull: PullRecord, ids: readonly DeliveryId[], report: PullReport): void {
     if (!this.#isCovered(pull.state, (pull.master.leadership as Prepare).logId)) return;
     const { pass } = pull.model;
-    for (const id of ids.filter((one) => this.#deliveries.get(one) !== pass)) {
+    for (const id of ids.filter((one) => this.#deliveries.get(one)?.pass !== pass)) {
       const isReported = report.expired.includes(id) && report.superseded.includes(id);
       must('reset-is-exact', isReported, `${pass.name} accepts an earlier id of seq ${id.seq}`);
       this.#world.reached('delivery-superseded');
@@ -291,7 +364,8 @@ export class ConsumerChecks implements Observer {
     const { log, logId, secondary } = node;
     for (const state of getTable(secondary).consumers.values()) {
       if (!this.#isCovered(state, logId)) continue;
-      const pass = this.#getPass(state);
+      const model = this.#definitions.get(state);
+      const { pass } = model;
       const { acked, isRestarted } = this.#getTracked(pass);
       const history = this.#world.checker.logs.fullHistory(log, log.length);
       const texts = history.map(({ text }) => text);
@@ -301,18 +375,20 @@ export class ConsumerChecks implements Observer {
       if (lost.length > 0) this.#world.reached('reset-past-lost-entries');
       const blockedKeys = new Set<string | undefined>();
       const missed: number[] = [];
-      for (let seq = first; seq <= texts.length; seq += 1) {
+      for (let seq = 1; seq <= texts.length; seq += 1) {
         const text = texts[seq - 1] as string;
-        if (!this.#isMatch(state, text)) continue;
+        const isDead = state.open.get(seq)?.status === DEAD;
+        if (!isDead && !this.#isRequired(state, seq, text, first)) continue;
+        const job = nameJob(model, seq);
         const key = this.#findKey(state, text);
-        if (state.open.get(seq)?.status === DEAD) {
+        if (isDead) {
           blockedKeys.add(key);
           this.#world.reached('dead-letter');
-        } else if (acked.has(seq)) {
-          const hasResult = isResult(text) || texts.includes(resultText(pass, seq, text), seq);
+        } else if (acked.has(job)) {
+          const hasResult = isResult(text) || texts.includes(resultText(model, seq, text), seq);
           must(
             'exactly-once-results',
-            hasResult,
+            hasResult || this.#discarded.has(job),
             `${id}: ${state.id} has no result for seq ${seq}`,
           );
         } else if (key !== undefined && blockedKeys.has(key)) this.#world.reached('key-blocked');

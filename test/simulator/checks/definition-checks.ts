@@ -1,9 +1,10 @@
 /**
- * A model of what the operator has made of each consumer: its pause, its delays and its resets. Every change
- * gives a new model, and a new master continues with the model of the table that it has adopted. The other
+ * A model of what the operator has made of each consumer: its pause, delays, filter, resets and replays. Every
+ * change gives a new model, and a new master continues with the model of the table that it has adopted. The other
  * checks compare deliveries with this model, never with the definition in the table.
  */
 import { getTable } from '../../../src/lib/consumers/replica.ts';
+import type { SettingsRequest, SortedFilter } from '../../../src/lib/consumers/settings.ts';
 import type { ConsumerState } from '../../../src/lib/consumers/state.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
 import type { Prepare } from '../../../src/lib/core/protocol.ts';
@@ -17,8 +18,6 @@ import { isNewer } from './oracle.ts';
 export interface Pass {
   /** Unique. The first pass has the consumer's id. */
   readonly name: string;
-  /** The same for all passes that must have the same idempotency keys. */
-  readonly keysName: string;
   /** The position at which it began. */
   readonly first: number;
   /** The ids of the uncommitted entries before `first`. If they are lost, the pass covers their seqs too. */
@@ -27,13 +26,27 @@ export interface Pass {
   readonly skippedBefore: number;
 }
 
+export interface Replay {
+  /** Unique. */
+  readonly name: string;
+  /** The messages that must be finished again if they match. */
+  readonly seqs: ReadonlySet<number>;
+}
+
 export interface Model {
   readonly id: string;
   readonly pass: Pass;
+  /** The replays in this pass, oldest first. */
+  readonly replays: readonly Replay[];
+  /** One for the creation, and one for each request with `newKeys`. */
+  readonly keyRanges: readonly { readonly from: number; readonly name: string }[];
+  readonly tags: SortedFilter | null;
+  /** By seq: the texts that matched only one side of a filter change. They may or may not be delivered. */
+  readonly optional: ReadonlyMap<number, string>;
   readonly isPaused: boolean;
   readonly delayMs: number;
   readonly retryMs: number;
-  /** The idempotency keys of its resets. */
+  /** The idempotency keys of its resets and replays. */
   readonly resetKeys: readonly string[];
   /** The model before the last change. */
   readonly previous: Model | null;
@@ -48,6 +61,20 @@ interface Takeover {
   readonly ballot: Prepare;
   /** By consumer id. */
   readonly models: ReadonlyMap<string, Model>;
+}
+
+export function findReplay({ replays }: Model, seq: number): Replay | undefined {
+  return replays.findLast(({ seqs }) => seqs.has(seq));
+}
+
+/** A job is a message that must be finished once. A reset or a replay of the message begins another job. */
+export function nameJob(model: Model, seq: number): string {
+  return `${(findReplay(model, seq) ?? model.pass).name}${seq}`;
+}
+
+/** The same for all jobs that must have the same idempotency key. */
+export function nameKey({ keyRanges }: Model, seq: number): string {
+  return `${keyRanges.findLast(({ from }) => from <= seq)?.name}${seq}`;
 }
 
 function includesChange(model: Model | null, change: Model): boolean {
@@ -70,10 +97,21 @@ export class DefinitionChecks implements Observer {
     this.#world = world;
   }
 
-  created(id: string, first: number, { delayMs = 0, retryMs = 1000 } = {}): void {
-    const pass = { name: id, keysName: id, first, uncommitted: [], skippedBefore: 0 };
-    const flags = { isPaused: false, resetKeys: [], previous: null };
-    this.#created.set(id, { id, pass, delayMs, retryMs, ...flags });
+  created(id: string, first: number, settings: Partial<SettingsRequest> = {}): void {
+    const { delayMs = 0, retryMs = 1000, tags = null } = settings;
+    const pass = { name: id, first, uncommitted: [], skippedBefore: 0 };
+    const history = { replays: [], optional: new Map(), resetKeys: [], previous: null };
+    const keyRanges = [{ from: 1, name: id }];
+    this.#created.set(id, {
+      id,
+      pass,
+      delayMs,
+      retryMs,
+      tags,
+      keyRanges,
+      isPaused: false,
+      ...history,
+    });
   }
 
   /** The model of a consumer at a master. */
@@ -106,6 +144,8 @@ export class DefinitionChecks implements Observer {
     if (takeover.ballot.logId !== ballot.logId || !isNewer(takeover.ballot, ballot)) return;
     if (includesChange(takeover.models.get(model.id) ?? null, model)) {
       if (model.resetKeys.length > 0) this.#world.reached('failover-after-reset');
+      if (model.replays.length > 0) this.#world.reached('failover-after-replay');
+      if (model.optional.size > 0) this.#world.reached('failover-after-filter');
       if (model.isPaused) this.#world.reached('failover-while-paused');
       return;
     }

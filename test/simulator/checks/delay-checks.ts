@@ -6,7 +6,13 @@ import { DelayedCount } from '../../../src/lib/consumers/delayed-count.ts';
 import type { DeliveryId } from '../../../src/lib/consumers/delivery.ts';
 import { catchStop, MeteredLog } from '../../../src/lib/consumers/metered-log.ts';
 import type { PullRequest } from '../../../src/lib/consumers/pull.ts';
-import { type ConsumerState, DELAYED, IN_FLIGHT, READY } from '../../../src/lib/consumers/state.ts';
+import {
+  type ConsumerState,
+  DELAYED,
+  IN_FLIGHT,
+  type OpenMessage,
+  READY,
+} from '../../../src/lib/consumers/state.ts';
 import type { Log } from '../../../src/lib/core/log/log.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
 import { TagFilter } from '../../../src/lib/core/tags/tags.ts';
@@ -41,6 +47,8 @@ export class DelayChecks {
   readonly #received = new WeakMap<DeliveryId, Received>();
   /** By the name of the next delivery. */
   readonly #postponed = new Map<string, Postponement>();
+  /** The names of the deliveries that an operator has made due. */
+  readonly #expedited = new Set<string>();
 
   constructor(world: World, definitions: DefinitionChecks) {
     this.#world = world;
@@ -81,11 +89,11 @@ export class DelayChecks {
     pull: PullRecord,
     { steps, time }: { steps: number; time: number },
   ): void {
-    const { pass, retryMs: baseMs } = pull.model;
+    const { retryMs: baseMs } = pull.model;
     const postpone = (id: DeliveryId, ms: number, invariant: InvariantId, fields = {}) => {
       if (expired.includes(id)) return;
       // A dead letter has the next serial itself, so its retry is not mistaken for this delivery.
-      const next = nameDelivery(pass, { seq: id.seq, serial: id.serial + 1 });
+      const next = nameDelivery(pull.model, { seq: id.seq, serial: id.serial + 1 });
       const dueAt = ms === 0 ? 0 : time + ms;
       this.#postponed.set(next, { pull, steps, dueAt, invariant, ...fields });
     };
@@ -98,17 +106,26 @@ export class DelayChecks {
       postpone(id, retryMs, 'snooze-holds', { attempt: findAttempt(id) });
   }
 
+  /** An operator has retried this delayed message. */
+  expedited(state: ConsumerState, { seq, serial }: OpenMessage): void {
+    this.#expedited.add(nameDelivery(this.#definitions.get(state), { seq, serial: serial + 1 }));
+  }
+
   /** @param isKept whether a table that a majority had after this many crashes cannot have been lost */
   sent(master: Master, received: Received, isKept: (crashes: number) => boolean): void {
     const { id, model } = received;
     this.#received.set(id, received);
-    const name = nameDelivery(model.pass, id);
+    const name = nameDelivery(model, id);
     const postponement = this.#postponed.get(name);
     if (postponement === undefined) return;
     const { pull, steps, dueAt, invariant, attempt } = postponement;
     if (pull.master !== master && !isKept(pull.crashes)) return;
     const earlyMs = dueAt - Math.max(...this.#stepTimes.slice(steps, received.steps));
-    must(invariant, earlyMs <= 0, `${name} is delivered ${earlyMs} ms early`);
+    must(
+      invariant,
+      earlyMs <= 0 || this.#expedited.has(name),
+      `${name} is delivered ${earlyMs} ms early`,
+    );
     if (attempt === undefined) return;
     const message = `${name} is attempt ${id.attempt}, after a snooze of attempt ${attempt}`;
     must('snooze-is-free', id.attempt === attempt, message);

@@ -11,12 +11,12 @@ import type { Received } from '../clients/pull-server.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { Observer } from './checker.ts';
-import type { DefinitionChecks, Pass } from './definition-checks.ts';
+import { type DefinitionChecks, type Model, nameJob, nameKey } from './definition-checks.ts';
 import { must } from './invariant-ids.ts';
 import { isNewer } from './oracle.ts';
 
-export function nameDelivery({ name }: Pass, { seq, serial }: Omit<DeliveryId, 'prefix'>): string {
-  return `${name}${seq}.${serial}`;
+export function nameDelivery(model: Model, { seq, serial }: Omit<DeliveryId, 'prefix'>): string {
+  return `${nameJob(model, seq)}.${serial}`;
 }
 
 export class DeliveryChecks implements Observer {
@@ -51,19 +51,19 @@ export class DeliveryChecks implements Observer {
   /** A master has added the last of these messages to a response. */
   taken(master: Master, messages: readonly Received[]): void {
     const { id, model } = messages.at(-1) as Received;
-    this.#unsent.set(nameDelivery(model.pass, id), { master, crashes: this.#crashes });
+    this.#unsent.set(nameDelivery(model, id), { master, crashes: this.#crashes });
     const isAlone = messages.length === 1 || messages.every((one) => !one.id.timedOut);
     must('timed-out-alone', isAlone, `${model.id} delivers seq ${id.seq} with others`);
   }
 
   sent(master: Master, received: Received): void {
-    this.#unsent.delete(nameDelivery(received.model.pass, received.id));
+    this.#unsent.delete(nameDelivery(received.model, received.id));
     this.#checkKey(received, (master.leadership as Prepare).logId);
   }
 
   /** Keys differ even after a loss of committed entries. */
   #checkKey({ id, model, message, idempotencyKey: key }: Received, logId: string): void {
-    const name = `${model.pass.keysName}${id.seq} '${message}'`;
+    const name = `${nameKey(model, id.seq)} '${message}'`;
     const other = this.#messages.get(key) ?? name;
     must('keys-identify-messages', other === name, `${name} has the key of ${other}`);
     const isStable = (this.#keys.get(name) ?? key) === key;
@@ -77,7 +77,7 @@ export class DeliveryChecks implements Observer {
   undone(master: Master, state: ConsumerState, messages: readonly Received[]): void {
     if (master.fencedBy !== null) return;
     for (const { id, model } of messages) {
-      if (model.pass !== this.#definitions.get(state).pass) continue;
+      if (nameJob(model, id.seq) !== nameJob(this.#definitions.get(state), id.seq)) continue;
       const { status, serial } = state.open.get(id.seq) ?? {};
       const isInFlight = status === IN_FLIGHT && serial === id.serial;
       must('attempts-reach-workers', !isInFlight, `${state.id} keeps seq ${id.seq} in flight`);
@@ -129,7 +129,7 @@ export class DeliveryChecks implements Observer {
     const { handover } = successor.config;
     for (const state of getTable(successor).consumers.values()) {
       for (const message of state.open.values()) {
-        const name = nameDelivery(this.#definitions.get(state).pass, message);
+        const name = nameDelivery(this.#definitions.get(state), message);
         const unsent = message.status === IN_FLIGHT ? this.#unsent.get(name) : undefined;
         if (unsent === undefined || handover?.writer !== unsent.master.leadership?.writer) continue;
         const isExcused = this.#failedHandovers.has(unsent.master) || !this.isKept(unsent.crashes);

@@ -81,14 +81,26 @@ export const INVARIANTS = {
   'permanent-nack-holds': 'a permanent nack makes its message a dead letter',
   'delayed-is-exact': 'at every node, the number of delayed messages equals a count of its log',
   'pause-holds': 'a paused consumer delivers nothing',
-  'definitions-are-final': 'every later master has a confirmed pause, resume, reset or PUT',
+  'definitions-are-final':
+    'every later master has a confirmed pause, resume, reset, replay, filter or PUT',
   'reset-is-exact':
     'a reset continues at the requested position, and reports the ids of earlier deliveries as superseded',
-  'reset-applies-once': 'a reset that is retried with its idempotency key changes nothing',
+  'reset-applies-once':
+    'a reset or a replay that is retried with its idempotency key changes nothing',
+  'replay-is-exact':
+    'a replay makes the matches from its target on unfinished, with all their attempts, and no others',
+  'unfinished-are-kept':
+    'a replay or a new filter drops no other unfinished match, and keeps its attempts, due time and error',
+  'stale-acks-expire':
+    'an ack from before a replay does not finish the replayed message, and is reported as expired',
+  'retry-is-exact':
+    'a retry makes exactly the requested messages ready, and restarts the attempts only of dead letters',
+  'preview-is-exact': 'the preview of a replay equals a count of the log',
+  'pending-is-exact': 'the pending messages of a key are its unfinished messages, in log order',
   'timed-out-alone': 'a message whose last attempt has timed out is the only one in its response',
   'polls-wake': 'no long poll keeps waiting while a message is ready or due',
   'keys-identify-messages':
-    'a message keeps its idempotency key until a reset with newKeys, and no other message gets it, even after a loss',
+    'a message keeps its idempotency key until a reset or a replay with newKeys, and no other message gets it, even after a loss',
   'deleted-stays-deleted': 'a consumer does not return after its DELETE got 200 or 404',
   'acks-are-final':
     'an acknowledged message is not delivered again, unless nodes restarted and none that had the ack took part in a takeover',

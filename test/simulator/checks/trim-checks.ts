@@ -42,9 +42,10 @@ export class TrimChecks implements Observer {
     this.#world = world;
   }
 
-  /** A reset may move a consumer back before the trim of a deposed master, so it begins a new history. */
+  /** A reset or a replay may move a consumer back before the trim of a deposed master, so it begins a new history. */
   #nameHistory(state: ConsumerState): string {
-    return this.#world.consumers?.definitions.get(state).pass.name ?? state.id;
+    const model = this.#world.consumers?.definitions.get(state);
+    return (model?.replays.at(-1) ?? model?.pass)?.name ?? state.id;
   }
 
   /**

@@ -35,7 +35,7 @@ const STATUS_INTERVAL_MS_MAX = 600;
 const RESET_ATTEMPTS_MAX = 4;
 
 /** The consumer at the master that has received a request. */
-interface Target {
+export interface Target {
   readonly machine: Machine;
   readonly master: Master;
   readonly state: ConsumerState;
@@ -72,7 +72,7 @@ export class ConsumerController {
   #act(): void {
     const { choices } = this.#workload;
     this.#world.after(choices.upTo(INTERVAL_MS_MAX), () => this.#act());
-    this.#atMaster((target) => {
+    this.atMaster((target) => {
       const { isPaused, delayMs } = this.#workload.definitions.get(target.state);
       const { isSettling } = this.#workload;
       const mustRelease = isSettling || choices.happens(0.6);
@@ -82,11 +82,15 @@ export class ConsumerController {
       else if (choices.happens(0.25)) this.#setPaused(target, choices.happens(0.85));
       else if (choices.happens(0.5))
         this.#put(target, choices.pick([null, DELAY_MS_MAX, LONG_DELAY_MS_MAX]));
-      else this.#reset(this.#newReset(target), RESET_ATTEMPTS_MAX);
+      // A reset would hide the messages that an earlier replay has lost.
+      else if (!this.#workload.hasReplays || choices.happens(0.15)) {
+        const request = this.newReset(target);
+        this.sendWithRetries((next, onSuccess) => this.#sendReset(next, request, onSuccess));
+      }
     });
   }
 
-  #atMaster(run: (target: Target) => void): void {
+  atMaster(run: (target: Target) => void): void {
     const masters = this.#world.running.filter(({ node }) => node.activeMaster !== null);
     if (masters.length === 0) return;
     const machine = this.#workload.choices.pick(masters);
@@ -109,13 +113,17 @@ export class ConsumerController {
   }
 
   /** Sends a request, and returns whether the master has changed the definition. */
-  #send({ machine, master, state }: Target, change: Change, onSuccess = () => {}): boolean {
-    const { definitions, choices } = this.#workload;
+  send(
+    { machine, master, state }: Target,
+    change: Change,
+    onSuccess = () => {},
+    afterSuccess = disruptChange(this.#world, this.#workload.choices, machine),
+  ): boolean {
+    const { definitions } = this.#workload;
     const { description, fields } = change;
     const readDefinition = () =>
       JSON.stringify([state.paused, state.settings, state.features, state.reset, state.generation]);
     const before = readDefinition();
-    const afterSuccess = disruptChange(this.#world, choices, machine);
     const outcomes: (Changed | Rejection)[] = [];
     // The outcome may come at once, before the model has the change.
     let onEnd = (outcome: Changed | Rejection) => void outcomes.push(outcome);
@@ -145,7 +153,7 @@ export class ConsumerController {
 
   #setPaused(target: Target, isPaused: boolean): void {
     const { node, clock } = target.machine;
-    this.#send(target, {
+    this.send(target, {
       description: isPaused ? 'a pause' : 'a resume',
       send: (onEnd) => runCommand(node, setPaused(this.#name, isPaused), clock, onEnd),
       fields: { isPaused },
@@ -157,8 +165,9 @@ export class ConsumerController {
     const { node, clock } = target.machine;
     const fields =
       delayMsMax === null ? {} : this.#workload.chooseDelays(this.#settings, delayMsMax);
-    const settings = { ...omitDelays(this.#settings), ...fields };
-    this.#send(target, {
+    const { tags } = this.#workload.definitions.get(target.state);
+    const settings = { ...omitDelays(this.#settings), ...fields, tags };
+    this.send(target, {
       description: `a PUT with ${JSON.stringify(fields)}`,
       send: (onEnd) =>
         runCommand(node, putConsumer({ name: this.#name, id: '', settings }), clock, onEnd),
@@ -166,7 +175,7 @@ export class ConsumerController {
     });
   }
 
-  #newReset({ machine: { node, time } }: Target): ResetRequest {
+  newReset({ machine: { node, time } }: Target): ResetRequest {
     const { choices } = this.#workload;
     const { start, length } = node.log;
     const target = choices.pick<ResetTarget>([
@@ -181,16 +190,21 @@ export class ConsumerController {
     return { ...body, idempotencyKey: `reset${this.#resets}`, fingerprint: JSON.stringify(body) };
   }
 
-  #reset(request: ResetRequest, attempts: number): void {
+  /** For a request with an idempotency key. */
+  sendWithRetries(
+    send: (target: Target, onSuccess: () => void) => void,
+    attempts = RESET_ATTEMPTS_MAX,
+  ): void {
     const world = this.#world;
     let isDone = false;
-    this.#atMaster((target) =>
-      this.#sendReset(target, request, () => {
+    this.atMaster((target) =>
+      send(target, () => {
         isDone = !this.#workload.fails(0.4);
       }),
     );
     world.after(this.#workload.choices.upTo(2500), () => {
-      if (!isDone && attempts > 1 && !this.#workload.isSettling) this.#reset(request, attempts - 1);
+      if (!isDone && attempts > 1 && !this.#workload.isSettling)
+        this.sendWithRetries(send, attempts - 1);
     });
   }
 
@@ -205,7 +219,7 @@ export class ConsumerController {
       send: (onEnd) => runCommand(node, resetConsumer(this.#name, request), clock, onEnd),
       fields,
     };
-    const isChanged = this.#send(target, change, onSuccess);
+    const isChanged = this.send(target, change, onSuccess);
     if (isRepeated) this.#world.reached('reset-repeated');
     must(
       'reset-applies-once',
@@ -220,19 +234,38 @@ export class ConsumerController {
   }
 
   #modelReset({ machine, state }: Target, before: Model, request: ResetRequest): Partial<Model> {
-    const { log, committed, trimmedStart } = machine.node;
-    const { target, hasNewKeys, idempotencyKey: key } = request;
+    const { log, committed } = machine.node;
+    const { target } = request;
     const from = 'from' in target && target.from !== 'end' ? target.from : null;
-    let first = from ?? log.length + 1;
-    while ('since' in target && first > trimmedStart && log.timeAt(first - 1) >= target.since)
-      first -= 1;
+    const first = findFirstSeq(machine, target);
     const uncommitted = [];
     for (let seq = Math.max(committed + 1, log.start); from === null && seq < first; seq += 1)
       uncommitted.push(idAt(log, seq));
     this.#passes += 1;
     const name = `${state.id}pass${this.#passes}-`;
-    const keysName = hasNewKeys ? `${state.id}${key}/${state.generation}-` : before.pass.keysName;
-    const pass = { name, keysName, first, uncommitted, skippedBefore: state.skipped };
-    return { pass, resetKeys: [...before.resetKeys, key] };
+    const pass = { name, first, uncommitted, skippedBefore: state.skipped };
+    return { pass, replays: [], optional: new Map(), ...modelKeys(state, before, request, 1) };
   }
+}
+
+/** The seq at which a reset or a replay must begin. */
+export function findFirstSeq(
+  { node: { log, trimmedStart } }: Machine,
+  target: ResetTarget,
+): number {
+  let first = log.length + 1;
+  if ('from' in target) return target.from === 'end' ? first : target.from;
+  while (first > trimmedStart && log.timeAt(first - 1) >= target.since) first -= 1;
+  return first;
+}
+
+/** The idempotency keys after a reset or a replay: those of the requests, and those of the messages. */
+export function modelKeys(
+  { id, generation }: ConsumerState,
+  { resetKeys, keyRanges }: Model,
+  { idempotencyKey: key, hasNewKeys }: ResetRequest,
+  from: number,
+): Partial<Model> {
+  const added = hasNewKeys ? [{ from, name: `${id}${key}/${generation}-` }] : [];
+  return { resetKeys: [...resetKeys, key], keyRanges: [...keyRanges, ...added] };
 }

@@ -2,6 +2,7 @@
  * Workers that share the messages of a few consumers. A worker pulls from any master, appends a result
  * for each message under its idempotency key, and acknowledges it. Until the faults end, workers
  * crash, hang, fail and lose responses. In the seeds with delays they also snooze, and fail permanently.
+ * In those with replays they also send acks again, seconds later.
  */
 
 import { runCommand, withConsumer } from '../../../src/lib/consumers/access.ts';
@@ -21,6 +22,7 @@ import { DefinitionChecks } from '../checks/definition-checks.ts';
 import { DelayChecks } from '../checks/delay-checks.ts';
 import { DeliveryChecks } from '../checks/delivery-checks.ts';
 import type { Operation } from '../checks/linearizer.ts';
+import { ReplayChecks } from '../checks/replay-checks.ts';
 import { findFailoverKind } from '../faults/consumer-failovers.ts';
 import { findConsumer } from '../world/find-consumer.ts';
 import type { Machine } from '../world/machine.ts';
@@ -28,9 +30,10 @@ import type { World } from '../world/world.ts';
 import { AppendClient } from './append-client.ts';
 import { ConsumerController } from './consumer-controller.ts';
 import { runOperator } from './consumer-operator.ts';
+import { ConsumerRepairer } from './consumer-repairer.ts';
 import { type Connection, PullServer, type Received } from './pull-server.ts';
 import { KEY_PREFIX } from './tag-workload.ts';
-import { Choices, hasDelays } from './workloads.ts';
+import { Choices, hasDelays, hasReplays } from './workloads.ts';
 
 /** The longest wait of a long poll, in ms. */
 const POLL_WAIT_MS_MAX = 1000;
@@ -40,6 +43,7 @@ const PULL_TIMEOUT_MS = 2500;
 const POLL_MS = 30;
 /** The work of a pull in one turn. With the small one, other events come between any two reads. */
 const TURN_WORKS = [1, WORK_MAX];
+const TURN_GAP_MS_MAX = 300;
 const HANG_MS_MAX = 5000;
 /** The longest snooze, and the longest `delayMs` that remains at the end. */
 export const DELAY_MS_MAX = 3000;
@@ -63,10 +67,12 @@ export class ConsumerWorkload {
   readonly choices: Choices;
   /** Whether the consumers are delayed, paused and reset. */
   readonly hasDelays: boolean;
+  readonly hasReplays: boolean;
   readonly definitions: DefinitionChecks;
   readonly delayChecks: DelayChecks;
   readonly checks: ConsumerChecks;
   readonly deliveryChecks: DeliveryChecks;
+  readonly replayChecks: ReplayChecks;
   readonly turnWork: number;
   /** By result text: the operation of its first append. Later appends of that text are retries. */
   readonly #operations = new Map<string, Operation>();
@@ -79,10 +85,12 @@ export class ConsumerWorkload {
     this.world = world;
     this.choices = new Choices(seed + 10_000_019);
     this.hasDelays = hasDelays(seed);
+    this.hasReplays = hasReplays(seed);
     this.definitions = new DefinitionChecks(world);
     this.delayChecks = new DelayChecks(world, this.definitions);
     this.checks = new ConsumerChecks(world, this.definitions);
     this.deliveryChecks = new DeliveryChecks(world, this.definitions);
+    this.replayChecks = new ReplayChecks(world, this.definitions, this.delayChecks);
     this.turnWork = TURN_WORKS[seed % TURN_WORKS.length] as number;
     const { choices } = this;
     const hasOperator = findFailoverKind(seed) === 'deletion';
@@ -104,7 +112,9 @@ export class ConsumerWorkload {
       };
       if (this.hasDelays) {
         Object.assign(settings, choices.happens(0.8) && this.chooseDelays(settings));
-        new ConsumerController(this, name, settings).begin();
+        const controller = new ConsumerController(this, name, settings);
+        controller.begin();
+        if (this.hasReplays) new ConsumerRepairer(this, controller).begin();
       }
       for (let workers = 1 + choices.upTo(2); workers > 0; workers -= 1) {
         const worker = new Worker(this, name, settings);
@@ -127,6 +137,11 @@ export class ConsumerWorkload {
     const delayMsMax = Math.min(msMax, (!holdRetention && world.retention.ms) || msMax);
     const delayMs = choices.happens(0.25) ? 0 : choices.upTo(delayMsMax);
     return { delayMs, retryMs: choices.pick([0, 200, 1000, 2500]) };
+  }
+
+  /** The time between two turns of a request. A long gap lets other requests come between them. */
+  chooseTurnGapMs(): number {
+    return this.hasReplays && this.fails(0.15) ? this.choices.upTo(TURN_GAP_MS_MAX) : 1;
   }
 
   /** The wall-clock time of a pull. Without delays it has no skew, which would change the regression seeds. */
@@ -169,7 +184,7 @@ export class ConsumerWorkload {
 
   appendResult({ model, id, message, idempotencyKey }: Received): AppendClient {
     const { world } = this;
-    const text = resultText(model.pass, id.seq, message);
+    const text = resultText(model, id.seq, message);
     const operation = this.#operations.get(text) ?? world.linearizer.begin();
     this.#operations.set(text, operation);
     const client = new AppendClient(world, [text], [idempotencyKey], 'majority', operation);
@@ -309,6 +324,8 @@ class Worker {
       return;
     }
     const finish = () => {
+      if (workload.hasReplays && workload.fails(0.4))
+        this.#world.after(choices.upTo(HANG_MS_MAX), () => this.#report.ack.push(id));
       if (!workload.fails(0.12)) this.#report.ack.push(id);
       else
         this.#report.nack.push({

@@ -87,7 +87,11 @@ export class PullServer {
     };
     const time = workload.readTime(machine);
     this.#arrival = { steps: workload.delayChecks.steps, time };
-    this.#pull = new Pull(master, consumer, request, poll, response, machine.clock, time);
+    this.#pull = workload.checks.watchAcks(
+      this.#record,
+      request.ack,
+      () => new Pull(master, consumer, request, poll, response, machine.clock, time),
+    );
   }
 
   run(): void {
@@ -123,15 +127,17 @@ export class PullServer {
     this.#workload.delayChecks.stepped(time);
     let next = null as PullWait | Rejection | null;
     this.#log.beginTurn(this.#workload.turnWork);
-    const { result: stop, blocks } = countBlocks(() =>
+    const step = () =>
       catchStop(() => {
         next = this.#pull.step(this.#log, machine.clock, time);
-      }),
+      });
+    const { result: stop, blocks } = countBlocks(() =>
+      this.#workload.checks.watchAcks(this.#record, this.#request.ack, step),
     );
     must('bounded-work', blocks <= LOADS_MAX + 1, `a turn of a pull loaded ${blocks} blocks`);
     if (stop instanceof Paused) {
       this.#workload.world.reached('pull-paused');
-      machine.later(1, () => this.#resume());
+      machine.later(this.#workload.chooseTurnGapMs(), () => this.#resume());
     } else if (stop !== null || (next !== null && 'problem' in next)) this.#fail();
     else if (next === null) this.#confirm();
     else if (!this.#workload.hasDelays) this.#wait(next, machine.wallOffsetMs);

@@ -18,7 +18,7 @@ import { DIGESTS, positionAt } from './tail.ts';
 import { Choices } from './workloads.ts';
 
 export const KEY_PREFIX = 'key:';
-const KEY_TAGS = [1, 2, 3].map((number) => `${KEY_PREFIX}${number}`);
+export const KEY_TAGS = [1, 2, 3].map((number) => `${KEY_PREFIX}${number}`);
 const TOPIC_TAGS = ['red', 'big'];
 /** Conditions on the rare tags often hold. */
 const RARE_TAGS = ['ann', 'bob', 'zoë', 'dan'];

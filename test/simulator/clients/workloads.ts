@@ -10,6 +10,8 @@ export const FIRST_WORKLOAD_SEED = 10_000;
 const REMAINDERS = [2, 3, 5];
 /** Further seeds, modulo 21, whose consumers are also delayed, paused and reset. None is a regression seed. */
 const DELAY_REMAINDERS = [4, 8, 20];
+/** From here on, the seeds with delays also have replays, retries, discards and new filters. */
+const FIRST_REPLAY_SEED = 100_000;
 
 export function hasWorkloads(seed: number): boolean {
   return seed >= FIRST_WORKLOAD_SEED && REMAINDERS.includes(seed % 7);
@@ -17,6 +19,10 @@ export function hasWorkloads(seed: number): boolean {
 
 export function hasDelays(seed: number): boolean {
   return seed >= FIRST_WORKLOAD_SEED && DELAY_REMAINDERS.includes(seed % 21);
+}
+
+export function hasReplays(seed: number): boolean {
+  return seed >= FIRST_REPLAY_SEED && hasDelays(seed);
 }
 
 /** The first `count` seeds with tags and consumers, but without delays. */
@@ -27,6 +33,11 @@ export function workloadSeeds(count: number): number[] {
 /** The first `count` seeds with delays, pauses and resets. */
 export function delaySeeds(count: number): number[] {
   return listSeeds(count, hasDelays);
+}
+
+/** The first `count` seeds with replays. */
+export function replaySeeds(count: number): number[] {
+  return listSeeds(count, hasReplays);
 }
 
 function listSeeds(count: number, isListed: (seed: number) => boolean): number[] {
