@@ -289,6 +289,7 @@ class Worker {
 
   #create({ id: nodeId, clock, node }: Machine): void {
     const id = this.#workload.newConsumerId();
+    const before = findConsumer(node.master, this.#name)?.state.settings;
     runCommand(
       node,
       putConsumer({ name: this.#name, id, settings: this.#settings }),
@@ -297,6 +298,11 @@ class Worker {
     );
     node.master?.flush(clock);
     const state = findConsumer(node.master, this.#name)?.state;
+    if (state && before && state.settings !== before) {
+      // After a late 404, the PUT replaces the delays that the operator has set meanwhile.
+      const { delayMs = before.delayMs, retryMs = before.retryMs } = this.#settings;
+      this.#workload.definitions.changed(state, { delayMs, retryMs });
+    }
     if (state?.id !== id) return;
     this.#world.log(`${nodeId}: creates ${this.#name} as ${id} ${JSON.stringify(this.#settings)}`);
     this.#workload.definitions.created(id, state.next, this.#settings);

@@ -8,7 +8,7 @@ import { seededRandom } from '../../../src/lib/runtime/random.ts';
 export const FIRST_WORKLOAD_SEED = 10_000;
 /** The seeds with tags and consumers, modulo 7. Other remainders would change the regression seeds. */
 const REMAINDERS = [2, 3, 5];
-/** Further seeds, modulo 21, whose consumers are also delayed, paused and reset. None is a regression seed. */
+/** Further seeds, modulo 21, whose consumers are also delayed, paused and reset. */
 const DELAY_REMAINDERS = [4, 8, 20];
 /** From here on, the seeds with delays also have replays, retries, discards and new filters. */
 const FIRST_REPLAY_SEED = 100_000;
