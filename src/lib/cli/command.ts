@@ -33,6 +33,9 @@ export interface Command {
   run(call: Call): Promise<number>;
 }
 
+/** A longer timer would overflow, and fire at once. */
+const TIMEOUT_MS_MAX = 24 * UNITS_MS.d;
+
 const COMMON_OPTIONS: Options = {
   json: { value: null, help: 'print JSON, one value per line' },
   help: { value: null, short: 'h', help: 'print this help' },
@@ -163,10 +166,9 @@ export class Call {
     throw new UsageError(`--${name} must be a time, such as ${forms}; got '${text}'`);
   }
 
-  /** A duration given in seconds, converted to ms. */
+  /** A timeout in seconds or with units, converted to whole ms. */
   seconds(name: string): number | undefined {
-    const seconds = this.#number(name, /^[0-9]{1,6}(\.[0-9]+)?$/, 'a number of seconds');
-    return seconds === undefined ? undefined : seconds * 1000;
+    return this.duration(name, TIMEOUT_MS_MAX);
   }
 
   /** A duration in seconds or with units, converted to whole ms. `maxMs` is a whole number of days. */

@@ -1,20 +1,14 @@
-/** Parses and formats the durations of `consume`: its delays, and the snoozes of its commands. */
-import { UNITS_MS } from '../http/parse-time.ts';
+/** Parses and formats the durations of flags and snoozes. */
+import { parseUnits, UNITS_MS } from '../http/parse-time.ts';
 
 const UNITS = { ms: 1, ...UNITS_MS };
 const SECONDS = /^\d+(\.\d+)?$/;
-/** Sticky, so that the parts must follow each other from the start. */
-const PART = /(\d+(?:\.\d+)?)(ms|[smhdw])/gy;
 
 /** Converts seconds (`90`) or numbers with units (`1h30m`) to ms, rounded up; null for any other text. */
 export function parseDuration(text: string): number | null {
-  let ms = 0;
-  const rest = (SECONDS.test(text) ? `${text}s` : text).replace(PART, (_, count, unit) => {
-    ms += Number(count) * UNITS[unit as keyof typeof UNITS];
-    return '';
-  });
+  const ms = parseUnits(SECONDS.test(text) ? `${text}s` : text);
   // 2.007 * 1000 is slightly above 2007 in floating point.
-  return text === '' || rest !== '' ? null : Math.ceil(Number(ms.toFixed(4)));
+  return ms === null ? null : Math.ceil(Number(ms.toFixed(4)));
 }
 
 /** Formats whole ms as `parseDuration` reads them, such as `20d20h`. */
@@ -26,4 +20,12 @@ export function formatDuration(ms: number): string {
     rest %= UNITS[unit];
   }
   return text || '0s';
+}
+
+/** Formats the ms from now to a time in up to two units, such as `in 1h30m` or `2d ago`. */
+export function formatDistance(ms: number): string {
+  const size = Math.abs(ms);
+  const step = size >= UNITS.d ? UNITS.h : size >= UNITS.h ? UNITS.m : UNITS.s;
+  const text = formatDuration(Math.round(size / step) * step);
+  return ms > 0 ? `in ${text}` : `${text} ago`;
 }

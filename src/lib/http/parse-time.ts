@@ -1,14 +1,11 @@
-/** Parses times as users type them, for both the CLI and query parameters. */
+/** Parses times and durations as users type them, for the CLI, the client and query parameters. */
 
 const DAY_MS = 24 * 3600 * 1000;
 export const UNITS_MS = { s: 1000, m: 60_000, h: 3_600_000, d: DAY_MS, w: 7 * DAY_MS } as const;
 
-/**
- * One part of a relative time, such as `10m`, `1h30m` or `2 days ago`. The first letter identifies
- * the unit.
- */
-const AGE_PART =
-  /(\d+(?:\.\d+)?) ?(s(?:ec(?:ond)?s?)?|m(?:in(?:ute)?s?)?|h(?:(?:ou)?rs?)?|d(?:ays?)?|w(?:eeks?)?)(?![a-z]) ?/g;
+/** One part of a duration, such as `10m`, `1h30m` or `2 days`. Except for ms, the first letter identifies the unit. */
+const DURATION_PART =
+  /(\d+(?:\.\d+)?) ?(?:ms|milliseconds?|(s(?:ec(?:ond)?s?)?|m(?:in(?:ute)?s?)?|h(?:(?:ou)?rs?)?|d(?:ays?)?|w(?:eeks?)?))(?![a-z]) ?/gy;
 /** A Unix timestamp in seconds or, as in JavaScript, in ms. */
 const UNIX_TIME = /^@?(\d{9,10}(?:\.\d+)?|\d{12,13})$/;
 /**
@@ -35,8 +32,8 @@ export interface ParsedTime {
 export function parseTime(text: string, zone: 'Z' | '', now = Date.now()): ParsedTime | null {
   if (text.length > LENGTH_MAX) return null;
   const input = text.trim();
-  const ageMs = parseAge(input);
-  if (ageMs !== null) return { time: Math.max(0, now - ageMs), isUnambiguous: true };
+  const ageMs = parseUnits(input.replace(/^-/, '').replace(/ ago$/, ''));
+  if (ageMs !== null) return { time: Math.max(0, now - Math.round(ageMs)), isUnambiguous: true };
   const count = Number(UNIX_TIME.exec(input)?.[1]);
   if (count > 0)
     return { time: count < 1e11 ? Math.round(count * 1000) : count, isUnambiguous: true };
@@ -51,14 +48,14 @@ export function parseTime(text: string, zone: 'Z' | '', now = Date.now()): Parse
   return Number.isNaN(time) ? null : { time, isUnambiguous: zoneText !== undefined };
 }
 
-function parseAge(text: string): number | null {
-  const age = text.replace(/^-/, '').replace(/ ago$/, '');
+/** Converts a duration with units to ms, without rounding; null for any other text. */
+export function parseUnits(text: string): number | null {
   let ms = 0;
-  const rest = age.replace(AGE_PART, (_, count: string, unit: string) => {
-    ms += Number(count) * UNITS_MS[unit[0] as keyof typeof UNITS_MS];
+  const rest = text.replace(DURATION_PART, (_, count: string, unit: string | undefined) => {
+    ms += Number(count) * (unit === undefined ? 1 : UNITS_MS[unit[0] as keyof typeof UNITS_MS]);
     return '';
   });
-  return rest === '' && age !== '' ? Math.round(ms) : null;
+  return rest === '' && text !== '' ? ms : null;
 }
 
 /** Normalizes a zone to `Z` or the form `+01:00`. */

@@ -100,7 +100,7 @@ describe('argument parsing', () => {
     const call = parseCall(sing, ['--key', 'blue', '--rest', 'long']);
     const choose = () => call.oneOf('key', ['major', 'minor']);
     assert.throws(choose, /--key must be major or minor; got 'blue'/);
-    assert.throws(() => call.seconds('rest'), /--rest must be a number of seconds/);
+    assert.throws(() => call.seconds('rest'), /--rest must be a duration, such as 90 \(seconds\)/);
   });
 });
 

@@ -14,6 +14,7 @@ describe('the text of an outcome', () => {
     for (const [text, ms] of [
       ['snooze 30m\n', 1_800_000],
       ['\uFEFF snooze\t1.5\r\n', 1500],
+      ['snooze 2 hours', 7_200_000],
       ['snooze -7', 0],
       ['snooze 400d', longestMs],
     ] as const)
@@ -36,7 +37,7 @@ describe('the text of an outcome', () => {
   });
 
   it('is an ordinary failure if it is invalid', () => {
-    for (const text of ['snooze', 'snooze soon', 'snooze 5 m', 'snoze 5', 'permanently']) {
+    for (const text of ['snooze', 'snooze soon', 'snooze 5 5', 'snoze 5', 'permanently']) {
       const error = parseOutcome(text);
       assert.equal(error?.constructor, Error);
       assert.match(error.message, new RegExp(`must contain 'snooze DURATION'.*; got '${text}'$`));

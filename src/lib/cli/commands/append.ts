@@ -32,7 +32,7 @@ export const append: Command = {
       help: "write concern: how many nodes must store a message; a number, majority or all; default: the master's DEFAULT_W",
     },
     wait: {
-      value: 'SECONDS',
+      value: 'DURATION',
       help: 'the maximum wait for the write concern; default: no limit. On a timeout the messages are still stored (exit code 75)',
     },
     key: {

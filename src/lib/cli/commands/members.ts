@@ -20,7 +20,7 @@ export const members: Command = {
   operands: '[add NAME | remove NAME]',
   options: {
     wait: {
-      value: 'SECONDS',
+      value: 'DURATION',
       help: 'the maximum wait for a change; default: until the read replica has caught up',
     },
     ...NODES,

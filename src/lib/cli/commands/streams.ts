@@ -32,10 +32,10 @@ export const streams: Command = {
       help: 'origins allowed by CORS, * for all; default: STREAMS_CORS',
     },
     lifetime: {
-      value: 'SECONDS',
-      help: 'the idle time after which a stream without its own expiry is deleted; default 604800 (a week), 0: never',
+      value: 'DURATION',
+      help: 'the idle time after which a stream without its own expiry is deleted; default 7d, 0: never',
     },
-    'long-poll': { value: 'SECONDS', help: 'how long a long poll waits; default 3' },
+    'long-poll': { value: 'DURATION', help: 'how long a long poll waits; default 3s' },
     'max-stream-bytes': { value: 'N', help: 'the maximum size of one stream; default 64 MiB' },
     'max-bytes': { value: 'N', help: 'the maximum size of all streams; default 512 MiB' },
     'garbage-bytes': {
@@ -111,7 +111,7 @@ function parseOptions(call: Call): Omit<StreamsOptions, 'log'> {
     .filter((origin) => origin !== '');
   return {
     limits: [call.positiveInt('max-stream-bytes') ?? 64 * MIB, totalBytes],
-    lifetimeMs: 1000 * (call.nonNegativeInt('lifetime') ?? 604_800),
+    lifetimeMs: call.duration('lifetime', Number.POSITIVE_INFINITY) ?? 604_800_000,
     longPollMs: call.seconds('long-poll') ?? 3000,
     garbageBytes: call.nonNegativeInt('garbage-bytes') ?? 16 * MIB,
     dropsForeign: call.has('drop-foreign'),

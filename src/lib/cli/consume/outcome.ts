@@ -66,7 +66,7 @@ export function parseOutcome(content: string): Error | null {
   const permanent = /^permanent(?:[\s:]+(.*))?$/s.exec(text);
   if (permanent !== null) return new PermanentError(permanent[1] || 'permanent failure');
   // A wait that a script computes is negative once its time has passed.
-  const [, sign, duration = ''] = /^snooze\s+(-?)(\S+)$/.exec(text) ?? [];
+  const [, sign, duration = ''] = /^snooze\s+(-?)(\S.*)$/.exec(text) ?? [];
   const ms = parseDuration(duration);
   if (ms !== null && (sign || ms <= UNIX_TIME_MS_MIN)) return new Snooze(sign ? 0 : ms);
   const quote = text.slice(0, QUOTE_LENGTH_MAX).replace(/\s/g, ' ');
