@@ -18,8 +18,21 @@ import { trimLog } from './lib/client/admin/trim.ts';
 import { SendQueue } from './lib/client/append/send-queue.ts';
 import type { Retry } from './lib/client/backoff.ts';
 import { CancelScope } from './lib/client/cancel-scope.ts';
+import {
+  type MessageList,
+  type PendingMessage,
+  type PendingOptions,
+  pickIds,
+  pickSeqs,
+  type RetryOptions,
+} from './lib/client/consume/pending.ts';
 import { ConsumerRequests } from './lib/client/consume/requests.ts';
-import type { ResetOptions, ResetPreview } from './lib/client/consume/reset.ts';
+import type {
+  ReplayOptions,
+  ReplayPreview,
+  ResetOptions,
+  ResetPreview,
+} from './lib/client/consume/reset.ts';
 import type {
   AbortableHandler,
   ConsumeOptions,
@@ -27,6 +40,7 @@ import type {
   ConsumerOptions,
   DeadLetter,
   DeadLetterOptions,
+  FilterOptions,
   Handler,
   RetryDeadOptions,
 } from './lib/client/consume/types.ts';
@@ -46,6 +60,7 @@ import {
   type TailOptions,
   type TrimOptions,
   type WaitOptions,
+  type WithTimeStrings,
   type Written,
 } from './lib/client/options.ts';
 import type { ReadAttempt } from './lib/client/read/hedge.ts';
@@ -69,6 +84,7 @@ import {
 } from './lib/client/responses.ts';
 import { retryUntilAcked } from './lib/client/routing/master-retry.ts';
 import { NodePool, urlOfNode } from './lib/client/routing/node-pool.ts';
+import type { TagFilter } from './lib/client/tags.ts';
 import { Transport } from './lib/client/transport.ts';
 import { READ_WAIT_MS, TAIL_COMMENT_MS } from './lib/wire/limits.ts';
 
@@ -91,7 +107,19 @@ export type {
   MemberList,
 } from './lib/client/admin/members.ts';
 export { PermanentError, Snooze } from './lib/client/consume/handler-errors.ts';
-export type { ResetOptions, ResetPreview } from './lib/client/consume/reset.ts';
+export type {
+  MessageList,
+  PendingMessage,
+  PendingOptions,
+  PendingState,
+  RetryOptions,
+} from './lib/client/consume/pending.ts';
+export type {
+  ReplayOptions,
+  ReplayPreview,
+  ResetOptions,
+  ResetPreview,
+} from './lib/client/consume/reset.ts';
 export type {
   AbortableHandler,
   ConsumeOptions,
@@ -100,6 +128,7 @@ export type {
   DeadLetter,
   DeadLetterOptions,
   Delivery,
+  FilterOptions,
   Handler,
   HandlerContext,
   RetryDeadOptions,
@@ -123,6 +152,7 @@ export type {
   TailOptions,
   TrimOptions,
   WaitOptions,
+  WithTimeStrings,
 } from './lib/client/options.ts';
 export type { TagFilter, Tags, Unless } from './lib/client/tags.ts';
 export type { Entry, HeldEntry, LogReset, Page, Receipt, Retry, TailEntry, WriteConcern };
@@ -247,7 +277,7 @@ export class ReplicatedLogClient {
    * @throws TrimmedError if `from` is before the start of the log
    * @throws NoAnswerError if no node responds
    */
-  async read(options: ReadOptions = {}): Promise<Page> {
+  async read(options: WithTimeStrings<ReadOptions> = {}): Promise<Page> {
     const snapshot = snapshotReadOptions(options);
     return this.#call('read', options, (scope) =>
       readPage(this.#transport, this.#nodes, scope, resolveRange(snapshot, this.#written)),
@@ -258,9 +288,9 @@ export class ReplicatedLogClient {
    * Streams the entries up to the current end of the log. If the node fails, the stream resumes at
    * the next node. Throws as `read` does.
    */
-  readAll(options: ReadOptions = {}): AsyncGenerator<Entry, void> {
+  readAll(options: WithTimeStrings<ReadOptions> = {}): AsyncGenerator<Entry, void> {
     // The body of a generator would read the options only at the first `next()`.
-    return checkIteration('readAll', options, this.#readAll(snapshotReadOptions(options)));
+    return checkIteration('readAll', options, () => this.#readAll(snapshotReadOptions(options)));
   }
 
   async *#readAll(options: ReadOptions): AsyncGenerator<Entry, void> {
@@ -313,8 +343,8 @@ export class ReplicatedLogClient {
    * @throws ProblemError if a node rejects the request (4xx)
    * @throws the signal's reason on abort
    */
-  tail(options: TailOptions = {}): AsyncGenerator<TailEntry, void> {
-    return checkIteration('tail', options, this.#tail(snapshotTailOptions(options)));
+  tail(options: WithTimeStrings<TailOptions> = {}): AsyncGenerator<TailEntry, void> {
+    return checkIteration('tail', options, () => this.#tail(snapshotTailOptions(options)));
   }
 
   async *#tail(options: TailOptions): AsyncGenerator<TailEntry, void> {
@@ -394,8 +424,14 @@ export class ReplicatedLogClient {
    * @throws ProblemError `no-such-consumer`
    */
   async retryDeadLetters(name: string, options: RetryDeadOptions = {}): Promise<number> {
-    return this.#call('retryDeadLetters', options, (scope) =>
-      this.#consumers.retry(scope, name, options.seqs),
+    // biome-ignore lint/complexity/noArguments: `names.map(retry)` passes an index, which is no seq, and the array
+    const named = Array.isArray(arguments[2]) ? null : pickSeqs('retryDeadLetters', options);
+    const given: RetryDeadOptions = named === null ? options : { seqs: named };
+    return this.#call('retryDeadLetters', given, (scope) =>
+      this.#consumers.retry(scope, 'retryDeadLetters', name, {
+        seqs: given.seqs,
+        tags: given.tags,
+      }),
     );
   }
 
@@ -405,9 +441,93 @@ export class ReplicatedLogClient {
     letters: readonly Pick<DeadLetter, 'id'>[],
     options: CallOptions = {},
   ): Promise<void> {
-    const body = { ack: letters.map(({ id }) => id), max: 0 };
+    const ids = letters.map(({ id }) => id);
     await this.#call('discardDeadLetters', options, (scope) =>
-      this.#consumers.pull(scope, 'discardDeadLetters', name, body),
+      this.#consumers.discard(scope, 'discardDeadLetters', name, ids),
+    );
+  }
+
+  /**
+   * The messages that a consumer has taken from the log but not finished, in log order. Those that
+   * wait behind a key are listed only with `key`. Reads as `consumer` does, and throws as `pauseConsumer` does.
+   */
+  async pendingMessages(name: string, options: PendingOptions = {}): Promise<PendingMessage[]> {
+    return this.#call('pendingMessages', options, (scope) =>
+      this.#consumers.pending(scope, name, options),
+    );
+  }
+
+  /**
+   * Delivers dead letters again, and resolves with the number of retried messages. With `delayed`,
+   * retrying and snoozed messages become due now too, and keep their count of attempts. A list
+   * retries exactly its messages, whether dead or delayed. Throws as `pauseConsumer` does.
+   */
+  retryMessages(name: string, selection?: RetryOptions | MessageList): Promise<number>;
+  retryMessages(name: string, messages: MessageList, options: CallOptions): Promise<number>;
+  async retryMessages(
+    name: string,
+    selection: RetryOptions | MessageList = {},
+    options: CallOptions = {},
+  ): Promise<number> {
+    const seqs = pickSeqs('retryMessages', selection);
+    const given = seqs === null ? (selection as RetryOptions) : { delayed: true, ...options, seqs };
+    return this.#call('retryMessages', given, (scope) =>
+      this.#consumers.retry(scope, 'retryMessages', name, given),
+    );
+  }
+
+  /**
+   * Acknowledges these results of `pendingMessages`, which unblocks their keys.
+   * @throws TypeError if a message is `blocked`; nothing was discarded
+   * @throws the errors of `retryDeadLetters`
+   */
+  async discardMessages(
+    name: string,
+    messages: readonly Pick<PendingMessage, 'id'>[],
+    options: CallOptions = {},
+  ): Promise<void> {
+    const ids = pickIds('discardMessages', messages);
+    await this.#call('discardMessages', options, (scope) =>
+      this.#consumers.discard(scope, 'discardMessages', name, ids),
+    );
+  }
+
+  /**
+   * Replaces the filter of a consumer; null selects all messages. The consumer keeps its position,
+   * its pending messages and its running workers. Throws as `pauseConsumer` does.
+   */
+  async setConsumerFilter(
+    name: string,
+    filter: FilterOptions | TagFilter | null,
+    options: CallOptions = {},
+  ): Promise<ConsumerInfo> {
+    const isBare = typeof filter !== 'object' || filter === null || Array.isArray(filter);
+    const given = { ...options, ...(isBare ? { tags: filter } : filter) } as FilterOptions;
+    return this.#call('setConsumerFilter', given, (scope) =>
+      this.#consumers.setFilter(scope, name, given.tags),
+    );
+  }
+
+  /**
+   * Delivers the messages from a seq or a time on again, or only those of one `key`. Unfinished
+   * messages before that keep their state. The replay takes effect once, however often the client
+   * retries it. Throws as `resetConsumer` does.
+   */
+  async replayConsumer(name: string, options: ReplayOptions): Promise<ConsumerInfo> {
+    const given = options ?? {};
+    return this.#call('replayConsumer', given, (scope) =>
+      this.#consumers.replay(scope, name, given),
+    );
+  }
+
+  /**
+   * Counts the messages that `replayConsumer` with these options would deliver again, and changes
+   * nothing. Reads as `consumer` does, and throws as `resetConsumer` does.
+   */
+  async previewConsumerReplay(name: string, options: ReplayOptions): Promise<ReplayPreview> {
+    const given = options ?? {};
+    return this.#call('previewConsumerReplay', given, (scope) =>
+      this.#consumers.previewReplay(scope, name, given),
     );
   }
 
@@ -431,7 +551,8 @@ export class ReplicatedLogClient {
 
   /**
    * Moves a consumer to a seq or a time, and forgets its messages that are in flight, delayed or
-   * dead. Its workers keep running. The reset takes effect once, however often the client retries it.
+   * dead; `replayConsumer` keeps them. Its workers keep running.
+   * The reset takes effect once, however often the client retries it.
    * @throws TrimmedError if `from` is before the start of the log
    * @throws TypeError or RangeError unless exactly one of `from` and `since` is given, and is valid
    * @throws the errors of `pauseConsumer`
@@ -571,15 +692,15 @@ export class ReplicatedLogClient {
   }
 }
 
-/** Returns `entries`, or an iterator whose first `next()` rejects if an option is misspelled, as it does for an invalid value. */
+/** Returns the result of `start`, or an iterator whose first `next()` rejects if an option is misspelled or invalid. */
 function checkIteration<Value>(
   method: Method,
   options: object,
-  entries: AsyncGenerator<Value, void>,
+  start: () => AsyncGenerator<Value, void>,
 ): AsyncGenerator<Value, void> {
   try {
     checkOptionNames(method, options);
-    return entries;
+    return start();
   } catch (error) {
     return (async function* () {
       yield await Promise.reject<Value>(error);

@@ -26,6 +26,14 @@ const CALLS: Record<Exclude<keyof ReplicatedLogClient, 'nodes' | 'lastWritten' |
   resetConsumer: (client, options) => client.resetConsumer('jobs', { from: 1, ...options }),
   previewConsumerReset: (client, options) =>
     client.previewConsumerReset('jobs', { from: 1, ...options }),
+  replayConsumer: (client, options) => client.replayConsumer('jobs', { from: 1, ...options }),
+  previewConsumerReplay: (client, options) =>
+    client.previewConsumerReplay('jobs', { from: 1, ...options }),
+  pendingMessages: (client, options) => client.pendingMessages('jobs', options),
+  retryMessages: (client, options) => client.retryMessages('jobs', options),
+  discardMessages: (client, options) => client.discardMessages('jobs', [], options),
+  setConsumerFilter: (client, options) =>
+    client.setConsumerFilter('jobs', { tags: null, ...options }),
   deleteConsumer: (client, options) => client.deleteConsumer('jobs', options),
   trim: (client, options) => client.trim(3, options),
   health: (client, options) => client.health(undefined, options),
@@ -35,7 +43,16 @@ const CALLS: Record<Exclude<keyof ReplicatedLogClient, 'nodes' | 'lastWritten' |
   removeMember: (client, options) => client.removeMember('d', options),
 };
 
-const { resetConsumer, previewConsumerReset, ...LENIENT_CALLS } = CALLS;
+const {
+  resetConsumer,
+  previewConsumerReset,
+  replayConsumer,
+  previewConsumerReplay,
+  retryMessages,
+  discardMessages,
+  setConsumerFilter,
+  ...LENIENT_CALLS
+} = CALLS;
 
 /** A client whose node rejects every request, which shows that a call has got past its options. */
 async function start(t: TestContext) {
@@ -85,6 +102,8 @@ describe('unknown options', () => {
       ['consume', 'delays', 'delayMs'],
       ['consume', 'onWarnings', 'onWarning'],
       ['createConsumer', 'retry_ms', 'retryMs'],
+      ['deadLetters', 'tag', 'tags'],
+      ['retryDeadLetters', 'tag', 'tags'],
       ['trim', 'onHold', 'onHeld'],
     ] as const) {
       mock.resetCalls();
@@ -117,6 +136,20 @@ describe('unknown options', () => {
           call(client, options),
           /^TypeError.*previewConsumerReset\(\) only counts/,
         );
+    assert.equal(seen.length, 0);
+  });
+
+  it('always throw for a replay, a retry, a discard and a new filter', async (t) => {
+    const { client, seen } = await start(t);
+    for (const call of [
+      replayConsumer,
+      previewConsumerReplay,
+      retryMessages,
+      discardMessages,
+      setConsumerFilter,
+    ])
+      for (const options of [{ dryRun: true }, { state: 'dead' }])
+        await assert.rejects(call(client, options), /^TypeError.*has no option/);
     assert.equal(seen.length, 0);
   });
 

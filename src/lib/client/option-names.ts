@@ -5,11 +5,13 @@
 import { SETTING_NAMES, SETTINGS, type SettingName } from '../consumers/settings.ts';
 import type { HandoverOptions } from './admin/handover.ts';
 import type { ChangeOptions } from './admin/members.ts';
-import type { ResetOptions } from './consume/reset.ts';
+import type { PendingOptions, RetryOptions } from './consume/pending.ts';
+import type { ReplayOptions, ResetOptions } from './consume/reset.ts';
 import type {
   ConsumeOptions,
   ConsumerOptions,
   DeadLetterOptions,
+  FilterOptions,
   RetryDeadOptions,
 } from './consume/types.ts';
 import type { DecideOptions } from './decide.ts';
@@ -118,9 +120,27 @@ const OPTIONS = {
   createConsumer: listNames<ConsumerOptions>(CONSUMER),
   consumers: listNames<CallOptions>(CALL),
   consumer: listNames<CallOptions>(CALL),
-  deadLetters: listNames<DeadLetterOptions>({ ...CALL, from: STRICT, limit: STRICT }),
-  retryDeadLetters: listNames<RetryDeadOptions>({ ...CALL, seqs: STRICT }),
+  deadLetters: listNames<DeadLetterOptions>({
+    ...CALL,
+    from: STRICT,
+    limit: STRICT,
+    tags: LENIENT,
+  }),
+  retryDeadLetters: listNames<RetryDeadOptions>({ ...CALL, seqs: STRICT, tags: LENIENT }),
   discardDeadLetters: listNames<CallOptions>(CALL),
+  pendingMessages: listNames<PendingOptions>({
+    ...CALL,
+    state: STRICT,
+    tags: STRICT,
+    key: STRICT,
+    from: STRICT,
+    limit: STRICT,
+  }),
+  retryMessages: listNames<RetryOptions>({ ...CALL, seqs: STRICT, tags: STRICT, delayed: STRICT }),
+  discardMessages: listNames<CallOptions>(CALL),
+  setConsumerFilter: listNames<FilterOptions>({ ...CALL, tags: STRICT }),
+  replayConsumer: listNames<ReplayOptions>({ ...RESET, key: STRICT }),
+  previewConsumerReplay: listNames<ReplayOptions>({ ...RESET, key: STRICT }),
   pauseConsumer: listNames<CallOptions>(CALL),
   resumeConsumer: listNames<CallOptions>(CALL),
   resetConsumer: listNames<ResetOptions>(RESET),
@@ -137,6 +157,21 @@ const OPTIONS = {
 /** A method of the client, or its constructor. */
 export type Method = keyof typeof OPTIONS;
 
+const RESET_EFFECT =
+  "a reset moves the position for all of the consumer's messages, and previewConsumerReset() only counts them";
+const REPLAY_EFFECT =
+  'a replay repeats all messages from its target on, or those of one key, and previewConsumerReplay() only counts them';
+/** These methods reject every unknown option. If they ignored `dryRun` or `until`, they would do more than was meant. */
+const EFFECTS: Partial<Record<Method, string>> = {
+  resetConsumer: RESET_EFFECT,
+  previewConsumerReset: RESET_EFFECT,
+  replayConsumer: REPLAY_EFFECT,
+  previewConsumerReplay: REPLAY_EFFECT,
+  retryMessages: 'it selects by seqs, tags and delayed, or takes a list from pendingMessages()',
+  discardMessages: 'it discards all messages of its list',
+  setConsumerFilter: 'it only replaces the filter with tags',
+};
+
 const ALL_OPTIONS = new Set(Object.values(OPTIONS).flatMap((names) => [...names.keys()]));
 
 /** For each method, the unknown options that a warning has named, each with the result of `findMeant`. */
@@ -144,7 +179,7 @@ const warned = new Map<Method, Map<string, string | null>>();
 
 /**
  * Warns once about each option that `method` does not have. Options that are undefined or null are ignored.
- * @throws TypeError for a misspelled option, a filter on `trim`, or any unknown option of a reset
+ * @throws TypeError for a misspelled option, a filter on `trim`, or any unknown option of a method in `EFFECTS`
  */
 export function checkOptionNames(method: Method, options: object): void {
   // `messages.map(append)` passes an index.
@@ -167,11 +202,8 @@ function checkUnknown(method: Method, options: Record<string, unknown>, name: st
   const missing = meant !== null && options[meant] === undefined ? meant : null;
   if (missing !== null && OPTIONS[method].get(missing) === STRICT)
     throw new TypeError(`${method}() has no option '${name}'; did you mean '${meant}'?`);
-  // A reset that ignored `dryRun` or `until` would do more than its caller expects.
-  if (method === 'resetConsumer' || method === 'previewConsumerReset')
-    throw new TypeError(
-      `${method}() has no option '${name}': a reset moves the position for all of the consumer's messages, and previewConsumerReset() only counts them`,
-    );
+  if (method in EFFECTS)
+    throw new TypeError(`${method}() has no option '${name}': ${EFFECTS[method]}`);
   if (cached !== undefined || names.size >= WARNINGS_MAX) return;
   warned.set(method, names.set(name, meant));
   const known = [...OPTIONS[method].keys()].sort().join(', ');

@@ -44,8 +44,8 @@ export const consume: Command = {
     },
     concurrency: { value: 'N', help: 'run up to N commands at once; default 1' },
     'ack-timeout': {
-      value: 'SECONDS',
-      help: 'redeliver the messages of a worker that has been unresponsive for this long; default 30',
+      value: 'DURATION',
+      help: 'redeliver the messages of a worker that has been unresponsive for this long; default 30s',
     },
     'max-attempts': { value: 'N', help: 'a message is a dead letter after N failures; default 5' },
     'max-in-flight': {
@@ -53,7 +53,7 @@ export const consume: Command = {
       help: 'the limit of unfinished messages at all workers together; default 1000',
     },
     'handler-timeout': {
-      value: 'SECONDS',
+      value: 'DURATION',
       help: 'kill a command and its descendants after this long, as a failed attempt; default: no limit',
     },
     'hold-retention': { value: null, help: 'make retention wait for this consumer' },
@@ -79,7 +79,10 @@ ${TOKEN_NOTE}`,
       );
     requireName(name);
     const report = createReport(call, name);
-    const options = { ...parseSettingFlags(call), ...createCallbacks(report) };
+    const options = {
+      ...parseSettingFlags(call),
+      ...createCallbacks(report, call.has('order-by')),
+    };
     const client = createClient(call);
     supportNohup();
     // Fails fast if no node responds at startup. After that, the worker retries without limit.
@@ -111,7 +114,6 @@ ${TOKEN_NOTE}`,
 /** Does not compile if a setting has no flag. */
 function parseSettingFlags(call: Call): ConsumeOptions & Record<SettingName, unknown> {
   call.requireAtMostOne('hold-retention', 'no-hold-retention');
-  const timeoutMs = call.seconds('ack-timeout');
   const handlerTimeoutMs = call.seconds('handler-timeout');
   if (handlerTimeoutMs === 0)
     throw new UsageError('--handler-timeout must be above 0; omit it for no limit');
@@ -122,10 +124,10 @@ function parseSettingFlags(call: Call): ConsumeOptions & Record<SettingName, unk
     delayMs: call.duration('delay', DELAY_MS_MAX),
     retryMs: call.duration('retry-delay', NACK_DELAY_MS_MAX),
     concurrency: call.positiveInt('concurrency'),
-    ackTimeoutMs: timeoutMs && Math.round(timeoutMs),
+    ackTimeoutMs: call.seconds('ack-timeout'),
     maxAttempts: call.positiveInt('max-attempts'),
     maxInFlight: call.positiveInt('max-in-flight'),
-    handlerTimeoutMs: handlerTimeoutMs && Math.ceil(handlerTimeoutMs),
+    handlerTimeoutMs,
     holdRetention: call.has('no-hold-retention') ? false : call.has('hold-retention') || undefined,
   };
 }
@@ -144,10 +146,11 @@ function nameFlags(text: string): string {
     .replace('set holdRetention to true', 'pass --hold-retention')
     .replace('to false to end', '--no-hold-retention to end')
     .replace('holdRetention', '--hold-retention')
+    .replace('set delayMs to confirm it, or to 0', 'pass --delay to confirm it, or --delay 0')
     .replace('handlerTimeoutMs', '--handler-timeout');
 }
 
-function createCallbacks(report: Report): ConsumeOptions {
+function createCallbacks(report: Report, isOrdered: boolean): ConsumeOptions {
   return {
     onError: (error, entry) => {
       const { seq, attempt } = entry;
@@ -155,7 +158,7 @@ function createCallbacks(report: Report): ConsumeOptions {
     },
     onSkipped: (skipped) => report(nameFlags(skippedText(skipped)), { skipped }),
     onStopped: (stopped) => report(stopped, { stopped }),
-    onExpired: (expired) => report(expiredText(expired), { expired }),
+    onExpired: (expired) => report(expiredText(expired, isOrdered), { expired }),
     onWarning: (text) => report(nameFlags(text), { warning: nameFlags(text) }),
   };
 }

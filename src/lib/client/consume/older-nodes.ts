@@ -73,7 +73,7 @@ function findLacked(needs: NeededFeatures, error: unknown): Feature | undefined 
   return findMissingFeature(needs, error.problem, { ...error.fields, detail: error.detail });
 }
 
-function isOldMember(error: unknown): error is ProblemError {
+export function isOldMember(error: unknown): error is ProblemError {
   return error instanceof ProblemError && error.problem === 'old-member';
 }
 

@@ -2,7 +2,7 @@
 import { emitWarning } from '../stall-warning.ts';
 import { formatError } from './error-text.ts';
 import type { Pulled, Settlement } from './pull.ts';
-import type { ConsumeOptions, Delivery } from './types.ts';
+import type { ConsumeOptions, ConsumerInfo, Delivery } from './types.ts';
 
 /** A recurring warning is emitted at most this often, in ms. */
 const WARNING_INTERVAL_MS = 10_000;
@@ -12,8 +12,9 @@ const FIELDS_SHOWN_MAX = 5;
 export const skippedText = (count: number) =>
   `retention removed ${count} of its messages before they were processed; holdRetention prevents that`;
 
-export const expiredText = (count: number) =>
-  `${count} of its messages were acknowledged after the ack timeout, and may be processed twice`;
+/** The master reports both causes alike. */
+export const expiredText = (count: number, isOrdered: boolean) =>
+  `${count} of its messages were acknowledged after the ack timeout${isOrdered ? ' or a replay of their key' : ''}, and may be processed twice`;
 
 export const failedText = (error: unknown, { seq, attempt }: Delivery) =>
   `attempt ${attempt} of message ${seq} failed: ${formatError(error, { hasFrame: false })}`;
@@ -39,7 +40,8 @@ export class Reports {
     this.failed = onError ?? ((error, entry) => warnFailed(failedText(error, entry)));
     this.#skipped = onSkipped ?? ((count) => warn(skippedText(count)));
     this.#stopped = onStopped ?? warn;
-    this.#expired = onExpired ?? ((count) => warnExpired(expiredText(count)));
+    this.#expired =
+      onExpired ?? ((count) => warnExpired(expiredText(count, Boolean(options.orderBy))));
     this.#warn = onWarning ?? warn;
     this.#warnSlow = throttled(this.#warn);
   }
@@ -47,6 +49,19 @@ export class Reports {
   holdKept(): void {
     this.#warn(
       'it holds retention, and this worker leaves that unchanged; set holdRetention to true to confirm the hold, or to false to end it',
+    );
+  }
+
+  delayKept(delayMs: number): void {
+    this.#warn(
+      `it has a delay of ${delayMs} ms, and this worker leaves that unchanged; set delayMs to confirm it, or to 0 to end it`,
+    );
+  }
+
+  filterChanged({ tags }: ConsumerInfo): void {
+    const messages = tags === null ? 'all messages' : `the matches of ${JSON.stringify(tags)}`;
+    this.#warn(
+      `its filter was replaced, so this worker now gets ${messages}; update its tags before it starts again`,
     );
   }
 
@@ -106,7 +121,7 @@ export class Reports {
     // Only acks are counted. The master also lists other ids as expired, if their request was
     // retried or their ack arrived first.
     const ids = new Set(expired);
-    // These acks were not late: a reset has discarded their deliveries.
+    // These acks were not late: a reset or a replay has discarded their deliveries.
     for (const id of superseded) ids.delete(id);
     const count = ack.filter((id) => ids.has(id)).length;
     if (count > 0) this.#expired(count);

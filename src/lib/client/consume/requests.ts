@@ -1,6 +1,7 @@
 /** The requests under `/consumers`. Changes go to the master, and are retried without limit because all are idempotent. */
 
-import { pickSettings, type SettingName } from '../../consumers/settings.ts';
+import { DEAD_MAX, IN_FLIGHT_MAX } from '../../consumers/limits.ts';
+import { pickSettings, type SettingName, sortFilter } from '../../consumers/settings.ts';
 import { newKey } from '../append/idempotency-key.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { isRetryable, ProblemError } from '../errors.ts';
@@ -13,21 +14,36 @@ import {
   retryAtMaster,
 } from '../routing/master-retry.ts';
 import type { NodePool } from '../routing/node-pool.ts';
-import { copyFilter } from '../tags.ts';
+import { addFilter, copyFilter, type TagFilter } from '../tags.ts';
 import { isUnsent, type NodeRequest, type Transport } from '../transport.ts';
 import {
   addStatusDefaults,
   downgrade,
   explainOlderNode,
+  isOldMember,
   needsDowngrade,
   sendSettings,
 } from './older-nodes.ts';
+import {
+  type PendingMessage,
+  type PendingOptions,
+  type RetryOptions,
+  splitList,
+} from './pending.ts';
 import { NO_SETTLEMENT, type PullBody, type Pulled } from './pull.ts';
 import { PullStream } from './pull-stream.ts';
-import { encodePosition, type ResetOptions, type ResetPreview } from './reset.ts';
+import {
+  encodePosition,
+  type ReplayOptions,
+  type ReplayPreview,
+  type ResetOptions,
+  type ResetPreview,
+} from './reset.ts';
 import type { ConsumerInfo, ConsumerOptions, DeadLetter, DeadLetterOptions } from './types.ts';
 
 const JSON_BODY = { 'content-type': 'application/json' };
+const REPLAY_ROUTE = { route: 'replay' } as const;
+const REPLAY_FIELDS = { fields: ['replay'] } as const;
 
 /** Does not compile if the public options lack a setting. */
 type Settings = Pick<ConsumerOptions, Exclude<SettingName, 'holdRetention'>> & {
@@ -178,10 +194,39 @@ export class ConsumerRequests {
     }));
   }
 
-  retry(scope: CancelScope, name: string, seqs: readonly number[] | undefined): Promise<number> {
-    const request = withBody('POST', `${consumerPath(name)}/retry`, { seqs });
-    return this.#sendToMaster(scope, 'retryDeadLetters', request, (body) =>
-      required(Number.isInteger(body?.retried), body?.retried),
+  retry(scope: CancelScope, call: string, name: string, options: RetryOptions): Promise<number> {
+    const path = `${consumerPath(name)}/retry`;
+    // Older nodes reject the field even if it is false.
+    const delayed = options.delayed || undefined;
+    const lists = Array.isArray(options.seqs) ? splitList(options.seqs, DEAD_MAX) : [options.seqs];
+    return this.#sendFiltered(scope, name, options.tags, async (tags) => {
+      const subject = delayed ? 'retrying delayed messages' : 'retrying by tags';
+      let retried = 0;
+      for (const seqs of lists) {
+        const request = withBody('POST', path, { seqs, tags, delayed });
+        retried += await this.#sendToMaster(scope, call, request, readRetried).catch((error) =>
+          explainOlderNode(subject, tags || delayed ? REPLAY_FIELDS : {}, error),
+        );
+      }
+      return retried;
+    });
+  }
+
+  async discard(scope: CancelScope, call: string, name: string, ids: readonly string[]) {
+    for (const ack of splitList(ids, IN_FLIGHT_MAX))
+      await this.pull(scope, call, name, { ack, max: 0 });
+  }
+
+  setFilter(scope: CancelScope, name: string, filter: TagFilter | null | undefined) {
+    const call = 'setConsumerFilter';
+    if (filter === undefined)
+      throw new TypeError(
+        `${call}() needs a filter, such as { tags: ['paid'] }, or null for all messages`,
+      );
+    const tags = filter === null ? null : copyFilter(filter);
+    const request = withBody('PUT', `${consumerPath(name)}/filter`, { tags });
+    return this.#sendToMaster(scope, call, request, readInfo).catch((error) =>
+      explainOlderNode(`${call}()`, REPLAY_ROUTE, error),
     );
   }
 
@@ -193,12 +238,10 @@ export class ConsumerRequests {
     );
   }
 
-  /** All attempts have the same key and body, so the reset takes effect once. */
   reset(scope: CancelScope, name: string, options: ResetOptions): Promise<ConsumerInfo> {
     const call = 'resetConsumer';
     const body = { ...encodePosition(call, options), newKeys: options.newKeys ?? undefined };
-    const headers = { ...JSON_BODY, 'idempotency-key': `"${newKey()}"` };
-    const request = { ...withBody('POST', `${consumerPath(name)}/reset`, body), headers };
+    const request = withKey(`${consumerPath(name)}/reset`, body);
     return this.#sendToMaster(scope, call, request, readInfo).catch((error) =>
       explainOlderNode(`${call}()`, { route: 'delays' }, error),
     );
@@ -206,13 +249,30 @@ export class ConsumerRequests {
 
   previewReset(scope: CancelScope, name: string, options: ResetOptions): Promise<ResetPreview> {
     const call = 'previewConsumerReset';
-    const position = encodePosition(call, options);
-    const query = new URLSearchParams(
-      'from' in position ? { from: String(position.from) } : position,
-    );
+    const query = encodeQuery(encodePosition(call, options));
     const path = `${consumerPath(name)}/reset-preview?${query}`;
     return this.#read(scope, path, readPreview).catch((error) =>
       explainOlderNode(`${call}()`, { route: 'delays' }, error),
+    );
+  }
+
+  replay(scope: CancelScope, name: string, options: ReplayOptions): Promise<ConsumerInfo> {
+    const call = 'replayConsumer';
+    const { key, newKeys } = options;
+    const body = { ...encodePosition(call, options), key, newKeys: newKeys ?? undefined };
+    const request = withKey(`${consumerPath(name)}/replay`, body);
+    return this.#sendToMaster(scope, call, request, readInfo).catch((error) =>
+      explainOlderNode(`${call}()`, REPLAY_ROUTE, error),
+    );
+  }
+
+  previewReplay(scope: CancelScope, name: string, options: ReplayOptions): Promise<ReplayPreview> {
+    const call = 'previewConsumerReplay';
+    const query = encodeQuery({ ...encodePosition(call, options), key: options.key });
+    const read = (body: Json) =>
+      required([body?.from, body?.replayed].every(Number.isInteger), body);
+    return this.#read(scope, `${consumerPath(name)}/replay-preview?${query}`, read).catch((error) =>
+      explainOlderNode(`${call}()`, REPLAY_ROUTE, error),
     );
   }
 
@@ -245,13 +305,42 @@ export class ConsumerRequests {
     return this.#sendToMaster(scope, 'consume', { path: consumerPath(name) }, readInfo);
   }
 
-  dead(scope: CancelScope, name: string, { from, limit }: DeadLetterOptions) {
-    const query = new URLSearchParams();
-    if (from !== undefined) query.set('from', String(from));
-    if (limit !== undefined) query.set('limit', String(limit));
-    return this.#read<DeadLetter[]>(scope, `${consumerPath(name)}/dead?${query}`, (body) =>
-      required(Array.isArray(body?.messages), body?.messages),
+  dead(scope: CancelScope, name: string, { from, limit, tags }: DeadLetterOptions) {
+    return this.#sendFiltered(scope, name, tags, (filter) => {
+      const path = `${consumerPath(name)}/dead?${encodeQuery({ from, limit }, filter)}`;
+      return this.#read<DeadLetter[]>(scope, path, readMessages).catch((error) =>
+        explainOlderNode('listing dead letters by tags', filter ? REPLAY_FIELDS : {}, error),
+      );
+    });
+  }
+
+  pending(scope: CancelScope, name: string, { state, tags, key, from, limit }: PendingOptions) {
+    const query = encodeQuery({ state, key, from, limit }, tags ?? undefined);
+    const path = `${consumerPath(name)}/pending?${query}`;
+    return this.#read<PendingMessage[]>(scope, path, readMessages).catch((error) =>
+      explainOlderNode('pendingMessages()', REPLAY_ROUTE, error),
     );
+  }
+
+  /**
+   * Programs pass their worker's options to the calls for dead letters, whose `tags` older nodes reject.
+   * The consumer's own filter selects all of its messages, so the request is then sent without it.
+   */
+  async #sendFiltered<Value>(
+    scope: CancelScope,
+    name: string,
+    tags: TagFilter | null | undefined,
+    send: (tags?: TagFilter) => Promise<Value>,
+  ): Promise<Value> {
+    if (tags === undefined || tags === null) return send();
+    const filter = sortFilter(copyFilter(tags));
+    try {
+      return await send(filter);
+    } catch (error) {
+      const own = isOldMember(error) ? (await this.describe(scope, name)).tags : null;
+      if (own === null || sortFilter(copyFilter(own)).join(' ') !== filter.join(' ')) throw error;
+      return send();
+    }
   }
 
   /** Reads from the master, whose state is the newest, or from any other node if that fails. */
@@ -330,6 +419,20 @@ function withBody(method: 'PUT' | 'POST', path: string, body: object): NodeReque
   return { method, path, headers: JSON_BODY, body: JSON.stringify(body) };
 }
 
+/** All attempts of this request have the same idempotency key and body, so it takes effect once. */
+function withKey(path: string, body: object): NodeRequest {
+  const headers = { ...JSON_BODY, 'idempotency-key': `"${newKey()}"` };
+  return { ...withBody('POST', path, body), headers };
+}
+
+function encodeQuery(parameters: object, filter?: TagFilter): URLSearchParams {
+  const query = new URLSearchParams(
+    Object.entries(parameters).filter(([, value]) => value !== undefined),
+  );
+  addFilter(query, filter);
+  return query;
+}
+
 function required(isValid: boolean, value: Json): Json {
   if (isValid) return value;
   throw new TypeError('the response is not from the consumer API of a node');
@@ -342,6 +445,14 @@ function readInfo(body: Json): ConsumerInfo & Pick<ConsumerInfo, SettingName> {
 
 function readPreview(body: Json): ResetPreview {
   return required([body?.from, body?.replayed, body?.dropped].every(Number.isInteger), body);
+}
+
+function readRetried(body: Json): number {
+  return required(Number.isInteger(body?.retried), body?.retried);
+}
+
+function readMessages(body: Json): Json {
+  return required(Array.isArray(body?.messages), body?.messages);
 }
 
 function readPulled(body: Json): Pulled {

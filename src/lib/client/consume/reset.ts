@@ -1,4 +1,4 @@
-/** The options and the result of a consumer's reset and its preview. */
+/** The options and the results of a consumer's resets and replays, and of their previews. */
 import type { CallOptions } from '../options.ts';
 
 /** Where a consumer continues after a reset. */
@@ -26,7 +26,7 @@ export type ResetOptions = ResetPosition &
     readonly newKeys?: boolean | undefined;
   };
 
-/** What a reset would do now. Both counts end at 100,000, and may be estimates with `orderBy`. */
+/** What a reset would do now. Both counts end at 100,000. */
 export interface ResetPreview {
   /** The seq at which the consumer would continue. */
   readonly from: number;
@@ -34,6 +34,21 @@ export interface ResetPreview {
   readonly replayed: number;
   /** The unfinished messages, including dead letters, that would be passed over. */
   readonly dropped: number;
+}
+
+export type ReplayOptions = ResetOptions & {
+  /** A replay never skips messages, so it has no `end`. */
+  readonly from?: number | undefined;
+  /** Replays only this key of `orderBy`, such as `order:17`. It excludes `newKeys`. */
+  readonly key?: string | undefined;
+};
+
+/** What a replay would do now. */
+export interface ReplayPreview {
+  /** The seq at which the replay would begin. */
+  readonly from: number;
+  /** The messages that would be delivered again, counted up to 100,000. */
+  readonly replayed: number;
 }
 
 /**
@@ -47,7 +62,7 @@ export function encodePosition(
   const { from = null, since = null }: { from?: unknown; since?: unknown } = position;
   if ((from === null) === (since === null))
     throw new TypeError(
-      `${call}() needs either from or since, such as { from: 1 }, { from: 'end' } or { since: new Date() }`,
+      `${call}() needs either from or since, such as { from: 1 } or { since: '1h' }`,
     );
   return from === null ? { since: encodeSince(since) } : { from: requireFrom(from) };
 }

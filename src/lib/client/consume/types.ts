@@ -5,7 +5,7 @@ import type { Entry } from '../responses.ts';
 import type { TagFilter, Unless } from '../tags.ts';
 
 /**
- * The settings of a consumer. `tags`, `from` and `orderBy` are fixed when it is created. Each call
+ * The settings of a consumer. `tags`, `from` and `orderBy` must be those of an existing consumer. Each call
  * sets the others. It keeps an omitted `delayMs` or `retryMs`, and resets the rest to their defaults.
  */
 export interface ConsumerOptions extends CallOptions {
@@ -32,6 +32,11 @@ export interface ConsumerOptions extends CallOptions {
   readonly retryMs?: number | undefined;
 }
 
+export interface FilterOptions extends CallOptions {
+  /** The new filter; null for all messages. */
+  readonly tags: TagFilter | null;
+}
+
 /** A callback that is missing is replaced by a `ReplicatedLogWarning`. One that throws stops the worker. */
 export interface ConsumeOptions extends ConsumerOptions {
   /** Whether retention waits for this consumer. By default an existing consumer keeps its value. */
@@ -52,7 +57,7 @@ export interface ConsumeOptions extends ConsumerOptions {
   readonly onSkipped?: ((count: number) => void) | undefined;
   /** Called when the consumer has stopped delivering because it has too many dead letters. */
   readonly onStopped?: ((reason: string) => void) | undefined;
-  /** Called with the number of messages that were acknowledged after their timeout, and so may be processed twice. */
+  /** Called with the number of messages that were acknowledged after their timeout or a replay of their key, and so may be processed twice. */
   readonly onExpired?: ((count: number) => void) | undefined;
   /** Called with the text of every other warning, such as that about a handler that seems to hang. */
   readonly onWarning?: ((text: string) => void) | undefined;
@@ -85,7 +90,7 @@ export type Handler = (entry: Delivery) => HandlerResult | PromiseLike<HandlerRe
 /** The second argument of a handler. */
 export interface HandlerContext {
   /**
-   * Aborts after `handlerTimeoutMs`, when the delivery has expired or predates a reset, and with the client's signal.
+   * Aborts after `handlerTimeoutMs`, when the delivery has expired or predates a reset or a replay, and with the client's signal.
    * If that timeout is `Infinity`, it also aborts when a stopping worker has waited for 5 s.
    */
   readonly signal: AbortSignal;
@@ -123,7 +128,9 @@ export interface ConsumerInfo {
   readonly skipped: number;
   /** How long the oldest unfinished message has been due, in ms. */
   readonly lagMs: number;
-  /** Why the consumer delivers nothing; missing while it runs. */
+  /** How often `setConsumerFilter` has replaced the filter; missing before the first time. */
+  readonly filterChanges?: number;
+  /** The limit that has stopped the consumer; missing while it runs. */
   readonly stopped?: string;
 }
 
@@ -138,6 +145,8 @@ export interface DeadLetter extends Partial<Delivery> {
 }
 
 export interface DeadLetterOptions extends CallOptions {
+  /** Only the dead letters that match this filter. */
+  readonly tags?: TagFilter | null | undefined;
   /** The first seq; default the oldest dead letter. */
   readonly from?: number | undefined;
   /** The maximum number of dead letters; default no limit. */
@@ -145,6 +154,8 @@ export interface DeadLetterOptions extends CallOptions {
 }
 
 export interface RetryDeadOptions extends CallOptions {
+  /** Only the dead letters that match this filter. */
+  readonly tags?: TagFilter | null | undefined;
   /** The seqs of the dead letters; default all. */
   readonly seqs?: readonly number[] | undefined;
 }

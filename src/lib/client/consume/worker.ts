@@ -17,6 +17,7 @@ import { CancelScope } from '../cancel-scope.ts';
 import { NoAnswerError, ProblemError } from '../errors.ts';
 import { nextTurn } from '../real-timers.ts';
 import { Fetch } from './fetch.ts';
+import { FilterWatch } from './filter-watch.ts';
 import { type HandlerHost, HandlerRun } from './handler-run.ts';
 import { Outbox } from './outbox.ts';
 import { NO_SETTLEMENT, type Pulled, type Settlement } from './pull.ts';
@@ -64,7 +65,7 @@ export async function consume(
     throw new TypeError(
       'a handler must not be a generator, whose body would not run; use return instead of yield',
     );
-  const { concurrency = 1, handlerTimeoutMs, holdRetention, signal } = options;
+  const { concurrency = 1, delayMs, handlerTimeoutMs, holdRetention, signal } = options;
   if (!Number.isInteger(concurrency) || concurrency < 1)
     throw new RangeError(`concurrency must be an integer from 1; got ${concurrency}`);
   const isPositive = typeof handlerTimeoutMs === 'number' && handlerTimeoutMs > 0;
@@ -78,6 +79,7 @@ export async function consume(
     });
     if (info === undefined || running.isOver) return scope.throwIfOver();
     if (info.holdRetention && !holdRetention) reports.holdKept();
+    if (info.delayMs && !delayMs) reports.delayKept(info.delayMs);
     if (info.paused) reports.joinedPaused();
     const parts = { requests, log, reports, concurrency, scope, signal };
     await new Worker({ ...parts, handler, handlerTimeoutMs }, running, info).run();
@@ -103,6 +105,7 @@ class Worker {
   #info: ConsumerInfo;
   readonly #outbox = new Outbox();
   readonly #queue = new PrefetchQueue();
+  readonly #filterWatch = new FilterWatch();
   readonly #holder: StreamHolder = { stream: null };
   readonly #slots = new Set<Slot>();
   /** The moving average of the time that a message occupies a slot, in ms. */
@@ -394,6 +397,7 @@ class Worker {
     const prefix = messages[0] === undefined ? this.#idPrefix : parseIdPrefix(messages[0].id);
     const isReplaced = this.#idPrefix !== null && prefix !== this.#idPrefix;
     this.#idPrefix = prefix;
+    if (this.#filterWatch.hasNewMismatch(this.#info.tags, messages)) this.#isInfoStale = true;
     try {
       if (isReplaced || this.#isInfoStale) await this.#refreshInfo(scope);
     } catch (error) {
@@ -410,8 +414,15 @@ class Worker {
     this.#isInfoStale = false;
     const { name } = this.#info;
     const info = await this.#parts.requests.describeAtMaster(scope, name);
-    const setting = findFixedDifference(info, this.#info);
+    const before = this.#info;
     this.#info = info;
+    const hasNewFilter = (info.filterChanges ?? 0) > (before.filterChanges ?? 0);
+    const setting = findFixedDifference(
+      info,
+      hasNewFilter ? { ...before, tags: info.tags } : before,
+    );
+    if (setting === undefined && findFixedDifference(info, before))
+      this.#parts.reports.filterChanged(info);
     if (setting === undefined) return;
     const detail = `the consumer '${name}' was deleted and created again with another '${setting}'`;
     throw new ProblemError(409, 'consumer-differs', detail, { setting });
@@ -487,7 +498,7 @@ class Worker {
   }
 }
 
-/** The part of a delivery id that changes when the consumer is reset or created again, and with the message's epoch. */
+/** The part of a delivery id that changes when the consumer is reset, replayed or created again, and with the message's epoch. */
 function parseIdPrefix(id: string): string {
   return id.split('.', 1)[0] as string;
 }

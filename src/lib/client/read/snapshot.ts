@@ -2,16 +2,23 @@
  * Copies the options of a read when the call is made, because the caller may reuse the object before a request is sent.
  * Fields are read by name: a spread would drop getters and inherited defaults.
  */
-import type { ReadOptions, TailOptions } from '../options.ts';
+import { parseTime } from '../../http/parse-time.ts';
+import type { ReadOptions, TailOptions, WithTimeStrings } from '../options.ts';
 import type { TagFilter } from '../tags.ts';
 
 /** A copy that later changes to `options` or its Date and filter do not affect. */
-export function snapshotReadOptions(options: ReadOptions): ReadOptions {
+export function snapshotReadOptions(options: WithTimeStrings<ReadOptions>): ReadOptions {
   const { from, last, since, limit, minSeq, afterMyWrites, waitMs, readConcern, signal } = options;
-  const range = { tags: copyNested(options.tags), from, last, since: copyDate(since), limit };
+  const range = {
+    tags: copyNested(options.tags),
+    from,
+    last,
+    since: toDate(since, 'since'),
+    limit,
+  };
   return {
     ...range,
-    until: copyDate(options.until),
+    until: toDate(options.until, 'until'),
     minSeq,
     afterMyWrites,
     waitMs,
@@ -21,10 +28,10 @@ export function snapshotReadOptions(options: ReadOptions): ReadOptions {
 }
 
 /** A copy that later changes to `options` or its Date and filter do not affect. */
-export function snapshotTailOptions(options: TailOptions): TailOptions {
+export function snapshotTailOptions(options: WithTimeStrings<TailOptions>): TailOptions {
   const { from, last, since, after, readConcern, onReset, signal } = options;
   const tags = copyNested(options.tags);
-  return { tags, from, last, since: copyDate(since), after, readConcern, onReset, signal };
+  return { tags, from, last, since: toDate(since, 'since'), after, readConcern, onReset, signal };
 }
 
 /** Does not validate, so that an invalid filter rejects the first `next()` like any other option. */
@@ -33,7 +40,14 @@ function copyNested(filter: TagFilter | undefined): TagFilter | undefined {
   return filter.map((item) => (Array.isArray(item) ? [...item] : item));
 }
 
-function copyDate(date: Date | undefined): Date | undefined {
+/** An age is resolved once, so that a failover does not move the range. */
+function toDate(time: Date | string | undefined, name: string): Date | undefined {
   // `instanceof` is false for a Date of another realm, as under Jest.
-  return typeof date?.getTime === 'function' ? new Date(date.getTime()) : date;
+  if (typeof time !== 'string')
+    return typeof time?.getTime === 'function' ? new Date(time.getTime()) : time;
+  const parsed = parseTime(time, 'Z');
+  if (parsed?.isUnambiguous) return new Date(parsed.time);
+  throw new TypeError(
+    `${name} must be a Date, an age such as '1h', or a time with a zone such as '2026-12-24T18:00:00Z'; got '${time}'`,
+  );
 }
