@@ -1,78 +1,140 @@
-/** `replicated-log consumers pause`, `resume` and `reset`. */
+/** `replicated-log consumers pause`, `resume`, `filter`, `replay`, `reset` and `delete`. */
 
-import type { ReplicatedLogClient, ResetPreview } from '../../client.ts';
-import { BACKLOG_MAX } from '../consumers/limits.ts';
-import type { Call, Options } from './command.ts';
-import { UsageError } from './errors.ts';
-import { printResult } from './output.ts';
+import type {
+  ConsumerInfo,
+  ReplayPreview,
+  ReplicatedLogClient,
+  ResetPreview,
+} from '../../client.ts';
+import type { Call } from './command.ts';
+import { note, UsageError } from './errors.ts';
+import { LossNotice, PREVIEW_TIMEOUT_MS } from './loss-notice.ts';
+import { describeTime, formatCapped, printResult } from './output.ts';
+import { formatFilter, parseFilterFlag } from './tags.ts';
 
-/** How long a reset waits for the counts that it prints, in ms. */
-const PREVIEW_TIMEOUT_MS = 5000;
-
-export const RESET_OPTIONS: Options = {
-  from: { value: 'SEQ', help: "reset: continue at this seq, or at the log's 'start' or 'end'" },
-  since: {
-    value: 'TIME',
-    help: "reset: continue at this time: 2h (ago), yesterday, '2026-12-24 18:00'",
-  },
-  'new-keys': {
-    value: null,
-    help: 'reset: change the idempotency keys, so that results are appended again',
-  },
-  'dry-run': {
-    value: null,
-    help: 'reset: change nothing, and count the messages that would be replayed or dropped',
-  },
-};
-
-export async function setPaused(
-  call: Call,
-  client: ReplicatedLogClient,
-  name: string,
-  action: 'pause' | 'resume',
-): Promise<void> {
-  const info = await client[`${action}Consumer`](name);
-  await printResult(call, info, `${action}d the consumer ${name}`);
+/** The arguments of an action of `consumers`. */
+export interface ActionCall {
+  readonly call: Call;
+  readonly client: ReplicatedLogClient;
+  readonly name: string;
+  readonly seqs: readonly number[];
 }
 
-export async function reset(call: Call, client: ReplicatedLogClient, name: string): Promise<void> {
-  const target = pickTarget(call);
+export async function pause({ call, client, name }: ActionCall): Promise<void> {
+  await printResult(call, await client.pauseConsumer(name), `paused the consumer ${name}`);
+}
+
+export async function resume({ call, client, name }: ActionCall): Promise<void> {
+  await printResult(call, await client.resumeConsumer(name), `resumed the consumer ${name}`);
+}
+
+export async function deleteConsumer({ call, client, name }: ActionCall): Promise<void> {
+  await client.deleteConsumer(name);
+  await printResult(call, { name, deleted: true }, `deleted the consumer ${name}`);
+}
+
+export async function setFilter({ call, client, name }: ActionCall): Promise<void> {
+  call.requireAtMostOne('tags', 'all');
+  const tags = call.has('all') ? null : parseFilterFlag(call, 'tags');
+  if (tags === undefined)
+    throw new UsageError('filter needs --tags TAGS, or --all for all messages');
+  const info = await client.setConsumerFilter(name, { tags });
+  // Spelled out, because `--tags a,b` is easily mistaken for either tag.
+  const matches =
+    info.tags && `the messages tagged ${formatFilter(info.tags).replaceAll(',', ' and ')}`;
+  await printResult(
+    call,
+    info,
+    `the consumer ${name} now gets ${matches ?? 'all messages'}\n${formatBacklog(info)}`,
+  );
+}
+
+export async function replay({ call, client, name }: ActionCall): Promise<void> {
+  call.requireAtMostOne('key', 'new-keys');
+  const position = pickTarget(call, call.seqOr('from', 'start'));
+  if (position === null)
+    throw new UsageError('replay needs --from SEQ, --from start or --since TIME');
+  const key = call.text('key');
+  const target = { ...position, key };
+  const subject = `${key === undefined ? '' : `the key ${key} of `}the consumer ${name}`;
+  if ('since' in target && call.has('since') && !call.isJson)
+    note(`--since is ${describeTime(target.since)}`);
+  if (call.has('dry-run')) {
+    const preview = await client.previewConsumerReplay(name, target);
+    return printResult(
+      call,
+      { name, ...preview },
+      `would replay ${subject}${formatReplay(preview)}`,
+    );
+  }
+  const preview = await tryPreview((signal) =>
+    client.previewConsumerReplay(name, { ...target, signal }),
+  );
+  const newKeys = call.has('new-keys') || undefined;
+  const info = await client.replayConsumer(name, { ...target, newKeys });
+  const text = `replaying ${subject}${preview === null ? '' : formatReplay(preview)}`;
+  await printResult(call, { ...info, preview }, `${text}\n${formatBacklog(info)}`);
+}
+
+export async function reset({ call, client, name }: ActionCall): Promise<void> {
+  const target = pickTarget(call, call.seqOr('from', 'start', 'end'));
+  if (target === null)
+    throw new UsageError('reset needs --from SEQ, --from start, --from end or --since TIME');
+  const since = 'since' in target && call.has('since') ? target.since : null;
   if (call.has('dry-run')) {
     const preview = await client.previewConsumerReset(name, target);
-    const text = `a reset would move the consumer ${name}${formatPreview(preview)}`;
+    describeReset(call, name, since, preview).print();
+    const text = `a reset would move the consumer ${name}${formatReset(preview)}`;
     return printResult(call, { name, ...preview }, text);
   }
-  // The preview only adds to the output. If the request is invalid, the reset reports that.
-  const preview = await client
-    .previewConsumerReset(name, { ...target, signal: AbortSignal.timeout(PREVIEW_TIMEOUT_MS) })
-    .catch(() => null);
+  const preview = await tryPreview((signal) =>
+    client.previewConsumerReset(name, { ...target, signal }),
+  );
   const newKeys = call.has('new-keys') || undefined;
-  const info = await client.resetConsumer(name, { ...target, newKeys });
-  const lines = [
-    `reset the consumer ${name}${preview === null ? '' : formatPreview(preview)}`,
-    `backlog: ${formatCount(info.backlog)}${info.paused ? '; the consumer is still paused' : ''}`,
-  ];
-  await printResult(call, { ...info, preview }, lines.join('\n'));
+  const notice = describeReset(call, name, since, preview);
+  const info = await notice.apply(() => client.resetConsumer(name, { ...target, newKeys }));
+  const text = `reset the consumer ${name}${preview === null ? '' : formatReset(preview)}`;
+  await printResult(call, { ...info, preview }, `${text}\n${formatBacklog(info)}`);
 }
 
-function pickTarget(call: Call): { from: number | 'end' } | { since: Date } {
+function describeReset(call: Call, name: string, since: Date | null, preview: ResetPreview | null) {
+  const notice = new LossNotice(call, 'reset');
+  if (since !== null) notice.addTime('since', since, 'skips to the end of the log');
+  notice.addLoss(name, preview?.dropped ?? null);
+  if (since !== null && (preview?.dropped || since.getTime() > Date.now()))
+    notice.warn(
+      `a reset drops the unfinished messages before that time; to keep them, use consumers replay ${name} instead`,
+    );
+  return notice;
+}
+
+/** A preview only adds to the output. If the request is invalid, the change reports that. */
+function tryPreview<Preview>(request: (signal: AbortSignal) => Promise<Preview>) {
+  return request(AbortSignal.timeout(PREVIEW_TIMEOUT_MS)).catch(() => null);
+}
+
+function pickTarget<From>(
+  call: Call,
+  from: From | 'start' | undefined,
+): { from: From } | { since: Date } | null {
   call.requireAtMostOne('from', 'since');
-  const from = call.seqOr('from', 'start', 'end');
   // Unlike a seq, a time cannot be trimmed before the request arrives.
   if (from === 'start') return { since: new Date(0) };
   if (from !== undefined) return { from };
   const since = call.time('since');
-  if (since !== undefined) return { since };
-  throw new UsageError('reset needs --from SEQ, --from start, --from end or --since TIME');
+  return since === undefined ? null : { since };
 }
 
-function formatPreview({ from, replayed, dropped }: ResetPreview): string {
+function formatReplay({ from, replayed }: ReplayPreview): string {
+  return ` from seq ${from}\nmessages delivered again: ${formatCapped(replayed)}`;
+}
+
+function formatReset({ from, replayed, dropped }: ResetPreview): string {
   return ` to seq ${from}
-messages delivered again: ${formatCount(replayed)}
-unfinished messages dropped: ${formatCount(dropped)}`;
+messages delivered again: ${formatCapped(replayed)}
+unfinished messages dropped: ${formatCapped(dropped)}`;
 }
 
-/** Nodes stop counting at a limit. */
-function formatCount(count: number): string {
-  return count >= BACKLOG_MAX ? `${count} or more` : String(count);
+function formatBacklog({ backlog, paused }: ConsumerInfo): string {
+  return `backlog: ${formatCapped(backlog)}${paused ? '; the consumer is still paused' : ''}`;
 }

@@ -1,8 +1,10 @@
 /** CLI output: results go to stdout, everything else to stderr. */
 import { once } from 'node:events';
 import type { Entry } from '../../client.ts';
+import { BACKLOG_MAX } from '../consumers/limits.ts';
 import { escapeControls, printableJson } from '../runtime/logging/printable.ts';
 import type { Call, Options } from './command.ts';
+import { formatDistance } from './duration.ts';
 import { CommandError, EXIT, reportError } from './errors.ts';
 
 /** The buffer is flushed when it has this many characters. */
@@ -52,6 +54,19 @@ export async function printResult(call: Call, value: object, text: string): Prom
   await output.end();
 }
 
+/** Prints one line of JSON for each item, or the table. */
+export async function printList(call: Call, items: readonly object[], text: string): Promise<void> {
+  const output = new Output();
+  const lines = call.isJson ? items.map((item) => printableJson(item)) : [escapeControls(text)];
+  for (const line of lines) await output.line(line);
+  await output.end();
+}
+
+/** Formats a count of a consumer's messages. Nodes stop counting them at a limit. */
+export function formatCapped(count: number): string {
+  return count >= BACKLOG_MAX ? `${count} or more` : String(count);
+}
+
 /** Formats a count with its noun, such as `1 segment` or `1,200 messages`. */
 export function formatCount(count: number, noun: string): string {
   return `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;
@@ -90,6 +105,15 @@ function localTime(time: string | undefined): string {
   const date = new Date(time);
   const local = new Date(date.getTime() - date.getTimezoneOffset() * 60_000);
   return local.toISOString().slice(0, -1).replace('T', ' ');
+}
+
+/** Formats a time so that a wrong zone is noticed: `2026-12-24 18:00:00 +01:00 (2026-12-24T17:00:00.000Z, 2h ago)`. */
+export function describeTime(time: Date): string {
+  const utc = time.toISOString();
+  const offsetMinutes = -time.getTimezoneOffset();
+  const offset = new Date(Math.abs(offsetMinutes) * 60_000).toISOString().slice(11, 16);
+  const local = `${localTime(utc).slice(0, -4)} ${offsetMinutes < 0 ? '-' : '+'}${offset}`;
+  return `${local} (${utc}, ${formatDistance(time.getTime() - Date.now())})`;
 }
 
 /** A progress line on the terminal, overwritten by each update. */

@@ -7,7 +7,7 @@
 export function table<Row>(rows: readonly Row[], fields: readonly (keyof Row & string)[]): string {
   const columns = fields.map((field) => {
     const texts = [field.toUpperCase(), ...rows.map((row) => String(row[field] ?? '-'))];
-    const width = Math.max(...texts.map(({ length }) => length));
+    const width = texts.reduce((widest, { length }) => Math.max(widest, length), 0);
     const isNumeric = rows.some((row) => typeof row[field] === 'number');
     return texts.map((text) => (isNumeric ? text.padStart(width) : text.padEnd(width)));
   });

@@ -19,6 +19,11 @@ export function parseFilterFlag(call: Call, name: string): TagFilter | undefined
   return alternatives && validated(() => copyFilter(alternatives, `--${name}`));
 }
 
+/** Formats a filter, such as `order:17,paid or refund`. */
+export function formatFilter(tags: TagFilter): string {
+  return tags.join(Array.isArray(tags[0]) ? ' or ' : ',');
+}
+
 /** The tags for every message of an append. */
 export function parseTagFlags(call: Call): Tags | undefined {
   const tags = call.texts('tags')?.flatMap((text) => text.split(','));

@@ -1,18 +1,26 @@
-/** `replicated-log consumers`: lists the consumers, handles their dead letters, and pauses, resumes, resets or deletes one. */
+/** `replicated-log consumers`: lists the consumers, or runs an action on one. */
 import type { ConsumerInfo, ReplicatedLogClient, Retry } from '../../../client.ts';
 import { isRetryable } from '../../client/errors.ts';
-import { escapeControls, printableJson } from '../../runtime/logging/printable.ts';
 import { parseConsumerName } from '../../wire/consumer-requests.ts';
 import { createClient, explainNoAnswer, NODES, THRESHOLDS, TOKEN_NOTE } from '../cluster.ts';
-import type { Call, Command } from '../command.ts';
-import { RESET_OPTIONS, reset, setPaused } from '../consumer-controls.ts';
+import type { Call, Command, Options } from '../command.ts';
+import {
+  type ActionCall,
+  deleteConsumer,
+  pause,
+  replay,
+  reset,
+  resume,
+  setFilter,
+} from '../consumer-controls.ts';
+import { discard, listDead, listPending, retry } from '../consumer-messages.ts';
 import { formatDuration } from '../duration.ts';
 import { EXIT, note, UsageError } from '../errors.ts';
-import { Output, printResult } from '../output.ts';
+import { YES } from '../loss-notice.ts';
+import { printList } from '../output.ts';
 import { table } from '../table.ts';
+import { formatFilter } from '../tags.ts';
 
-/** How much of a message or an error the table of dead letters shows, in characters. */
-const CELL_LENGTH_MAX = 60;
 const COLUMNS = [
   'name',
   'backlog',
@@ -25,25 +33,87 @@ const COLUMNS = [
 ] as const;
 const DELAY_COLUMNS = ['delay', 'delayed', 'paused'] as const;
 const USAGE =
-  'expected consumers, or consumers followed by dead NAME, retry NAME [SEQ...], discard NAME SEQ..., pause NAME, resume NAME, reset NAME or delete NAME';
+  'expected consumers, or consumers followed by pending NAME, dead NAME, retry NAME [SEQ...], discard NAME SEQ..., pause NAME, resume NAME, filter NAME, replay NAME, reset NAME or delete NAME';
+
+const OPTIONS = {
+  from: {
+    value: 'SEQ',
+    help: "begin at this seq. reset and replay also take 'start', and reset 'end'",
+  },
+  since: { value: 'TIME', help: "begin at this time: 2h (ago), yesterday, '2026-12-24 18:00'" },
+  key: { value: 'KEY', help: 'only the messages of this --order-by key, such as order:17' },
+  'new-keys': {
+    value: null,
+    help: 'change the idempotency keys, so that results are appended again',
+  },
+  'dry-run': {
+    value: null,
+    help: 'change nothing, and count the messages that would be replayed or dropped',
+  },
+  tags: {
+    value: 'TAGS',
+    isRepeatable: true,
+    help: 'only messages that have all of these tags, separated by commas; repeat the option for alternatives',
+  },
+  all: { value: null, help: 'deliver all messages, whatever their tags' },
+  state: {
+    value: 'STATE',
+    help: 'only messages that are ready, in-flight, retrying, snoozed, dead or blocked',
+  },
+  limit: { value: 'N', help: 'list at most N messages' },
+  delayed: { value: null, help: 'include retrying and snoozed messages' },
+} satisfies Options;
+
+interface Action {
+  readonly run: (action: ActionCall) => Promise<void>;
+  readonly options?: readonly (keyof typeof OPTIONS)[];
+  readonly takesSeqs?: boolean;
+  /** Whether an error reports that the master may have applied the change without confirming it. */
+  readonly isControl?: boolean;
+}
+
+const TARGET = ['from', 'since', 'new-keys', 'dry-run'] as const;
+const ACTIONS = new Map<string, Action>([
+  ['reset', { run: reset, options: TARGET, isControl: true }],
+  ['replay', { run: replay, options: [...TARGET, 'key'], isControl: true }],
+  ['pending', { run: listPending, options: ['from', 'limit', 'tags', 'key', 'state'] }],
+  ['dead', { run: listDead, options: ['from', 'limit', 'tags'] }],
+  ['retry', { run: retry, options: ['tags', 'delayed'], takesSeqs: true }],
+  ['discard', { run: discard, options: ['tags', 'delayed'], takesSeqs: true }],
+  ['filter', { run: setFilter, options: ['tags', 'all'], isControl: true }],
+  ['pause', { run: pause, isControl: true }],
+  ['resume', { run: resume, isControl: true }],
+  ['delete', { run: deleteConsumer }],
+]);
+const LABELLED_OPTIONS = Object.entries(OPTIONS).map(([name, option]) => [
+  name,
+  { ...option, help: `${listActions(name).join(', ')}: ${option.help}` },
+]);
 
 export const consumers: Command = {
   name: 'consumers',
-  summary: 'list the consumers, handle dead letters, or pause, reset or delete a consumer',
+  summary: 'list the consumers, handle pending messages, or pause, replay or change a consumer',
   operands: '[ACTION NAME [SEQ...]]',
-  options: { ...RESET_OPTIONS, ...NODES },
-  notes: `ACTION is dead, retry, discard, pause, resume, reset or delete. Without one, the consumers are listed.
+  options: { ...Object.fromEntries(LABELLED_OPTIONS), ...YES, ...NODES },
+  notes: `ACTION is pending, dead, retry, discard, pause, resume, filter, replay, reset or delete. Without one, the consumers are listed.
+pending lists the messages that are ready, in flight, retrying, snoozed or dead. With --key, it adds those that wait behind that key.
 A dead letter is a message that has used up its attempts, or has failed permanently. dead lists them, retry delivers them again (all, if no SEQ is given), and discard acknowledges them without a delivery.
 pause stops the deliveries until resume. Workers keep waiting, and their running commands finish.
-reset moves the consumer to --from or --since, and forgets what is in flight, delayed or dead. Workers keep running. To process the log again: consumers reset NAME --from start
+filter replaces the consumer's --tags, and keeps its position.
+replay delivers the messages from --from or --since on again, and keeps all unfinished messages: consumers replay NAME --since 2h
+reset moves the consumer to --from or --since, and drops the unfinished messages before that.
 ${TOKEN_NOTE}`,
 
   async run(call) {
-    const [action, name, ...rest] = call.operands;
+    const [verb, name, ...rest] = call.operands;
+    const action = ACTIONS.get(verb ?? '');
+    if (verb !== undefined && action === undefined) throw new UsageError(USAGE);
     // Otherwise `delete NAME --dry-run` would delete.
-    const misplaced = Object.keys(RESET_OPTIONS).find((option) => call.has(option));
-    if (misplaced !== undefined && action !== 'reset')
-      throw new UsageError(`--${misplaced} applies only to consumers reset NAME`);
+    for (const option of Object.keys(OPTIONS).filter((one) => call.has(one))) {
+      const verbs = listActions(option);
+      if (!verbs.includes(verb ?? ''))
+        throw new UsageError(`--${option} applies only to consumers ${verbs.join(', ')}`);
+    }
     const onRetry = ({ failingMs, pauseMs, error }: Retry) => {
       if (failingMs + pauseMs > THRESHOLDS.unreachableMs) throw error;
     };
@@ -53,12 +123,15 @@ ${TOKEN_NOTE}`,
       if (action === undefined) await list(call, client);
       else if (name === undefined || !rest.every((seq) => /^[1-9]\d{0,14}$/.test(seq)))
         throw new UsageError(USAGE);
-      else await act(call, client, action, requireName(name), seqs);
+      else if (seqs.length === 0 || action.takesSeqs)
+        await action.run({ call, client, name: requireName(name), seqs });
+      else if (action.options?.includes('from'))
+        throw new UsageError(`${verb} takes its seq as an option: --from ${seqs[0]}`);
+      else throw new UsageError(USAGE);
     } catch (cause) {
       const error = await explainNoAnswer(call, cause);
-      // A master may have applied a change that it could not confirm.
-      const isChange = ['pause', 'resume', 'reset'].includes(action ?? '') && !call.has('dry-run');
-      if (isChange && isRetryable(error)) error.message += `; the ${action} may have taken effect`;
+      const isChange = action?.isControl && !call.has('dry-run');
+      if (isChange && isRetryable(error)) error.message += `; the ${verb} may have taken effect`;
       throw error;
     }
     return EXIT.done;
@@ -74,70 +147,28 @@ export function requireName(name: string): string {
   }
 }
 
-async function act(
-  call: Call,
-  client: ReplicatedLogClient,
-  action: string,
-  name: string,
-  seqs: readonly number[],
-): Promise<void> {
-  const hasSeqs = seqs.length > 0;
-  if (action === 'dead' && !hasSeqs) await listDead(call, client, name);
-  else if (action === 'retry') {
-    const retried = await client.retryDeadLetters(name, { seqs: hasSeqs ? seqs : undefined });
-    await printResult(call, { name, retried }, `dead letters retried: ${retried}`);
-  } else if (action === 'discard' && hasSeqs) {
-    const letters = (await client.deadLetters(name)).filter(({ seq }) => seqs.includes(seq));
-    await client.discardDeadLetters(name, letters);
-    const discarded = letters.length;
-    await printResult(call, { name, discarded }, `dead letters discarded: ${discarded}`);
-  } else if ((action === 'pause' || action === 'resume') && !hasSeqs) {
-    await setPaused(call, client, name, action);
-  } else if (action === 'reset') {
-    if (hasSeqs) throw new UsageError(`reset takes its seq as an option: --from ${seqs[0]}`);
-    await reset(call, client, name);
-  } else if (action === 'delete' && !hasSeqs) {
-    await client.deleteConsumer(name);
-    await printResult(call, { name, deleted: true }, `deleted the consumer ${name}`);
-  } else throw new UsageError(USAGE);
+/** The actions that take this option. */
+function listActions(option: string): string[] {
+  return [...ACTIONS]
+    .filter(([, { options }]) => options?.some((one) => one === option))
+    .map(([verb]) => verb);
 }
 
 async function list(call: Call, client: ReplicatedLogClient): Promise<void> {
   const all = await client.consumers();
   // Scripts select the columns by position, also from the end, so the newer ones appear only when they are used.
-  const usesDelays = all.some(({ delayMs, paused }) => delayMs || paused);
+  const usesDelays = all.some(({ delayMs, delayed, paused }) => delayMs || delayed || paused);
   const fields = [...COLUMNS, ...(usesDelays ? DELAY_COLUMNS : [])];
   await printList(call, all, table(all.map(formatRow), fields));
   for (const { name, stopped } of call.isJson ? [] : all)
-    if (stopped !== undefined) note(`consumer ${name}: ${stopped}`);
+    if (stopped !== undefined) note(`consumer ${name} has stopped: ${stopped}`);
 }
 
 function formatRow(info: ConsumerInfo) {
   const { tags, inFlight, lagMs, orderBy } = info;
-  const filter = tags?.join(Array.isArray(tags[0]) ? ' or ' : ',');
+  const filter = tags && formatFilter(tags);
   const lag = `${(lagMs / 1000).toFixed(1)}s`;
   const paused = info.paused ? 'yes' : 'no';
   const delay = info.delayMs ? formatDuration(info.delayMs) : null;
   return { ...info, tags: filter, 'in-flight': inFlight, lag, 'order-by': orderBy, delay, paused };
-}
-
-async function listDead(call: Call, client: ReplicatedLogClient, name: string): Promise<void> {
-  const letters = await client.deadLetters(name);
-  const rows = letters.map(({ seq, attempt, error, message = '-' }) => {
-    return { seq, attempts: attempt, error: formatCell(error), message: formatCell(message) };
-  });
-  await printList(call, letters, table(rows, ['seq', 'attempts', 'error', 'message']));
-}
-
-function formatCell(text: string): string {
-  const start = text.slice(0, CELL_LENGTH_MAX).toWellFormed().replace(/\s/g, ' ');
-  return text.length > CELL_LENGTH_MAX ? `${start}...` : start;
-}
-
-/** Prints one line of JSON for each item, or the table. */
-async function printList(call: Call, items: readonly object[], text: string): Promise<void> {
-  const output = new Output();
-  const lines = call.isJson ? items.map((item) => printableJson(item)) : [escapeControls(text)];
-  for (const line of lines) await output.line(line);
-  await output.end();
 }

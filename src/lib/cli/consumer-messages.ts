@@ -1,0 +1,94 @@
+/** `replicated-log consumers pending`, `dead`, `retry` and `discard`. */
+import type { PendingMessage } from '../../client.ts';
+import { PENDING_STATES } from '../consumers/pending.ts';
+import type { Call } from './command.ts';
+import type { ActionCall } from './consumer-controls.ts';
+import { formatDistance } from './duration.ts';
+import { note, UsageError } from './errors.ts';
+import { printList, printResult } from './output.ts';
+import { table } from './table.ts';
+import { parseFilterFlag } from './tags.ts';
+
+/** How much of a message or an error a table shows, in characters. */
+const CELL_LENGTH_MAX = 60;
+
+export async function listPending({ call, client, name }: ActionCall): Promise<void> {
+  const state = call.oneOf('state', PENDING_STATES);
+  const key = call.text('key');
+  if (state === 'blocked' && key === undefined)
+    throw new UsageError('--state blocked needs --key KEY');
+  const messages = await client.pendingMessages(name, { ...parseListFlags(call), state, key });
+  const now = Date.now();
+  const rows = messages.map((one) => {
+    const due = one.dueAt && formatDistance(Date.parse(one.dueAt) - now);
+    return { ...formatRow(one), state: one.state, key: one.key, due };
+  });
+  const columns = ['seq', 'state', 'key', 'attempts', 'due', 'error', 'message'] as const;
+  await printList(call, messages, table(rows, columns));
+  if (!call.isJson && key === undefined && messages.some((one) => one.key !== undefined))
+    note('--key KEY also lists the messages that wait behind one of these');
+}
+
+export async function listDead({ call, client, name }: ActionCall): Promise<void> {
+  const letters = await client.deadLetters(name, parseListFlags(call));
+  await printList(
+    call,
+    letters,
+    table(letters.map(formatRow), ['seq', 'attempts', 'error', 'message']),
+  );
+}
+
+export async function retry(action: ActionCall): Promise<void> {
+  const { call, client, name, seqs } = action;
+  const retried = await client.retryMessages(name, {
+    seqs: seqs.length > 0 ? seqs : undefined,
+    tags: parseFilterFlag(call, 'tags'),
+    delayed: call.has('delayed'),
+  });
+  await printCount(action, 'retried', retried);
+}
+
+export async function discard(action: ActionCall): Promise<void> {
+  const { call, client, name } = action;
+  const seqs = new Set(action.seqs);
+  const tags = parseFilterFlag(call, 'tags');
+  if (seqs.size === 0 && tags === undefined)
+    throw new UsageError(
+      'expected consumers discard NAME SEQ..., or --tags TAGS instead of the seqs',
+    );
+  const candidates = call.has('delayed')
+    ? (await client.pendingMessages(name, { tags })).filter(isDeadOrDelayed)
+    : await client.deadLetters(name, { tags });
+  const messages = candidates.filter(({ seq }) => seqs.size === 0 || seqs.has(seq));
+  await client.discardMessages(name, messages);
+  await printCount(action, 'discarded', messages.length);
+}
+
+/** A retry that is overdue, as in a paused consumer, is `ready` and still has its error. */
+function isDeadOrDelayed({ state, error }: PendingMessage): boolean {
+  return ['dead', 'retrying', 'snoozed'].includes(state) || error !== undefined;
+}
+
+async function printCount({ call, name, seqs }: ActionCall, verb: string, count: number) {
+  const noun = call.has('delayed') ? 'messages' : 'dead letters';
+  await printResult(call, { name, [verb]: count }, `${noun} ${verb}: ${count}`);
+  const missed = new Set(seqs).size - count;
+  const hint = call.has('delayed')
+    ? 'only dead, retrying and snoozed messages can be'
+    : 'retrying and snoozed messages need --delayed';
+  if (missed > 0 && !call.isJson) note(`not ${verb}: ${missed} of the given seqs; ${hint}`);
+}
+
+function parseListFlags(call: Call) {
+  const tags = parseFilterFlag(call, 'tags');
+  return { tags, from: call.positiveInt('from'), limit: call.positiveInt('limit') };
+}
+
+function formatRow({ seq, attempt, error = '-', message = '-' }: Omit<PendingMessage, 'state'>) {
+  return { seq, attempts: attempt, error: formatCell(error), message: formatCell(message) };
+}
+
+function formatCell(text: string): string {
+  const start = text.slice(0, CELL_LENGTH_MAX).toWellFormed().replace(/\s/g, ' ');
+  return text.length > CELL_LENGTH_MAX ? `${start}...` : start;
+}

@@ -1,0 +1,105 @@
+/** The commands that inspect and repair a consumer, and the notices of those that drop work. */
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { createStuckConsumer, listStates } from '../../client/consume/stuck-consumer.ts';
+import { clientOf } from '../../client/support.ts';
+import { noTerminal } from '../../deploy/terminal.ts';
+import { CommandRun } from '../../support/command.ts';
+import { isInDepth } from '../../support/depth.ts';
+import { startMaster } from '../../support/nodes/local.ts';
+import { programOf } from '../../support/runtime.ts';
+import { waitFor } from '../../support/wait.ts';
+
+async function start(t: TestContext) {
+  const master = await startMaster(t, []);
+  const client = clientOf([master]);
+  await createStuckConsumer(client);
+  const program = programOf('cli');
+  const env = { ...program.env, REPLICATED_LOG_NODES: master.url, TZ: 'Asia/Kolkata' };
+  const run = (line: string) => new CommandRun(t, [...program.command, ...line.split(' ')], env);
+  const runOnTerminal = (line: string) =>
+    new CommandRun(
+      t,
+      ['script', '-qefc', `exec ${program.command.join(' ')} ${line}`, '/dev/null'],
+      env,
+    );
+  const output = (line: string) => run(`consumers ${line}`.trim()).succeeded();
+  return { client, run, runOnTerminal, output };
+}
+
+describe('the command', { concurrency: 2 }, () => {
+  it('lists, retries and discards delayed messages', async (t) => {
+    const { client, output } = await start(t);
+    assert.match(await output(''), /DELAYED +PAUSED\njobs .* 2 +no\n$/);
+    assert.match(
+      await output('pending jobs --key key:d'),
+      /\n +4 +snoozed +key:d +0 +in 2d .*\n +5 +blocked .*\n$/,
+    );
+    assert.equal(JSON.parse(await output('dead jobs --tags key:b --json')).seq, 2);
+    assert.equal(await output('discard jobs 4'), 'dead letters discarded: 0\n');
+    assert.equal(await output('discard jobs 1 4 --delayed'), 'messages discarded: 2\n');
+    assert.equal(await output('retry jobs --tags key:c --delayed'), 'messages retried: 1\n');
+    assert.equal(await listStates(client), '2 dead, 3 ready, 5 ready');
+  });
+
+  it('replays one key and replaces the filter, and keeps the other messages', async (t) => {
+    const { client, output } = await start(t);
+    assert.equal(
+      await output('replay jobs --from start --dry-run --json'),
+      '{"name":"jobs","from":1,"replayed":5}\n',
+    );
+    assert.match(await output('replay jobs --since 1h --key key:e'), /delivered again: 1\n/);
+    assert.match(await output('filter jobs --tags job --tags a,b'), /tagged a and b or job\n/);
+    assert.equal(await listStates(client), '1 dead, 2 dead, 3 retrying, 4 snoozed, 6 ready');
+  });
+
+  it('prints the time and the losses of a trim or a reset, and does not wait in a script', async (t) => {
+    const { client, run } = await start(t);
+    await client.createConsumer('audit', { holdRetention: true });
+    assert.deepEqual(JSON.parse(await run('trim --before 99 --dry-run --json').succeeded()), {
+      start: 7,
+      deleted: 6,
+      kept: 0,
+      consumers: [
+        { name: 'audit', dropped: 0, held: 6 },
+        { name: 'jobs', dropped: 5, held: 0 },
+      ],
+    });
+    await client.deleteConsumer('audit');
+    assert.match((await run('trim --before 2').ended).errors, /jobs loses 1 unfinished message\n/);
+    const { code, errors } = await run('consumers reset jobs --since 2999-01-01').ended;
+    assert.equal(code, 0);
+    assert.match(
+      errors,
+      /2999-01-01 00:00:00 \+05:30.*loses 4 .*in the future.*replay jobs instead\n$/s,
+    );
+    const failed = await run('consumers reset nobody --since 1h --json').ended;
+    assert.equal(JSON.parse(failed.errors).problem, 'no-such-consumer');
+  });
+
+  it('lets Ctrl-C cancel a likely mistake on a terminal, unless it has --yes', {
+    skip: noTerminal,
+  }, async (t) => {
+    const { client, runOnTerminal } = await start(t);
+    for (const line of ['trim --until 2999-01-01', 'consumers reset jobs --since 0s']) {
+      const run = runOnTerminal(line);
+      await waitFor('the countdown', () => run.output.includes('begins in 10 s'));
+      run.child.stdin?.write('\x03');
+      assert.equal((await run.ended).code, 130);
+      assert.equal(await listStates(client), '1 dead, 2 dead, 3 retrying, 4 snoozed');
+    }
+    for (const line of ['trim --until 1h', 'trim --until 2999-01-01 --yes'])
+      assert.doesNotMatch(await runOnTerminal(line).succeeded(), /Ctrl-C/);
+    assert.equal(await listStates(client), '');
+  });
+
+  it('continues after the countdown', {
+    skip: noTerminal || (!isInDepth && 'takes 10 s'),
+  }, async (t) => {
+    const { runOnTerminal } = await start(t);
+    assert.match(
+      await runOnTerminal('trim --until 2999-01-01').succeeded(),
+      /begins in 1 s.*the log begins at seq 7/s,
+    );
+  });
+});
