@@ -277,6 +277,9 @@ export class ReplicatedLogClient {
    * @throws TrimmedError if `from` is before the start of the log
    * @throws NoAnswerError if no node responds
    */
+  read<Time extends string>(options?: WithTimeStrings<ReadOptions, Time>): Promise<Page>;
+  /** The same, with Dates only. */
+  read(options?: ReadOptions): Promise<Page>;
   async read(options: WithTimeStrings<ReadOptions> = {}): Promise<Page> {
     const snapshot = snapshotReadOptions(options);
     return this.#call('read', options, (scope) =>
@@ -288,6 +291,11 @@ export class ReplicatedLogClient {
    * Streams the entries up to the current end of the log. If the node fails, the stream resumes at
    * the next node. Throws as `read` does.
    */
+  readAll<Time extends string>(
+    options?: WithTimeStrings<ReadOptions, Time>,
+  ): AsyncGenerator<Entry, void>;
+  /** The same, with Dates only. */
+  readAll(options?: ReadOptions): AsyncGenerator<Entry, void>;
   readAll(options: WithTimeStrings<ReadOptions> = {}): AsyncGenerator<Entry, void> {
     // The body of a generator would read the options only at the first `next()`.
     return checkIteration('readAll', options, () => this.#readAll(snapshotReadOptions(options)));
@@ -343,6 +351,11 @@ export class ReplicatedLogClient {
    * @throws ProblemError if a node rejects the request (4xx)
    * @throws the signal's reason on abort
    */
+  tail<Time extends string>(
+    options?: WithTimeStrings<TailOptions, Time>,
+  ): AsyncGenerator<TailEntry, void>;
+  /** The same, with Dates only. */
+  tail(options?: TailOptions): AsyncGenerator<TailEntry, void>;
   tail(options: WithTimeStrings<TailOptions> = {}): AsyncGenerator<TailEntry, void> {
     return checkIteration('tail', options, () => this.#tail(snapshotTailOptions(options)));
   }
