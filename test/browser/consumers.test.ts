@@ -32,6 +32,7 @@ describe('consumers in the web UI', { skip }, () => {
     const item = '[data-consumer="mailer"]';
     await page.until(item, /Backlog3In flight1Lag[\d.]+ \w+Dead2/);
     await page.until(item, 'Tagged paid, ordered by "order:"');
+    await page.until('#consumer-alert', 'mailer has 2 dead letters');
     await page.button('2 dead letters of mailer').click();
     await page.until('.dead-letters li', /Message 2, 1 attempt, appended .*\d\d:\d\d/);
     await page.until('.dead-letters li', `Retrypaidorder:2receipt for order:2${ERROR}`);

@@ -44,7 +44,7 @@ describe('the web UI behind a proxy', { skip }, () => {
     const { page } = await openAtSecondary(t, master, s1);
     await page.until('#consumer-obstacle', 'needs the master; node s1 shows its own copy.');
     await page.until('#consumer-dead', 'Retrying or discarding needs the master');
-    for (const name of ['Pause', 'Reset…', 'Retry message 1', 'Discard message 1'])
+    for (const name of ['Pause', 'Replay…', 'Reset…', 'Retry message 1', 'Discard message 1'])
       assert.equal(await page.button(name).isDisabled(), true, name);
   });
 

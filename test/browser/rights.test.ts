@@ -49,7 +49,7 @@ describe('the web UI with a token that lacks a right', { skip }, () => {
     const view = { url: `${master.url}/#consumer=mailer` };
     const page = await open(t, view, { mode: 'ok', tolerated: /40[03].*consumers\/-\/retry/ });
     const findEnabled = async () => {
-      const names = ['Pause', 'Reset…', 'Retry message 1', 'Discard message 1'];
+      const names = ['Pause', 'Replay…', 'Reset…', 'Retry message 1', 'Discard message 1'];
       const states = await Promise.all(names.map((name) => page.button(name).isEnabled()));
       return names.filter((_, i) => states[i]);
     };

@@ -1,10 +1,10 @@
 /**
  * The last known status of each consumer, and its history for the charts. Counting a backlog costs
- * the master a search, so the list is polled only while it is shown and the tab is visible.
+ * the master a search, so the list is polled less often while it is not shown.
  */
 
 /** @import { ConsumerStatus } from './responses.d.ts' */
-import { fetchConsumers } from './consumers.js';
+import { consumersObstacle, fetchConsumers, mayHaveConsumers } from './consumers.js';
 import { probeRights } from './rights.js';
 
 export const CONSUMER_WINDOW_MS = 600_000;
@@ -12,6 +12,8 @@ export const CONSUMER_WINDOW_MS = 600_000;
 const THROUGHPUT_SPAN_MS = 5500;
 /** Polls that follow an action come sooner than this, and add no sample. */
 const SAMPLE_GAP_MS_MIN = 500;
+/** The least time between two polls while only the alert needs them, in ms. More would leave gaps in the charts. */
+const ALERT_POLL_MS = 3500;
 
 /**
  * @typedef
@@ -29,6 +31,7 @@ export let consumerSamples = new Map();
 export const consumerListeners = [];
 /** @type {Promise<void> | null} */
 let runningPoll = null;
+let nextAlertPollAt = 0;
 
 /** @param {string} name */
 export function findConsumer(name) {
@@ -72,6 +75,13 @@ export function pollConsumers() {
     runningPoll = null;
   });
   return runningPoll;
+}
+
+/** Polls for the alert, if that is due. It requests no list until the log has a consumer. */
+export async function pollForAlert() {
+  if (performance.now() < nextAlertPollAt || consumersObstacle() !== '') return;
+  nextAlertPollAt = performance.now() + ALERT_POLL_MS;
+  if (consumerList !== null || (await mayHaveConsumers())) await pollConsumers();
 }
 
 /** Fetches the list after a change. A request that is already running may predate the change. */

@@ -1,15 +1,18 @@
 /** The requests to `/consumers`. The list is fetched only from an endpoint that can serve it. */
 
-/** @import { ConsumerStatus, DeadLetter, ResetPreview } from './responses.d.ts' */
+/** @import { ConsumerStatus, PendingMessage, PendingQuery, PositionPreview } from './responses.d.ts' */
 import { callApi, isAuthorized, ResponseError } from './api.js';
 import { hasElections, health, isConnected, isMaster, reachesMaster } from './cluster.js';
 import { endpointUrl } from './endpoint.js';
+import { filterQuery } from './tag-filter.js';
 
 /** The timeout of a request, in ms. A master waits 5 s for a majority. */
 const CONSUMERS_TIMEOUT_MS = 8000;
 /** How many dead letters are discarded per request. Their ids come with their messages, which may be large. */
 const DISCARD_PAGE = 100;
 const NO_CONSUMER_ROUTES = 'This node runs an older version without consumers.';
+/** @type {PendingQuery} */
+export const ALL_DEAD = { state: 'dead', key: '', tags: [] };
 
 /** The `endpointKey` of the last node that returned 404 for the list. */
 let keyWithoutConsumers = '';
@@ -20,7 +23,7 @@ function endpointKey() {
 }
 
 /** Why the endpoint cannot list the consumers now; empty if it can. */
-function consumersObstacle() {
+export function consumersObstacle() {
   if (!isAuthorized()) return 'Enter the API token to see the consumers.';
   if (!isConnected) return 'No contact with the cluster.';
   if (endpointKey() === keyWithoutConsumers) return NO_CONSUMER_ROUTES;
@@ -53,38 +56,79 @@ export async function fetchConsumers() {
   }
 }
 
-/**
- * The oldest dead letters of a consumer from a seq on.
- * @param {string} name @param {number} from @param {number} limit @returns {Promise<DeadLetter[]>}
- */
-export async function fetchDeadLetters(name, from, limit) {
-  return (await callConsumers(`/${name}/dead?from=${from}&limit=${limit}`)).messages;
+/** False if the endpoint is the master, and its metrics name no consumer. Never rejects. */
+export async function mayHaveConsumers() {
+  if (!isMaster()) return true;
+  const request = { accept: 'text/plain', signal: AbortSignal.timeout(CONSUMERS_TIMEOUT_MS) };
+  return callApi('/metrics', request)
+    .then(async (response) => (await response.text()).includes('consumer="'))
+    .catch(() => true);
+}
+
+/** Whether the endpoint has replays, and lists other pending messages than dead letters. */
+export function supportsReplay() {
+  return health?.features?.includes('replay') === true;
+}
+
+/** @param {PendingQuery} query */
+export function selectsAllDead({ state, key, tags }) {
+  return state === 'dead' && key === '' && tags.length === 0;
 }
 
 /**
- * Retries the dead letter at `seq`, or all for null. Resolves with the number retried.
- * @param {string} name @param {number | null} seq @returns {Promise<number>}
+ * The oldest selected messages from a seq on. Uses `dead` where it suffices, because older masters have only that route.
+ * @param {string} name @param {PendingQuery} query @param {number} from @param {number} limit
+ * @returns {Promise<PendingMessage[]>}
  */
-export async function retryDeadLetters(name, seq) {
-  const body = seq === null ? {} : { seqs: [seq] };
+export async function fetchPending(name, query, from, limit) {
+  const { state, key, tags } = query;
+  const range = `from=${from}&limit=${limit}`;
+  if (selectsAllDead(query)) {
+    const { messages } = await callConsumers(`/${name}/dead?${range}`);
+    return messages.map((/** @type {object} */ letter) => ({ ...letter, state }));
+  }
+  const parts = [
+    range,
+    state && `state=${state}`,
+    key && new URLSearchParams({ key }),
+    filterQuery(tags),
+  ];
+  return (await callConsumers(`/${name}/pending?${parts.filter(Boolean).join('&')}`)).messages;
+}
+
+/**
+ * Makes a message due now, or all dead letters for null. Resolves with the number retried.
+ * @param {string} name @param {PendingMessage | null} message @returns {Promise<number>}
+ */
+export async function retryPending(name, message) {
+  // Older masters reject `delayed`.
+  const body =
+    message === null
+      ? {}
+      : { seqs: [message.seq], ...(message.state !== 'dead' && { delayed: true }) };
   return (await callConsumers(`/${name}/retry`, { method: 'POST', body })).retried;
 }
 
-/** Discards dead letters by acknowledging them. @param {string} name @param {DeadLetter[]} letters */
-async function discardDeadLetters(name, letters) {
-  const body = { max: 0, ack: letters.map(({ id }) => id) };
+/** Discards messages by acknowledging them. @param {string} name @param {PendingMessage[]} messages */
+async function discardPending(name, messages) {
+  const body = { max: 0, ack: messages.map(({ id }) => id) };
   await callConsumers(`/${name}/pull`, { method: 'POST', body });
 }
 
 /**
- * Discards a dead letter, unless it has changed since it was listed: after a retry, the ack of its
+ * Discards a message, unless it has changed since it was listed: after a retry, the ack of its
  * old id would still drop the message. Resolves with whether it was discarded.
- * @param {string} name @param {DeadLetter} letter
+ * @param {string} name @param {PendingMessage} message
  */
-export async function discardIfStillDead(name, letter) {
-  const [current] = await fetchDeadLetters(name, letter.seq, 1);
-  if (current?.id !== letter.id) return false;
-  await discardDeadLetters(name, [letter]);
+export async function discardIfUnchanged(name, message) {
+  const [current] = await fetchPending(
+    name,
+    { state: message.state, key: '', tags: [] },
+    message.seq,
+    1,
+  );
+  if (current?.id !== message.id) return false;
+  await discardPending(name, [message]);
   return true;
 }
 
@@ -96,9 +140,9 @@ export async function discardIfStillDead(name, letter) {
 export async function* discardOldest(name, count) {
   let from = 1;
   for (let left = count; left > 0; ) {
-    const letters = await fetchDeadLetters(name, from, Math.min(left, DISCARD_PAGE));
+    const letters = await fetchPending(name, ALL_DEAD, from, Math.min(left, DISCARD_PAGE));
     if (letters.length === 0) return;
-    await discardDeadLetters(name, letters);
+    await discardPending(name, letters);
     from = letters[letters.length - 1].seq + 1;
     left -= letters.length;
     yield letters.length;
@@ -110,15 +154,19 @@ export async function pauseOrResume(name, action) {
   await callConsumers(`/${name}/${action}`, { method: 'POST', body: {} });
 }
 
-/** @param {string} name @param {Record<string, string>} target @returns {Promise<ResetPreview>} */
-export function previewReset(name, target) {
-  return callConsumers(`/${name}/reset-preview?${new URLSearchParams(target)}`);
+/**
+ * @param {string} name @param {'replay' | 'reset'} action @param {Record<string, string>} target
+ * @returns {Promise<PositionPreview>}
+ */
+export function previewPosition(name, action, target) {
+  return callConsumers(`/${name}/${action}-preview?${new URLSearchParams(target)}`);
 }
 
 /**
- * @param {string} name @param {{from: number | 'end', newKeys: boolean}} body
- * @param {string} key the same for each retry of this body
+ * @param {string} name @param {'replay' | 'reset'} action
+ * @param {{from: number | 'end', newKeys?: boolean, key?: string}} body
+ * @param {string} idempotencyKey the same for each retry of this body
  */
-export async function resetConsumer(name, body, key) {
-  await callConsumers(`/${name}/reset`, { method: 'POST', body, key });
+export async function replayOrReset(name, action, body, idempotencyKey) {
+  await callConsumers(`/${name}/${action}`, { method: 'POST', body, key: idempotencyKey });
 }

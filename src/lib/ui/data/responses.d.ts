@@ -84,19 +84,31 @@ export interface ConsumerStatus {
   acked?: number;
 }
 
-/** The body of `GET /consumers/{name}/reset-preview`. */
-export interface ResetPreview {
+/** The body of `GET /consumers/{name}/reset-preview`, or of `replay-preview`, which has no `dropped`. */
+export interface PositionPreview {
   from: number;
   replayed: number;
-  dropped: number;
+  dropped?: number;
 }
 
-/** An item of `GET /consumers/{name}/dead`. `message` is absent if the node cannot read it. */
-export interface DeadLetter {
-  id: string;
+export type PendingState = import('../../consumers/pending.ts').PendingState;
+
+/** Selects pending messages. An empty field selects all. */
+export interface PendingQuery {
+  state: PendingState | '';
+  key: string;
+  tags: string[][];
+}
+
+/** An item of `GET /consumers/{name}/pending`. `message` is absent if the node cannot read it. */
+export interface PendingMessage {
+  /** Absent if the message is blocked. */
+  id?: string;
   seq: number;
+  state: PendingState;
   attempt: number;
-  error: string;
+  dueAt?: string;
+  error?: string;
   message?: string;
   time?: string;
   tags?: string[];

@@ -5,6 +5,7 @@
 
 import { callApi, isAuthorized, ResponseError, tokenListeners } from './api.js';
 import { hasElections, health, isConnected, isMaster, reachesMaster } from './cluster.js';
+import { supportsReplay } from './consumers.js';
 import { needsToken } from './setup.js';
 
 /** @typedef {'READ_TOKEN' | 'APPEND_TOKEN' | 'API_TOKEN'} TokenKind */
@@ -53,4 +54,12 @@ export function findObstacle(action, needed) {
   if (kind === null) return { text: 'Checking what the token permits.' };
   if (kind === 'API_TOKEN' || kind === needed) return null;
   return { text: `${action} needs the ${needed}; this tab has the ${kind}.`, isToken: true };
+}
+
+/** Why a replay is not possible now; null if it is. @returns {Obstacle | null} */
+export function findReplayObstacle() {
+  if (supportsReplay()) return findObstacle('Replaying', 'API_TOKEN');
+  return {
+    text: 'This node runs an older version without replays. Of the pending messages, it lists only dead letters.',
+  };
 }

@@ -1,16 +1,19 @@
 /** The list of consumers in the sidebar. Each links to its own view. */
 
+import { onCluster } from '../../data/cluster.js';
 /** @import { ConsumerStatus } from '../../data/responses.d.ts' */
 import {
   consumerList,
   consumerListeners,
   consumersProblem,
   pollConsumers,
+  pollForAlert,
 } from '../../data/consumer-monitor.js';
 import { byId, element, setChildren, setData, setText } from '../dom.js';
 import { counted, number } from '../format.js';
 import { openPanel } from '../panel.js';
 import { onFragment, parseConsumerName } from '../url-fragment.js';
+import { showConsumerAlert } from './consumer-alert.js';
 import {
   describeSelection,
   describeWarnings,
@@ -18,7 +21,7 @@ import {
   formatLag,
   listBadges,
 } from './consumer-status.js';
-import { DeadLetterList } from './dead-letters.js';
+import { PendingList } from './pending-list.js';
 
 const CONSUMERS_POLL_MS = 1000;
 
@@ -41,7 +44,7 @@ class ConsumerItem {
   constructor(name) {
     this.#link = element('a', { href: `#consumer=${name}` }, name);
     this.#dead.addEventListener('click', () => {
-      const letters = new DeadLetterList(name, byId('panel-title'));
+      const letters = new PendingList(name, byId('panel-title'));
       openPanel(`Dead letters of ${name}`, [letters.root], () => letters.refresh());
     });
     const figures = Object.entries({
@@ -92,26 +95,36 @@ function showConsumerList() {
   );
 }
 
-function pollIfShown() {
-  // A consumer's view has a list of dead letters too.
-  const isShown = !byId('consumers-body').hidden || document.querySelector('.dead-letters');
-  if (isShown && !document.hidden) pollConsumers();
+function pollIfVisible() {
+  if (document.hidden) return;
+  // The panel may show dead letters while the list is collapsed.
+  if (
+    !byId('consumers-body').hidden ||
+    !byId('consumer').hidden ||
+    document.querySelector('.pending-list')
+  )
+    pollConsumers();
+  else pollForAlert();
 }
 
 /** @param {boolean} isExpanded */
 function expandConsumerList(isExpanded) {
   byId('consumers-body').hidden = !isExpanded;
   byId('consumers-toggle').ariaExpanded = String(isExpanded);
-  pollIfShown();
+  pollIfVisible();
 }
 
 export function startConsumerList() {
   byId('consumers-toggle').addEventListener('click', () => {
     expandConsumerList(Boolean(byId('consumers-body').hidden));
   });
-  consumerListeners.push(showConsumerList);
+  consumerListeners.push(showConsumerList, showConsumerAlert);
+  // The alert belongs on the first screen, so its first poll does not wait for the timer.
+  onCluster(() => {
+    if (consumerList === null && !document.hidden) pollForAlert();
+  });
   onFragment((fragment) => {
     if (parseConsumerName(fragment) !== '') expandConsumerList(true);
   });
-  setInterval(pollIfShown, CONSUMERS_POLL_MS);
+  setInterval(pollIfVisible, CONSUMERS_POLL_MS);
 }

@@ -5,6 +5,8 @@ import { counted, duration, number, shortened } from '../format.js';
 
 /** Nodes count a backlog, and the messages of a reset, up to this number. */
 const COUNT_MAX = 100_000;
+/** A consumer stops at this number of dead letters. */
+const DEAD_MAX = 10_000;
 /** A consumer with this lag is behind. Less is normal while workers keep up. */
 const BEHIND_MS = 10_000;
 
@@ -42,12 +44,17 @@ export function describeSelection({ tags, orderBy }, lengthMax = 120) {
   return `${filter === '' ? 'All messages' : `Tagged ${shortened(filter, lengthMax)}`}${order}`;
 }
 
+/** Any other limit than that of dead letters is shown in the node's words. @param {string} reason @param {number} dead */
+function describeStop(reason, dead) {
+  if (dead < DEAD_MAX)
+    return `Stopped: ${reason.replace(/\d{4,}/g, (digits) => number(Number(digits)))}.`;
+  return `Stopped at ${counted(dead, 'dead letter')}: nothing is delivered until some are retried or discarded.`;
+}
+
 /** Empty if there is nothing to warn about. @param {ConsumerStatus} consumer */
 export function describeWarnings({ stopped, dead, skipped }) {
   const warnings = [
-    stopped === undefined
-      ? ''
-      : `Stopped at ${counted(dead, 'dead letter')}: nothing is delivered until some are retried or discarded.`,
+    stopped === undefined ? '' : describeStop(stopped, dead),
     skipped === 0 ? '' : `Retention has skipped ${counted(skipped, 'message')}.`,
   ];
   return warnings.join(' ').trim();

@@ -15,9 +15,9 @@ import {
   reloadConsumers,
 } from '../../data/consumer-monitor.js';
 import { pauseOrResume } from '../../data/consumers.js';
-import { findObstacle } from '../../data/rights.js';
+import { findObstacle, findReplayObstacle } from '../../data/rights.js';
 import { createChart } from '../chart.js';
-import { byId, element, inputById, setData, setText } from '../dom.js';
+import { byId, element, inputById, setChildren, setData, setText } from '../dom.js';
 import { disableFor, reportOutcome, showObstacle } from '../forbidden.js';
 import { number, shortened } from '../format.js';
 import { closePanel } from '../panel.js';
@@ -29,9 +29,9 @@ import {
   formatLag,
   listBadges,
 } from './consumer-status.js';
-import { DeadLetterList } from './dead-letters.js';
 import { OutcomeNote } from './outcome-note.js';
-import { ResetDialog } from './reset-dialog.js';
+import { PendingList } from './pending-list.js';
+import { PositionDialog } from './position-dialog.js';
 
 /** Consumer names have at most this length. */
 const NAME_LENGTH_MAX = 100;
@@ -42,8 +42,8 @@ const UNREPORTED = '–';
 
 /** Empty while the log is shown. */
 let viewedName = '';
-/** @type {DeadLetterList | null} */
-let viewedLetters = null;
+/** It keeps its search and its page during a visit to the log. @type {PendingList | null} */
+let viewedPending = null;
 let isPausing = false;
 /** A success is shown until the consumer is paused, resumed or deleted. */
 const consumerOutcome = new OutcomeNote(byId('consumer-outcome'));
@@ -135,12 +135,15 @@ function showConsumerControls(consumer) {
   const obstacle =
     consumer?.paused === undefined
       ? { text: 'This node runs an older version without pause and reset.' }
-      : findObstacle('Pausing, resuming or resetting', 'API_TOKEN');
+      : findObstacle('Pausing, resuming, replaying or resetting', 'API_TOKEN');
   byId('consumer-actions').hidden = consumer === undefined;
   setText(byId('consumer-pause'), consumer?.paused ? 'Resume' : 'Pause');
   byId('consumer-pause').classList.toggle('quiet', consumer?.paused !== true);
   for (const id of ['consumer-pause', 'consumer-reset']) disableFor(inputById(id), obstacle);
-  showObstacle(byId('consumer-obstacle'), consumer === undefined ? null : obstacle);
+  const toReplay = obstacle ?? findReplayObstacle();
+  disableFor(inputById('consumer-replay'), toReplay);
+  byId('consumer-replay').classList.toggle('quiet', consumer?.paused === true);
+  showObstacle(byId('consumer-obstacle'), consumer === undefined ? null : toReplay);
 }
 
 function showConsumer() {
@@ -154,12 +157,21 @@ function showConsumer() {
   });
   byId('consumer-badges').replaceChildren(...badges);
   byId('consumer-body').hidden = consumer === undefined;
-  if (consumer === undefined) return;
+  if (consumer === undefined) {
+    // It may be created again with another `orderBy`.
+    viewedPending = null;
+    return;
+  }
   setText(byId('consumer-warning'), describeWarnings(consumer));
   showTerms(byId('consumer-figures'), listFigures(consumer));
   showTerms(byId('consumer-settings'), listSettings(consumer));
   refreshConsumerCharts();
-  viewedLetters?.refresh();
+  if (viewedPending?.name !== viewedName) {
+    const onReplayKey = (/** @type {string} */ key) => openPositionDialog('replay', key);
+    viewedPending = new PendingList(viewedName, byId('consumer-dead-title'), onReplayKey);
+  }
+  setChildren(byId('consumer-dead'), [viewedPending.root]);
+  viewedPending.refresh();
 }
 
 function refreshConsumerCharts() {
@@ -174,8 +186,7 @@ function switchView(name) {
   byId('log').hidden = !isLog;
   byId('skip').hidden = !isLog;
   byId('consumer').hidden = isLog;
-  viewedLetters = isLog ? null : new DeadLetterList(name, byId('consumer-dead-title'));
-  byId('consumer-dead').replaceChildren(viewedLetters?.root ?? '');
+  byId('consumer-dead').replaceChildren();
   setText(byId('consumer-title'), shortened(name, NAME_LENGTH_MAX));
   consumerOutcome.clear();
   // On a phone the panel would cover the view.
@@ -200,18 +211,24 @@ async function togglePause() {
   isPausing = false;
 }
 
+/** @param {'replay' | 'reset'} action @param {string} [key] the key to replay */
+function openPositionDialog(action, key = '') {
+  new PositionDialog(viewedName, action, key, async (outcome, kind) => {
+    setData(consumerOutcome.root, 'kind', kind);
+    setText(consumerOutcome.root, outcome);
+    consumerOutcome.keepWhile(findConsumer(viewedName)?.paused);
+    consumerOutcome.root.scrollIntoView({ block: 'nearest' });
+    viewedPending?.clearOutcome();
+    await reloadConsumers();
+    viewedPending?.reload();
+  });
+}
+
 export function startConsumerView() {
   byId('consumer-charts').append(...consumerCharts.map(({ root }) => root));
   byId('consumer-pause').addEventListener('click', togglePause);
-  byId('consumer-reset').addEventListener('click', () => {
-    new ResetDialog(viewedName, (outcome, kind) => {
-      setData(consumerOutcome.root, 'kind', kind);
-      setText(consumerOutcome.root, outcome);
-      consumerOutcome.keepWhile(findConsumer(viewedName)?.paused);
-      viewedLetters?.clearOutcome();
-      reloadConsumers();
-    });
-  });
+  byId('consumer-replay').addEventListener('click', () => openPositionDialog('replay'));
+  byId('consumer-reset').addEventListener('click', () => openPositionDialog('reset'));
   consumerListeners.push(showConsumer);
   onCluster(() => {
     if (viewedName === '') return;

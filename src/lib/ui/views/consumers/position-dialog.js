@@ -1,10 +1,10 @@
-/** The dialog that resets a consumer. Its button is enabled only while it shows the effect of the chosen position. */
+/** The dialog that replays or resets a consumer. Its button is enabled only while it shows the effect of the chosen position. */
 
-/** @import { ResetPreview } from '../../data/responses.d.ts' */
+/** @import { PositionPreview } from '../../data/responses.d.ts' */
 import { newKey, ResponseError } from '../../data/api.js';
 import { health, logStart } from '../../data/cluster.js';
 import { findConsumer } from '../../data/consumer-monitor.js';
-import { previewReset, resetConsumer } from '../../data/consumers.js';
+import { previewPosition, replayOrReset, supportsReplay } from '../../data/consumers.js';
 import { throttled } from '../../data/throttle.js';
 import { resolveTypedTime } from '../../data/typed-time.js';
 import { openConfirmation } from '../confirmation.js';
@@ -26,65 +26,92 @@ function countMessages(count) {
   return `${formatCount(count)} message${count === 1 ? '' : 's'}`;
 }
 
-/** @param {ResetPreview} preview */
+/** @param {PositionPreview} preview */
 function describeDeadLetters({ from, dropped }) {
   if (dropped === 0) return 'Its dead letters are delivered again.';
   if (from > (health?.length ?? from)) return 'Its dead letters are dropped.';
   return `Dead letters before seq ${number(from)} are dropped; the others are delivered again.`;
 }
 
-/**
- * The first line is the headline: the loss if there is one, and otherwise the replay.
- * @param {string} name @param {ResetPreview} preview @param {string | undefined} since the typed time
- */
-function describePreview(name, preview, since) {
-  const { from, replayed, dropped } = preview;
-  const consumer = findConsumer(name);
+/** @param {number} from @param {string | undefined} since the typed time */
+function describeTarget(from, since) {
   const time =
-    since === undefined
-      ? ''
-      : `, the first since ${zonedTime.format(resolveTypedTime(since, Date.now()))}`;
-  const [headline, ...details] = [
-    dropped === 0 ? '' : `Warning: ${countMessages(dropped)} will be skipped unfinished.`,
-    dropped > 0 && replayed === 0 ? '' : `${countMessages(replayed)} will be delivered again.`,
-    `The consumer ${consumer?.paused ? 'stays paused, and then ' : ''}continues at seq ${number(from)}${time}.`,
-    consumer?.dead ? describeDeadLetters(preview) : '',
-    consumer?.orderBy ? 'With orderBy, the counts can be estimates.' : '',
-  ].filter(Boolean);
-  return `${headline}\n${details.join(' ')}`;
+    since && `, the first since ${zonedTime.format(resolveTypedTime(since, Date.now()))}`;
+  return `seq ${number(from)}${time ?? ''}`;
 }
 
-export class ResetDialog {
+/**
+ * The first sentence is the headline: the loss if there is one.
+ * @param {string} name @param {PositionPreview} preview @param {Record<string, string>} target
+ */
+function describeReset(name, preview, { since }) {
+  const { from, replayed, dropped = 0 } = preview;
+  const consumer = findConsumer(name);
+  return [
+    dropped === 0 ? '' : `Warning: ${countMessages(dropped)} will be skipped unfinished.`,
+    dropped > 0 && replayed === 0 ? '' : `${countMessages(replayed)} will be delivered again.`,
+    `The consumer ${consumer?.paused ? 'stays paused, and then ' : ''}continues at ${describeTarget(from, since)}.`,
+    consumer?.dead ? describeDeadLetters(preview) : '',
+    dropped > 0 && supportsReplay() ? 'To keep the unfinished messages, use Replay instead.' : '',
+    consumer?.orderBy && !supportsReplay() ? 'With orderBy, the counts can be estimates.' : '',
+  ];
+}
+
+/** @param {string} name @param {PositionPreview} preview @param {Record<string, string>} target */
+function describeReplay(name, { from, replayed }, { since, key }) {
+  return [
+    `${countMessages(replayed)}${key ? ` of ${key}` : ''} will be delivered again.`,
+    `The replay starts at ${describeTarget(from, since)}.`,
+    'It includes dead letters and snoozed messages from there on. Nothing is dropped.',
+    findConsumer(name)?.paused ? 'The consumer stays paused.' : '',
+  ];
+}
+
+const POSITION_ACTIONS = {
+  replay: { label: 'Replay', describe: describeReplay },
+  reset: { label: 'Reset', describe: describeReset },
+};
+
+export class PositionDialog {
   #name;
+  #action;
   #onEnd;
   #failure = element('p', { class: 'note', role: 'alert', 'data-kind': 'bad' });
-  /** The preview of the current input; null while there is none. @type {ResetPreview | null} */
+  /** The preview of the current input; null while there is none. @type {PositionPreview | null} */
   #preview = null;
   /** Counts the changes of the input, to detect stale previews. */
   #changes = 0;
   /**
    * The last request for the current input. It is sent again unchanged, so that it takes effect once.
-   * @type {{body: Parameters<typeof resetConsumer>[1], key: string} | null}
+   * @type {{body: Parameters<typeof replayOrReset>[2], key: string} | null}
    */
   #request = null;
   #isSending = false;
   #requestPreview = throttled(PREVIEW_THROTTLE_MS, () => this.#loadPreview());
   #parts;
 
-  /** @param {string} name @param {(outcome: string, kind: 'bad' | '') => void} onEnd */
-  constructor(name, onEnd) {
+  /**
+   * @param {string} name @param {'replay' | 'reset'} action @param {string} orderKey the key to replay; empty for all
+   * @param {(outcome: string, kind: 'bad' | '') => void} onEnd
+   */
+  constructor(name, action, orderKey, onEnd) {
     this.#name = name;
+    this.#action = action;
+    const { label } = POSITION_ACTIONS[action];
     this.#onEnd = onEnd;
     const fields = /** @type {HTMLTemplateElement} */ (byId('reset-fields')).content.cloneNode(
       true,
     );
-    this.#parts = openConfirmation(`Reset ${name}`, [fields, this.#failure], 'Reset', () =>
+    this.#parts = openConfirmation(`${label} ${name}`, [fields, this.#failure], label, () =>
       this.#send(),
     );
     const { dialog, form } = this.#parts;
+    for (const part of form.querySelectorAll(`[data-only]:not([data-only="${action}"])`))
+      part.remove();
+    if (action === 'replay') this.#prepareReplay(orderKey);
     form.addEventListener('input', ({ target }) => {
       const field = /** @type {HTMLInputElement} */ (target);
-      if (field.type === 'text') this.#field('target').value = field.name;
+      if (field.name === 'since' || field.name === 'seq') this.#field('target').value = field.name;
       this.#invalidate();
     });
     const timer = setInterval(this.#requestPreview, PREVIEW_REFRESH_MS);
@@ -97,7 +124,27 @@ export class ResetDialog {
     return /** @type {HTMLInputElement} */ (this.#parts.form.elements.namedItem(name));
   }
 
+  /** @param {string} orderKey */
+  #prepareReplay(orderKey) {
+    const orderBy = findConsumer(this.#name)?.orderBy ?? null;
+    this.#parts.submit.classList.remove('danger');
+    byId('replay-key').hidden = orderBy === null;
+    this.#field('key').placeholder = `${orderBy}…, or empty for all keys`;
+    this.#field('key').value = orderKey;
+    // A hasty confirmation must not repeat the whole log.
+    this.#field('target').value = 'since';
+    this.#field('since').value = '1h';
+    /** @type {HTMLElement} */ (this.#parts.form.querySelector(':checked')).focus();
+  }
+
+  /** Empty for all keys. */
+  get #orderKey() {
+    return this.#action === 'replay' ? this.#field('key').value.trim() : '';
+  }
+
   #invalidate() {
+    // A node rejects new idempotency keys for a replay of one key.
+    byId('new-keys').hidden = this.#orderKey !== '';
     this.#changes += 1;
     this.#request = null;
     setText(this.#failure, '');
@@ -122,20 +169,26 @@ export class ResetDialog {
     if (!this.#parts.dialog.open) return;
     const target = this.#readTarget();
     if (typeof target === 'string') return this.#show(null, target);
+    const prefix = findConsumer(this.#name)?.orderBy ?? '';
+    if (this.#orderKey !== '') target.key = this.#orderKey;
+    if (target.key?.startsWith(prefix) === false)
+      return this.#show(null, `Enter a whole key, which begins with "${prefix}".`);
     const changes = this.#changes;
-    const result = await previewReset(this.#name, target).catch(
+    const result = await previewPosition(this.#name, this.#action, target).catch(
       (/** @type {Error} */ error) => error,
     );
     if (changes !== this.#changes || !this.#parts.dialog.open) return;
     if (!(result instanceof Error)) {
-      const text = describePreview(this.#name, result, target.since);
-      this.#show(result, text, result.dropped > 0 ? 'bad' : '');
+      const [headline, ...details] = POSITION_ACTIONS[this.#action]
+        .describe(this.#name, result, target)
+        .filter(Boolean);
+      this.#show(result, `${headline}\n${details.join(' ')}`, result.dropped ? 'bad' : '');
     } else if (result instanceof ResponseError && result.message.includes("'since' must"))
       this.#show(null, `This is not a valid time. ${TIME_HINT}`, 'bad');
     else this.#show(null, `Cannot count the messages: ${result.message}`, 'bad');
   }
 
-  /** @param {ResetPreview | null} preview @param {string} text @param {'bad' | ''} [kind] */
+  /** @param {PositionPreview | null} preview @param {string} text @param {'bad' | ''} [kind] */
   #show(preview, text, kind = '') {
     const note = byId('reset-preview');
     // Screen readers announce the effect of an input, but not each renewal.
@@ -154,14 +207,18 @@ export class ResetDialog {
     if (this.#preview === null || this.#isSending) return;
     // A relative time is sent as the seq that the user has seen.
     const from = this.#field('target').value === 'end' ? 'end' : this.#preview.from;
-    this.#request ??= { body: { from, newKeys: this.#field('newKeys').checked }, key: newKey() };
+    const scope =
+      this.#orderKey === '' ? { newKeys: this.#field('newKeys').checked } : { key: this.#orderKey };
+    this.#request ??= { body: { from, ...scope }, key: newKey() };
     const { body, key } = this.#request;
     this.#isSending = true;
     try {
-      await resetConsumer(this.#name, body, key);
+      await replayOrReset(this.#name, this.#action, body, key);
       this.#parts.dialog.close();
       const position = body.from === 'end' ? 'the end of the log' : `seq ${number(body.from)}`;
-      this.#onEnd(`Reset to ${position}.`, '');
+      const outcome =
+        this.#action === 'reset' ? 'Reset to' : `Replaying ${body.key ?? 'all messages'} from`;
+      this.#onEnd(`${outcome} ${position}.`, '');
     } catch (error) {
       this.#showFailure(/** @type {Error} */ (error));
     }
@@ -173,9 +230,11 @@ export class ResetDialog {
     const isRejected = error instanceof ResponseError && error.status < 500;
     // The next attempt may need another seq, for example after a trim.
     if (isRejected) this.#request = null;
-    const text = `The reset ${isRejected ? 'failed' : 'is not confirmed'}: ${error.message}.`;
+    const text = `The ${this.#action} ${isRejected ? 'failed' : 'is not confirmed'}: ${error.message}.`;
     if (!this.#parts.dialog.open) return this.#onEnd(text, 'bad');
-    const advice = isRejected ? '' : ' Pressing Reset again is safe: it takes effect once.';
+    const advice = isRejected
+      ? ''
+      : ` Pressing ${POSITION_ACTIONS[this.#action].label} again is safe: it takes effect once.`;
     setText(this.#failure, text + advice);
   }
 }

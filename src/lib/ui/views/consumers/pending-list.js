@@ -1,0 +1,269 @@
+/** The pending messages of a consumer, a page at a time, with buttons to retry or discard them. */
+
+/** @import { PendingMessage, PendingQuery } from '../../data/responses.d.ts' */
+/** @import { Obstacle } from '../../data/rights.js' */
+import { findConsumer, reloadConsumers } from '../../data/consumer-monitor.js';
+import {
+  ALL_DEAD,
+  discardIfUnchanged,
+  discardOldest,
+  retryPending,
+  selectsAllDead,
+  supportsReplay,
+} from '../../data/consumers.js';
+import { PENDING_PAGE_SIZE, PendingPages } from '../../data/pending-pages.js';
+import { findObstacle, findReplayObstacle } from '../../data/rights.js';
+import { openConfirmation } from '../confirmation.js';
+import { element, setChildren, setText, smallButton } from '../dom.js';
+import { disableFor, reportOutcome, showObstacle } from '../forbidden.js';
+import { counted, number } from '../format.js';
+import { OutcomeNote } from './outcome-note.js';
+import { PendingRow } from './pending-row.js';
+import { PENDING_STATES, PendingSearch } from './pending-search.js';
+
+/** One note for both kinds of buttons. @param {Obstacle | null} toRetry @param {Obstacle | null} toDiscard */
+function combineObstacles(toRetry, toDiscard) {
+  if (toDiscard === null) return toRetry;
+  if (!toDiscard.isToken) return findObstacle('Retrying or discarding', 'API_TOKEN');
+  return { ...toDiscard, text: `Retrying needs the API_TOKEN. ${toDiscard.text}` };
+}
+
+/** A node reports a total only for all dead letters. @param {PendingPages} pages @param {number} dead */
+function summarizePages({ query, messages, problem, page, hasNext }, dead) {
+  if (selectsAllDead(query)) {
+    // Earlier pages may have shrunk since they were shown.
+    const pages = Math.max(Math.ceil(dead / PENDING_PAGE_SIZE), hasNext ? page + 1 : page);
+    const part = pages > 1 ? `, oldest first; page ${page} of ${pages}` : '';
+    return dead === 0 ? 'No dead letters.' : `${counted(dead, 'dead letter')}${part}.`;
+  }
+  if (messages === null) return problem === '' ? 'Loading.' : '';
+  const noun = query.state === '' ? 'pending message' : PENDING_STATES[query.state].noun;
+  const filter = query.tags.map((all) => all.join(' and ')).join(', or ');
+  const scope = `${query.key && ` of ${query.key}`}${filter && ` tagged ${filter}`}`;
+  if (page > 1 || hasNext) return `Page ${page} of the ${noun}s${scope}, oldest first.`;
+  return `${messages.length === 0 ? `No ${noun}s` : counted(messages.length, noun)}${scope}.`;
+}
+
+/** Explains why messages are blocked, or are missing from the list. @param {PendingPages} pages @param {string} name */
+function explainBacklog({ query, messages }, name) {
+  const [first, second] = messages ?? [];
+  if (second?.state === 'blocked' && first.state !== 'blocked')
+    return `The blocked messages wait until message ${number(first.seq)} is acknowledged or discarded.`;
+  const consumer = findConsumer(name);
+  if (messages === null || !consumer?.backlog) return '';
+  if (first !== undefined && query.key === '' && consumer.orderBy !== null)
+    return 'Select a key to see the messages that wait behind it.';
+  return first === undefined && query.state === ''
+    ? 'Messages that wait for their first delivery are not listed.'
+    : '';
+}
+
+export class PendingList {
+  #heading;
+  #orderBy;
+  #pages;
+  #search;
+  #summary = element('p', '');
+  #hint = element('p', 'note');
+  #obstacle = element('p', 'note');
+  #outcome = new OutcomeNote(element('p', { class: 'note', role: 'status' }));
+  #problem = element('p', { class: 'note', 'data-kind': 'bad' });
+  #list = element('ul', 'dead-letters');
+  #retryAll = smallButton('Retry all', () => this.#retry(null));
+  #discardAll = smallButton('Discard all', () => this.#confirmDiscard(null));
+  #replayKey;
+  #clearSearch = smallButton('Clear search', () => this.#searchFor(''));
+  #previous = smallButton('Previous', () => this.#pages.turnBack());
+  #next = smallButton('Next', () => this.#pages.turnForward());
+  /** @type {PendingRow[]} */
+  #rows = [];
+
+  /**
+   * @param {string} name @param {HTMLElement} heading gets the focus when a button is about to be removed
+   * @param {(key: string) => void} [onReplayKey] without it, the list has only dead letters and no search
+   */
+  constructor(name, heading, onReplayKey) {
+    const { orderBy = null, dead, delayed } = findConsumer(name) ?? {};
+    this.name = name;
+    this.#heading = heading;
+    this.#orderBy = orderBy;
+    /** @type {PendingQuery} */
+    const query = onReplayKey && dead === 0 && delayed ? { ...ALL_DEAD, state: '' } : ALL_DEAD;
+    this.#pages = this.#createPages(query);
+    this.#search =
+      onReplayKey &&
+      new PendingSearch(orderBy, query, (selected) => {
+        this.#pages = this.#createPages(selected);
+        this.#outcome.clear();
+        this.refresh();
+      });
+    this.#replayKey = smallButton('Replay key…', () => onReplayKey?.(this.#pages.query.key));
+    const actions = element(
+      'p',
+      'operations',
+      this.#retryAll,
+      this.#discardAll,
+      this.#replayKey,
+      this.#clearSearch,
+    );
+    const head = element(
+      'div',
+      'pending-head',
+      element('div', '', this.#summary, this.#hint),
+      actions,
+    );
+    for (const button of [this.#previous, this.#next])
+      button.addEventListener('click', () => heading.focus());
+    const pager = element('p', 'operations', this.#previous, this.#next);
+    const notes = [this.#obstacle, this.#outcome.root, this.#problem];
+    this.root = element(
+      'div',
+      'pending-list',
+      this.#search?.root ?? '',
+      head,
+      ...notes,
+      this.#list,
+      pager,
+    );
+  }
+
+  get #deadCount() {
+    return findConsumer(this.name)?.dead ?? 0;
+  }
+
+  get #isSearchable() {
+    return this.#search !== undefined && supportsReplay();
+  }
+
+  /** @param {PendingQuery} query */
+  #createPages(query) {
+    return new PendingPages(this.name, query, () => this.refresh());
+  }
+
+  /** @param {string} text */
+  #searchFor(text) {
+    this.#search?.search(text);
+    this.#heading.focus();
+  }
+
+  clearOutcome() {
+    this.#outcome.clear();
+  }
+
+  reload() {
+    this.#pages.invalidate();
+  }
+
+  refresh() {
+    // A failover can lead to an older master.
+    if (!this.#isSearchable && !selectsAllDead(this.#pages.query))
+      return this.#search?.showAllDead();
+    const pages = this.#pages;
+    this.#outcome.clearIfOutdated(this.#deadCount);
+    setText(this.#summary, summarizePages(pages, this.#deadCount));
+    setText(this.#hint, this.#isSearchable ? explainBacklog(pages, this.name) : '');
+    setText(this.#problem, pages.problem && `Cannot list them: ${pages.problem}`);
+    this.#showRows();
+    this.#showControls();
+    pages.fetchIfOutdated();
+  }
+
+  /** Rows that remain are kept, so that their buttons keep the focus. */
+  #showRows() {
+    const { messages, problem } = this.#pages;
+    // The old rows stay during a search, so that the view does not scroll.
+    this.#list.inert = messages === null && problem === '';
+    if (this.#list.inert) return;
+    this.#rows = (messages ?? []).map(
+      (message) => this.#rows.find((row) => row.shows(message)) ?? this.#createRow(message),
+    );
+    for (const row of this.#rows) row.refreshDueTime();
+    setChildren(
+      this.#list,
+      this.#rows.map(({ root }) => root),
+    );
+  }
+
+  #showControls() {
+    const { query, page, hasNext } = this.#pages;
+    if (this.#search) this.#search.root.hidden = !this.#isSearchable;
+    this.#retryAll.hidden = this.#deadCount < 2 || !selectsAllDead(query);
+    this.#discardAll.hidden = this.#retryAll.hidden;
+    this.#replayKey.hidden = query.key === '';
+    this.#clearSearch.hidden = query.key === '' && query.tags.length === 0;
+    this.#previous.hidden = page === 1;
+    this.#next.hidden = !hasNext;
+    const toRetry = findObstacle('Retrying', 'API_TOKEN');
+    const toDiscard = findObstacle('Discarding', 'APPEND_TOKEN');
+    for (const { retry, discard } of [
+      ...this.#rows,
+      { retry: this.#retryAll, discard: this.#discardAll },
+    ]) {
+      disableFor(retry, toRetry);
+      disableFor(discard, toDiscard);
+    }
+    disableFor(this.#replayKey, findReplayObstacle());
+    const hasActions = this.#rows.some((row) => row.hasActions);
+    showObstacle(this.#obstacle, hasActions ? combineObstacles(toRetry, toDiscard) : null);
+  }
+
+  /** @param {PendingMessage} message */
+  #createRow(message) {
+    return new PendingRow(message, this.#orderBy, {
+      onRetry: () => this.#retry(message),
+      onDiscard: () => this.#confirmDiscard(message),
+      onTag: this.#isSearchable ? (tag) => this.#searchFor(tag) : null,
+    });
+  }
+
+  /** @param {PendingMessage | null} message null for all dead letters */
+  #retry(message) {
+    this.#change('The retry', async () => {
+      return `Retried ${counted(await retryPending(this.name, message), 'message')}.`;
+    });
+  }
+
+  /** @param {PendingMessage | null} message null for all dead letters */
+  #confirmDiscard(message) {
+    const count = message === null ? this.#deadCount : 1;
+    const what =
+      message === null ? counted(count, 'dead letter') : `message ${number(message.seq)}`;
+    const effect = `A discarded message counts as acknowledged. It stays in the log, but only a replay or a reset delivers it to ${this.name} again.`;
+    const { dialog } = openConfirmation(
+      `Discard ${what}?`,
+      [element('p', '', effect)],
+      'Discard',
+      () => {
+        dialog.close();
+        this.#change('Discarding', () => this.#discard(message, count));
+      },
+    );
+  }
+
+  /** @param {PendingMessage | null} message @param {number} count */
+  async #discard(message, count) {
+    if (message !== null) {
+      const what = `message ${number(message.seq)}`;
+      if (await discardIfUnchanged(this.name, message)) return `Discarded ${what}.`;
+      const change =
+        message.state === 'dead' ? 'was retried, reset or discarded' : 'changed its state';
+      throw new Error(`${what} ${change} meanwhile. Nothing was changed.`);
+    }
+    let discarded = 0;
+    for await (const size of discardOldest(this.name, count)) {
+      discarded += size;
+      setText(this.#outcome.root, `Discarding: ${number(discarded)} of ${number(count)}.`);
+    }
+    return `Discarded ${counted(discarded, 'message')}.`;
+  }
+
+  /** @param {string} what @param {() => Promise<string>} request */
+  async #change(what, request) {
+    this.#heading.focus({ preventScroll: true });
+    this.#outcome.clear();
+    await reportOutcome(this.#outcome.root, what, request);
+    await reloadConsumers();
+    this.#outcome.keepWhile(this.#deadCount);
+    this.reload();
+  }
+}

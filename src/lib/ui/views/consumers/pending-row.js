@@ -1,0 +1,126 @@
+/** Renders one pending message: its state, times, key and tags, an excerpt of its text, and its error. */
+
+/** @import { PendingMessage } from '../../data/responses.d.ts' */
+import { cutExcerpt } from '../../data/message-cache.js';
+import { element, setText, smallButton } from '../dom.js';
+import { counted, duration, formatTime, number, shortened } from '../format.js';
+import { showMessage } from '../log/row.js';
+import { showExcerpt } from '../message-text.js';
+import { PENDING_STATES } from './pending-search.js';
+
+/** The number of characters shown of a message, and of a collapsed error. */
+const PENDING_TEXT_LENGTH = 200;
+/** The number of lines shown of a collapsed error. */
+const ERROR_LINES_SHOWN = 3;
+
+/** A long error is collapsed, and has a button that expands it. @param {string} error */
+function createErrorNote(error) {
+  const whole = error.trimEnd() || 'no error was reported';
+  const lines = whole.split('\n');
+  const head = lines.slice(0, ERROR_LINES_SHOWN).join('\n');
+  const collapsed = shortened(head === whole ? whole : `${head}…`, PENDING_TEXT_LENGTH);
+  const text = element('bdi', 'dead-error', collapsed);
+  const note = element('p', { class: 'note', 'data-kind': 'bad' }, text);
+  if (collapsed === whole) return note;
+  let isExpanded = false;
+  const toggle = smallButton('Show the whole error', () => {
+    isExpanded = !isExpanded;
+    setText(text, isExpanded ? whole : collapsed);
+    setText(toggle, isExpanded ? 'Collapse the error' : 'Show the whole error');
+  });
+  toggle.className = 'link';
+  note.append(toggle);
+  return note;
+}
+
+/** @typedef {{onRetry: () => void, onDiscard: () => void, onTag: ((tag: string) => void) | null}} PendingActions */
+
+/** @param {string[]} tags @param {string | null} orderBy @param {PendingActions['onTag']} onTag */
+function createTagList(tags, orderBy, onTag) {
+  // The route `dead` does not report the key.
+  const key = tags.find((tag) => orderBy !== null && tag.startsWith(orderBy));
+  const chips = tags.map((tag) => {
+    const classes = tag === key ? 'tag order-key' : 'tag';
+    if (onTag === null) return element('bdi', classes, tag);
+    const title = `Show the pending messages with this ${tag === key ? 'key' : 'tag'}`;
+    const chip = element('button', { class: classes, type: 'button', dir: 'auto', title }, tag);
+    chip.addEventListener('click', () => onTag(tag));
+    return chip;
+  });
+  return element('p', 'chips', ...chips);
+}
+
+/** @param {PendingMessage} pending */
+function createPendingHead({ seq, state, attempt, time }) {
+  const { label, tone } = PENDING_STATES[state];
+  const badge = element(
+    'span',
+    { class: 'consumer-state', 'data-tone': tone },
+    label.toLowerCase(),
+  );
+  const title = element('button', { class: 'link', type: 'button' }, `Message ${number(seq)}`);
+  title.addEventListener('click', () => showMessage(seq));
+  const head = element('p', '', badge, ' ', title);
+  if (attempt > 0) head.append(', ', element('span', 'attempts', counted(attempt, 'attempt')));
+  if (time !== undefined)
+    head.append(
+      ', ',
+      element('time', { datetime: time }, `appended ${formatTime(new Date(time))}`),
+    );
+  return head;
+}
+
+export class PendingRow {
+  #pending;
+  #due = element('b', 'due');
+
+  /** @param {PendingMessage} pending @param {string | null} orderBy @param {PendingActions} actions */
+  constructor(pending, orderBy, { onRetry, onDiscard, onTag }) {
+    const { seq, state, dueAt, error, message, tags = [] } = pending;
+    this.#pending = pending;
+    this.retry =
+      state === 'dead'
+        ? smallButton('Retry', onRetry, `Retry message ${seq}`)
+        : smallButton('Retry now', onRetry, `Retry now: message ${seq}`);
+    this.discard = smallButton('Discard', onDiscard, `Discard message ${seq}`);
+    this.hasActions = state !== 'in-flight' && state !== 'blocked';
+    this.retry.hidden = state === 'ready';
+    const head = createPendingHead(pending);
+    if (dueAt !== undefined) head.append(', ', this.#due);
+    const excerpt = element('p', 'excerpt', '(not readable on this node)');
+    if (message !== undefined)
+      showExcerpt(
+        excerpt,
+        cutExcerpt({ text: message, length: message.length }, 0),
+        PENDING_TEXT_LENGTH,
+      );
+    const details = [createTagList(tags, orderBy, onTag), excerpt];
+    if (error || state === 'dead') details.push(createErrorNote(error ?? ''));
+    this.root = element(
+      'li',
+      '',
+      head,
+      ...(this.hasActions ? [this.retry, ...details, this.discard] : details),
+    );
+  }
+
+  /** @param {PendingMessage} pending */
+  shows({ seq, id, state, dueAt, time }) {
+    const own = this.#pending;
+    return (
+      own.seq === seq &&
+      own.id === id &&
+      own.state === state &&
+      own.dueAt === dueAt &&
+      own.time === time
+    );
+  }
+
+  refreshDueTime() {
+    if (this.#pending.dueAt === undefined) return;
+    const dueAt = new Date(this.#pending.dueAt);
+    const seconds = Math.ceil((dueAt.getTime() - Date.now()) / 1000);
+    const wait = seconds > 0 ? `in ${duration(seconds * 1000).replace('.0 ', ' ')}` : 'now';
+    setText(this.#due, `due ${wait} (${formatTime(dueAt)})`);
+  }
+}
