@@ -1722,6 +1722,10 @@ paths:
           in: header
           description: The percent-encoded boot id of a fixed master
           schema: { type: string }
+        - name: Master-Log-Id
+          in: header
+          description: In a master's poll, its percent-encoded log id. A node with a different log reports that, and is not ready.
+          schema: { type: string }
         - name: Master-Stopping
           in: header
           description: The fixed master is shutting down. The node accepts any master that it has not ignored before.
@@ -4291,7 +4295,7 @@ components:
           description: The number of entries truncated since the process started
           $ref: '#/components/schemas/Count'
         stale:
-          description: Present while the node has lost its master or is rejected by it, so that reads may be out of date
+          description: Present while the node has lost its master, is rejected by it or has a different log, so that reads may be out of date
           type: object
           required: [reason]
           properties:

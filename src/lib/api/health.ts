@@ -49,6 +49,8 @@ export function healthRoutes(port: NodePort, nodeId: string, onTimeMs: number | 
 function requireReady(port: NodePort, asMaster: boolean): void {
   const { core, stopping } = port;
   if (core.role === 'master') {
+    const mismatch = core.activeMaster?.logMismatch;
+    if (mismatch) throw new HttpProblem('not-ready', mismatch);
     if (core.isHandingOver)
       throw new HttpProblem(
         'not-ready',
@@ -119,7 +121,9 @@ function masterPart(master: Master, now: number): object {
   const { recoveryReason, fencedBy, waiting } = master;
   const readers = master.readers(now);
   const reason =
-    recoveryReason ?? (master.hasLostVoterMajority ? DISKS_LOST : master.unreachableReason);
+    recoveryReason ??
+    master.logMismatch ??
+    (master.hasLostVoterMajority ? DISKS_LOST : master.unreachableReason);
   return {
     ...(reason === null ? {} : { reason }),
     quorum: master.quorum(),

@@ -84,7 +84,8 @@ function buildRow(
     // Computed from the lengths in this table, because the master's own figure was sampled at
     // another time.
     const isReplica = health === master || tracked !== undefined;
-    const lag = isReplica && master ? Math.max(0, master.length - length) : null;
+    const isOtherLog = health.logId && master?.logId && health.logId !== master.logId;
+    const lag = isReplica && master && !isOtherLog ? Math.max(0, master.length - length) : null;
     const status = tracked?.status ?? health.status;
     const stale = health.role !== 'master' && health.stale;
     const warnings = {
@@ -108,6 +109,7 @@ function summarizeNode(master: MasterHealth | undefined, secondary?: AnyHealth |
   }
   const { status, reason, quorum } = master;
   if (status === 'recovering') return `no appends yet${reason === undefined ? '' : `: ${reason}`}`;
+  if (status === 'read-only' && reason?.startsWith('log-mismatch')) return `no appends: ${reason}`;
   if (master.diskFull) return 'no appends: the disk of the master is full';
   const { available, nodes, required } = quorum;
   const counts = `${available} of ${nodes} nodes are available, ${required} are needed`;

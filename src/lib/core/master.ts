@@ -40,6 +40,7 @@ import { unlessDamaged } from './log/cold-log.ts';
 import { hasTags } from './log/messages.ts';
 import { Replica } from './log/replica.ts';
 import { allowedLagBytes, LogLimit } from './log-limit.ts';
+import { LogMismatch } from './log-mismatch.ts';
 import type {
   CLUSTER_STATUSES,
   ElectedMember,
@@ -50,6 +51,7 @@ import { createIdleService, type MasterService } from './master-service.ts';
 import type { Member } from './member-list.ts';
 import type { Ack, Frame, HeartbeatResponse, Prepare } from './protocol.ts';
 import { majorityOf } from './quorum.ts';
+import { appliedLogId } from './recovery/best-log.ts';
 import { Recovery } from './recovery/recovery.ts';
 import { damageRejection, type Rejection } from './rejection.ts';
 import { Cluster, type Holders, type Quorum, type StreamFailure } from './replication/cluster.ts';
@@ -80,6 +82,7 @@ export class Master extends Role {
   readonly #leadershipChecks: LeadershipChecks;
   readonly #retention: Retention;
   readonly #recovery: Recovery;
+  readonly #mismatch = new LogMismatch((event) => this.#effects.logEvent(event));
   /** This field and `#changes` are null for a fixed master. */
   readonly #member: ElectedMember | null;
   readonly #changes: MemberChanges | null;
@@ -183,6 +186,16 @@ export class Master extends Role {
   get recoveryReason(): string | null {
     if (this.leadership !== null) return null;
     return this.#recovery.failure ?? 'polling the secondaries for the state of their logs';
+  }
+
+  /** Set while a majority of the nodes has a different log; see `LogMismatch`. */
+  get logMismatch(): string | null {
+    return this.#mismatch.reason;
+  }
+
+  /** The log id that this master announces as the cluster's; null during recovery or a mismatch. */
+  get announcedLogId(): string | null {
+    return this.leadership !== null && this.logMismatch === null ? this.logId : null;
   }
 
   /** The number of clients waiting for acks. */
@@ -453,6 +466,7 @@ export class Master extends Role {
     const problem = this.#cluster.validateIdentity(peer, response);
     if (response.logId === this.logId) this.#retention.adoptStart(response.start ?? 1);
     this.#handleHeartbeatOutcome(peer, problem ?? response, false, now);
+    this.#checkLogOf(peer, response);
     this.#onPeerProgress(now);
     return problem === null && !this.#cluster.isIdOfOtherNode(peer, response.nodeId);
   }
@@ -640,6 +654,13 @@ export class Master extends Role {
   }
 
   /** `outcome` is the heartbeat response, or the reason why there is no valid one. */
+  #checkLogOf(peer: Peer, response: HeartbeatResponse): void {
+    peer.reportedLogId = appliedLogId(response);
+    if (this.leadership === null) return;
+    const reported = this.#cluster.members.map(({ reportedLogId }) => reportedLogId);
+    this.#mismatch.checkMembers(this.leadership.logId, reported);
+  }
+
   #handleHeartbeatOutcome(
     peer: Peer,
     outcome: HeartbeatResponse | string,

@@ -24,6 +24,7 @@ import { FEATURES, lacksFeature } from './features.ts';
 import { FollowedMaster } from './followed-master.ts';
 import { Applier } from './log/apply.ts';
 import { Replica } from './log/replica.ts';
+import { LogMismatch } from './log-mismatch.ts';
 import { Master } from './master.ts';
 import { MasterContact } from './master-contact.ts';
 import type { Member, MemberList } from './member-list.ts';
@@ -53,6 +54,7 @@ export class Node extends Role {
   readonly #membership: Membership | null;
   readonly #contact = new MasterContact();
   readonly #followed: FollowedMaster;
+  readonly #mismatch: LogMismatch;
   readonly #reachability: MasterReachability;
   readonly #formerMaster = new FormerMaster();
   #master: Master | null = null;
@@ -71,6 +73,7 @@ export class Node extends Role {
     this.#logEvent = effects.logEvent.bind(effects);
     this.stats = new ElectionStats(this.#logEvent);
     this.#followed = new FollowedMaster(this.#logEvent);
+    this.#mismatch = new LogMismatch(this.#logEvent);
     this.#reachability = new MasterReachability(this.#logEvent);
     this.#applier = new Applier(replica, config.bootId, this.#logEvent);
     this.secondary = new Secondary(config, this.#logEvent, replica, this.#applier);
@@ -165,6 +168,7 @@ export class Node extends Role {
    * accepts appends; see `writeRejection`.
    */
   get notReadyReason(): string | null {
+    if (this.#mismatch.reason !== null) return this.#mismatch.reason;
     return notReadyReason({
       hasSeenMaster: this.hasSeenMaster,
       hasCaughtUp: this.#applier.hasCaughtUp,
@@ -207,6 +211,7 @@ export class Node extends Role {
    * @param joinRejection why the master rejected this node's last announcement; null if it did not
    */
   staleness(now: number, joinRejection: string | null): Staleness | null {
+    if (this.#mismatch.reason !== null) return { reason: this.#mismatch.reason, isRejected: true };
     const { liveMs } = this.#followed;
     if (this.role === 'master' || this.masterSilenceMs(now) < liveMs) return null;
     if (joinRejection !== null)
@@ -292,6 +297,7 @@ export class Node extends Role {
 
   /** Why this node has not become the master while there is none; null if no reason is known. */
   noMasterReason(now: number): string | null {
+    if (this.#timer !== null && this.#mismatch.reason !== null) return this.#mismatch.reason;
     const problem = this.#reachability.errorFor(this.followedMaster(now));
     if (problem !== null) return problem;
     const isFixed = this.#timer === null || this.role === 'reader';
@@ -338,6 +344,8 @@ export class Node extends Role {
       const members = this.#membership && { members: this.#membership.digest };
       return { ...this.secondary.heartbeat(null), ...members };
     }
+    if (this.replica.hasLog && this.role !== 'master')
+      this.#mismatch.checkMaster(this.logId as string, request, now, this.#followed.liveMs);
     const master = this.#followed.checkSender(request, this.replica.ballot, now);
     if (master !== null) return { ...this.secondary.heartbeat(null), master };
     this.#contact.recordSender(request, senderUrl);
@@ -518,6 +526,7 @@ export class Node extends Role {
 
   #becomeMaster(): void {
     this.#timer?.won();
+    this.#mismatch.clear();
     this.stats.recordElected(this.epoch);
     this.#endCampaign(this.#masterInfo(this.#config.nodeId, this.epoch));
   }
@@ -527,6 +536,7 @@ export class Node extends Role {
     if (wasMaster) {
       this.#formerMaster.steppedDown(master, this.#now);
       this.#contact.steppedDown(this.#now);
+      this.#mismatch.reason = master.logMismatch;
     }
     this.#master = null;
     if (wasMaster) this.#handover?.steppedDown();

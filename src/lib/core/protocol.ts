@@ -135,6 +135,8 @@ export interface HeartbeatRequest {
    * master.
    */
   readonly intervalMs?: number;
+  /** In a master's poll: its log id. A node with a different log receives only polls. */
+  readonly masterLogId?: string;
   /** The sender's identity, if it is a fixed master. */
   readonly fixedMaster?: FixedMaster;
   /** Whether the sender is a fixed master that is shutting down, and so may be replaced at once. */

@@ -389,8 +389,10 @@ export class NodeDriver implements NodePort, NodeEffects {
   sendHeartbeat(secondary: number, request: HeartbeatRequest, timeoutMs: number): void {
     const { url } = this.#peer(secondary);
     const master = this.#master;
+    const masterLogId = request.prepare === null ? master.announcedLogId : null;
     const announced = {
       ...request,
+      ...(masterLogId !== null && { masterLogId }),
       ...this.#masterFacts,
       features: FEATURES,
       ...(this.port > 0 && { port: this.port }),

@@ -84,13 +84,17 @@ function parseSenderState(headers: IncomingHttpHeaders): Partial<HeartbeatReques
   return { ...parseFeatures(headers), ...parseMasterPart(headers), ...parseMemberHeaders(headers) };
 }
 
-type MasterPart = Pick<HeartbeatRequest, 'intervalMs' | 'fixedMaster' | 'isStopping'>;
+type MasterPart = Pick<
+  HeartbeatRequest,
+  'intervalMs' | 'fixedMaster' | 'isStopping' | 'masterLogId'
+>;
 
 function masterHeaders(part: MasterPart): Record<string, string> {
-  const { intervalMs, fixedMaster, isStopping } = part;
+  const { intervalMs, fixedMaster, isStopping, masterLogId } = part;
   return {
     ...(intervalMs !== undefined && { 'heartbeat-interval-ms': String(intervalMs) }),
     ...(fixedMaster && fixedMasterHeaders(fixedMaster)),
+    ...(masterLogId && { 'master-log-id': encodeURIComponent(masterLogId) }),
     ...(isStopping && { 'master-stopping': 'true' }),
   };
 }
@@ -108,7 +112,9 @@ function fixedMasterHeaders(master: FixedMaster): Record<string, string> {
 function parseMasterPart(headers: IncomingHttpHeaders): MasterPart {
   const intervalMs = parsePosition(String(headers['heartbeat-interval-ms']));
   const fixedMaster = parseFixedMaster(headers);
+  const masterLogId = decodeName(headers['master-log-id']);
   return {
+    ...(masterLogId !== null && { masterLogId }),
     ...(intervalMs !== null && { intervalMs }),
     ...(fixedMaster !== null && { fixedMaster }),
     ...(headers['master-stopping'] === 'true' && { isStopping: true }),

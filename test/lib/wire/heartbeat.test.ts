@@ -56,6 +56,11 @@ describe('heartbeatHeaders', () => {
       { ...HEADERS, 'master-id': 'm', 'master-secondaries': 'list' },
     ],
     [
+      "a master's poll",
+      { ...poll, masterLogId: 'L/1' },
+      { 'log-poll': 'true', 'master-log-id': 'L%2F1' },
+    ],
+    [
       'a fixed master that is stopping',
       {
         ...prepare,

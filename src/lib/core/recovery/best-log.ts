@@ -20,16 +20,22 @@ export interface OfferedLog {
   readonly length: number;
 }
 
+/** Begins the log id that a restore generates. */
+export const RESTORED_PREFIX = 'restored-';
+
 /**
  * The best of the local log and the logs in `responses`; null if there is no log. Ties go to the
  * local log, which needs no fetch.
  *
  * @param hasCompleteQuorum whether enough complete nodes with this logId have responded
+ * @param isFixed whether the master is fixed. It then prefers its restored log to any other, because the
+ *   log that the restore has replaced is usually longer.
  */
 export function bestLog(
   { logId, log, newestEpochStart: lastBallot, hasLog }: Replica,
   responses: ReadonlyMap<number, HeartbeatResponse>,
   hasCompleteQuorum: (logId: string) => boolean,
+  isFixed = false,
 ): OfferedLog | null {
   const logs = listOfferedLogs(responses);
   if (hasLog) {
@@ -44,6 +50,8 @@ export function bestLog(
     b.length - a.length ||
     rank(a) - rank(b);
   logs.sort(order);
+  if (isFixed && hasLog && logId?.startsWith(RESTORED_PREFIX))
+    logs.sort((a, b) => Number(b.logId === logId) - Number(a.logId === logId));
   return logs.find((offered) => hasCompleteQuorum(offered.logId)) ?? logs[0] ?? null;
 }
 

@@ -307,7 +307,7 @@ export class Recovery {
     const members = this.#members(responses);
     const verdictOn = (logId: string | null) => this.#voters.verdict(members, logId);
     const hasCompleteQuorum = (logId: string) => verdictOn(logId).rule === 'complete-quorum';
-    const best = bestLog(this.#replica, responses, hasCompleteQuorum);
+    const best = bestLog(this.#replica, responses, hasCompleteQuorum, this.#voters.isFixed);
     return { best, verdict: verdictOn(best?.logId ?? null) };
   }
 

@@ -51,6 +51,8 @@ export class Peer {
   url: string;
   /** Whether it is a member; false for a read replica. */
   isMember = false;
+  /** The log in its last heartbeat response; null if it had none. */
+  reportedLogId: string | null = null;
   /** The ballot whose leadership is offered to this peer in the next heartbeat. */
   handoverOffer: Ballot | undefined;
   readonly #context: PeerContext;
