@@ -68,13 +68,13 @@ export async function decide(
   if (typeof decider !== 'function')
     throw new TypeError('the second argument of decide must be a function');
   const range = resolveRange({ tags, readConcern, afterMyWrites: true }, written);
-  let { minSeq } = range;
+  let { minSeq, logId } = range;
 
   const read = async (readScope: CancelScope) => {
     const retries = transport.retries(nodes.urls, readScope, 'decide');
     for (;;) {
       try {
-        const reading = readEntries(transport, nodes, readScope, { ...range, minSeq });
+        const reading = readEntries(transport, nodes, readScope, { ...range, minSeq, logId });
         const entries: Entry[] = [];
         let step = await reading.next();
         for (; !step.done; step = await reading.next()) entries.push(step.value);
@@ -104,6 +104,8 @@ export async function decide(
       if (!(error instanceof ConflictError) || attempts >= maxAttempts) throw error;
       // The next read must include the match. Any other conflict shows that the read node is stale.
       minSeq = error.seq ?? 0;
+      // After a restore, a surviving node may still serve the log of this client's last append.
+      if (error.reason === 'other-log') logId = null;
       if (error.reason !== 'match') nodes.reads.leave(nodes.reads.current);
       await scope.sleep(transport.backoffMs(attempts));
     }

@@ -6,6 +6,7 @@
  */
 import { type ReadConcern, visibleLengthFor } from '../../core/concerns/read-concern.ts';
 import type { CancelScope } from '../cancel-scope.ts';
+import { ProblemError } from '../errors.ts';
 import type { Transport } from '../transport.ts';
 import { fetchPosition, type Position } from './position.ts';
 
@@ -52,7 +53,29 @@ export async function waitForNodeAhead(
       continue;
     }
     if (candidate !== null && isAhead(other, latest, candidate.theirs)) return url;
+    // A node that has survived a restore is not ready, and the restored log may be idle.
+    const mayBeSurvivor = candidate !== null && isOtherLog(other, latest);
+    if (
+      mayBeSurvivor &&
+      (await fetchReadiness(transport, scope, currentUrl)) === false &&
+      (await fetchReadiness(transport, scope, url))
+    )
+      return url;
     candidate = { url, theirs: other };
+  }
+}
+
+/** Whether a node is ready; null if it does not respond. */
+async function fetchReadiness(
+  transport: Transport,
+  scope: CancelScope,
+  url: string,
+): Promise<boolean | null> {
+  try {
+    (await transport.open(scope, url, { path: '/readyz', method: 'HEAD' })).scope.close();
+    return true;
+  } catch (error) {
+    return error instanceof ProblemError && error.status === 503 ? false : null;
   }
 }
 

@@ -40,6 +40,8 @@ export class MasterRouter {
   readonly #signal: AbortSignal | undefined;
   /** The `nodeId` that was last seen at each URL. */
   readonly #ids = new Map<string, string>();
+  /** The log id that was last seen at each URL. */
+  readonly #logIds = new Map<string, string>();
   /** The master if `isKnown`, otherwise a member that forwards to it. */
   #route: AssumedMaster | null = null;
   /** The searches in progress, by whether they accept a forwarding member. */
@@ -66,8 +68,16 @@ export class MasterRouter {
       { path: '/health', headers },
       readHealth,
     );
-    if (this.#urls.includes(url)) this.#ids.set(url, health.nodeId);
+    if (this.#urls.includes(url)) this.#recordIdentity(url, health);
     return health;
+  }
+
+  #recordIdentity(url: string, { nodeId, logId }: Health): void {
+    this.#ids.set(url, nodeId);
+    if (!logId) return;
+    // A restored log may have lower epochs, so the cached route would outrank each of its masters.
+    if ((this.#logIds.get(url) ?? logId) !== logId) this.#route = null;
+    this.#logIds.set(url, logId);
   }
 
   /**
