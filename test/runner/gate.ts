@@ -61,6 +61,8 @@ const RELEASE_ONLY = [
   'test/client/routing/elections.test.ts',
   'test/client/tags-race.test.ts',
   'test/processes/backup/crashes.test.ts',
+  'test/processes/backup/procedures.test.ts',
+  'test/processes/backup/restore-command.test.ts',
   'test/processes/reads/last-without-master.test.ts',
   'test/processes/replication/other-clusters.test.ts',
   'test/processes/replication/reachability.test.ts',

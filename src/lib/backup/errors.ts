@@ -3,7 +3,7 @@ import { NoAnswerError, ProblemError } from '../client/errors.ts';
 import type { BackupEnd } from '../replication/backup-rules.ts';
 import { CorruptFileError, EXIT_DAMAGED, StorageError } from '../storage/disk.ts';
 
-/** The directory cannot be continued from this cluster, or the cluster cannot be backed up. */
+/** A backup or a restore is impossible with these directories or this cluster. */
 export class BackupRejection extends Error {}
 
 const ADVICE = 'Keep this directory, and back up into a new one';
@@ -20,7 +20,9 @@ export function explainRejection(error: unknown, path: string, end: BackupEnd | 
   if (end === null) return error;
   if (problem === 'log-mismatch') {
     const logs = `${end.logId}, but the cluster has ${fields.logId}`;
-    return reject(`${path} is a backup of another log: it has ${logs}. ${ADVICE}`);
+    return reject(
+      `${path} is a backup of another log: it has ${logs}. ${ADVICE}. After a restore, a backup always needs a new directory`,
+    );
   }
   if (problem === 'trimmed') {
     const gap = `it ends at seq ${end.length}, and the cluster has trimmed all messages before seq ${fields.start}`;

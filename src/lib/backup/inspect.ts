@@ -11,6 +11,7 @@ import { readLines } from '../storage/startup/line-reader.ts';
 import { RestoredLog } from '../storage/startup/restored-log.ts';
 import { readSegment } from '../storage/startup/segment-reader.ts';
 import { isUnfinishedBackup } from '../storage/unfinished-backup.ts';
+import { RESTORING_NAME } from '../storage/unfinished-restore.ts';
 import { BackupRejection } from './errors.ts';
 
 /** The size of one read. */
@@ -35,6 +36,8 @@ export function inspectDirectory(path: string): Inspection {
     const names = directory.disk.readdirSync(path);
     if (names.includes(MEMBERS_NAME) || names.includes(LIST_NAME))
       throw new BackupRejection(`${path} is the DATA_DIR of a member; use another directory`);
+    if (names.includes(RESTORING_NAME))
+      throw new BackupRejection(`${path} has an unfinished restore; use another directory`);
     const isUnfinished = isUnfinishedBackup(directory);
     const { logId, log, start } = readNewestSegment(directory);
     if (logId !== null)
@@ -54,7 +57,7 @@ function isIgnored(name: string): boolean {
 }
 
 /** Each header has the state of the segments before it, so the newest segment is enough. */
-function readNewestSegment(directory: Directory): RestoredLog {
+export function readNewestSegment(directory: Directory): RestoredLog {
   const buffer = Buffer.allocUnsafeSlow(CHUNK_BYTES);
   for (const name of directory.segments().map(segmentFile).reverse()) {
     const restored = new RestoredLog();

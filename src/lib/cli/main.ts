@@ -14,6 +14,7 @@ import { health } from './commands/health.ts';
 import { members } from './commands/members.ts';
 import { master, secondary } from './commands/node.ts';
 import { read } from './commands/read.ts';
+import { restore } from './commands/restore.ts';
 import { streams } from './commands/streams.ts';
 import { tail } from './commands/tail.ts';
 import { trim } from './commands/trim.ts';
@@ -32,6 +33,7 @@ export const COMMANDS: readonly Command[] = [
   consumers,
   trim,
   backup,
+  restore,
   health,
   handover,
   members,

@@ -6,6 +6,7 @@
 import { rewind } from '../consumers/coordinator.ts';
 import { buildSnapshot, ConsumerTable, type TableSnapshot } from '../consumers/table.ts';
 import { type Ballot, ballotsCompatible, NO_BALLOT } from '../core/ballot.ts';
+import { halfSipHash } from '../core/keys/half-sip-hash.ts';
 import {
   countStarts,
   type EpochStart,
@@ -99,4 +100,22 @@ export function fitTable(snapshot: TableSnapshot, length: number): TableSnapshot
     rewind(state, length);
   }
   return buildSnapshot(snapshot, table.consumers.values());
+}
+
+/**
+ * Moves a backup's table to the restored log. Each consumer gets a generation that no earlier delivery id
+ * has. Adding one would not do, because resets after the backup and other restores of it are unknown. The
+ * generation depends only on the log id, so that separate runs with one id write the same table.
+ */
+export function restoreTable(
+  snapshot: TableSnapshot,
+  logId: string,
+  length: number,
+): TableSnapshot {
+  const bytes = new TextEncoder().encode(logId);
+  const hash = (key: number) => halfSipHash(bytes, 0, bytes.length, [key, 0]) >>> 0;
+  // At least 2^32, which resets never reach, and at most 13 digits, which fit into a delivery id.
+  const generation = (1 + (hash(0) % 2048)) * 2 ** 32 + hash(1);
+  const fitted = fitTable(snapshot, length);
+  return { ...fitted, logId, consumers: fitted.consumers.map((row) => ({ ...row, generation })) };
 }

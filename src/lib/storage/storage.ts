@@ -20,6 +20,7 @@ import { Repairer } from './sealed/repair.ts';
 import { findLoss, readExpectedFiles } from './startup/lost-data.ts';
 import { type Dropped, type OpenOptions, openLog } from './startup/open-log.ts';
 import { assertFinishedBackup, markUnfinishedBackup } from './unfinished-backup.ts';
+import { assertFinishedRestore } from './unfinished-restore.ts';
 
 /** The size at which a new segment is started. */
 const SEGMENT_FILE_BYTES = 16 * 1024 * 1024;
@@ -41,7 +42,7 @@ export interface StorageOptions extends SyncListener, OpenOptions {
    * replica, which can be promoted; null for all other nodes.
    */
   readonly members?: string | null;
-  /** Whether a backup opens the directory, and not a node. */
+  /** Whether a backup or a restore opens the directory, and not a node. */
   readonly isBackup?: boolean;
   /** Overrides `segmentBytesFor` in tests. */
   readonly segmentBytes?: number;
@@ -99,8 +100,10 @@ export function openLocked(
 function restore(directory: Directory, options: StorageOptions & JournalOptions): Storage {
   const { members = null } = options;
   if (members === null) assertNoMembership(directory);
-  if (!options.isBackup) assertFinishedBackup(directory);
-  else if (directory.segments().length === 0) markUnfinishedBackup(directory);
+  if (!options.isBackup) {
+    assertFinishedRestore(directory);
+    assertFinishedBackup(directory);
+  } else if (directory.segments().length === 0) markUnfinishedBackup(directory);
   const currentBootId = options.machineRun ?? machineRun();
   const run = directory.isSynced ? null : currentBootId;
   const expected = readExpectedFiles(directory, currentBootId);
@@ -160,13 +163,14 @@ function toStorageError(directory: Directory, error: unknown): unknown {
  * The segment size for this file system. It is smaller on a small disk, because trimming frees only
  * whole segments.
  */
-function segmentBytesFor(path: string): number {
+export function segmentBytesFor(path: string): number {
   const { blocks, bsize } = fs.statfsSync(path);
   const share = Math.floor((blocks * bsize) / SEGMENTS_PER_DISK_MIN);
   return Math.min(SEGMENT_FILE_BYTES, Math.max(share, SEGMENT_FILE_BYTES_MIN));
 }
 
-function makeDirectory(directory: Directory): void {
+/** Creates the directory durably, unless it exists. Throws a `StorageError` if it is not writable. */
+export function makeDirectory(directory: Directory): void {
   try {
     const firstMade = fs.mkdirSync(directory.path, { recursive: true });
     fs.accessSync(directory.path, fs.constants.R_OK | fs.constants.W_OK | fs.constants.X_OK);

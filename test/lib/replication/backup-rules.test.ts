@@ -12,6 +12,7 @@ import {
   findBackupEnd,
   fitTable,
   listBaseEpochs,
+  restoreTable,
 } from '../../../src/lib/replication/backup-rules.ts';
 import { tableOf } from '../consumers/consumer-harness.ts';
 import { ballotOf, epochsOf, frameOf, restoredOf } from '../core/fixtures.ts';
@@ -92,6 +93,21 @@ describe('a new backup', () => {
 describe("a backup's consumer table", () => {
   it('is unchanged if no consumer is ahead of the log', () => {
     assert.deepEqual(fitTable(tableOf('1A', 3, 6), 5), tableOf('1A', 3, 6));
+  });
+
+  it('gets only a new log id and a generation that depends on it in a restore', () => {
+    const plain = tableOf('1A', 3, 6);
+    const reset = { from: 1, keySalt: 'salt', requests: [], unknown: 1 };
+    const build = (logId: string, generation: number) => ({
+      ...plain,
+      logId,
+      consumers: plain.consumers.map((row) => ({ ...row, reset, generation })),
+    });
+    const [first = 0, second] = ['M', 'N'].map(
+      (logId) => restoreTable(plain, logId, 5).consumers[0]?.generation,
+    );
+    assert(first >= 2 ** 32 && first !== second);
+    assert.deepEqual(restoreTable(build('L', 7), 'M', 5), build('M', first));
   });
 
   it('moves a consumer back to the end of the log, also after a reset beyond it', () => {

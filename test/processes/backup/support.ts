@@ -7,7 +7,8 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import type { BackupResult } from '../../../src/lib/backup/backup.ts';
-import { CommandRun } from '../../support/command.ts';
+import type { RestoreResult } from '../../../src/lib/backup/restore.ts';
+import { CommandRun, runCommand } from '../../support/command.ts';
 import { newDirectory } from '../../support/directory.ts';
 import { type HasUrl, mustAppend, request } from '../../support/http/client.ts';
 import { LOCAL } from '../../support/nodes/local.ts';
@@ -131,4 +132,9 @@ export async function startInterruptingProxy(
   await once(server.listen(0, '127.0.0.1'), 'listening');
   t.after(() => server.close().closeAllConnections());
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
+}
+
+/** Runs a restore that must succeed. */
+export async function runRestore(t: TestContext, ...args: string[]): Promise<RestoreResult> {
+  return JSON.parse(await runCommand(t, [], ['restore', ...args, '--json']).succeeded());
 }

@@ -37,8 +37,13 @@ import { PROCESSES } from '../../support/nodes/node-process.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
 import type { TestCluster } from '../../support/nodes/test-cluster.ts';
 import { waitFor } from '../../support/wait.ts';
-import { backUp, copyDirectory, newBackupPath } from '../backup/support.ts';
-import { assertConsumersResume, assertSameConsumers, writeConsumers } from './stored-consumers.ts';
+import { backUp, copyDirectory, newBackupPath, runRestore } from '../backup/support.ts';
+import {
+  assertConsumersResume,
+  assertSameConsumers,
+  type StoredConsumers,
+  writeConsumers,
+} from './stored-consumers.ts';
 import { assertFormats, findFiles, listFormats, type Scenario } from './stored-formats.ts';
 import { StoredLog } from './stored-log.ts';
 import { checkRareFiles } from './stored-rare-files.ts';
@@ -78,6 +83,30 @@ async function assertVerifies(directory: string, length: number): Promise<void> 
     assert.notEqual(parseCheckpoint(readFileSync(path, 'utf8').trim()), null);
 }
 
+/** Restores a directory, and checks what nodes serve from the result. The gate leaves this out. */
+async function assertRestores(
+  t: TestContext,
+  path: string,
+  log: StoredLog,
+  consumers: StoredConsumers | null,
+): Promise<void> {
+  if (!isThorough) return;
+  const cluster = await newDiskCluster(t, PATIENT).addAll(['master', 's1']);
+  const { logId, length } = await runRestore(
+    t,
+    path,
+    ...cluster.nodes.map(({ directory }) => directory),
+  );
+  await assertVerifies(cluster.directory('s1'), length);
+  await log.assertServedBy(await cluster.start('s1'), logId);
+  const master = await cluster.startRecovered();
+  await untilHealth(master, { status: 'ok' });
+  await log.assertAppendsAreChecked(master);
+  if (consumers !== null) await assertSameConsumers(master, consumers);
+  assertNoDamage(master, false);
+  await cluster.stop();
+}
+
 async function checkFixedMaster(t: TestContext, commit: string): Promise<void> {
   const cluster = newDiskCluster(t, { FAULT_INJECTION: true, ...SMALL_SEGMENTS, ...PATIENT });
   const release = await OldRelease.of(t, commit);
@@ -108,6 +137,7 @@ async function checkFixedMaster(t: TestContext, commit: string): Promise<void> {
   await kill(third, oldSecondary);
   assertFormats(cluster.directory('master'), commit, 'fixed');
   for (const id of ['master', 's1']) await assertVerifies(cluster.directory(id), length);
+  await assertRestores(t, cluster.directory('master'), log, consumers);
 
   for (const isFirstStart of [true, false]) {
     const secondary = await cluster.start('s1');
@@ -198,6 +228,7 @@ async function checkBackup(t: TestContext, commit: string): Promise<void> {
   assertFormats(path, commit, 'backup');
   const verified = await runCommand(t, [], ['verify', path]).succeeded();
   assert.match(verified, new RegExp(`^ok: seq \\d+ to ${length}, `));
+  await assertRestores(t, path, log, consumers);
 
   const cluster = await newDiskCluster(t, PATIENT).addAll(['master', 's1']);
   for (const { directory } of cluster.nodes) copyDirectory(path, directory);

@@ -108,8 +108,8 @@ export class StoredLog {
   }
 
   /** Asserts that a node serves what was recorded. Later entries may follow. */
-  async assertServedBy(node: HasUrl): Promise<void> {
-    assert.equal((await health(node)).logId, this.#logId);
+  async assertServedBy(node: HasUrl, logId = this.#logId): Promise<void> {
+    assert.equal((await health(node)).logId, logId);
     for (const [query, before] of this.#reads) {
       const { body } = await read(node, query);
       assert.equal(`${body}`.slice(0, before.length), before, `GET /messages${query} differs`);

@@ -6,6 +6,7 @@ import { UNITS_MS } from '../../http/parse-time.ts';
 import { createClient, findToken, NODES, THRESHOLDS, TOKEN_NOTE } from '../cluster.ts';
 import type { Command } from '../command.ts';
 import { CommandError, EXIT, note, UsageError } from '../errors.ts';
+import { runUntilSignal } from '../interruptible.ts';
 import { formatCount, printResult, StatusLine } from '../output.ts';
 
 const DEFAULT_TIMEOUT_MS = 60_000;
@@ -13,7 +14,6 @@ const DEFAULT_TIMEOUT_MS = 60_000;
 const STALL_MS = 5000;
 /** The shortest time between two updates of the progress line, in ms. */
 const PROGRESS_INTERVAL_MS = 100;
-const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 
 export const backup: Command = {
   name: 'backup',
@@ -24,7 +24,7 @@ export const backup: Command = {
     timeout: { value: 'DURATION', help: 'fail after this long without progress; default: 60s' },
     ...NODES,
   },
-  notes: `A second run into DIR fetches only what is new, and never damages the previous backup. To restore, stop all nodes, and give each a copy of DIR as its DATA_DIR. Check a backup with the command verify.\n${TOKEN_NOTE}`,
+  notes: `A second run into DIR fetches only what is new, and never damages the previous backup. Check a backup with the command verify, and restore it with the command restore.\n${TOKEN_NOTE}`,
 
   async run(call) {
     const [path, ...others] = call.operands;
@@ -41,7 +41,7 @@ export const backup: Command = {
       backoffMaxMs: 1000,
       onRetry: undefined,
     });
-    const result = await runUntilSignal({
+    const result = await runBackup({
       path,
       nodes,
       transport,
@@ -57,28 +57,19 @@ export const backup: Command = {
   },
 };
 
-/** On a signal, closes the directory, so that no lock is left in it, and then dies of that signal. */
-async function runUntilSignal(
+async function runBackup(
   options: Omit<BackupOptions, 'signal' | 'onProgress' | 'onRetry'>,
 ): Promise<BackupResult> {
   // Imported lazily, so that other commands do not load the storage.
   const { backUp } = await import('../../backup/backup.ts');
-  const abort = new AbortController();
-  const { signal } = abort;
-  for (const name of SIGNALS) process.once(name, () => abort.abort(name));
   const status = new StatusLine();
+  const advice = 'the backup was interrupted; run it again to continue';
   try {
-    return await backUp({ ...options, signal, ...createReporters(status) });
+    return await runUntilSignal(status, advice, (signal) =>
+      backUp({ ...options, signal, ...createReporters(status) }),
+    );
   } catch (error) {
-    status.clear();
-    if (signal.aborted) {
-      note('the backup was interrupted; run it again to continue');
-      process.kill(process.pid, signal.reason);
-      throw new CommandError('interrupted', EXIT.interrupted);
-    }
     throw error instanceof BackupRejection ? new CommandError(error.message, EXIT.rejected) : error;
-  } finally {
-    status.clear();
   }
 }
 

@@ -4,7 +4,7 @@
  */
 import * as fs from 'node:fs';
 import { join, resolve } from 'node:path';
-import { Directory, findNestedLog, segmentFile } from '../directory.ts';
+import { Directory, findNestedLog, type SegmentName, segmentFile } from '../directory.ts';
 import {
   DISK,
   type Disk,
@@ -18,6 +18,11 @@ import {
 import { isLocked } from '../lock.ts';
 import { machineRun } from '../storage.ts';
 import { assertFinishedBackup, isUnfinishedBackup, UNFINISHED_NAME } from '../unfinished-backup.ts';
+import {
+  assertFinishedRestore,
+  isUnfinishedRestore,
+  RESTORING_NAME,
+} from '../unfinished-restore.ts';
 import { type Finding, Findings } from './findings.ts';
 import { checkEnd, checkForGaps } from './lost-files.ts';
 import {
@@ -51,6 +56,14 @@ export interface Verified {
   readonly notes: readonly Finding[];
 }
 
+/** What a copy of a verified directory needs. */
+export interface VerifiedFiles {
+  /** The segments that the log consists of. */
+  readonly segments: readonly SegmentName[];
+  /** Throws a `StorageError` (75) if the directory has changed since its verification began. */
+  assertUnchanged(): void;
+}
+
 export interface VerifyOptions {
   readonly onProgress?: OnProgress;
   /** Overrides the file system calls in tests. */
@@ -67,18 +80,30 @@ export async function verifyDirectory(
   path: string,
   options: VerifyOptions = {},
 ): Promise<Verified> {
+  return (await verifyForCopy(path, options)).verified;
+}
+
+/** As `verifyDirectory`, for a caller that then reads the files. */
+export async function verifyForCopy(
+  path: string,
+  options: VerifyOptions,
+): Promise<{ verified: Verified; files: VerifiedFiles }> {
   try {
     if (await isLocked(resolve(path))) throw inUse(path, 'is in use by a node or a backup');
     const before = describeFiles(path);
-    let verified: Verified | null;
+    let checked: ReturnType<typeof checkFiles>;
     try {
-      verified = verifyFiles(path, options);
+      checked = checkFiles(path, options);
     } finally {
       // The lock of another machine or user is not visible. A change also explains any error.
-      assertUnchanged(path, before);
+      assertUnchanged(path, before, 'verified');
     }
-    if (verified === null) throw noLog(path);
-    return verified;
+    if (checked === null) throw noLog(path);
+    const files = {
+      segments: checked.needed,
+      assertUnchanged: () => assertUnchanged(path, before, 'copied'),
+    };
+    return { verified: checked.verified, files };
   } catch (error) {
     if (!isSystemError(error)) throw error;
     const code = errorCode(error);
@@ -94,9 +119,15 @@ export async function verifyDirectory(
  * Returns null if it has no log and no trace of one.
  */
 export function verifyFiles(path: string, options: VerifyOptions = {}): Verified | null {
+  return checkFiles(path, options)?.verified ?? null;
+}
+
+function checkFiles(path: string, options: VerifyOptions) {
   const directory = new Directory(path, false, withoutRemoval(options.disk ?? DISK));
   const findings = new Findings(directory);
-  if (isUnfinishedBackup(directory))
+  if (isUnfinishedRestore(directory))
+    findings.check(RESTORING_NAME, () => assertFinishedRestore(directory));
+  else if (isUnfinishedBackup(directory))
     findings.check(UNFINISHED_NAME, () => assertFinishedBackup(directory));
   const checker = new SegmentChecker(directory, findings, options.onProgress ?? (() => {}));
   const replayed = checker.run();
@@ -119,7 +150,8 @@ export function verifyFiles(path: string, options: VerifyOptions = {}): Verified
   if (ok && log === null) return null;
   const { logId = null, start = null, length = null } = log ?? {};
   const segments = needed.length;
-  return { ok, logId, start, length, segments, consumers, damaged, unreadable, notes };
+  const verified = { ok, logId, start, length, segments, consumers, damaged, unreadable, notes };
+  return { verified, needed };
 }
 
 /** The reader of the consumer table removes an outdated patch. No other reader changes a file. */
@@ -136,8 +168,8 @@ function describeFiles(path: string): string {
   return JSON.stringify(fs.readdirSync(path).sort().map(describe));
 }
 
-function assertUnchanged(path: string, before: string): void {
-  if (describeFiles(path) !== before) throw inUse(path, 'changed while it was verified');
+function assertUnchanged(path: string, before: string, step: 'verified' | 'copied'): void {
+  if (describeFiles(path) !== before) throw inUse(path, `changed while it was ${step}`);
 }
 
 function inUse(path: string, problem: string): StorageError {

@@ -1,0 +1,103 @@
+/** One directory that a restore writes. No node opens it between `begin` and `finish`. */
+import { resolve } from 'node:path';
+import type { TableStore } from '../consumers/table.ts';
+import { Replica } from '../core/log/replica.ts';
+import { restoreTable } from '../replication/backup-rules.ts';
+import { Directory } from '../storage/directory.ts';
+import {
+  DISK,
+  EXIT_CANNOT_WRITE,
+  EXIT_IO,
+  errorCode,
+  isFull,
+  StorageError,
+} from '../storage/disk.ts';
+import { type Lock, lockDirectory } from '../storage/lock.ts';
+import { makeDirectory, openLocked, segmentBytesFor } from '../storage/storage.ts';
+import {
+  markFinishedBackup,
+  markUnfinishedBackup,
+  UNFINISHED_NAME,
+} from '../storage/unfinished-backup.ts';
+import { RESTORING_NAME } from '../storage/unfinished-restore.ts';
+import { assertEmpty, listFiles } from './restore-paths.ts';
+
+export class RestoreDirectory {
+  readonly directory: Directory;
+  #lock: Lock | null = null;
+
+  constructor(path: string) {
+    this.directory = new Directory(resolve(path), true, DISK, 'backup');
+  }
+
+  /**
+   * Creates and locks the directory, and deletes what an interrupted run has left.
+   * @param plan stored for the next run, in case this one is interrupted
+   */
+  async begin(plan: string): Promise<void> {
+    const { directory } = this;
+    makeDirectory(directory);
+    this.#lock = await lockDirectory(directory.path);
+    // A node may have used the directory during the verification.
+    assertEmpty(directory.path);
+    directory.withFile(RESTORING_NAME, () => {}, 'a');
+    directory.syncAlways();
+    // Older versions know only this marker.
+    markUnfinishedBackup(directory);
+    for (const name of listFiles(directory.path))
+      if (name !== RESTORING_NAME && name !== UNFINISHED_NAME)
+        directory.disk.unlinkSync(directory.pathOf(name));
+    directory.writeText(RESTORING_NAME, plan);
+  }
+
+  /**
+   * Opens the copied log as a node does, which drops a torn tail and builds the missing indexes. Then marks
+   * it as complete, which an election needs, and moves the consumers to it. Returns their number.
+   */
+  async adoptLog(backupLogId: string): Promise<number> {
+    const { directory } = this;
+    const failures: Error[] = [];
+    const { journal, restored, close } = openLocked(directory, this.#lock, {
+      fsync: 'always',
+      isBackup: true,
+      segmentBytes: segmentBytesFor(directory.path),
+      onSynced: () => {},
+      onFailed: (error) => failures.push(error),
+    });
+    const store = journal.consumers as TableStore;
+    // A node that has changed its log may still have the table of the earlier one, which is ignored.
+    const table = store.restored?.logId === backupLogId ? store.restored : null;
+    let isWritten: boolean;
+    try {
+      const replica = new Replica(journal, restored);
+      const moved = table && restoreTable(table, replica.logId as string, replica.log.length);
+      isWritten = (moved === null || store.save(moved)) && replica.becomeComplete();
+    } finally {
+      await close();
+    }
+    if (failures.length > 0 || !isWritten) throw this.explain(failures[0] ?? 'ENOSPC');
+    return table?.consumers.length ?? 0;
+  }
+
+  finish(): void {
+    const { directory } = this;
+    directory.syncAlways();
+    markFinishedBackup(directory);
+    directory.disk.unlinkSync(directory.pathOf(RESTORING_NAME));
+    directory.syncAlways();
+  }
+
+  async close(): Promise<void> {
+    this.directory.close();
+    await this.#lock?.release();
+  }
+
+  /** Gives a failed system call its exit code and advice. */
+  explain(error: unknown): StorageError {
+    const { path } = this.directory;
+    if (!isFull(error))
+      return new StorageError(EXIT_IO, `${path}: cannot be restored: ${errorCode(error)}`);
+    const advice = 'free space, and run the restore again';
+    return new StorageError(EXIT_CANNOT_WRITE, `${path}: the disk is full; ${advice}`);
+  }
+}

@@ -1,0 +1,58 @@
+/** Checks the directories of a restore, before anything is written. */
+import * as fs from 'node:fs';
+import { basename, dirname, join, resolve, sep } from 'node:path';
+import { cannotUse, EXIT_IN_USE, errorCode, StorageError } from '../storage/disk.ts';
+import { isLocked, isLockFile } from '../storage/lock.ts';
+import { RESTORING_NAME } from '../storage/unfinished-restore.ts';
+import { BackupRejection } from './errors.ts';
+
+/** The files that an interrupted restore can leave. The next run deletes no others. */
+const LEFTOVER_NAME =
+  /^(?:log(?:-\d+-from-\d+)?\.ndjson|index-\d+-from-\d+\.bin|lookup-\d+\.bin|consumers(?:\.patch)?\.json|checkpoint\.json|reserve|(?:backup|restore)-unfinished)(?:\.(?:new|next|probe|unsynced))?$/;
+
+/** Throws a `BackupRejection` if a path equals another or the backup, or is inside one of them. */
+export function assertSeparate(backup: string, paths: readonly string[]): void {
+  const all = [backup, ...paths].map((path) => ({ path, real: join(resolveLinks(path), sep) }));
+  for (const inner of all.slice(1)) {
+    const outer = all.find((other) => other !== inner && inner.real.startsWith(other.real));
+    if (outer === undefined) continue;
+    const relation = inner.real === outer.real ? 'is the same directory as' : 'is inside';
+    throw new BackupRejection(`${inner.path} ${relation} ${outer.path}; use separate directories`);
+  }
+}
+
+/** The real path of a directory that may not exist yet. */
+function resolveLinks(path: string): string {
+  const absolute = resolve(path);
+  if (fs.existsSync(absolute)) return fs.realpathSync(absolute);
+  const parent = dirname(absolute);
+  return parent === absolute ? absolute : join(resolveLinks(parent), basename(absolute));
+}
+
+/** The files of a directory, without those that an empty one may have. Throws a `StorageError`. */
+export function listFiles(path: string): string[] {
+  try {
+    return fs.readdirSync(path).filter((name) => name !== 'lost+found' && !isLockFile(name));
+  } catch (error) {
+    if (errorCode(error) === 'ENOENT') return [];
+    throw cannotUse(path, error, 'backup');
+  }
+}
+
+/** Throws a `BackupRejection` unless the directory is new, empty, or left by an interrupted restore. */
+export function assertEmpty(path: string): void {
+  const names = listFiles(path);
+  const isUnfinished = names.includes(RESTORING_NAME);
+  const other = names.find((name) => !(isUnfinished && LEFTOVER_NAME.test(name)));
+  if (other === undefined) return;
+  throw new BackupRejection(
+    `${path} is not empty: it contains ${other}; restore into a new or empty directory`,
+  );
+}
+
+/** Throws a `StorageError` if another process has locked the directory. */
+export async function assertUnused(path: string): Promise<void> {
+  if (listFiles(path).length === 0 || !(await isLocked(resolve(path)))) return;
+  const advice = 'restore into a new or empty directory';
+  throw new StorageError(EXIT_IN_USE, `${path}: is in use by another process; ${advice}`);
+}

@@ -1,0 +1,70 @@
+/** `replicated-log restore`: writes data directories from a backup, under a new log id. */
+import { join } from 'node:path';
+import { BackupRejection } from '../../backup/errors.ts';
+import type { RestoreRequest, RestoreResult } from '../../backup/restore.ts';
+import type { Command } from '../command.ts';
+import { CommandError, EXIT, note, UsageError } from '../errors.ts';
+import { runUntilSignal } from '../interruptible.ts';
+import { formatCount, printResult, StatusLine } from '../output.ts';
+
+/** Such an id needs no encoding in a header or a file name. */
+const LOG_ID = /^[\w.-]{1,100}$/;
+
+export const restore: Command = {
+  name: 'restore',
+  summary: 'write a data directory for each node from a backup',
+  operands: 'BACKUP DIR...',
+  options: {
+    'log-id': {
+      value: 'ID',
+      help: 'on further machines: the log id that the first run has printed',
+    },
+  },
+  notes: `Verifies BACKUP, which may also be a stopped node's DATA_DIR, and leaves it unchanged. Each DIR must be new or empty. Start each node with one DIR as its DATA_DIR.
+The restored log has a new log id, so nodes that still have the old log cannot change it. Never reuse an id for a later restore.`,
+
+  async run(call) {
+    const [backup, ...paths] = call.operands;
+    if (!backup || paths.length === 0 || paths.includes(''))
+      throw new UsageError('restore needs a backup, and at least one directory to write');
+    const url = call.operands.find((path) => /^https?:\/\//.test(path));
+    if (url !== undefined)
+      throw new UsageError(`'${url}' is not a directory; restore contacts no node`);
+    const logId = call.text('log-id');
+    if (logId !== undefined && !LOG_ID.test(logId))
+      throw new UsageError(
+        `--log-id must be 1 to 100 letters, digits, dots, dashes or underscores; got '${logId}'`,
+      );
+    const result = await runRestore({ backup, paths, logId }, call.isJson);
+    await printResult(call, result, formatResult(result));
+    return EXIT.done;
+  },
+};
+
+async function runRestore(
+  request: Omit<RestoreRequest, 'onProgress'>,
+  isJson: boolean,
+): Promise<RestoreResult> {
+  // Imported lazily, so that other commands do not load the storage.
+  const { prepareRestore, writeRestore } = await import('../../backup/restore.ts');
+  const status = new StatusLine();
+  const onProgress = (step: string, done: number, total: number) =>
+    status.show(`${step} segment ${done + 1} of ${total}`);
+  try {
+    // The verification blocks, so a signal handler would delay Ctrl-C until its end.
+    const prepared = await prepareRestore({ ...request, onProgress }).finally(() => status.clear());
+    for (const { file, reason } of isJson ? [] : prepared.notes)
+      note(`note: ${join(request.backup, file)}: ${reason}`);
+    return await runUntilSignal(status, 'the restore was interrupted; run it again', (signal) =>
+      writeRestore(prepared, signal),
+    );
+  } catch (error) {
+    throw error instanceof BackupRejection ? new CommandError(error.message, EXIT.rejected) : error;
+  }
+}
+
+function formatResult({ start, length, consumers, directories, logId }: RestoreResult): string {
+  const range = length < start ? 'no messages' : `seq ${start} to ${length}`;
+  return `restored ${range} and ${formatCount(consumers, 'consumer')} to ${directories.join(', ')}
+the next backup needs a new directory, because the log id is now ${logId}`;
+}

@@ -1,0 +1,230 @@
+/**
+ * A cluster with a read replica and an application that keeps running: a producer, workers and a tail. Some
+ * jobs are snoozed for a day, and some become dead letters. Each other job appends one result.
+ */
+import assert from 'node:assert/strict';
+import type { TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { PermanentError, ReplicatedLogClient, Snooze } from '../../../src/client.ts';
+import { python } from '../../client/python/support.ts';
+import { type HasUrl, health, messages, request } from '../../support/http/client.ts';
+import { LOCAL, type Member, type Members } from '../../support/nodes/local.ts';
+import { TestCluster } from '../../support/nodes/test-cluster.ts';
+import { FAST, SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
+import { waitFor } from '../../support/wait.ts';
+
+export const FIXED = ['master', 's1', 's2'];
+export const ELECTED = ['a', 'b', 'c'];
+
+const DAY_MS = 86_400_000;
+const KINDS = ['work', 'work', 'snooze', 'work', 'fail'];
+const PYTHON_WORKER = `
+from log import PermanentError, Snooze
+def handle(job):
+    print(job["message"])
+    if job["message"].startswith("snooze"): raise Snooze(${DAY_MS})
+    if job["message"].startswith("fail"): raise PermanentError("declined")
+    return {"message": job["message"], "tags": ["result"]}
+Log(*nodes).consume("jobs", handle, tags=["job"])`;
+
+export class BusyApplication {
+  readonly cluster: Members;
+  readonly members: Member[];
+  readonly reader: Member;
+  readonly client: ReplicatedLogClient;
+  /** The acknowledged jobs, in order. */
+  readonly jobs: string[] = [];
+  /** The tail's copy of the log, and the reasons of its resets. */
+  readonly #tailed = new Map<number, string>();
+  readonly resets: string[] = [];
+  readonly #t: TestContext;
+  readonly #failures: unknown[] = [];
+  #abort = new AbortController();
+  #tasks: Promise<unknown>[] = [];
+  #producing = Promise.resolve();
+  #isProducing = false;
+  #handled = 0;
+  /** Workers wait for this before they finish a job. */
+  #gate = Promise.resolve();
+
+  /** Starts no node. `environment` is read at each start of a node. */
+  static async create(t: TestContext, ids: readonly string[], environment = {}) {
+    const elections = !ids.includes('master');
+    const timeouts = { ...FAST, ...(elections && SHORT_ELECTION_TIMEOUT) };
+    const cluster = await new TestCluster(t, {
+      runtime: LOCAL,
+      disks: true,
+      elections,
+      environment: () => ({ ...timeouts, DEFAULT_W: 'majority', ...environment }),
+    }).addAll(ids);
+    return new BusyApplication(t, cluster, await cluster.add('r', { isReadReplica: true }));
+  }
+
+  /** Resolves when the application has jobs in every state. */
+  static async start(t: TestContext, ids: readonly string[], environment = {}) {
+    const application = await BusyApplication.create(t, ids, environment);
+    await application.startMembers();
+    await application.reader.start();
+    await waitUntilReady(application.reader);
+    application.startClients();
+    await application.work();
+    return application;
+  }
+
+  private constructor(t: TestContext, cluster: Members, reader: Member) {
+    this.#t = t;
+    this.cluster = cluster;
+    this.reader = reader;
+    this.members = cluster.others(reader);
+    this.client = this.#connect(this.members, t.signal);
+    t.after(() => this.#abort.abort());
+  }
+
+  #connect(nodes: readonly HasUrl[], signal: AbortSignal): ReplicatedLogClient {
+    const timing = { backoffMaxMs: 100, tailCheckMs: 100, onRetry: () => {} };
+    return new ReplicatedLogClient({ nodes: nodes.map(({ url }) => url), signal, ...timing });
+  }
+
+  async startMembers(members = this.members): Promise<void> {
+    await Promise.all(members.map((member) => member.start()));
+    await Promise.all(members.map(waitUntilReady));
+  }
+
+  async loseMembers(members = this.members): Promise<void> {
+    await Promise.all(members.filter(({ isRunning }) => isRunning).map((member) => member.kill()));
+    for (const member of members) member.wipe();
+  }
+
+  startClients(): void {
+    this.#abort = new AbortController();
+    const { signal } = this.#abort;
+    const client = this.#connect(this.members, signal);
+    const watch = (task: Promise<void>) =>
+      task.catch((error) => {
+        if (!signal.aborted) this.#failures.push(error);
+      });
+    this.#producing = watch(this.#produce(client));
+    const tailing = this.#tail(this.#connect([this.reader, ...this.members], signal));
+    this.#tasks = [watch(this.#consume(client)), watch(tailing)];
+  }
+
+  startPythonWorker() {
+    return python(this.#t, this.members, PYTHON_WORKER);
+  }
+
+  async stopClients(): Promise<void> {
+    await this.#stopProducer();
+    this.#abort.abort();
+    await Promise.all(this.#tasks);
+  }
+
+  #stopProducer(): Promise<void> {
+    this.#isProducing = false;
+    return this.#producing;
+  }
+
+  async #produce(client: ReplicatedLogClient): Promise<void> {
+    for (this.#isProducing = true; this.#isProducing; await sleep(20)) {
+      const job = `${KINDS[this.jobs.length % KINDS.length]} ${crypto.randomUUID()}`;
+      await client.append(job, { tags: ['job'] });
+      this.jobs.push(job);
+    }
+  }
+
+  #consume(client: ReplicatedLogClient): Promise<void> {
+    const settings = { tags: ['job'], ackTimeoutMs: 2000, maxAttempts: 100, concurrency: 4 };
+    const quiet = { onError: () => {}, onExpired: () => {} };
+    return client.consume('jobs', { ...settings, ...quiet }, async ({ message }) => {
+      await this.#gate;
+      this.#handled += 1;
+      if (message.startsWith('snooze')) throw new Snooze(DAY_MS);
+      if (message.startsWith('fail')) throw new PermanentError('declined');
+      return { message, tags: ['result'] };
+    });
+  }
+
+  async #tail(client: ReplicatedLogClient): Promise<void> {
+    const tailed = this.#tailed;
+    tailed.clear();
+    const onReset = ({ from, reason }: { from: number; reason: string }) => {
+      this.resets.push(reason);
+      for (const seq of tailed.keys()) if (seq >= from) tailed.delete(seq);
+    };
+    for await (const { seq, message } of client.tail({ onReset })) tailed.set(seq, message);
+  }
+
+  /** Waits until the workers have handled some more jobs. */
+  async work(): Promise<void> {
+    const target = this.#handled + 2 * KINDS.length;
+    await waitFor('the workers to handle jobs', () => this.#handled >= target || this.#failures[0]);
+    assert.deepEqual(this.#failures, []);
+  }
+
+  /** Runs `step` while jobs are in flight and others wait. */
+  async withBacklog<Result>(step: () => Promise<Result>): Promise<Result> {
+    let open = () => {};
+    this.#gate = new Promise((resolve) => {
+      open = resolve;
+    });
+    const target = this.jobs.length + 2 * KINDS.length;
+    await waitFor('a backlog', () => this.jobs.length >= target);
+    return step().finally(open);
+  }
+
+  /**
+   * Ends the application. Asserts that the log has each `expected` job, and that each job in the log has
+   * exactly one result, is snoozed or is a dead letter.
+   */
+  async accountFor(expected: readonly string[]): Promise<void> {
+    const { client } = this;
+    const resumedAt = this.jobs.length + 1;
+    await this.work();
+    await this.#stopProducer();
+    const read = async (tag: string) =>
+      (await client.read({ tags: [tag], readConcern: 'linearizable' })).messages;
+    const jobs = await read('job');
+    const lost = [...expected, ...this.jobs.slice(resumedAt)].filter((job) => !jobs.includes(job));
+    assert.deepEqual([lost, new Set(jobs).size], [[], jobs.length]);
+    const listKind = (kind: string) => jobs.filter((job) => job.startsWith(kind));
+    const snoozed = listKind('snooze').length;
+    await waitFor('only snoozes and dead letters to be left', async () => {
+      const { backlog, delayed, inFlight, dead } = await client.consumer('jobs');
+      return (
+        `${[backlog, delayed, inFlight, dead]}` ===
+        `${[snoozed, snoozed, 0, listKind('fail').length]}`
+      );
+    });
+    // A worker may also finish a job that the restore has lost.
+    const results = (await read('result')).filter((job) => jobs.includes(job));
+    assert.deepEqual(results.sort(), listKind('work').sort());
+    const all = `${(await client.read({ readConcern: 'linearizable' })).messages}`;
+    for (const node of this.cluster.awake)
+      await waitFor(`${node.id} to have the log`, async () => `${await messages(node)}` === all);
+    await waitFor('the tail to have the log', () => `${[...this.#tailed.values()]}` === all);
+    await this.stopClients();
+    assert.deepEqual(this.#failures, []);
+  }
+}
+
+export async function waitUntilReady({ url }: HasUrl): Promise<void> {
+  await waitFor(`${url} to be ready`, async () => (await request(`${url}/readyz`)).status === 200);
+}
+
+/** Waits until a node reports that it has a different log, and then follows its advice. */
+export async function replaceSurvivor(node: Member): Promise<void> {
+  const { reason } = await waitFor(
+    `${node.id} to log the mismatch`,
+    () => node.process.events('log-mismatch')[0],
+  );
+  assert.match(String(reason), /has a different log.*start it empty/);
+  await waitFor(`${node.id} to report the mismatch`, async () => {
+    const { status, body } = await request(`${node.url}/readyz`);
+    assert.equal(status, 503);
+    const report = await health(node);
+    return body.detail === reason && (report.stale ?? report).reason === reason;
+  });
+  await node.kill();
+  node.wipe();
+  await node.start();
+  await waitUntilReady(node);
+}

@@ -1,0 +1,32 @@
+/** The main procedure of docs/backups.md. `procedures.test.ts` has the others. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { health } from '../../support/http/client.ts';
+import { waitFor } from '../../support/wait.ts';
+import { BusyApplication, FIXED, replaceSurvivor } from './busy-application.ts';
+import { assertRejected, backUp, newBackupPath, runRestore } from './support.ts';
+
+it('a restore undoes a trim and loses no job, while workers and a read replica keep running', async (t) => {
+  const application = await BusyApplication.start(t, FIXED);
+  const { members, reader, client } = application;
+  const path = newBackupPath(t);
+  const saved = [...application.jobs];
+  const { length } = await application.withBacklog(() => backUp(t, members, path));
+  await application.work();
+  await client.trim(length);
+  await waitFor('the read replica to trim', async () => (await health(reader)).start === length);
+
+  await application.loseMembers();
+  await runRestore(t, path, ...members.map(({ directory }) => directory));
+  await application.startMembers();
+  await assertRejected(
+    t,
+    members,
+    path,
+    1,
+    /After a restore, a backup always needs a new directory/,
+  );
+  await replaceSurvivor(reader);
+  await application.accountFor(saved);
+  assert(application.resets.includes('other-log'));
+});
