@@ -1,5 +1,6 @@
-/** `backup` and `verify` of a large log. They run from the built package, because a loader would hide a short run. */
-import { rmSync } from 'node:fs';
+/** `backup`, `verify` and `restore` of a large log. They run from the built package, because a loader would hide a short run. */
+import { execFileSync } from 'node:child_process';
+import { closeSync, fsyncSync, openSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildPackage } from '../large-log/master.ts';
 import { arrival } from '../measure/arrival.ts';
@@ -12,6 +13,8 @@ import type { Scenario } from './scenario.ts';
 
 const MESSAGES = 5 * settings.messages;
 const NEW_MESSAGES = 1000;
+/** These take about 1 GB on disk. */
+const RESTORED_MESSAGES = Math.round(6.4 * settings.messages);
 const ROUNDS = settings.isQuick ? 1 : 3;
 const MIB = 1024 * 1024;
 const RUNTIME = settings.runtime[0] as string;
@@ -60,12 +63,6 @@ export const backup: Scenario = {
       rmSync(path, { recursive: true });
     }
 
-    const toRow = (label: string, runs: readonly Run[], baseMs: number) => [
-      label,
-      computeSpread(runs.map(({ ms }) => ms)),
-      median(runs.map(({ ms }) => ms)) / baseMs,
-      Math.max(...runs.map(({ peakBytes }) => peakBytes)) / MIB,
-    ];
     const firstMs = median(firsts.map(({ ms }) => ms));
     const rows = [
       ['the catch-up of an empty secondary', computeSpread(catchUps), null, null],
@@ -74,9 +71,54 @@ export const backup: Scenario = {
       toRow('verify, to the first backup', verifications, firstMs),
     ];
     const columns = ['from the start of the process', 'ms', 'ratio', 'peak resident MiB'];
-    return { tables: [{ title: backup.shows, columns, rows }] };
+    await fill(master, RESTORED_MESSAGES - MESSAGES, 2);
+    await runCommand('backup', path, '--nodes', master.url);
+    await cluster.stop();
+    const restore = await measureRestore(path, join(disks, 'restored'));
+    return {
+      tables: [
+        { title: backup.shows, columns, rows },
+        { ...restore, columns },
+      ],
+    };
   },
 };
+
+function toRow(label: string, runs: readonly Run[], baseMs: number) {
+  const times = runs.map(({ ms }) => ms);
+  const peakBytes = Math.max(...runs.map((run) => run.peakBytes));
+  return [label, computeSpread(times), median(times) / baseMs, peakBytes / MIB];
+}
+
+async function measureRestore(path: string, target: string) {
+  const copies: number[] = [];
+  const restores: Run[] = [];
+  for (let round = 0; round < ROUNDS; round += 1) {
+    copies.push((await runCommand('verify', path)).ms + measureCopyMs(path, target));
+    rmSync(target, { recursive: true });
+    restores.push(await runCommand('restore', path, target));
+    rmSync(target, { recursive: true });
+  }
+  const bytes = readdirSync(path).reduce((sum, name) => sum + statSync(join(path, name)).size, 0);
+  const title = `a restore of ${Math.round(bytes / 1e6)} MB into one directory; the aims are a ratio of 1.5 and 320 MiB`;
+  const rows = [
+    ['verify, cp -R and a sync', computeSpread(copies), null, null],
+    toRow('restore, to those', restores, median(copies)),
+  ];
+  return { title, rows };
+}
+
+/** Syncs only the copy, because `sync` would also wait for the writes of other programs. */
+function measureCopyMs(from: string, to: string): number {
+  const start = performance.now();
+  execFileSync('cp', ['-R', from, to]);
+  for (const name of [...readdirSync(to), '.']) {
+    const fd = openSync(join(to, name), 'r');
+    fsyncSync(fd);
+    closeSync(fd);
+  }
+  return performance.now() - start;
+}
 
 async function runCommand(...args: string[]): Promise<Run> {
   const start = performance.now();
