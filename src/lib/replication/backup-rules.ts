@@ -4,6 +4,7 @@
  */
 
 import { rewind } from '../consumers/coordinator.ts';
+import { type ConsumerState, IN_FLIGHT, READY } from '../consumers/state.ts';
 import { buildSnapshot, ConsumerTable, type TableSnapshot } from '../consumers/table.ts';
 import { type Ballot, ballotsCompatible, NO_BALLOT } from '../core/ballot.ts';
 import { halfSipHash } from '../core/keys/half-sip-hash.ts';
@@ -93,13 +94,10 @@ export function beginBackup(replica: Replica, head: Frame): boolean {
  * messages take the later seqs, and must be delivered.
  */
 export function fitTable(snapshot: TableSnapshot, length: number): TableSnapshot {
-  const table = new ConsumerTable(null, () => snapshot.logId);
-  table.replace(snapshot);
-  for (const state of table.consumers.values()) {
+  return changeConsumers(snapshot, (state) => {
     state.reset &&= { ...state.reset, from: Math.min(state.reset.from, length + 1) };
     rewind(state, length);
-  }
-  return buildSnapshot(snapshot, table.consumers.values());
+  });
 }
 
 /**
@@ -116,6 +114,23 @@ export function restoreTable(
   const hash = (key: number) => halfSipHash(bytes, 0, bytes.length, [key, 0]) >>> 0;
   // At least 2^32, which resets never reach, and at most 13 digits, which fit into a delivery id.
   const generation = (1 + (hash(0) % 2048)) * 2 ** 32 + hash(1);
-  const fitted = fitTable(snapshot, length);
-  return { ...fitted, logId, consumers: fitted.consumers.map((row) => ({ ...row, generation })) };
+  return changeConsumers({ ...fitTable(snapshot, length), logId }, (state) => {
+    state.generation = generation;
+    // No worker can settle these deliveries, so they must not wait for a timeout or count as attempts.
+    for (const message of state.open.values()) {
+      if (message.status !== IN_FLIGHT) continue;
+      message.status = READY;
+      message.attempts -= 1;
+    }
+  });
+}
+
+function changeConsumers(
+  snapshot: TableSnapshot,
+  change: (state: ConsumerState) => void,
+): TableSnapshot {
+  const table = new ConsumerTable(null, () => snapshot.logId);
+  table.replace(snapshot);
+  for (const state of table.consumers.values()) change(state);
+  return buildSnapshot(snapshot, table.consumers.values());
 }

@@ -1,7 +1,7 @@
 /** Which node may continue a backup, how a backup begins, and which consumer table it gets. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { IN_FLIGHT } from '../../../src/lib/consumers/state.ts';
+import { DEAD, IN_FLIGHT, READY } from '../../../src/lib/consumers/state.ts';
 import { MEMORY } from '../../../src/lib/core/log/journal.ts';
 import { Replica } from '../../../src/lib/core/log/replica.ts';
 import {
@@ -108,6 +108,16 @@ describe("a backup's consumer table", () => {
     );
     assert(first >= 2 ** 32 && first !== second);
     assert.deepEqual(restoreTable(build('L', 7), 'M', 5), build('M', first));
+  });
+
+  it('releases the deliveries in flight in a restore, without counting their attempt', () => {
+    const table = tableOf('1A', 3, 6);
+    const consumers = table.consumers.map((row) => ({
+      ...row,
+      open: [1, DEAD, 5, 5, 2, IN_FLIGHT, 1, 1],
+    }));
+    const [restored] = restoreTable({ ...table, consumers }, 'M', 5).consumers;
+    assert.deepEqual(restored?.open, [1, DEAD, 5, 5, 2, READY, 0, 1]);
   });
 
   it('moves a consumer back to the end of the log, also after a reset beyond it', () => {

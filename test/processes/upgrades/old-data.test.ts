@@ -40,6 +40,7 @@ import { waitFor } from '../../support/wait.ts';
 import { backUp, copyDirectory, newBackupPath, runRestore } from '../backup/support.ts';
 import {
   assertConsumersResume,
+  assertRestoredConsumers,
   assertSameConsumers,
   type StoredConsumers,
   writeConsumers,
@@ -102,7 +103,7 @@ async function assertRestores(
   const master = await cluster.startRecovered();
   await untilHealth(master, { status: 'ok' });
   await log.assertAppendsAreChecked(master);
-  if (consumers !== null) await assertSameConsumers(master, consumers);
+  if (consumers !== null) await assertRestoredConsumers(master, consumers);
   assertNoDamage(master, false);
   await cluster.stop();
 }

@@ -21,7 +21,7 @@ const SETTINGS = {
 
 export interface StoredConsumers {
   /** The result of `describeConsumers` at the earlier version. */
-  readonly described: object;
+  readonly described: Awaited<ReturnType<typeof describeConsumers>>;
   readonly inFlight: Delivery;
   readonly dead: Delivery;
   /** Whether the earlier version has stored when the nacked message is due. */
@@ -80,6 +80,19 @@ export async function writeConsumers(master: HasUrl, commit: string): Promise<St
 
 export async function assertSameConsumers(node: HasUrl, { described }: StoredConsumers) {
   assert.deepEqual(dropAddedFields(await describeConsumers(node), described), described);
+}
+
+/** Asserts that a restore has only changed the delivery ids, and released the delivery in flight. */
+export async function assertRestoredConsumers(node: HasUrl, stored: StoredConsumers) {
+  const described = structuredClone(stored.described);
+  const [{ id }] = (await describeConsumers(node)).deadLetters;
+  assert.notEqual(id, described.deadLetters[0].id);
+  described.deadLetters[0].id = id;
+  for (const consumer of described.consumers) {
+    consumer.backlog += consumer.inFlight;
+    consumer.inFlight = 0;
+  }
+  await assertSameConsumers(node, { ...stored, described });
 }
 
 /** Asserts that an old delivery can be acknowledged, and that a dead letter keeps its key. */
