@@ -653,7 +653,6 @@ export class Master extends Role {
     this.service.end(end);
   }
 
-  /** `outcome` is the heartbeat response, or the reason why there is no valid one. */
   #checkLogOf(peer: Peer, response: HeartbeatResponse): void {
     peer.reportedLogId = appliedLogId(response);
     if (this.leadership === null) return;
@@ -661,6 +660,7 @@ export class Master extends Role {
     this.#mismatch.checkMembers(this.leadership.logId, reported);
   }
 
+  /** `outcome` is the heartbeat response, or the reason why there is no valid one. */
   #handleHeartbeatOutcome(
     peer: Peer,
     outcome: HeartbeatResponse | string,
