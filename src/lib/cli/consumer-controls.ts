@@ -6,11 +6,12 @@ import type {
   ReplicatedLogClient,
   ResetPreview,
 } from '../../client.ts';
+import { copyFilter, type TagFilter } from '../client/tags.ts';
 import type { Call } from './command.ts';
 import { note, UsageError } from './errors.ts';
 import { LossNotice, PREVIEW_TIMEOUT_MS } from './loss-notice.ts';
 import { describeTime, formatCapped, printResult } from './output.ts';
-import { formatFilter, parseFilterFlag } from './tags.ts';
+import { formatFilter, parseFilterFlag, parseKeyFlag } from './tags.ts';
 
 /** The arguments of an action of `consumers`. */
 export interface ActionCall {
@@ -38,15 +39,39 @@ export async function setFilter({ call, client, name }: ActionCall): Promise<voi
   const tags = call.has('all') ? null : parseFilterFlag(call, 'tags');
   if (tags === undefined)
     throw new UsageError('filter needs --tags TAGS, or --all for all messages');
-  const info = await client.setConsumerFilter(name, { tags });
-  // Spelled out, because `--tags a,b` is easily mistaken for either tag.
-  const matches =
-    info.tags && `the messages tagged ${formatFilter(info.tags).replaceAll(',', ' and ')}`;
+  const before = await tryPreview((signal) => client.consumer(name, { signal }));
+  const change = () => client.setConsumerFilter(name, { tags });
+  const notice = before && tags && describeNarrowing(call, before.tags, tags);
+  const info = await (notice ? notice.apply(change) : change());
   await printResult(
     call,
     info,
-    `the consumer ${name} now gets ${matches ?? 'all messages'}\n${formatBacklog(info)}`,
+    `the consumer ${name} now gets ${describeMatches(info.tags)}\n${formatBacklog(info)}`,
   );
+}
+
+/** Null if the new filter matches every message that the old one does. */
+function describeNarrowing(
+  call: Call,
+  before: TagFilter | null,
+  after: TagFilter,
+): LossNotice | null {
+  const isCovered = (old: readonly string[]) =>
+    copyFilter(after).some((all) => all.every((tag) => old.includes(tag)));
+  if (before !== null && copyFilter(before).every(isCovered)) return null;
+  const notice = new LossNotice(call, 'change');
+  notice.add(`the consumer has been getting ${describeMatches(before)}`);
+  notice.warn(
+    `it will get only ${describeMatches(after)}, and may drop other unfinished messages; to match either tag, repeat --tags`,
+  );
+  return notice;
+}
+
+/** Spelled out, because `--tags a,b` is easily mistaken for either tag. */
+function describeMatches(filter: TagFilter | null): string {
+  return filter === null
+    ? 'all messages'
+    : `the messages tagged ${formatFilter(filter).replaceAll(',', ' and ')}`;
 }
 
 export async function replay({ call, client, name }: ActionCall): Promise<void> {
@@ -54,7 +79,7 @@ export async function replay({ call, client, name }: ActionCall): Promise<void> 
   const position = pickTarget(call, call.seqOr('from', 'start'));
   if (position === null)
     throw new UsageError('replay needs --from SEQ, --from start or --since TIME');
-  const key = call.text('key');
+  const key = parseKeyFlag(call);
   const target = { ...position, key };
   const subject = `${key === undefined ? '' : `the key ${key} of `}the consumer ${name}`;
   if ('since' in target && call.has('since') && !call.isJson)

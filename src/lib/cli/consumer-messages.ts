@@ -1,20 +1,21 @@
 /** `replicated-log consumers pending`, `dead`, `retry` and `discard`. */
+
 import type { PendingMessage } from '../../client.ts';
 import { PENDING_STATES } from '../consumers/pending.ts';
 import type { Call } from './command.ts';
 import type { ActionCall } from './consumer-controls.ts';
 import { formatDistance } from './duration.ts';
-import { note, UsageError } from './errors.ts';
+import { CommandError, EXIT, note, UsageError } from './errors.ts';
 import { printList, printResult } from './output.ts';
 import { table } from './table.ts';
-import { parseFilterFlag } from './tags.ts';
+import { parseFilterFlag, parseKeyFlag } from './tags.ts';
 
 /** How much of a message or an error a table shows, in characters. */
 const CELL_LENGTH_MAX = 60;
 
 export async function listPending({ call, client, name }: ActionCall): Promise<void> {
   const state = call.oneOf('state', PENDING_STATES);
-  const key = call.text('key');
+  const key = parseKeyFlag(call);
   if (state === 'blocked' && key === undefined)
     throw new UsageError('--state blocked needs --key KEY');
   const messages = await client.pendingMessages(name, { ...parseListFlags(call), state, key });
@@ -52,6 +53,11 @@ export async function discard(action: ActionCall): Promise<void> {
   const { call, client, name } = action;
   const seqs = new Set(action.seqs);
   const tags = parseFilterFlag(call, 'tags');
+  const key = parseKeyFlag(call);
+  if (key !== undefined) {
+    if (seqs.size === 0 && tags === undefined) return discardKey(action, key);
+    throw new UsageError('--key discards all messages of a key, so it takes no SEQ and no --tags');
+  }
   if (seqs.size === 0 && tags === undefined)
     throw new UsageError(
       'expected consumers discard NAME SEQ..., or --tags TAGS instead of the seqs',
@@ -62,6 +68,29 @@ export async function discard(action: ActionCall): Promise<void> {
   const messages = candidates.filter(({ seq }) => seqs.size === 0 || seqs.has(seq));
   await client.discardMessages(name, messages);
   await printCount(action, 'discarded', messages.length);
+}
+
+/** A blocked message gets an id only when it is first, and workers would then take it, so this needs a pause. */
+async function discardKey({ call, client, name }: ActionCall, key: string): Promise<void> {
+  if (!(await client.consumer(name)).paused)
+    throw new CommandError(
+      `--key needs a paused consumer; run consumers pause ${name} first`,
+      EXIT.rejected,
+    );
+  let discarded = 0;
+  let next: PendingMessage | undefined;
+  for (;;) {
+    const [first, second] = await client.pendingMessages(name, { key, limit: 2 });
+    if (first === undefined) break;
+    await client.discardMessages(name, [first]);
+    discarded += 1;
+    next = second;
+  }
+  await printResult(call, { name, discarded }, `messages discarded: ${discarded}`);
+  if (next !== undefined)
+    note(
+      `the consumer has not reached seq ${next.seq} yet, so the key's messages from there on remain`,
+    );
 }
 
 /** A retry that is overdue, as in a paused consumer, is `ready` and still has its error. */
@@ -77,6 +106,7 @@ async function printCount({ call, name, seqs }: ActionCall, verb: string, count:
     ? 'only dead, retrying and snoozed messages can be'
     : 'retrying and snoozed messages need --delayed';
   if (missed > 0 && !call.isJson) note(`not ${verb}: ${missed} of the given seqs; ${hint}`);
+  else if (count === 0 && call.has('tags') && !call.isJson) note(hint);
 }
 
 function parseListFlags(call: Call) {

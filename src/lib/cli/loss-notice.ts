@@ -1,4 +1,4 @@
-/** What `trim` and `consumers reset` print before they drop work, and the countdown before a likely mistake. */
+/** What commands print before they drop work, and the countdown before a likely mistake. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { printableJson } from '../runtime/logging/printable.ts';
 import type { Call, Options } from './command.ts';
@@ -19,11 +19,11 @@ export const YES: Options = {
 
 export class LossNotice {
   readonly #call: Call;
-  readonly #action: 'reset' | 'trim';
+  readonly #action: 'reset' | 'trim' | 'change';
   readonly #notes: string[] = [];
   readonly #warnings: string[] = [];
 
-  constructor(call: Call, action: 'reset' | 'trim') {
+  constructor(call: Call, action: 'reset' | 'trim' | 'change') {
     this.#call = call;
     this.#action = action;
   }

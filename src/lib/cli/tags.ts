@@ -46,3 +46,10 @@ function validated<Value>(copy: () => Value): Value {
     throw new UsageError((error as Error).message);
   }
 }
+
+/** A repeated `--key` is rejected. It looks like a repeated `--tags`, but only the last would count. */
+export function parseKeyFlag(call: Call): string | undefined {
+  const [key, ...others] = call.texts('key') ?? [];
+  if (others.length > 0) throw new UsageError('--key takes one key; run the command once for each');
+  return key;
+}

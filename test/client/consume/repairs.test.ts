@@ -41,6 +41,14 @@ describe('pending messages', () => {
     assert.equal(await listStates(client), '1 ready, 2 dead, 3 ready, 5 ready');
   });
 
+  it('cause a warning if they are discarded by the ids from before a replay', async (t) => {
+    const { client, warnings } = await start(t);
+    const letters = await client.deadLetters('jobs');
+    await client.replayConsumer('jobs', { from: 6 });
+    await client.discardMessages('jobs', letters);
+    assert.match(warnings.join(), /has not discarded 2 of the messages/);
+  });
+
   it('retryDeadLetters retries only the letters that a list or a seq names', async (t) => {
     const { client, seen } = await fakeNode(t, (res) => json(res, 200, { retried: 1 }));
     for (const named of [[{ seq: 7 }], [7], 7, '7', new Set([7])]) {

@@ -53,6 +53,35 @@ describe('the command', { concurrency: 2 }, () => {
     assert.equal(await listStates(client), '1 dead, 2 dead, 3 retrying, 4 snoozed, 6 ready');
   });
 
+  it('discards all messages of one key, but only in a paused consumer', async (t) => {
+    const { client, run, output } = await start(t);
+    assert.match(
+      (await run('consumers discard jobs --key key:d').ended).errors,
+      /pause jobs first/,
+    );
+    await client.pauseConsumer('jobs');
+    await client.append('later', { tags: ['job', 'key:d'] });
+    assert.match(
+      (await run('consumers discard jobs --key key:a --key key:b').ended).errors,
+      /one key/,
+    );
+    const ended = await run('consumers discard jobs --key key:d').ended;
+    assert.equal(ended.output, 'messages discarded: 2\n');
+    assert.match(ended.errors, /has not reached seq 7/);
+    assert.equal(await output('discard jobs --key key:a'), 'messages discarded: 1\n');
+    assert.equal(await listStates(client), '2 dead, 3 retrying');
+  });
+
+  it('warns only about a filter that matches less than the old one', async (t) => {
+    const { run } = await start(t);
+    const { errors } = await run('consumers filter jobs --tags job,refund').ended;
+    assert.match(
+      errors,
+      /warning: it will get only the messages tagged job and refund.*repeat --tags/,
+    );
+    assert.equal((await run('consumers filter jobs --tags job --tags refund').ended).errors, '');
+  });
+
   it('prints the time and the losses of a trim or a reset, and does not wait in a script', async (t) => {
     const { client, run } = await start(t);
     await client.createConsumer('audit', { holdRetention: true });

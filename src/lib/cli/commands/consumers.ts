@@ -41,7 +41,11 @@ const OPTIONS = {
     help: "begin at this seq. reset and replay also take 'start', and reset 'end'",
   },
   since: { value: 'TIME', help: "begin at this time: 2h (ago), yesterday, '2026-12-24 18:00'" },
-  key: { value: 'KEY', help: 'only the messages of this --order-by key, such as order:17' },
+  key: {
+    value: 'KEY',
+    isRepeatable: true,
+    help: 'only the messages of this --order-by key, such as order:17',
+  },
   'new-keys': {
     value: null,
     help: 'change the idempotency keys, so that results are appended again',
@@ -79,7 +83,7 @@ const ACTIONS = new Map<string, Action>([
   ['pending', { run: listPending, options: ['from', 'limit', 'tags', 'key', 'state'] }],
   ['dead', { run: listDead, options: ['from', 'limit', 'tags'] }],
   ['retry', { run: retry, options: ['tags', 'delayed'], takesSeqs: true }],
-  ['discard', { run: discard, options: ['tags', 'delayed'], takesSeqs: true }],
+  ['discard', { run: discard, options: ['tags', 'delayed', 'key'], takesSeqs: true }],
   ['filter', { run: setFilter, options: ['tags', 'all'], isControl: true }],
   ['pause', { run: pause, isControl: true }],
   ['resume', { run: resume, isControl: true }],
@@ -97,7 +101,7 @@ export const consumers: Command = {
   options: { ...Object.fromEntries(LABELLED_OPTIONS), ...YES, ...NODES },
   notes: `ACTION is pending, dead, retry, discard, pause, resume, filter, replay, reset or delete. Without one, the consumers are listed.
 pending lists the messages that are ready, in flight, retrying, snoozed or dead. With --key, it adds those that wait behind that key.
-A dead letter is a message that has used up its attempts, or has failed permanently. dead lists them, retry delivers them again (all, if no SEQ is given), and discard acknowledges them without a delivery.
+A dead letter is a message that has used up its attempts, or has failed permanently. dead lists them, retry delivers them again (all, if no SEQ is given), and discard acknowledges them without a delivery. With --key, it discards all messages of that key in a paused consumer.
 pause stops the deliveries until resume. Workers keep waiting, and their running commands finish.
 filter replaces the consumer's --tags, and keeps its position.
 replay delivers the messages from --from or --since on again, and keeps all unfinished messages: consumers replay NAME --since 2h

@@ -37,6 +37,8 @@ The restored log has a new log id, so nodes that still have the old log cannot c
       );
     const result = await runRestore({ backup, paths, logId }, call.isJson);
     await printResult(call, result, formatResult(result));
+    if (paths.length === 1 && logId === undefined && !call.isJson)
+      note(`all nodes need the same log id, so restore the others with --log-id ${result.logId}`);
     return EXIT.done;
   },
 };

@@ -14,6 +14,7 @@ import {
   retryAtMaster,
 } from '../routing/master-retry.ts';
 import type { NodePool } from '../routing/node-pool.ts';
+import { emitWarning } from '../stall-warning.ts';
 import { addFilter, copyFilter, type TagFilter } from '../tags.ts';
 import { isUnsent, type NodeRequest, type Transport } from '../transport.ts';
 import {
@@ -213,8 +214,13 @@ export class ConsumerRequests {
   }
 
   async discard(scope: CancelScope, call: string, name: string, ids: readonly string[]) {
+    let kept = 0;
     for (const ack of splitList(ids, IN_FLIGHT_MAX))
-      await this.pull(scope, call, name, { ack, max: 0 });
+      kept += (await this.pull(scope, call, name, { ack, max: 0 })).superseded?.length ?? 0;
+    if (kept > 0)
+      emitWarning(
+        `${call}() has not discarded ${kept} of the messages, because they were listed before a replay or a reset; list them again`,
+      );
   }
 
   setFilter(scope: CancelScope, name: string, filter: TagFilter | null | undefined) {

@@ -424,7 +424,12 @@ class Worker {
     if (setting === undefined && findFixedDifference(info, before))
       this.#parts.reports.filterChanged(info);
     if (setting === undefined) return;
-    const detail = `the consumer '${name}' was deleted and created again with another '${setting}'`;
+    const mayBeRestored =
+      setting === 'tags' && (info.filterChanges ?? 0) < (before.filterChanges ?? 0);
+    const advice = mayBeRestored
+      ? ', or restored with an earlier filter; after a restore, set the filter again and replay'
+      : '';
+    const detail = `the consumer '${name}' was deleted and created again with another '${setting}'${advice}`;
     throw new ProblemError(409, 'consumer-differs', detail, { setting });
   }
 
