@@ -577,7 +577,7 @@ class _Detour:
         self.has_responded, self.probe_at = False, time.monotonic() + PROBE_INTERVAL_S
         current_position = log._position(current)
         position = log._fetch_position(self.node, 1)
-        return position is not None and position >= current_position
+        return position is not None and not position.is_behind(current_position)
 
     def _probe(self, log: Log) -> threading.Thread:
         """Waits for a response in the background, so that a node that still hangs does not delay reads."""
@@ -776,6 +776,51 @@ def _discard_messages(attempts: _Attempts, name: str, messages: object) -> None:
 def _split_list(items: list[Any]) -> list[list[Any]]:
     """An empty list is sent too, so that an unknown consumer is still reported."""
     return [items[start : start + _LIST_MAX] for start in range(0, len(items) or 1, _LIST_MAX)]
+
+
+# --- _positions.py ---
+
+
+class _Position:
+    """The end of a node's log, from its `/health`."""
+
+    def __init__(self, health: _Json) -> None:
+        self.log_id: str | None = health.get("logId")
+        self.end: tuple[int, int] = health.get("epoch", 0), health.get("length", 0)
+        # The node reports that the cluster has a different log, as after a restore.
+        self.has_mismatch = str((health.get("stale") or health).get("reason")).startswith("log-mismatch")
+
+    def is_other_log(self, other: _Position) -> bool:
+        return bool(self.log_id and other.log_id and self.log_id != other.log_id)
+
+    def is_behind(self, other: _Position) -> bool:
+        if other.has_mismatch and self.log_id != other.log_id:
+            return False
+        # The epochs and lengths of different logs are not comparable.
+        return self.has_mismatch if self.is_other_log(other) else self.end < other.end
+
+
+class _StaleNodeCheck:
+    """Compares the node of a tail with a random node's position at the previous check, which allows for a short lag."""
+
+    def __init__(self, log: Log) -> None:
+        self.log = log
+        self.other = ""
+        self.before = _Position({})
+
+    def find_node_ahead(self, node: str) -> str | None:
+        current = self.log._position(node)
+        if current.is_behind(self.before) or (current.is_other_log(self.before) and self._has_other_grown()):
+            self.before = _Position({})
+            return self.other
+        self.other = random.choice(self.log.nodes)
+        self.before = self.log._position(self.other)
+        return None
+
+    def _has_other_grown(self) -> bool:
+        """A partitioned node cannot report a mismatch, but only the log with an active master grows."""
+        now = self.log._position(self.other)
+        return not now.has_mismatch and now.log_id == self.before.log_id and now.end > self.before.end
 
 
 # --- _threads.py ---
@@ -1645,7 +1690,7 @@ class Log:
         after = "" if after is None else str(after)
         path = _path(query, tags)
         is_filtered = bool(re.search("[?&]tags=", path))
-        newest = (0, 0)
+        stale_check = _StaleNodeCheck(self)
         self._end_detour()
         detour = self._detour
         attempts = _Attempts(self, first_wait_s=_first_wait_s(query))
@@ -1674,9 +1719,9 @@ class Log:
                             after = event_id
                             continue
                         after = after or event_id  # With `last=0`, a bare id is the resume point.
-                        if self._position(node) < newest:  # A random node's position at the previous check.
+                        if ahead := stale_check.find_node_ahead(node):
+                            attempts.next_node = None if ahead == node else ahead
                             raise HTTPException("the node lags behind another node")
-                        newest = self._position(random.choice(self.nodes))
                 if not attempts.next_node:
                     raise HTTPException("the node closed the event stream")
             except (OSError, HTTPException) as error:
@@ -1866,15 +1911,14 @@ class Log:
             self._detour = None
             self._prefer(detour.node)
 
-    def _position(self, node: str) -> tuple[int, int]:
-        """The epoch and log length of a node; (0, 0) if it does not respond."""
-        return self._fetch_position(node, 1) or (0, 0)
+    def _position(self, node: str) -> _Position:
+        """The position of a node; that of an empty log if it does not respond."""
+        return self._fetch_position(node, 1) or _Position({})
 
-    def _fetch_position(self, node: str, timeout_s: float) -> tuple[int, int] | None:
+    def _fetch_position(self, node: str, timeout_s: float) -> _Position | None:
         try:
             with self._open(node, "/health", {}, None, timeout_s) as response:
-                health = _parsed(response.read(), dict)
-                return health.get("epoch", 0), health.get("length", 0)
+                return _Position(_parsed(response.read(), dict))
         except (OSError, HTTPException):
             return None
 

@@ -24,6 +24,7 @@ from ._connections import _connection, _idle
 from ._errors import ConflictError, _Stopped
 from ._frames import _warn
 from ._operations import _discard_messages, _explain_older_node, _retry_messages, _send_change, _send_query
+from ._positions import _Position, _StaleNodeCheck
 from ._responses import _events, _http_error, _page, _parse_object, _parsed
 from ._retries import _Attempts, _Detour, _first_wait_s
 from ._runner import _cancellation, _Runner
@@ -179,7 +180,7 @@ class Log:
         after = "" if after is None else str(after)
         path = _path(query, tags)
         is_filtered = bool(re.search("[?&]tags=", path))
-        newest = (0, 0)
+        stale_check = _StaleNodeCheck(self)
         self._end_detour()
         detour = self._detour
         attempts = _Attempts(self, first_wait_s=_first_wait_s(query))
@@ -208,9 +209,9 @@ class Log:
                             after = event_id
                             continue
                         after = after or event_id  # With `last=0`, a bare id is the resume point.
-                        if self._position(node) < newest:  # A random node's position at the previous check.
+                        if ahead := stale_check.find_node_ahead(node):
+                            attempts.next_node = None if ahead == node else ahead
                             raise HTTPException("the node lags behind another node")
-                        newest = self._position(random.choice(self.nodes))
                 if not attempts.next_node:
                     raise HTTPException("the node closed the event stream")
             except (OSError, HTTPException) as error:
@@ -400,15 +401,14 @@ class Log:
             self._detour = None
             self._prefer(detour.node)
 
-    def _position(self, node: str) -> tuple[int, int]:
-        """The epoch and log length of a node; (0, 0) if it does not respond."""
-        return self._fetch_position(node, 1) or (0, 0)
+    def _position(self, node: str) -> _Position:
+        """The position of a node; that of an empty log if it does not respond."""
+        return self._fetch_position(node, 1) or _Position({})
 
-    def _fetch_position(self, node: str, timeout_s: float) -> tuple[int, int] | None:
+    def _fetch_position(self, node: str, timeout_s: float) -> _Position | None:
         try:
             with self._open(node, "/health", {}, None, timeout_s) as response:
-                health = _parsed(response.read(), dict)
-                return health.get("epoch", 0), health.get("length", 0)
+                return _Position(_parsed(response.read(), dict))
         except (OSError, HTTPException):
             return None
 

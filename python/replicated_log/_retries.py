@@ -45,7 +45,7 @@ class _Detour:
         self.has_responded, self.probe_at = False, time.monotonic() + PROBE_INTERVAL_S
         current_position = log._position(current)
         position = log._fetch_position(self.node, 1)
-        return position is not None and position >= current_position
+        return position is not None and not position.is_behind(current_position)
 
     def _probe(self, log: Log) -> threading.Thread:
         """Waits for a response in the background, so that a node that still hangs does not delay reads."""

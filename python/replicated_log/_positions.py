@@ -1,0 +1,53 @@
+"""Compares the logs of two nodes, so that reads and tails avoid a stale node."""
+
+from __future__ import annotations
+
+import random
+from typing import TYPE_CHECKING
+
+from ._types import _Json
+
+if TYPE_CHECKING:
+    from ._client import Log
+
+
+class _Position:
+    """The end of a node's log, from its `/health`."""
+
+    def __init__(self, health: _Json) -> None:
+        self.log_id: str | None = health.get("logId")
+        self.end: tuple[int, int] = health.get("epoch", 0), health.get("length", 0)
+        # The node reports that the cluster has a different log, as after a restore.
+        self.has_mismatch = str((health.get("stale") or health).get("reason")).startswith("log-mismatch")
+
+    def is_other_log(self, other: _Position) -> bool:
+        return bool(self.log_id and other.log_id and self.log_id != other.log_id)
+
+    def is_behind(self, other: _Position) -> bool:
+        if other.has_mismatch and self.log_id != other.log_id:
+            return False
+        # The epochs and lengths of different logs are not comparable.
+        return self.has_mismatch if self.is_other_log(other) else self.end < other.end
+
+
+class _StaleNodeCheck:
+    """Compares the node of a tail with a random node's position at the previous check, which allows for a short lag."""
+
+    def __init__(self, log: Log) -> None:
+        self.log = log
+        self.other = ""
+        self.before = _Position({})
+
+    def find_node_ahead(self, node: str) -> str | None:
+        current = self.log._position(node)
+        if current.is_behind(self.before) or (current.is_other_log(self.before) and self._has_other_grown()):
+            self.before = _Position({})
+            return self.other
+        self.other = random.choice(self.log.nodes)
+        self.before = self.log._position(self.other)
+        return None
+
+    def _has_other_grown(self) -> bool:
+        """A partitioned node cannot report a mismatch, but only the log with an active master grows."""
+        now = self.log._position(self.other)
+        return not now.has_mismatch and now.log_id == self.before.log_id and now.end > self.before.end
