@@ -100,6 +100,7 @@ const RELEASE_ONLY = [
   'test/deploy/streams.test.ts',
   'test/deploy/test-runners.test.ts',
   'test/docs/damage-runbook.test.ts',
+  'test/docs/guide-procedures.test.ts',
   'test/docs/three-machines.test.ts',
   'test/processes/cli/consume-surroundings.test.ts',
   'test/processes/cli/demo.test.ts',

@@ -1,11 +1,12 @@
 /**
  * A cluster with a read replica and an application that keeps running: a producer, workers and a tail. Some
- * jobs are snoozed for a day, and some become dead letters. Each other job appends one result.
+ * jobs are snoozed for a day, and some become dead letters. Each other job appends one result. The
+ * consumer and the tags have the names of the guide's shop, so that the guide's commands apply.
  */
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { PermanentError, ReplicatedLogClient, Snooze } from '../../../src/client.ts';
+import { type Delivery, PermanentError, ReplicatedLogClient, Snooze } from '../../../src/client.ts';
 import { python } from '../../client/python/support.ts';
 import { type HasUrl, health, messages, request } from '../../support/http/client.ts';
 import { LOCAL, type Member, type Members } from '../../support/nodes/local.ts';
@@ -15,9 +16,11 @@ import { waitFor } from '../../support/wait.ts';
 
 export const FIXED = ['master', 's1', 's2'];
 export const ELECTED = ['a', 'b', 'c'];
-
-const DAY_MS = 86_400_000;
+export const CONSUMER = 'mailer';
+export const TYPES = ['order-paid', 'order-reminded'];
+export const DAY_MS = 86_400_000;
 const KINDS = ['work', 'work', 'snooze', 'work', 'fail'];
+const toFilter = (types: readonly string[]) => types.map((type) => [type]);
 const PYTHON_WORKER = `
 from log import PermanentError, Snooze
 def handle(job):
@@ -25,7 +28,20 @@ def handle(job):
     if job["message"].startswith("snooze"): raise Snooze(${DAY_MS})
     if job["message"].startswith("fail"): raise PermanentError("declined")
     return {"message": job["message"], "tags": ["result"]}
-Log(*nodes).consume("jobs", handle, tags=["job"])`;
+Log(*nodes).consume("${CONSUMER}", handle, tags=${JSON.stringify(toFilter(TYPES))}, orderBy="order:")`;
+
+/** A version of the workers' code. */
+interface Deployment {
+  readonly types?: readonly string[];
+  /** Runs first in the handler. It may throw, or return true to acknowledge the job without a result. */
+  readonly bug?: (job: Delivery) => boolean;
+}
+
+/** The jobs that must have no result, and those that must have two. */
+interface Exceptions {
+  readonly discarded?: readonly string[];
+  readonly repeated?: readonly string[];
+}
 
 export class BusyApplication {
   readonly cluster: Members;
@@ -34,16 +50,19 @@ export class BusyApplication {
   readonly client: ReplicatedLogClient;
   /** The acknowledged jobs, in order. */
   readonly jobs: string[] = [];
+  /** The job of each run of a handler. */
+  readonly runs: string[] = [];
   /** The tail's copy of the log, and the reasons of its resets. */
   readonly #tailed = new Map<number, string>();
   readonly resets: string[] = [];
   readonly #t: TestContext;
   readonly #failures: unknown[] = [];
   #abort = new AbortController();
-  #tasks: Promise<unknown>[] = [];
+  #stopWorkers = new AbortController();
+  #consuming = Promise.resolve();
+  #tailing = Promise.resolve();
   #producing = Promise.resolve();
   #isProducing = false;
-  #handled = 0;
   /** Workers wait for this before they finish a job. */
   #gate = Promise.resolve();
 
@@ -98,14 +117,33 @@ export class BusyApplication {
   startClients(): void {
     this.#abort = new AbortController();
     const { signal } = this.#abort;
-    const client = this.#connect(this.members, signal);
-    const watch = (task: Promise<void>) =>
-      task.catch((error) => {
-        if (!signal.aborted) this.#failures.push(error);
-      });
-    this.#producing = watch(this.#produce(client));
-    const tailing = this.#tail(this.#connect([this.reader, ...this.members], signal));
-    this.#tasks = [watch(this.#consume(client)), watch(tailing)];
+    this.#producing = this.#watch(this.#produce(this.#connect(this.members, signal)));
+    this.#tailing = this.#watch(this.#tail(this.#connect([this.reader, ...this.members], signal)));
+    this.startWorkers();
+  }
+
+  #watch(task: Promise<void>): Promise<void> {
+    const { signal } = this.#abort;
+    return task.catch((error) => {
+      if (!signal.aborted) this.#failures.push(error);
+    });
+  }
+
+  startWorkers(deployment: Deployment = {}): void {
+    this.#stopWorkers = new AbortController();
+    const client = this.#connect(this.members, this.#abort.signal);
+    this.#consuming = this.#watch(this.#consume(client, deployment));
+  }
+
+  /** Unlike `stopClients`, lets the running handlers finish. */
+  stopWorkers(): Promise<void> {
+    this.#stopWorkers.abort();
+    return this.#consuming;
+  }
+
+  async deploy(deployment?: Deployment): Promise<void> {
+    await this.stopWorkers();
+    this.startWorkers(deployment);
   }
 
   startPythonWorker() {
@@ -115,7 +153,7 @@ export class BusyApplication {
   async stopClients(): Promise<void> {
     await this.#stopProducer();
     this.#abort.abort();
-    await Promise.all(this.#tasks);
+    await Promise.all([this.#consuming, this.#tailing]);
   }
 
   #stopProducer(): Promise<void> {
@@ -125,18 +163,34 @@ export class BusyApplication {
 
   async #produce(client: ReplicatedLogClient): Promise<void> {
     for (this.#isProducing = true; this.#isProducing; await sleep(20)) {
-      const job = `${KINDS[this.jobs.length % KINDS.length]} ${crypto.randomUUID()}`;
-      await client.append(job, { tags: ['job'] });
-      this.jobs.push(job);
+      await this.addJob(KINDS[this.jobs.length % KINDS.length] as string, { client });
     }
   }
 
-  #consume(client: ReplicatedLogClient): Promise<void> {
-    const settings = { tags: ['job'], ackTimeoutMs: 2000, maxAttempts: 100, concurrency: 4 };
-    const quiet = { onError: () => {}, onExpired: () => {} };
-    return client.consume('jobs', { ...settings, ...quiet }, async ({ message }) => {
+  /** By default a job has an order of its own, so that no other job blocks it. */
+  async addJob(kind: string, { order = '', type = 'order-paid', client = this.client } = {}) {
+    const id = crypto.randomUUID();
+    const job = `${kind} ${id}`;
+    await client.append(job, { tags: ['job', type, `order:${order || id}`] });
+    this.jobs.push(job);
+    return job;
+  }
+
+  #consume(client: ReplicatedLogClient, { types = TYPES, bug }: Deployment): Promise<void> {
+    const settings = {
+      tags: toFilter(types),
+      orderBy: 'order:',
+      ackTimeoutMs: 2000,
+      maxAttempts: 100,
+    };
+    const quiet = { onError: () => {}, onExpired: () => {}, onWarning: () => {} };
+    const options = { ...settings, ...quiet, concurrency: 4, signal: this.#stopWorkers.signal };
+    return client.consume(CONSUMER, options, async (job) => {
+      const { message, tags } = job;
+      this.runs.push(message);
       await this.#gate;
-      this.#handled += 1;
+      if (!types.some((type) => tags?.includes(type))) this.#failures.push(`unknown type: ${tags}`);
+      if (bug?.(job)) return null;
       if (message.startsWith('snooze')) throw new Snooze(DAY_MS);
       if (message.startsWith('fail')) throw new PermanentError('declined');
       return { message, tags: ['result'] };
@@ -155,8 +209,11 @@ export class BusyApplication {
 
   /** Waits until the workers have handled some more jobs. */
   async work(): Promise<void> {
-    const target = this.#handled + 2 * KINDS.length;
-    await waitFor('the workers to handle jobs', () => this.#handled >= target || this.#failures[0]);
+    const target = this.runs.length + 2 * KINDS.length;
+    await waitFor(
+      'the workers to handle jobs',
+      () => this.runs.length >= target || this.#failures[0],
+    );
     assert.deepEqual(this.#failures, []);
   }
 
@@ -175,7 +232,10 @@ export class BusyApplication {
    * Ends the application. Asserts that the log has each `expected` job, and that each job in the log has
    * exactly one result, is snoozed or is a dead letter.
    */
-  async accountFor(expected: readonly string[]): Promise<void> {
+  async accountFor(
+    expected: readonly string[],
+    { discarded = [], repeated = [] }: Exceptions = {},
+  ): Promise<void> {
     const { client } = this;
     const resumedAt = this.jobs.length + 1;
     await this.work();
@@ -188,7 +248,7 @@ export class BusyApplication {
     const listKind = (kind: string) => jobs.filter((job) => job.startsWith(kind));
     const snoozed = listKind('snooze').length;
     await waitFor('only snoozes and dead letters to be left', async () => {
-      const { backlog, delayed, inFlight, dead } = await client.consumer('jobs');
+      const { backlog, delayed, inFlight, dead } = await client.consumer(CONSUMER);
       return (
         `${[backlog, delayed, inFlight, dead]}` ===
         `${[snoozed, snoozed, 0, listKind('fail').length]}`
@@ -196,7 +256,8 @@ export class BusyApplication {
     });
     // A worker may also finish a job that the restore has lost.
     const results = (await read('result')).filter((job) => jobs.includes(job));
-    assert.deepEqual(results.sort(), listKind('work').sort());
+    const finished = listKind('work').filter((job) => !discarded.includes(job));
+    assert.deepEqual(results.sort(), [...finished, ...repeated].sort());
     const all = `${(await client.read({ readConcern: 'linearizable' })).messages}`;
     for (const node of this.cluster.awake)
       await waitFor(`${node.id} to have the log`, async () => `${await messages(node)}` === all);
