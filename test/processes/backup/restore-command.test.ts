@@ -106,6 +106,7 @@ describe('restore', () => {
         [exitCode, '', null, before],
       );
     };
+    await assertFails(64, /unique part/, backup, path, '--log-id', 'restored-');
     await assertFails(75, /in use/, source, path);
     await assertFails(75, /in use/, backup, path, source);
     await master.stop();

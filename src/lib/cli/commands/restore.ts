@@ -1,7 +1,9 @@
 /** `replicated-log restore`: writes data directories from a backup, under a new log id. */
+
 import { join } from 'node:path';
 import { BackupRejection } from '../../backup/errors.ts';
 import type { RestoreRequest, RestoreResult } from '../../backup/restore.ts';
+import { RESTORED_PREFIX } from '../../core/recovery/best-log.ts';
 import type { Command } from '../command.ts';
 import { CommandError, EXIT, note, UsageError } from '../errors.ts';
 import { runUntilSignal } from '../interruptible.ts';
@@ -35,6 +37,9 @@ The restored log has a new log id, so nodes that still have the old log cannot c
       throw new UsageError(
         `--log-id must be 1 to 100 letters, digits, dots, dashes or underscores; got '${logId}'`,
       );
+    // A failed shell substitution leaves only the prefix, which every later restore would reuse.
+    if (logId === RESTORED_PREFIX)
+      throw new UsageError(`--log-id needs a unique part after '${logId}'`);
     const result = await runRestore({ backup, paths, logId }, call.isJson);
     await printResult(call, result, formatResult(result));
     if (paths.length === 1 && logId === undefined && !call.isJson)
