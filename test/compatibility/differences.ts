@@ -387,4 +387,12 @@ export const DIFFERENCES: readonly Difference[] = [
     why: 'A message whose handler calls sys.exit was released, so it blocked the consumer through every restart.',
     changelog: 'a handler calls `sys.exit`',
   },
+  {
+    failures: failuresOf('c36a549a', 'test/client/unknown-options.test.ts', {
+      'unknown options > throw if they are misspelled, before any request is sent':
+        /line 76: rejects: expected TypeError: consume\(\) has no option 'handlerTimeout';[\s\S]*/,
+    }),
+    why: 'Programs for f08605e8 pass such fields of their own, and no working program relies on the error.',
+    changelog: 'such as `handlerTimeout`, causes a warning',
+  },
 ];
