@@ -599,6 +599,7 @@ paths:
             Log-Committed: { $ref: '#/components/headers/LogCommittedAlways' }
             Log-Id: { $ref: '#/components/headers/LogId' }
             Log-Start: { $ref: '#/components/headers/LogStartAlways' }
+            Node-Features: { $ref: '#/components/headers/NodeFeatures' }
           content:
             application/json:
               schema: { $ref: '#/components/schemas/ConsumerList' }
@@ -2780,6 +2781,9 @@ components:
     ETag:
       required: true
       schema: { $ref: '#/components/schemas/EntityTag' }
+    NodeFeatures:
+      description: The features of the version that has served the request, separated by commas. Absent up to 0.4.0.
+      schema: { type: string, minLength: 1 }
     LogId:
       description: The id of the log, percent-encoded. Absent if the node has no log yet.
       schema: { type: string, minLength: 1, pattern: "^[A-Za-z0-9\\-_.!~*'()%]+$" }
@@ -4162,7 +4166,6 @@ components:
           $ref: '#/components/schemas/Count'
         damaged: { $ref: '#/components/schemas/DamagedRanges' }
         diskFull: { $ref: '#/components/schemas/DiskFull' }
-        features: { $ref: '#/components/schemas/Features' }
         fenced:
           description: Present if a newer master exists; the status then stays `read-only`
           type: object
@@ -4302,7 +4305,6 @@ components:
             reason: { type: string, minLength: 1 }
         damaged: { $ref: '#/components/schemas/DamagedRanges' }
         diskFull: { $ref: '#/components/schemas/DiskFull' }
-        features: { $ref: '#/components/schemas/Features' }
     Features:
       description: The features of the node's version, such as `delays`. Versions up to 0.4.0 omit this.
       type: array

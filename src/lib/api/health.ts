@@ -2,7 +2,6 @@
  * Liveness, readiness and health of a node. These routes require no token, so that any probe can
  * call them.
  */
-import { FEATURES } from '../core/features.ts';
 import type { Master } from '../core/master.ts';
 import { KEEP_ALL } from '../core/retention.ts';
 import { HttpProblem, toHttpProblem } from '../http/problems.ts';
@@ -87,13 +86,7 @@ function buildHealth(port: NodePort, nodeId: string): object {
     const boot = members === null ? {} : { bootId: core.bootId };
     const status = isDiskFull && master.status() === 'ok' ? 'degraded' : master.status();
     const identity = { status, nodeId, ...boot, ...elected };
-    return {
-      ...identity,
-      ...log,
-      ...masterPart(master, port.now()),
-      discarded,
-      features: FEATURES,
-    };
+    return { ...identity, ...log, ...masterPart(master, port.now()), discarded };
   }
   const { bootId, bufferedCount } = core;
   const noMasterReason = core.noMasterReason(port.now());
@@ -102,15 +95,7 @@ function buildHealth(port: NodePort, nodeId: string): object {
   const identity = { status, nodeId, bootId, ...role, ...elected };
   const staleness = port.staleness();
   const stale = staleness && { stale: { reason: staleness.reason } };
-  return {
-    ...identity,
-    ...log,
-    ...reason,
-    ...stale,
-    held: bufferedCount,
-    discarded,
-    features: FEATURES,
-  };
+  return { ...identity, ...log, ...reason, ...stale, held: bufferedCount, discarded };
 }
 
 /** The `reason` when only this master can acknowledge entries, although other members respond. */

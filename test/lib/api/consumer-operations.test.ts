@@ -1,7 +1,7 @@
 /** Replays, pending messages and new filters over HTTP, on in-process nodes with a fixed master. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { assertStatus, type HasUrl, health, mustAppend } from '../../support/http/client.ts';
+import { assertStatus, type HasUrl, mustAppend, request } from '../../support/http/client.ts';
 import {
   ConsumerAt,
   type Delivery,
@@ -81,7 +81,8 @@ it('a bad request gets a 400 that names the cause and the features, and changes 
   const mailer = await createBusy(master);
   const unordered = await new ConsumerAt(master, 'unordered').create();
   const before = (await mailer.get('/pending')).body;
-  const { features } = await health(master);
+  const { headers } = await request(`${master.url}/consumers`);
+  const features = String(headers.get('node-features')).split(',');
   assert.ok(features.includes('replay'));
   for (const [cause, send] of [
     [/either 'from'/, () => mailer.replay({})],

@@ -18,6 +18,7 @@ import {
   readCounts,
 } from '../../consumers/status.ts';
 import { explainStop } from '../../consumers/warnings.ts';
+import { FEATURES } from '../../core/features.ts';
 import { unlessDamaged } from '../../core/log/cold-log.ts';
 import type { Node } from '../../core/node.ts';
 import { toHttpProblem } from '../../http/problems.ts';
@@ -61,7 +62,7 @@ export class ConsumerViews {
 
   /** Responds with all consumers by name, with their exact backlogs. */
   async sendList(context: RequestContext): Promise<void> {
-    const headers = context.logHeaders();
+    const headers = [...context.logHeaders(), 'Node-Features', FEATURES.join()];
     const views = await this.#list(null);
     await this.#sendItems(
       context,

@@ -74,8 +74,6 @@ export interface MasterHealth extends MemberHealth {
   readonly damaged?: readonly DamagedRange[];
   /** Present while this node cannot store entries, because its disk is full. */
   readonly diskFull?: true;
-  /** The features of the node's version, such as `delays`; absent up to 0.4.0. */
-  readonly features?: readonly string[];
   /** Present if a newer master exists. This master has then stepped down permanently. */
   readonly fenced?: { readonly byEpoch: number | null };
   /** `MAX_LOG_BYTES` and the `RETAIN_*` settings, as far as they are set. */
@@ -112,8 +110,6 @@ interface FollowerHealth extends MemberHealth {
   readonly damaged?: readonly DamagedRange[];
   /** Present while this node cannot store entries, because its disk is full. */
   readonly diskFull?: true;
-  /** The features of the node's version, such as `delays`; absent up to 0.4.0. */
-  readonly features?: readonly string[];
 }
 
 /** The health of a secondary. */

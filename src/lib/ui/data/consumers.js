@@ -16,6 +16,8 @@ export const ALL_DEAD = { state: 'dead', key: '', tags: [] };
 
 /** The `endpointKey` of the last node that returned 404 for the list. */
 let keyWithoutConsumers = '';
+/** Of the node that served the last list. @type {string[]} */
+let nodeFeatures = [];
 
 /** Changes when the endpoint may have been upgraded. A restarted master has a new epoch. */
 function endpointKey() {
@@ -47,7 +49,11 @@ export async function fetchConsumers() {
   if (obstacle !== '') return obstacle;
   const key = endpointKey();
   try {
-    return (await callConsumers('')).consumers;
+    const response = await callApi('/consumers', {
+      signal: AbortSignal.timeout(CONSUMERS_TIMEOUT_MS),
+    });
+    nodeFeatures = response.headers.get('node-features')?.split(',') ?? [];
+    return (await response.json()).consumers;
   } catch (error) {
     if (!(error instanceof ResponseError) || error.status !== 404)
       return `Cannot list the consumers: ${/** @type {Error} */ (error).message}`;
@@ -65,9 +71,9 @@ export async function mayHaveConsumers() {
     .catch(() => true);
 }
 
-/** Whether the endpoint has replays, and lists other pending messages than dead letters. */
+/** Whether the node that serves the consumers has replays, and lists other pending messages than dead letters. */
 export function supportsReplay() {
-  return health?.features?.includes('replay') === true;
+  return nodeFeatures.includes('replay');
 }
 
 /** @param {PendingQuery} query */
