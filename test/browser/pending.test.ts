@@ -165,8 +165,8 @@ describe('a master of a release without replays', { skip: skip || missingHistory
       { tolerated },
     );
     await forwarded.until(ROW, 'HTTP 410');
-    await forwarded.getByRole('radio', { name: 'Snoozed' }).check();
-    await forwarded.until('#consumer-dead', 'Cannot list them: A member runs an older version');
+    await forwarded.until('#consumer-obstacle', 'older version without replays');
+    await forwarded.locator('#pending-search').waitFor({ state: 'hidden' });
 
     const page = await open(t, { url: `${upgraded.url}/#consumer=sender` }, { tolerated });
     await page.until('#consumer-obstacle', 'older version without replays');
