@@ -441,10 +441,7 @@ export class ReplicatedLogClient {
     const named = Array.isArray(arguments[2]) ? null : pickSeqs('retryDeadLetters', options);
     const given: RetryDeadOptions = named === null ? options : { seqs: named };
     return this.#call('retryDeadLetters', given, (scope) =>
-      this.#consumers.retry(scope, 'retryDeadLetters', name, {
-        seqs: given.seqs,
-        tags: given.tags,
-      }),
+      this.#consumers.retryDead(scope, name, given),
     );
   }
 

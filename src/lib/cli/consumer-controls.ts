@@ -6,7 +6,7 @@ import type {
   ReplicatedLogClient,
   ResetPreview,
 } from '../../client.ts';
-import { copyFilter, type TagFilter } from '../client/tags.ts';
+import { copyFilter, matchesFilter, type TagFilter } from '../client/tags.ts';
 import type { Call } from './command.ts';
 import { note, UsageError } from './errors.ts';
 import { LossNotice, PREVIEW_TIMEOUT_MS } from './loss-notice.ts';
@@ -56,8 +56,7 @@ function describeNarrowing(
   before: TagFilter | null,
   after: TagFilter,
 ): LossNotice | null {
-  const isCovered = (old: readonly string[]) =>
-    copyFilter(after).some((all) => all.every((tag) => old.includes(tag)));
+  const isCovered = (old: readonly string[]) => matchesFilter(copyFilter(after), old);
   if (before !== null && copyFilter(before).every(isCovered)) return null;
   const notice = new LossNotice(call, 'change');
   notice.add(`the consumer has been getting ${describeMatches(before)}`);

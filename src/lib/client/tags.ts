@@ -73,6 +73,10 @@ export function copyFilter(filter: TagFilter, name = 'tags'): TagLists {
   return validateFilter(filter, name, ERRORS);
 }
 
+export function matchesFilter(alternatives: TagLists, tags: readonly string[] = []): boolean {
+  return alternatives.some((all) => all.every((tag) => tags.includes(tag)));
+}
+
 /**
  * Adds a filter to the query of a read.
  * @throws TypeError if it is invalid

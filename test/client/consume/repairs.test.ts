@@ -116,7 +116,7 @@ describe('a running worker', () => {
   });
 });
 
-it("c36a549a yields old-member, except for the consumer's own tags", {
+it('c36a549a yields old-member, except for the filters of the calls for dead letters', {
   skip: missingHistory,
 }, async (t) => {
   const { starters } = await OldRelease.of(t, 'c36a549a');
@@ -128,11 +128,12 @@ it("c36a549a yields old-member, except for the consumer's own tags", {
     () => client.previewConsumerReplay('jobs', { from: 1 }),
     () => client.setConsumerFilter('jobs', null),
     () => client.retryMessages('jobs', { tags: STUCK.tags, delayed: true }),
-    () => client.retryDeadLetters('jobs', { tags: ['key:a'] }),
-    () => client.deadLetters('jobs', { tags: ['key:a'] }),
   ])
     await assert.rejects(call, { status: 409, problem: 'old-member' }, String(call));
   assert.equal((await client.deadLetters('jobs', { tags: STUCK.tags })).length, 2);
+  assert.equal((await client.deadLetters('jobs', { tags: ['key:b'], limit: 1 }))[0]?.seq, 2);
+  assert.equal(await client.retryDeadLetters('jobs', { tags: ['key:c'] }), 0);
+  assert.equal(await client.retryDeadLetters('jobs', { tags: ['key:b'], seqs: [1] }), 0);
   assert.equal(await client.retryMessages('jobs', { seqs: [1], delayed: false }), 1);
   assert.equal(await client.retryDeadLetters('jobs', { tags: STUCK.tags }), 1);
 });

@@ -1,5 +1,7 @@
 /** Notices that a consumer may have a new filter. No response to a pull reports that, but its messages show it. */
+
 import type { TagFilter, TagLists } from '../tags.ts';
+import { matchesFilter } from '../tags.ts';
 import type { Delivery } from './types.ts';
 
 export class FilterWatch {
@@ -11,7 +13,7 @@ export class FilterWatch {
     const alternatives = (Array.isArray(filter[0]) ? filter : [filter]) as TagLists;
     const before = this.#lastMismatch;
     for (const { seq, tags } of messages) {
-      const isMatch = alternatives.some((all) => all.every((tag) => tags?.includes(tag)));
+      const isMatch = matchesFilter(alternatives, tags);
       if (!isMatch) this.#lastMismatch = Math.max(this.#lastMismatch, seq);
     }
     return this.#lastMismatch > before;

@@ -1,7 +1,7 @@
 /** The requests under `/consumers`. Changes go to the master, and are retried without limit because all are idempotent. */
 
 import { DEAD_MAX, IN_FLIGHT_MAX } from '../../consumers/limits.ts';
-import { pickSettings, type SettingName, sortFilter } from '../../consumers/settings.ts';
+import { pickSettings, type SettingName } from '../../consumers/settings.ts';
 import { newKey } from '../append/idempotency-key.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { isRetryable, ProblemError } from '../errors.ts';
@@ -15,7 +15,7 @@ import {
 } from '../routing/master-retry.ts';
 import type { NodePool } from '../routing/node-pool.ts';
 import { emitWarning } from '../stall-warning.ts';
-import { addFilter, copyFilter, type TagFilter } from '../tags.ts';
+import { addFilter, copyFilter, matchesFilter, type TagFilter } from '../tags.ts';
 import { isUnsent, type NodeRequest, type Transport } from '../transport.ts';
 import {
   addStatusDefaults,
@@ -40,7 +40,13 @@ import {
   type ResetOptions,
   type ResetPreview,
 } from './reset.ts';
-import type { ConsumerInfo, ConsumerOptions, DeadLetter, DeadLetterOptions } from './types.ts';
+import type {
+  ConsumerInfo,
+  ConsumerOptions,
+  DeadLetter,
+  DeadLetterOptions,
+  RetryDeadOptions,
+} from './types.ts';
 
 const JSON_BODY = { 'content-type': 'application/json' };
 const REPLAY_ROUTE = { route: 'replay' } as const;
@@ -195,22 +201,43 @@ export class ConsumerRequests {
     }));
   }
 
-  retry(scope: CancelScope, call: string, name: string, options: RetryOptions): Promise<number> {
+  async retry(
+    scope: CancelScope,
+    call: string,
+    name: string,
+    options: RetryOptions,
+  ): Promise<number> {
     const path = `${consumerPath(name)}/retry`;
     // Older nodes reject the field even if it is false.
     const delayed = options.delayed || undefined;
+    const { tags: given = null } = options;
+    const tags = given === null ? undefined : copyFilter(given);
     const lists = Array.isArray(options.seqs) ? splitList(options.seqs, DEAD_MAX) : [options.seqs];
-    return this.#sendFiltered(scope, name, options.tags, async (tags) => {
-      const subject = delayed ? 'retrying delayed messages' : 'retrying by tags';
-      let retried = 0;
-      for (const seqs of lists) {
-        const request = withBody('POST', path, { seqs, tags, delayed });
-        retried += await this.#sendToMaster(scope, call, request, readRetried).catch((error) =>
-          explainOlderNode(subject, tags || delayed ? REPLAY_FIELDS : {}, error),
-        );
-      }
-      return retried;
-    });
+    const subject = delayed ? 'retrying delayed messages' : 'retrying by tags';
+    let retried = 0;
+    for (const seqs of lists) {
+      const request = withBody('POST', path, { seqs, tags, delayed });
+      retried += await this.#sendToMaster(scope, call, request, readRetried).catch((error) =>
+        explainOlderNode(subject, tags || delayed ? REPLAY_FIELDS : {}, error),
+      );
+    }
+    return retried;
+  }
+
+  /** At an older node, retries the seqs that `dead` finds for the filter. */
+  async retryDead(
+    scope: CancelScope,
+    name: string,
+    { seqs, tags }: RetryDeadOptions,
+  ): Promise<number> {
+    const retry = (options: RetryOptions) => this.retry(scope, 'retryDeadLetters', name, options);
+    try {
+      return await retry({ seqs, tags });
+    } catch (error) {
+      if (!tags || !isOldMember(error)) throw error;
+      const matches = new Set((await this.dead(scope, name, { tags })).map(({ seq }) => seq));
+      return retry({ seqs: seqs?.filter((seq) => matches.has(seq)) ?? [...matches] });
+    }
   }
 
   async discard(scope: CancelScope, call: string, name: string, ids: readonly string[]) {
@@ -311,13 +338,20 @@ export class ConsumerRequests {
     return this.#sendToMaster(scope, 'consume', { path: consumerPath(name) }, readInfo);
   }
 
-  dead(scope: CancelScope, name: string, { from, limit, tags }: DeadLetterOptions) {
-    return this.#sendFiltered(scope, name, tags, (filter) => {
-      const path = `${consumerPath(name)}/dead?${encodeQuery({ from, limit }, filter)}`;
-      return this.#read<DeadLetter[]>(scope, path, readMessages).catch((error) =>
+  /** Older nodes reject `tags`, which released programs may pass. The client then applies the filter. */
+  async dead(scope: CancelScope, name: string, options: DeadLetterOptions): Promise<DeadLetter[]> {
+    const { from, limit, tags = null } = options;
+    const filter = tags === null ? undefined : copyFilter(tags);
+    const path = `${consumerPath(name)}/dead?${encodeQuery({ from, limit }, filter)}`;
+    try {
+      return await this.#read<DeadLetter[]>(scope, path, readMessages).catch((error) =>
         explainOlderNode('listing dead letters by tags', filter ? REPLAY_FIELDS : {}, error),
       );
-    });
+    } catch (error) {
+      if (filter === undefined || !isOldMember(error)) throw error;
+      const letters = await this.dead(scope, name, { from });
+      return letters.filter((letter) => matchesFilter(filter, letter.tags)).slice(0, limit);
+    }
   }
 
   pending(scope: CancelScope, name: string, { state, tags, key, from, limit }: PendingOptions) {
@@ -326,27 +360,6 @@ export class ConsumerRequests {
     return this.#read<PendingMessage[]>(scope, path, readMessages).catch((error) =>
       explainOlderNode('pendingMessages()', REPLAY_ROUTE, error),
     );
-  }
-
-  /**
-   * Programs pass their worker's options to the calls for dead letters, whose `tags` older nodes reject.
-   * The consumer's own filter selects all of its messages, so the request is then sent without it.
-   */
-  async #sendFiltered<Value>(
-    scope: CancelScope,
-    name: string,
-    tags: TagFilter | null | undefined,
-    send: (tags?: TagFilter) => Promise<Value>,
-  ): Promise<Value> {
-    if (tags === undefined || tags === null) return send();
-    const filter = sortFilter(copyFilter(tags));
-    try {
-      return await send(filter);
-    } catch (error) {
-      const own = isOldMember(error) ? (await this.describe(scope, name)).tags : null;
-      if (own === null || sortFilter(copyFilter(own)).join(' ') !== filter.join(' ')) throw error;
-      return send();
-    }
   }
 
   /** Reads from the master, whose state is the newest, or from any other node if that fails. */

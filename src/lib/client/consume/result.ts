@@ -1,8 +1,9 @@
 /** Appends the result of a handler exactly once, under the idempotency key of its message. */
+
 import { parseMessages } from '../decide.ts';
 import { ProblemError } from '../errors.ts';
 import type { AppendOptions } from '../options.ts';
-import { copyFilter, copyTags, type TagFilter } from '../tags.ts';
+import { copyFilter, copyTags, matchesFilter, type TagFilter } from '../tags.ts';
 import type { Delivery, Result } from './types.ts';
 
 const RESULT_FIELDS = ['message', 'messages', 'tags', 'unless'];
@@ -61,7 +62,7 @@ export function repeatsInput(result: Result, input: Input, filter: TagFilter | n
     const tags = lists[index] ?? (lists[0] as readonly string[]);
     if (message !== input.message) return false;
     if (result.tags !== undefined && !hasSameTags(input, tags)) return false;
-    return alternatives.some((all) => all.every((tag) => tags.includes(tag)));
+    return matchesFilter(alternatives, tags);
   });
 }
 
