@@ -1,5 +1,5 @@
 /**
- * The TypeScript client: `append`, `read`, `readAll`, `get`, `tail`, `decide`, `consume` and `health`,
+ * The TypeScript client: `append`, `read`, `readAll`, `get`, `tail`, `tailBatches`, `decide`, `consume` and `health`,
  * plus the admin calls for consumers, `trim`, `handOver`, `members`, `addMember` and `removeMember`. It discovers the master
  * among its nodes and sends every append with an idempotency key, so retries never duplicate a
  * message. Reads and tails fail over to another node.
@@ -57,6 +57,7 @@ import {
   type ReadOptions,
   requireWaitMs,
   resolveRange,
+  type TailBatchOptions,
   type TailOptions,
   type TrimOptions,
   type WaitOptions,
@@ -73,12 +74,14 @@ import {
 } from './lib/client/read/read-failover.ts';
 import { snapshotReadOptions, snapshotTailOptions } from './lib/client/read/snapshot.ts';
 import { followEntries } from './lib/client/read/tail.ts';
+import { collectBatches } from './lib/client/read/tail-batches.ts';
 import {
   type Entry,
   type HeldEntry,
   type LogReset,
   type Receipt,
   readHeldEntry,
+  type TailBatch,
   type TailEntry,
   type WriteConcern,
 } from './lib/client/responses.ts';
@@ -149,13 +152,24 @@ export type {
   EntryOptions,
   ReadConcern,
   ReadOptions,
+  TailBatchOptions,
   TailOptions,
   TrimOptions,
   WaitOptions,
   WithTimeStrings,
 } from './lib/client/options.ts';
 export type { TagFilter, Tags, Unless } from './lib/client/tags.ts';
-export type { Entry, HeldEntry, LogReset, Page, Receipt, Retry, TailEntry, WriteConcern };
+export type {
+  Entry,
+  HeldEntry,
+  LogReset,
+  Page,
+  Receipt,
+  Retry,
+  TailBatch,
+  TailEntry,
+  WriteConcern,
+};
 
 const NOTHING_WRITTEN: Written = { seq: 0, logId: null };
 
@@ -364,6 +378,29 @@ export class ReplicatedLogClient {
     const scope = this.#newScope(options.signal);
     try {
       yield* followEntries(this.#transport, this.#nodes, scope, options);
+    } finally {
+      scope.close();
+    }
+  }
+
+  /**
+   * Follows the log as `tail` does, in batches. A batch has the entries that have arrived, and
+   * never waits for more. While a filter matches nothing and the log grows, an empty batch reports
+   * the searched position every 15 s, so that retention does not overtake the stored position.
+   * @throws RangeError if `max` is not an integer from 1
+   * @throws the errors of `tail`
+   */
+  tailBatches(options: WithTimeStrings<TailBatchOptions> = {}): AsyncGenerator<TailBatch, void> {
+    return checkIteration('tailBatches', options, () =>
+      this.#tailBatches({ ...snapshotTailOptions(options), max: options.max }),
+    );
+  }
+
+  async *#tailBatches(options: TailBatchOptions): AsyncGenerator<TailBatch, void> {
+    const scope = this.#newScope(options.signal);
+    try {
+      const steps = followEntries(this.#transport, this.#nodes, scope, options, true);
+      yield* collectBatches(steps, scope, options);
     } finally {
       scope.close();
     }

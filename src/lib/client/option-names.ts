@@ -22,6 +22,7 @@ import type {
   ClientOptions,
   ConcernOptions,
   ReadOptions,
+  TailBatchOptions,
   TailOptions,
   TrimOptions,
   WaitOptions,
@@ -66,6 +67,7 @@ const READ = {
   afterMyWrites: STRICT,
   waitMs: STRICT,
 } as const;
+const TAIL = { ...RANGE, after: STRICT, onReset: STRICT } as const;
 const CHANGE = { ...CALL, clusterToken: STRICT, waitMs: STRICT } as const;
 const SETTING_OPTIONS = SETTING_NAMES.map((name) => [
   name,
@@ -106,7 +108,8 @@ const OPTIONS = {
   read: listNames<ReadOptions>(READ),
   readAll: listNames<ReadOptions>(READ),
   get: listNames<WaitOptions & ConcernOptions>({ ...WAIT, readConcern: STRICT }),
-  tail: listNames<TailOptions>({ ...RANGE, after: STRICT, onReset: STRICT }),
+  tail: listNames<TailOptions>(TAIL),
+  tailBatches: listNames<TailBatchOptions>({ ...TAIL, max: STRICT }),
   consume: listNames<ConsumeOptions>({
     ...CONSUMER,
     concurrency: STRICT,

@@ -75,13 +75,18 @@ export interface TailOptions extends CallOptions {
   readonly last?: number | undefined;
   /** Instead of `from`: start with the first entry at or after this time. */
   readonly since?: Date | undefined;
-  /** Instead of `from`: resume after the entry with this `id`, taken from any earlier tail. */
+  /** Instead of `from`: resume after the entry with this `id`, or after this `position` of a batch. */
   readonly after?: string | undefined;
   /**
    * Called when yielded entries are no longer in the log, or the next entry has been trimmed. The
    * tail then resumes at `reset.from`. Without this callback, the tail throws a LogResetError.
    */
   readonly onReset?: ((reset: LogReset) => void) | undefined;
+}
+
+export interface TailBatchOptions extends TailOptions {
+  /** The maximum number of entries in a batch; default 1000. */
+  readonly max?: number | undefined;
 }
 
 export interface ConcernOptions {

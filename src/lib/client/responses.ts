@@ -50,6 +50,13 @@ export interface TailEntry extends Entry {
   readonly id: string;
 }
 
+export interface TailBatch<Item = TailEntry> {
+  /** Empty if only the position has moved, past messages that do not match the filter. */
+  readonly entries: Item[];
+  /** Store it in the same transaction as the effects of `entries`, and pass it as `after` to resume. */
+  readonly position: string;
+}
+
 /**
  * A discontinuity in a tail: the entries from seq `from` on may have been replaced, or those before
  * it have been trimmed.

@@ -4,6 +4,7 @@ import { readChunks } from '../../http/outbound/chunks.ts';
 import { FRAME_LINE_BYTES_MAX } from '../../wire/limits.ts';
 import { LineSplitter } from '../../wire/lines.ts';
 import { NoAnswerError } from '../errors.ts';
+import { nextTurn } from '../real-timers.ts';
 import { type Entry, type LogReset, readEntry, readReset } from '../responses.ts';
 import type { OpenResponse } from '../transport.ts';
 
@@ -30,10 +31,14 @@ export type LogEvent = { readonly id: string; readonly isLone?: boolean } & (
   | { readonly entry?: undefined; readonly reset?: undefined }
 );
 
+/** Follows the last event that has arrived: the next one has to be waited for. */
+export const DRAINED: LogEvent = { id: '' };
+
 /** As `streamEntries`, for server-sent events. Nodes write `data` as the last line of each event. */
 export function streamEvents(
   opened: OpenResponse,
   idleTimeoutMs: number,
+  yieldsDrained: boolean,
 ): AsyncGenerator<LogEvent> {
   let id = '';
   let type = 'message';
@@ -57,26 +62,31 @@ export function streamEvents(
     type = 'message';
     return event;
   };
-  return streamItems(opened, idleTimeoutMs, read, () => (isLone ? { id, isLone } : null));
+  const readPause = () => (isLone ? { id, isLone } : null);
+  return streamItems(opened, idleTimeoutMs, read, readPause, yieldsDrained ? DRAINED : undefined);
 }
 
 /**
  * Yields the result of `read` for each line of the response that is not blank, skipping nulls.
  * @param readPause called after a chunk that ends with a blank line, and so with a complete event
+ * @param drained yielded whenever no further chunk has arrived
  */
 async function* streamItems<Item>(
   { response, scope }: OpenResponse,
   idleTimeoutMs: number,
   read: (line: string) => Item | null,
   readPause?: () => Item | null,
+  drained?: Item,
 ): AsyncGenerator<Item> {
   const decoder = new TextDecoder('utf-8', { fatal: true });
   const lines = new LineSplitter(FRAME_LINE_BYTES_MAX);
   const chunks = readChunks(response, scope.signal);
   try {
     for (;;) {
+      const next = wrapReadError(chunks.next());
+      if (drained !== undefined && !(await settlesAtOnce(next))) yield drained;
       scope.expireIn(idleTimeoutMs);
-      const { done, value } = await wrapReadError(chunks.next());
+      const { done, value } = await next;
       scope.clearDeadline();
       if (done) return;
       yield* wrapParseError(() =>
@@ -89,8 +99,19 @@ async function* streamItems<Item>(
     }
   } finally {
     scope.clearDeadline();
+    // Otherwise `return` would wait for the chunk that has been requested.
+    if (drained !== undefined) scope.close();
     await chunks.return(undefined);
   }
+}
+
+/** Waits for two turns, because only the second is sure to poll the sockets. */
+function settlesAtOnce(promise: Promise<unknown>): Promise<boolean> {
+  return new Promise((resolve) => {
+    const onSettled = () => resolve(true);
+    promise.then(onSettled, onSettled);
+    nextTurn(() => nextTurn(() => resolve(false)));
+  });
 }
 
 function wrapParseError<Value>(read: () => Value): Value {

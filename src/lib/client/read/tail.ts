@@ -12,11 +12,17 @@ import type { Entry, LogReset, TailEntry } from '../responses.ts';
 import type { NodePool } from '../routing/node-pool.ts';
 import { addFilter } from '../tags.ts';
 import type { NodeRequest, OpenResponse, Transport } from '../transport.ts';
-import { type LogEvent, streamEvents } from './entries.ts';
+import { DRAINED, type LogEvent, streamEvents } from './entries.ts';
 import { hedge, type Winner } from './hedge.ts';
 import { positionOrNull } from './position.ts';
 import type { ReadPlan } from './read-router.ts';
 import { TailMonitor } from './tail-monitor.ts';
+
+/** The tail is about to wait, to report a reset or to fail, so a batch must end here. */
+export interface BatchEnd {
+  /** The position up to which the node has searched; null if the last entry's id must serve. */
+  readonly searched: string | null;
+}
 
 /**
  * Yields the entries from the start position in `options`. Ends only by throwing.
@@ -24,12 +30,26 @@ import { TailMonitor } from './tail-monitor.ts';
  *   retryable; LogResetError on a reset without `onReset`; the reason of an abort; any error from
  *   `onReset`
  */
+export function followEntries(
+  transport: Transport,
+  nodes: NodePool,
+  scope: CancelScope,
+  options: TailOptions,
+): AsyncGenerator<TailEntry>;
+export function followEntries(
+  transport: Transport,
+  nodes: NodePool,
+  scope: CancelScope,
+  options: TailOptions,
+  endsBatches: true,
+): AsyncGenerator<TailEntry | BatchEnd>;
 export async function* followEntries(
   transport: Transport,
   nodes: NodePool,
   scope: CancelScope,
   options: TailOptions,
-): AsyncGenerator<TailEntry> {
+  endsBatches = false,
+): AsyncGenerator<TailEntry | BatchEnd> {
   // A node sends a keep-alive comment at least every TAIL_COMMENT_MS. This allows for one late
   // comment.
   const idleTimeoutMs = 2 * TAIL_COMMENT_MS + transport.timeoutMs;
@@ -71,7 +91,12 @@ export async function* followEntries(
       const tail = { url, connection: opened.scope, position, readConcern, cursor };
       monitor = new TailMonitor(transport, nodes, tail);
       try {
-        for await (const event of streamEvents(opened, idleTimeoutMs)) {
+        for await (const event of streamEvents(opened, idleTimeoutMs, endsBatches)) {
+          if (event === DRAINED) {
+            yield { searched: cursor.id };
+            continue;
+          }
+          if (endsBatches && event.reset !== undefined) yield { searched: null };
           const hasBegun = cursor.id !== null;
           if (!cursor.advance(event, url)) continue;
           failures = 0;
@@ -90,6 +115,8 @@ export async function* followEntries(
       throw new NoAnswerError(`${url} closed the event stream`);
     } catch (error) {
       scope.throwIfOver();
+      // The cursor may be past a reset that is being thrown, so the caller must not get its position.
+      if (endsBatches) yield { searched: null };
       const mayHaveNewerNode = options.tags !== undefined && rejecting.size < nodes.urls.length;
       if (!isRetryable(error) && !(isBadRequest(error) && mayHaveNewerNode)) throw error;
       const verdict = monitor?.verdict;
