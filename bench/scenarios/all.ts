@@ -8,6 +8,7 @@ import { consumers } from './consumers.ts';
 import { delays } from './delays.ts';
 import { disk } from './disk.ts';
 import { durable } from './durable.ts';
+import { events } from './events.ts';
 import { failover } from './failover.ts';
 import { followers } from './followers.ts';
 import { frontEnds } from './front-ends.ts';
@@ -37,6 +38,7 @@ export const SCENARIOS: readonly Scenario[] = [
   throughput,
   programs,
   roundTrip,
+  events,
   tls,
   batches,
   connections,

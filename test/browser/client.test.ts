@@ -10,6 +10,7 @@ import { startByPath } from './proxy.ts';
 
 /** The web app's script. It deletes `randomUUID`, which is unavailable without HTTPS. */
 const PROGRAM = `import { ReplicatedLogClient } from './client.ts';
+import { EventLog, event } from './events.ts';
 delete Crypto.prototype.randomUUID;
 const at = (...names) => new ReplicatedLogClient({ nodes: names.map((name) => location.origin + '/' + name) });
 const log = at('s1', 'master');
@@ -18,6 +19,9 @@ const seen = [];
 for await (const { message } of log.tail()) if (seen.push(message) === 2) break;
 const read = await log.read({ afterMyWrites: true });
 const rejected = await log.append('', { expectedLength: 1 }).catch((error) => error.problem);
+const events = new EventLog(log, { greeted: event() });
+await events.append({ type: 'greeted', name: 'Ann' });
+for await (const { entries } of events.tailBatches({ types: ['greeted'] })) if (seen.push(entries[0].event.name)) break;
 document.title = JSON.stringify({ acked: acked.length, seen, read: read.length, rejected });
 at('nobody').append('Hello');
 `;
@@ -51,7 +55,7 @@ describe('the client in a browser', () => {
       const title = await waitFor('the page title', async () => (await page.title()) || null);
       assert.deepEqual(JSON.parse(title), {
         acked: 3,
-        seen: ['Grüße', 'World'],
+        seen: ['Grüße', 'World', 'Ann'],
         read: 2,
         rejected: 'length-differs',
       });

@@ -43,6 +43,7 @@ const MODULES = [
 ];
 
 const TYPES = `import { type Receipt, ReplicatedLogClient } from 'replicated-log';
+export { EventLog } from 'replicated-log/events';
 export const append = (client: ReplicatedLogClient): Promise<Receipt> => client.append('Hello');
 `;
 
@@ -57,6 +58,9 @@ import('replicated-log').then((imported) => console.log(
   imported.ReplicatedLogClient === required.ReplicatedLogClient,
   Object.keys(required).every((name) => name in whole)));
 `;
+
+const REQUIRING_EVENTS = `require('replicated-log/events').InvalidEventError.prototype
+  instanceof require('replicated-log').PermanentError`;
 
 const COMPILER = {
   strict: true,
@@ -137,14 +141,15 @@ describe('the package', () => {
       );
     });
 
+    const compile = (options: object, ...files: string[]) => {
+      const project = { compilerOptions: { ...COMPILER, ...options }, files };
+      fs.writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify(project));
+      run(folder, join(ROOT, 'node_modules/.bin/tsc'), '-p', '.');
+    };
+
     await suite.test('exports the client with types for every common module setting', async (t) => {
       fs.writeFileSync(join(folder, 'user.ts'), USER);
       fs.writeFileSync(join(folder, 'types.cts'), TYPES);
-      const compile = (options: object, ...files: string[]) => {
-        const project = { compilerOptions: { ...COMPILER, ...options }, files };
-        fs.writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify(project));
-        run(folder, join(ROOT, 'node_modules/.bin/tsc'), '-p', '.');
-      };
       for (const options of MODULES) {
         compile({ ...options, noEmit: true }, 'types.cts');
       }
@@ -156,6 +161,15 @@ describe('the package', () => {
     await suite.test('returns the same classes from `require` and `import`', () => {
       fs.writeFileSync(join(folder, 'user.cjs'), REQUIRING);
       assert.equal(run(folder, PROGRAM, 'user.cjs'), 'true true\n');
+    });
+
+    await suite.test('exports typed events, with types and as a CommonJS bundle', () => {
+      for (const name of ['@opentelemetry', 'arktype', 'valibot', 'zod'])
+        fs.symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name));
+      fs.copyFileSync(join(ROOT, 'test/client/events/types.ts'), join(folder, 'events.ts'));
+      compile({ module: 'nodenext', declaration: true, skipLibCheck: true }, 'events.ts');
+      const flags = ['--no-experimental-require-module', '--print', REQUIRING_EVENTS];
+      assert.equal(run(folder, process.execPath, ...flags), 'true\n');
     });
 
     await suite.test('has a command that starts a cluster, appends and tails', async (t) => {

@@ -29,6 +29,10 @@ async function runSuite(project: string, platform: Platform) {
     format: 'esm',
     target: 'node20',
     external: ['replicated-log'],
+    // The OpenTelemetry SDK is CommonJS, and requires Node's modules.
+    banner: {
+      js: "const require = process.getBuiltinModule('module').createRequire(process.execPath);",
+    },
   });
   const [program = '', ...args] = platform.command;
   // Under Wine, Node cannot write to a Unix pipe.

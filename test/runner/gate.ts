@@ -96,6 +96,7 @@ const RELEASE_ONLY = [
   'test/deploy/examples.test.ts',
   'test/deploy/install.test.ts',
   'test/deploy/monitoring.test.ts',
+  'test/deploy/read-model.test.ts',
   'test/deploy/repair.test.ts',
   'test/deploy/streams.test.ts',
   'test/deploy/test-runners.test.ts',

@@ -1,7 +1,7 @@
 /**
- * Builds dist/, the contents of the npm package: the CLI, the client and the test server as
+ * Builds dist/, the contents of the npm package: the CLI, the client, typed events and the test server as
  * JavaScript, and the static files that nodes serve. The layout mirrors src/, so stack traces lead
- * to the source. The client and the test server also get type declarations, and CommonJS bundles
+ * to the source. The three libraries also get type declarations, and CommonJS bundles
  * for tools that cannot `require` an ES module, such as Jest.
  *   build.mjs                always builds
  *   build.mjs --for-others   from `prepare`, the only script that npm runs for a git URL
@@ -22,6 +22,16 @@ const TYPES = 'dist/types';
  */
 const ADVICE = `In a clone, run npm ci first. To install globally from a git URL, run:
   npm install -g "$(npm pack --silent ADDRESS)"`;
+
+/**
+ * Other bundles must use the classes of `require('replicated-log')`, or `instanceof` would fail.
+ * @type {import('esbuild').Plugin}
+ */
+const EXTERNAL_CLIENT = {
+  name: 'external-client',
+  setup: ({ onResolve }) =>
+    onResolve({ filter: /\.\/client\.js$/ }, () => ({ path: './client.cjs', external: true })),
+};
 
 process.chdir(ROOT);
 if (process.argv.at(-1) !== '--for-others' || isInstallForConsumer()) await build();
@@ -44,7 +54,7 @@ async function build() {
   fs.rmSync('dist', { recursive: true, force: true });
   compile('tools/package');
   compile('tools/package/tsconfig.types.json');
-  pruneDeclarations([join(TYPES, 'client.d.ts'), join(TYPES, 'testing.d.ts')]);
+  pruneDeclarations(['client', 'events', 'testing'].map((name) => join(TYPES, `${name}.d.ts`)));
   fs.writeFileSync(join(TYPES, 'package.json'), '{ "type": "commonjs" }\n');
   fs.cpSync('src/lib/api/openapi.json', 'dist/lib/api/openapi.json');
   const isServed = (/** @type {string} */ path) => !/\.(json|ts)$/.test(path);
@@ -52,18 +62,9 @@ async function build() {
   await removeComments('dist/lib/ui');
   await bundleExamples();
   await bundleCommonJs('client');
+  await bundleCommonJs('events', { plugins: [EXTERNAL_CLIENT] });
   await bundleCommonJs('testing', {
-    // The bundle must use the classes of `require('replicated-log')`, or `instanceof` would fail.
-    plugins: [
-      {
-        name: 'external-client',
-        setup: ({ onResolve }) =>
-          onResolve({ filter: /\.\/client\.js$/ }, () => ({
-            path: './client.cjs',
-            external: true,
-          })),
-      },
-    ],
+    plugins: [EXTERNAL_CLIENT],
     // Only this module uses its URL, to find the entry point of the nodes.
     define: { 'import.meta.url': 'testProcessUrl' },
     banner: {
@@ -76,7 +77,11 @@ async function build() {
 async function bundleExamples() {
   const { build: bundle } = await import('esbuild');
   await bundle({
-    entryPoints: ['examples/read-your-writes.ts', 'examples/survive-restart.ts'],
+    entryPoints: [
+      'examples/read-your-writes.ts',
+      'examples/survive-restart.ts',
+      'examples/webhooks.ts',
+    ],
     outdir: 'dist/examples',
     bundle: true,
     platform: 'node',

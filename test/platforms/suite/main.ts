@@ -1,6 +1,7 @@
 /** The platform suite. It uses only the installed package, and no shell or signal that Windows lacks. */
 import './responses.ts';
 import './workers.ts';
+import './events.ts';
 import './disks.ts';
 
 console.log(`runtime: ${process.versions.bun ?? process.version} on ${process.platform}`);

@@ -1,0 +1,107 @@
+/** The client CPU of `EventLog`, beside the plain client with `JSON.stringify` and `JSON.parse`. */
+import { z } from 'zod';
+import { ReplicatedLogClient } from '../../src/client.ts';
+import { EventLog, event } from '../../src/events.ts';
+import { startCluster } from '../measure/cluster.ts';
+import { computeSpread } from '../measure/statistics.ts';
+import type { Cell } from '../report/table.ts';
+import { settings } from '../settings.ts';
+import { Comparison, type Contender } from '../tags/compare.ts';
+import type { Scenario } from './scenario.ts';
+
+/** The events of one slice. */
+const EVENTS = settings.isQuick ? 6400 : 25_600;
+const WRITERS = 64;
+const ORDER = z.object({ order: z.string(), customer: z.string(), cents: z.number() });
+
+type Order = z.infer<typeof ORDER>;
+/** Returns whether the slice is complete. */
+type Count = (order: Order) => boolean;
+
+interface Program {
+  append(event: Order & { type: 'placed' }): Promise<unknown>;
+  readAll(count: Count): Promise<void>;
+  tailBatches(count: Count): Promise<void>;
+  consume(signal: AbortSignal, handle: (order: Order) => void): Promise<void>;
+}
+
+export const events: Scenario = {
+  name: 'events',
+  shows: 'the client CPU of typed events, with one node in memory',
+  async run() {
+    const { master } = await startCluster(0);
+    const log = new ReplicatedLogClient({ nodes: [master.url] });
+    const programs = [createPlain(log), createTyped(log, false), createTyped(log, true)];
+    const rows: Cell[][] = [];
+    for (const name of ['append', 'readAll', 'tailBatches', 'consume'] as const) {
+      const [plain, typed, zod] = programs.map(
+        (program): Contender => ({
+          name,
+          pid: process.pid,
+          step: () => runSlice(log, program, name),
+        }),
+      ) as [Contender, Contender, Contender];
+      const result = await Comparison.run([plain, typed, zod], 1, EVENTS);
+      const cpuUs = computeSpread(result.values(plain, 'cpuUs'));
+      rows.push([name, cpuUs, result.ratio(typed, plain), result.ratio(zod, plain)]);
+    }
+    const columns = ['call', 'plain client, µs', 'EventLog, ratio', 'with Zod, ratio'];
+    return { tables: [{ title: 'client CPU per event', columns, rows }] };
+  },
+};
+
+async function runSlice(log: ReplicatedLogClient, program: Program, call: keyof Program) {
+  let done = 0;
+  const count = ({ cents }: Order) => cents > 0 && ++done >= EVENTS;
+  if (call === 'append') {
+    const customer = 'c'.repeat(36);
+    const write = async () => {
+      while (++done <= EVENTS)
+        await program.append({ type: 'placed', order: `o${done}`, customer, cents: 450 });
+    };
+    await Promise.all(Array.from({ length: WRITERS }, write));
+  } else if (call === 'consume') {
+    const stop = new AbortController();
+    await program.consume(stop.signal, (order) => count(order) && stop.abort());
+    await log.deleteConsumer('jobs');
+  } else await program[call](count);
+}
+
+function createPlain(log: ReplicatedLogClient): Program {
+  const tags = ['placed'];
+  return {
+    append: (e) => log.append(JSON.stringify(e), { tags: [e.type, `order:${e.order}`] }),
+    async readAll(count) {
+      for await (const { message } of log.readAll({ tags, limit: EVENTS }))
+        count(JSON.parse(message));
+    },
+    async tailBatches(count) {
+      for await (const { entries } of log.tailBatches({ tags, last: EVENTS }))
+        for (const { message } of entries) if (count(JSON.parse(message))) return;
+    },
+    consume: (signal, handle) =>
+      log.consume('jobs', { tags, concurrency: 100, signal }, async ({ message }) => {
+        handle(JSON.parse(message));
+      }),
+  };
+}
+
+function createTyped(log: ReplicatedLogClient, hasSchema: boolean): Program {
+  const tag = (e: Order) => [`order:${e.order}`];
+  const typed = new EventLog(log, { placed: hasSchema ? event(ORDER, tag) : event<Order>(tag) });
+  const types = ['placed'] as const;
+  return {
+    append: (e) => typed.append(e),
+    async readAll(count) {
+      for await (const { event } of typed.readAll({ types, limit: EVENTS })) count(event);
+    },
+    async tailBatches(count) {
+      for await (const { entries } of typed.tailBatches({ types, last: EVENTS }))
+        for (const { event } of entries) if (count(event)) return;
+    },
+    consume: (signal, handle) =>
+      typed.consume('jobs', { types, concurrency: 100, signal }, async ({ event }) => {
+        handle(event);
+      }),
+  };
+}

@@ -1,0 +1,200 @@
+/**
+ * `replicated-log/events`: typed JSON events on the client's public API. One definition gives the
+ * validation, the tags, the filters and the types for appends, decisions, workers and read models.
+ */
+import type {
+  AppendOptions,
+  ConsumeOptions,
+  DecideOptions,
+  Delivery,
+  Entry,
+  Handler,
+  HandlerContext,
+  ReadOptions,
+  Receipt,
+  ReplicatedLogClient,
+  TailBatch,
+  TailBatchOptions,
+  TailEntry,
+  TailOptions,
+  WithTimeStrings,
+} from './client.ts';
+import { type Awaitable, mapInOrder } from './lib/events/awaitable.ts';
+import { Codec, toDecision } from './lib/events/codec.ts';
+import type { EventDefinitions, EventInput, EventOf } from './lib/events/definition.ts';
+import { type AnyHandler, wrapHandler } from './lib/events/handler.ts';
+import {
+  type EventFilter,
+  type EventReadOptions,
+  type Filtered,
+  resolveFilter,
+} from './lib/events/options.ts';
+import { decodeBatches, decodeEntries, startRead } from './lib/events/reader.ts';
+import { type OpenTelemetry, Tracing } from './lib/events/tracing.ts';
+import { Writer } from './lib/events/writer.ts';
+
+export { type EventDefinition, event } from './lib/events/definition.ts';
+export { type EventIssue, InvalidEventError } from './lib/events/invalid-event.ts';
+export type { EventDefinitions, EventFilter, EventInput, EventOf, EventReadOptions };
+
+export interface EventLogOptions {
+  /** The application's `@opentelemetry/api` module. With it, appends and handlers have spans. */
+  readonly openTelemetry?: OpenTelemetry | undefined;
+}
+
+export interface EventEntry<Event> extends Entry {
+  readonly event: Event;
+}
+
+export interface EventTailEntry<Event> extends TailEntry {
+  readonly event: Event;
+}
+
+export interface EventDelivery<Event> extends Delivery {
+  readonly event: Event;
+}
+
+type Client = Pick<
+  ReplicatedLogClient,
+  'append' | 'consume' | 'decide' | 'get' | 'readAll' | 'tail' | 'tailBatches'
+>;
+type TypeOf<Definitions> = keyof Definitions & string;
+type OneOrMany<Event> = Event | readonly Event[];
+// biome-ignore lint/suspicious/noConfusingVoidType: a handler need not return anything
+type HandlerResult<Event> = Awaitable<OneOrMany<Event> | null | undefined | void>;
+
+/** The events of an application. Each method takes the options of the client's method of that name. */
+export class EventLog<Definitions extends EventDefinitions> {
+  readonly #log: Client;
+  readonly #codec: Codec;
+  readonly #tracing: Tracing | undefined;
+  readonly #writer: Writer;
+
+  /** @param definitions the result of `event()` for each event type */
+  constructor(log: Client, definitions: Definitions, options: EventLogOptions = {}) {
+    if (typeof log?.append !== 'function')
+      throw new TypeError('the first argument of EventLog must be a ReplicatedLogClient');
+    const { openTelemetry, ...others } = options;
+    const [unknown] = Object.keys(others);
+    if (unknown !== undefined)
+      throw new TypeError(`EventLog has no option '${unknown}'; its only option is openTelemetry`);
+    this.#log = log;
+    this.#codec = new Codec(definitions);
+    this.#tracing =
+      openTelemetry === undefined ? undefined : new Tracing(openTelemetry, this.#codec);
+    this.#writer = new Writer(log, this.#tracing);
+  }
+
+  /**
+   * Appends an event, or an atomic batch, exactly once and in call order. The option `tags` adds
+   * to the tags of the definition.
+   * @throws InvalidEventError before any request
+   */
+  append(
+    events: OneOrMany<EventInput<Definitions>>,
+    options: AppendOptions = {},
+  ): Promise<Receipt> {
+    // Not `async`, which would cost another promise for each append.
+    try {
+      return this.#writer.append(this.#codec.encode(events), options);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  /**
+   * Calls `decider` with the matching events, and appends its result unless another match has
+   * arrived meanwhile. After a conflict it starts over, so `decider` may run many times.
+   * @returns the receipt, or null if `decider` returned null or an empty array
+   * @throws InvalidEventError if a match or the result is invalid
+   */
+  async decide<Type extends TypeOf<Definitions> = TypeOf<Definitions>>(
+    options: Filtered<DecideOptions, Type>,
+    decider: (
+      history: EventOf<Definitions, Type>[],
+    ) => Awaitable<OneOrMany<EventInput<Definitions>> | null>,
+  ): Promise<Receipt | null> {
+    requireArguments('decide', options, decider);
+    const codec = this.#codec;
+    const { types, options: plain } = resolveFilter(codec, options);
+    return this.#writer.write(options.signal, (addTrace) =>
+      this.#log.decide(plain as DecideOptions, async (entries) => {
+        const selected = await mapInOrder(entries, (entry) => codec.decode(entry, types));
+        const decoded = entries as EventEntry<EventOf<Definitions, Type>>[];
+        const result = await decider(
+          decoded.filter((_, at) => selected[at]).map(({ event }) => event),
+        );
+        if (result === null || (Array.isArray(result) && result.length === 0)) return null;
+        if (result === undefined)
+          throw new TypeError('a decision must be an event, an array of events or null');
+        return toDecision(addTrace(await codec.encode(result)));
+      }),
+    );
+  }
+
+  /**
+   * Runs a worker of the consumer `name`. Returning acknowledges the event, after any returned
+   * events have been appended exactly once. Throwing retries it. An invalid message or result
+   * makes a dead letter at once. The handler gets `{ signal }` only with `handlerTimeoutMs`.
+   */
+  async consume<
+    Type extends TypeOf<Definitions> = TypeOf<Definitions>,
+    Timeout extends number | undefined = undefined,
+  >(
+    name: string,
+    options: Filtered<Omit<ConsumeOptions, 'handlerTimeoutMs'>, Type> & {
+      /** After this long, in ms, the attempt fails and the handler's signal aborts; default no limit. */
+      readonly handlerTimeoutMs?: Timeout;
+    },
+    handler: (
+      delivery: EventDelivery<EventOf<Definitions, Type>>,
+      context: Timeout extends number ? HandlerContext : undefined,
+    ) => HandlerResult<EventInput<Definitions>>,
+  ): Promise<void> {
+    requireArguments('consume', options, handler);
+    const { types, options: plain } = resolveFilter(this.#codec, options);
+    const parts = { codec: this.#codec, tracing: this.#tracing, consumer: name, types };
+    return this.#log.consume(name, plain, wrapHandler(parts, handler as AnyHandler) as Handler);
+  }
+
+  /**
+   * Streams the events up to the current end of the log.
+   * @throws InvalidEventError for an invalid message, unless `onInvalid` is given
+   */
+  readAll<Type extends TypeOf<Definitions> = TypeOf<Definitions>>(
+    options: WithTimeStrings<ReadOptions> & EventReadOptions<Type> = {},
+  ): AsyncGenerator<EventEntry<EventOf<Definitions, Type>>, void> {
+    return startRead(this.#codec, options, (plain, decode) =>
+      decodeEntries(this.#log.readAll(plain), decode),
+    );
+  }
+
+  /** Follows the log indefinitely. Throws as `readAll` does. */
+  tail<Type extends TypeOf<Definitions> = TypeOf<Definitions>>(
+    options: WithTimeStrings<TailOptions> & EventReadOptions<Type> = {},
+  ): AsyncGenerator<EventTailEntry<EventOf<Definitions, Type>>, void> {
+    return startRead(this.#codec, options, (plain, decode) =>
+      decodeEntries(this.#log.tail(plain), decode),
+    );
+  }
+
+  /**
+   * Follows the log in batches, for a read model. Store each `position` with the effects of its
+   * batch, even of an empty one, and pass it as `after` to resume. Throws as `readAll` does.
+   */
+  tailBatches<Type extends TypeOf<Definitions> = TypeOf<Definitions>>(
+    options: WithTimeStrings<TailBatchOptions> & EventReadOptions<Type> = {},
+  ): AsyncGenerator<TailBatch<EventTailEntry<EventOf<Definitions, Type>>>, void> {
+    return startRead(this.#codec, options, (plain, decode) =>
+      decodeBatches(this.#log.tailBatches(plain), decode),
+    );
+  }
+}
+
+/** A default filter of all defined types would change with every new definition. */
+function requireArguments(method: string, options: EventFilter<string>, callback: unknown): void {
+  if (!options?.types && !options?.tags)
+    throw new TypeError(`${method}() needs the option types, tags or both`);
+  if (typeof callback !== 'function' || callback.constructor.name.includes('Generator'))
+    throw new TypeError(`the last argument of ${method}() must be a function, and no generator`);
+}

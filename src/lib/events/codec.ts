@@ -1,0 +1,144 @@
+/** Converts between events and messages: one flat JSON object, tagged with its type and then its own tags. */
+import type { Entry } from '../../client.ts';
+import { type Awaitable, chain, mapInOrder } from './awaitable.ts';
+import type { EventDefinition, EventDefinitions, Schema } from './definition.ts';
+import { InvalidEventError } from './invalid-event.ts';
+
+interface AnyEvent {
+  readonly type: string;
+  readonly [field: string]: unknown;
+}
+
+export interface EncodedEvent {
+  readonly type: string;
+  readonly message: string;
+  readonly tags: readonly string[];
+}
+
+/** One event, or an atomic batch. */
+export type Encoded = EncodedEvent | EncodedEvent[];
+
+export class Codec {
+  readonly #definitions: ReadonlyMap<string, EventDefinition>;
+
+  constructor(definitions: EventDefinitions) {
+    this.#definitions = new Map(Object.entries(definitions ?? {}));
+    if (this.#definitions.size === 0)
+      throw new TypeError("EventLog needs definitions, such as { 'order-paid': event() }");
+    for (const [type, definition] of this.#definitions) {
+      if (typeof definition?.tags !== 'function')
+        throw new TypeError(`the definition of '${type}' must be a result of event()`);
+    }
+  }
+
+  has(type: unknown): type is string {
+    return this.#definitions.has(type as string);
+  }
+
+  /** Serializes all events before it waits for a schema, because the caller may then change them. */
+  encode(events: unknown): Awaitable<Encoded> {
+    if (!Array.isArray(events)) return this.#check(this.#serialize(events));
+    const serialized = Array.from(events, (event) => this.#serialize(event));
+    return mapInOrder(serialized, (event) => this.#check(event));
+  }
+
+  /**
+   * Sets `entry.event`. Returns false for a valid event of another type, which the filter has
+   * matched only because one of its own tags is the name of one of `types`.
+   */
+  decode(entry: Entry & { event?: unknown }, types?: readonly string[]): Awaitable<boolean> {
+    const { seq, tags = [] } = entry;
+    const stored = parseJson(entry.message) as AnyEvent;
+    if (stored === undefined) throw new InvalidEventError('is not JSON', { seq });
+    const { schema } = this.#findDefinition(stored, seq);
+    const { type } = stored;
+    if (types !== undefined && !types.includes(type)) {
+      if (tags.includes(type) && types.some((wanted) => tags.includes(wanted))) return false;
+      throw new InvalidEventError(`is none of the types ${types.join(', ')}`, { type, seq });
+    }
+    if (schema === undefined) {
+      const isTraced = stored.traceparent !== undefined || stored.tracestate !== undefined;
+      entry.event = isTraced ? { type, ...pickFields(stored) } : stored;
+      return true;
+    }
+    return chain(validate(schema, stored, seq), (fields) => {
+      entry.event = Object.assign({ type, ...fields }, { type });
+      return true;
+    });
+  }
+
+  /** An event with a schema gets its tags later, from `#check`. */
+  #serialize(event: unknown): EncodedEvent {
+    const definition = this.#findDefinition(event);
+    const { type, toJSON } = event as AnyEvent;
+    const message = stringifyJson(event);
+    if (message === undefined)
+      throw new InvalidEventError('has no JSON form, as with a BigInt or a cycle', { type });
+    const isPlain =
+      toJSON === undefined && Object.prototype.propertyIsEnumerable.call(event, 'type');
+    if (!isPlain && JSON.parse(message)?.type !== type)
+      throw new InvalidEventError('lacks that type in its JSON form', { type });
+    return { type, message, tags: definition.schema ? [] : listTags(type, definition, event) };
+  }
+
+  /** Validates the JSON form, as readers will. There a Date is a string, and NaN is null. */
+  #check(event: EncodedEvent): Awaitable<EncodedEvent> {
+    const definition = this.#findDefinition(event);
+    if (definition.schema === undefined) return event;
+    return chain(validate(definition.schema, JSON.parse(event.message)), (fields) => ({
+      ...event,
+      tags: listTags(event.type, definition, fields),
+    }));
+  }
+
+  #findDefinition(event: unknown, seq?: number): EventDefinition {
+    const type = (event as AnyEvent | undefined)?.type;
+    if (typeof type !== 'string')
+      throw new InvalidEventError("is not an object with a string 'type'", { seq });
+    const definition = this.#definitions.get(type);
+    if (definition === undefined) throw new InvalidEventError('has an unknown type', { type, seq });
+    return definition;
+  }
+}
+
+/** The form in which the client takes a decision or a handler's result. */
+export function toDecision(encoded: Encoded) {
+  if (!Array.isArray(encoded)) return { message: encoded.message, tags: encoded.tags };
+  return { messages: encoded.map(({ message }) => message), tags: encoded.map(({ tags }) => tags) };
+}
+
+/** Returns undefined instead of the parser's error, which would quote the text. */
+export function parseJson(text: string): Partial<AnyEvent> | null | undefined {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
+function stringifyJson(value: unknown): string | undefined {
+  try {
+    return JSON.stringify(value);
+  } catch {
+    return undefined;
+  }
+}
+
+function listTags(type: string, definition: EventDefinition, fields: unknown): string[] {
+  const tags = definition.tags(fields);
+  if (Array.isArray(tags)) return [type, ...tags];
+  throw new TypeError(`the tag function of '${type}' must return an array`);
+}
+
+function pickFields({ type: _, traceparent: _parent, tracestate: _state, ...fields }: AnyEvent) {
+  return fields;
+}
+
+function validate(schema: Schema, stored: AnyEvent, seq?: number): Awaitable<object> {
+  const { type } = stored;
+  return chain(schema['~standard'].validate(pickFields(stored)), ({ value, issues }) => {
+    if (issues) throw new InvalidEventError('fails its schema', { type, seq, issues });
+    if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value;
+    throw new TypeError(`the schema of '${type}' must return an object`);
+  });
+}

@@ -1,0 +1,94 @@
+/** Type tests, which are compiled but not run: by `npm run typecheck`, and against the installed package. */
+import * as openTelemetry from '@opentelemetry/api';
+import { type } from 'arktype';
+import type { ReplicatedLogClient } from 'replicated-log';
+import { type EventInput, EventLog, type EventOf, event } from 'replicated-log/events';
+import * as v from 'valibot';
+import { z } from 'zod';
+
+type IsSame<A, B> =
+  (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 1 : 2 ? true : false;
+
+export const definitions = {
+  placed: event(z.object({ order: z.string(), cents: z.number().default(0) }), (e) => [
+    e.cents.toFixed(),
+  ]),
+  paid: event<{ order: string }>((e) => [e.order]),
+  weighed: event(v.object({ grams: v.pipe(v.string(), v.transform(Number)) }), (e) => [
+    e.grams.toFixed(),
+  ]),
+  shipped: event(type({ by: "'air' | 'sea'" }), (e) => [e.by]),
+  contacted: event<{ via: 'mail'; address: string } | { via: 'phone'; digits: number }>(),
+  opened: event(z.object({})),
+  closed: event(),
+};
+type Definitions = typeof definitions;
+
+declare const log: ReplicatedLogClient;
+export const events = new EventLog(log, definitions, { openTelemetry });
+
+true satisfies IsSame<
+  EventOf<Definitions, 'placed'>,
+  { type: 'placed'; order: string; cents: number }
+>;
+true satisfies IsSame<EventOf<Definitions, 'weighed'>, { type: 'weighed'; grams: number }>;
+true satisfies IsSame<EventInput<Definitions, 'weighed'>, { type: 'weighed'; grams: string }>;
+true satisfies IsSame<EventOf<Definitions, 'shipped'>, { type: 'shipped'; by: 'air' | 'sea' }>;
+
+export async function compileValidCalls() {
+  await events.append([{ type: 'placed', order: 'o1' }, { type: 'opened' }, { type: 'closed' }]);
+  await events.append({ type: 'contacted', via: 'phone', digits: 1 });
+  await new EventLog(log, { inline: event(), other: event(() => ['a']) }).append({
+    type: 'inline',
+  });
+  await events.decide({ types: ['paid'] }, async (history) => {
+    true satisfies IsSame<typeof history, { type: 'paid'; order: string }[]>;
+    return history.length > 0 ? null : [{ type: 'closed' }];
+  });
+  await events.consume('a', { types: ['placed', 'paid'] }, async ({ event }) => {
+    true satisfies IsSame<typeof event.type, 'placed' | 'paid'>;
+    if (event.type === 'paid') return;
+    return { type: 'shipped', by: 'air' };
+  });
+  await events.consume('b', { tags: ['a'], handlerTimeoutMs: 1 }, ({ event }, { signal }) => {
+    true satisfies IsSame<typeof event.type, keyof Definitions>;
+    signal.throwIfAborted();
+    return event.type === 'closed' ? event : null;
+  });
+  for await (const { event } of events.readAll({ types: ['weighed'], since: '1h' }))
+    event.grams satisfies number;
+  for await (const { event } of events.tail({ types: ['paid'] })) event.order satisfies string;
+  for await (const { entries } of events.tailBatches({ types: ['shipped'], max: 1 }))
+    for (const { event } of entries) event.by satisfies string;
+}
+
+export async function rejectInvalidCalls() {
+  // @ts-expect-error an unknown type
+  await events.append({ type: 'payed', order: 'o1' });
+  // @ts-expect-error a missing field
+  await events.append({ type: 'paid' });
+  // @ts-expect-error a field of another type
+  await events.append({ type: 'paid', order: 'o1', cents: 1 });
+  // @ts-expect-error the output instead of the input
+  await events.append({ type: 'weighed', grams: 1 });
+  // @ts-expect-error an unknown type in a filter
+  events.tail({ types: ['payed'] });
+  // @ts-expect-error no filter
+  await events.consume('a', {}, () => {});
+  // @ts-expect-error no filter
+  await events.decide({}, () => null);
+  // @ts-expect-error a field that the selected type lacks
+  await events.consume('a', { types: ['paid'] }, ({ event }) => void event.cents);
+  // @ts-expect-error a wrong result
+  await events.consume('a', { types: ['paid'] }, async () => ({ type: 'shipped', by: 'car' }));
+  // @ts-expect-error a result of the plain client
+  await events.consume('a', { types: ['paid'] }, () => ({ message: 'Hello' }));
+  // @ts-expect-error no second argument without handlerTimeoutMs
+  await events.consume('a', { types: ['paid'] }, (_, { signal }) => void signal);
+  // @ts-expect-error a wrong decision
+  await events.decide({ tags: ['a'] }, () => [{ type: 'paid' }]);
+  // @ts-expect-error a field that the schema lacks
+  event(z.object({ order: z.string() }), (e) => [e.customer]);
+  // @ts-expect-error a schema that is not for an object
+  event(z.string());
+}

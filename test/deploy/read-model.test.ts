@@ -1,0 +1,73 @@
+/** The manual's read model in SQLite, from the installed package on Node 22, with kills and retention. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { it } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import fc from 'fast-check';
+import { EventLog, event } from '../../src/events.ts';
+import { clientOf } from '../client/support.ts';
+import { textOf } from '../docs/pages.ts';
+import { PLATFORMS } from '../platforms/platforms.ts';
+import { CommandRun } from '../support/command.ts';
+import { newDirectory } from '../support/directory.ts';
+import { startMaster } from '../support/nodes/cluster.ts';
+import { range } from '../support/range.ts';
+import { DEADLINE_MS, waitFor } from '../support/wait.ts';
+import { copyProject } from './tarball.ts';
+
+const OPEN = `import { DatabaseSync } from 'node:sqlite';
+const db = new DatabaseSync(import.meta.dirname + '/model.db');`;
+const [, EXAMPLE = ''] =
+  /With SQLite:\n\n```ts\n([^`]*)\}\n```/.exec(textOf('docs/events.md')) ?? [];
+const MODEL = `${OPEN}
+import { ReplicatedLogClient } from 'replicated-log';
+import { EventLog, event } from 'replicated-log/events';
+const log = new ReplicatedLogClient({ nodes: [process.argv[2]] });
+const events = new EventLog(log, { 'seat-booked': event() });
+${EXAMPLE} console.log('saved', position); }`;
+const DUMP = `${OPEN} console.log(db.prepare('SELECT group_concat(cents) AS list FROM sales').get().list);`;
+
+it('applies each event once despite kills, and restarts after retention has passed its last match', async (t) => {
+  const project = await copyProject(newDirectory(t));
+  writeFileSync(join(project, 'model.js'), MODEL);
+  writeFileSync(join(project, 'dump.js'), DUMP);
+  const [node = ''] = PLATFORMS['node-22']().command;
+  const master = await startMaster(t, []);
+  const log = clientOf([master]);
+  const events = new EventLog(log, { 'seat-booked': event<{ seat: string; cents: number }>() });
+  let booked = 0;
+  const book = () => events.append({ type: 'seat-booked', seat: 'a', cents: ++booked });
+  const runUntil = async (output: string, extraMs = 0) => {
+    const run = new CommandRun(t, [node, join(project, 'model.js'), master.url], {});
+    await waitFor(output, () => run.output.includes(output), 15_000 + DEADLINE_MS);
+    await sleep(extraMs);
+    run.child.kill('SIGKILL');
+    await once(run.child, 'exit');
+  };
+
+  let isWriting = true;
+  const write = async () => {
+    while (isWriting) await Promise.all([book(), log.append('other'), book(), sleep(1)]);
+  };
+  const kill = async () => {
+    for (const ms of fc.sample(fc.nat(50), { seed: 1, numRuns: 20 })) await runUntil('saved', ms);
+  };
+  await Promise.all([
+    write(),
+    kill().finally(() => {
+      isWriting = false;
+    }),
+  ]);
+
+  const { seq } = await log.append(['other', 'other', 'other']);
+  await runUntil(`saved ${seq + 2}-`);
+  assert.equal(await log.trim(seq + 2), seq + 2);
+  await runUntil(`saved ${(await book()).seq}-`);
+  const dump = execFileSync(node, ['--no-warnings', join(project, 'dump.js')], {
+    encoding: 'utf8',
+  });
+  assert.equal(dump.trim(), range(1, booked).join());
+});
