@@ -1,16 +1,26 @@
 /** The examples as the package's users get them: from the tarball, outside the checkout. */
+
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { launch, skip } from '../browser/browser.ts';
 import { ROOT, textOf } from '../docs/pages.ts';
+import { missingHistory } from '../releases/history.ts';
 import { CommandRun } from '../support/command.ts';
 import { newDirectory } from '../support/directory.ts';
 import { startCluster } from '../support/nodes/cluster.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import { checkShop, NPM_ENV, runIn } from './shop.ts';
 import { copyProject } from './tarball.ts';
+
+const WEBHOOKS_OF_ANN = `pending for ann: snoozed, blocked
+/ann received created
+/ann received paid
+replaying ann
+/ann received created
+/ann received paid
+`;
 
 /** Runs the command of `npm start`, with the shop's own log. */
 async function startShop(t: TestContext, directory: string) {
@@ -47,7 +57,9 @@ it('runs the examples from an installed package', async (suite) => {
         `'${ROOT}node_modules/.bin/tsx' '${installed}/examples/${name}'`,
       ]) {
         const output = await runIn(project, `NODES=${master.url} ${command} --count 2`);
-        assert.match(output, /shows 'mine' at seq|each once, in order/);
+        if (name === 'webhooks.ts')
+          assert.equal(output.replace('/bob received created\n', ''), WEBHOOKS_OF_ANN);
+        else assert.match(output, /shows 'mine' at seq|each once, in order/);
       }
     }
   });
@@ -68,6 +80,44 @@ it('runs the examples from an installed package', async (suite) => {
     assert.equal(await register(second.url, 'c2'), 409);
     await second.stop();
   });
+
+  await suite.test(
+    'the shop opens the log and the files of the shop of 0.4.0',
+    { skip: missingHistory },
+    async (t) => {
+      const older = join(directory, 'older');
+      await runIn(
+        ROOT,
+        `git archive --prefix=older/ c36a549a:examples/shop | tar -xC '${directory}'`,
+      );
+      const put = async (url: string, body = {}) =>
+        (await fetch(url, { method: 'PUT', body: JSON.stringify(body) })).status;
+      const buy = async (url: string, orders: number) => {
+        await put(`${url}/orders/o${orders}`, { customer: 'c1', item: 'tea' });
+        await put(`${url}/orders/o${orders}/payment`);
+        await waitFor('one receipt for each order', async () => {
+          const view = await (await fetch(`${url}/orders`)).text();
+          return (
+            view.match(/Your receipt/g)?.length === orders && view.includes(`:${450 * orders},`)
+          );
+        });
+      };
+      const first = await startShop(t, older);
+      await put(`${first.url}/customers/c1`, { email: 'ann@example.org' });
+      await buy(first.url, 1);
+      await first.stop();
+      fs.cpSync(join(directory, 'src'), join(older, 'src'), { recursive: true });
+      // The first start resumes the read model, and the second rebuilds it.
+      for (const orders of [2, 3]) {
+        const shop = await startShop(t, older);
+        assert.equal(await put(`${shop.url}/orders/o1/cancellation`), 409);
+        await buy(shop.url, orders);
+        await shop.stop();
+        fs.rmSync(join(older, 'data/orders.json'));
+      }
+      assert.equal(fs.readdirSync(join(older, 'data/outbox')).length, 3);
+    },
+  );
 
   await suite.test("the shop's page shows orders live, and data as text", { skip }, async (t) => {
     const shop = await startShop(t, directory);

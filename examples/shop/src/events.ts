@@ -1,39 +1,31 @@
-/** The shop's events, and how each becomes a message with tags. */
-import { PermanentError } from 'replicated-log';
-
-export type Fact =
-  | { type: 'customer-registered'; customer: string; emailHash: string; encryptedEmail: string }
-  | { type: 'customer-erased'; customer: string; emailHash: string }
-  | { type: 'order-placed'; order: string; customer: string; item: string; cents: number }
-  | { type: 'order-paid' | 'order-cancelled' | 'order-reminded'; order: string; customer: string }
-  | { type: 'mail-sent'; order: string; subject: string };
-
-/** Messages have no headers, so the id of the HTTP request that caused a fact is a field. */
-export type ShopEvent = Fact & { requestId: string };
+/** The shop's events. Each is tagged with its type, and with everything whose state it changes. */
+import { type EventLog, type EventOf, event } from 'replicated-log/events';
+import { z } from 'zod';
 
 export const customerTag = (id: string) => `customer:${id}`;
 export const emailTag = (hash: string) => `email:${hash}`;
 export const orderTag = (id: string) => `order:${id}`;
 
-/** A filter for the events of these types. */
-export const ofType = (...types: Fact['type'][]) => types.map((type) => [type]);
+/** Messages have no headers, so the id of the HTTP request that caused an event is a field. */
+const Request = z.object({ requestId: z.string() });
+const Customer = Request.extend({ customer: z.string(), emailHash: z.string() });
+const Order = Request.extend({ order: z.string(), customer: z.string() });
 
-/** Tags an event with its type, and with everything whose state it changes. */
-export function encode(event: ShopEvent) {
-  const subjects =
-    'order' in event
-      ? [orderTag(event.order)]
-      : [customerTag(event.customer), emailTag(event.emailHash)];
-  return { message: JSON.stringify(event), tags: [event.type, ...subjects] };
-}
+const tagCustomer = (e: z.infer<typeof Customer>) => [
+  customerTag(e.customer),
+  emailTag(e.emailHash),
+];
+const tagOrder = (e: { order: string }) => [orderTag(e.order)];
 
-/** @throws PermanentError for another program's message, which a worker must not retry */
-export function decode(message: string): ShopEvent {
-  try {
-    const event = JSON.parse(message);
-    if (typeof event.type === 'string' && typeof event.requestId === 'string') return event;
-  } catch {
-    // The parser's error quotes the message, which may be personal data.
-  }
-  throw new PermanentError('the message is not an event of the shop');
-}
+export const definitions = {
+  'customer-registered': event(Customer.extend({ encryptedEmail: z.string() }), tagCustomer),
+  'customer-erased': event(Customer, tagCustomer),
+  'order-placed': event(Order.extend({ item: z.string(), cents: z.int() }), tagOrder),
+  'order-paid': event(Order, tagOrder),
+  'order-cancelled': event(Order, tagOrder),
+  'order-reminded': event(Order, tagOrder),
+  'mail-sent': event(Request.extend({ order: z.string(), subject: z.string() }), tagOrder),
+};
+
+export type Events = EventLog<typeof definitions>;
+export type ShopEvent<Type extends keyof typeof definitions> = EventOf<typeof definitions, Type>;

@@ -15,7 +15,11 @@ const BODY_BYTES_MAX = 4096;
 const REQUEST_TIMEOUT_MS = 15_000;
 const UPDATE_EVERY_MS = 100;
 
-export async function serve(port: number, parts: Pick<Context, 'log' | 'vault'>, model: ReadModel) {
+export async function serve(
+  port: number,
+  parts: Pick<Context, 'events' | 'vault'>,
+  model: ReadModel,
+) {
   const running = new Set<Promise<unknown>>();
   const server = createServer((request, response) => {
     const [path = ''] = (request.url ?? '').split('?');
@@ -42,7 +46,7 @@ export async function serve(port: number, parts: Pick<Context, 'log' | 'vault'>,
 }
 
 async function runRoute(
-  parts: Pick<Context, 'log' | 'vault'>,
+  parts: Pick<Context, 'events' | 'vault'>,
   target: string,
   request: IncomingMessage,
   response: ServerResponse,

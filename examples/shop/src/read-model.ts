@@ -1,10 +1,11 @@
 /** The list of orders and the revenue, derived from the log. Deleting its file rebuilds it. */
 import { existsSync, readFileSync } from 'node:fs';
-import { LogResetError, type ReplicatedLogClient, type TailEntry } from 'replicated-log';
-import { decode, ofType, type ShopEvent } from './events.ts';
+import { LogResetError } from 'replicated-log';
+import type { Events, ShopEvent } from './events.ts';
 import { writeAtomically } from './files.ts';
 
-const SAVE_EVERY_MS = 1000;
+const types = ['order-placed', 'order-paid', 'order-cancelled', 'mail-sent'] as const;
+const onInvalid = (error: Error) => console.warn(`The read model skips a message: ${error}`);
 const ORDERS_SHOWN = 50;
 
 interface Order {
@@ -21,9 +22,8 @@ export class ReadModel {
   readonly #file: string;
   #orders = new Map<string, Order>();
   #revenueCents = 0;
-  /** The id of the last entry that the data includes. */
+  /** The data includes the log up to here. */
   #position: string | undefined;
-  #savedVersion = 0;
 
   constructor(file: string) {
     this.#file = file;
@@ -41,49 +41,33 @@ export class ReadModel {
   }
 
   /** Follows the log until `signal` aborts. */
-  async follow(log: ReplicatedLogClient, signal: AbortSignal): Promise<void> {
-    const timer = setInterval(() => this.#save(), SAVE_EVERY_MS);
-    try {
-      while (!signal.aborted) await this.#tail(log, signal);
-    } finally {
-      clearInterval(timer);
-      this.#save();
-    }
-  }
-
-  async #tail(log: ReplicatedLogClient, signal: AbortSignal): Promise<void> {
-    const tags = ofType('order-placed', 'order-paid', 'order-cancelled', 'mail-sent');
+  async follow(events: Events, signal: AbortSignal): Promise<void> {
     const start = this.#position ? { after: this.#position } : { from: 1 };
+    // At `majority`, no failover takes back an event that has been applied.
+    const options = { ...start, types, readConcern: 'majority', onInvalid, signal } as const;
     try {
-      // At `majority`, no failover takes back an entry that has been applied.
-      for await (const entry of log.tail({ ...start, tags, readConcern: 'majority', signal })) {
-        this.#advance(entry);
+      for await (const { entries, position } of events.tailBatches(options)) {
+        for (const { event } of entries) this.#apply(event);
+        this.#save(position);
       }
     } catch (error) {
       if (signal.aborted) return;
       // After a trim, the events that a rebuild needs are gone.
       if (!(error instanceof LogResetError) || error.reason === 'trimmed') throw error;
       console.warn(`The log was restored or replaced (${error.reason}); rebuilding the orders.`);
-      this.#clear();
+      this.#orders.clear();
+      this.#revenueCents = 0;
+      this.#save(undefined);
+      return this.follow(events, signal);
     }
   }
 
-  #advance({ seq, message, id }: TailEntry): void {
-    try {
-      this.#apply(decode(message));
-    } catch (error) {
-      console.warn(`The read model skips seq ${seq}: ${error}`);
-    }
-    this.#position = id;
-    this.version += 1;
-  }
-
-  #apply(event: ShopEvent): void {
+  #apply(event: ShopEvent<(typeof types)[number]>): void {
     if (event.type === 'order-placed') {
       const { order: id, item, cents } = event;
       this.#orders.set(id, { id, item, cents, status: 'open', mails: [] });
     }
-    const order = 'order' in event && this.#orders.get(event.order);
+    const order = this.#orders.get(event.order);
     if (!order) return;
     if (event.type === 'mail-sent') order.mails.push(event.subject);
     if (event.type === 'order-cancelled') order.status = 'cancelled';
@@ -93,18 +77,11 @@ export class ReadModel {
     }
   }
 
-  #clear(): void {
-    this.#orders.clear();
-    this.#revenueCents = 0;
-    this.#position = undefined;
-    this.version += 1;
-  }
-
   /** One atomic write has both the data and the position, so a crash cannot apply an event twice. */
-  #save(): void {
-    if (this.#savedVersion === this.version) return;
+  #save(position: string | undefined): void {
     const data = { orders: [...this.#orders], revenueCents: this.#revenueCents };
-    writeAtomically(this.#file, JSON.stringify({ position: this.#position, ...data }));
-    this.#savedVersion = this.version;
+    writeAtomically(this.#file, JSON.stringify({ position, ...data }));
+    this.#position = position;
+    this.version += 1;
   }
 }

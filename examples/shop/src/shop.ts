@@ -1,6 +1,8 @@
 /** Connects the parts of the shop, and stops them in order. */
 import { join } from 'node:path';
 import type { ReplicatedLogClient } from 'replicated-log';
+import { EventLog } from 'replicated-log/events';
+import { definitions } from './events.ts';
 import { serve } from './http.ts';
 import { createOutbox, type SendMail } from './mail.ts';
 import { ReadModel } from './read-model.ts';
@@ -17,13 +19,14 @@ export interface ShopOptions {
 }
 
 export async function startShop({ log, directory, port, remindAfterMs, sendMail }: ShopOptions) {
+  const events = new EventLog(log, definitions);
   const vault = new Vault(join(directory, 'keys'));
   const model = new ReadModel(join(directory, 'orders.json'));
-  const server = await serve(port, { log, vault }, model);
+  const server = await serve(port, { events, vault }, model);
   const stopping = new AbortController();
-  const parts = { log, vault, signal: stopping.signal };
+  const parts = { events, vault, signal: stopping.signal };
   const tasks = [
-    nameFailure('read model', model.follow(log, stopping.signal)),
+    nameFailure('read model', model.follow(events, stopping.signal)),
     nameFailure('mailer', runMailer(parts, sendMail ?? createOutbox(join(directory, 'outbox')))),
     nameFailure('reminder', runReminder(parts, remindAfterMs)),
     nameFailure('eraser', runEraser(parts)),
@@ -32,7 +35,7 @@ export async function startShop({ log, directory, port, remindAfterMs, sendMail 
     url: server.url,
     /** Rejects as soon as a task fails, and resolves after `stop`. */
     running: Promise.all(tasks),
-    /** Lets running requests and handlers finish, and saves the read model. */
+    /** Lets running requests and handlers finish. */
     async stop() {
       await server.close();
       stopping.abort();
