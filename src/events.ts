@@ -35,7 +35,7 @@ import { Writer } from './lib/events/writer.ts';
 
 export { type EventDefinition, event } from './lib/events/definition.ts';
 export { type EventIssue, InvalidEventError } from './lib/events/invalid-event.ts';
-export type { EventDefinitions, EventFilter, EventInput, EventOf, EventReadOptions };
+export type { EventDefinitions, EventFilter, EventInput, EventOf, EventReadOptions, Filtered };
 
 export interface EventLogOptions {
   /** The application's `@opentelemetry/api` module. With it, appends and handlers have spans. */

@@ -74,6 +74,11 @@ export class Codec {
     const message = stringifyJson(event);
     if (message === undefined)
       throw new InvalidEventError('has no JSON form, as with a BigInt or a cycle', { type });
+    const path = message.includes('null') ? findLostNumber(event) : null;
+    if (path !== null) {
+      const issues = [{ path, message: 'JSON would store this value as null' }];
+      throw new InvalidEventError('has NaN, Infinity or an invalid Date', { type, issues });
+    }
     const isPlain =
       toJSON === undefined && Object.prototype.propertyIsEnumerable.call(event, 'type');
     if (!isPlain && JSON.parse(message)?.type !== type)
@@ -124,6 +129,18 @@ function stringifyJson(value: unknown): string | undefined {
   }
 }
 
+/** The path of a number or a Date that becomes null in JSON. A coercing schema would read it as 0. */
+function findLostNumber(value: unknown): string[] | null {
+  if (typeof value === 'number' || value instanceof Date)
+    return Number.isFinite(+value) ? null : [];
+  if (typeof value !== 'object' || value === null || 'toJSON' in value) return null;
+  for (const [key, field] of Object.entries(value)) {
+    const path = findLostNumber(field);
+    if (path !== null) return [key, ...path];
+  }
+  return null;
+}
+
 function listTags(type: string, definition: EventDefinition, fields: unknown): string[] {
   const tags = definition.tags(fields);
   if (Array.isArray(tags)) return [type, ...tags];
@@ -137,7 +154,7 @@ function pickFields({ type: _, traceparent: _parent, tracestate: _state, ...fiel
 function validate(schema: Schema, stored: AnyEvent, seq?: number): Awaitable<object> {
   const { type } = stored;
   return chain(schema['~standard'].validate(pickFields(stored)), ({ value, issues }) => {
-    if (issues) throw new InvalidEventError('fails its schema', { type, seq, issues });
+    if (issues) throw new InvalidEventError('fails its schema in JSON form', { type, seq, issues });
     if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value;
     throw new TypeError(`the schema of '${type}' must return an object`);
   });

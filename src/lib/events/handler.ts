@@ -1,7 +1,9 @@
 /** Turns a handler of events into a handler of messages, which runs in a consumer span. */
+
 import type { Delivery, HandlerContext } from '../../client.ts';
 import { chain } from './awaitable.ts';
 import { type Codec, toDecision } from './codec.ts';
+import { InvalidEventError } from './invalid-event.ts';
 import { setTraceFields } from './trace-fields.ts';
 import type { Span, Tracing } from './tracing.ts';
 
@@ -18,18 +20,27 @@ export function wrapHandler(
   { codec, tracing, consumer, types }: Parts,
   handler: AnyHandler,
 ): AnyHandler {
-  const encodeResult = (value: unknown, span: Span | undefined) => {
-    if (!(Array.isArray(value) ? value.some(isResult) : isResult(value))) return value;
+  const encodeResult = async (value: unknown, span: Span | undefined) => {
     if (value instanceof Error) throw value;
-    return chain(codec.encode(value), (encoded) => {
+    try {
+      const encoded = await codec.encode(value);
       const producer = tracing?.startProducer('create', encoded, span);
       producer?.end();
       return toDecision(setTraceFields(encoded, producer?.fields ?? null));
-    });
+    } catch (error) {
+      // An operator must know that a retry of this dead letter repeats the handler's side effects.
+      if (error instanceof InvalidEventError)
+        error.message = `the handler has finished, but its result is invalid: ${error.message}`;
+      throw error;
+    }
   };
   const run = (entry: Delivery, context?: HandlerContext, span?: Span) =>
     chain(codec.decode(entry, types), (isSelected) =>
-      isSelected ? chain(handler(entry, context), (value) => encodeResult(value, span)) : undefined,
+      isSelected
+        ? chain(handler(entry, context), (value) =>
+            isResult(value) ? encodeResult(value, span) : value,
+          )
+        : undefined,
     );
   if (tracing === undefined) return run;
 
@@ -53,5 +64,9 @@ export function wrapHandler(
 /** The worker ignores all other values. It would append `message` or `messages` without validation. */
 function isResult(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return false;
-  return 'type' in value || 'message' in value || 'messages' in value;
+  if (Array.isArray(value)) return value.some(isResult);
+  // The Response of `fetch` has a `type` too.
+  return (
+    ('type' in value && !(Symbol.toStringTag in value)) || 'message' in value || 'messages' in value
+  );
 }

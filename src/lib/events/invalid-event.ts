@@ -57,5 +57,6 @@ function formatPaths(issues: readonly EventIssue[]): string {
   const formatKey = (key: PropertyKey) => (PLAIN_KEY.test(String(key)) ? String(key) : '*');
   const paths = new Set(issues.map(({ path }) => path.map(formatKey).join('.') || '(root)'));
   const rest = paths.size > PATHS_MAX ? `, and ${paths.size - PATHS_MAX} more` : '';
-  return `: ${[...paths].slice(0, PATHS_MAX).join(', ')}${rest}`;
+  const hint = paths.has('type') ? "; a schema gets the fields without 'type'" : '';
+  return `: ${[...paths].slice(0, PATHS_MAX).join(', ')}${rest}${hint}`;
 }

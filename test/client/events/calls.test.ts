@@ -137,9 +137,10 @@ it('a worker makes an invalid message a dead letter at once, without its values'
 
 it('a worker appends valid results, and never an unvalidated one', async (t) => {
   const { log, events } = await setUp(t);
-  const invalid = [{ type: 'placed' }, [MAILED, 7], { message: 'plain' }];
-  const results = [...invalid, MAILED, [PAID, MAILED], [], null, 7, { id: 1 }, new Snooze(0), PAID];
-  await events.append(range(1, 10).map(() => PLACED));
+  const invalid = [{ type: 'placed' }, [MAILED, 7], [[MAILED]], { message: 'plain' }];
+  const ignored = [[], null, 7, { id: 1 }, new Response()];
+  const results = [...invalid, MAILED, [PAID, MAILED], ...ignored, new Snooze(0), PAID];
+  await events.append(range(1, 12).map(() => PLACED));
   await drain(log, (signal) =>
     events.consume(
       'jobs',
@@ -147,6 +148,8 @@ it('a worker appends valid results, and never an unvalidated one', async (t) => 
       async () => results.shift() as never,
     ),
   );
-  assert.deepEqual(seqsOf(await log.deadLetters('jobs')), [1, 2, 3]);
-  assert.deepEqual(await listEvents(events.readAll({ from: 11 })), [MAILED, PAID, MAILED, PAID]);
+  const letters = await log.deadLetters('jobs');
+  assert.deepEqual(seqsOf(letters), [1, 2, 3, 4]);
+  for (const { error } of letters) assert.match(error, /^the handler has finished, but/);
+  assert.deepEqual(await listEvents(events.readAll({ from: 13 })), [MAILED, PAID, MAILED, PAID]);
 });

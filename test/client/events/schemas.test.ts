@@ -52,7 +52,7 @@ for (const [library, sold] of Object.entries(LIBRARIES)) {
     const invalid = { ...input, lines: [{ cents: 'secret' as never }] };
     await assert.rejects(events.append([input, invalid]), (error) => {
       assert(error instanceof InvalidEventError);
-      assert.equal(error.message, "the event 'sold' fails its schema: lines.0.cents");
+      assert.equal(error.message, "the event 'sold' fails its schema in JSON form: lines.0.cents");
       assert.deepEqual(error.issues[0]?.path, ['lines', 0, 'cents']);
       assert.doesNotMatch(inspect(error), /secret/);
       return true;
@@ -62,7 +62,9 @@ for (const [library, sold] of Object.entries(LIBRARIES)) {
     const read = await listEvents(events.readAll({ onInvalid: (e) => errors.push(e.message) }));
     const output = { ...input, name: 'ann', currency: 'EUR' };
     assert.deepEqual(read, [output, output]);
-    assert.deepEqual(errors, ["the event 'sold' at seq 3 fails its schema: lines.0.cents"]);
+    assert.deepEqual(errors, [
+      "the event 'sold' at seq 3 fails its schema in JSON form: lines.0.cents",
+    ]);
   });
 }
 
@@ -70,14 +72,17 @@ it('rejects an event that could not be read back', async (t) => {
   const { log } = await setUp(t);
   const events = new EventLog(log, {
     paid: event(),
+    typed: event(z.object({ type: z.literal('typed') })),
     dated: event(z.object({ at: z.date() })),
     scored: event(z.object({ by: z.record(z.string(), z.number()) })),
   });
   const many = Object.fromEntries(range(1, 12).map((n) => [n, '']));
   for (const [value, message] of [
-    [{ type: 'dated', at: new Date() }, /schema: at$/],
-    [{ type: 'scored', by: { 'ann@example.org': Number.NaN } }, /schema: by\.\*$/],
+    [{ type: 'dated', at: new Date() }, /JSON form: at$/],
+    [{ type: 'scored', by: { 'ann@example.org': Number.NaN } }, /invalid Date: by\.\*$/],
     [{ type: 'scored', by: many }, /by\.10, and 2 more$/],
+    [{ ...PAID, times: [null, new Date('x')] }, /invalid Date: times\.1$/],
+    [{ type: 'typed' }, /: type; a schema gets the fields without 'type'$/],
     [{ ...PAID, cents: 1n }, /no JSON form/],
     [{ ...PAID, toJSON: () => ({}) }, /lacks that type/],
     [Object.create(PAID), /lacks that type/],
