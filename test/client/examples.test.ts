@@ -62,6 +62,17 @@ const CHECKS: Record<string, (t: TestContext, cluster: Cluster<RunningNode>) => 
     );
   },
 
+  'webhooks.ts': async (t, { master }) => {
+    // It imports the package by name, which tsx finds in `tsconfig.json`.
+    const command = [process.execPath, '--import', 'tsx', join(EXAMPLES, 'webhooks.ts')];
+    const lines = await linesOf(new CommandRun(t, command, { NODES: master.url }));
+    const ann = ['/ann received created', '/ann received paid'];
+    assert.deepEqual(
+      lines.filter((line) => line.includes('received')),
+      ['/bob received created', ...ann, ...ann],
+    );
+  },
+
   'survive-restart.ts': async (t, cluster) => {
     const { master, secondaries } = cluster;
     const args = ['--count', '60', '--every-ms', '20'];
