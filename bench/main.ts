@@ -5,7 +5,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { endAll } from './measure/cleanup.ts';
 import { LoadGenerator } from './measure/load.ts';
-import { installedPeers, type Peer } from './peers/peers.ts';
+import { installLibraries } from './peers/libraries.ts';
+import { findPeers, type Peer } from './peers/peers.ts';
 import { textTable } from './report/table.ts';
 import { describeMachine, type ScenarioResult, saveResults } from './results.ts';
 import { SCENARIOS } from './scenarios/all.ts';
@@ -26,27 +27,25 @@ const chosen = SCENARIOS.filter(
   ({ name }) => settings.only.length === 0 || settings.only.includes(name),
 );
 const machine = describeMachine();
-const peers = findPeers();
+const peers = preparePeers();
+const libraries = Object.keys(peers).length > 0 ? installLibraries() : {};
 print(`${machine.runtime}, ${machine.cores} cores of ${machine.cpu}, ${machine.memoryGiB} GiB`);
 
 const start = performance.now();
 const scenarios: ScenarioResult[] = [];
 for (const scenario of chosen) scenarios.push(await runScenario(scenario));
-const path = saveResults({ machine, isQuick: settings.isQuick, peers, scenarios });
+const path = saveResults({ machine, isQuick: settings.isQuick, peers, libraries, scenarios });
 const failed = scenarios.filter(({ failure }) => failure !== null);
 print(`\n${secondsSince(start)} s; results in ${path}`);
 if (failed.length > 0) print(`FAILED: ${failed.map(({ name }) => name).join(', ')}`);
 process.exit(failed.length > 0 ? 1 : 0);
 
-/** Returns the versions of the installed peers, and prints which are missing. */
-function findPeers(): Record<string, string> {
+/** Returns the versions of the peers, and prints which peers are skipped. */
+function preparePeers(): Record<string, string> {
   if (!settings.withPeers) return {};
-  const found: Record<string, string> = {};
-  for (const [name, version] of Object.entries(installedPeers())) {
-    if (version === null) print(`${name} is not installed; skipping it`);
-    else found[name] = version;
-  }
-  return found;
+  const { versions, hints } = findPeers();
+  for (const hint of hints) print(hint);
+  return versions;
 }
 
 function secondsSince(start: number): number {
@@ -60,7 +59,7 @@ async function runScenario(scenario: Scenario): Promise<ScenarioResult> {
   try {
     const outcome = await runWithTimeout(scenario, {
       load: new LoadGenerator(),
-      peers: new Set(Object.keys(peers) as Peer[]),
+      peers: new Map(Object.entries(peers) as [Peer, string][]),
     });
     print(outcome.tables.map(textTable).join('\n'));
     print(`  (${secondsSince(begun)} s)`);

@@ -33,6 +33,8 @@ export interface Results {
   readonly isQuick: boolean;
   /** The peers' versions, by name. */
   readonly peers: Readonly<Record<string, string>>;
+  /** The versions of the peers' client libraries. Older results lack them. */
+  readonly libraries?: Readonly<Record<string, string>>;
   readonly scenarios: readonly ScenarioResult[];
 }
 

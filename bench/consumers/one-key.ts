@@ -1,7 +1,7 @@
 /** One worker that handles one message at a time, in order: with `orderBy` on one key, and with Redis. */
 import { MESSAGE } from '../large-log/disk-log.ts';
 import { startCluster } from '../measure/cluster.ts';
-import { requireLibrary } from '../peers/peers.ts';
+import { requireLibrary } from '../peers/libraries.ts';
 import { startRedis } from '../peers/redis.ts';
 import { createClient, KEY_PREFIX, keyTag } from './log-queue.ts';
 import { execute } from './peer-queues.ts';

@@ -1,17 +1,14 @@
 /** A Redis consumer group through ioredis, and a JetStream pull consumer through nats.js. */
 import { MESSAGE } from '../large-log/disk-log.ts';
 import { until } from '../measure/processes.ts';
+import { requireLibrary, type Untyped } from '../peers/libraries.ts';
 import { startNats } from '../peers/nats.ts';
-import { requireLibrary } from '../peers/peers.ts';
 import { startRedis } from '../peers/redis.ts';
 import { CONCURRENCY, type OnMessage, type Queue, WORKERS } from './queue.ts';
 
 const STREAM = 'log';
 const GROUP = 'bench';
 const BATCH = 1000;
-
-// biome-ignore lint/suspicious/noExplicitAny: the libraries are not among the dependencies
-type Untyped = any;
 
 /** A primary and two replicas. */
 export async function startRedisQueue(): Promise<Queue> {

@@ -15,6 +15,17 @@ export interface Workers {
   stop(): Promise<void>;
 }
 
+/** Runs `work` until `stop` aborts its signal. */
+export function runUntilStopped(work: (signal: AbortSignal) => Promise<unknown>): Workers {
+  const stopping = new AbortController();
+  const running = work(stopping.signal);
+  const stop = async () => {
+    stopping.abort();
+    await running;
+  };
+  return { running, stop };
+}
+
 /** Servers with a log and one consumer of it. */
 export interface Queue {
   readonly pids: readonly number[];

@@ -1,6 +1,6 @@
 /** Consuming a backlog: beside Redis and NATS, with `orderBy`, with a stuck key and with dead letters. */
 import { computeSpread } from '../measure/statistics.ts';
-import { installedPeers, isInstalled, type Peer } from '../peers/peers.ts';
+import type { Peer } from '../peers/peers.ts';
 import { numberText } from '../report/table.ts';
 import { settings } from '../settings.ts';
 import { type Aim, Comparison, type Contender, type Part } from '../tags/compare.ts';
@@ -20,13 +20,13 @@ const PEERS = [
   { peer: 'nats', server: 'NATS', library: 'nats', start: startNatsQueue, rate: 2, cpu: 0.5 },
 ] as const;
 
-export async function measureThroughput(peers: ReadonlySet<Peer>): Promise<Part> {
+export async function measureThroughput(peers: ReadonlyMap<Peer, string>): Promise<Part> {
   const { plain, ordered, stuck, dead } = await startOwnContenders();
   const others = [];
   for (const each of PEERS) {
-    const isAvailable = peers.has(each.peer) && isInstalled(each.library);
+    const isAvailable = peers.has(each.peer);
     const queue = isAvailable ? await each.start() : null;
-    const name = `${each.server} ${installedPeers()[each.peer]}`;
+    const name = each.server;
     others.push({ ...each, queue, contender: queue && draining(name, queue, MESSAGES) });
   }
   const own = [plain, ordered, stuck, dead];

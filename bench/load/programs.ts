@@ -1,11 +1,10 @@
 /**
  * Load through client libraries: concurrent loops that each await one append at a time, in the load
- * generator process. Libraries that are not installed are skipped:
- * `npm install --no-save ioredis nats`.
+ * generator process.
  */
 import { DurableStream } from '@durable-streams/client';
 import { ReplicatedLogClient } from '../../src/client.ts';
-import { requireLibrary } from '../peers/peers.ts';
+import { requireLibrary } from '../peers/libraries.ts';
 import type { Latencies } from './latencies.ts';
 
 const MESSAGE = 'x'.repeat(100);

@@ -3,8 +3,13 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { killAllServers } from '../../src/lib/launcher/server-process.ts';
 
+/** A client whose server has failed may never finish closing. */
+const CLOSE_TIMEOUT_MS = 5000;
+
+const closers: (() => unknown)[] = [];
 const running = new Set<ChildProcess>();
 const directories = new Set<string>();
 
@@ -29,8 +34,15 @@ export function temporaryDirectory(parent: string): string {
   return directory;
 }
 
-/** Kills all processes and removes all directories. */
+/** Closes a client before its server is killed. */
+export function closeAfterScenario(close: () => unknown): void {
+  closers.push(close);
+}
+
+/** Closes all clients, kills all processes and removes all directories. */
 export async function endAll(): Promise<void> {
+  const closing = Promise.allSettled(closers.splice(0).map(async (close) => close()));
+  await Promise.race([closing, sleep(CLOSE_TIMEOUT_MS)]);
   const exits = [...running].map((child) => once(child, 'exit'));
   for (const child of running) child.kill('SIGKILL');
   await Promise.all([...exits, killAllServers()]);
@@ -38,6 +50,7 @@ export async function endAll(): Promise<void> {
 }
 
 function removeDirectories(): void {
-  for (const directory of directories) rmSync(directory, { recursive: true, force: true });
+  for (const directory of directories)
+    rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
   directories.clear();
 }

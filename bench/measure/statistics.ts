@@ -16,6 +16,11 @@ export function computeSpread(values: readonly number[]): Spread {
   return { median: median(values), low: quantile(values, 0.25), high: quantile(values, 0.75) };
 }
 
+/** The spread of the ratios of two lists of samples from the same rounds. */
+export function computeRatios(values: readonly number[], baseline: readonly number[]): Spread {
+  return computeSpread(values.map((value, round) => value / (baseline[round] as number)));
+}
+
 /** Interpolates linearly between the closest ranks. */
 function quantile(values: readonly number[], share: number): number {
   const sorted = values.toSorted((a, b) => a - b);

@@ -1,38 +1,45 @@
 /** Peers are the other systems that the log is compared with, if they are installed. */
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { temporaryDirectory } from '../measure/cleanup.ts';
 import { settings } from '../settings.ts';
 
-const COMMANDS = { redis: 'redis-server', etcd: 'etcd', nats: 'nats-server' } as const;
+/** The command of each peer, and its package in Debian. */
+const SERVERS = {
+  redis: ['redis-server', 'redis-server'],
+  postgres: ['postgres', 'postgresql'],
+  nats: ['nats-server', 'nats-server'],
+  etcd: ['etcd', 'etcd-server'],
+} as const;
 
-export type Peer = keyof typeof COMMANDS;
+export type Peer = keyof typeof SERVERS;
 
-/** The version of each peer; null if it is not installed. */
-export function installedPeers(): Record<Peer, string | null> {
-  const versionOf = (command: string) => {
-    const { stdout } = spawnSync(command, ['--version'], {
-      encoding: 'utf8',
-      env: { PATH: settings.path },
-    });
-    return /\d+\.\d+\.\d+/.exec(stdout ?? '')?.[0] ?? null;
-  };
-  const { redis, etcd, nats } = COMMANDS;
-  return { redis: versionOf(redis), etcd: versionOf(etcd), nats: versionOf(nats) };
+/** The versions of the peers that can run, and a hint for each other peer. */
+export function findPeers(path = settings.path, nodeVersion = process.versions.node) {
+  const versions: Record<string, string> = {};
+  const hints: string[] = [];
+  const skip = (name: string, reason: string) => hints.push(`skipping ${name}: ${reason}`);
+  for (const [name, [command, debian]] of Object.entries(SERVERS)) {
+    const { stdout } = spawnSync(command, ['--version'], { encoding: 'utf8', env: { PATH: path } });
+    const version = /\d+(\.\d+)+/.exec(stdout ?? '')?.[0];
+    if (version === undefined)
+      skip(name, `${command} is not in the PATH; try apt install ${debian}`);
+    else if (name === 'postgres' && isOlder(nodeVersion, '22.12'))
+      skip(name, 'pg-boss needs Node 22.12 or later');
+    else versions[name] = version;
+  }
+  if (versions.nats !== undefined && !canNatsSync(versions.nats))
+    skip('nats in durable', `${versions.nats} cannot sync each write; install 2.10 or later`);
+  return { versions, hints };
 }
 
-/** Loads a peer's client library, which is not a dependency. Unlike `import`, it honours `NODE_PATH`. */
-export const requireLibrary = createRequire(import.meta.url);
+export function canNatsSync(version: string | undefined): boolean {
+  return version !== undefined && !isOlder(version, '2.10');
+}
 
-export function isInstalled(library: string): boolean {
-  try {
-    requireLibrary.resolve(library);
-    return true;
-  } catch {
-    return false;
-  }
+function isOlder(version: string, other: string): boolean {
+  return version.localeCompare(other, 'en', { numeric: true }) < 0;
 }
 
 /** The directory for files that peers cannot avoid writing; a tmpfs if available. */

@@ -19,6 +19,7 @@ import { members } from './members.ts';
 import { memory } from './memory.ts';
 import { pausedReaders } from './paused-readers.ts';
 import { programs } from './programs.ts';
+import { queues } from './queues.ts';
 import { readers } from './readers.ts';
 import { reading } from './reading.ts';
 import { recovery } from './recovery.ts';
@@ -35,6 +36,7 @@ import { throughput } from './throughput.ts';
 import { tls } from './tls.ts';
 
 export const SCENARIOS: readonly Scenario[] = [
+  queues,
   throughput,
   programs,
   roundTrip,

@@ -10,7 +10,7 @@ import { loadTable, versus } from '../measure/load-table.ts';
 import { computeSpread } from '../measure/statistics.ts';
 import { alternate, appending, type Target, throughLibrary } from '../measure/targets.ts';
 import { startNats } from '../peers/nats.ts';
-import { isInstalled } from '../peers/peers.ts';
+import { canNatsSync } from '../peers/peers.ts';
 import { buildWaitAofRequest, type Redis, redisAppending, startRedis } from '../peers/redis.ts';
 import type { Table } from '../report/table.ts';
 import { settings } from '../settings.ts';
@@ -28,13 +28,13 @@ export const durable: Scenario = {
     const { master, pids } = await startCluster(2, { disks, environment: { FSYNC: 'always' } });
     const own = { port: master.port, pids };
     const redis = peers.has('redis') ? await startRedis(2, 'disk') : null;
-    const nats = peers.has('nats') ? await startNats('disk') : null;
+    const nats = canNatsSync(peers.get('nats')) ? await startNats('disk') : null;
     const targets = CONCURRENCIES.flatMap((connections) => {
       const options = { variant: `${connections} at once`, connections, w: W };
       const list = [appending('socket', own, options), throughLibrary('client', own, options)];
       if (redis !== null) list.push(...listRedisTargets(redis, options));
       if (nats !== null) list.push({ ...nats, variant: options.variant, connections });
-      if (nats !== null && isInstalled('nats')) list.push(throughLibrary('nats.js', nats, options));
+      if (nats !== null) list.push(throughLibrary('nats.js', nats, options));
       return list;
     });
     const rounds = await alternate(load, targets, settings.times);
@@ -54,7 +54,7 @@ function listRedisTargets(
   // On one connection, a `WAITAOF` takes longer than a slice.
   if (options.connections > 1)
     targets.push({ ...plain, kind: 'WAITAOF', request: buildWaitAofRequest() });
-  if (isInstalled('ioredis')) targets.push(throughLibrary('ioredis', redis, options));
+  targets.push(throughLibrary('ioredis', redis, options));
   return targets;
 }
 

@@ -14,7 +14,6 @@ import {
 import { requireDiskSpace } from '../large-log/plan.ts';
 import { computeSpread } from '../measure/statistics.ts';
 import { readResidentBytes } from '../measure/usage.ts';
-import { installedPeers } from '../peers/peers.ts';
 import { type Cell, numberText, type Table } from '../report/table.ts';
 import { settings } from '../settings.ts';
 import type { Context, Scenario } from './scenario.ts';
@@ -67,7 +66,7 @@ export const largeLog: Scenario = {
 };
 
 function comparison(ours: Figures, nats: Figures | null): Table {
-  const natsColumns = nats === null ? [] : [`NATS ${installedPeers().nats}`, 'to NATS'];
+  const natsColumns = nats === null ? [] : ['NATS', 'to NATS'];
   const rows = ROWS.map(([name, value]): Cell[] => {
     const natsCells = nats === null ? [] : [value(nats), value(ours) / value(nats)];
     return [name, value(ours), ...natsCells];

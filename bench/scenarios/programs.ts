@@ -7,7 +7,6 @@ import { startCluster } from '../measure/cluster.ts';
 import { loadTable, versus } from '../measure/load-table.ts';
 import { alternate, appending, type Target, throughLibrary } from '../measure/targets.ts';
 import { startNats } from '../peers/nats.ts';
-import { isInstalled } from '../peers/peers.ts';
 import { startRedis } from '../peers/redis.ts';
 import { settings } from '../settings.ts';
 import type { Context, Scenario } from './scenario.ts';
@@ -44,7 +43,7 @@ async function startPeers(
   peers: Context['peers'],
 ): Promise<[LibraryName, Pick<Target, 'port' | 'pids'>][]> {
   const started: [LibraryName, Pick<Target, 'port' | 'pids'>][] = [];
-  if (peers.has('redis') && isInstalled('ioredis')) started.push(['ioredis', await startRedis(2)]);
-  if (peers.has('nats') && isInstalled('nats')) started.push(['nats.js', await startNats()]);
+  if (peers.has('redis')) started.push(['ioredis', await startRedis(2)]);
+  if (peers.has('nats')) started.push(['nats.js', await startNats()]);
   return started;
 }

@@ -5,7 +5,6 @@
 import { type OneKeyQueue, startOneKeyLog, startOneKeyRedis } from '../consumers/one-key.ts';
 import { draining, type Workers } from '../consumers/queue.ts';
 import { computeSpread } from '../measure/statistics.ts';
-import { isInstalled } from '../peers/peers.ts';
 import type { Table } from '../report/table.ts';
 import { settings } from '../settings.ts';
 import { Comparison, type Contender } from '../tags/compare.ts';
@@ -19,8 +18,7 @@ export const roundTrip: Scenario = {
   shows: 'one worker handles the 100-byte messages of one key, on three nodes in memory',
   async run({ peers }) {
     const queues = new Map([['consume()', await startOneKeyLog()]]);
-    if (peers.has('redis') && isInstalled('ioredis'))
-      queues.set('ioredis', await startOneKeyRedis());
+    if (peers.has('redis')) queues.set('ioredis', await startOneKeyRedis());
     try {
       const chains = [...queues].map(([name, queue]) => chaining(name, queue));
       const backlogs = [...queues].map(([name, queue]) => draining(name, queue, MESSAGES));

@@ -6,8 +6,8 @@ import type { Table } from '../report/table.ts';
 
 export interface Context {
   readonly load: LoadGenerator;
-  /** The installed peers to benchmark as well. */
-  readonly peers: ReadonlySet<Peer>;
+  /** The installed peers to benchmark as well, with their versions. */
+  readonly peers: ReadonlyMap<Peer, string>;
 }
 
 /** Figures for a panel of the chart. */

@@ -6,7 +6,7 @@ import { callOnce, DAY_NS, parse } from '../large-log/jetstream.ts';
 import { NatsConnection } from '../load/nats-connection.ts';
 import { temporaryDirectory } from '../measure/cleanup.ts';
 import { MeasuredProcess, until } from '../measure/processes.ts';
-import { installedPeers, MEMORY_DIRECTORY } from '../peers/peers.ts';
+import { MEMORY_DIRECTORY } from '../peers/peers.ts';
 import { settings } from '../settings.ts';
 import { type Aim, Comparison, type Contender, type Part } from './compare.ts';
 import { entityTag } from './layout.ts';
@@ -110,7 +110,7 @@ async function startNats(entityCount: number): Promise<Contender & { stop(): Pro
   const entities = new Entities(entityCount);
   let length = 0;
   return {
-    name: `NATS ${installedPeers().nats}, expected subject sequence`,
+    name: 'NATS, expected subject sequence',
     pid: server.pid,
     async step() {
       const acks = entities
