@@ -1,6 +1,7 @@
 # The project's commands. `make help` lists them.
 BUN_VERSION := 1.4.5
 BUN = $(shell command -v bun || npx -y -p bun@$(BUN_VERSION) -c 'command -v bun')
+BENCH_BUN = $(if $(filter 1,$(PEERS)),BUN="$(BUN)")
 
 # The names of the variables that are set on the command line. Empty in a sub-make, which cannot distinguish its own
 # variables from those inherited from its parent's command line.
@@ -82,13 +83,13 @@ chaos: node_modules ## inject faults into real nodes, and check that nothing is 
 mutants: node_modules ## mutation testing: check that the simulator finds each bug planted in the core; ONLY=text filters by name
 	@npm run --silent mutants
 
-bench: node_modules ## run the benchmarks, with a bare node:http server as the baseline: ONLY="throughput disk"; PEERS=1 adds BullMQ, pg-boss, Redis, etcd and NATS; RUNTIME=...
-	@npm run --silent bench
+bench: node_modules ## run the benchmarks, with a bare node:http server as the baseline: ONLY="throughput disk"; PEERS=1 adds BullMQ, pg-boss, Redis, etcd, NATS and Bun; RUNTIME=...
+	@$(BENCH_BUN) npm run --silent bench
 
 bench-quick: node_modules ## run the benchmarks on less data (about five minutes)
-	@QUICK=1 npm run --silent bench
+	@$(BENCH_BUN) QUICK=1 npm run --silent bench
 
-bench-report: node_modules ## print the latest results and render docs/benchmark.svg; FILES="..." selects other result files
+bench-report: node_modules ## print the latest results, render docs/benchmark.svg, and write a whole run into the manual; FILES="..." selects other result files
 	@npm run --silent bench:report -- $(FILES)
 
 image: ## build the release image, labelled with its version and commit; IMAGE=registry/replicated-log:2

@@ -2,30 +2,34 @@
  * `make bench`: runs the scenarios in sequence, prints their tables, and saves the results as JSON.
  * If a scenario fails, the others still run and the exit code is 1.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { endAll } from './measure/cleanup.ts';
-import { LoadGenerator } from './measure/load.ts';
+import { fork } from 'node:child_process';
+import { once } from 'node:events';
 import { installLibraries } from './peers/libraries.ts';
-import { findPeers, type Peer } from './peers/peers.ts';
+import { findPeers } from './peers/peers.ts';
 import { textTable } from './report/table.ts';
 import { describeMachine, type ScenarioResult, saveResults } from './results.ts';
-import { SCENARIOS } from './scenarios/all.ts';
-import type { Context, Outcome, Scenario } from './scenarios/scenario.ts';
+import { REMOVED, SCENARIOS } from './scenarios/all.ts';
+import type { Scenario } from './scenarios/scenario.ts';
 import { settings } from './settings.ts';
 
 function print(text = ''): void {
   process.stdout.write(`${text}\n`);
 }
 
-const unknown = settings.only.filter((name) => !SCENARIOS.some((each) => each.name === name));
+const known = [...SCENARIOS.map(({ name }) => name), ...REMOVED];
+const unknown = settings.only.filter((name) => !known.includes(name));
 if (unknown.length > 0) {
   print(`unknown scenario: ${unknown.join(', ')}; available scenarios:`);
-  for (const { name, shows } of SCENARIOS) print(`  ${name.padEnd(12)} ${shows}`);
+  for (const { name, shows } of SCENARIOS) print(`  ${name.padEnd(14)} ${shows}`);
   process.exit(1);
 }
+for (const name of settings.only)
+  if (REMOVED.includes(name)) print(`skipping ${name}: this scenario has been removed`);
+if (process.env.BEFORE_TAGS) print('ignoring BEFORE_TAGS: tags no longer measures another commit');
 const chosen = SCENARIOS.filter(
   ({ name }) => settings.only.length === 0 || settings.only.includes(name),
 );
+if (chosen.length === 0) process.exit(0);
 const machine = describeMachine();
 const peers = preparePeers();
 const libraries = Object.keys(peers).length > 0 ? installLibraries() : {};
@@ -52,38 +56,18 @@ function secondsSince(start: number): number {
   return Math.round((performance.now() - start) / 1000);
 }
 
-async function runScenario(scenario: Scenario): Promise<ScenarioResult> {
-  const { name, shows } = scenario;
+async function runScenario({ name, shows }: Scenario): Promise<ScenarioResult> {
   print(`\n=== ${name}\n`);
   const begun = performance.now();
-  try {
-    const outcome = await runWithTimeout(scenario, {
-      load: new LoadGenerator(),
-      peers: new Map(Object.entries(peers) as [Peer, string][]),
-    });
-    print(outcome.tables.map(textTable).join('\n'));
-    print(`  (${secondsSince(begun)} s)`);
-    return { name, shows, failure: null, outcome };
-  } catch (error) {
-    const failure = error instanceof Error ? error.message : String(error);
-    print(`FAILED: ${failure}`);
-    return { name, shows, failure, outcome: null };
-  } finally {
-    await endAll();
-  }
-}
-
-async function runWithTimeout(scenario: Scenario, context: Context): Promise<Outcome> {
-  const timeoutMs = settings.scenarioMs * (scenario.timeoutFactor ?? 1);
-  const cancelTimeout = new AbortController();
-  const timeout = sleep(timeoutMs, undefined, { signal: cancelTimeout.signal }).then(() => {
-    throw new Error(`timed out after ${timeoutMs / 1000} s`);
+  const script = new URL('scenario-process.ts', import.meta.url);
+  const args = [name, JSON.stringify(Object.entries(peers))];
+  const child = fork(script, args, { execArgv: settings.execArgv });
+  let result: ScenarioResult = { name, shows, failure: 'its process has exited', outcome: null };
+  child.once('message', (report: Partial<ScenarioResult>) => {
+    result = { ...result, ...report };
   });
-  try {
-    return await Promise.race([scenario.run(context), timeout]);
-  } finally {
-    cancelTimeout.abort();
-    // The aborted timer rejects; that must not count as unhandled.
-    timeout.catch(() => {});
-  }
+  await once(child, 'close');
+  print(result.outcome?.tables.map(textTable).join('\n') ?? `FAILED: ${result.failure}`);
+  print(`  (${secondsSince(begun)} s)`);
+  return result;
 }

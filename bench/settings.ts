@@ -12,13 +12,13 @@ export interface SliceTimes {
   /** Unmeasured load before each slice. */
   readonly warmUpMs: number;
   readonly measureMs: number;
-  /** The slice duration in the first round, which only warms up the servers. */
+  /** The load on each server in the first round, which only warms it up. */
   readonly firstMs: number;
 }
 
 const isQuick = isOn('QUICK');
-const full: SliceTimes = { rounds: 11, warmUpMs: 250, measureMs: 800, firstMs: 1500 };
-const quick: SliceTimes = { rounds: 3, warmUpMs: 50, measureMs: 150, firstMs: 300 };
+const full: SliceTimes = { rounds: 5, warmUpMs: 100, measureMs: 400, firstMs: 3000 };
+const quick: SliceTimes = { rounds: 3, warmUpMs: 50, measureMs: 150, firstMs: 600 };
 
 /** Debian installs servers outside the PATH of users. */
 function listServerDirectories(): string[] {
@@ -27,23 +27,25 @@ function listServerDirectories(): string[] {
   return ['/usr/sbin', ...versions.map((version) => `${postgres}/${version}/bin`)];
 }
 
-/** A loader distorts start times and memory, so the servers get one only if they need it. */
-const isNative = env.RUNTIME === undefined && Boolean(Reflect.get(process.features, 'typescript'));
+/** `tsx` distorts the figures of clients and servers, so it is loaded only where it is needed. */
+const runsTypeScript = Boolean(Reflect.get(process.features, 'typescript'));
 
 export const settings = {
   isQuick,
   /** Names of the scenarios to run; empty for all. */
   only: (env.ONLY ?? '').split(/[\s,]+/).filter((name) => name !== ''),
-  /** Whether to benchmark Redis, Postgres, etcd and NATS as well. */
+  /** Whether to benchmark Redis, Postgres, etcd, NATS and Bun as well. */
   withPeers: isOn('PEERS'),
   /** Whether `large-log` also measures a log with ten times as many messages. */
   withTenfold: isOn('TENFOLD'),
   /** Whether `throughput` runs the compiled package instead of the sources. */
   withPackage: isOn('PACKAGE'),
-  /** The commit that `tags` compares logs without tags with; by default the last release without tags. */
-  beforeTags: env.BEFORE_TAGS ?? '6d1e352',
+  /** The command of the `bun` scenario. */
+  bun: env.BUN || 'bun',
+  /** The Node options of the processes that generate load. */
+  execArgv: runsTypeScript ? [] : process.execArgv,
   /** The command that runs the servers: node, or Bun. */
-  runtime: isNative ? [process.execPath] : RUNTIME,
+  runtime: runsTypeScript && env.RUNTIME === undefined ? [process.execPath] : RUNTIME,
   path: [env.PATH, ...listServerDirectories()].join(':'),
   /** The disk scenarios write to this directory. */
   diskDirectory: env.BENCH_DIR ?? tmpdir(),
@@ -53,5 +55,5 @@ export const settings = {
   /** Repetitions of measurements that do not use slices, such as startup time. */
   repeats: isQuick ? 2 : 5,
   /** A scenario that takes longer fails. */
-  scenarioMs: isQuick ? 60_000 : 600_000,
+  scenarioMs: isOn('TENFOLD') ? 1_800_000 : 600_000,
 } as const;

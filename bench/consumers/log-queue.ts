@@ -2,15 +2,22 @@
 import { type ConsumerOptions, ReplicatedLogClient } from '../../src/client.ts';
 import { MESSAGE } from '../large-log/disk-log.ts';
 import { startCluster } from '../measure/cluster.ts';
-import { CONCURRENCY, type OnMessage, type Queue, WORKERS, type Workers } from './queue.ts';
+import {
+  CONCURRENCY,
+  type OnMessage,
+  type Queue,
+  runUntilStopped,
+  WORKERS,
+  type Workers,
+} from './queue.ts';
 
 export const KEYS = 10_000;
 export const KEY_PREFIX = 'order:';
 const STUCK_TAG = `${KEY_PREFIX}stuck`;
 const NAME = 'bench';
 const BATCH = 1000;
-/** The stuck message must stay in flight for the whole run, and one nack must make a dead letter. */
-const LIMITS = { ackTimeoutMs: 3_600_000, maxAttempts: 1 } as const;
+/** The stuck message must stay in flight for the whole run. */
+const LIMITS = { ackTimeoutMs: 3_600_000 } as const;
 
 export function keyTag(index: number): string {
   return `${KEY_PREFIX}${index % KEYS}`;
@@ -20,34 +27,13 @@ export function createClient(port: number): ReplicatedLogClient {
   return new ReplicatedLogClient({ nodes: [`http://127.0.0.1:${port}`], timeoutMs: 60_000 });
 }
 
-/** Starts the workers of a consumer, each with a client of its own. */
-export function startLogWorkers(
-  port: number,
-  name: string,
-  options: ConsumerOptions,
-  onMessage: OnMessage,
-): Workers {
-  const stopping = new AbortController();
-  const all = { ...options, concurrency: CONCURRENCY, signal: stopping.signal };
-  const running = Promise.all(
-    Array.from({ length: WORKERS }, () =>
-      createClient(port).consume(name, all, async ({ seq }) => onMessage(seq)),
-    ),
-  );
-  const stop = async () => {
-    stopping.abort();
-    await running;
-  };
-  return { running, stop };
-}
-
 /** A master and two secondaries in memory. The messages take turns among `KEYS` keys. */
 export class LogQueue implements Queue {
   readonly pids: readonly number[];
   readonly #port: number;
   readonly #options: ConsumerOptions;
   /** The messages that no worker finishes. */
-  readonly #left = { inFlight: 0, dead: 0 };
+  #stuck = 0;
 
   static async start(orderBy?: string): Promise<LogQueue> {
     const { master, pids } = await startCluster(2);
@@ -65,29 +51,26 @@ export class LogQueue implements Queue {
   /** Leaves one message in flight, with `count` of its key behind it. `add` then extends that key too. */
   async blockKey(count: number): Promise<void> {
     await this.#append(1 + count, () => STUCK_TAG);
-    await this.#pull(1);
-    this.#left.inFlight = 1;
-  }
-
-  /** Creates dead letters, each with a key of its own. */
-  async addDeadLetters(count: number): Promise<void> {
-    await this.#append(count, (index) => `${KEY_PREFIX}dead-${index}`);
-    const nack = (await this.#pull(count)).map(({ id }) => ({ id, error: 'the handler failed' }));
-    await this.#post(`/consumers/${NAME}/pull`, { nack, max: 0 });
-    this.#left.dead = count;
+    await this.#post(`/consumers/${NAME}/pull`, { max: 1 });
+    this.#stuck = 1;
   }
 
   add(count: number): Promise<void> {
-    if (this.#left.inFlight === 0) return this.#append(count, keyTag);
+    if (this.#stuck === 0) return this.#append(count, keyTag);
     return this.#append(2 * count, (index) => (index % 2 === 0 ? STUCK_TAG : keyTag(index >> 1)));
   }
 
   startWorkers(onMessage: OnMessage): Workers {
-    const workers = startLogWorkers(this.#port, NAME, this.#options, onMessage);
+    const workers = runUntilStopped((signal) => {
+      const options = { ...this.#options, concurrency: CONCURRENCY, signal };
+      const consume = () =>
+        createClient(this.#port).consume(NAME, options, async ({ seq }) => onMessage(seq));
+      return Promise.all(Array.from({ length: WORKERS }, consume));
+    });
     const stop = async () => {
       await workers.stop();
       const { inFlight, dead } = await createClient(this.#port).consumer(NAME);
-      if (inFlight === this.#left.inFlight && dead === this.#left.dead) return;
+      if (inFlight === this.#stuck && dead === 0) return;
       throw new Error(`the workers left ${inFlight} messages in flight and ${dead} dead letters`);
     };
     return { running: workers.running, stop };
@@ -100,12 +83,6 @@ export class LogQueue implements Queue {
       const tags = Array.from({ length }, (_, i) => [tagOf(done + i)]);
       await this.#post('/messages', { messages: tags.map(() => MESSAGE), tags, w: 3 });
     }
-  }
-
-  async #pull(max: number): Promise<{ id: string }[]> {
-    const { messages } = JSON.parse(await this.#post(`/consumers/${NAME}/pull`, { max }));
-    if (messages.length === max) return messages;
-    throw new Error(`a pull returned ${messages.length} of ${max} messages`);
   }
 
   async #post(path: string, body: object): Promise<string> {

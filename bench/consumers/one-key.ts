@@ -5,7 +5,7 @@ import { requireLibrary } from '../peers/libraries.ts';
 import { startRedis } from '../peers/redis.ts';
 import { createClient, KEY_PREFIX, keyTag } from './log-queue.ts';
 import { execute } from './peer-queues.ts';
-import type { OnMessage, Queue } from './queue.ts';
+import { type OnMessage, type Queue, runUntilStopped } from './queue.ts';
 
 const NAME = 'bench';
 /** How long a Redis worker blocks, and so how long it may take to stop, in ms. */
@@ -27,18 +27,12 @@ export async function startOneKeyLog(): Promise<OneKeyQueue> {
     async add(count) {
       await producer.append(Array(count).fill(MESSAGE), { tags, w: 3 });
     },
-    startWorkers(onMessage) {
-      const stopping = new AbortController();
-      const options = { orderBy: KEY_PREFIX, signal: stopping.signal };
-      const running = createClient(master.port).consume(NAME, options, async ({ seq }) =>
-        onMessage(seq),
-      );
-      const stop = () => {
-        stopping.abort();
-        return running;
-      };
-      return { running, stop };
-    },
+    startWorkers: (onMessage) =>
+      runUntilStopped((signal) =>
+        createClient(master.port).consume(NAME, { orderBy: KEY_PREFIX, signal }, async ({ seq }) =>
+          onMessage(seq),
+        ),
+      ),
   };
 }
 
@@ -71,18 +65,6 @@ export async function startOneKeyRedis(): Promise<OneKeyQueue> {
     async add(count) {
       await add(count, 2);
     },
-    startWorkers(onMessage) {
-      const stopping = new AbortController();
-      const running = consume(onMessage, stopping.signal);
-      const stop = () => {
-        stopping.abort();
-        return running;
-      };
-      return { running, stop };
-    },
-    async close() {
-      producer.disconnect();
-      worker.disconnect();
-    },
+    startWorkers: (onMessage) => runUntilStopped((signal) => consume(onMessage, signal)),
   };
 }

@@ -37,9 +37,6 @@ export async function startRedisQueue(): Promise<Queue> {
       };
       return { running, stop };
     },
-    async close() {
-      for (const redis of connections) redis.disconnect();
-    },
   };
 }
 
@@ -103,9 +100,6 @@ export async function startNatsQueue(): Promise<Queue> {
         await Promise.all(connections.map((nats) => nats.flush()));
       };
       return { running, stop };
-    },
-    async close() {
-      await Promise.all(connections.map((nats) => nats.close()));
     },
   };
 }

@@ -1,5 +1,5 @@
 /** The operations of the `consumers` scenario that all compared systems implement, and one slice of them. */
-import type { Contender } from '../tags/compare.ts';
+import type { Contender } from '../measure/compare.ts';
 
 export const WORKERS = 4;
 /** How many messages each worker handles at a time. */
@@ -32,8 +32,6 @@ export interface Queue {
   /** Appends messages that the consumer will deliver. */
   add(count: number): Promise<void>;
   startWorkers(onMessage: OnMessage): Workers;
-  /** Closes the connections of the client library. */
-  close?(): Promise<void>;
 }
 
 /**

@@ -8,21 +8,15 @@ import type { Environment } from '../measure/processes.ts';
 import { Master } from '../tags/master.ts';
 
 const FILL_BATCH = 2000;
-export const TOPICS = 100;
+const TOPICS = 100;
 /** About half a segment. */
-export const OPEN_MESSAGES = 28_000;
+const OPEN_MESSAGES = 28_000;
 const POLL_MS = 100;
 
 export class OrdinaryLog {
   readonly #env: Environment = onDisk();
   #master: Master | null = null;
-  readonly #findSharedTag: (index: number) => string | undefined;
   length = 0;
-
-  /** @param findSharedTag for a few messages, returns a tag that replaces the unique one */
-  constructor(findSharedTag: (index: number) => string | undefined) {
-    this.#findSharedTag = findSharedTag;
-  }
 
   get master(): Master {
     if (this.#master === null) throw new Error('the master is not running');
@@ -31,7 +25,7 @@ export class OrdinaryLog {
 
   async restart(): Promise<void> {
     await this.stop();
-    this.#master = await Master.start(this.#env, [], ['dist/cli.js', 'master']);
+    this.#master = await Master.start(this.#env, ['dist/cli.js', 'master']);
   }
 
   async stop(): Promise<void> {
@@ -75,7 +69,7 @@ export class OrdinaryLog {
   async append(count: number, isConditional = false): Promise<void> {
     const keys = Array.from({ length: count }, () => randomUUID());
     const tags = keys.map((_, i) => [
-      (isConditional ? undefined : this.#findSharedTag(this.length + i)) ?? `order:${randomUUID()}`,
+      `order:${randomUUID()}`,
       `topic:${(this.length + i) % TOPICS}`,
     ]);
     const unless = isConditional ? tags.map(([tag]) => ({ tags: [tag] })) : undefined;

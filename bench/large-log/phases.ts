@@ -8,8 +8,8 @@ import { type DiskLog, MESSAGE } from './disk-log.ts';
 import { scatteredSeqs } from './plan.ts';
 
 const CONCURRENT_APPENDS = 1000;
-const STARTS = settings.isQuick ? 2 : 3;
-const REST_MS = settings.isQuick ? 100 : 1000;
+const STARTS = 2;
+const REST_MS = settings.isQuick ? 100 : 500;
 const WARM_UP_READS = settings.isQuick ? 100 : 2000;
 export const MEBIBYTE = 2 ** 20;
 
@@ -70,7 +70,7 @@ export async function measureStarts(log: DiskLog, firstKey: string | null): Prom
   return medians(starts);
 }
 
-export function measureAppends(log: DiskLog, count: number): Promise<Cost> {
+function measureAppends(log: DiskLog, count: number): Promise<Cost> {
   let left = count;
   const append = async () => {
     while (left > 0) {

@@ -21,10 +21,7 @@ const READS = 100;
 /** Coprime to `READS`, so that every part is visited once. */
 const STRIDE = 37;
 
-/**
- * One seq from each hundredth of the log, in scattered order. More reads would hit blocks that NATS
- * has cached: it stores five million messages in little more than 100 blocks.
- */
+/** One seq from each hundredth of the log, in scattered order. */
 export function scatteredSeqs(length: number): number[] {
   return Array.from({ length: READS }, (_, i) => {
     const part = (i * STRIDE) % READS;

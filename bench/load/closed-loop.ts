@@ -18,15 +18,11 @@ const CONNECTING_MAX = 64;
 
 interface LoopOptions {
   readonly port: number;
-  /** Ports to distribute the connections over, round-robin; defaults to `port`. */
-  readonly ports?: readonly number[];
   /** Whether to use TLS. The certificate is not verified. */
   readonly isTls?: boolean;
   /** Called for each connection. */
   readonly newProtocol: () => Protocol;
   readonly connections: number;
-  /** The minimum interval between requests on a connection; default 0. */
-  readonly everyMs?: number;
 }
 
 /** One connection of the loop. */
@@ -34,16 +30,14 @@ class Client {
   readonly #loop: ClosedLoop;
   readonly #protocol: Protocol;
   readonly #socket: Socket;
-  readonly #everyMs: number;
   /** The bytes of an incomplete response. */
   #partial: Buffer | null = null;
   #sentAt = 0;
   #isBusy = false;
   #hasBegun = false;
 
-  constructor(loop: ClosedLoop, { port, isTls = false, newProtocol, everyMs = 0 }: LoopOptions) {
+  constructor(loop: ClosedLoop, { port, isTls = false, newProtocol }: LoopOptions) {
     this.#loop = loop;
-    this.#everyMs = everyMs;
     const protocol = newProtocol();
     this.#protocol = protocol;
     const onread = {
@@ -107,7 +101,6 @@ class Client {
     const ms = performance.now() - this.#sentAt;
     this.#loop.recordLatency(ms);
     if (!this.#hasBegun) this.#loop.connectionReady();
-    else if (ms < this.#everyMs) setTimeout(() => this.#next(), this.#everyMs - ms);
     else this.#next();
   }
 }
@@ -177,8 +170,6 @@ export class ClosedLoop {
 
   #connectOne(): void {
     if (this.isEnding || this.#clients.length === this.#options.connections) return;
-    const { port, ports = [port] } = this.#options;
-    const to = ports[this.#clients.length % ports.length] as number;
-    this.#clients.push(new Client(this, { ...this.#options, port: to }));
+    this.#clients.push(new Client(this, this.#options));
   }
 }

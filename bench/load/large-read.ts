@@ -1,5 +1,5 @@
 /** Reads and discards one large response, measuring the time and checking the length. */
-import { connect, type Socket } from 'node:net';
+import { connect } from 'node:net';
 
 const READ_BYTES = 1024 * 1024;
 const HEADERS_END = Buffer.from('\r\n\r\n');
@@ -52,12 +52,4 @@ export function readAll(port: number, path: string): Promise<Read> {
     );
     socket.write(request(path));
   });
-}
-
-/** Sends the request and never reads the response. */
-export function requestAndStall(port: number, path: string): Socket {
-  const socket = connect({ port, host: '127.0.0.1' });
-  socket.on('error', () => {});
-  socket.write(request(path));
-  return socket;
 }

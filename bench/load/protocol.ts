@@ -1,17 +1,14 @@
 /** The load generator's view of a protocol: the bytes of a request, and where its response ends. */
 
-import { randomBytes } from 'node:crypto';
-
 /** A serializable description of a request, sent to the load generator process. */
 export type RequestSpec =
-  | { readonly protocol: 'http'; readonly text: string; readonly isKeyed?: boolean }
+  | { readonly protocol: 'http'; readonly text: string }
   | { readonly protocol: 'redis'; readonly text: string; readonly replies: number }
   | { readonly protocol: 'nats'; readonly subject: string; readonly text: string };
 
 export interface Protocol {
   /** The first bytes of a new connection; may be empty. */
   readonly greeting: Uint8Array;
-  /** The next request; read once for each one that is sent. */
   readonly request: Uint8Array;
   /**
    * Returns the end of the response that begins at `start`, or -1 if `bytes[start..end)` is
@@ -20,7 +17,6 @@ export interface Protocol {
   responseEnd(bytes: Buffer, start: number, end: number): number;
 }
 
-const KEY_LENGTH = 20;
 const CR = 0x0d;
 const HEADERS_END = Buffer.from('\r\n\r\n');
 const CONTENT_LENGTH = Buffer.from('\r\nContent-Length: ');
@@ -29,14 +25,10 @@ const CONTENT_LENGTH_LOWER = Buffer.from('\r\ncontent-length: ');
 /** HTTP/1.1 with a `Content-Length`; every status other than 2xx is a failure. */
 export class HttpProtocol implements Protocol {
   readonly greeting = new Uint8Array(0);
-  readonly #request: Uint8Array;
+  readonly request: Uint8Array;
 
   constructor(text: string) {
-    this.#request = Buffer.from(text);
-  }
-
-  get request(): Uint8Array {
-    return this.#request;
+    this.request = Buffer.from(text);
   }
 
   responseEnd(bytes: Buffer, start: number, end: number): number {
@@ -55,29 +47,6 @@ export class HttpProtocol implements Protocol {
     }
     const responseEnd = headersEnd + HEADERS_END.length + length;
     return responseEnd <= end ? responseEnd : -1;
-  }
-}
-
-/** HTTP with a new 20-character idempotency key in each request. */
-export class KeyedHttpProtocol extends HttpProtocol {
-  readonly #bytes: Buffer;
-  readonly #keyAt: number;
-  readonly #connection = randomBytes(4).toString('hex');
-  #count = 0;
-
-  constructor(text: string) {
-    const lineEnd = text.indexOf('\r\n') + 2;
-    const header = `Idempotency-Key: ${''.padEnd(KEY_LENGTH)}\r\n`;
-    super(text.slice(0, lineEnd) + header + text.slice(lineEnd));
-    this.#bytes = Buffer.from(super.request);
-    this.#keyAt = lineEnd + header.length - 2 - KEY_LENGTH;
-  }
-
-  override get request(): Uint8Array {
-    this.#count += 1;
-    const key = this.#connection + String(this.#count).padStart(KEY_LENGTH - 8, '0');
-    this.#bytes.write(key, this.#keyAt, 'latin1');
-    return this.#bytes;
   }
 }
 

@@ -12,17 +12,12 @@ import { createProtocol } from './protocols.ts';
 
 export interface SliceSpec {
   readonly port: number;
-  /** Ports to distribute the connections over, round-robin; defaults to `port`. */
-  readonly ports?: readonly number[];
   readonly isTls?: boolean;
   readonly request: RequestSpec | ProgramSpec;
   readonly connections: number;
-  /** The minimum interval between requests on a connection; default 0. */
-  readonly everyMs?: number;
   /** Unmeasured load before the slice, in ms. */
   readonly warmUpMs: number;
-  /** Null to run until the `end` command. */
-  readonly measureMs: number | null;
+  readonly measureMs: number;
 }
 
 /** The counts of a slice. */
@@ -32,9 +27,6 @@ export interface SliceCount extends Percentiles {
   /** CPU time of the load generator during the measurement, in ms. */
   readonly cpuMs: number;
 }
-
-/** A command from the parent: run this slice, or end the current one. */
-export type WorkerCommand = SliceSpec | 'end';
 
 export type WorkerReport =
   | { readonly kind: 'measuring' }
@@ -46,12 +38,7 @@ function sendToParent(report: WorkerReport): void {
   process.send?.(report);
 }
 
-let onEnd = () => {};
-
 async function runSlice(spec: SliceSpec): Promise<SliceCount> {
-  const ended = new Promise<void>((resolve) => {
-    onEnd = resolve;
-  });
   const { warmUpMs, measureMs, request, ...options } = spec;
   const loop =
     'library' in request
@@ -64,7 +51,7 @@ async function runSlice(spec: SliceSpec): Promise<SliceCount> {
   const start = performance.now();
   sendToParent({ kind: 'measuring' });
   loop.recordIn(latencies);
-  await Promise.race([loop.finished, ended, ...(measureMs === null ? [] : [sleep(measureMs)])]);
+  await Promise.race([loop.finished, sleep(measureMs)]);
   loop.recordIn(null);
   const elapsedMs = performance.now() - start;
   const { user, system } = process.cpuUsage(cpu);
@@ -75,12 +62,8 @@ async function runSlice(spec: SliceSpec): Promise<SliceCount> {
   return { requests, elapsedMs, cpuMs: (user + system) / 1000, ...latencies.percentiles() };
 }
 
-process.on('message', (command: WorkerCommand) => {
-  if (command === 'end') {
-    onEnd();
-    return;
-  }
-  runSlice(command).then(
+process.on('message', (spec: SliceSpec) => {
+  runSlice(spec).then(
     (count) => sendToParent({ kind: 'done', count }),
     (error: Error) => sendToParent({ kind: 'failed', reason: error.message }),
   );

@@ -21,10 +21,7 @@ export interface Cluster {
   readonly pids: Readonly<Record<string, number>>;
 }
 
-interface Options extends Partial<LauncherOptions<MeasuredProcess>> {
-  /** Options for Node or Bun. */
-  readonly execArgv?: readonly string[];
-}
+type Options = Partial<LauncherOptions<MeasuredProcess>>;
 
 /** Runs the nodes from the output of `buildPackage`. */
 export const PACKAGE: Runtime<MeasuredProcess> = {
@@ -32,12 +29,9 @@ export const PACKAGE: Runtime<MeasuredProcess> = {
 };
 
 /** A cluster without nodes. By default they run the sources. */
-export function newLauncher({
-  execArgv = [],
-  ...options
-}: Options = {}): Launcher<MeasuredProcess> {
+export function newLauncher(options: Options = {}): Launcher<MeasuredProcess> {
   return new Launcher({
-    runtime: { spawn: (entry, env) => spawnScript(`src/${entry}.ts`, env, execArgv) },
+    runtime: { spawn: (entry, env) => spawnScript(`src/${entry}.ts`, env) },
     ...options,
   });
 }

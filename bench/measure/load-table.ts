@@ -10,6 +10,9 @@ import type { Rounds, Target } from './targets.ts';
 /** A process is saturated at this share of a core, and the machine at this share of all cores. */
 const SATURATED_SHARE = 0.9;
 
+/** The columns for tuning, which the manual omits. */
+export const DETAIL_COLUMNS = ['p99.9 ms', 'CPU, us a request', 'at its limit'];
+
 /** Selects the target to compare with; null for none. */
 type Baseline = (target: Target) => Pick<Target, 'kind' | 'variant'> | null;
 
@@ -87,7 +90,7 @@ export function loadTable(
   ]);
   const columns = [
     ...['target', '', 'messages/s', ...Object.keys(baselines)],
-    ...['p50 ms', 'p99 ms', 'p99.9 ms', 'CPU, us a request', 'at its limit'],
+    ...['p50 ms', 'p99 ms', ...DETAIL_COLUMNS],
   ];
   // Omit empty columns, such as those for absent variants or peers.
   const isUsed = columns.map((_, i) => rows.some((row) => row[i] !== '' && row[i] !== null));

@@ -1,6 +1,6 @@
 /** Controls the load generator, a child process that runs slices. */
 import { type ChildProcess, fork } from 'node:child_process';
-import type { SliceCount, SliceSpec, WorkerCommand, WorkerReport } from '../load/worker.ts';
+import type { SliceCount, SliceSpec, WorkerReport } from '../load/worker.ts';
 import { killOnExit } from './cleanup.ts';
 import { machineCpuMs, readCpuMs } from './usage.ts';
 
@@ -10,13 +10,6 @@ export interface Slice extends SliceCount {
   readonly cpuMsBy: Readonly<Record<string, number>>;
   /** CPU time of the whole machine during the measurement, in ms. */
   readonly machineMs: number;
-}
-
-/** A slice that is being measured. */
-interface RunningSlice {
-  readonly finished: Promise<Slice>;
-  /** Ends a slice that has no fixed duration. */
-  end(): Promise<Slice>;
 }
 
 export class LoadGenerator {
@@ -33,46 +26,27 @@ export class LoadGenerator {
   }
 
   /** Runs one slice. Rejects on any error response. */
-  async run(spec: SliceSpec, pids: Readonly<Record<string, number>>): Promise<Slice> {
-    return (await this.begin(spec, pids)).finished;
-  }
-
-  /** Starts a slice, and resolves when its measurement begins. */
-  begin(spec: SliceSpec, pids: Readonly<Record<string, number>>): Promise<RunningSlice> {
+  run(spec: SliceSpec, pids: Readonly<Record<string, number>>): Promise<Slice> {
     const usage = () => ({
       machineMs: machineCpuMs(),
       by: Object.entries(pids).map(([name, pid]) => [name, readCpuMs(pid)] as const),
     });
     let before = usage();
     let after = before;
-    return new Promise((onStarted, onFailed) => {
-      const finished = new Promise<Slice>((resolve, reject) => {
-        this.#onReport = (report) => {
-          if (report.kind === 'measuring') {
-            before = usage();
-            onStarted({ finished, end: () => this.#end(finished) });
-          } else if (report.kind === 'measured') after = usage();
-          else if (report.kind === 'failed') reject(new Error(report.reason));
-          else {
-            const used = after.by.map(([name, ms], i) => [name, ms - (before.by[i]?.[1] ?? 0)]);
-            const cpuMsBy = { load: report.count.cpuMs, ...Object.fromEntries(used) };
-            const machineMs = after.machineMs - before.machineMs;
-            resolve({ ...report.count, cpuMsBy, machineMs });
-          }
-        };
-      });
-      finished.catch(onFailed);
-      this.#send(spec);
+    return new Promise((resolve, reject) => {
+      this.#onReport = (report) => {
+        if (report.kind === 'measuring') before = usage();
+        else if (report.kind === 'measured') after = usage();
+        else if (report.kind === 'failed') reject(new Error(report.reason));
+        else {
+          const used = after.by.map(([name, ms], i) => [name, ms - (before.by[i]?.[1] ?? 0)]);
+          const cpuMsBy = { load: report.count.cpuMs, ...Object.fromEntries(used) };
+          const machineMs = after.machineMs - before.machineMs;
+          resolve({ ...report.count, cpuMsBy, machineMs });
+        }
+      };
+      if (this.#child.connected) this.#child.send(spec);
+      else reject(new Error('the load generator has exited'));
     });
-  }
-
-  #end(finished: Promise<Slice>): Promise<Slice> {
-    this.#send('end');
-    return finished;
-  }
-
-  #send(command: WorkerCommand): void {
-    if (this.#child.connected) this.#child.send(command);
-    else this.#onReport({ kind: 'failed', reason: 'the load generator has exited' });
   }
 }

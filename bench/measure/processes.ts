@@ -43,17 +43,13 @@ export class MeasuredProcess extends ServerProcess<TimedLine> {
   }
 }
 
-/**
- * Spawns a file of this project, with optional arguments.
- * @param options options for Node or Bun
- */
+/** Spawns a file of this project, with optional arguments. */
 export function spawnScript(
   script: string | readonly string[],
   env: Environment = {},
-  options: readonly string[] = [],
 ): MeasuredProcess {
   const [command, ...args] = settings.runtime as [string, ...string[]];
-  return new MeasuredProcess(command, [...args, ...options, ...[script].flat()], env);
+  return new MeasuredProcess(command, [...args, ...[script].flat()], env);
 }
 
 /** Like `spawnScript`, but waits until the server listens. */

@@ -10,10 +10,6 @@ export function appendRequest(bytes: number, count: number, w: number): RequestS
   return { protocol: 'http', text: post('/messages', body) };
 }
 
-export function getRequest(path: string): RequestSpec {
-  return { protocol: 'http', text: `GET ${path} HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n` };
-}
-
 /** A raw POST request with a JSON body. */
 export function post(path: string, body: string): string {
   return (

@@ -4,6 +4,7 @@ import type { RequestSpec } from '../load/protocol.ts';
 import type { SliceTimes } from '../settings.ts';
 import type { LoadGenerator, Slice } from './load.ts';
 import { appendRequest } from './requests.ts';
+import { interleave } from './rounds.ts';
 
 export interface Target {
   /** `floor`, `w=3`, `redis` ... */
@@ -13,8 +14,6 @@ export interface Target {
    */
   readonly variant: string;
   readonly port: number;
-  /** Ports to distribute the connections over, round-robin; defaults to `port`. */
-  readonly ports?: readonly number[];
   /** Whether to use HTTPS. */
   readonly isTls?: boolean;
   readonly request: RequestSpec | ProgramSpec;
@@ -23,8 +22,6 @@ export interface Target {
   readonly messages: number;
   /** Processes whose CPU is measured, by name. */
   readonly pids: Readonly<Record<string, number>>;
-  /** Called repeatedly while the load runs. */
-  readonly background?: () => Promise<unknown>;
 }
 
 /** The slices of each target, in the order of the rounds. */
@@ -36,8 +33,6 @@ export interface AppendOptions {
   readonly bytes?: number;
   readonly messages?: number;
   readonly connections?: number;
-  /** Whether each append has a unique idempotency key. */
-  readonly isKeyed?: boolean;
   readonly isTls?: boolean;
 }
 
@@ -51,11 +46,10 @@ export function appending(
     bytes = 100,
     messages = 1,
     connections = 64,
-    isKeyed = false,
     isTls = false,
   }: AppendOptions = {},
 ): Target {
-  const request = { ...appendRequest(bytes, messages, w), isKeyed };
+  const request = appendRequest(bytes, messages, w);
   return { kind, variant, port, isTls, request, connections, messages, pids };
 }
 
@@ -68,40 +62,17 @@ export function throughLibrary(
   return { kind: library, variant, port, request: { library, w }, connections, messages: 1, pids };
 }
 
-/**
- * Interleaves the targets: each round runs one short slice per target, so that background load
- * affects all of them alike. Every second round reverses the order. The first round is a warm-up
- * and is discarded.
- */
-export async function alternate(
+/** Runs one short slice per target and round. */
+export function alternate(
   load: LoadGenerator,
   targets: readonly Target[],
   times: SliceTimes,
 ): Promise<Rounds> {
-  const slices = new Map<Target, Slice[]>(targets.map((target) => [target, []]));
-  for (let round = 0; round <= times.rounds; round += 1) {
-    const measureMs = round === 0 ? times.firstMs : times.measureMs;
-    for (const target of round % 2 === 0 ? targets : targets.toReversed()) {
-      const slice = await runSlice(load, target, times.warmUpMs, measureMs);
-      if (round > 0) slices.get(target)?.push(slice);
-    }
-  }
-  return slices;
-}
-
-async function runSlice(
-  load: LoadGenerator,
-  { port, ports = [port], isTls = false, request, connections, pids, background }: Target,
-  warmUpMs: number,
-  measureMs: number,
-): Promise<Slice> {
-  let isOver = false;
-  const slice = load.run({ port, ports, isTls, request, connections, warmUpMs, measureMs }, pids);
-  const finished = slice.finally(() => {
-    isOver = true;
+  return interleave(targets, times.rounds, (target, isWarmUp) => {
+    const { port, isTls = false, request, connections, pids } = target;
+    const { warmUpMs } = times;
+    const sharing = targets.filter((other) => other.port === port).length;
+    const measureMs = isWarmUp ? times.firstMs / sharing : times.measureMs;
+    return load.run({ port, isTls, request, connections, warmUpMs, measureMs }, pids);
   });
-  // It is awaited below; an earlier failure must not count as unhandled.
-  finished.catch(() => {});
-  while (background !== undefined && !isOver) await background();
-  return finished;
 }

@@ -20,7 +20,11 @@ export function readPreciseCpuMs(pid: number): number {
   if (!existsSync(`/proc/${pid}/schedstat`)) return readCpuMs(pid);
   let ns = 0;
   for (const thread of readdirSync(`/proc/${pid}/task`)) {
-    ns += Number.parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'latin1'), 10);
+    try {
+      ns += Number.parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'latin1'), 10);
+    } catch {
+      // The thread has exited since the listing.
+    }
   }
   return ns / 1e6;
 }

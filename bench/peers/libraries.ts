@@ -24,5 +24,7 @@ export function installLibraries(): Record<string, string> {
     execFileSync('npm', ['ci', ...options], { cwd: TARGET, stdio: 'inherit' });
     writeFileSync(STAMP, lock);
   }
-  return JSON.parse(lock).packages[''].dependencies;
+  // The server has the same name as its library.
+  const { nats, ...others } = JSON.parse(lock).packages[''].dependencies;
+  return { ...others, 'nats.js': nats };
 }

@@ -5,12 +5,13 @@ import { tmpdir } from 'node:os';
 import { temporaryDirectory } from '../measure/cleanup.ts';
 import { settings } from '../settings.ts';
 
-/** The command of each peer, and its package in Debian. */
+/** The command of each peer, and how to install it. */
 const SERVERS = {
-  redis: ['redis-server', 'redis-server'],
-  postgres: ['postgres', 'postgresql'],
-  nats: ['nats-server', 'nats-server'],
-  etcd: ['etcd', 'etcd-server'],
+  redis: ['redis-server', 'apt install redis-server'],
+  postgres: ['postgres', 'apt install postgresql'],
+  nats: ['nats-server', 'apt install nats-server'],
+  etcd: ['etcd', 'apt install etcd-server'],
+  bun: [settings.bun, 'npm install -g bun'],
 } as const;
 
 export type Peer = keyof typeof SERVERS;
@@ -20,11 +21,10 @@ export function findPeers(path = settings.path, nodeVersion = process.versions.n
   const versions: Record<string, string> = {};
   const hints: string[] = [];
   const skip = (name: string, reason: string) => hints.push(`skipping ${name}: ${reason}`);
-  for (const [name, [command, debian]] of Object.entries(SERVERS)) {
+  for (const [name, [command, install]] of Object.entries(SERVERS)) {
     const { stdout } = spawnSync(command, ['--version'], { encoding: 'utf8', env: { PATH: path } });
     const version = /\d+(\.\d+)+/.exec(stdout ?? '')?.[0];
-    if (version === undefined)
-      skip(name, `${command} is not in the PATH; try apt install ${debian}`);
+    if (version === undefined) skip(name, `${command} is not in the PATH; try ${install}`);
     else if (name === 'postgres' && isOlder(nodeVersion, '22.12'))
       skip(name, 'pg-boss needs Node 22.12 or later');
     else versions[name] = version;

@@ -1,6 +1,5 @@
 /** Redis: a primary and its replicas, a stream, and an append as `XADD` with `WAIT`. */
 import { freePort } from '../../test/support/nodes/port.ts';
-import type { RequestSpec } from '../load/protocol.ts';
 import { RedisProtocol, redisCommand } from '../load/redis.ts';
 import { sendOnce } from '../load/send-once.ts';
 import { MeasuredProcess, until } from '../measure/processes.ts';
@@ -66,12 +65,6 @@ export function redisAppending(
   const text = addition(bytes).repeat(messages) + redisCommand('WAIT', '2', '0');
   const request = { protocol: 'redis', text, replies: messages + 1 } as const;
   return { kind: 'redis', variant, port, request, connections, messages, pids };
-}
-
-/** An append that waits until the primary and both replicas have reported its sync. */
-export function buildWaitAofRequest(): RequestSpec {
-  const text = addition(100) + redisCommand('WAITAOF', '1', '2', '0');
-  return { protocol: 'redis', text, replies: 4 };
 }
 
 function addition(bytes: number): string {

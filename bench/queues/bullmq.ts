@@ -1,5 +1,4 @@
 /** BullMQ with its default options, on one Redis server with `appendfsync always`. */
-import { closeAfterScenario } from '../measure/cleanup.ts';
 import { requireLibrary } from '../peers/libraries.ts';
 import { startRedisServer } from '../peers/redis.ts';
 import { JOB, type JobQueue, QUEUE } from './job-queue.ts';
@@ -7,9 +6,8 @@ import { JOB, type JobQueue, QUEUE } from './job-queue.ts';
 export async function startBullMq(): Promise<JobQueue> {
   const { Queue, Worker } = requireLibrary('bullmq');
   const { port } = await startRedisServer('disk');
-  const connection = { host: '127.0.0.1', port, retryStrategy: () => null };
+  const connection = { host: '127.0.0.1', port };
   const queue = new Queue(QUEUE, { connection });
-  closeAfterScenario(() => queue.close());
   return {
     name: 'BullMQ',
     enqueue: () => queue.add('job', JOB),
@@ -19,7 +17,6 @@ export async function startBullMq(): Promise<JobQueue> {
       const handle = async ({ id }: { id: string }) => onMessage(id);
       const worker = new Worker(QUEUE, handle, { connection, concurrency });
       const stop = () => worker.close();
-      closeAfterScenario(stop);
       return { running: new Promise((_, reject) => worker.on('error', reject)), stop };
     },
   };

@@ -1,6 +1,5 @@
 /** pg-boss with its default options, on one Postgres server. */
 import { runUntilStopped } from '../consumers/queue.ts';
-import { closeAfterScenario } from '../measure/cleanup.ts';
 import { requireLibrary } from '../peers/libraries.ts';
 import { startPostgres } from '../peers/postgres.ts';
 import { JOB, type JobQueue, QUEUE } from './job-queue.ts';
@@ -9,7 +8,6 @@ export async function startPgBoss(): Promise<JobQueue> {
   const { PgBoss } = requireLibrary('pg-boss');
   const boss = new PgBoss(await startPostgres());
   await boss.start();
-  closeAfterScenario(() => boss.stop({ graceful: false }));
   await boss.createQueue(QUEUE);
   return {
     name: 'pg-boss',

@@ -4,6 +4,7 @@
  */
 import type { Results } from '../results.ts';
 import type { Series } from '../scenarios/scenario.ts';
+import { NAMES } from './names.ts';
 
 const WIDTH = 860;
 const MARGIN = 24;
@@ -12,17 +13,10 @@ const ROW = 26;
 const PANEL = { width: 390, height: 190, left: 44, top: 44 };
 const GRAY = '#8b949e';
 const OURS = ['#7cb7ff', '#4c8dff', '#2f6fe0'];
-const NODES = ['master', 's1', 's2'];
 const PEERS: Readonly<Record<string, string>> = {
   redis: '#e5534b',
   nats: '#e08a3c',
   etcd: '#c9a227',
-};
-const NAMES: Readonly<Record<string, string>> = {
-  floor: 'bare node:http',
-  redis: 'Redis XADD + WAIT 2',
-  nats: 'NATS JetStream R3',
-  etcd: 'etcd, 3 nodes',
 };
 const STYLE = `text{font:13px system-ui,sans-serif;fill:#24292f}.small{font-size:11px;fill:#6e7781}
 .title{font-size:15px;font-weight:600}.axis{stroke:#8b949e;stroke-opacity:.35}.whisker{stroke:#24292f;stroke-width:1.5}
@@ -154,7 +148,6 @@ function linePanel(series: readonly Series[], title: string, x: number, y: numbe
 function colorOf(name: string): string {
   if (name === 'floor') return GRAY;
   const w = /^w=(\d)$/.exec(name)?.[1];
-  if (NODES.includes(name)) return OURS[NODES.indexOf(name)] as string;
   return PEERS[name] ?? OURS[(Number(w ?? 1) - 1) % OURS.length] ?? GRAY;
 }
 

@@ -1,14 +1,24 @@
 /**
  * `make bench-report`: prints all tables of the given result files (default: the newest) and draws
- * their chart to `docs/benchmark.svg`. `docs/benchmark.md` has a selection of these figures.
+ * their chart to `docs/benchmark.svg`. If the first is a whole run, it also updates the manual.
  */
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { newestResults, readResults } from '../results.ts';
 import { chart } from './chart.ts';
 import { markdownReport } from './markdown.ts';
+import { canFill, fillPage, PAGES } from './pages.ts';
 
 const [first = newestResults(), ...others] = process.argv.slice(2);
 const all = [readResults(first), ...others.map(readResults)] as const;
 writeFileSync(fileURLToPath(new URL('../../docs/benchmark.svg', import.meta.url)), chart(all));
 process.stdout.write(markdownReport(all));
+
+const pages = PAGES.map((page) => new URL(`../../${page}`, import.meta.url));
+if (pages.every((page) => canFill(readFileSync(page, 'utf8'), all[0]))) {
+  for (const page of pages) writeFileSync(page, fillPage(readFileSync(page, 'utf8'), all[0]));
+} else {
+  console.error(
+    'the tables of the manual are unchanged: they need a whole run of make bench PEERS=1',
+  );
+}

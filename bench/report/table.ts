@@ -11,11 +11,17 @@ export interface Table {
   readonly rows: readonly (readonly Cell[])[];
 }
 
+/** A table of single figures. Each label ends with its unit. */
+export function listFigures(title: string, figures: Readonly<Record<string, Cell>>): Table {
+  return { title, columns: ['measurement', 'result'], rows: Object.entries(figures) };
+}
+
 /** Formats with three significant digits and thousands separators. */
 export function numberText(value: number): string {
   const size = Math.abs(value);
   if (!Number.isFinite(value)) return '-';
   if (size >= 100 || Number.isInteger(value)) return Math.round(value).toLocaleString('en-US');
+  if (size < 0.01) return value.toPrecision(1);
   return value.toFixed(size >= 10 ? 1 : 2);
 }
 
@@ -51,11 +57,16 @@ export function textTable({ title, columns, rows }: Table): string {
   return `${title}\n\n  ${written.join('\n  ')}\n`;
 }
 
-export function markdownTable({ title, columns, rows }: Table): string {
+export function markdownTable(table: Table): string {
+  return `**${table.title}**\n\n${formatMarkdown(table)}`;
+}
+
+/** Omits the title. */
+export function formatMarkdown({ columns, rows }: Table): string {
   const line = (cells: readonly string[]) => `| ${cells.join(' | ')} |`;
   const rule = columns.map((_, i) =>
     rows.every((row) => typeof row[i] !== 'string') ? '---:' : '---',
   );
   const body = rows.map((row) => line(row.map((cell) => cellText(cell).replaceAll('|', '\\|'))));
-  return `${[`**${title}**`, '', line(columns), line(rule), ...body].join('\n')}\n`;
+  return `${[line(columns), line(rule), ...body].join('\n')}\n`;
 }

@@ -2,6 +2,7 @@
 import { anywhere } from './anywhere.ts';
 import { backup } from './backup.ts';
 import { batches } from './batches.ts';
+import { bun } from './bun.ts';
 import { catchUp } from './catch-up.ts';
 import { connections } from './connections.ts';
 import { consumers } from './consumers.ts';
@@ -10,21 +11,15 @@ import { disk } from './disk.ts';
 import { durable } from './durable.ts';
 import { events } from './events.ts';
 import { failover } from './failover.ts';
-import { followers } from './followers.ts';
-import { frontEnds } from './front-ends.ts';
 import { growth } from './growth.ts';
-import { keys } from './keys.ts';
 import { largeLog } from './large-log.ts';
-import { members } from './members.ts';
 import { memory } from './memory.ts';
 import { pausedReaders } from './paused-readers.ts';
 import { programs } from './programs.ts';
 import { queues } from './queues.ts';
-import { readers } from './readers.ts';
 import { reading } from './reading.ts';
 import { recovery } from './recovery.ts';
 import { retention } from './retention.ts';
-import { comeBack } from './return.ts';
 import { roundTrip } from './round-trip.ts';
 import type { Scenario } from './scenario.ts';
 import { secondaries } from './secondaries.ts';
@@ -38,21 +33,19 @@ import { tls } from './tls.ts';
 export const SCENARIOS: readonly Scenario[] = [
   queues,
   throughput,
+  bun,
   programs,
   roundTrip,
   events,
   tls,
   batches,
   connections,
-  followers,
   sizes,
   secondaries,
-  readers,
   reading,
   catchUp,
   memory,
   pausedReaders,
-  keys,
   disk,
   durable,
   largeLog,
@@ -61,13 +54,13 @@ export const SCENARIOS: readonly Scenario[] = [
   consumers,
   delays,
   recovery,
-  comeBack,
   failover,
-  members,
   anywhere,
-  frontEnds,
   retention,
   streams,
   testServer,
   backup,
 ];
+
+/** Scenarios of earlier releases. `ONLY` still accepts their names. */
+export const REMOVED = ['followers', 'front-ends', 'keys', 'members', 'readers', 'return'];

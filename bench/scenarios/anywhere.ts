@@ -2,11 +2,11 @@
 
 import { listPids, startMembers } from '../measure/cluster.ts';
 import { loadTable, variantOf } from '../measure/load-table.ts';
-import { alternate, appending, type Target } from '../measure/targets.ts';
+import { alternate, appending } from '../measure/targets.ts';
 import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
 
-const AT_MASTER = 'at the master';
+const AT_MASTER = 'to an elected master, on disk';
 
 export const anywhere: Scenario = {
   name: 'anywhere',
@@ -18,18 +18,12 @@ export const anywhere: Scenario = {
     const master = await members.waitUntilHealthy();
     const ports = members.nodes.map(({ port }) => port);
     const other = ports.find((port) => port !== master.port) as number;
-    const at = (port: number, variant: string, connections: number): Target =>
-      appending(`${connections} connections`, { port, pids }, { w: 2, variant, connections });
-    const targets = [
-      at(master.port, AT_MASTER, 1),
-      at(other, 'at another member', 1),
-      at(master.port, AT_MASTER, 64),
-      at(other, 'at another member', 64),
-      { ...at(other, 'at all members', 64), ports },
-    ];
+    const at = (port: number, variant: string) =>
+      appending('w=2', { port, pids }, { w: 2, variant });
+    const targets = [at(master.port, AT_MASTER), at(other, 'forwarded by another member')];
     const rounds = await alternate(load, targets, settings.times);
     return {
-      tables: [loadTable(anywhere.shows, rounds, { 'to the master': variantOf(AT_MASTER) })],
+      tables: [loadTable(anywhere.shows, rounds, { ratio: variantOf(AT_MASTER) })],
     };
   },
 };

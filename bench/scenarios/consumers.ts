@@ -1,35 +1,40 @@
-/**
- * Consumers: throughput beside Redis and NATS, order per key, idle consumers, delivery time and
- * memory, each beside its aim. `docs/benchmark.md` describes the method.
- */
-import { measureOnDisk } from '../consumers/on-disk.ts';
-import { measureThroughput } from '../consumers/throughput.ts';
-import { measureWaiting } from '../consumers/waiting.ts';
-import { requireDiskSpace } from '../large-log/plan.ts';
-import { endAll } from '../measure/cleanup.ts';
+/** Consuming a backlog: beside Redis and NATS, with `orderBy`, and with a stuck key. */
+
+import { KEY_PREFIX, KEYS, LogQueue } from '../consumers/log-queue.ts';
+import { startNatsQueue, startRedisQueue } from '../consumers/peer-queues.ts';
+import { CONCURRENCY, drain, draining, type Queue, WORKERS } from '../consumers/queue.ts';
+import { compareRates } from '../consumers/rates.ts';
+import type { Contender } from '../measure/compare.ts';
+import { numberText } from '../report/table.ts';
 import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
 
-/** Even a quick run must seal a segment. */
-const MESSAGES_ON_DISK = settings.isQuick ? 200_000 : 1_000_000;
+/** The messages of one slice. */
+const MESSAGES = settings.isQuick ? KEYS : 2 * KEYS;
+/** Consumed before the rounds, because one slice is too short for V8 to optimize a node's code. */
+const WARM_UP_MESSAGES = settings.isQuick ? 1000 : 5 * KEYS;
+const BEHIND_STUCK_KEY = settings.messages / 2;
 
 export const consumers: Scenario = {
   name: 'consumers',
-  shows: 'workers that share and acknowledge 100-byte messages, on three nodes in memory',
-  // Starting the servers takes as long in a quick run as in a full one.
-  timeoutFactor: settings.isQuick ? 5 : 1,
+  shows: `${WORKERS} workers with a concurrency of ${CONCURRENCY} share 100-byte messages, on three nodes in memory`,
   async run({ peers }) {
-    requireDiskSpace(settings.diskDirectory, MESSAGES_ON_DISK);
-    const parts = [await measureThroughput(peers)];
-    await endAll();
-    parts.push(...(await measureWaiting()));
-    await endAll();
-    parts.push(await measureOnDisk(MESSAGES_ON_DISK));
-    const summary = {
-      title: consumers.shows,
-      columns: ['', 'measured', 'aim'],
-      rows: parts.flatMap(({ aims }) => aims),
-    };
-    return { tables: [summary, ...parts.flatMap(({ tables }) => tables)] };
+    const stuck = await LogQueue.start(KEY_PREFIX);
+    await stuck.blockKey(BEHIND_STUCK_KEY);
+    const contenders = [
+      await warmUp('consume()', await LogQueue.start()),
+      await warmUp(`with orderBy over ${numberText(KEYS)} keys`, await LogQueue.start(KEY_PREFIX)),
+      await warmUp(`with ${numberText(BEHIND_STUCK_KEY)} messages behind a stuck key`, stuck),
+    ];
+    if (peers.has('redis')) contenders.push(await warmUp('ioredis', await startRedisQueue()));
+    if (peers.has('nats')) contenders.push(await warmUp('nats.js', await startNatsQueue()));
+    return { tables: [await compareRates('a backlog', contenders, MESSAGES)] };
   },
 };
+
+async function warmUp(name: string, queue: Queue): Promise<Contender> {
+  await queue.add(WARM_UP_MESSAGES);
+  const finish = await drain(queue, WARM_UP_MESSAGES);
+  await finish();
+  return draining(name, queue, MESSAGES);
+}

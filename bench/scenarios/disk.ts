@@ -8,7 +8,7 @@ import { temporaryDirectory } from '../measure/cleanup.ts';
 import { startCluster } from '../measure/cluster.ts';
 import { loadTable, variantOf } from '../measure/load-table.ts';
 import { alternate, appending, type Target } from '../measure/targets.ts';
-import type { Table } from '../report/table.ts';
+import { listFigures, type Table } from '../report/table.ts';
 import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
 
@@ -29,8 +29,8 @@ export const disk: Scenario = {
       targets.push(appending('w=3', { port: master.port, pids }, { w: 3, variant }));
     }
     const rounds = await alternate(load, targets, settings.times);
-    const baselines = { 'to memory': variantOf('memory') };
-    return { tables: [fsync, loadTable(disk.shows, rounds, baselines)] };
+    const baselines = { ratio: variantOf('memory') };
+    return { tables: [loadTable(disk.shows, rounds, baselines), fsync] };
   },
 };
 
@@ -46,10 +46,6 @@ async function measureFsync(directory: string): Promise<Table> {
     latencies.add(performance.now() - start);
   }
   await file.close();
-  const { p50, p99, max } = latencies.percentiles();
-  return {
-    title: `one ${WRITE_BYTES}-byte write and fdatasync on the same disk, without other load`,
-    columns: ['p50 ms', 'p99 ms', 'max ms'],
-    rows: [[p50, p99, max]],
-  };
+  const label = `a write of ${WRITE_BYTES} bytes and its fdatasync, median ms`;
+  return listFigures('the same disk without other load', { [label]: latencies.percentiles().p50 });
 }

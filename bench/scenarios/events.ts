@@ -3,10 +3,10 @@ import { z } from 'zod';
 import { ReplicatedLogClient } from '../../src/client.ts';
 import { EventLog, event } from '../../src/events.ts';
 import { startCluster } from '../measure/cluster.ts';
+import { Comparison, type Contender } from '../measure/compare.ts';
 import { computeSpread } from '../measure/statistics.ts';
 import type { Cell } from '../report/table.ts';
 import { settings } from '../settings.ts';
-import { Comparison, type Contender } from '../tags/compare.ts';
 import type { Scenario } from './scenario.ts';
 
 /** The events of one slice. */

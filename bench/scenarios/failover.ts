@@ -6,7 +6,7 @@ import type { Cell } from '../report/table.ts';
 import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
 
-const ROUNDS = settings.isQuick ? 2 : 50;
+const ROUNDS = settings.isQuick ? 1 : 5;
 /** How many appends must have succeeded after the fault. */
 const APPENDS_AFTER = 10;
 
@@ -47,7 +47,7 @@ export const failover: Scenario = {
         times.push(await longestAppend(members, fault));
       rows.push([fault.name, median(times), Math.max(...times)]);
     }
-    const columns = ['the master', 'median ms', 'worst ms'];
+    const columns = ['the master is', 'median ms', 'worst ms'];
     return { tables: [{ title: failover.shows, columns, rows }] };
   },
 };

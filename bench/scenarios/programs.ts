@@ -5,7 +5,7 @@
 import type { LibraryName } from '../load/programs.ts';
 import { startCluster } from '../measure/cluster.ts';
 import { loadTable, versus } from '../measure/load-table.ts';
-import { alternate, appending, type Target, throughLibrary } from '../measure/targets.ts';
+import { alternate, type Target, throughLibrary } from '../measure/targets.ts';
 import { startNats } from '../peers/nats.ts';
 import { startRedis } from '../peers/redis.ts';
 import { settings } from '../settings.ts';
@@ -21,19 +21,20 @@ export const programs: Scenario = {
   async run({ load, peers }) {
     const { master, pids } = await startCluster(2);
     const servers: [LibraryName, Pick<Target, 'port' | 'pids'>][] = [
-      ['fetch', { port: master.port, pids }],
       ['client', { port: master.port, pids }],
       ...(await startPeers(peers)),
     ];
     const targets = CONCURRENCIES.flatMap((connections) => {
       const options = { variant: `${connections} at once`, connections, w: 2 };
-      return [
-        appending('socket', { port: master.port, pids }, options),
-        ...servers.map(([library, server]) => throughLibrary(library, server, options)),
-      ];
+      const libraries = servers.map(([library, server]) =>
+        throughLibrary(library, server, options),
+      );
+      // `fetch` would spend a whole slice on opening 1000 connections.
+      if (connections > 64) return libraries;
+      return [...libraries, throughLibrary('fetch', { port: master.port, pids }, options)];
     });
     const rounds = await alternate(load, targets, settings.times);
-    const names = ['socket', 'fetch', 'ioredis'];
+    const names = ['ioredis', 'nats.js'];
     const baselines = Object.fromEntries(names.map((name) => [`to ${name}`, versus(name)]));
     return { tables: [loadTable(programs.shows, rounds, baselines)] };
   },

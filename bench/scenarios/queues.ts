@@ -11,7 +11,7 @@ import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
 
 const ROUNDS = settings.isQuick ? 2 : 7;
-const SLICE_MS = settings.isQuick ? 150 : 500;
+const SLICE_MS = settings.isQuick ? 150 : 400;
 /** V8 needs thousands of requests to optimize a client or a node. */
 const WARM_UP_MS = 5 * SLICE_MS;
 const BACKLOG = settings.isQuick ? 1000 : 10_000;

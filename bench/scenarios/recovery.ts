@@ -3,6 +3,7 @@
  */
 import { fill, health, startCluster, startMaster } from '../measure/cluster.ts';
 import { computeSpread } from '../measure/statistics.ts';
+import { listFigures, numberText } from '../report/table.ts';
 import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
 
@@ -26,8 +27,7 @@ export const recovery: Scenario = {
       const { length } = await health(current);
       if (length !== messages) throw new Error(`the new master has ${length} messages`);
     }
-    const columns = ['', 'ms'];
-    const rows = [['from listening to ready for appends', computeSpread(times)]];
-    return { tables: [{ title: recovery.shows, columns, rows }] };
+    const label = `a new master recovers ${numberText(messages)} messages from its secondaries, ms`;
+    return { tables: [listFigures(recovery.shows, { [label]: computeSpread(times) })] };
   },
 };

@@ -4,14 +4,13 @@
  */
 import { type OneKeyQueue, startOneKeyLog, startOneKeyRedis } from '../consumers/one-key.ts';
 import { draining, type Workers } from '../consumers/queue.ts';
-import { computeSpread } from '../measure/statistics.ts';
-import type { Table } from '../report/table.ts';
+import { compareRates } from '../consumers/rates.ts';
+import type { Contender } from '../measure/compare.ts';
 import { settings } from '../settings.ts';
-import { Comparison, type Contender } from '../tags/compare.ts';
 import type { Scenario } from './scenario.ts';
 
 /** The messages of one slice. */
-const MESSAGES = settings.isQuick ? 200 : 3000;
+const MESSAGES = settings.isQuick ? 200 : 1000;
 
 export const roundTrip: Scenario = {
   name: 'round-trip',
@@ -19,14 +18,14 @@ export const roundTrip: Scenario = {
   async run({ peers }) {
     const queues = new Map([['consume()', await startOneKeyLog()]]);
     if (peers.has('redis')) queues.set('ioredis', await startOneKeyRedis());
-    try {
-      const chains = [...queues].map(([name, queue]) => chaining(name, queue));
-      const backlogs = [...queues].map(([name, queue]) => draining(name, queue, MESSAGES));
-      const chain = await measure('append, handler and ack, one message at a time', chains);
-      return { tables: [chain, await measure('a backlog on one key', backlogs)] };
-    } finally {
-      for (const queue of queues.values()) await queue.close?.();
-    }
+    const chains = [...queues].map(([name, queue]) => chaining(name, queue));
+    const backlogs = [...queues].map(([name, queue]) => draining(name, queue, MESSAGES));
+    const chain = await compareRates(
+      'append, handler and ack, one message at a time',
+      chains,
+      MESSAGES,
+    );
+    return { tables: [chain, await compareRates('a backlog on one key', backlogs, MESSAGES)] };
   },
 };
 
@@ -50,21 +49,5 @@ function chaining(name: string, queue: OneKeyQueue): Contender {
       return workers.stop;
     },
     step: () => Promise.race([chain(), workers.running]),
-  };
-}
-
-/** @param contenders ours, and then ioredis if it is installed */
-async function measure(title: string, contenders: readonly Contender[]): Promise<Table> {
-  const result = await Comparison.run(contenders, 1, MESSAGES);
-  const [, redis] = contenders;
-  return {
-    title,
-    columns: ['', 'messages per second', 'to ioredis', 'CPU µs per message, three servers'],
-    rows: contenders.map((contender) => [
-      contender.name,
-      computeSpread(result.values(contender, 'elapsedUs').map((us) => 1e6 / us)),
-      redis === undefined ? null : result.ratio(redis, contender, 'elapsedUs'),
-      computeSpread(result.values(contender, 'cpuUs')),
-    ]),
   };
 }

@@ -26,8 +26,6 @@ export interface Scenario {
   readonly name: string;
   /** A one-sentence description. */
   readonly shows: string;
-  /** Multiplies the time limit of the scenario; default 1. */
-  readonly timeoutFactor?: number;
   /** Any processes that it starts are killed afterwards. */
   run(context: Context): Promise<Outcome>;
 }

@@ -2,9 +2,9 @@
 import { startCluster } from '../measure/cluster.ts';
 import { loadTable, versus } from '../measure/load-table.ts';
 import { restingBytes } from '../measure/memory.ts';
-import { spawnScript, startScript } from '../measure/processes.ts';
+import { spawnScript } from '../measure/processes.ts';
 import { post } from '../measure/requests.ts';
-import { alternate, appending, type Target } from '../measure/targets.ts';
+import { alternate, type Target } from '../measure/targets.ts';
 import type { Table } from '../report/table.ts';
 import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
@@ -12,24 +12,22 @@ import type { Scenario } from './scenario.ts';
 const MESSAGE = JSON.stringify('x'.repeat(98));
 const JSON_TYPE = { 'content-type': 'application/json' };
 const LIMITS = ['--max-stream-bytes', '1000000000', '--max-bytes', '1000000000'];
-const REST_MS = settings.isQuick ? 500 : 8000;
+const REST_MS = settings.isQuick ? 200 : 1000;
 
 export const streams: Scenario = {
   name: 'streams',
   shows:
-    '100-byte appends to a stream through the gateway, w=2, 64 connections, compared with our client, the master and a bare server',
+    '100-byte appends to a stream through the gateway, w=2, 64 connections, compared with our client',
   async run({ load }) {
     // Use separate clusters. Otherwise the gateway would have to consume the appends of the other
     // targets.
     const gateway = await startGateway();
     const other = await startCluster(2);
     await fetch(`${gateway.url}/s`, { method: 'PUT', headers: JSON_TYPE });
-    const floor = await startScript('bench/targets/floor.ts');
     const all = { variant: '', connections: 64, messages: 1 };
     const atGateway = { ...all, port: gateway.port, pids: gateway.pids };
     const request = { protocol: 'http', text: post('/s', MESSAGE) } as const;
     const targets: Target[] = [
-      appending('floor', { port: floor.port, pids: { floor: floor.pid } }),
       {
         ...all,
         kind: 'client',
@@ -37,12 +35,15 @@ export const streams: Scenario = {
         pids: other.pids,
         request: { library: 'client' },
       },
-      appending('master', { port: other.master.port, pids: other.pids }, { w: 2 }),
-      { ...atGateway, kind: 'gateway', request },
-      { ...atGateway, kind: 'official client', request: { library: 'durable-streams' } },
+      { ...atGateway, kind: 'raw sockets, to a gateway', request },
+      {
+        ...atGateway,
+        kind: 'the Durable Streams client, to a gateway',
+        request: { library: 'durable-streams' },
+      },
     ];
     const rounds = await alternate(load, targets, settings.times);
-    const baselines = { 'to the client': versus('client'), 'to the floor': versus('floor') };
+    const baselines = { 'to our client': versus('client') };
     return { tables: [loadTable(streams.shows, rounds, baselines), await memory()] };
   },
 };
@@ -86,11 +87,11 @@ async function memory(): Promise<Table> {
   };
   const rows = [
     ['a stream', ...(await bytesOf('PUT', 1))],
-    ['a message', ...(await bytesOf('POST', 4))],
+    ['a message', ...(await bytesOf('POST', 2))],
   ];
   return {
     title: `resident bytes with ${count} streams`,
-    columns: ['', 'gateway', 'master'],
+    columns: ['resident bytes', 'gateway', 'master'],
     rows,
   };
 }

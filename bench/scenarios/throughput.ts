@@ -26,7 +26,7 @@ export const throughput: Scenario = {
     const ours = [1, 2, 3].map((w) => appending(`w=${w}`, cluster, { w }));
     const targets = [appending('floor', await startFloor()), ...ours, ...(await startPeers(peers))];
     const rounds = await alternate(load, targets, settings.times);
-    const baselines = { 'to the floor': versus('floor'), 'to Redis': versus('redis') };
+    const baselines = { 'to node:http': versus('floor'), 'to Redis': versus('redis') };
     const points = targets.flatMap((target) => {
       const value = computeRatio(rounds, target, versus('floor'));
       return value === null ? [] : [{ label: target.kind, value }];

@@ -12,16 +12,16 @@ export const tls: Scenario = {
   async run({ load }) {
     const plain = await startCluster(2);
     const secure = await startSecureCluster();
-    const targets = [1, 3].flatMap((w) => [
-      appending(`w=${w}`, { port: plain.master.port, pids: plain.pids }, { w, variant: 'http' }),
+    const targets = [
+      appending('w=3', { port: plain.master.port, pids: plain.pids }, { w: 3, variant: 'HTTP' }),
       appending(
-        `w=${w}`,
+        'w=3',
         { port: secure.master.port, pids: secure.pids },
-        { w, variant: 'https', isTls: true },
+        { w: 3, variant: 'HTTPS on every link', isTls: true },
       ),
-    ]);
+    ];
     const rounds = await alternate(load, targets, settings.times);
-    return { tables: [loadTable(tls.shows, rounds, { 'to http': variantOf('http') })] };
+    return { tables: [loadTable(tls.shows, rounds, { ratio: variantOf('HTTP') })] };
   },
 };
 

@@ -5,10 +5,11 @@ import { MESSAGE } from '../large-log/disk-log.ts';
 import { callOnce, DAY_NS, parse } from '../large-log/jetstream.ts';
 import { NatsConnection } from '../load/nats-connection.ts';
 import { temporaryDirectory } from '../measure/cleanup.ts';
+import { Comparison, type Contender } from '../measure/compare.ts';
 import { MeasuredProcess, until } from '../measure/processes.ts';
 import { MEMORY_DIRECTORY } from '../peers/peers.ts';
+import type { Table } from '../report/table.ts';
 import { settings } from '../settings.ts';
-import { type Aim, Comparison, type Contender, type Part } from './compare.ts';
 import { entityTag } from './layout.ts';
 import { Master } from './master.ts';
 
@@ -40,7 +41,7 @@ export async function measureConditions(
   messages: number,
   entities: number,
   withNats: boolean,
-): Promise<Part> {
+): Promise<Table> {
   const master = await Master.start();
   const { plain, tagged, recent, perEntity, unique } = createContenders(master, entities);
   const nats = withNats ? await startNats(entities) : null;
@@ -53,13 +54,7 @@ export async function measureConditions(
   const result = await Comparison.run(nats === null ? ours : [...ours, nats], STEPS, AT_ONCE);
   await master.stop();
   await nats?.stop();
-
-  const toNats = nats === null ? 'needs PEERS=1 and nats-server' : result.ratio(perEntity, nats);
-  const aims: Aim[] = [
-    ['a conditional append, to a plain append', result.ratio(perEntity, plain), '1.5'],
-    ['a conditional append, to NATS', toNats, '1.0'],
-  ];
-  return { aims, tables: [result.table(`an append with an idempotency key, ${AT_ONCE} at once`)] };
+  return result.table('an append in memory');
 }
 
 function createContenders(master: Master, entityCount: number) {

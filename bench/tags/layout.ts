@@ -46,21 +46,3 @@ export function scatteredEntities(): () => number {
   let reads = 0;
   return () => (reads++ * READ_STRIDE) % READ_TAGS;
 }
-
-const numbered = (prefix: string, count: number) =>
-  Array.from({ length: count }, (_, i) => `${prefix}${i}`);
-const pairsOf = (tags: readonly string[]) =>
-  tags.flatMap((first, i) => tags.slice(i + 1).map((second) => [first, second]));
-const COMMON = numbered('c', 12);
-const EVEN = numbered('e', 4);
-const ODD = numbered('o', 4);
-
-/** The 16 tags of a message in the log that `WORST_FILTER` searches. */
-export function frequentTagsOf(seq: number): string[] {
-  return [...COMMON, ...(seq % 2 === 0 ? EVEN : ODD)];
-}
-
-/** The largest filter. Each tag is on at least half of the messages, but no message matches. */
-export const WORST_FILTER: readonly (readonly string[])[] = pairsOf(EVEN)
-  .flatMap((even) => pairsOf(ODD).map((odd) => [...COMMON, ...even, ...odd]))
-  .slice(0, 32);

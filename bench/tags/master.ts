@@ -11,21 +11,19 @@ import {
 
 const BATCH = 1000;
 
-export type TagsOf = (seq: number) => readonly string[];
+type TagsOf = (seq: number) => readonly string[];
 
 export class Master {
   readonly process: MeasuredProcess;
   readonly #agent = new Agent({ keepAlive: true });
   #filled = 0;
 
-  /** @param options runtime options */
   static async start(
     env: Environment = {},
-    options: readonly string[] = [],
     script: string | readonly string[] = 'src/master.ts',
   ): Promise<Master> {
     const started = await startMaster([], {
-      runtime: { spawn: (_, environment) => spawnScript(script, environment, options) },
+      runtime: { spawn: (_, environment) => spawnScript(script, environment) },
       environment: env,
     });
     await until('a ready master', async () => (await health(started)).status === 'ok', SLOW_POLL);
@@ -72,10 +70,10 @@ export class Master {
   }
 
   /** Fills a log that has had no other appends to `length`, in batches without idempotency keys. */
-  async fillTo(length: number, tagsOf?: TagsOf): Promise<void> {
+  async fillTo(length: number, tagsOf: TagsOf): Promise<void> {
     const messages: string[] = new Array(BATCH).fill(MESSAGE);
     for (; this.#filled < length; this.#filled += BATCH) {
-      const tags = tagsOf && messages.map((_, i) => tagsOf(this.#filled + i + 1));
+      const tags = messages.map((_, i) => tagsOf(this.#filled + i + 1));
       await this.send('/messages', { messages, tags, w: 1 });
     }
   }

@@ -6,20 +6,6 @@ import { HttpProtocol, type Protocol } from '../../bench/load/protocol.ts';
 import { createProtocol } from '../../bench/load/protocols.ts';
 import { RedisProtocol, redisCommand } from '../../bench/load/redis.ts';
 
-test('keyed requests get a unique 20-character key across connections', () => {
-  const text = 'POST /messages HTTP/1.1\r\nHost: a\r\n\r\n{}';
-  const protocols = [0, 1].map(() => createProtocol({ protocol: 'http', text, isKeyed: true }));
-  const keys = new Set<string>();
-  for (let i = 0; i < 100; i += 1) {
-    const sent = Buffer.from((protocols[i % 2] as Protocol).request).toString();
-    const [, first, key = '', rest] =
-      /^([^\n]*\n)Idempotency-Key: (.{20})\r\n(.*)$/s.exec(sent) ?? [];
-    assert.equal(`${first}${rest}`, text);
-    keys.add(key);
-  }
-  assert.equal(keys.size, 100);
-});
-
 const http = new HttpProtocol('');
 
 const RESPONSES: [name: string, protocol: Protocol, response: string][] = [

@@ -1,15 +1,7 @@
-/** The logs and the filter of the `tags` scenario have the properties that its method states. */
+/** The logs of the `tags` scenario have the properties that its method states. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import {
-  entityTag,
-  frequentTagsOf,
-  Layout,
-  READ_TAGS,
-  scatteredEntities,
-  WORST_FILTER,
-} from '../../bench/tags/layout.ts';
-import { ALTERNATIVES_MAX, TAGS_MAX } from '../../src/lib/core/tags/tags.ts';
+import { entityTag, Layout, READ_TAGS, scatteredEntities } from '../../bench/tags/layout.ts';
 
 test('a layout uses every tag, and each tag that is read has 10 messages at the stated seqs', () => {
   const layout = new Layout(100_000, 20_000);
@@ -27,14 +19,4 @@ test('a layout uses every tag, and each tag that is read has 10 messages at the 
 
 test('reads visit every entity before they repeat one', () => {
   assert.equal(new Set(Array.from({ length: READ_TAGS }, scatteredEntities())).size, READ_TAGS);
-});
-
-test('the worst filter has the maximum size and only frequent tags, and matches no message', () => {
-  const messages = [frequentTagsOf(1), frequentTagsOf(2)];
-  assert.equal(new Set(WORST_FILTER.map(String)).size, ALTERNATIVES_MAX);
-  for (const alternative of WORST_FILTER) {
-    assert.equal(new Set(alternative).size, TAGS_MAX);
-    assert.ok(alternative.every((tag) => messages.flat().includes(tag)));
-    assert.ok(!messages.some((tags) => alternative.every((tag) => tags.includes(tag))));
-  }
 });

@@ -1,20 +1,13 @@
-/** Compares the cost of operations in interleaved rounds, and the shape of the results. */
-import { computeSpread, type Spread } from '../measure/statistics.ts';
-import { readPreciseCpuMs } from '../measure/usage.ts';
+/** Compares the cost of operations in interleaved rounds. */
+
 import type { Cell, Table } from '../report/table.ts';
 import { settings } from '../settings.ts';
+import { interleave } from './rounds.ts';
+import { computeRatios, median, type Spread } from './statistics.ts';
+import { readPreciseCpuMs } from './usage.ts';
 
 /** The measured rounds, after one warm-up round. */
-export const ROUNDS = settings.isQuick ? 2 : 7;
-
-/** A row of the summary. */
-export type Aim = readonly [name: string, measured: Cell, aim: string];
-
-/** The results of one part of the scenario. */
-export interface Part {
-  readonly aims: readonly Aim[];
-  readonly tables: readonly Table[];
-}
+const ROUNDS = settings.isQuick ? 2 : 5;
 
 export interface Contender {
   readonly name: string;
@@ -36,19 +29,12 @@ export class Comparison {
   readonly #costs: ReadonlyMap<Contender, readonly Cost[]>;
 
   /**
-   * Runs a slice of `steps` steps per contender and round. Every second round reverses the order,
-   * and the first round is a warm-up.
+   * Runs a slice of `steps` steps per contender and round.
    * @param operations the number of operations in one step
    */
   static async run(contenders: readonly Contender[], steps: number, operations = 1) {
-    const costs = new Map(contenders.map((contender) => [contender, [] as Cost[]]));
-    for (let round = 0; round <= ROUNDS; round += 1) {
-      for (const contender of round % 2 === 0 ? contenders : contenders.toReversed()) {
-        const cost = await runSlice(contender, steps, operations);
-        if (round > 0) costs.get(contender)?.push(cost);
-      }
-    }
-    return new Comparison(costs);
+    const measure = (contender: Contender) => runSlice(contender, steps, operations);
+    return new Comparison(await interleave(contenders, ROUNDS, measure));
   }
 
   private constructor(costs: ReadonlyMap<Contender, readonly Cost[]>) {
@@ -57,21 +43,22 @@ export class Comparison {
 
   /** The per-round ratios of a contender's cost to that of the baseline. */
   ratio(contender: Contender, baseline: Contender, field: keyof Cost = 'cpuUs'): Spread {
-    const base = this.values(baseline, field);
-    return computeSpread(this.values(contender, field).map((us, i) => us / (base[i] as number)));
+    return computeRatios(this.values(contender, field), this.values(baseline, field));
   }
 
   /** The baseline of the ratios is the first contender. */
-  table(title: string): Table {
+  table(operation: string): Table {
     const contenders = [...this.#costs.keys()];
     const rows = contenders.map((contender): Cell[] => [
       contender.name,
-      ...(['cpuUs', 'elapsedUs'] as const).flatMap((field) => [
-        computeSpread(this.values(contender, field)),
-        this.ratio(contender, contenders[0] as Contender, field),
-      ]),
+      median(this.values(contender, 'cpuUs')),
+      this.ratio(contender, contenders[0] as Contender),
     ]);
-    return { title, columns: ['', 'server CPU µs', 'ratio', 'elapsed µs', 'ratio'], rows };
+    return {
+      title: 'server CPU per operation',
+      columns: [operation, 'server CPU µs', 'ratio'],
+      rows,
+    };
   }
 
   /** The contender's cost in each round. */

@@ -1,0 +1,26 @@
+/** The scenario names that `make bench` accepts. */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
+import test from 'node:test';
+import { listScenarios } from '../../bench/report/pages.ts';
+import { ROOT, textOf } from '../docs/pages.ts';
+import { commandOf } from '../support/runtime.ts';
+
+function runOnly(names: string) {
+  const [command = '', ...args] = commandOf(join(ROOT, 'bench/main.ts'));
+  return spawnSync(command, args, { encoding: 'utf8', env: { ...process.env, ONLY: names } });
+}
+
+test('a removed scenario is skipped with a note, and the exit code is 0', () => {
+  const { status, stdout } = runOnly('front-ends');
+  assert.match(stdout, /skipping front-ends: this scenario has been removed/);
+  assert.equal(status, 0);
+});
+
+test('an unknown scenario exits with 1, and lists the scenarios that the manual shows', () => {
+  const { status, stdout } = runOnly('unknown');
+  const listed = stdout.match(/(?<=^ {2})\S+/gm) ?? [];
+  assert.deepEqual(listed.toSorted(), listScenarios(textOf('docs/benchmark.md')).toSorted());
+  assert.equal(status, 1);
+});
