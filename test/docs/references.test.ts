@@ -148,14 +148,7 @@ describe('README.md', () => {
     const measured = textOf('docs/benchmark.md').split('\n');
     const rows = rowsUnder('README.md', 'Performance');
     assert(rows.length > 0);
-    for (const [name, rate = '', ratio = '', ...times] of rows) {
-      const line = measured.find((candidate) => candidate.includes(`| ${rate} | ${ratio} (`));
-      assert(line !== undefined, `${name}: ${rate} and ${ratio} are not in docs/benchmark.md`);
-      const [, , , , , p50 = '', p99 = ''] = line.split('|').map((cell) => cell.trim());
-      assert.deepEqual(times, [rounded(p50), rounded(p99)], name);
-    }
-    const [, synced] = /`FSYNC=always`.* ([\d,]+) appends\/s/.exec(textOf('README.md')) ?? [];
-    assert(measured.some((line) => line.includes('`always`') && line.includes(` ${synced} |`)));
+    for (const row of rows) assert(measured.includes(`| ${row.join(' | ')} |`), row[0]);
   });
 
   it('has a quick start whose examples the tests run and compare with their output', () => {
@@ -165,8 +158,3 @@ describe('README.md', () => {
     assert(examples.every((example) => isRunnable(example) && example.shown.length > 0));
   });
 });
-
-/** Rounds a time to two significant digits. */
-function rounded(ms: string): string {
-  return String(Number(Number(ms).toPrecision(2)));
-}
