@@ -114,6 +114,11 @@ export class Pull {
     return this.#max > 0 || this.#settled.pendingAcks.length > 0 || this.#rejection !== null;
   }
 
+  /** The last message that the pull has taken. */
+  get lastTaken(): Delivery | undefined {
+    return this.#taken.at(-1);
+  }
+
   /**
    * Applies the pending acks, and takes messages. Returns null when the response is complete. May throw
    * `Paused` or a `DamagedError`.

@@ -11,11 +11,16 @@ import {
   RESPONSES_BYTES_MAX,
 } from './limits.ts';
 
+interface Held {
+  readonly bytes: number;
+  holders: number;
+}
+
 /** A share that counts a buffer once, however many requests hold it. Its users check for room. */
 export class SharedBudget {
   bytesMax: number;
   used = 0;
-  readonly #holders = new Map<ArrayBufferLike, number>();
+  readonly #held = new Map<ArrayBufferLike, Held>();
 
   constructor(bytesMax: number) {
     this.bytesMax = bytesMax;
@@ -27,23 +32,23 @@ export class SharedBudget {
   }
 
   isHeld(buffer: ArrayBufferLike): boolean {
-    return this.#holders.has(buffer);
+    return this.#held.has(buffer);
   }
 
-  hold(buffer: ArrayBufferLike): void {
-    const holders = this.#holders.get(buffer) ?? 0;
-    if (holders === 0) this.used += buffer.byteLength;
-    this.#holders.set(buffer, holders + 1);
+  /** @param bytes the size of the buffer and of all that stays in memory with it */
+  hold(buffer: ArrayBufferLike, bytes = buffer.byteLength): void {
+    const held = this.#held.get(buffer) ?? { bytes, holders: 0 };
+    if (held.holders === 0) this.used += bytes;
+    held.holders += 1;
+    this.#held.set(buffer, held);
   }
 
   release(buffer: ArrayBufferLike): void {
-    const holders = (this.#holders.get(buffer) as number) - 1;
-    if (holders > 0) {
-      this.#holders.set(buffer, holders);
-      return;
-    }
-    this.#holders.delete(buffer);
-    this.used -= buffer.byteLength;
+    const held = this.#held.get(buffer) as Held;
+    held.holders -= 1;
+    if (held.holders > 0) return;
+    this.#held.delete(buffer);
+    this.used -= held.bytes;
   }
 }
 

@@ -30,6 +30,7 @@ describe('a pull', () => {
     second.onAdd = () => false;
     assert.deepEqual([first.step(), second.step()], [null, null]);
     assert.deepEqual([first.seqs, second.seqs], [[1, 2], [3]]);
+    assert.equal(first.core.lastTaken?.seq, 2);
     first.confirm();
     harness.ended().replicate().ended(NOTHING);
   });

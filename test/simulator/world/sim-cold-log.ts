@@ -131,6 +131,7 @@ export class SimColdLog implements ColdLog {
     }
     return {
       chunk: block.chunk,
+      bytes: block.chunk.bytes.length,
       forEachKey: (visit) => {
         for (const { first, last, key } of block.runs) visit(first, last, key, 0, key.length);
       },

@@ -109,7 +109,7 @@ export function runPull(
       (consumer, master) => {
         const output = createOutput({ log: master.log, state: consumer.state });
         const pull = new Pull(master, consumer, request, poll, output, now, Date.now());
-        resolve(completePull(port, res, pull, output));
+        resolve(completePull(port, res, name, pull, output));
       },
     );
     // Neither the leadership check of a 404 nor the settlement of a long poll may wait for a later flush.
@@ -120,11 +120,14 @@ export function runPull(
 async function completePull(
   port: NodePort,
   res: ServerResponse,
+  name: string,
   pull: Pull,
   output: PullOutput,
 ): Promise<void> {
   try {
     if (pull.needsStep) await runSteps(port, res, pull);
+    const { lastTaken } = pull;
+    if (lastTaken !== undefined) port.consumerViews.leases.move(name, lastTaken.seq);
     const report = await runRequest<PullReport>(port, (now, onEnd) => pull.confirm(now, onEnd));
     const sent = output.isGone ? null : output.send(report);
     if (sent !== null) {

@@ -26,6 +26,7 @@ import type { HeaderList, RequestContext } from '../../http/server/request-conte
 import { yieldToOthers } from '../read/read-queue.ts';
 import { ResponseWriter } from '../read/response-writer.ts';
 import { addPending } from './encoding.ts';
+import { ConsumerLeases } from './leases.ts';
 import { ConsumerTurns } from './turns.ts';
 
 /** How long a scrape waits for backlogs that are still being counted, in ms. */
@@ -48,11 +49,13 @@ export type ConsumerView = Awaited<ReturnType<ConsumerViews['describe']>>;
 
 export class ConsumerViews {
   readonly turns: ConsumerTurns;
+  readonly leases: ConsumerLeases;
   readonly #core: Node;
 
   constructor(core: Node) {
     this.#core = core;
     this.turns = new ConsumerTurns(core.log);
+    this.leases = new ConsumerLeases(core.log);
   }
 
   /** All consumers by name, for the metrics. A backlog that takes too long to count is a lower bound. */

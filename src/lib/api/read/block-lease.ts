@@ -58,14 +58,19 @@ const waiters = new Set<Waiter>();
 let isAdmitting = false;
 
 export class BlockLease {
-  readonly #res: ServerResponse;
+  readonly #res: ServerResponse | null;
   readonly #log: Log;
   #chunks: Chunk[] = [];
   readonly #onClose = () => this.release();
 
-  constructor(res: ServerResponse, log: Log) {
+  /** @param res the lease ends when this response closes; null if it spans several responses */
+  constructor(res: ServerResponse | null, log: Log) {
     this.#res = res;
     this.#log = log;
+  }
+
+  get #isClosed(): boolean {
+    return this.#res !== null && isClosed(this.#res);
   }
 
   /** The leased block or chunk that has `seq`. It stays valid whatever happens to the log. */
@@ -75,18 +80,27 @@ export class BlockLease {
 
   /** Adds the block or chunk of `seq`, which should be in memory. Throws a `DamagedError`. */
   add(seq: number): void {
-    if (this.find(seq) !== undefined || isClosed(this.#res)) return;
-    const chunk = this.#log.chunkOf(seq);
-    if (this.#chunks.push(chunk) === 1) this.#res.on('close', this.#onClose);
+    if (this.find(seq) !== undefined || this.#isClosed) return;
+    const log = this.#log;
+    const cold = seq <= log.coldLength ? log.cold?.loadBlock(seq) : undefined;
+    const chunk = cold?.chunk ?? log.chunkOf(seq);
+    if (this.#chunks.push(chunk) === 1) this.#res?.on('close', this.#onClose);
     const block = leased.get(chunk) ?? { since: performance.now(), leases: new Set() };
     leased.set(chunk, block);
     block.leases.add(this);
-    budget.hold(chunk.bytes.buffer);
+    budget.hold(chunk.bytes.buffer, cold?.bytes);
     if (budget.free < 0) admitWaiters();
   }
 
+  /** Adds the block of `seq` if it is large and cached, and fits the budget. Returns whether it did. */
+  tryAdd(seq: number): boolean {
+    const fits = isLarge(describeBlock(this.#log, seq)) && this.#maySkipQueue(seq);
+    if (fits) this.add(seq);
+    return fits;
+  }
+
   release(): void {
-    if (this.#chunks.length > 0) this.#res.removeListener('close', this.#onClose);
+    if (this.#chunks.length > 0) this.#res?.removeListener('close', this.#onClose);
     for (const chunk of this.#chunks.splice(0)) {
       const leases = leased.get(chunk)?.leases;
       leases?.delete(this);
@@ -101,7 +115,7 @@ export class BlockLease {
    */
   async load(seqs: readonly number[]): Promise<void> {
     this.release();
-    const isReady = () => isClosed(this.#res) || seqs.every((seq) => this.#maySkipQueue(seq));
+    const isReady = () => this.#isClosed || seqs.every((seq) => this.#maySkipQueue(seq));
     if (isReady()) return this.#loadAll(seqs);
     return new Promise((resolve, reject) => {
       waiters.add({ isReady, admit: () => this.#loadAll(seqs).then(resolve, reject) });
@@ -119,7 +133,7 @@ export class BlockLease {
     const log = this.#log;
     this.#addCached(seqs);
     for (const seq of seqs) {
-      if (isClosed(this.#res) || describeBlock(log, seq)?.isCached !== false) continue;
+      if (this.#isClosed || describeBlock(log, seq)?.isCached !== false) continue;
       await prefetchInOrder(log, seq, seq, 0);
       this.#addCached(seqs);
     }

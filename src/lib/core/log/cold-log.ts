@@ -12,6 +12,8 @@ import type { Chunk } from './chunk.ts';
 /** Consecutive entries that are loaded together. A block never splits a keyed append. */
 export interface ColdBlock {
   readonly chunk: Chunk;
+  /** The memory that the block uses with its keys and tags, roughly. */
+  readonly bytes: number;
   /** Visits the block's keyed appends in ascending order, including trimmed ones. */
   forEachKey(visit: KeyVisitor): void;
 }
