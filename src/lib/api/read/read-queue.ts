@@ -3,7 +3,6 @@
  * run for about `READS_TURN_MS` when input has woken them, and for as long again from this queue,
  * in each turn of the event loop.
  */
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { READS_TURN_MS } from './limits.ts';
 
 /** The readers that wait for a later turn, oldest first. */
@@ -29,7 +28,7 @@ export function yieldToOthers(): Promise<void> {
 function schedule(): void {
   if (isScheduled) return;
   isScheduled = true;
-  nextTurn().then(resumeWaiting);
+  setImmediate(resumeWaiting);
 }
 
 async function resumeWaiting(): Promise<void> {
