@@ -59,9 +59,9 @@ export function copyTags(
   name = 'tags',
 ): TagLists | undefined {
   if (tags === undefined) return undefined;
-  const given = hasListPerMessage(tags, count, name, ERRORS) ? tags : [tags];
-  // Unlike `map`, this also visits the holes of a sparse array.
-  const lists = Array.from(given, (list) => validateTagList(list, name, ERRORS));
+  // The spread fills the holes of a sparse array, which `map` would skip.
+  const given = hasListPerMessage(tags, count, name, ERRORS) ? [...tags] : [tags];
+  const lists = given.map((list) => validateTagList(list, name, ERRORS));
   return lists.some((list) => list.length > 0) ? lists : undefined;
 }
 

@@ -79,11 +79,16 @@ export function buildRequest(
     isBatch,
     w,
     expectedLength,
-    tags: hasTags ? appends.flatMap(({ tags }) => tags ?? [[]]) : undefined,
+    tags: hasTags ? listTags(appends) : undefined,
     unless: hasUnless ? appends.map(({ unless }) => unless ?? null) : undefined,
     isSingleOnly,
     headers: afterKey === null ? { prefer } : { prefer, [AFTER_KEY]: quote(afterKey) },
   };
+}
+
+/** Only a batch has several lists, and it is alone in its group. `flatMap` would be far slower. */
+function listTags(appends: readonly PendingAppend[]): BulkRequest['tags'] {
+  return appends.length === 1 ? appends[0]?.tags : appends.map(({ tags }) => tags?.[0] ?? []);
 }
 
 /**
