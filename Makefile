@@ -89,7 +89,7 @@ bench: node_modules ## run the benchmarks, with a bare node:http server as the b
 bench-quick: node_modules ## run the benchmarks on less data (about five minutes)
 	@$(BENCH_BUN) QUICK=1 npm run --silent bench
 
-bench-report: node_modules ## print the latest results, render docs/benchmark.svg, and write a whole run into the manual; FILES="..." selects other result files
+bench-report: node_modules ## print the latest results, render docs/images/benchmark.svg, and write a whole run into the manual; FILES="..." selects other result files
 	@npm run --silent bench:report -- $(FILES)
 
 image: ## build the release image, labelled with its version and commit; IMAGE=registry/replicated-log:2

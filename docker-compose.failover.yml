@@ -100,7 +100,7 @@ services:
       FAULT_SEED: ${C_FAULT_SEED:-}
 
   # Read replicas; see docker-compose.yml. A replica with its own name and disk can be promoted to a member
-  # (docs/operations.md).
+  # (docs/operate/deployment.md).
   reader:
     <<: *node
     command: [secondary]
@@ -113,7 +113,7 @@ services:
       PORT: 8083
       JOIN: http://a:8080
 
-  # The streams gateway, which serves the Durable Streams protocol: `STREAMS=1 docker compose up` (docs/streams.md).
+  # The streams gateway, which serves the Durable Streams protocol: `STREAMS=1 docker compose up` (docs/build/streams.md).
   streams:
     <<: *node
     command: [streams]

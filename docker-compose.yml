@@ -121,7 +121,7 @@ services:
       ON_DISK: ""
       JOIN: http://master:8080
 
-  # The streams gateway, which serves the Durable Streams protocol: `STREAMS=1 docker compose up` (docs/streams.md).
+  # The streams gateway, which serves the Durable Streams protocol: `STREAMS=1 docker compose up` (docs/build/streams.md).
   streams:
     <<: *node
     command: [streams]

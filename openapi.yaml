@@ -1,5 +1,5 @@
 # The HTTP API of all node roles. `npm run openapi` generates the JSON that nodes serve from this file. The tests
-# validate every response they receive against it (docs/testing.md).
+# validate every response they receive against it (docs/internals/tests.md).
 openapi: 3.1.1
 info:
   title: Replicated log
@@ -29,7 +29,7 @@ info:
       in its `data`. Comments (`:`) between events are keep-alives.
     - The `schema` of an event stream describes the JSON in each event's `data`, as client generators expect.
 
-    For a guide with examples, see docs/protocol.md.
+    For a guide with examples, see docs/reference/http-api.md.
 servers:
   - url: /
     description: The node that serves this document

@@ -15,7 +15,7 @@ tests:
             exp_annotations:
               summary: "m:8080 is down"
               description: "Prometheus cannot scrape m:8080."
-              runbook: docs/operations.md#node-down
+              runbook: docs/operate/runbooks.md#node-down
   # The defaults of the Prometheus Helm chart: all pods in one job, scraped once a minute.
   - name: ReplicatedLogNodeDown among other pods
     interval: 1m
@@ -43,7 +43,7 @@ tests:
             exp_annotations:
               summary: "10.0.0.1:8080 is down"
               description: "Prometheus cannot scrape 10.0.0.1:8080."
-              runbook: docs/operations.md#node-down
+              runbook: docs/operate/runbooks.md#node-down
       - alertname: ReplicatedLogNodeDown
         eval_time: 2h
         exp_alerts:
@@ -51,12 +51,12 @@ tests:
             exp_annotations:
               summary: "10.0.0.1:8080 is down"
               description: "Prometheus cannot scrape 10.0.0.1:8080."
-              runbook: docs/operations.md#node-down
+              runbook: docs/operate/runbooks.md#node-down
           - exp_labels: {"severity": "critical", "job": "kubernetes-pods", "instance": "10.0.0.4:8080", "app_kubernetes_io_name": "replicated-log"}
             exp_annotations:
               summary: "10.0.0.4:8080 is down"
               description: "Prometheus cannot scrape 10.0.0.4:8080."
-              runbook: docs/operations.md#node-down
+              runbook: docs/operate/runbooks.md#node-down
   - name: ReplicatedLogReadOnly
     interval: 10s
     input_series:
@@ -70,7 +70,7 @@ tests:
             exp_annotations:
               summary: "The master is rejecting appends"
               description: "m:8080 is read-only: it has lost its quorum, or a newer master has fenced it."
-              runbook: docs/operations.md#read-only
+              runbook: docs/operate/runbooks.md#read-only
   - name: ReplicatedLogRecovering
     interval: 10s
     input_series:
@@ -84,7 +84,7 @@ tests:
             exp_annotations:
               summary: "The master is stuck in recovery"
               description: "m:8080 has been recovering for a minute: too few secondaries have reported the state of their logs."
-              runbook: docs/operations.md#recovering
+              runbook: docs/operate/runbooks.md#recovering
   - name: ReplicatedLogTwoMasters
     interval: 10s
     input_series:
@@ -99,7 +99,7 @@ tests:
             exp_annotations:
               summary: "More than one master is running"
               description: "2 nodes report the master role. The older master is fenced and permanently read-only."
-              runbook: docs/operations.md#two-masters
+              runbook: docs/operate/runbooks.md#two-masters
   - name: ReplicatedLogNoMaster
     interval: 10s
     input_series:
@@ -114,7 +114,7 @@ tests:
             exp_annotations:
               summary: "The cluster has no master"
               description: "No master is elected: too few members with a complete log can reach each other. Appends fail with 503."
-              runbook: docs/operations.md#no-master
+              runbook: docs/operate/runbooks.md#no-master
       - { alertname: ReplicatedLogMasterUnknown, eval_time: 3m, exp_alerts: [] }
   - name: ReplicatedLogMasterUnknown
     interval: 10s
@@ -130,7 +130,7 @@ tests:
             exp_annotations:
               summary: "b has no contact with the master"
               description: "Other members have a master, but b is not receiving its heartbeats."
-              runbook: docs/operations.md#master-unknown
+              runbook: docs/operate/runbooks.md#master-unknown
       - { alertname: ReplicatedLogNoMaster, eval_time: 2m, exp_alerts: [] }
   - name: ReplicatedLogStaleReads
     interval: 10s
@@ -148,7 +148,7 @@ tests:
             exp_annotations:
               summary: "s1 serves stale reads"
               description: "s1 has lost its master, or the master rejects it."
-              runbook: docs/operations.md#stale-reads
+              runbook: docs/operate/runbooks.md#stale-reads
   - name: ReplicatedLogMasterFlapping
     interval: 60s
     input_series:
@@ -164,7 +164,7 @@ tests:
             exp_annotations:
               summary: "The master is changing frequently"
               description: "About 15 masters were elected in 15 minutes, excluding leadership transfers. Appends stall during each failover."
-              runbook: docs/operations.md#master-flapping
+              runbook: docs/operate/runbooks.md#master-flapping
   - name: ReplicatedLogHandoverFailed
     interval: 60s
     input_series:
@@ -179,7 +179,7 @@ tests:
             exp_annotations:
               summary: "a failed to transfer leadership"
               description: "a started a leadership transfer, but no other member became master in time."
-              runbook: docs/operations.md#handover-failed
+              runbook: docs/operate/runbooks.md#handover-failed
   - name: ReplicatedLogNoQuorumMargin
     interval: 10s
     input_series:
@@ -194,7 +194,7 @@ tests:
             exp_annotations:
               summary: "One more node failure will make the log read-only"
               description: "m:8080 sees 2 available nodes, the minimum for a quorum."
-              runbook: docs/operations.md#no-quorum-margin
+              runbook: docs/operate/runbooks.md#no-quorum-margin
   - name: ReplicatedLogSecondaryUnhealthy
     interval: 10s
     input_series:
@@ -209,7 +209,7 @@ tests:
             exp_annotations:
               summary: "Secondary s1 is Unhealthy"
               description: "s1 has been missing heartbeats for three minutes. Appends whose write concern needs it are blocked."
-              runbook: docs/operations.md#secondary-unhealthy
+              runbook: docs/operate/runbooks.md#secondary-unhealthy
   - name: ReplicatedLogLagGrowing
     interval: 10s
     input_series:
@@ -224,7 +224,7 @@ tests:
             exp_annotations:
               summary: "Secondary s1 is falling behind"
               description: "The lag of s1 exceeds 10 s and has been growing for five minutes, at 10 entries per second."
-              runbook: docs/operations.md#lag-growing
+              runbook: docs/operate/runbooks.md#lag-growing
   - name: ReplicatedLogWaitTooLong
     interval: 10s
     input_series:
@@ -238,7 +238,7 @@ tests:
             exp_annotations:
               summary: "An append is blocked on its write concern"
               description: "The oldest pending append on m:8080 has been waiting for 3m 0s."
-              runbook: docs/operations.md#wait-too-long
+              runbook: docs/operate/runbooks.md#wait-too-long
   - name: ReplicatedLogEntriesDiscarded
     interval: 10s
     input_series:
@@ -253,7 +253,7 @@ tests:
             exp_annotations:
               summary: "s:8081 has truncated its log"
               description: "About 7 entries were truncated because other nodes did not have them. Either no other node had acknowledged them, or two masters were running."
-              runbook: docs/operations.md#entries-discarded
+              runbook: docs/operate/runbooks.md#entries-discarded
       - { alertname: ReplicatedLogEntriesDiscarded, eval_time: 45m, exp_alerts: [] }
       - { alertname: ReplicatedLogEntriesDiscarded, eval_time: 4m, exp_alerts: [] }
       - alertname: ReplicatedLogEntriesDiscarded
@@ -263,7 +263,7 @@ tests:
             exp_annotations:
               summary: "m:8080 has truncated its log"
               description: "About 3 entries were truncated because other nodes did not have them. Either no other node had acknowledged them, or two masters were running."
-              runbook: docs/operations.md#entries-discarded
+              runbook: docs/operate/runbooks.md#entries-discarded
   - name: ReplicatedLogDamaged
     interval: 10s
     input_series:
@@ -279,7 +279,7 @@ tests:
             exp_annotations:
               summary: "m:8080 cannot repair its log"
               description: "400 entries are damaged on the disk of m:8080, and no other node has supplied them for two minutes."
-              runbook: docs/operations.md#log-damaged
+              runbook: docs/operate/runbooks.md#log-damaged
       - { alertname: ReplicatedLogDamaged, eval_time: 5m, exp_alerts: [] }
   - name: ReplicatedLogSegmentRepaired
     interval: 10s
@@ -296,7 +296,7 @@ tests:
             exp_annotations:
               summary: "m:8080 has repaired a damaged segment"
               description: "No entry is lost, but the disk of m:8080 may be failing."
-              runbook: docs/operations.md#segment-repaired
+              runbook: docs/operate/runbooks.md#segment-repaired
       - alertname: ReplicatedLogSegmentRepaired
         eval_time: 25m
         exp_alerts:
@@ -304,7 +304,7 @@ tests:
             exp_annotations:
               summary: "s:8081 has repaired a damaged segment"
               description: "No entry is lost, but the disk of s:8081 may be failing."
-              runbook: docs/operations.md#segment-repaired
+              runbook: docs/operate/runbooks.md#segment-repaired
       - { alertname: ReplicatedLogSegmentRepaired, eval_time: 45m, exp_alerts: [] }
   - name: ReplicatedLogConsumerLagging
     interval: 10s
@@ -329,7 +329,7 @@ tests:
             exp_annotations:
               summary: "Consumer mailer is lagging"
               description: "The oldest unfinished message of mailer has been due for 10m 0s."
-              runbook: docs/operations.md#consumer-lagging
+              runbook: docs/operate/runbooks.md#consumer-lagging
       - { alertname: ReplicatedLogConsumerLagging, eval_time: 10m, exp_alerts: [] }
   - name: messages that are not due raise no alert, and hide no lag
     interval: 1m
@@ -375,17 +375,17 @@ tests:
             exp_annotations:
               summary: "Consumer overdue is lagging"
               description: "The oldest unfinished message of overdue has been due for 10m 0s."
-              runbook: docs/operations.md#consumer-lagging
+              runbook: docs/operate/runbooks.md#consumer-lagging
           - exp_labels: {"severity": "warning", "consumer": "mixed"}
             exp_annotations:
               summary: "Consumer mixed is lagging"
               description: "The oldest unfinished message of mixed has been due for 10m 0s."
-              runbook: docs/operations.md#consumer-lagging
+              runbook: docs/operate/runbooks.md#consumer-lagging
           - exp_labels: {"severity": "warning", "consumer": "older"}
             exp_annotations:
               summary: "Consumer older is lagging"
               description: "The oldest unfinished message of older has been due for 10m 0s."
-              runbook: docs/operations.md#consumer-lagging
+              runbook: docs/operate/runbooks.md#consumer-lagging
   - name: a paused consumer is lagging only five minutes after its resume
     interval: 1m
     input_series:
@@ -405,7 +405,7 @@ tests:
             exp_annotations:
               summary: "Consumer mailer is lagging"
               description: "The oldest unfinished message of mailer has been due for 10m 0s."
-              runbook: docs/operations.md#consumer-lagging
+              runbook: docs/operate/runbooks.md#consumer-lagging
   - name: ReplicatedLogConsumerPaused
     interval: 1m
     input_series:
@@ -423,7 +423,7 @@ tests:
             exp_annotations:
               summary: "Consumer mailer is still paused"
               description: "mailer has been paused for an hour, and delivers nothing until it is resumed."
-              runbook: docs/operations.md#consumer-paused
+              runbook: docs/operate/runbooks.md#consumer-paused
       - { alertname: ReplicatedLogConsumerPaused, eval_time: 80m, exp_alerts: [] }
   - name: ReplicatedLogDeadLetters
     interval: 10s
@@ -439,7 +439,7 @@ tests:
             exp_annotations:
               summary: "Consumer mailer has dead letters"
               description: "2 of its messages failed in every attempt, and are not delivered until they are retried."
-              runbook: docs/operations.md#dead-letters
+              runbook: docs/operate/runbooks.md#dead-letters
       - { alertname: ReplicatedLogDeadLetters, eval_time: 9m, exp_alerts: [] }
   - name: ReplicatedLogConsumerSkipped
     interval: 10s
@@ -456,7 +456,7 @@ tests:
             exp_annotations:
               summary: "Consumer mailer has missed messages"
               description: "Retention removed 7 of its messages in 15 minutes before they were finished."
-              runbook: docs/operations.md#consumer-skipped
+              runbook: docs/operate/runbooks.md#consumer-skipped
       - { alertname: ReplicatedLogConsumerSkipped, eval_time: 35m, exp_alerts: [] }
   - name: ReplicatedLogEventLoopDelayed
     interval: 10s
@@ -471,4 +471,4 @@ tests:
             exp_annotations:
               summary: "m:8080 is overloaded"
               description: "The p99 event loop delay of m:8080 is 500ms: heartbeats may be missed."
-              runbook: docs/operations.md#event-loop-delayed
+              runbook: docs/operate/runbooks.md#event-loop-delayed

@@ -1,4 +1,4 @@
-# Alert rules. Each alert has a runbook in docs/operations.md and a test in prometheus-alerts.test.yml.
+# Alert rules. Each alert has a runbook in docs/operate/runbooks.md and a test in prometheus-alerts.test.yml.
 groups:
   - name: replicated-log
     rules:
@@ -18,7 +18,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is down"
           description: "Prometheus cannot scrape {{ $labels.instance }}."
-          runbook: docs/operations.md#node-down
+          runbook: docs/operate/runbooks.md#node-down
       - alert: ReplicatedLogReadOnly
         expr: replicated_log_read_only == 1
         for: 1m
@@ -26,7 +26,7 @@ groups:
         annotations:
           summary: "The master is rejecting appends"
           description: "{{ $labels.instance }} is read-only: it has lost its quorum, or a newer master has fenced it."
-          runbook: docs/operations.md#read-only
+          runbook: docs/operate/runbooks.md#read-only
       - alert: ReplicatedLogRecovering
         expr: replicated_log_status{status="recovering"} == 1
         for: 1m
@@ -34,7 +34,7 @@ groups:
         annotations:
           summary: "The master is stuck in recovery"
           description: "{{ $labels.instance }} has been recovering for a minute: too few secondaries have reported the state of their logs."
-          runbook: docs/operations.md#recovering
+          runbook: docs/operate/runbooks.md#recovering
       - alert: ReplicatedLogTwoMasters
         expr: count(replicated_log_info{role="master"}) > 1
         for: 1m
@@ -42,7 +42,7 @@ groups:
         annotations:
           summary: "More than one master is running"
           description: "{{ $value }} nodes report the master role. The older master is fenced and permanently read-only."
-          runbook: docs/operations.md#two-masters
+          runbook: docs/operate/runbooks.md#two-masters
       - alert: ReplicatedLogNoMaster
         expr: max(replicated_log_master_known) == 0
         for: 15s
@@ -50,7 +50,7 @@ groups:
         annotations:
           summary: "The cluster has no master"
           description: "No master is elected: too few members with a complete log can reach each other. Appends fail with 503."
-          runbook: docs/operations.md#no-master
+          runbook: docs/operate/runbooks.md#no-master
       # Members that know of no master have the alerts above and below.
       - alert: ReplicatedLogStaleReads
         expr: replicated_log_stale == 1 unless on (job, instance) replicated_log_master_known == 0
@@ -59,7 +59,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} serves stale reads"
           description: "{{ $labels.instance }} has lost its master, or the master rejects it."
-          runbook: docs/operations.md#stale-reads
+          runbook: docs/operate/runbooks.md#stale-reads
       - alert: ReplicatedLogMasterUnknown
         expr: replicated_log_master_known == 0 unless on () (max(replicated_log_master_known) == 0)
         for: 1m
@@ -67,7 +67,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has no contact with the master"
           description: "Other members have a master, but {{ $labels.instance }} is not receiving its heartbeats."
-          runbook: docs/operations.md#master-unknown
+          runbook: docs/operate/runbooks.md#master-unknown
       # `increase` misses the first sample of a series, and a restart after which a counter has its old value again. So the
       # alerts on counters also match a node that started within their 15 minutes, and a count that differs from the last
       # one before them. They look back a day for that count, so that a gap in the scrapes does not report it again.
@@ -92,7 +92,7 @@ groups:
         annotations:
           summary: "The master is changing frequently"
           description: "About {{ $value | humanize }} masters were elected in 15 minutes, excluding leadership transfers. Appends stall during each failover."
-          runbook: docs/operations.md#master-flapping
+          runbook: docs/operate/runbooks.md#master-flapping
       - alert: ReplicatedLogHandoverFailed
         expr: |
           increase(replicated_log_handovers_total{result="failed"}[15m]) > 0
@@ -104,7 +104,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} failed to transfer leadership"
           description: "{{ $labels.instance }} started a leadership transfer, but no other member became master in time."
-          runbook: docs/operations.md#handover-failed
+          runbook: docs/operate/runbooks.md#handover-failed
       - alert: ReplicatedLogNoQuorumMargin
         expr: replicated_log_quorum_available == replicated_log_quorum_required and replicated_log_quorum_required > 1
         for: 5m
@@ -112,7 +112,7 @@ groups:
         annotations:
           summary: "One more node failure will make the log read-only"
           description: "{{ $labels.instance }} sees {{ $value }} available nodes, the minimum for a quorum."
-          runbook: docs/operations.md#no-quorum-margin
+          runbook: docs/operate/runbooks.md#no-quorum-margin
       - alert: ReplicatedLogSecondaryUnhealthy
         expr: replicated_log_secondary_status{status="Unhealthy"} == 1
         for: 3m
@@ -120,7 +120,7 @@ groups:
         annotations:
           summary: "Secondary {{ $labels.secondary }} is Unhealthy"
           description: "{{ $labels.secondary }} has been missing heartbeats for three minutes. Appends whose write concern needs it are blocked."
-          runbook: docs/operations.md#secondary-unhealthy
+          runbook: docs/operate/runbooks.md#secondary-unhealthy
       - alert: ReplicatedLogLagGrowing
         expr: deriv(replicated_log_secondary_lag_entries[5m]) > 0 and replicated_log_secondary_lag_seconds > 10
         for: 5m
@@ -128,7 +128,7 @@ groups:
         annotations:
           summary: "Secondary {{ $labels.secondary }} is falling behind"
           description: "The lag of {{ $labels.secondary }} exceeds 10 s and has been growing for five minutes, at {{ $value | humanize }} entries per second."
-          runbook: docs/operations.md#lag-growing
+          runbook: docs/operate/runbooks.md#lag-growing
       - alert: ReplicatedLogWaitTooLong
         expr: replicated_log_oldest_wait_seconds > 60
         for: 1m
@@ -136,7 +136,7 @@ groups:
         annotations:
           summary: "An append is blocked on its write concern"
           description: "The oldest pending append on {{ $labels.instance }} has been waiting for {{ $value | humanizeDuration }}."
-          runbook: docs/operations.md#wait-too-long
+          runbook: docs/operate/runbooks.md#wait-too-long
       - alert: ReplicatedLogEntriesDiscarded
         expr: |
           increase(replicated_log_discarded_entries_total[15m]) > 0
@@ -148,7 +148,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has truncated its log"
           description: "About {{ $value | humanize }} entries were truncated because other nodes did not have them. Either no other node had acknowledged them, or two masters were running."
-          runbook: docs/operations.md#entries-discarded
+          runbook: docs/operate/runbooks.md#entries-discarded
       - alert: ReplicatedLogDamaged
         # A repair normally takes seconds.
         expr: replicated_log_damaged_entries > 0
@@ -157,7 +157,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot repair its log"
           description: "{{ $value | humanize }} entries are damaged on the disk of {{ $labels.instance }}, and no other node has supplied them for two minutes."
-          runbook: docs/operations.md#log-damaged
+          runbook: docs/operate/runbooks.md#log-damaged
       - alert: ReplicatedLogSegmentRepaired
         expr: |
           increase(replicated_log_repaired_segments_total[15m]) > 0
@@ -169,7 +169,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has repaired a damaged segment"
           description: "No entry is lost, but the disk of {{ $labels.instance }} may be failing."
-          runbook: docs/operations.md#segment-repaired
+          runbook: docs/operate/runbooks.md#segment-repaired
       # Only the master exports the metrics of consumers. Dropping `instance` keeps an alert active across a failover.
       - alert: ReplicatedLogConsumerLagging
         # A dead letter counts as lag too. It is left to its own alert if the rest of the backlog is empty or not due yet.
@@ -188,7 +188,7 @@ groups:
         annotations:
           summary: "Consumer {{ $labels.consumer }} is lagging"
           description: "The oldest unfinished message of {{ $labels.consumer }} has been due for {{ $value | humanizeDuration }}."
-          runbook: docs/operations.md#consumer-lagging
+          runbook: docs/operate/runbooks.md#consumer-lagging
       - alert: ReplicatedLogConsumerPaused
         # The range bridges a restart of the master, which would otherwise restart the hour. A resume ends the alert at once.
         expr: min by (job, consumer) (min_over_time(replicated_log_consumer_paused[5m])) == 1
@@ -197,7 +197,7 @@ groups:
         annotations:
           summary: "Consumer {{ $labels.consumer }} is still paused"
           description: "{{ $labels.consumer }} has been paused for an hour, and delivers nothing until it is resumed."
-          runbook: docs/operations.md#consumer-paused
+          runbook: docs/operate/runbooks.md#consumer-paused
       - alert: ReplicatedLogDeadLetters
         expr: max by (job, consumer) (replicated_log_consumer_dead_letters) > 0
         for: 1m
@@ -205,7 +205,7 @@ groups:
         annotations:
           summary: "Consumer {{ $labels.consumer }} has dead letters"
           description: "{{ $value }} of its messages failed in every attempt, and are not delivered until they are retried."
-          runbook: docs/operations.md#dead-letters
+          runbook: docs/operate/runbooks.md#dead-letters
       - alert: ReplicatedLogConsumerSkipped
         # The count is replicated, so a new master continues it and `increase` per instance would miss a step. The first
         # part subtracts the last count from before the 15 minutes, or 0 for a new consumer. The other two match a consumer
@@ -224,7 +224,7 @@ groups:
         annotations:
           summary: "Consumer {{ $labels.consumer }} has missed messages"
           description: "Retention removed {{ $value }} of its messages in 15 minutes before they were finished."
-          runbook: docs/operations.md#consumer-skipped
+          runbook: docs/operate/runbooks.md#consumer-skipped
       - alert: ReplicatedLogEventLoopDelayed
         expr: nodejs_eventloop_delay_seconds{quantile="0.99"} > 0.25
         for: 2m
@@ -232,4 +232,4 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is overloaded"
           description: "The p99 event loop delay of {{ $labels.instance }} is {{ $value | humanizeDuration }}: heartbeats may be missed."
-          runbook: docs/operations.md#event-loop-delayed
+          runbook: docs/operate/runbooks.md#event-loop-delayed

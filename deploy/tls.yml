@@ -1,5 +1,5 @@
 # TLS for docker-compose.yml: `TLS_DIR=certs make up`. The directory contains tls.crt, tls.key and ca.crt
-# (docs/operations.md).
+# (docs/operate/deployment.md).
 x-node: &node
   # Mount the directory, not the files, so that the nodes see renewed certificates.
   volumes: [{ type: bind, source: "${TLS_DIR}", target: /tls, read_only: true }]

@@ -106,7 +106,7 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
     'Consumers write no entries':
       'test/lib/api/consumers.test.ts: delivers one message by default, and writes nothing to the log',
   },
-  'docs/recovery.md#how-a-master-starts': {
+  'docs/internals/recovery.md#how-a-master-starts': {
     'A new master adopts the most up-to-date log':
       'test/lib/core/recovery/recovery.test.ts: truncates a local suffix that the best log does not have',
     'A request for an earlier incarnation of a node changes nothing':
@@ -116,7 +116,7 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
     'An ack with a higher epoch fences a master':
       'test/lib/core/master-fencing.test.ts: by an ack with a higher epoch ends all waits, rejects appends and still serves reads',
   },
-  'docs/recovery.md#who-may-take-over': {
+  'docs/internals/recovery.md#who-may-take-over': {
     'A new master waits for a paused node that may have the only copy of an entry':
       'test/processes/replication/recovery.test.ts: waits while the only other copy of an acknowledged entry is unreachable',
     'A new master creates no new log while a node that had one is down':
@@ -128,7 +128,7 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
     'A hung secondary delays startup by at most `RECOVERY_TIMEOUT_MS`':
       'test/processes/replication/recovery.test.ts: delays the recovery by RECOVERY_TIMEOUT_MS and is then retried',
   },
-  'docs/recovery.md#how-a-master-is-elected': {
+  'docs/internals/recovery.md#how-a-master-is-elected': {
     'A master that dies is replaced, and rejoins as a secondary':
       'test/processes/elections/elections.test.ts: is replaced, and rejoins as a secondary',
     'A retry appends a `w=1` entry that the next master lacks exactly once':
@@ -150,7 +150,7 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
     'Members respond as `openapi.yaml` describes, in every role':
       'test/openapi/members.test.ts: responds to clients as documented, in every role',
   },
-  'docs/recovery.md#how-members-change': {
+  'docs/internals/recovery.md#how-members-change': {
     'A new disk counts once it has the voter slot of the lost disk; then another disk may be lost':
       'test/processes/elections/disks.test.ts: catches up and serves reads, but counts for w only once it is readmitted',
     'An operator can force recovery after the loss of too many disks':

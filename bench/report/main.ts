@@ -1,6 +1,6 @@
 /**
  * `make bench-report`: prints all tables of the given result files (default: the newest) and draws
- * their chart to `docs/benchmark.svg`. If the first is a whole run, it also updates the manual.
+ * their chart to `docs/images/benchmark.svg`. If the first is a whole run, it also updates the manual.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -11,7 +11,10 @@ import { canFill, fillPage, PAGES } from './pages.ts';
 
 const [first = newestResults(), ...others] = process.argv.slice(2);
 const all = [readResults(first), ...others.map(readResults)] as const;
-writeFileSync(fileURLToPath(new URL('../../docs/benchmark.svg', import.meta.url)), chart(all));
+writeFileSync(
+  fileURLToPath(new URL('../../docs/images/benchmark.svg', import.meta.url)),
+  chart(all),
+);
 process.stdout.write(markdownReport(all));
 
 const pages = PAGES.map((page) => new URL(`../../${page}`, import.meta.url));

@@ -7,7 +7,7 @@ import type { Results } from '../results.ts';
 import { NAMES } from './names.ts';
 import { formatMarkdown, type Table } from './table.ts';
 
-export const PAGES = ['docs/benchmark.md', 'README.md'];
+export const PAGES = ['docs/internals/benchmark.md', 'README.md'];
 
 const BLOCK = /^(<!-- bench: ([\w -]+) -->\n)[\s\S]*?^(?=<!-- \/bench -->)/gm;
 

@@ -1,4 +1,4 @@
-/** A job queue on one server with a disk, beside BullMQ and pg-boss. `docs/benchmark.md` describes the method. */
+/** A job queue on one server with a disk, beside BullMQ and pg-boss. `docs/internals/benchmark.md` describes the method. */
 import { drain } from '../consumers/queue.ts';
 import { interleave } from '../measure/rounds.ts';
 import { computeRatios, median } from '../measure/statistics.ts';

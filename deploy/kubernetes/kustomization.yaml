@@ -1,5 +1,5 @@
 # A fixed master and its secondaries: `kubectl apply -k deploy/kubernetes`. This file sets the image, the number of
-# secondaries, and whether the logs are on disk. See docs/operations.md.
+# secondaries, and whether the logs are on disk. See docs/operate/deployment.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [master.yaml, secondary.yaml, failover/reader.yaml, network.yaml, disruption.yaml]
@@ -23,7 +23,7 @@ images: [{ name: replicated-log, newTag: latest }]
 labels:
   - pairs: { app.kubernetes.io/part-of: replicated-log }
 
-# Create tokens.env once (docs/operations.md). The Secret's name includes a hash of its content, so changing a token
+# Create tokens.env once (docs/operate/deployment.md). The Secret's name includes a hash of its content, so changing a token
 # restarts all nodes.
 secretGenerator:
   - name: tokens

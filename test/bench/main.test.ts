@@ -21,6 +21,9 @@ test('a removed scenario is skipped with a note, and the exit code is 0', () => 
 test('an unknown scenario exits with 1, and lists the scenarios that the manual shows', () => {
   const { status, stdout } = runOnly('unknown');
   const listed = stdout.match(/(?<=^ {2})\S+/gm) ?? [];
-  assert.deepEqual(listed.toSorted(), listScenarios(textOf('docs/benchmark.md')).toSorted());
+  assert.deepEqual(
+    listed.toSorted(),
+    listScenarios(textOf('docs/internals/benchmark.md')).toSorted(),
+  );
   assert.equal(status, 1);
 });

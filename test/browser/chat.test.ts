@@ -1,4 +1,4 @@
-/** The chat page of docs/streams.md, served by its documented command, against a real gateway. */
+/** The chat page of docs/build/streams.md, served by its documented command, against a real gateway. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';

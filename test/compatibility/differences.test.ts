@@ -6,7 +6,11 @@ import { type Check, DIFFERENCES, type ExpectedFailure, HANGS } from './differen
 import { type Broken, expectedOf, mismatches } from './guard.ts';
 
 it('the changelog or the upgrade guide mentions every difference that a user can notice', () => {
-  const changes = ['CHANGELOG.md', 'docs/upgrading.md']
+  const changes = [
+    'CHANGELOG.md',
+    'docs/operate/upgrading.md',
+    'docs/operate/upgrading-early-builds.md',
+  ]
     .map(textOf)
     .join('\n')
     .replaceAll(/\s+/g, ' ');

@@ -22,7 +22,7 @@ const GRACE_SECONDS = 30;
 
 /** The memory that a node requests apart from its log. */
 const PROCESS_BYTES = 256 * 2 ** 20;
-/** The worst case for a log in memory, from docs/configuration.md. */
+/** The worst case for a log in memory, from docs/operate/capacity.md. */
 const MEMORY_PER_LOG_BYTE = 2;
 
 /** Parses a Kubernetes quantity in `Mi` or `Gi`. */

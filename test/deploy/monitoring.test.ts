@@ -52,11 +52,11 @@ describe('the alerts', () => {
   });
 
   it('each have a summary, a description and an existing runbook', () => {
-    const headings = textOf('docs/operations.md').match(/^#+ .*/gm) ?? [];
+    const headings = textOf('docs/operate/runbooks.md').match(/^#+ .*/gm) ?? [];
     const anchors = headings.map((line) => line.replace(/^#+ /, '').toLowerCase());
     for (const { alert, annotations } of alerts) {
       assert(annotations.summary && annotations.description, alert);
-      const [, anchor = ''] = /^docs\/operations\.md#(.+)$/.exec(annotations.runbook) ?? [];
+      const [, anchor = ''] = /^docs\/operate\/runbooks\.md#(.+)$/.exec(annotations.runbook) ?? [];
       assert(
         anchors.some((text) => text.replaceAll(' ', '-') === anchor),
         `${alert}: ${anchor}`,

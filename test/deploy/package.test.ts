@@ -134,7 +134,7 @@ describe('the package', () => {
           const text = fs.readFileSync(join(installed, page), 'utf8');
           return [...text.matchAll(RELATIVE_LINK)].map(([link]) => join(dirname(page), link));
         });
-      assert(links.includes('docs/client.md'));
+      assert(links.includes('docs/reference/client.md'));
       assert.deepEqual(
         links.filter((link) => !fs.existsSync(join(installed, link))),
         [],

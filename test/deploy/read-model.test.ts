@@ -21,7 +21,7 @@ import { copyProject } from './tarball.ts';
 const OPEN = `import { DatabaseSync } from 'node:sqlite';
 const db = new DatabaseSync(import.meta.dirname + '/model.db');`;
 const [, EXAMPLE = ''] =
-  /With SQLite:\n\n```ts\n([^`]*)\}\n```/.exec(textOf('docs/events.md')) ?? [];
+  /With SQLite:\n\n```ts\n([^`]*)\}\n```/.exec(textOf('docs/build/events.md')) ?? [];
 const MODEL = `${OPEN}
 import { ReplicatedLogClient } from 'replicated-log';
 import { EventLog, event } from 'replicated-log/events';

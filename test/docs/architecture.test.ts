@@ -1,5 +1,5 @@
 /**
- * Checks docs/architecture.md against the sources: the listed files and folders, and the rules for
+ * Checks docs/internals/architecture.md against the sources: the listed files and folders, and the rules for
  * imports.
  */
 import assert from 'node:assert/strict';
@@ -9,7 +9,7 @@ import { describe, it } from 'node:test';
 import { ROOT, rowsUnder } from './pages.ts';
 
 const SOURCES = join(ROOT, 'src');
-const PAGE = 'docs/architecture.md';
+const PAGE = 'docs/internals/architecture.md';
 /** Matches a relative import. Captures whether it is type-only, and its static or dynamic path. */
 const IMPORT =
   /^(?:import|export)( type)?\b(?:[^'";]*?\bfrom)? *'(\.[^']+)'|\bimport\( *'(\.[^']+)'/gm;

@@ -17,7 +17,7 @@ import { PAGES, textOf } from './pages.ts';
 const SHELLS: Readonly<Record<string, ShellName>> = {
   'README.md': 'zsh',
   'docs/tutorial.md': 'zsh',
-  'docs/protocol.md': 'bash',
+  'docs/reference/http-api.md': 'bash',
 };
 
 /** The other pages run only in depth. */

@@ -8,7 +8,7 @@ const CREATION =
 
 it('no two examples create a consumer of the same name', () => {
   // The guide quotes the shop.
-  const pages = PAGES.filter((page) => page !== 'docs/guide.md');
+  const pages = PAGES.filter((page) => page !== 'docs/build/guide.md');
   const files = new Map<string, string>();
   for (const file of [...pages, 'examples/shop/src/workers.ts', 'examples/webhooks.ts']) {
     for (const [, name = ''] of textOf(file).matchAll(CREATION)) {

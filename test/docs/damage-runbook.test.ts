@@ -1,5 +1,5 @@
 /**
- * The runbook for damage that no other node can repair (docs/operations.md), on a single node. Its
+ * The runbook for damage that no other node can repair (docs/operate/runbooks.md), on a single node. Its
  * responses are also validated against `openapi.yaml`.
  */
 import assert from 'node:assert/strict';

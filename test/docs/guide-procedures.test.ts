@@ -1,4 +1,4 @@
-/** Follows the procedures of docs/guide.md on a busy application, with the commands in its text. */
+/** Follows the procedures of docs/build/guide.md on a busy application, with the commands in its text. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { PermanentError } from '../../src/client.ts';
@@ -22,7 +22,7 @@ function findText(text: string, pattern: RegExp): string {
 }
 
 function readSection(heading: string): string {
-  const sections = textOf('docs/guide.md').split(/^#+ /m);
+  const sections = textOf('docs/build/guide.md').split(/^#+ /m);
   return sections.find((text) => text.startsWith(heading)) ?? assert.fail(`no section ${heading}`);
 }
 

@@ -5,8 +5,8 @@ import { textOf } from './pages.ts';
 
 const withoutIndentation = (code: string) => code.replaceAll(/^ +/gm, '');
 
-it('finds each excerpt of docs/guide.md in the file that its first line names', () => {
-  const excerpts = [...textOf('docs/guide.md').matchAll(/^```ts\n(.*)\n([\s\S]*?)^```$/gm)];
+it('finds each excerpt of docs/build/guide.md in the file that its first line names', () => {
+  const excerpts = [...textOf('docs/build/guide.md').matchAll(/^```ts\n(.*)\n([\s\S]*?)^```$/gm)];
   assert(excerpts.length > 0);
   for (const [, comment = '', code = ''] of excerpts) {
     const file = `examples/shop/${comment.replace('// ', '')}`;

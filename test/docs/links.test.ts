@@ -1,11 +1,16 @@
 /** Checks that every link in the documentation points to an existing file and heading. */
+
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { describe, it } from 'node:test';
+import { missingHistory, RELEASES, releasedText } from '../releases/history.ts';
 import { anchorsOf, PAGES, ROOT, textOf } from './pages.ts';
 
 const ALL = [...PAGES, 'CHANGELOG.md'];
+const INDEX = 'docs/README.md';
+/** Pages that only link to their successors, because released alerts and messages name them. */
+const MOVED = ['docs/operations.md', 'docs/protocol.md', 'docs/streams.md'];
 /** A repository path in a code span. Patterns with `*` or `<...>` do not match. */
 const NAMED_FILE = /`((?:src|test|deploy|tools|python|bench|examples)\/[\w./-]+\.\w+)`/g;
 
@@ -42,8 +47,21 @@ describe('the documentation', () => {
     }
   }
 
-  it('has every page under docs/ linked from README.md', () => {
-    const listed = linksOf('README.md');
+  it('lists every page of the manual in its index', () => {
+    const listed = [INDEX, ...MOVED, ...linksOf(INDEX).map((link) => join('docs', link))];
     for (const page of PAGES) assert(!page.startsWith('docs/') || listed.includes(page), page);
+  });
+
+  it('leads from the alerts of every release to their runbooks', { skip: missingHistory }, () => {
+    for (const release of RELEASES) {
+      const rules = releasedText(release, 'deploy/prometheus-alerts.yml');
+      const runbooks = [...rules.matchAll(/runbook: (.+)#(.+)/g)];
+      assert(runbooks.length > 0, release);
+      for (const [link, page = '', anchor = ''] of runbooks) {
+        assert(anchorsOf(page).includes(anchor), link);
+        if (!MOVED.includes(page)) continue;
+        assert(linksOf(page).includes(`operate/runbooks.md#${anchor}`), link);
+      }
+    }
   });
 });

@@ -19,7 +19,8 @@ import { isRunnable } from './page-runner.ts';
 import { PAGES, rowsUnder, textOf } from './pages.ts';
 import { PAGES_WITH_TABLES, pageWithTables } from './tables.ts';
 
-const PROTOCOL = textOf('docs/protocol.md');
+const PROTOCOL = textOf('docs/reference/http-api.md');
+const LIMITS = textOf('docs/reference/limits.md');
 const limits = { ...httpLimits, ...wireLimits, ...replicationLimits, ...apiLimits, ...readLimits };
 const IN_SOURCES: Readonly<Record<string, unknown>> = { ...limits, LOG_UNREAD_BYTES_MAX };
 const UNITS = { '': 1, ms: 1, s: 1000, KiB: 1024, MiB: 1024 ** 2 };
@@ -41,7 +42,7 @@ describe('the generated tables', () => {
   }
 });
 
-describe('docs/protocol.md', () => {
+describe('docs/reference/http-api.md', () => {
   it('lists every problem type with its status', () => {
     const [, section = ''] = PROTOCOL.split('\n## Problems\n');
     const rows = (section.split('\n#')[0] ?? '').matchAll(/^\| (\d{3}[^|]*) \| ([^|]*) \|/gm);
@@ -56,7 +57,7 @@ describe('docs/protocol.md', () => {
   });
 
   it('states the same limits as the sources', () => {
-    const rows = [...PROTOCOL.matchAll(/^\| `([A-Z_]+)` \| ([0-9,]+) ?([a-zA-Z]*) \|/gm)];
+    const rows = [...LIMITS.matchAll(/^\| `([A-Z_]+)` \| ([0-9,]+) ?([a-zA-Z]*) \|/gm)];
     assert(rows.length > 10);
     for (const [, name = '', digits = '', unit = ''] of rows) {
       const value = Number(digits.replaceAll(',', '')) * UNITS[unit as keyof typeof UNITS];
@@ -70,7 +71,9 @@ describe('docs/protocol.md', () => {
 
 describe('the route', () => {
   for (const path of Object.keys(DOCUMENT.paths)) {
-    const page = path.startsWith('/consumers') ? 'docs/consumers.md' : 'docs/protocol.md';
+    const page = path.startsWith('/consumers')
+      ? 'docs/reference/consumers.md'
+      : 'docs/reference/http-api.md';
     it(`${path} is mentioned in ${page}`, () => {
       // A path parameter matches one path segment.
       const pattern = path.replace('.', '\\.').replace(/\{\w+\}/, '(?:\\w+|$&)');
@@ -99,9 +102,9 @@ describe('the make targets and npm scripts', () => {
   }
 });
 
-describe('docs/recovery.md', () => {
+describe('docs/internals/recovery.md', () => {
   it('quotes the exact `reason` of a master that waits for s2', () => {
-    const [, text = ''] = /^```text\n(.*)\n```$/m.exec(textOf('docs/recovery.md')) ?? [];
+    const [, text = ''] = /^```text\n(.*)\n```$/m.exec(textOf('docs/internals/recovery.md')) ?? [];
     const members = [
       { id: 'master', state: 'responded', logId: null, isComplete: false },
       { id: 's1', state: 'responded', logId: 'L', isComplete: true },
@@ -144,8 +147,8 @@ describe('docs/tutorial.md', () => {
 });
 
 describe('README.md', () => {
-  it('quotes the same figures as docs/benchmark.md', () => {
-    const measured = textOf('docs/benchmark.md').split('\n');
+  it('quotes the same figures as docs/internals/benchmark.md', () => {
+    const measured = textOf('docs/internals/benchmark.md').split('\n');
     const rows = rowsUnder('README.md', 'Performance');
     assert(rows.length > 0);
     for (const row of rows) assert(measured.includes(`| ${row.join(' | ')} |`), row[0]);

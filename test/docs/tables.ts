@@ -36,10 +36,12 @@ function formatConsumerSetting([name, rule]: [string, SettingRule]): Row {
 
 /** The rows of each table, by page and heading. */
 const TABLES: Readonly<Record<string, readonly (readonly [heading: string, rows: Row[]])[]>> = {
-  'docs/configuration.md': rowsOf((name, setting) => [
+  'docs/reference/settings.md': rowsOf((name, setting) => [
     [`\`${name}\``, valuesOf(setting), formatHelp(setting)],
   ]),
-  'docs/consumers.md': [['Settings', Object.entries(SETTINGS).map(formatConsumerSetting)]],
+  'docs/reference/consumers.md': [
+    ['Settings', Object.entries(SETTINGS).map(formatConsumerSetting)],
+  ],
 };
 
 export const PAGES_WITH_TABLES = Object.keys(TABLES);

@@ -1,5 +1,5 @@
 /**
- * Checks that docs/three-machines.md yields a cluster that survives the loss of one machine. The
+ * Checks that docs/operate/three-machines.md yields a cluster that survives the loss of one machine. The
  * nodes run with the page's systemd command and variables, and the test runs the page's commands.
  * Only addresses, directories and the secret differ.
  */
@@ -17,7 +17,7 @@ import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import { examplesOf } from './examples.ts';
 import { textOf } from './pages.ts';
 
-const PAGE = textOf('docs/three-machines.md');
+const PAGE = textOf('docs/operate/three-machines.md');
 const IDS = ['a', 'b', 'c'];
 const [VARIABLES = '', UNIT = ''] = [...PAGE.matchAll(/^```ini\n([\s\S]*?)^```/gm)].map(
   ([, text]) => text,
@@ -51,7 +51,7 @@ function startNode(t: TestContext, variables: NodeJS.ProcessEnv): CommandRun {
   return new CommandRun(t, [...command, ...START.split(' ')], { ...env, ...variables });
 }
 
-describe('docs/three-machines.md', () => {
+describe('docs/operate/three-machines.md', () => {
   const folder = fs.mkdtempSync(join(tmpdir(), 'three-machines-'));
   after(() => fs.rmSync(folder, { recursive: true }));
 

@@ -112,7 +112,7 @@ function printStreamsUsage() {
   const token = STREAMS_TOKEN ? ' -H @.cluster/streams-authorization' : '';
   const curl = `curl -s 127.0.0.1:${streams.port}/hello${token}`;
   const json = "-H 'content-type: application/json'";
-  console.log(`The streams gateway is at http://127.0.0.1:${streams.port}: docs/streams.md
+  console.log(`The streams gateway is at http://127.0.0.1:${streams.port}: docs/build/streams.md
   create a stream:   ${curl} ${json} -X PUT
   write to it:       ${curl} ${json} -d '"Hello"'
   read it:           ${curl}

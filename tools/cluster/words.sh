@@ -28,7 +28,7 @@ require_known() {
 # A failover cluster has no fixed secondaries, so MORE_SECONDARIES would be silently ignored.
 reject_more_secondaries() {
   [ "${MORE_SECONDARIES:-0}" = 0 ] || fail 'FAILOVER=1 starts three members and no secondaries: omit MORE_SECONDARIES.
-To add members, see docs/operations.md'
+To add members, see docs/operate/deployment.md'
 }
 
 require_number() {

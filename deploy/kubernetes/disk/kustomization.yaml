@@ -14,7 +14,7 @@ patches:
       - op: replace
         path: /spec/template/spec/containers/0/resources/requests/memory
         value: 256Mi
-      # The overhead listed in SECURITY.md, plus the cache and the keys (docs/storage.md).
+      # The overhead listed in SECURITY.md, plus the cache and the keys (docs/internals/storage.md).
       - op: replace
         path: /spec/template/spec/containers/0/resources/limits/memory
         value: 1280Mi

@@ -1,9 +1,9 @@
-# Three members with automatic failover: `kubectl apply -k deploy/kubernetes/failover`. See docs/operations.md.
+# Three members with automatic failover: `kubectl apply -k deploy/kubernetes/failover`. See docs/operate/deployment.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [node.yaml, reader.yaml, network.yaml, disruption.yaml]
 
-# Scale here. Nodes beyond the first three join as read replicas; docs/operations.md shows how to promote them.
+# Scale here. Nodes beyond the first three join as read replicas; docs/operate/deployment.md shows how to promote them.
 replicas: [{ name: node, count: 3 }, { name: reader, count: 0 }]
 
 images: [{ name: replicated-log, newTag: latest }]
@@ -11,7 +11,7 @@ images: [{ name: replicated-log, newTag: latest }]
 labels:
   - pairs: { app.kubernetes.io/part-of: replicated-log }
 
-# Create tokens.env once (docs/operations.md). The Secret's name includes a hash of its content, so changing a token
+# Create tokens.env once (docs/operate/deployment.md). The Secret's name includes a hash of its content, so changing a token
 # restarts all nodes.
 secretGenerator:
   - name: tokens

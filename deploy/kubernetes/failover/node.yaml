@@ -108,7 +108,7 @@ spec:
           volumeMounts: [{ name: data, mountPath: /data }]
           resources:
             requests: { cpu: 250m, memory: 256Mi }
-            # The overhead listed in SECURITY.md, plus the cache and the keys (docs/storage.md).
+            # The overhead listed in SECURITY.md, plus the cache and the keys (docs/internals/storage.md).
             limits: { memory: 1280Mi }
           securityContext:
             allowPrivilegeEscalation: false

@@ -1,5 +1,5 @@
 # TLS between nodes and for clients. The Secret `tls` contains tls.crt, tls.key and ca.crt, as cert-manager creates it.
-# The certificate must cover master, secondary-1.secondaries, secondary-2.secondaries and so on (docs/operations.md).
+# The certificate must cover master, secondary-1.secondaries, secondary-2.secondaries and so on (docs/operate/deployment.md).
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

@@ -48,7 +48,7 @@ export const SETTINGS = {
     isFixed: true,
     ifOmitted: 'default',
     feature: 'consumers',
-    help: 'A [filter](tags.md#filtered-reads). By default all messages match.',
+    help: 'A [filter](../build/tags.md#filtered-reads). By default all messages match.',
   },
   from: {
     kind: 'start',

@@ -2,7 +2,7 @@
  * A node: one replica, operated by a secondary, a candidate or a master. Without `MEMBERS` the role
  * is fixed; in a cluster with elections it changes. The `Secondary` exists for the life of the node
  * and handles requests from other nodes. Each campaign creates a new `Master`, which is discarded
- * when it loses or steps down. A role change is one synchronous step; see docs/design.md.
+ * when it loses or steps down. A role change is one synchronous step; see docs/internals/design.md.
  *
  *   secondary -> candidate   election timeout, the master is down, or leadership transfer
  *   candidate -> master      enough complete members promised its ballot, and it has the best log

@@ -115,6 +115,6 @@ function writeAnimation(shots: readonly Shot[], folder: string): void {
     return `file ${i}.png\nduration ${((different[i + 1]?.atMs ?? atMs) - atMs) / 1000}\n`;
   });
   writeFileSync(`${folder}/list`, list.join(''));
-  const output = `-vsync vfr -v error -vf ${paletteFilter(64)} -plays 0 -final_delay ${LAST_MS / 1000} -f apng docs/page.png`;
+  const output = `-vsync vfr -v error -vf ${paletteFilter(64)} -plays 0 -final_delay ${LAST_MS / 1000} -f apng docs/images/page.png`;
   execFileSync('ffmpeg', ['-y', '-f', 'concat', '-i', `${folder}/list`, ...output.split(' ')]);
 }

@@ -69,7 +69,7 @@ const [folder] = process.argv.slice(2);
 
 after(quit);
 for (const [name, { options, play }] of Object.entries(SHOTS)) {
-  const path = `${folder ?? 'docs'}/${name}.png`;
+  const path = `${folder ?? 'docs/images'}/${name}.png`;
   it(path, { skip }, async (t) => {
     const cluster = await startCluster(t, {
       master: { FAULT_INJECTION: true, STARTED_BY: 'make' },
@@ -91,4 +91,4 @@ for (const [name, { options, play }] of Object.entries(SHOTS)) {
     await page.close();
   });
 }
-if (folder === undefined) it('docs/page.png', { skip }, film);
+if (folder === undefined) it('docs/images/page.png', { skip }, film);

@@ -1,4 +1,4 @@
-/** The procedures of docs/backups.md, and the mistakes that it names, on a busy application. */
+/** The procedures of docs/operate/backups.md, and the mistakes that it names, on a busy application. */
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -80,14 +80,11 @@ function linesAbout(node: NodeProcess, seq: number, secondary = ''): string[] {
 }
 
 /**
- * The log lines that docs/how-a-message-travels.md shows under this command, reduced to node, event
+ * The log lines that docs/internals/tracing.md shows under this command, reduced to node, event
  * and field names.
  */
 function documentedOutput(command: string): string[] {
-  const page = readFileSync(
-    new URL('../../../docs/how-a-message-travels.md', import.meta.url),
-    'utf8',
-  );
+  const page = readFileSync(new URL('../../../docs/internals/tracing.md', import.meta.url), 'utf8');
   const [, after = ''] = page.split(`\n${command}\n\`\`\`\n\n\`\`\`text\n`);
   const [block = ''] = after.split('\n```');
   return block.split('\n').map((line) => {

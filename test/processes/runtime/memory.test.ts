@@ -16,7 +16,7 @@ import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
 const FILLER = fileURLToPath(new URL('./fill-replica.ts', import.meta.url));
 const MEBIBYTE = 2 ** 20;
 const COUNTED_MEBIBYTES = 64;
-/** The factor that docs/configuration.md states. */
+/** The factor that docs/operate/capacity.md states. */
 const FACTOR = 1.6;
 const skip = isBun || !existsSync('/proc');
 

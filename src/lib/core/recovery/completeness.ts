@@ -6,7 +6,7 @@
  *
  * A cluster with elections creates its log only after all members have reported that they have
  * none. Nothing was acknowledged at that point, so a node that promises this bootstrap prepare is
- * complete at once, before it has applied any frame (docs/design.md).
+ * complete at once, before it has applied any frame (docs/internals/design.md).
  *
  * This file defines when a node becomes complete, and when a candidate may take over.
  */

@@ -206,7 +206,7 @@ const FAULTS = {
   }),
 };
 
-/** The settings, grouped by their headings in `--help` and docs/configuration.md. */
+/** The settings, grouped by their headings in `--help` and docs/reference/settings.md. */
 export const SECTIONS: Readonly<Record<string, Readonly<Record<string, Setting<unknown>>>>> = {
   Node: NODE,
   Failover: ELECTIONS,

@@ -44,8 +44,8 @@ describe('log events', () => {
     assert(events.size > 35, `${events.size} events`);
   });
 
-  it('include every event in docs/how-a-message-travels.md', () => {
-    const text = readFileSync(join(SOURCES, '../../docs/how-a-message-travels.md'), 'utf8');
+  it('include every event in docs/internals/tracing.md', () => {
+    const text = readFileSync(join(SOURCES, '../../docs/internals/tracing.md'), 'utf8');
     const rows = text.match(/^\| `[^|]+\| (?:master|secondary) \|/gm) ?? [];
     const explained = rows.flatMap((row) => row.match(/(?<=`)[a-z-]+(?=`)/g) ?? []);
     assert(explained.length > 5);

@@ -100,7 +100,7 @@ describe('MAX_LOG_BYTES under a memory limit', () => {
   const logBytesOf = (env: Record<string, string>, limit: number | null = 128 * MIB) =>
     parseConfig('master', env, false, limit).core?.logBytesMax;
 
-  it('defaults to the sizes that docs/configuration.md states', () => {
+  it('defaults to the sizes that docs/operate/capacity.md states', () => {
     const sizes = [64, 128, 256, 1024].map((limit) =>
       Math.floor(logBytesWithin(limit * MIB) / MIB),
     );
@@ -124,7 +124,7 @@ describe('MAX_LOG_BYTES under a memory limit', () => {
     assert.equal(logBytesOf({ RETAIN_BYTES: '30MiB', MAX_LOG_BYTES: '1MiB' }), MIB);
   });
 
-  it('gives way to retention up to the memory that docs/configuration.md states, unless it is set', () => {
+  it('gives way to retention up to the memory that docs/operate/capacity.md states, unless it is set', () => {
     const memoryOf = (limitMib: number, env = {}) =>
       parseConfig('master', env, false, limitMib * MIB).core?.logMemoryBytesMax;
     const sizes = [64, 128, 256, 1024].map((limit) => Math.floor(Number(memoryOf(limit)) / MIB));
@@ -155,7 +155,7 @@ describe('MAX_LOG_BYTES under a memory limit', () => {
     assert.equal(logBytesOf({}, null), 0);
   });
 
-  it('leaves results the room that docs/configuration.md states', () => {
+  it('leaves results the room that docs/operate/capacity.md states', () => {
     const overflowMib = (env: Record<string, string>, limit: number) =>
       Math.floor(
         (parseConfig('master', env, false, limit * MIB).core?.overflowBytesMax ?? 0) / MIB,
