@@ -42,8 +42,8 @@ export class GroupCommit {
   /** Incremented by `settle`, to invalidate the result of a sync in flight. */
   #generation = 0;
   #isBusy = false;
-  /** The number of writes since the last sync began, and the number that it covered. */
-  #writes = { pending: 0, covered: 0 };
+  /** Whether the last write found no sync scheduled or running. */
+  #wasAlone = false;
   /** Whether `checkOnce` has run in this event loop iteration. */
   #isChecked = false;
   hasFailed = false;
@@ -63,12 +63,13 @@ export class GroupCommit {
   wrote({ start = this.written.start, length = this.written.length }: Partial<Extent>): void {
     this.written = { start, length };
     if (!this.#isSynced) this.#settled(this.written);
-    this.#writes.pending += 1;
+    const wasAlone = this.#wasAlone;
+    this.#wasAlone = !this.#isBusy;
     if (this.#isBusy) return;
     this.#isBusy = true;
     // A lone writer has no other write to wait for. Its sync overlaps with the rest of the append,
     // such as sending it to the secondaries.
-    if (this.#writes.covered === 1) {
+    if (wasAlone && this.#isSynced) {
       this.#sync();
       return;
     }
@@ -154,7 +155,6 @@ export class GroupCommit {
       for (const resolve of this.#whenIdle.splice(0)) resolve();
       return;
     }
-    this.#writes = { pending: 0, covered: this.#writes.pending };
     const written = this.written;
     const generation = this.#generation;
     const { end } = this.#segments;

@@ -55,6 +55,20 @@ describe('group commit', () => {
     await storage.close();
   });
 
+  it('starts the sync of a lone writer at once, until appends arrive together again', async (t) => {
+    const { replica, storage, slow, lengths } = await openSlow(t);
+    const startedAtOnce: boolean[] = [];
+    for (const texts of [['a'], ['b'], ['c', 'd'], ['e', 'f']]) {
+      for (const text of texts) append(replica, [text]);
+      startedAtOnce.push(slow.ends.length === 1);
+      await turn();
+      while (slow.ends.length > 0) slow.end();
+    }
+    assert.deepEqual(startedAtOnce, [false, true, true, false]);
+    assert.deepEqual(lengths, [1, 2, 3, 4, 6]);
+    await storage.close();
+  });
+
   it('keeps a replaced segment open until its sync has finished', async (t) => {
     const { replica, storage, slow } = await openSlow(t);
     append(replica, ['a']);
