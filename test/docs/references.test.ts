@@ -1,8 +1,9 @@
 /**
- * Checks the facts that the documentation repeats from elsewhere: tables, routes, limits, commands
- * and benchmark figures.
+ * Checks the facts that the documentation repeats from elsewhere: tables, routes, limits, commands,
+ * functions and benchmark figures.
  */
 import assert from 'node:assert/strict';
+import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
 import * as apiLimits from '../../src/lib/api/limits.ts';
 import * as readLimits from '../../src/lib/api/read/limits.ts';
@@ -32,6 +33,8 @@ const LIMITS_IN_PROSE: readonly (readonly [RegExp, number])[] = [
   [/keep-alive comment every (\d+) s/, limits.TAIL_COMMENT_MS / 1000],
   [/a comment after (\d+) s without/, limits.HEALTH_COMMENT_MS / 1000],
 ];
+/** A link from `name` or `Class.name` to its source file, whose name may follow. */
+const FUNCTION_LINK = /\[`(?:(\w+)\.)?(#?\w+)`\]\(([^)]+\.ts)\)(?: in `([^`]+\.ts)`)?/g;
 
 describe('the generated tables', () => {
   for (const page of PAGES_WITH_TABLES) {
@@ -144,6 +147,29 @@ describe('docs/tutorial.md', () => {
       );
     }
   });
+
+  it('links each requirement of the course to a function', () => {
+    for (const [, requirement, , code = ''] of rowsUnder(page, 'Course requirements')) {
+      assert(code.match(FUNCTION_LINK), requirement);
+    }
+  });
+});
+
+describe('the functions', () => {
+  for (const page of ['docs/tutorial.md', 'docs/internals/reading-path.md']) {
+    it(`that ${page} links to are defined in the linked files`, () => {
+      const links = [...textOf(page).matchAll(FUNCTION_LINK)];
+      assert(links.length > 0);
+      for (const [link, className, name, path = '', fileName] of links) {
+        // Only a brace at the start of a line ends a class.
+        const definition = className
+          ? `^export class ${className}\\b.*\\n(?:(?!\\}).*\\n)*?  (?:get )?${name}\\(`
+          : `^export function ${name}\\(`;
+        assert(new RegExp(definition, 'm').test(textOf(join(dirname(page), path))), link);
+        assert(fileName === undefined || path.endsWith(`/${fileName}`), link);
+      }
+    });
+  }
 });
 
 describe('README.md', () => {
