@@ -37,7 +37,7 @@ export interface Difference {
   readonly failures: readonly ExpectedFailure[];
   /** Why the old behaviour could not be kept. */
   readonly why: string;
-  /** A quote from CHANGELOG.md or docs/operate/upgrading.md; null if users cannot notice the change. */
+  /** A quote from CHANGELOG.md or an upgrade page; null if users cannot notice the change. */
   readonly changelog: string | null;
 }
 
