@@ -53,6 +53,8 @@ export const FORMATS = {
   'replicated-log-consumers/1': '27ad72c8',
   'replicated-log-consumers/1 with due': '824fb6ed',
   'replicated-log-consumers/2': '15898f0b',
+  'replicated-log-consumers/2 with filterChanges': '354bbfe3',
+  'replicated-log-consumers/2 with round': '354bbfe3',
   'replicated-log-consumers-patch/1': '0a301b3e',
   backup: '1d1aace9',
   'streams/1': '6efd741',

@@ -26,6 +26,8 @@ export interface StoredConsumers {
   readonly dead: Delivery;
   /** Whether the earlier version has stored when the nacked message is due. */
   readonly hasDueTime: boolean;
+  /** A delivery from before a replay of its key, if the earlier version has replays. */
+  readonly beforeReplay: Delivery | null;
 }
 
 /** The settings, counts and dead letters. The lag is left out, because it grows with time. */
@@ -54,6 +56,28 @@ async function writeDelays(master: HasUrl): Promise<void> {
   await assertStatus('200 ok', replayed.pause());
 }
 
+/** Leaves a consumer with a changed filter and a replayed key. Returns the delivery that was in flight. */
+async function writeReplay(master: HasUrl): Promise<Delivery> {
+  const repaired = await new ConsumerAt(master, 'repaired').create(SETTINGS);
+  await assertStatus('200 ok', repaired.setFilter({ tags: [['order:0']] }));
+  const [first] = (await takeNext(repaired)) as [Delivery];
+  await repaired.take({ ack: [first.id], max: 0 });
+  const [second] = (await takeNext(repaired)) as [Delivery];
+  await assertStatus('200 ok', repaired.replay({ from: first.seq, key: 'order:0' }));
+  return second;
+}
+
+/** Asserts that the replay continues, and that an ack from before it does not count. */
+async function assertReplayResumes(master: HasUrl, beforeReplay: Delivery): Promise<void> {
+  const repaired = new ConsumerAt(master, 'repaired');
+  const [first] = (await takeNext(repaired)) as [Delivery];
+  await repaired.take({ ack: [first.id], max: 0 });
+  const [second] = (await takeNext(repaired)) as [Delivery];
+  assert.deepEqual([first.message, second.seq], ['event 0', beforeReplay.seq]);
+  await repaired.take({ ack: [beforeReplay.id], max: 0 });
+  assert.equal((await repaired.get()).body.inFlight, 1);
+}
+
 /** Leaves one message acknowledged, one in flight, one delayed and one dead. */
 export async function writeConsumers(master: HasUrl, commit: string): Promise<StoredConsumers> {
   const billing = await new ConsumerAt(master, 'billing').create(SETTINGS);
@@ -70,12 +94,14 @@ export async function writeConsumers(master: HasUrl, commit: string): Promise<St
   // It begins in the trimmed part, and so has skipped messages.
   await new ConsumerAt(master, 'audit').create({ from: 1 });
   if (supports(commit, 'replicated-log-consumers/2')) await writeDelays(master);
+  const hasReplays = supports(commit, 'replicated-log-consumers/2 with round');
+  const beforeReplay = hasReplays ? await writeReplay(master) : null;
   // Creating a consumer also saves the progress of the others.
   await new ConsumerAt(master, 'live').create({ from: 'end' });
   const described = await describeConsumers(master);
   assert.equal(described.deadLetters.length, 1);
   const hasDueTime = supports(commit, 'replicated-log-consumers/1 with due');
-  return { described, inFlight, dead, hasDueTime };
+  return { described, inFlight, dead, hasDueTime, beforeReplay };
 }
 
 export async function assertSameConsumers(node: HasUrl, { described }: StoredConsumers) {
@@ -97,7 +123,7 @@ export async function assertRestoredConsumers(node: HasUrl, stored: StoredConsum
 
 /** Asserts that an old delivery can be acknowledged, and that a dead letter keeps its key. */
 export async function assertConsumersResume(master: HasUrl, stored: StoredConsumers) {
-  const { inFlight, dead, hasDueTime } = stored;
+  const { inFlight, dead, hasDueTime, beforeReplay } = stored;
   const billing = new ConsumerAt(master, 'billing');
   assert.equal((await billing.retry()).body.retried, 1);
   // The delayed message, the dead letter, and the successors of the two acknowledged messages.
@@ -113,4 +139,5 @@ export async function assertConsumersResume(master: HasUrl, stored: StoredConsum
   assert.deepEqual(deliveries.map(({ message, attempt }) => [message, attempt]).sort(), expected);
   const retried = deliveries.find(({ seq }) => seq === dead.seq);
   assert.equal(retried?.idempotencyKey, dead.idempotencyKey);
+  if (beforeReplay !== null) await assertReplayResumes(master, beforeReplay);
 }

@@ -52,6 +52,16 @@ const SIGNATURES: Readonly<Record<Format, Signature>> = {
   },
   'replicated-log-consumers/1 with due': { scenario: 'fixed', file: CONSUMERS, text: '"due":[' },
   'replicated-log-consumers/2': { scenario: 'fixed', file: CONSUMERS },
+  'replicated-log-consumers/2 with filterChanges': {
+    scenario: 'fixed',
+    file: CONSUMERS,
+    text: '"filterChanges":1',
+  },
+  'replicated-log-consumers/2 with round': {
+    scenario: 'fixed',
+    file: CONSUMERS,
+    text: '"round":1',
+  },
   'replicated-log-consumers-patch/1': { scenario: 'rare', file: /^consumers\.patch\.json$/ },
   backup: { scenario: 'backup', file: LOG, text: 'replicated-log/2' },
   'streams/1': { scenario: 'elected', file: LOG, text: '"message":"streams/1', until: 'streams/2' },
