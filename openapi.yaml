@@ -3,7 +3,7 @@
 openapi: 3.1.1
 info:
   title: Replicated log
-  version: 0.4.0
+  version: 0.5.0
   summary: A replicated append-only log. Each append chooses how many nodes must store it before it is acknowledged.
   license: { name: MIT, identifier: MIT }
   description: |
@@ -665,9 +665,9 @@ paths:
       summary: Create a consumer, or change its limits
       description: |
         Returns once a majority has the consumer, on disk where there are disks. Idempotent. An omitted setting gets its
-        default, also if the consumer exists; only `delayMs` and `retryMs` keep their values. `tags`, `from` and `orderBy`
-        cannot change: delete the consumer first. Its successor starts over, with new idempotency keys. A paused consumer
-        stays paused.
+        default, also if the consumer exists; only `delayMs` and `retryMs` keep their values. A paused consumer
+        stays paused. `tags` changes only through `PUT /consumers/{name}/filter`. To change `from` or `orderBy`, delete the
+        consumer first. Its successor starts over, with new idempotency keys.
       security: [{}, { apiToken: [] }]
       requestBody:
         description: Up to 4 MiB. An absent body means `{}`.
