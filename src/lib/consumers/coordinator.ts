@@ -272,7 +272,7 @@ export class Coordinator implements MasterService, ConsumerHost {
   #move(consumer: Consumer, fields: Partial<ConsumerState>, now: number): Rejection | null {
     const { state } = consumer;
     const { open } = state;
-    // After the move, an upgrade of the keys could not tell which messages were delivered with the old ones.
+    // After the move, an upgrade of the keys could not determine which messages were delivered with the old ones.
     const epochKeysFrom = state.epochKeysFrom ?? this.#findFirstUndelivered(state);
     const rejection = this.#redefine(consumer, { ...fields, epochKeysFrom });
     if (rejection === null) this.#restart(consumer, open, now);

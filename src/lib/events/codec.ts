@@ -86,7 +86,7 @@ export class Codec {
     return { type, message, tags: definition.schema ? [] : listTags(type, definition, event) };
   }
 
-  /** Validates the JSON form, as readers will. There a Date is a string, and NaN is null. */
+  /** Validates the JSON form, as readers will. There a Date is a string. */
   #check(event: EncodedEvent): Awaitable<EncodedEvent> {
     const definition = this.#findDefinition(event);
     if (definition.schema === undefined) return event;
