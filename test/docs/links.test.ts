@@ -22,7 +22,7 @@ const withoutCode = (text: string) =>
 
 /** A page's relative links, as written. */
 function linksOf(page: string): string[] {
-  const links = [...withoutCode(textOf(page)).matchAll(/\]\(([^)\s]+)\)/g)];
+  const links = [...withoutCode(textOf(page)).matchAll(/(?:\]\(|<img src=")([^)"\s]+)[)"]/g)];
   return links.map(([, link = '']) => link).filter((link) => !/^[a-z]+:/.test(link));
 }
 

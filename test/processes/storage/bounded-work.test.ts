@@ -1,6 +1,6 @@
 /**
  * No request stalls a node. For each input of the table, the work in any one turn of the event loop
- * stays within the bounds that `docs/reference/limits.md` states. The log is larger than the block cache.
+ * stays within the bounds that `docs/internals/storage.md` states. The log is larger than the block cache.
  */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
