@@ -35,6 +35,10 @@ const NOT_RUNNABLE: readonly [RegExp, string][] = [
     /^sudo |^replicated-log append World\nreplicated-log read$/,
     'it needs three machines; test/docs/three-machines.test.ts covers it',
   ],
+  [
+    /\bsecret\.txt\b|\(SEQ \+ 1\)|\{DATA_DIR:\?\}/,
+    'it needs a log with a secret; test/docs/remove-a-secret.test.ts covers it',
+  ],
   [/acceptLoss/, 'it needs two lost disks; test/processes/elections/disks.test.ts covers it'],
   [/\/members\/\w/, 'it needs a read replica; test/openapi/members.test.ts covers it'],
   [/make logs \| .*seq=[789]/, 'it shows the log of one particular run, with timestamps'],

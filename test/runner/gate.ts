@@ -102,6 +102,7 @@ const RELEASE_ONLY = [
   'test/deploy/test-runners.test.ts',
   'test/docs/damage-runbook.test.ts',
   'test/docs/guide-procedures.test.ts',
+  'test/docs/remove-a-secret.test.ts',
   'test/docs/three-machines.test.ts',
   'test/processes/cli/consume-surroundings.test.ts',
   'test/processes/cli/demo.test.ts',
