@@ -2,6 +2,8 @@
 import type { Protocol } from './protocol.ts';
 
 const LINE_END = Buffer.from('\r\n');
+/** Lines that the server sends at any time, such as its first PING two seconds after the connect. */
+const UNSOLICITED = /^(?:(?:PING|INFO .*)\r\n)+$/;
 let inboxes = 0;
 
 export class NatsProtocol implements Protocol {
@@ -34,7 +36,7 @@ export class NatsProtocol implements Protocol {
       if (payloadEnd > end) return -1;
       const payload = bytes.toString('latin1', at, payloadEnd - 2);
       if (!payload.includes(this.#successMarker)) throw new Error(`nats: ${payload}`);
-      return payloadEnd;
+      return UNSOLICITED.test(bytes.toString('latin1', payloadEnd, end)) ? end : payloadEnd;
     }
     return -1;
   }

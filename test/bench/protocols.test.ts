@@ -58,6 +58,13 @@ for (const [response, protocol, reason] of FAILURES) {
   });
 }
 
+test('skips a PING or an INFO that NATS sends right after a response', () => {
+  for (const lines of ['PING\r\n', 'INFO {"a":1}\r\nPING\r\n']) {
+    const bytes = Buffer.from(`MSG _INBOX.1 1 9\r\n{"seq":1}\r\n${lines}`);
+    assert.equal(new NatsProtocol('log', 'x').responseEnd(bytes, 0, bytes.length), bytes.length);
+  }
+});
+
 test('encodes requests in the wire format of each protocol', () => {
   const text = (protocol: Protocol) => Buffer.from(protocol.request).toString();
   assert.equal(redisCommand('SET', 'ö', ''), '*3\r\n$3\r\nSET\r\n$2\r\nö\r\n$0\r\n\r\n');
