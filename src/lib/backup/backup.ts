@@ -11,7 +11,7 @@ import type { BackupEnd } from '../replication/backup-rules.ts';
 import { type BackupContents, BackupDirectory } from './backup-directory.ts';
 import { explainFailure, explainRejection } from './errors.ts';
 import { inspectDirectory } from './inspect.ts';
-import { canConfirm, fetchBackup, listSources } from './sources.ts';
+import { canConfirm, fetchBackup, listSources, type Source } from './sources.ts';
 
 /** How long a backup waits for a master before it accepts an unconfirmed response, in ms. */
 const MASTER_WAIT_MS = 10_000;
@@ -44,6 +44,8 @@ export interface BackupResult extends BackupContents {
   readonly source: string;
   /** Whether a master has confirmed that the backup has every message that was committed before it. */
   readonly confirmed: boolean;
+  /** Another node's consumers can be ahead of its commit index. */
+  readonly isFromMaster: boolean;
 }
 
 /**
@@ -120,8 +122,8 @@ class BackupRun {
     this.#hasReachedNode = true;
     const confirming = sources.filter(canConfirm);
     const errors: Error[] = [];
-    for (const { url } of confirming) {
-      const outcome = await this.#tryNode(url, true);
+    for (const source of confirming) {
+      const outcome = await this.#tryNode(source, true);
       // The master's rejection holds for the cluster. During an upgrade, only some nodes lack the route.
       if (!(outcome instanceof Error) || (isPermanent(outcome) && !lacksRoute(outcome)))
         return outcome;
@@ -131,8 +133,8 @@ class BackupRun {
     if (mayHaveMaster && this.#stalledMs < Math.min(MASTER_WAIT_MS, timeoutMs))
       return errors.find((error) => !isPermanent(error)) ?? (failures[0] as Error);
     const unconfirmedErrors: Error[] = [];
-    for (const { url } of sources) {
-      const outcome = await this.#tryNode(url, false);
+    for (const source of sources) {
+      const outcome = await this.#tryNode(source, false);
       if (!(outcome instanceof Error)) return outcome;
       unconfirmedErrors.push(outcome);
     }
@@ -141,9 +143,9 @@ class BackupRun {
   }
 
   /** Returns the failure of the node, and throws any other. */
-  async #tryNode(url: string, mustConfirm: boolean): Promise<BackupResult | Error> {
+  async #tryNode(source: Source, mustConfirm: boolean): Promise<BackupResult | Error> {
     try {
-      return await this.#copy(url, mustConfirm);
+      return await this.#copy(source, mustConfirm);
     } catch (error) {
       this.#scope.throwIfOver();
       if (error instanceof ProblemError || error instanceof NoAnswerError) return error;
@@ -151,13 +153,14 @@ class BackupRun {
     }
   }
 
-  async #copy(url: string, mustConfirm: boolean): Promise<BackupResult> {
+  async #copy(source: Source, mustConfirm: boolean): Promise<BackupResult> {
     const { transport, followsTrims, onProgress } = this.#options;
+    const { url, health } = source;
     const frames = fetchBackup(transport, this.#scope, url, this.#end, mustConfirm);
     try {
       const head = (await frames.next()).value as Frame;
       const directory = await this.#open();
-      if (directory === null) return await this.#copy(url, mustConfirm);
+      if (directory === null) return await this.#copy(source, mustConfirm);
       directory.begin(head, this.#end === null);
       this.#end = directory.end;
       for await (const frame of frames) {
@@ -170,7 +173,14 @@ class BackupRun {
       }
       const { start: clusterStart = 1 } = head;
       const contents = await directory.finish(head, mustConfirm, followsTrims ? clusterStart : 1);
-      return { ...contents, added: this.#added, clusterStart, source: url, confirmed: mustConfirm };
+      return {
+        ...contents,
+        added: this.#added,
+        clusterStart,
+        source: url,
+        confirmed: mustConfirm,
+        isFromMaster: health.role === 'master',
+      };
     } finally {
       await frames.return(undefined);
     }

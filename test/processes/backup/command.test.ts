@@ -171,6 +171,20 @@ describe('replicated-log backup', () => {
     }
   });
 
+  it('warns if it copies consumers from another node than the master', async (t) => {
+    const { master, s1 } = await startCluster(t, { count: 1 });
+    await mustAppend(master, { message: 'a' });
+    await untilHealth(s1, { committed: 1 });
+    const warns = async (nodes: HasUrl[]) => {
+      const run = startBackup(t, nodes, [newBackupPath(t)]);
+      await run.succeeded();
+      return run.errors.includes('include the master in --nodes');
+    };
+    assert.equal(await warns([s1]), false);
+    await new ConsumerAt(master, 'mailer').create({});
+    assert.deepEqual([await warns([s1]), await warns([s1, master])], [true, false]);
+  });
+
   it('exits with 69, and writes no empty backup, if a restarted node knows no commit index', async (t) => {
     const cluster = await newDiskCluster(t).launch(2);
     await mustAppend(await cluster.waitUntilHealthy(), { message: 'a' });

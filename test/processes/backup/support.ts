@@ -38,7 +38,7 @@ export async function backUp(
   t: TestContext,
   nodes: readonly HasUrl[],
   ...args: string[]
-): Promise<BackupResult> {
+): Promise<Omit<BackupResult, 'isFromMaster'>> {
   return JSON.parse(await startBackup(t, nodes, [...args, '--json']).succeeded());
 }
 

@@ -24,7 +24,7 @@ export const backup: Command = {
     timeout: { value: 'DURATION', help: 'fail after this long without progress; default: 60s' },
     ...NODES,
   },
-  notes: `A second run into DIR fetches only what is new, and never damages the previous backup. Check a backup with the command verify, and restore it with the command restore.\n${TOKEN_NOTE}`,
+  notes: `List all nodes, so that the master is among them. A second run into DIR fetches only what is new, and never damages the previous backup. Check a backup with the command verify, and restore it with the command restore.\n${TOKEN_NOTE}`,
 
   async run(call) {
     const [path, ...others] = call.operands;
@@ -41,7 +41,7 @@ export const backup: Command = {
       backoffMaxMs: 1000,
       onRetry: undefined,
     });
-    const result = await runBackup({
+    const { isFromMaster, ...result } = await runBackup({
       path,
       nodes,
       transport,
@@ -51,6 +51,10 @@ export const backup: Command = {
     if (!result.confirmed) {
       const risk = 'so the backup may lack messages that other nodes have';
       note(`no master has confirmed that ${result.source} is up to date, ${risk}`);
+    }
+    if (!isFromMaster && result.consumers > 0) {
+      const risk = 'so the backup may have acks without their results';
+      note(`${result.source} is not the master, ${risk}; include the master in --nodes`);
     }
     await printResult(call, result, formatResult(path, result));
     return EXIT.done;
@@ -97,7 +101,7 @@ function createReporters(status: StatusLine): Pick<BackupOptions, 'onProgress' |
   };
 }
 
-function formatResult(path: string, result: BackupResult): string {
+function formatResult(path: string, result: Omit<BackupResult, 'isFromMaster'>): string {
   const { start, length, added, consumers, clusterStart } = result;
   const range = length < start ? 'no messages' : `seq ${start} to ${length}`;
   const text = `${path} has ${range} and ${formatCount(consumers, 'consumer')}; added ${formatCount(added, 'message')}`;
