@@ -3,7 +3,6 @@
  * functions and benchmark figures.
  */
 import assert from 'node:assert/strict';
-import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
 import * as apiLimits from '../../src/lib/api/limits.ts';
 import * as readLimits from '../../src/lib/api/read/limits.ts';
@@ -33,8 +32,13 @@ const LIMITS_IN_PROSE: readonly (readonly [RegExp, number])[] = [
   [/keep-alive comment every (\d+) s/, limits.TAIL_COMMENT_MS / 1000],
   [/a comment after (\d+) s without/, limits.HEALTH_COMMENT_MS / 1000],
 ];
-/** A link from `name` or `Class.name` to its source file, whose name may follow. */
-const FUNCTION_LINK = /\[`(?:(\w+)\.)?(#?\w+)`\]\(([^)]+\.ts)\)(?: in `([^`]+\.ts)`)?/g;
+/** `name` or `Class.name`, and its source file. These are not links, because the package has no sources. */
+const FUNCTION = /`(?:(\w+)\.)?(#?\w+)` in `([^`]+\.ts)`/g;
+/** The folder from which each page's paths start. */
+const SOURCE_FOLDERS = {
+  'docs/tutorial.md': 'src/lib/',
+  'docs/internals/reading-path.md': 'src/lib/core/',
+};
 
 describe('the generated tables', () => {
   for (const page of PAGES_WITH_TABLES) {
@@ -148,25 +152,24 @@ describe('docs/tutorial.md', () => {
     }
   });
 
-  it('links each requirement of the course to a function', () => {
+  it('names a function for each requirement of the course', () => {
     for (const [, requirement, , code = ''] of rowsUnder(page, 'Course requirements')) {
-      assert(code.match(FUNCTION_LINK), requirement);
+      assert(code.match(FUNCTION), requirement);
     }
   });
 });
 
 describe('the functions', () => {
-  for (const page of ['docs/tutorial.md', 'docs/internals/reading-path.md']) {
-    it(`that ${page} links to are defined in the linked files`, () => {
-      const links = [...textOf(page).matchAll(FUNCTION_LINK)];
-      assert(links.length > 0);
-      for (const [link, className, name, path = '', fileName] of links) {
+  for (const [page, folder] of Object.entries(SOURCE_FOLDERS)) {
+    it(`that ${page} names are defined in their files`, () => {
+      const mentions = [...textOf(page).matchAll(FUNCTION)];
+      assert(mentions.length > 0);
+      for (const [mention, className, name, path] of mentions) {
         // Only a brace at the start of a line ends a class.
         const definition = className
           ? `^export class ${className}\\b.*\\n(?:(?!\\}).*\\n)*?  (?:get )?${name}\\(`
           : `^export function ${name}\\(`;
-        assert(new RegExp(definition, 'm').test(textOf(join(dirname(page), path))), link);
-        assert(fileName === undefined || path.endsWith(`/${fileName}`), link);
+        assert(new RegExp(definition, 'm').test(textOf(folder + path)), mention);
       }
     });
   }
