@@ -128,7 +128,9 @@ function linePanel(series: readonly Series[], title: string, x: number, y: numbe
     parts.push(text(left - 6, level + 4, tickText(10 ** power), 'small', 'end'));
   }
   for (const label of labels) {
-    parts.push(text(atX(label), bottom + 16, label, 'small', 'middle'));
+    parts.push(
+      text(atX(label), bottom + 16, label.replace(/ connections?$/, ''), 'small', 'middle'),
+    );
   }
   series.forEach(({ name, points }, i) => {
     const color = colorOf(name);
