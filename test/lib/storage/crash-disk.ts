@@ -23,6 +23,7 @@ type Names = ReadonlyMap<string, Inode>;
 type Done = (error: NodeJS.ErrnoException | null) => void;
 type Read = (error: null, count: number) => void;
 
+const SECTOR_BYTES = 512;
 const DIRECTORY = { dev: 1, ino: 1, size: 0 };
 
 export class CrashDisk {
@@ -155,8 +156,11 @@ export class CrashDisk {
       writeSync: call((fd: number, from: Buffer, offset: number, count: number, at: number) => {
         if (this.freeBytes === 0) throw failure('ENOSPC');
         const written = Math.min(count, this.freeBytes);
-        this.freeBytes -= written;
         const inode = this.#inode(fd);
+        // Space is allocated in blocks, so a full disk cannot overwrite a part of one sector.
+        const isOneSector = at + count <= Math.min(inode.bytes.length, SECTOR_BYTES);
+        if (isOneSector && written < count) throw failure('ENOSPC');
+        this.freeBytes -= written;
         const added = from.subarray(offset, offset + written);
         const { bytes } = inode;
         inode.bytes = Buffer.concat([bytes.subarray(0, at), added, bytes.subarray(at + written)]);

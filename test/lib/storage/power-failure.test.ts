@@ -88,7 +88,7 @@ class CrashSimulation {
           );
         // Force a write, which truncates the partial record. After a crash before that write, the
         // record would still be there.
-        if (!this.#crashDisk.canTruncate) this.#promise(replica);
+        if (!this.#crashDisk.canTruncate && replica.logId !== null) this.#promise(replica);
       }
       const result = next.isDone ? next.written : this.#written;
       // An operation interrupted by a failure may or may not have taken effect.
@@ -143,7 +143,8 @@ class CrashSimulation {
       dice.pick([
         () => disk.remove(name),
         () => disk.overwrite(name, half),
-        () => disk.overwrite(name, Buffer.concat([half], bytes.length)),
+        // A crash may already have shortened the file. `verify` takes 64 zeros for a hole, and fewer for damage.
+        () => disk.overwrite(name, Buffer.concat([half], Math.max(bytes.length, 128))),
         () => disk.overwrite(name, this.#oldIndexes.get(name) as Buffer),
       ])();
     }
