@@ -478,6 +478,8 @@ def _events(response: HTTPResponse, after: str, is_filtered: bool) -> Iterator[t
     event_id = ""
     data: _Json | None = None
     for line in response:
+        if not line.endswith(b"\n"):
+            return  # The response was interrupted.
         name, _, value = line.partition(b":")
         if name == b"id":
             event_id = value.strip().decode("latin-1")
@@ -502,6 +504,11 @@ def _page(text: bytes, response: HTTPResponse, is_ndjson: bool) -> Page:
     page.position = response.headers.get("Log-Position")
     if is_ndjson and page.position is None:
         raise HTTPException("the response is not from a node")
+    if is_ndjson:
+        last_seq = str(cast(_Json, page[-1]).get("seq")) if page else "0"
+        # `length` is what remains of `Content-Length`, which http.client does not enforce.
+        if response.length or response.headers.get("Log-Last-Seq", last_seq) != last_seq:
+            raise HTTPException("the response was interrupted")
     return page
 
 
@@ -776,6 +783,99 @@ def _discard_messages(attempts: _Attempts, name: str, messages: object) -> None:
 def _split_list(items: list[Any]) -> list[list[Any]]:
     """An empty list is sent too, so that an unknown consumer is still reported."""
     return [items[start : start + _LIST_MAX] for start in range(0, len(items) or 1, _LIST_MAX)]
+
+
+# --- _overrides.py ---
+
+
+class _KeyNotForwarded(BaseException):
+    """Stops an override that uses its second argument for something else. `except Exception` must not catch it."""
+
+
+class _PendingResult:
+    """A result on its way through `append`. It is no argument, because an override would take it for a term."""
+
+    def __init__(self, key: str, terms: _Json, gives_up: Callable[[], bool]) -> None:
+        self.key = key
+        self.terms = terms  # These replace the terms of the override.
+        self.gives_up = gives_up
+        self.must_come_first = False
+        self.has_arrived = False
+
+    def complete_terms(self, key: str, terms: Mapping[str, object]) -> Mapping[str, object]:
+        """Called before each append. An override may add a prefix to the key, and may append other messages too."""
+        if self.key in key:
+            self.has_arrived = True
+            return {**terms, **self.terms}
+        if self.must_come_first and not self.has_arrived:
+            raise _KeyNotForwarded
+        return terms
+
+
+_pending_result: ContextVar[_PendingResult | None] = ContextVar("pending_result", default=None)
+
+
+class _ResultWriter:
+    """Appends the results of one worker."""
+
+    def __init__(self, log: Log) -> None:
+        self.log = log
+        self.forwards_key: bool | None = None  # None until a call has shown it.
+        self.sets_w = False
+
+    def append(self, message: Any, fields: _Json, result: _PendingResult) -> None:
+        token = _pending_result.set(result)
+        try:
+            if self.forwards_key is False or not self._try_override(message, fields, result):
+                timeout = fields.pop("timeout", None)
+                self.log._append(message, result.key, fields, timeout)
+        finally:
+            _pending_result.reset(token)
+
+    def _try_override(self, message: Any, fields: _Json, result: _PendingResult) -> bool:
+        """Calls `append`. Returns False if it does not take results, and has stored nothing."""
+        terms = {**fields, "w": "majority"}
+        if self.sets_w:
+            del terms["w"]
+        try:
+            arguments = inspect.signature(self.log.append).bind(message, result.key, **terms).arguments
+        except TypeError:
+            return False
+        # Only a call distinguishes `append(message, k)` from `append(topic, text)`.
+        is_trial = not (self.forwards_key or _names_key(arguments, result.key))
+        result.must_come_first = is_trial
+        try:
+            value: object = self.log.append(message, result.key, **terms)
+        except _KeyNotForwarded:
+            self.forwards_key = False
+            return False
+        except Exception as error:
+            repeated = _find_repeated_keyword(error)
+            if result.has_arrived or not (is_trial or repeated):
+                raise
+            if repeated != "w" or self.sets_w:
+                return False
+            self.sets_w = True
+            return self._try_override(message, fields, result)
+        if result.has_arrived:
+            self.forwards_key = True
+            return True
+        if inspect.iscoroutine(value):
+            value.close()  # It may need the program's event loop.
+        return not (is_trial or inspect.isawaitable(value) or inspect.isgenerator(value))
+
+
+def _names_key(arguments: Mapping[str, object], key: str) -> bool:
+    """Whether the key is bound as in `Log.append`, or as in a generic wrapper such as `(*args, **kwargs)`."""
+    names, values = list(arguments), list(arguments.values())
+    is_variadic = isinstance(values[0], tuple) and key in values[0]
+    return is_variadic or names[1] in ("key", "idempotency_key", "args")
+
+
+def _find_repeated_keyword(error: Exception) -> str | None:
+    """The term that an override passes twice, as in `super().append(message, key, w=2, **terms)`."""
+    match = isinstance(error, TypeError) and re.search(r"multiple values for keyword argument '(\w+)'", str(error))
+    return match[1] if match else None
 
 
 # --- _positions.py ---
@@ -1140,9 +1240,6 @@ def _find_gate(name: str) -> _Gate:
 
 # --- _worker.py ---
 
-# Set while a worker appends a result. It is no argument, because an override of `append` would take it for a term.
-_gives_up: ContextVar[Callable[[], bool] | None] = ContextVar("gives_up", default=None)
-
 
 class _Worker:
     """One call of `consume`. It holds at most one message, so it has no prefetched message to lose in a crash."""
@@ -1151,6 +1248,7 @@ class _Worker:
         self.log = log
         self.name = name
         self.runner = runner
+        self.results = _ResultWriter(log)
         self.stop = stop
         self.is_failing = False
         self.gate = _find_gate(name)
@@ -1436,10 +1534,10 @@ class _Worker:
                 give_up_at = min(give_up_at, time.monotonic() + SETTLE_S)
             return time.monotonic() >= give_up_at
 
-        token = _gives_up.set(gives_up)
+        result = _PendingResult(entry["idempotencyKey"], {"w": "majority"}, gives_up)
         try:
             if not (is_accident and self._would_receive_again(entry, message, fields.get("tags"))):
-                self._call_append(message, entry["idempotencyKey"], {**fields, "w": "majority"})
+                self.results.append(message, fields, result)
         except _Stopped:
             text = f"the worker has stopped, but no master confirmed its last result within {SETTLE_S} s"
             raise _Fatal(TimeoutError(f"{text}; the message may be delivered again")) from None
@@ -1452,20 +1550,6 @@ class _Worker:
         except (TypeError, ValueError):
             if not is_accident:
                 raise
-        finally:
-            _gives_up.reset(token)
-
-    def _call_append(self, message: Any, key: str, terms: _Json) -> None:
-        """Calls `append`, which a subclass may override, unless its signature does not take these arguments."""
-        try:
-            inspect.signature(self.log.append).bind(message, key, **terms)
-        except TypeError:
-            pass
-        else:
-            self.log.append(message, key, **terms)
-            return
-        timeout = terms.pop("timeout", None)
-        self.log._append(message, key, terms, timeout)
 
     def _would_receive_again(self, entry: Delivery, message: object, tags: Any) -> bool:
         """Whether the result has the entry's text, sets no other tags, and matches the consumer's filter."""
@@ -1603,8 +1687,10 @@ class Log:
         return self._append(message, key, terms, timeout)
 
     def _append(self, message: Any, key: Any, terms: Mapping[str, object], timeout: float | None) -> Receipt:
-        gives_up = _gives_up.get()
         key = str(key or uuid.uuid4())
+        gives_up = None
+        if result := _pending_result.get():
+            gives_up, terms = result.gives_up, result.complete_terms(key, terms)
         if not re.fullmatch("[ -~]{1,255}", key):
             raise ValueError(f"a key must be 1 to 255 printable ASCII characters; got {key!r}")
         headers = {**JSON, "Idempotency-Key": json.dumps(key)}

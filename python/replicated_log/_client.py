@@ -24,6 +24,7 @@ from ._connections import _connection, _idle
 from ._errors import ConflictError, _Stopped
 from ._frames import _warn
 from ._operations import _discard_messages, _explain_older_node, _retry_messages, _send_change, _send_query
+from ._overrides import _pending_result
 from ._positions import _Position, _StaleNodeCheck
 from ._responses import _events, _http_error, _page, _parse_object, _parsed
 from ._retries import _Attempts, _Detour, _first_wait_s
@@ -47,7 +48,7 @@ from ._types import (
     _Entry,
     _Json,
 )
-from ._worker import _gives_up, _Worker
+from ._worker import _Worker
 
 if sys.version_info >= (3, 11):
     from typing import Unpack
@@ -93,8 +94,10 @@ class Log:
         return self._append(message, key, terms, timeout)
 
     def _append(self, message: Any, key: Any, terms: Mapping[str, object], timeout: float | None) -> Receipt:
-        gives_up = _gives_up.get()
         key = str(key or uuid.uuid4())
+        gives_up = None
+        if result := _pending_result.get():
+            gives_up, terms = result.gives_up, result.complete_terms(key, terms)
         if not re.fullmatch("[ -~]{1,255}", key):
             raise ValueError(f"a key must be 1 to 255 printable ASCII characters; got {key!r}")
         headers = {**JSON, "Idempotency-Key": json.dumps(key)}

@@ -24,6 +24,8 @@ def _events(response: HTTPResponse, after: str, is_filtered: bool) -> Iterator[t
     event_id = ""
     data: _Json | None = None
     for line in response:
+        if not line.endswith(b"\n"):
+            return  # The response was interrupted.
         name, _, value = line.partition(b":")
         if name == b"id":
             event_id = value.strip().decode("latin-1")
@@ -48,6 +50,11 @@ def _page(text: bytes, response: HTTPResponse, is_ndjson: bool) -> Page:
     page.position = response.headers.get("Log-Position")
     if is_ndjson and page.position is None:
         raise HTTPException("the response is not from a node")
+    if is_ndjson:
+        last_seq = str(cast(_Json, page[-1]).get("seq")) if page else "0"
+        # `length` is what remains of `Content-Length`, which http.client does not enforce.
+        if response.length or response.headers.get("Log-Last-Seq", last_seq) != last_seq:
+            raise HTTPException("the response was interrupted")
     return page
 
 

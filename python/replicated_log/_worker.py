@@ -8,9 +8,8 @@ import os
 import sys
 import threading
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from contextlib import suppress
-from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any
 from urllib.error import HTTPError
 
@@ -19,6 +18,7 @@ from ._errors import PermanentError, Snooze, _Fatal, _Stopped
 from ._failures import _find_outcome, _format_error, _is_cancellation, _is_interrupt
 from ._frames import _warn
 from ._gate import _find_gate
+from ._overrides import _PendingResult, _ResultWriter
 from ._retries import _Attempts
 from ._runner import _Runner
 from ._settings import (
@@ -43,10 +43,6 @@ if TYPE_CHECKING:
     from ._client import Log
 
 
-# Set while a worker appends a result. It is no argument, because an override of `append` would take it for a term.
-_gives_up: ContextVar[Callable[[], bool] | None] = ContextVar("gives_up", default=None)
-
-
 class _Worker:
     """One call of `consume`. It holds at most one message, so it has no prefetched message to lose in a crash."""
 
@@ -54,6 +50,7 @@ class _Worker:
         self.log = log
         self.name = name
         self.runner = runner
+        self.results = _ResultWriter(log)
         self.stop = stop
         self.is_failing = False
         self.gate = _find_gate(name)
@@ -339,10 +336,10 @@ class _Worker:
                 give_up_at = min(give_up_at, time.monotonic() + SETTLE_S)
             return time.monotonic() >= give_up_at
 
-        token = _gives_up.set(gives_up)
+        result = _PendingResult(entry["idempotencyKey"], {"w": "majority"}, gives_up)
         try:
             if not (is_accident and self._would_receive_again(entry, message, fields.get("tags"))):
-                self._call_append(message, entry["idempotencyKey"], {**fields, "w": "majority"})
+                self.results.append(message, fields, result)
         except _Stopped:
             text = f"the worker has stopped, but no master confirmed its last result within {SETTLE_S} s"
             raise _Fatal(TimeoutError(f"{text}; the message may be delivered again")) from None
@@ -355,20 +352,6 @@ class _Worker:
         except (TypeError, ValueError):
             if not is_accident:
                 raise
-        finally:
-            _gives_up.reset(token)
-
-    def _call_append(self, message: Any, key: str, terms: _Json) -> None:
-        """Calls `append`, which a subclass may override, unless its signature does not take these arguments."""
-        try:
-            inspect.signature(self.log.append).bind(message, key, **terms)
-        except TypeError:
-            pass
-        else:
-            self.log.append(message, key, **terms)
-            return
-        timeout = terms.pop("timeout", None)
-        self.log._append(message, key, terms, timeout)
 
     def _would_receive_again(self, entry: Delivery, message: object, tags: Any) -> bool:
         """Whether the result has the entry's text, sets no other tags, and matches the consumer's filter."""

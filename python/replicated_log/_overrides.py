@@ -1,0 +1,104 @@
+"""Passes a handler's result through a subclass's `append`, if that method forwards the idempotency key."""
+
+from __future__ import annotations
+
+import inspect
+import re
+from collections.abc import Callable, Mapping
+from contextvars import ContextVar
+from typing import TYPE_CHECKING, Any
+
+from ._types import _Json
+
+if TYPE_CHECKING:
+    from ._client import Log
+
+
+class _KeyNotForwarded(BaseException):
+    """Stops an override that uses its second argument for something else. `except Exception` must not catch it."""
+
+
+class _PendingResult:
+    """A result on its way through `append`. It is no argument, because an override would take it for a term."""
+
+    def __init__(self, key: str, terms: _Json, gives_up: Callable[[], bool]) -> None:
+        self.key = key
+        self.terms = terms  # These replace the terms of the override.
+        self.gives_up = gives_up
+        self.must_come_first = False
+        self.has_arrived = False
+
+    def complete_terms(self, key: str, terms: Mapping[str, object]) -> Mapping[str, object]:
+        """Called before each append. An override may add a prefix to the key, and may append other messages too."""
+        if self.key in key:
+            self.has_arrived = True
+            return {**terms, **self.terms}
+        if self.must_come_first and not self.has_arrived:
+            raise _KeyNotForwarded
+        return terms
+
+
+_pending_result: ContextVar[_PendingResult | None] = ContextVar("pending_result", default=None)
+
+
+class _ResultWriter:
+    """Appends the results of one worker."""
+
+    def __init__(self, log: Log) -> None:
+        self.log = log
+        self.forwards_key: bool | None = None  # None until a call has shown it.
+        self.sets_w = False
+
+    def append(self, message: Any, fields: _Json, result: _PendingResult) -> None:
+        token = _pending_result.set(result)
+        try:
+            if self.forwards_key is False or not self._try_override(message, fields, result):
+                timeout = fields.pop("timeout", None)
+                self.log._append(message, result.key, fields, timeout)
+        finally:
+            _pending_result.reset(token)
+
+    def _try_override(self, message: Any, fields: _Json, result: _PendingResult) -> bool:
+        """Calls `append`. Returns False if it does not take results, and has stored nothing."""
+        terms = {**fields, "w": "majority"}
+        if self.sets_w:
+            del terms["w"]
+        try:
+            arguments = inspect.signature(self.log.append).bind(message, result.key, **terms).arguments
+        except TypeError:
+            return False
+        # Only a call distinguishes `append(message, k)` from `append(topic, text)`.
+        is_trial = not (self.forwards_key or _names_key(arguments, result.key))
+        result.must_come_first = is_trial
+        try:
+            value: object = self.log.append(message, result.key, **terms)
+        except _KeyNotForwarded:
+            self.forwards_key = False
+            return False
+        except Exception as error:
+            repeated = _find_repeated_keyword(error)
+            if result.has_arrived or not (is_trial or repeated):
+                raise
+            if repeated != "w" or self.sets_w:
+                return False
+            self.sets_w = True
+            return self._try_override(message, fields, result)
+        if result.has_arrived:
+            self.forwards_key = True
+            return True
+        if inspect.iscoroutine(value):
+            value.close()  # It may need the program's event loop.
+        return not (is_trial or inspect.isawaitable(value) or inspect.isgenerator(value))
+
+
+def _names_key(arguments: Mapping[str, object], key: str) -> bool:
+    """Whether the key is bound as in `Log.append`, or as in a generic wrapper such as `(*args, **kwargs)`."""
+    names, values = list(arguments), list(arguments.values())
+    is_variadic = isinstance(values[0], tuple) and key in values[0]
+    return is_variadic or names[1] in ("key", "idempotency_key", "args")
+
+
+def _find_repeated_keyword(error: Exception) -> str | None:
+    """The term that an override passes twice, as in `super().append(message, key, w=2, **terms)`."""
+    match = isinstance(error, TypeError) and re.search(r"multiple values for keyword argument '(\w+)'", str(error))
+    return match[1] if match else None
