@@ -316,6 +316,11 @@ paths:
             Log-Length: { $ref: '#/components/headers/LogLength' }
             Log-Epoch: { $ref: '#/components/headers/LogEpoch' }
             Log-Position: { $ref: '#/components/headers/LogPosition' }
+            Log-Last-Seq:
+              description: |
+                Present for NDJSON, except up to 0.5.0: the seq of its last line, or 0 if it has none. A body that ends
+                before that line is incomplete, even if a proxy has ended it properly.
+              schema: { type: integer, minimum: 0 }
             Log-Id: { $ref: '#/components/headers/LogId' }
             Cache-Control:
               required: true

@@ -1,4 +1,4 @@
-/** How the web UI loads and searches messages at a node whose log is damaged. */
+/** How the web UI loads and searches messages if the log is damaged, or a response is incomplete. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { range } from '../../support/range.ts';
@@ -49,4 +49,15 @@ describe('the web UI at a node with a damaged range', () => {
     const search = cache.searchLog('m', new AbortController().signal, () => assert.fail());
     await assert.rejects(search, { status: 503, message: `${PROBLEM.title}: seq 4 to 6` });
   });
+});
+
+it('the web UI rejects NDJSON that ends before its Log-Last-Seq', async () => {
+  for (const body of ['', '{"seq":1,"message":"m"}\n', '{"seq":2,"mess']) {
+    const fetch = async () => new Response(body, { headers: { 'log-last-seq': '2' } });
+    const cache = await openPage({ cluster: 'fixed' }, { fetch })('data/message-cache.js');
+    await assert.rejects(
+      cache.eachMessage('tags=a', () => {}),
+      /interrupted/,
+    );
+  }
 });

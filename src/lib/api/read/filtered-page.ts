@@ -3,6 +3,8 @@
  * runs before the response begins. The first matches are kept meanwhile, so that a page of usual
  * size is searched once, and sent with its length. Fewer are kept while the memory budget is short.
  */
+import type { ServerResponse } from 'node:http';
+import type { Log } from '../../core/log/log.ts';
 import type { TagFilter } from '../../core/tags/tags.ts';
 import { HttpProblem } from '../../http/problems.ts';
 import type { RequestContext } from '../../http/server/request-context.ts';
@@ -71,6 +73,7 @@ async function trySendPage(
   const mayReachLimit = scan.remaining <= end - scan.scannedTo;
   if (mayReachLimit) await scan.fill(DISCARD);
   scan.release();
+  const lastSeq = isList ? null : await findLastSeq(res, log, filter, scan, end);
   if (scan.isInterrupted) {
     writer.clear();
     return false;
@@ -86,6 +89,7 @@ async function trySendPage(
     readHeaders,
   );
   if (headers === null) return true;
+  if (lastSeq !== null) headers.push('Log-Last-Seq', String(lastSeq));
   const closing = isList ? LIST_END : '';
   if (hasAllMatches) {
     writer.addText(closing);
@@ -96,11 +100,29 @@ async function trySendPage(
     await writer.end();
     return true;
   }
-  const rest = new Scan(res, log, { from: next, to }, { filter, limit });
+  const rest = new Scan(res, log, { from: next, to: lastSeq ?? to }, { filter, limit });
   await writer.flush();
   await yieldToOthers();
   await rest.write(new MatchEncoder(writer, addMatch));
   if (rest.isInterrupted) res.destroy();
   else res.end(closing);
   return true;
+}
+
+/**
+ * The last match that a forward scan has yielded or would yield up to `end`; 0 if there is none. The
+ * result is invalid if that scan has been interrupted meanwhile.
+ */
+async function findLastSeq(
+  res: ServerResponse,
+  log: Log,
+  filter: TagFilter,
+  forward: Scan,
+  end: number,
+): Promise<number> {
+  if (forward.isDone) return forward.lastYielded;
+  const rest = { from: forward.scannedTo + 1, to: end };
+  const backward = new Scan(res, log, rest, { filter, limit: 1, isBackward: true });
+  await backward.fill(DISCARD);
+  return backward.lastYielded || forward.lastYielded;
 }

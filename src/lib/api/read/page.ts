@@ -1,7 +1,8 @@
 /**
  * A page of `GET /messages`, as a JSON list or as NDJSON: its range, its headers and, without a
  * filter, its body. If the log loses entries of a page that is being sent, the connection is
- * destroyed, so that the partial response does not look complete.
+ * destroyed. A proxy that speaks HTTP/1.0 to the node takes that, or a crash, for the end of the body.
+ * So a page proves that it is complete: a list by its closing bracket, and NDJSON by `Log-Last-Seq`.
  */
 import type { ServerResponse } from 'node:http';
 import { type ReadConcern, visibleLengthFor } from '../../core/concerns/read-concern.ts';
@@ -131,12 +132,10 @@ export async function sendPage(
   const headers = checkPageConditions(view, context, range, request);
   if (headers === null) return;
   log.requireReadable(range.from, range.to);
-  // The length of NDJSON is not known in advance. Chunked encoding still lets the client detect an
-  // incomplete response.
   if (isList) {
     const length = LIST_START.length + log.sliceBytes(range.from, range.to) + LIST_END.length;
     headers.push('Content-Length', String(length));
-  }
+  } else headers.push('Log-Last-Seq', String(range.from <= range.to ? range.to : 0));
   res.writeHead(200, headers);
   if (req.method === 'HEAD') res.end();
   else if (isList) await sendList(res, log, range);

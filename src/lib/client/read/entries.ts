@@ -88,6 +88,7 @@ async function* streamItems<Item>(
       scope.expireIn(idleTimeoutMs);
       const { done, value } = await next;
       scope.clearDeadline();
+      if (done && lines.hasPartialLine) throw new NoAnswerError('the response ended within a line');
       if (done) return;
       yield* wrapParseError(() =>
         Array.from(lines.push(value), (line) => read(decoder.decode(line))).filter(

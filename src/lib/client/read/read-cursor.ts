@@ -13,6 +13,8 @@ export interface Extent {
   readonly visibleEnd: number;
   /** The `Log-Position` header, which older nodes do not send. */
   readonly endId: string | null;
+  /** The seq of the response's last entry; 0 if it has none, or if the node is of an older version. */
+  readonly lastSeq: number;
 }
 
 /** The methods that take a `url` throw a NoAnswerError if that node's response is invalid. */
@@ -25,7 +27,7 @@ export interface ReadCursor {
   /** Moves past an entry. Returns false if the entry is beyond the end of the read. */
   advance(seq: number, url: string): boolean;
   /** Checks that a response which has ended lacks no entries. */
-  requireComplete?(url: string): void;
+  requireComplete(url: string): void;
 }
 
 export function createCursor(range: Range): ReadCursor {
@@ -40,6 +42,7 @@ class ConsecutiveCursor implements ReadCursor {
   #range: Range;
   #next: number | null;
   #end: number | null = null;
+  #lastSeq = 0;
   #remaining: number;
 
   constructor(range: Range) {
@@ -55,8 +58,11 @@ class ConsecutiveCursor implements ReadCursor {
     return limit > 0 ? resumeRange(this.#range, this.#next, limit) : null;
   }
 
-  beginResponse({ position, visibleEnd, endId }: Extent): void {
+  beginResponse({ position, visibleEnd, endId, lastSeq }: Extent): void {
     const { last, since, until } = this.#range;
+    this.#lastSeq = lastSeq;
+    // A read that has no start yet begins again, and the log may have grown meanwhile.
+    if (this.#next === null) this.#end = null;
     // With `last` or `since`, the start is known only from the first entry.
     if (last === undefined && since === undefined) this.#next ??= position.start;
     // Only the node knows which seq `until` refers to.
@@ -75,7 +81,7 @@ class ConsecutiveCursor implements ReadCursor {
   }
 
   requireComplete(url: string): void {
-    if (this.#next !== null && this.nextRange() !== null)
+    if (this.#next === null ? this.#lastSeq > 0 : this.nextRange() !== null)
       throw new NoAnswerError(`the response from ${url} ended before seq ${this.#end}`);
   }
 }
@@ -89,6 +95,7 @@ class FilteredCursor implements ReadCursor {
   readonly #range: Range;
   #next: number;
   #end = 0;
+  #lastSeq = 0;
   #remaining: number;
   #logId: string | null = null;
   #hasAdvanced = false;
@@ -106,8 +113,9 @@ class FilteredCursor implements ReadCursor {
     return resumeRange(pinned, this.#next, this.#remaining);
   }
 
-  beginResponse({ position, endId }: Extent, url: string): void {
+  beginResponse({ position, endId, lastSeq }: Extent, url: string): void {
     if (this.#hasAdvanced) return;
+    this.#lastSeq = lastSeq;
     this.#logId = position.logId;
     this.endId = endId ?? '';
     this.#end = Number.parseInt(this.endId, 10);
@@ -124,6 +132,11 @@ class FilteredCursor implements ReadCursor {
     this.#remaining -= 1;
     this.#hasAdvanced = true;
     return true;
+  }
+
+  requireComplete(url: string): void {
+    if (this.#next <= this.#lastSeq)
+      throw new NoAnswerError(`the response from ${url} ended before seq ${this.#lastSeq}`);
   }
 }
 

@@ -293,7 +293,7 @@ export async function* readEntries(
         attemptsWithoutProgress = 0;
         yield entry;
       }
-      cursor.requireComplete?.(url);
+      cursor.requireComplete(url);
       break;
     } catch (error) {
       scope.throwIfOver();
@@ -339,7 +339,8 @@ function parseExtent({ response, scope }: OpenResponse, concern: ReadConcern): E
   try {
     const position = parsePosition(response.headers);
     const endId = response.headers.get('log-position');
-    return { position, visibleEnd: visibleLength(position, concern), endId };
+    const lastSeq = Number(response.headers.get('log-last-seq'));
+    return { position, visibleEnd: visibleLength(position, concern), endId, lastSeq };
   } catch (error) {
     scope.close();
     throw error;

@@ -115,7 +115,7 @@ export function cutExcerpt(message, first) {
 
 /**
  * Streams messages line by line, so that only one long message is in memory at a time. Epochs are
- * available only with `text/event-stream`. Returns the response headers.
+ * available only with `text/event-stream`. Returns the response headers. Rejects if NDJSON is incomplete.
  * @param {string} query @param {(message: CachedMessage) => void} onMessage
  * @param {{accept?: string, signal?: AbortSignal}} [options]
  */
@@ -127,6 +127,7 @@ export async function eachMessage(query, onMessage, options = {}) {
   });
   /** @type {EpochInfo | null} */
   let last = null;
+  let lastSeq = 0;
   for await (const lines of readLines(response)) {
     for (const line of lines) {
       const [, epoch, firstSeq] = EVENT_ID.exec(line) ?? [];
@@ -134,10 +135,13 @@ export async function eachMessage(query, onMessage, options = {}) {
       const json = /^(data: )?\{/.test(line) ? line.replace(/^data: /, '') : '{}';
       const { seq, message: text, time, tags = [] } = JSON.parse(json);
       const at = time === undefined ? null : new Date(time);
-      if (text !== undefined)
-        onMessage({ seq, text, length: text.length, tags, at, version, epoch: last });
+      if (text === undefined) continue;
+      lastSeq = seq;
+      onMessage({ seq, text, length: text.length, tags, at, version, epoch: last });
     }
   }
+  if (lastSeq < Number(response.headers.get('log-last-seq')))
+    throw new Error('the response was interrupted');
   return response.headers;
 }
 

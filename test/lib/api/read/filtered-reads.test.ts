@@ -74,8 +74,27 @@ describe('a page', () => {
       );
       for (const { headers } of [list, lines])
         assert.equal(parseSeq(headers.get('log-position')), position);
+      assert.equal(lines.headers.get('log-last-seq'), String(seqs.at(-1) ?? 0));
     });
   }
+
+  it('that is larger than a chunk names its last match in Log-Last-Seq', async (t) => {
+    const node = await serveTagged(t, ['a', 'a', 'b', 'a,c', 'b'], 'x'.repeat(600_000));
+    for (const [query, seqs] of [
+      ['tags=a', [1, 2, 4]],
+      ['tags=a&limit=2', [1, 2]],
+      ['tags=a&limit=4', [1, 2, 4]],
+      ['tags=a&from=2', [2, 4]],
+      ['tags=a&until=1970-01-01T00:00:04Z', [1, 2]],
+    ] as const) {
+      const { body, headers } = await node.get(query, NDJSON);
+      assert.deepEqual(
+        parseLines(body).map(({ seq }) => seq),
+        seqs,
+      );
+      assert.equal(headers.get('log-last-seq'), String(seqs.at(-1)));
+    }
+  });
 
   it('has the same lines with and without a filter, and no `tags` for an entry without any', async (t) => {
     const node = await serveTagged(t, ['é,a', '', 'a'], 'é'.repeat(70_000));
