@@ -1,13 +1,16 @@
 # Installs the system tools of `run` and `release-check`. Tests that need a missing one are skipped, with a notice.
 
-# install_debian PROGRAM:PACKAGE...
+# install_debian PROGRAM:PACKAGE...: for a package without a program, name one of its files by its absolute path.
 install_debian() {
-  local pair missing=()
-  for pair; do command -v "${pair%:*}" || missing+=("${pair#*:}"); done
+  local pair service missing=()
+  for pair; do command -v "${pair%:*}" || [[ $pair = /* && -e ${pair%:*} ]] || missing+=("${pair#*:}"); done
   if [ ${#missing[@]} = 0 ] || ! command -v apt-get || [ "$(id -u)" != 0 ]; then return; fi
   apt-get update -qq &&
     DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null || return
-  if [[ ${missing[*]} = *prometheus* ]]; then systemctl disable --now prometheus >/dev/null 2>&1 || true; fi
+  # The tests start their own servers.
+  for service in prometheus nginx haproxy; do
+    if [[ " ${missing[*]} " = *" $service "* ]]; then systemctl disable --now "$service" >/dev/null 2>&1 || true; fi
+  done
 }
 
 # The manifests need kustomize 5, by itself or in kubectl. Debian 12's kubectl has version 2.

@@ -54,6 +54,7 @@ const SLOW = [
   'test/lib/streams/replay.test.ts',
   'test/lib/ui/curl.test.ts',
   'test/lib/wire/fast-path.test.ts',
+  'test/neighbours/',
   'test/openapi/description.test.ts',
   'test/openapi/members.test.ts',
   'test/platforms/',
@@ -99,7 +100,13 @@ const DETERMINISTIC = [
 ];
 
 /** `make test-all` runs these without coverage, because other tests cover the same lines. */
-const UNCOUNTED = ['test/compatibility/', 'test/deploy/', 'test/docs/', 'test/platforms/'];
+const UNCOUNTED = [
+  'test/compatibility/',
+  'test/deploy/',
+  'test/docs/',
+  'test/neighbours/',
+  'test/platforms/',
+];
 
 /** The steps of `make release-check` that run test files, besides those above. A file is in the first that matches. */
 const AREAS = {
@@ -110,6 +117,7 @@ const AREAS = {
   '--browser': ['test/browser/'],
   '--manual': ['test/docs/'],
   '--deployment': ['test/deploy/'],
+  '--neighbours': ['test/neighbours/'],
   '--platforms': ['test/platforms/'],
   '--units': ['test/'],
 };
