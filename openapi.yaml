@@ -185,6 +185,7 @@ paths:
                   - $ref: '#/components/schemas/LengthDiffersProblem'
                   - $ref: '#/components/schemas/PreconditionFailedProblem'
                   - $ref: '#/components/schemas/OutOfOrderProblem'
+                  - $ref: '#/components/schemas/InputExpiredProblem'
                   - $ref: '#/components/schemas/ConflictProblem'
         '415': { $ref: '#/components/responses/UnsupportedMediaType' }
         '421': { $ref: '#/components/responses/NotMaster' }
@@ -2397,6 +2398,7 @@ paths:
               schema:
                 anyOf:
                   - $ref: '#/components/schemas/OutOfOrderProblem'
+                  - $ref: '#/components/schemas/InputExpiredProblem'
                   - $ref: '#/components/schemas/ConflictProblem'
                   - $ref: '#/components/schemas/PreconditionFailedProblem'
         '413': { $ref: '#/components/responses/ContentTooLarge' }
@@ -2650,6 +2652,9 @@ components:
       description: |
         RFC 7240. `wait=N` waits for at most N seconds, and `respond-async` does not wait. `wait=0.5`, `wait=5s` and
         `wait=500ms` are also accepted; any other `wait` gets 400 `bad-request`. Unknown preferences are ignored.
+
+        A worker appends a result with `result-of=ID`, the `Log-Id` of its pull, and adds `replayed` for such a delivery.
+        Another log rejects it with 412 `input-expired`. So does a log that has trimmed the replayed message.
       schema: { type: string }
       example: wait=5
     IdempotencyKey:
@@ -3736,6 +3741,11 @@ components:
           description: >-
             Present if the last attempt has timed out. The message may have crashed its worker, so it is the only one in
             its response.
+          const: true
+        replayed:
+          description: >-
+            Present if a replay or a reset has moved the consumer back over this message, and has kept its idempotency key.
+            Append its result with the preference `replayed`.
           const: true
     Pulled:
       type: object
@@ -5052,6 +5062,15 @@ components:
         type: { const: /problems/out-of-order }
         title: { type: string, examples: [The log does not have the preceding append] }
         status: { const: 412 }
+    InputExpiredProblem:
+      type: object
+      allOf: [{ $ref: '#/components/schemas/Problem' }]
+      required: [reason]
+      properties:
+        type: { const: /problems/input-expired }
+        title: { type: string, examples: [The log does not have the input of this result] }
+        status: { const: 412 }
+        reason: { type: string, enum: [other-log, trimmed] }
     IdempotencyKeyReusedProblem:
       type: object
       allOf: [{ $ref: '#/components/schemas/Problem' }]

@@ -143,9 +143,10 @@ class _DeliveryFields(Entry):
 
 
 class Delivery(_DeliveryFields, total=False):
-    """The argument of a handler. It has `timedOut` if the previous delivery timed out."""
+    """The argument of a handler."""
 
-    timedOut: bool
+    timedOut: bool  # The previous delivery timed out.
+    replayed: bool  # A replay or a reset delivers it again under the same idempotency key.
 
 
 class ConsumerSettings(TypedDict, total=False):
@@ -448,6 +449,10 @@ class _Stopped(Exception):
     """The worker began to stop while a request was being retried."""
 
 
+class _InputExpired(Exception):
+    """The master has rejected a result, because its log does not have the result's input."""
+
+
 # --- _frames.py ---
 
 # The globals of the client's modules. As a single file, it has only these.
@@ -622,6 +627,7 @@ class _Attempts:
         self.idle_timeout_s = 0.0
         self.slow_node: str | None = None  # The first node that has timed out.
         self.next_node: str | None = None  # Starts a new round at this node.
+        self.log_id: str | None = None  # The `Log-Id` of the successful response.
         self.succeeded()
 
     @property
@@ -795,21 +801,21 @@ class _KeyNotForwarded(BaseException):
 class _PendingResult:
     """A result on its way through `append`. It is no argument, because an override would take it for a term."""
 
-    def __init__(self, key: str, terms: _Json, gives_up: Callable[[], bool]) -> None:
+    def __init__(self, key: str, preferences: str, gives_up: Callable[[], bool]) -> None:
         self.key = key
-        self.terms = terms  # These replace the terms of the override.
+        self.preferences = preferences  # For `Prefer`; they name the result's input.
         self.gives_up = gives_up
         self.must_come_first = False
         self.has_arrived = False
 
-    def complete_terms(self, key: str, terms: Mapping[str, object]) -> Mapping[str, object]:
-        """Called before each append. An override may add a prefix to the key, and may append other messages too."""
+    def claim(self, key: str) -> bool:
+        """Whether an append is this result. An override may add a prefix to the key, and may append other messages."""
         if self.key in key:
             self.has_arrived = True
-            return {**terms, **self.terms}
+            return True
         if self.must_come_first and not self.has_arrived:
             raise _KeyNotForwarded
-        return terms
+        return False
 
 
 _pending_result: ContextVar[_PendingResult | None] = ContextVar("pending_result", default=None)
@@ -1259,6 +1265,7 @@ class _Worker:
         self.ack_timeout_s = 0.0
         self.renewed_at = 0.0  # The current delivery's ack timeout began no earlier than this wall-clock time.
         self.was_replaced = False  # Whether an extension has found it expired before its ack timeout.
+        self.log_id: str | None = None  # The log that the current delivery comes from.
         self.max_attempts = 0
         self.warned_at: dict[str, float] = {}  # By the kind of recurring warning.
         self.has_reported_stop = False
@@ -1446,6 +1453,13 @@ class _Worker:
                     with suppress(Warning):  # Under `-W error`, a nack would repeat the handler's work.
                         self._warn(f"the handler of message {entry['seq']} returned {ignored}")
                 self.due = {"ack": [entry["id"]]}
+            except _InputExpired:
+                with suppress(Warning):  # Under `-W error`, a restore would end the worker.
+                    self._warn_throttled(
+                        "dropped",
+                        f"message {entry['seq']} has expired, so its result is dropped: "
+                        "the log was replaced, or retention removed the message during a replay",
+                    )
             except _Fatal as fatal:
                 raise fatal.args[0] from None
             except BaseException as error:
@@ -1534,7 +1548,9 @@ class _Worker:
                 give_up_at = min(give_up_at, time.monotonic() + SETTLE_S)
             return time.monotonic() >= give_up_at
 
-        result = _PendingResult(entry["idempotencyKey"], {"w": "majority"}, gives_up)
+        replayed = ", replayed" if entry.get("replayed") else ""
+        preferences = f"result-of={self.log_id}{replayed}" if self.log_id else ""
+        result = _PendingResult(entry["idempotencyKey"], preferences, gives_up)
         try:
             if not (is_accident and self._would_receive_again(entry, message, fields.get("tags"))):
                 self.results.append(message, fields, result)
@@ -1544,6 +1560,8 @@ class _Worker:
         except HTTPError as error:
             if error.code in FATAL_STATUSES:
                 raise _Fatal(error) from None
+            if error.code == 412 and _peek_problem(error).get("type") == "/problems/input-expired":
+                raise _InputExpired from None
             # After a 422, an earlier attempt has stored another result, which is committed.
             if error.code != 422 and not (is_accident and error.code in (400, 413)):
                 raise
@@ -1571,6 +1589,8 @@ class _Worker:
         path = _consumer_path(self.name) + ("/pull" if method == "POST" else "")
         body = None if fields is None else json.dumps(fields).encode()
         response: _Json = self.log._request(attempts, path, JSON if body else {}, body, method)[1]
+        if response.get("messages"):
+            self.log_id = attempts.log_id
         if "ackTimeoutMs" in response:
             self.ack_timeout_s = response["ackTimeoutMs"] / 1000
             self.max_attempts = response.get("maxAttempts", 1)
@@ -1688,12 +1708,13 @@ class Log:
 
     def _append(self, message: Any, key: Any, terms: Mapping[str, object], timeout: float | None) -> Receipt:
         key = str(key or uuid.uuid4())
-        gives_up = None
-        if result := _pending_result.get():
-            gives_up, terms = result.gives_up, result.complete_terms(key, terms)
+        headers = {**JSON, "Idempotency-Key": json.dumps(key)}
+        result = _pending_result.get()
+        gives_up = result.gives_up if result else None
+        if result and result.claim(key):
+            terms, headers["Prefer"] = {**terms, "w": "majority"}, result.preferences
         if not re.fullmatch("[ -~]{1,255}", key):
             raise ValueError(f"a key must be 1 to 255 printable ASCII characters; got {key!r}")
-        headers = {**JSON, "Idempotency-Key": json.dumps(key)}
         body = json.dumps({"messages" if isinstance(message, list) else "message": message, **terms}).encode()
         attempts = _Attempts(self, timeout, len(body), is_stopping=gives_up)
         hint = f"the message may have been appended: retry with key={key!r} to avoid a duplicate"
@@ -2016,7 +2037,8 @@ class Log:
         Without `method`, it is a POST if it has a body, and otherwise the GET of a page.
         """
         for node in attempts:
-            all_headers = {**headers, "Prefer": f"wait={attempts.wait_s}"}
+            preferences = filter(None, [f"wait={attempts.wait_s}", headers.get("Prefer")])
+            all_headers = {**headers, "Prefer": ", ".join(preferences)}
             try:
                 with self._open(node, path, all_headers, body, attempts.idle_timeout_s, method=method) as response:
                     parts = []
@@ -2032,6 +2054,7 @@ class Log:
                 attempts.failed(node, error)
                 continue
             attempts.succeeded()
+            attempts.log_id = response.headers.get("Log-Id")
             self._prefer(node)
             return response.status, content
         raise AssertionError("unreachable: attempts end only by raising")

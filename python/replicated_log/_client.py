@@ -95,12 +95,13 @@ class Log:
 
     def _append(self, message: Any, key: Any, terms: Mapping[str, object], timeout: float | None) -> Receipt:
         key = str(key or uuid.uuid4())
-        gives_up = None
-        if result := _pending_result.get():
-            gives_up, terms = result.gives_up, result.complete_terms(key, terms)
+        headers = {**JSON, "Idempotency-Key": json.dumps(key)}
+        result = _pending_result.get()
+        gives_up = result.gives_up if result else None
+        if result and result.claim(key):
+            terms, headers["Prefer"] = {**terms, "w": "majority"}, result.preferences
         if not re.fullmatch("[ -~]{1,255}", key):
             raise ValueError(f"a key must be 1 to 255 printable ASCII characters; got {key!r}")
-        headers = {**JSON, "Idempotency-Key": json.dumps(key)}
         body = json.dumps({"messages" if isinstance(message, list) else "message": message, **terms}).encode()
         attempts = _Attempts(self, timeout, len(body), is_stopping=gives_up)
         hint = f"the message may have been appended: retry with key={key!r} to avoid a duplicate"
@@ -423,7 +424,8 @@ class Log:
         Without `method`, it is a POST if it has a body, and otherwise the GET of a page.
         """
         for node in attempts:
-            all_headers = {**headers, "Prefer": f"wait={attempts.wait_s}"}
+            preferences = filter(None, [f"wait={attempts.wait_s}", headers.get("Prefer")])
+            all_headers = {**headers, "Prefer": ", ".join(preferences)}
             try:
                 with self._open(node, path, all_headers, body, attempts.idle_timeout_s, method=method) as response:
                     parts = []
@@ -439,6 +441,7 @@ class Log:
                 attempts.failed(node, error)
                 continue
             attempts.succeeded()
+            attempts.log_id = response.headers.get("Log-Id")
             self._prefer(node)
             return response.status, content
         raise AssertionError("unreachable: attempts end only by raising")

@@ -49,3 +49,7 @@ class _Fatal(Exception):
 
 class _Stopped(Exception):
     """The worker began to stop while a request was being retried."""
+
+
+class _InputExpired(Exception):
+    """The master has rejected a result, because its log does not have the result's input."""

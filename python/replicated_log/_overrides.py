@@ -21,21 +21,21 @@ class _KeyNotForwarded(BaseException):
 class _PendingResult:
     """A result on its way through `append`. It is no argument, because an override would take it for a term."""
 
-    def __init__(self, key: str, terms: _Json, gives_up: Callable[[], bool]) -> None:
+    def __init__(self, key: str, preferences: str, gives_up: Callable[[], bool]) -> None:
         self.key = key
-        self.terms = terms  # These replace the terms of the override.
+        self.preferences = preferences  # For `Prefer`; they name the result's input.
         self.gives_up = gives_up
         self.must_come_first = False
         self.has_arrived = False
 
-    def complete_terms(self, key: str, terms: Mapping[str, object]) -> Mapping[str, object]:
-        """Called before each append. An override may add a prefix to the key, and may append other messages too."""
+    def claim(self, key: str) -> bool:
+        """Whether an append is this result. An override may add a prefix to the key, and may append other messages."""
         if self.key in key:
             self.has_arrived = True
-            return {**terms, **self.terms}
+            return True
         if self.must_come_first and not self.has_arrived:
             raise _KeyNotForwarded
-        return terms
+        return False
 
 
 _pending_result: ContextVar[_PendingResult | None] = ContextVar("pending_result", default=None)

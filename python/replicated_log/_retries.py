@@ -83,6 +83,7 @@ class _Attempts:
         self.idle_timeout_s = 0.0
         self.slow_node: str | None = None  # The first node that has timed out.
         self.next_node: str | None = None  # Starts a new round at this node.
+        self.log_id: str | None = None  # The `Log-Id` of the successful response.
         self.succeeded()
 
     @property

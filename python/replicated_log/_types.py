@@ -108,9 +108,10 @@ class _DeliveryFields(Entry):
 
 
 class Delivery(_DeliveryFields, total=False):
-    """The argument of a handler. It has `timedOut` if the previous delivery timed out."""
+    """The argument of a handler."""
 
-    timedOut: bool
+    timedOut: bool  # The previous delivery timed out.
+    replayed: bool  # A replay or a reset delivers it again under the same idempotency key.
 
 
 class ConsumerSettings(TypedDict, total=False):

@@ -14,11 +14,12 @@ from typing import TYPE_CHECKING, Any
 from urllib.error import HTTPError
 
 from ._arguments import _consumer_path, _convert_to_ms
-from ._errors import PermanentError, Snooze, _Fatal, _Stopped
+from ._errors import PermanentError, Snooze, _Fatal, _InputExpired, _Stopped
 from ._failures import _find_outcome, _format_error, _is_cancellation, _is_interrupt
 from ._frames import _warn
 from ._gate import _find_gate
 from ._overrides import _PendingResult, _ResultWriter
+from ._responses import _peek_problem
 from ._retries import _Attempts
 from ._runner import _Runner
 from ._settings import (
@@ -61,6 +62,7 @@ class _Worker:
         self.ack_timeout_s = 0.0
         self.renewed_at = 0.0  # The current delivery's ack timeout began no earlier than this wall-clock time.
         self.was_replaced = False  # Whether an extension has found it expired before its ack timeout.
+        self.log_id: str | None = None  # The log that the current delivery comes from.
         self.max_attempts = 0
         self.warned_at: dict[str, float] = {}  # By the kind of recurring warning.
         self.has_reported_stop = False
@@ -248,6 +250,13 @@ class _Worker:
                     with suppress(Warning):  # Under `-W error`, a nack would repeat the handler's work.
                         self._warn(f"the handler of message {entry['seq']} returned {ignored}")
                 self.due = {"ack": [entry["id"]]}
+            except _InputExpired:
+                with suppress(Warning):  # Under `-W error`, a restore would end the worker.
+                    self._warn_throttled(
+                        "dropped",
+                        f"message {entry['seq']} has expired, so its result is dropped: "
+                        "the log was replaced, or retention removed the message during a replay",
+                    )
             except _Fatal as fatal:
                 raise fatal.args[0] from None
             except BaseException as error:
@@ -336,7 +345,9 @@ class _Worker:
                 give_up_at = min(give_up_at, time.monotonic() + SETTLE_S)
             return time.monotonic() >= give_up_at
 
-        result = _PendingResult(entry["idempotencyKey"], {"w": "majority"}, gives_up)
+        replayed = ", replayed" if entry.get("replayed") else ""
+        preferences = f"result-of={self.log_id}{replayed}" if self.log_id else ""
+        result = _PendingResult(entry["idempotencyKey"], preferences, gives_up)
         try:
             if not (is_accident and self._would_receive_again(entry, message, fields.get("tags"))):
                 self.results.append(message, fields, result)
@@ -346,6 +357,8 @@ class _Worker:
         except HTTPError as error:
             if error.code in FATAL_STATUSES:
                 raise _Fatal(error) from None
+            if error.code == 412 and _peek_problem(error).get("type") == "/problems/input-expired":
+                raise _InputExpired from None
             # After a 422, an earlier attempt has stored another result, which is committed.
             if error.code != 422 and not (is_accident and error.code in (400, 413)):
                 raise
@@ -373,6 +386,8 @@ class _Worker:
         path = _consumer_path(self.name) + ("/pull" if method == "POST" else "")
         body = None if fields is None else json.dumps(fields).encode()
         response: _Json = self.log._request(attempts, path, JSON if body else {}, body, method)[1]
+        if response.get("messages"):
+            self.log_id = attempts.log_id
         if "ackTimeoutMs" in response:
             self.ack_timeout_s = response["ackTimeoutMs"] / 1000
             self.max_attempts = response.get("maxAttempts", 1)

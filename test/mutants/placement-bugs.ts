@@ -58,8 +58,8 @@ export const PLACEMENT_BUGS: Bugs = {
       ],
     },
     'placement: one conflict rejects the whole request': {
-      text: "['log-full', 'conflict', 'old-member']",
-      replacement: "['log-full', 'old-member']",
+      text: "['log-full', 'conflict', 'input-expired', 'old-member']",
+      replacement: "['log-full', 'input-expired', 'old-member']",
       breaks: ['appends-are-independent', 'rejection-is-final', 'convergence'],
       test: ['core/placement.test.ts', 'stores the other appends if one conflicts with the log'],
     },

@@ -101,6 +101,23 @@ export const REPLAY_BUGS: Bugs = {
       breaks: ['retry-is-exact'],
     },
   },
+  'core/result-input.ts': {
+    'replays: the result of a trimmed input is appended again': {
+      text: 'seq !== null && seq < start',
+      replacement: 'false',
+      breaks: ['results-follow-inputs'],
+    },
+    'replays: the result of the first retained input is dropped': {
+      text: 'seq < start',
+      replacement: 'seq <= start',
+      breaks: ['results-follow-inputs'],
+    },
+    'replays: the result of an input from another log is appended': {
+      text: 'inputs.logId !== logId',
+      replacement: 'false',
+      breaks: ['results-follow-inputs'],
+    },
+  },
   'consumers/preview.ts': {
     'replays: the preview of one key omits its delivered open message': {
       text: '+ Number(wasDelivered(open))',

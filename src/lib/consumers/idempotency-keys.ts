@@ -26,6 +26,12 @@ export function deriveIdempotencyKey(state: ConsumerState, epochs: Epochs, seq: 
   return deriveKeyPrefix(state, epochs, seq) + seq.toString(36);
 }
 
+/** The seq in a key of `deriveIdempotencyKey`; null for a key of another form. A consumer's id is as long as a hash. */
+export function parseSeqOfKey(key: string): number | null {
+  const digits = key.slice(PREFIX_LENGTH);
+  return /^[1-9a-z][0-9a-z]*$/.test(digits) ? Number.parseInt(digits, 36) : null;
+}
+
 /** The part of a delivery id that names the consumer, its generation and the entry's epoch. */
 export function deriveIdPrefix(state: ConsumerState, epochs: Epochs, seq: number): string {
   return deriveKeyPrefix(state, epochs, seq) + state.generation;

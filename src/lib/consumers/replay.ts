@@ -10,6 +10,7 @@ import type { Consumer } from './consumer.ts';
 import { checkOrderKey, KeyFilter } from './key-filter.ts';
 import { BACKLOG_MAX } from './limits.ts';
 import type { MeteredLog } from './metered-log.ts';
+import { addReplayedRange, clipReplayedRanges } from './replayed-ranges.ts';
 import { deriveKeySalt, type ResetRequest, rememberRequest, resolveTarget } from './reset.ts';
 import { MatchCount } from './searches.ts';
 import {
@@ -70,8 +71,11 @@ export class ReplayPlan {
     const { state } = consumer;
     const { orderKey, hasNewKeys } = this.request;
     const record = this.#buildRecord(state, from);
-    if (orderKey === null && (from < state.next || hasNewKeys))
-      return { ...moveBack(state, from), reset: record };
+    if (orderKey === null && (from < state.next || hasNewKeys)) {
+      const range = { from, before: state.next };
+      const reset = hasNewKeys ? record : addReplayedRange(record, state, range);
+      return { ...moveBack(state, from), reset };
+    }
     const reset = { ...record, round: ((record.round ?? 0) + 1) % ROUNDS };
     if (orderKey === null) return { reset };
     // All messages before the position count as committed once their key is open.
@@ -82,7 +86,8 @@ export class ReplayPlan {
     if (state.next > committed + 1) return { kind: 'rejected', problem: 'not-replicated' };
     const openSeq = consumer.findOpenSeq(orderKey, log);
     const matches = this.#continueSearch(consumer, orderKey, from);
-    const count = matches.extend(openSeq ?? state.next - 1, log);
+    const last = openSeq ?? state.next - 1;
+    const count = matches.extend(last, log);
     if (matches.first === undefined) return { reset };
     if (openSeq === undefined && !consumer.mayOpen)
       return reject(
@@ -93,7 +98,8 @@ export class ReplayPlan {
     open.set(matches.first, createOpenMessage(matches.first, reset.round));
     const waiting =
       state.waiting === null || count >= BACKLOG_MAX ? null : state.waiting + count - 1;
-    return { reset, open, waiting };
+    const range = { from, before: last + 1, orderKey };
+    return { reset: addReplayedRange(reset, state, range), open, waiting };
   }
 
   /** Starts again if a trim has moved the target, or the consumer has moved back or has a new filter. */
@@ -121,7 +127,7 @@ export class ReplayPlan {
     const salt = ranges.find(([before]) => before >= from)?.[1] ?? record.keySalt;
     const kept = [...ranges.filter(([before]) => before < from), [from, salt] as const];
     return {
-      ...record,
+      ...clipReplayedRanges(record, from),
       keySalt: deriveKeySalt(state, request),
       earlierSalts: kept.slice(-EARLIER_SALTS_MAX),
     };

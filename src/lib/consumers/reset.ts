@@ -3,6 +3,7 @@
 import type { Replica } from '../core/log/replica.ts';
 import type { Rejection } from '../core/rejection.ts';
 import { hashToPrefix } from './idempotency-keys.ts';
+import { addReplayedRange } from './replayed-ranges.ts';
 import type { ConsumerState } from './state.ts';
 
 /** How many resets and replays of one consumer are recognized when they are retried. */
@@ -70,12 +71,14 @@ export function buildReset(
   const { target, hasNewKeys } = request;
   const generation = state.generation + 1;
   const earlierSalts = hasNewKeys ? undefined : state.reset?.earlierSalts;
-  const reset = {
+  const record = {
     from: 'from' in target && target.from !== 'end' ? target.from : 1,
     keySalt: hasNewKeys ? deriveKeySalt(state, request) : (state.reset?.keySalt ?? ''),
     requests: rememberRequest(state, request),
     ...(earlierSalts && { earlierSalts }),
   };
+  const range = { from: next, before: state.next };
+  const reset = hasNewKeys ? record : addReplayedRange(record, state, range);
   const waiting = state.settings.orderBy === null ? null : 0;
   return { generation, reset, next, open: new Map(), countedTo: 0, ahead: 0, waiting };
 }

@@ -51,6 +51,15 @@ export interface ResetRecord {
   readonly earlierSalts?: readonly (readonly [before: number, salt: string])[];
   /** The round in which messages are opened; default 0. */
   readonly round?: number;
+  /** Oldest first; see `replayed-ranges.ts`. */
+  readonly replayed?: readonly ReplayedRange[];
+}
+
+/** The messages from `from` to `before - 1`: all of them, or those of one order key. */
+export interface ReplayedRange {
+  readonly from: number;
+  readonly before: number;
+  readonly orderKey?: string;
 }
 
 const SERIALS_PER_ROUND = 100_000_000;

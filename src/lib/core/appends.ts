@@ -18,6 +18,7 @@ import type { Replica } from './log/replica.ts';
 import type { LogLimit, LogLimits } from './log-limit.ts';
 import type { Prepare } from './protocol.ts';
 import type { Rejection } from './rejection.ts';
+import { checkInputs, type ResultInputs } from './result-input.ts';
 import type { Condition } from './tags/condition.ts';
 
 export interface AppendLimits extends LogLimits {
@@ -49,6 +50,8 @@ export interface AppendRequest {
    * with `keys` they must not depend on each other (`mayConflictWithin`).
    */
   readonly conditions?: readonly (Condition | null)[] | undefined;
+  /** Present if the appends are results of a worker. */
+  readonly inputs?: ResultInputs | undefined;
   /** When to stop waiting for acks, on the core's clock; Infinity for never. */
   readonly deadline: number;
 }
@@ -129,7 +132,9 @@ export class Appends {
     time: number,
   ): Rejection | null {
     const { messages, key, keys: entryKeys = [], deadline, expectedLength = null } = request;
-    const { length } = this.#replica.log;
+    const { length, start } = this.#replica.log;
+    const expired = request.inputs && checkInputs(request.inputs, leadership.logId, start);
+    if (expired) return expired;
     if (expectedLength !== null && expectedLength !== length) {
       return { kind: 'rejected', problem: 'length-differs', length };
     }

@@ -18,6 +18,7 @@ import type { Master } from './master.ts';
 import type { Node } from './node.ts';
 import { majorityOf } from './quorum.ts';
 import type { Rejection } from './rejection.ts';
+import { pickInput, type ResultInputs } from './result-input.ts';
 import { mayConflictWithin } from './tags/condition.ts';
 
 /** How long a rejection waits for a commit or a leadership check, in ms. */
@@ -27,6 +28,8 @@ export const REJECTION_WAIT_MS = 5000;
 export interface PlacementRequest extends LookupRequest {
   readonly w: WriteConcern;
   readonly expectedLength: number | null;
+  /** Present if the appends are results of a worker. */
+  readonly inputs?: ResultInputs | undefined;
   /** Whether the log, as it is now, meets the request's `If-Match` or the like; null for none. */
   readonly isPreconditionMet: boolean | null;
   /** When the wait for the write concern ends, on the core's clock. */
@@ -101,12 +104,13 @@ const NEED_LEADERSHIP_CHECK: readonly Problem[] = [
   'length-differs',
   'precondition-failed',
   'conflict',
+  'input-expired',
   'idempotency-key-reused',
   'w-exceeds-cluster',
 ];
 
 /** Rejections that may concern only some of several appends. In a log that is nearly full, some may still fit. */
-const PER_APPEND: readonly Problem[] = ['log-full', 'conflict', 'old-member'];
+const PER_APPEND: readonly Problem[] = ['log-full', 'conflict', 'input-expired', 'old-member'];
 
 /** Rejections after which the client retries the whole request, perhaps at another node. */
 const ABOUT_NODE: readonly Problem[] = [
@@ -292,14 +296,14 @@ export class Placement<Origin> {
   }
 
   #appendAll(group: Group): Accepted | Rejection {
-    const { messages, conditions, w, deadline } = this.#request;
+    const { messages, conditions, inputs, w, deadline } = this.#request;
     const keys = this.#request.keys as readonly string[];
-    const request = { messages, key: null, keys, conditions, w, deadline };
+    const request = { messages, key: null, keys, conditions, inputs, w, deadline };
     return this.#host.append(request, group, this.#client.origin);
   }
 
   #appendOne(group: Group, lookup: AppendLookup | null): Accepted | PlacementRejection {
-    const { messages, keys, conditions, isPreconditionMet, w, deadline } = this.#request;
+    const { messages, keys, conditions, inputs, isPreconditionMet, w, deadline } = this.#request;
     // Only a batch with a key is atomic across a crash, and a condition relies on that.
     const needsKey = conditions !== undefined && messages.ends.length > 1;
     const key = keys?.[0] ?? (needsKey ? this.#client.newKey() : null);
@@ -309,7 +313,7 @@ export class Placement<Origin> {
     if (isPreconditionMet === true) expectedLength ??= this.#host.core.length;
     if (isPreconditionMet === false) expectedLength = IMPOSSIBLE_LENGTH;
     const resolved = keys === null ? KNOWN_TO_BE_NEW : pickResolved(lookup, 0);
-    const request = { messages, key, resolved, expectedLength, conditions, w, deadline };
+    const request = { messages, key, resolved, expectedLength, conditions, inputs, w, deadline };
     const outcome = this.#host.append(request, group, this.#client.origin);
     const isLengthWrong = outcome.kind === 'rejected' && outcome.problem === 'length-differs';
     return isLengthWrong && isPreconditionMet === false ? PRECONDITION_FAILED : outcome;
@@ -339,7 +343,8 @@ export class Placement<Origin> {
       const condition = this.#request.conditions?.[at];
       const conditions = condition ? [condition] : undefined;
       const resolved = pickResolved(lookup, at);
-      const request = { messages: message, key, resolved, conditions, w, deadline };
+      const inputs = this.#request.inputs && pickInput(this.#request.inputs, at);
+      const request = { messages: message, key, resolved, conditions, inputs, w, deadline };
       const outcome = this.#checkSize(message) ?? host.append(request, group, this.#client.origin);
       if (outcome.kind === 'accepted') {
         group.accept(outcome, master);

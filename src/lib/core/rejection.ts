@@ -40,6 +40,7 @@ export type Rejection = { readonly kind: 'rejected' } & (
   | { readonly problem: 'old-member'; readonly feature?: Feature }
   | { readonly problem: 'conflict'; readonly reason: 'match'; readonly seq: number }
   | { readonly problem: 'conflict'; readonly reason: 'trimmed' | 'cut' | 'other-log' }
+  | { readonly problem: 'input-expired'; readonly reason: 'trimmed' | 'other-log' }
   | { readonly problem: 'no-such-consumer'; readonly name: string }
   | { readonly problem: 'not-replicated' }
   | { readonly problem: 'consumer-differs'; readonly setting: string }

@@ -94,9 +94,12 @@ export function findWait(names: readonly string[]): WaitPreference | null {
 
 /** The preferences of a `Prefer` header, each with its value, in lower case. */
 export function splitPreferences(header: string | string[] | undefined): string[] {
-  if (header === undefined) return [];
-  const text = (typeof header === 'string' ? header : header.join(',')).toLowerCase();
-  return (text.match(PREFERENCE) ?? []).map((name) => name.trim());
+  return header === undefined ? [] : splitPreferencesAsSent(`${header}`.toLowerCase());
+}
+
+/** As `splitPreferences`, for values whose case matters. */
+export function splitPreferencesAsSent(header: string | string[]): string[] {
+  return (`${header}`.match(PREFERENCE) ?? []).map((name) => name.trim());
 }
 
 /**

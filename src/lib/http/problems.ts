@@ -49,6 +49,7 @@ export const PROBLEMS = {
   trimmed: [410, 'The message is not kept any more'],
   'length-differs': [412, 'The log has another length'],
   conflict: [412, 'The condition of the append is not met'],
+  'input-expired': [412, 'The log does not have the input of this result'],
   'precondition-failed': [412, 'A precondition of the request is not met'],
   'out-of-order': [412, 'The log does not have the preceding append'],
   'content-too-large': [413, 'The content is too large'],
@@ -153,6 +154,11 @@ function isRenamed(problem: string): problem is keyof typeof PUBLIC_NAMES {
   return problem in PUBLIC_NAMES;
 }
 
+const EXPIRED_INPUTS = {
+  trimmed: 'the replayed message has been trimmed, so this result could repeat an earlier one',
+  'other-log': 'the message was delivered by another log, as before a restore',
+};
+
 const CONFLICTS = {
   trimmed: "messages after 'unless.after' are trimmed, so the condition cannot be checked",
   cut: "this log does not have the position in 'unless.after', so read again",
@@ -199,6 +205,8 @@ function describeRejection(rejection: Rejection): string {
       return `a member runs a version that does not support ${rejection.feature ?? 'membership changes'}: upgrade all members first`;
     case 'conflict':
       return `${rejection.reason === 'match' ? `the message at seq ${rejection.seq} matches 'unless'` : CONFLICTS[rejection.reason]}; nothing was appended`;
+    case 'input-expired':
+      return `${EXPIRED_INPUTS[rejection.reason]}; nothing was appended`;
     case 'no-disk':
       return 'a member must persist its votes: start the read replica with DATA_DIR';
     case 'name-taken':

@@ -40,14 +40,27 @@ function isChange(change: Fields): boolean {
 }
 
 function isResetRecord(value: unknown): boolean {
-  const { from, keySalt, requests, earlierSalts = [], round = 0 } = (value ?? {}) as Fields;
+  const {
+    from,
+    keySalt,
+    requests,
+    earlierSalts = [],
+    round = 0,
+    replayed = [],
+  } = (value ?? {}) as Fields;
   return (
     isSeq(from) &&
     isString(keySalt) &&
     isListOf(requests, isString) &&
     isListOf(earlierSalts, isSeqAndString) &&
-    isIntegerIn(round, 0, ROUNDS - 1)
+    isIntegerIn(round, 0, ROUNDS - 1) &&
+    isListOf(replayed, isReplayedRange)
   );
+}
+
+function isReplayedRange(value: unknown): boolean {
+  const { from, before, orderKey = '' } = (value ?? {}) as Fields;
+  return isSeq(from) && isSeq(before) && isString(orderKey);
 }
 
 /** @param hasValidSettings whether the settings are known to be valid */

@@ -333,3 +333,35 @@ describe('an elected master', () => {
     );
   });
 });
+
+describe("a worker's results", () => {
+  /** The log begins at seq 2. */
+  function setUpTrimmed() {
+    const { harness, master, place } = setUp();
+    place('x y');
+    harness.ack('s1', 2).ack('s2', 2);
+    master.requestTrim(2, NEVER, harness.now, () => {});
+    harness.tick(harness.now);
+    assert.equal(master.log.start, 2);
+    return { place, logId: master.logId as string };
+  }
+
+  it('are rejected by another log, once its master is confirmed', () => {
+    const { place } = setUp();
+    const inputs = { logId: 'other', replayedSeqs: [] };
+    assert.equal(place('a', { inputs }, false).outcome, 'unconfirmed');
+    assert.deepEqual(place('a b', { inputs }).results, ['0+1 input-expired', '1+1 input-expired']);
+  });
+
+  it('are rejected only if their own replayed input is trimmed', () => {
+    const { place, logId } = setUpTrimmed();
+    const { results } = place('a b c', { inputs: { logId, replayedSeqs: [1, 2, null] } });
+    assert.deepEqual(results, ['0+1 input-expired', '1+2 seq 3 w=1 acked']);
+  });
+
+  it('keep their own condition', () => {
+    const { place, logId } = setUpTrimmed();
+    const inputs = { logId, replayedSeqs: [2] };
+    assert.equal(place('a', { inputs, conditions: [unless('y')] }).outcome, 'conflict');
+  });
+});

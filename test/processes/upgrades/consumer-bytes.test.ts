@@ -44,11 +44,15 @@ async function recordFiles(t: TestContext, release?: OldRelease): Promise<string
   return files;
 }
 
-it('consumers.json has the bytes that c36a549a writes', { skip: missingHistory }, async (t) => {
+it('consumers.json has the bytes that c36a549a writes, and the range of a reset', {
+  skip: missingHistory,
+}, async (t) => {
   const released = await recordFiles(t, await OldRelease.of(t, 'c36a549a'));
   assert.deepEqual(
     released.map((file) => /consumers\/(\d)/.exec(file)?.[1]),
     [...'21222'],
   );
-  assert.deepEqual(await recordFiles(t), released);
+  const addRange = (file: string) =>
+    file.replace('"requests":?', '$&,"replayed":[{"from":2,"before":5}]');
+  assert.deepEqual(await recordFiles(t), released.map(addRange));
 });

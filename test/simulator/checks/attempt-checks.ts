@@ -17,7 +17,13 @@ import { nodesRequiredBy } from './oracle.ts';
 /** Rejections that concern one append, and not the others of its request. */
 const ABOUT_ONE_APPEND = ['conflict', 'idempotency-key-reused', 'content-too-large'];
 /** Rejections that a newer master may not share. */
-const ABOUT_THE_LOG = ['length-differs', 'precondition-failed', 'conflict', 'w-exceeds-cluster'];
+const ABOUT_THE_LOG = [
+  'length-differs',
+  'precondition-failed',
+  'conflict',
+  'input-expired',
+  'w-exceeds-cluster',
+];
 
 /** A leadership check would change the order of events in the seeds without workloads. */
 export function needsLeadershipCheck(world: World, node: Node): boolean {
@@ -93,11 +99,16 @@ export class AttemptChecks {
     }
   }
 
-  #checkCause({ texts, unless }: SentAppends, rejection: Rejection): void {
+  #checkCause({ texts, unless, delivery }: SentAppends, rejection: Rejection): void {
     const { id, node } = this.#machine;
     if (rejection.problem === 'conflict') {
       must('condition-holds', unless !== null, `${id}: a conflict without a condition`);
       this.#world.tags?.conflicted(this.#machine, unless, rejection);
+    }
+    if (rejection.problem === 'input-expired' && delivery?.logId === node.logId) {
+      const hasCause = delivery.id.seq < node.log.start && delivery.model.resetKeys.length > 0;
+      must('results-follow-inputs', hasCause, `${id}: '${texts[0]}' is dropped without a cause`);
+      this.#world.reached('replayed-result-dropped');
     }
     if (rejection.problem !== 'idempotency-key-reused') return;
     const isOther = textAt(node.log, rejection.seq) !== texts[0];
@@ -211,6 +222,7 @@ export class AttemptChecks {
       texts: isBulk ? texts.slice(at, at + count) : texts,
       isBulk,
       unless: plan.conditions[at] ?? null,
+      delivery: plan.delivery,
       operation,
       keyAt: (index) => keys[isBulk ? at + index : 0] ?? this.#generatedKey,
     };

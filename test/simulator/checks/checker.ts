@@ -12,6 +12,7 @@ import type {
 } from '../../../src/lib/core/protocol.ts';
 import type { Rejection } from '../../../src/lib/core/rejection.ts';
 import type { FrameResponse } from '../../../src/lib/core/secondary.ts';
+import type { Received } from '../clients/pull-server.ts';
 import type { Unless } from '../clients/tag-workload.ts';
 import { uncounted } from '../world/block-meter.ts';
 import type { Machine } from '../world/machine.ts';
@@ -44,6 +45,8 @@ export interface SentAppends {
   /** Whether each text is a separate append. */
   readonly isBulk: boolean;
   readonly unless: Unless | null;
+  /** The input, if the append is a worker's result. */
+  readonly delivery?: Received | undefined;
   readonly operation: Operation;
   keyAt(index: number): string | null;
 }

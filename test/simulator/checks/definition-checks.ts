@@ -77,7 +77,7 @@ export function nameKey({ keyRanges }: Model, seq: number): string {
   return `${keyRanges.findLast(({ from }) => from <= seq)?.name}${seq}`;
 }
 
-function includesChange(model: Model | null, change: Model): boolean {
+export function includesChange(model: Model | null, change: Model): boolean {
   return model !== null && (model === change || includesChange(model.previous, change));
 }
 

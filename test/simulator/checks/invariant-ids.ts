@@ -104,6 +104,8 @@ export const INVARIANTS = {
   'deleted-stays-deleted': 'a consumer does not return after its DELETE got 200 or 404',
   'acks-are-final':
     'an acknowledged message is not delivered again, unless nodes restarted and none that had the ack took part in a takeover',
+  'results-follow-inputs':
+    'a result reaches only the log of its input, and no replay or reset repeats it, even after a trim',
   'exactly-once-results':
     "the log has a worker's result for each acknowledged message, and keeps no two",
   'holds-are-kept':

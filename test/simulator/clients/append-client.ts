@@ -24,6 +24,7 @@ const FINAL = [
   'trimmed',
   'w-exceeds-cluster',
   'conflict',
+  'input-expired',
   'length-differs',
   'precondition-failed',
   'content-too-large',

@@ -1,5 +1,7 @@
 /** The options of a simulated append, beyond its messages, keys and write concern. */
+import type { ResultInputs } from '../../../src/lib/core/result-input.ts';
 import type { World } from '../world/world.ts';
+import type { Received } from './pull-server.ts';
 import type { Unless } from './tag-workload.ts';
 
 export interface AppendPlan {
@@ -7,6 +9,9 @@ export interface AppendPlan {
   readonly conditions: readonly (Unless | null)[];
   readonly expectedLength: number | null;
   readonly isPreconditionMet: boolean | null;
+  /** For a worker's result: its input, and what the master learns of it. */
+  readonly delivery?: Received;
+  readonly inputs?: ResultInputs;
   /** The master's limit varies by request, so that some of the short texts exceed it. */
   readonly messageBytesMax: number;
 }

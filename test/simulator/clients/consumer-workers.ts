@@ -23,11 +23,13 @@ import { DelayChecks } from '../checks/delay-checks.ts';
 import { DeliveryChecks } from '../checks/delivery-checks.ts';
 import type { Operation } from '../checks/linearizer.ts';
 import { ReplayChecks } from '../checks/replay-checks.ts';
+import { ResultChecks } from '../checks/result-checks.ts';
 import { findFailoverKind } from '../faults/consumer-failovers.ts';
 import { findConsumer } from '../world/find-consumer.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { AppendClient } from './append-client.ts';
+import { PLAIN } from './append-plan.ts';
 import { ConsumerController } from './consumer-controller.ts';
 import { runOperator } from './consumer-operator.ts';
 import { ConsumerRepairer } from './consumer-repairer.ts';
@@ -74,6 +76,7 @@ export class ConsumerWorkload {
   readonly deliveryChecks: DeliveryChecks;
   readonly replayChecks: ReplayChecks;
   readonly turnWork: number;
+  readonly #resultChecks: ResultChecks;
   /** By result text: the operation of its first append. Later appends of that text are retries. */
   readonly #operations = new Map<string, Operation>();
   #ids = 0;
@@ -91,6 +94,7 @@ export class ConsumerWorkload {
     this.checks = new ConsumerChecks(world, this.definitions);
     this.deliveryChecks = new DeliveryChecks(world, this.definitions);
     this.replayChecks = new ReplayChecks(world, this.definitions, this.delayChecks);
+    this.#resultChecks = new ResultChecks(world);
     this.turnWork = TURN_WORKS[seed % TURN_WORKS.length] as number;
     const { choices } = this;
     const hasOperator = findFailoverKind(seed) === 'deletion';
@@ -125,7 +129,7 @@ export class ConsumerWorkload {
 
   /** The model must come first, because the other checks read it. */
   get observers(): readonly Observer[] {
-    return [this.definitions, this.checks, this.deliveryChecks];
+    return [this.definitions, this.checks, this.deliveryChecks, this.#resultChecks];
   }
 
   /** Generates the settings `delayMs` and `retryMs`. A master rejects a delay that retention would overtake. */
@@ -182,12 +186,15 @@ export class ConsumerWorkload {
     return `c${this.#ids}-`;
   }
 
-  appendResult({ model, id, message, idempotencyKey }: Received): AppendClient {
+  appendResult(delivery: Received): AppendClient {
+    const { model, id, message, idempotencyKey, logId, isReplayed } = delivery;
     const { world } = this;
     const text = resultText(model, id.seq, message);
     const operation = this.#operations.get(text) ?? world.linearizer.begin();
     this.#operations.set(text, operation);
-    const client = new AppendClient(world, [text], [idempotencyKey], 'majority', operation);
+    const inputs = { logId, replayedSeqs: isReplayed ? [id.seq] : [] };
+    const extras = { plan: { ...PLAIN, delivery, inputs } };
+    const client = new AppendClient(world, [text], [idempotencyKey], 'majority', operation, extras);
     world.clients.push(client);
     return client;
   }

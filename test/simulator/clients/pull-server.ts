@@ -17,6 +17,7 @@ import {
   type PullRequest,
   type PullWait,
 } from '../../../src/lib/consumers/pull.ts';
+import { isInReplayedRange } from '../../../src/lib/consumers/replayed-ranges.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
 import type { Rejection } from '../../../src/lib/core/rejection.ts';
 import type { PullRecord } from '../checks/consumer-checks.ts';
@@ -40,6 +41,8 @@ export interface Received {
   readonly steps: number;
   readonly message: string;
   readonly idempotencyKey: string;
+  readonly logId: string;
+  readonly isReplayed: boolean;
 }
 
 /** The connection of one pull. */
@@ -111,6 +114,8 @@ export class PullServer {
       steps: delayChecks.steps,
       message: textAt(log, id.seq),
       idempotencyKey,
+      logId: this.#master.logId as string,
+      isReplayed: isInReplayedRange(state, log, id.seq),
     };
     this.#messages.push(received);
     uncounted(() => {

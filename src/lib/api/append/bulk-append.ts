@@ -10,7 +10,9 @@ import type { Origin } from '../../http/trace.ts';
 import type { BulkBody } from '../../wire/append-body.ts';
 import type { AppendResult } from '../../wire/append-result.ts';
 import { AFTER_KEY } from '../../wire/bulk-request.ts';
+import type { ResultOf } from '../../wire/result-of.ts';
 import type { Unless } from '../../wire/tags.ts';
+import { parseResultOf } from './result-inputs.ts';
 
 export interface AppendOptions {
   readonly defaultW: WriteConcern;
@@ -29,6 +31,8 @@ export interface AppendHeaders {
   readonly preference: WaitPreference | null;
   /** The key of an append that the log must already have. */
   readonly afterKey: string | null;
+  /** Null unless the appends are results of a worker. */
+  readonly resultOf: ResultOf | null;
 }
 
 export interface BulkAppend {
@@ -68,10 +72,12 @@ export interface ResultSink {
 /** Throws a 400 if a header is invalid. */
 export function parseAppendHeaders(raw: AppendHeaders['raw']): AppendHeaders {
   const preference = parsePrefer(raw.prefer);
-  if (raw[AFTER_KEY] === undefined) return { raw, preference, afterKey: null };
+  const resultOf = parseResultOf(raw.prefer);
+  if (raw[AFTER_KEY] === undefined) return { raw, preference, afterKey: null, resultOf };
   const value = `${raw[AFTER_KEY]}`;
   const afterKey = value.startsWith('"') ? unquote(value) : value;
-  if (afterKey !== null && isIdempotencyKey(afterKey)) return { raw, preference, afterKey };
+  if (afterKey !== null && isIdempotencyKey(afterKey))
+    return { raw, preference, afterKey, resultOf };
   throw new HttpProblem('bad-idempotency-key', 'Log-After-Key must be a single idempotency key');
 }
 

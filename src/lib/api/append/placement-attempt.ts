@@ -9,6 +9,7 @@ import type { ForwardCoalescer } from '../forward/forward-coalescer.ts';
 import type { NodePort } from '../ports.ts';
 import { buildLogEtags } from '../read/etag.ts';
 import type { AppendOptions, BulkAppend, ResultSink } from './bulk-append.ts';
+import { resolveInputs } from './result-inputs.ts';
 import { ResultEncoder } from './results.ts';
 
 /** The `AppendPipeline`, as its attempts see it. */
@@ -80,11 +81,13 @@ export abstract class PlacementAttempt extends QueuedAppend {
       encoder.unmetPrecondition = unmetCondition(bulk.context.req, buildLogEtags(port.core));
       isPreconditionMet = encoder.unmetPrecondition === null;
     }
+    const { resultOf } = bulk.headers;
     const request = {
       messages,
       keys,
       afterKey,
       conditions,
+      inputs: resultOf === null ? undefined : resolveInputs(resultOf, keys),
       w: bulk.w ?? options.defaultW,
       expectedLength: bulk.expectedLength,
       isPreconditionMet,

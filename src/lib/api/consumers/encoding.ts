@@ -5,6 +5,7 @@ import { deriveIdempotencyKey, deriveIdPrefix } from '../../consumers/idempotenc
 import { findKeyTag } from '../../consumers/key-filter.ts';
 import type { Pending } from '../../consumers/pending.ts';
 import type { PullReport } from '../../consumers/pull.ts';
+import { isInReplayedRange } from '../../consumers/replayed-ranges.ts';
 import type { ConsumerState } from '../../consumers/state.ts';
 import { TOO_MANY_DEAD } from '../../consumers/warnings.ts';
 import type { Log } from '../../core/log/log.ts';
@@ -48,14 +49,11 @@ export function addPulled(
   source: Source,
   delivery: Delivery,
 ): void {
-  addDelivery(
-    writer,
-    separator,
-    source,
-    formatId(delivery),
-    delivery,
-    delivery.timedOut ? ',"timedOut":true' : '',
-  );
+  const timedOut = delivery.timedOut ? ',"timedOut":true' : '';
+  const replayed = isInReplayedRange(source.state, source.log, delivery.seq)
+    ? ',"replayed":true'
+    : '';
+  addDelivery(writer, separator, source, formatId(delivery), delivery, timedOut + replayed);
 }
 
 /** Adds a pending message to a list. If this node lags or has damage, it lacks the fields of its entry. */

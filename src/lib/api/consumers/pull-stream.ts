@@ -126,7 +126,8 @@ class LineOutput implements PullOutput {
     const isTooLarge = this.#isTooLarge;
     const messages = isTooLarge ? '' : this.#messages;
     const rest = formatReport(isTooLarge ? { ...report, skipped: 0 } : report);
-    const headers = JSON.stringify(buildStreamOffer(this.#bytes, !isTooLarge));
+    const offer = buildStreamOffer(this.#bytes, !isTooLarge);
+    const headers = JSON.stringify([...offer, ...this.#context.logHeaders()]);
     this.#send(
       `"headers":${headers},"body":{"messages":[${messages}${rest}`,
       isTooLarge ? [] : this.#deliveries,

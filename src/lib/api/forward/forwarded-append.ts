@@ -14,6 +14,7 @@ import { discardConnection } from '../../replication/peer-fetch.ts';
 import { isDown } from '../../replication/unreachable.ts';
 import { bodyForOffset, parseProblemName } from '../../wire/append-result.ts';
 import { AFTER_KEY, type BulkRequest, NDJSON } from '../../wire/bulk-request.ts';
+import { formatResultOf } from '../../wire/result-of.ts';
 import {
   type BulkAppend,
   type LocalResult,
@@ -222,11 +223,13 @@ export class ForwardedAppend implements Forwardable {
 
   #buildRequest(bulk: BulkAppend, waitMs: number | null): BulkRequest {
     const { messages, keys, isBatch, w, expectedLength, hasPreconditions, origin } = bulk;
-    const { raw, afterKey, preference } = bulk.headers;
+    const { raw, afterKey, preference, resultOf } = bulk.headers;
     const headers: Record<string, string> = {};
     // A deadline is rounded up to 0.1 s, so that appends with the same `Prefer` can be coalesced.
     const stepMs = preference === null ? 1 : 100;
-    if (waitMs !== null) headers.prefer = `wait=${(Math.ceil(waitMs / stepMs) * stepMs) / 1000}`;
+    const preferences = resultOf === null ? [] : [formatResultOf(resultOf)];
+    if (waitMs !== null) preferences.push(`wait=${(Math.ceil(waitMs / stepMs) * stepMs) / 1000}`);
+    if (preferences.length > 0) headers.prefer = preferences.join(', ');
     if (afterKey !== null) headers[AFTER_KEY] = quote(afterKey);
     if (origin.trace !== null) headers.traceparent = origin.trace.parent;
     if (raw['x-request-id'] !== undefined) headers['x-request-id'] = origin.requestId;
