@@ -4,6 +4,7 @@
  * `AbortSignal.any` over an `AbortSignal.timeout` may be garbage-collected before it fires. It also
  * does not rely on `fetch` to notice an abort.
  */
+import { EVENTS } from './builtins.ts';
 import { DeadlineError } from './errors.ts';
 
 /** Shared, because creating an Error captures a stack trace. */
@@ -12,9 +13,6 @@ const CLOSED = new Error('the operation was cancelled');
 const DELAY_MS_MAX = 2 ** 31 - 1;
 /** A timer that fires later than this shows that the event loop was blocked. */
 const TIMER_LATENESS_MS_MAX = 250;
-
-/** Loaded at run time, because a static import would break the client in browsers. */
-const EVENTS = globalThis.process?.getBuiltinModule?.('node:events');
 
 /**
  * Listens to a signal that any number of calls may share. By default, Node warns above ten

@@ -5,15 +5,13 @@
  */
 import type { AsyncResource } from 'node:async_hooks';
 import { BATCH_MESSAGES_MAX } from '../../wire/limits.ts';
+import { ASYNC_HOOKS } from '../builtins.ts';
 import { listenTo } from '../cancel-scope.ts';
 import { type AppendOptions, requireKey, requireMessages, requireWaitMs } from '../options.ts';
 import type { Receipt, WriteConcern } from '../responses.ts';
 import { copyTags, copyUnless, type TagLists, type Unless } from '../tags.ts';
 import { utf8Length } from './bulk-sender.ts';
 import { newKey } from './idempotency-key.ts';
-
-/** Loaded at run time, because a static import would break the client in browsers. */
-const ASYNC_HOOKS = globalThis.process?.getBuiltinModule?.('node:async_hooks');
 
 /** The bytes of JSON around a message and its key. */
 const OVERHEAD_BYTES = 4;
