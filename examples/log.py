@@ -371,6 +371,7 @@ NODE_TIMEOUT_S_MIN = 0.5
 STOP_GRACE_S: float = 5
 # A recurring warning is emitted at most this often, in seconds.
 WARNING_INTERVAL_S: float = 10
+LIMIT_WARNING_INTERVAL_S = 60  # A limit that stops the consumer may last for days.
 # A worker fails when this many of its handlers have timed out and are still running.
 ABANDONED_MAX = 100
 # The length of a nack's error, and of each cause or frame in it, in UTF-16 code units.
@@ -1376,7 +1377,7 @@ class _Worker:
             if age_s > min(self.ack_timeout_s / 3, 2 * POLL_S) and not self._extend(entry):
                 self.due = {}
             elif not self.is_stopping():
-                self._handle(entry)
+                copy_context().run(self._handle, entry)  # The context variables of one handler must not reach the next.
         if self.gate.owner is self:
             self._settle()
             self.gate.reopen(self)
@@ -1603,6 +1604,9 @@ class _Worker:
             self._warn(f"retention removed {response['skipped']} unprocessed messages")
         if response.get("stopped") and not had_stopped:
             self._warn(response["stopped"])
+        if response.get("warning"):
+            with suppress(Warning):  # Under `-W error`, the worker would end.
+                self._warn_throttled("limit", response["warning"], LIMIT_WARNING_INTERVAL_S)
         # After a reset, earlier deliveries are expired too, but their acks were not late.
         if set(sent.get("ack", ())) & (set(response["expired"]) - set(response.get("superseded", ()))):
             if self.was_replaced or self._is_in_time():
@@ -1613,8 +1617,8 @@ class _Worker:
                 text = "a message was acknowledged after the ack timeout, and may be processed twice"
                 self._warn_throttled("expired", text)
 
-    def _warn_throttled(self, kind: str, text: str) -> None:
-        if time.monotonic() >= self.warned_at.get(kind, float("-inf")) + WARNING_INTERVAL_S:
+    def _warn_throttled(self, kind: str, text: str, interval_s: float = WARNING_INTERVAL_S) -> None:
+        if time.monotonic() >= self.warned_at.get(kind, float("-inf")) + interval_s:
             self.warned_at[kind] = time.monotonic()
             self._warn(text)
 

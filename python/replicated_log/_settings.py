@@ -36,6 +36,7 @@ NODE_TIMEOUT_S_MIN = 0.5
 STOP_GRACE_S: float = 5
 # A recurring warning is emitted at most this often, in seconds.
 WARNING_INTERVAL_S: float = 10
+LIMIT_WARNING_INTERVAL_S = 60  # A limit that stops the consumer may last for days.
 # A worker fails when this many of its handlers have timed out and are still running.
 ABANDONED_MAX = 100
 # The length of a nack's error, and of each cause or frame in it, in UTF-16 code units.

@@ -10,6 +10,7 @@ import threading
 import time
 from collections.abc import Iterable
 from contextlib import suppress
+from contextvars import copy_context
 from typing import TYPE_CHECKING, Any
 from urllib.error import HTTPError
 
@@ -24,6 +25,7 @@ from ._retries import _Attempts
 from ._runner import _Runner
 from ._settings import (
     FATAL_STATUSES,
+    LIMIT_WARNING_INTERVAL_S,
     FIRST_REFRESH_S,
     JSON,
     NODE_TIMEOUT_S_MIN,
@@ -173,7 +175,7 @@ class _Worker:
             if age_s > min(self.ack_timeout_s / 3, 2 * POLL_S) and not self._extend(entry):
                 self.due = {}
             elif not self.is_stopping():
-                self._handle(entry)
+                copy_context().run(self._handle, entry)  # The context variables of one handler must not reach the next.
         if self.gate.owner is self:
             self._settle()
             self.gate.reopen(self)
@@ -400,6 +402,9 @@ class _Worker:
             self._warn(f"retention removed {response['skipped']} unprocessed messages")
         if response.get("stopped") and not had_stopped:
             self._warn(response["stopped"])
+        if response.get("warning"):
+            with suppress(Warning):  # Under `-W error`, the worker would end.
+                self._warn_throttled("limit", response["warning"], LIMIT_WARNING_INTERVAL_S)
         # After a reset, earlier deliveries are expired too, but their acks were not late.
         if set(sent.get("ack", ())) & (set(response["expired"]) - set(response.get("superseded", ()))):
             if self.was_replaced or self._is_in_time():
@@ -410,8 +415,8 @@ class _Worker:
                 text = "a message was acknowledged after the ack timeout, and may be processed twice"
                 self._warn_throttled("expired", text)
 
-    def _warn_throttled(self, kind: str, text: str) -> None:
-        if time.monotonic() >= self.warned_at.get(kind, float("-inf")) + WARNING_INTERVAL_S:
+    def _warn_throttled(self, kind: str, text: str, interval_s: float = WARNING_INTERVAL_S) -> None:
+        if time.monotonic() >= self.warned_at.get(kind, float("-inf")) + interval_s:
             self.warned_at[kind] = time.monotonic()
             self._warn(text)
 

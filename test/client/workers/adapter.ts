@@ -15,6 +15,7 @@ export type WorkerKind = 'typescript' | 'python' | 'command';
  * | `snooze MS` | snoozes for that many ms |
  * | `crash` | sends SIGKILL to the worker's process |
  * | `suspend` | sends SIGSTOP to the worker's process, and succeeds once that is resumed |
+ * | `late-result` | waits for the file `<notes>.go`, and then returns or appends a result with the tag `result` |
  * | `exit` | calls `process.exit(3)` or `sys.exit(3)`, or exits with 127 |
  * | `hang` | never returns, and ignores its cancellation |
  * | `return-entry` | returns its argument |
@@ -30,6 +31,7 @@ export type Behaviour =
   | `snooze ${number}`
   | 'crash'
   | 'suspend'
+  | 'late-result'
   | 'exit'
   | 'hang'
   | 'return-entry'

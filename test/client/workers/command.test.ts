@@ -1,10 +1,11 @@
 /** Runs the shared scenarios with `replicated-log consume` and a shell script. */
 import { runCommand } from '../../support/command.ts';
+import { programOf } from '../../support/runtime.ts';
 import type { WorkerSettings } from './adapter.ts';
 import { JOBS } from './fixture.ts';
 import { runScenarios } from './runner.ts';
 
-/** `$0` is the notes file. A script that hangs ends with its worker, which the test kills. */
+/** `$0` is the notes file, and `$@` the command. A script that hangs ends with its worker, which the test kills. */
 const SCRIPT = `echo $REPLICATED_LOG_SEQ >>"$0"
 message=$(cat)
 case $message in
@@ -13,6 +14,9 @@ case $message in
   fail*) exit 3 ;;
   crash) kill -KILL $PPID ;;
   suspend) kill -STOP $PPID ;;
+  late-result)
+    until [ -e "$0.go" ]; do kill -0 $PPID || exit; sleep 0.05; done
+    "$@" append --key "$REPLICATED_LOG_IDEMPOTENCY_KEY" --tags result done ;;
   exit) exit 127 ;;
   hang) trap '' TERM; while kill -0 $PPID 2>/dev/null; do sleep 0.1; done ;;
 esac`;
@@ -42,6 +46,16 @@ runScenarios({
     runCommand(
       t,
       [{ url }],
-      ['consume', JOBS, ...formatFlags(settings), '--', 'sh', '-c', SCRIPT, notes],
+      [
+        'consume',
+        JOBS,
+        ...formatFlags(settings),
+        '--',
+        'sh',
+        '-c',
+        SCRIPT,
+        notes,
+        ...programOf('cli').command,
+      ],
     ),
 });

@@ -1,12 +1,13 @@
 /** The master, the workers and the observations of one scenario. */
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import type { ConsumerInfo, ReplicatedLogClient } from '../../../src/client.ts';
 import type { CommandRun } from '../../support/command.ts';
 import { newDirectory } from '../../support/directory.ts';
+import type { RunningNode } from '../../support/nodes/local.ts';
 import { NEVER_MS } from '../../support/time.ts';
 import { waitFor } from '../../support/wait.ts';
 import { clientOf } from '../support.ts';
@@ -19,16 +20,23 @@ export const JOB_TAG = 'job';
 
 export class Fixture {
   readonly t: TestContext;
+  readonly master: RunningNode;
   readonly url: string;
   readonly client: ReplicatedLogClient;
   readonly #adapter: Adapter;
   readonly #settings: WorkerSettings;
   readonly #notes: string;
 
-  constructor(t: TestContext, adapter: Adapter, url: string, settings: WorkerSettings = {}) {
+  constructor(
+    t: TestContext,
+    adapter: Adapter,
+    master: RunningNode,
+    settings: WorkerSettings = {},
+  ) {
     this.t = t;
-    this.url = url;
-    this.client = clientOf([{ url }], { signal: t.signal, onRetry: () => {} });
+    this.master = master;
+    this.url = master.url;
+    this.client = clientOf([master], { signal: t.signal, onRetry: () => {} });
     this.#adapter = adapter;
     this.#settings = { ackTimeoutMs: NEVER_MS, ...settings };
     this.#notes = join(newDirectory(t), 'notes');
@@ -42,6 +50,15 @@ export class Fixture {
 
   async append(messages: readonly Behaviour[]): Promise<void> {
     if (messages.length > 0) await this.client.append(messages, { tags: [JOB_TAG] });
+  }
+
+  /** Lets the handlers of `late-result` finish, until `holdResults`. */
+  allowResults(): void {
+    writeFileSync(`${this.#notes}.go`, '');
+  }
+
+  holdResults(): void {
+    rmSync(`${this.#notes}.go`);
   }
 
   /** Starts a worker with the scenario's settings and these. */

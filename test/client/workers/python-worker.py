@@ -5,6 +5,7 @@ import os
 import signal
 import sys
 import threading
+import time
 
 from log import Log, PermanentError, Snooze
 
@@ -29,6 +30,10 @@ def handle(entry: dict) -> object:
         os.kill(os.getpid(), signal.SIGKILL)
     if message == "suspend":
         os.kill(os.getpid(), signal.SIGSTOP)
+    if message == "late-result":
+        while not os.path.exists(f"{notes}.go"):
+            time.sleep(0.01)
+        return {"message": "done", "tags": ["result"]}
     if message == "exit":
         sys.exit(3)
     if message == "hang":

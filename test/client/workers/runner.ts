@@ -5,14 +5,20 @@ import type { Adapter } from './adapter.ts';
 import { DELAY_SCENARIOS } from './delay-scenarios.ts';
 import { Fixture } from './fixture.ts';
 import { RESET_SCENARIOS } from './reset-scenarios.ts';
+import { RESULT_SCENARIOS } from './result-scenarios.ts';
 import { SCENARIOS } from './scenarios.ts';
 
 export function runScenarios(adapter: Adapter): void {
   describe(`a ${adapter.kind} worker`, () => {
-    for (const scenario of [...SCENARIOS, ...DELAY_SCENARIOS, ...RESET_SCENARIOS]) {
+    for (const scenario of [
+      ...SCENARIOS,
+      ...DELAY_SCENARIOS,
+      ...RESET_SCENARIOS,
+      ...RESULT_SCENARIOS,
+    ]) {
       it(scenario.name, { skip: scenario.except?.[adapter.kind] ?? false }, async (t) => {
         const master = await startMaster(t, [], scenario.master);
-        const fixture = new Fixture(t, adapter, master.url, scenario.settings);
+        const fixture = new Fixture(t, adapter, master, scenario.settings);
         await fixture.append(scenario.messages);
         await scenario.run(fixture);
       });

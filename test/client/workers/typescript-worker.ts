@@ -1,8 +1,14 @@
 /** The TypeScript worker of the scenarios. Arguments: the master's URL, the settings as JSON, the notes file. */
-import { appendFileSync } from 'node:fs';
+import { appendFileSync, existsSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type Delivery, PermanentError, ReplicatedLogClient, Snooze } from '../../../src/client.ts';
 
 const [url, settings, notes] = process.argv.slice(2) as [string, string, string];
+
+async function returnLate() {
+  while (!existsSync(`${notes}.go`)) await sleep(10);
+  return { message: 'done', tags: ['result'] };
+}
 
 function handle(entry: Delivery) {
   const { seq, message } = entry;
@@ -14,6 +20,7 @@ function handle(entry: Delivery) {
   if (message.startsWith('snooze ')) throw new Snooze(Number(message.slice('snooze '.length)));
   if (message === 'crash') process.kill(process.pid, 'SIGKILL');
   if (message === 'suspend') process.kill(process.pid, 'SIGSTOP');
+  if (message === 'late-result') return returnLate();
   if (message === 'exit') process.exit(3);
   if (message === 'hang') return new Promise(() => {});
   if (message === 'return-entry') return entry;

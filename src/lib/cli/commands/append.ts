@@ -9,6 +9,7 @@ import { Appender } from '../appender.ts';
 import { readInputLines, splitIntoBatches } from '../batches.ts';
 import { createClient, NODES, suggestDemo, TOKEN_NOTE } from '../cluster.ts';
 import type { Call, Command } from '../command.ts';
+import { markInheritedResult } from '../consume/result-variables.ts';
 import { CommandError, EXIT, note, reportError, UsageError } from '../errors.ts';
 import { isFile, partsOfInput } from '../input.ts';
 import { Output, StatusLine } from '../output.ts';
@@ -78,6 +79,7 @@ ${TOKEN_NOTE}`,
       backoffMaxMs: BACKOFF_MS_MAX,
       onRetry: (retry) => appender.checkRetry(retry),
     });
+    markInheritedResult();
     const appender = new Appender(client, status, { w, waitMs, key, expectedLength, ...terms });
     const input = selectInput(call, interrupt.signal);
     process.once('SIGINT', () => {

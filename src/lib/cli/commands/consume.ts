@@ -1,6 +1,7 @@
 /** `replicated-log consume`: a worker that runs a program for each message of a consumer. */
 
 import type { ConsumeOptions, ReplicatedLogClient } from '../../../client.ts';
+import { ON_START } from '../../client/consume/handler-run.ts';
 import { expiredText, failedText, skippedText } from '../../client/consume/reports.ts';
 import type { Delivery, HandlerContext } from '../../client/consume/types.ts';
 import { DELAY_MS_MAX, NACK_DELAY_MS_MAX } from '../../consumers/limits.ts';
@@ -10,6 +11,7 @@ import { printableJson } from '../../runtime/logging/printable.ts';
 import { supportNohup } from '../../runtime/process/signals.ts';
 import { createClient, NODES, TOKEN_NOTE } from '../cluster.ts';
 import type { Call, Command } from '../command.ts';
+import { buildResultVariables } from '../consume/result-variables.ts';
 import { Runner } from '../consume/runner.ts';
 import { handleStopSignals } from '../consume/stop-signals.ts';
 import { formatDuration } from '../duration.ts';
@@ -101,10 +103,15 @@ ${TOKEN_NOTE}`,
     process.stderr.on('error', (error: NodeJS.ErrnoException) => {
       if (error.code === 'EPIPE') runner.stopForBrokenPipe();
     });
+    let variables = {};
+    const onStart = (preferences: string | null) => {
+      variables = buildResultVariables(preferences, client.nodes);
+    };
     // Only a worker with a time limit gets a signal for its handler.
     const run = (entry: Delivery, context?: HandlerContext) =>
-      runner.run(entry, context?.signal ?? null);
-    await client.consume(name, { ...options, signal: runner.signal }, run);
+      runner.run(entry, context?.signal ?? null, variables);
+    const workerOptions = { ...options, signal: runner.signal, [ON_START]: onStart };
+    await client.consume(name, workerOptions, run);
     await retryBlameless(client, name, runner.blamelessSeqs, report);
     if (runner.startError !== null) throw runner.startError;
     return runner.isPipeBroken ? EXIT.brokenPipe : EXIT.done;

@@ -90,9 +90,10 @@ export class Runner {
   /**
    * Resolves if the program exits with 0, and has written no outcome.
    * @param timeout kills the program
+   * @param variables further environment variables of the program
    */
-  async run(entry: Delivery, timeout: AbortSignal | null): Promise<void> {
-    const { outcome, ...exit } = await this.#spawn(entry, timeout).catch(
+  async run(entry: Delivery, timeout: AbortSignal | null, variables = {}): Promise<void> {
+    const { outcome, ...exit } = await this.#spawn(entry, timeout, variables).catch(
       (error: NodeJS.ErrnoException) => {
         if (error.code === 'ENOENT')
           this.#stopNotStarted('it or its interpreter was not found', EXIT.notFound);
@@ -110,10 +111,11 @@ export class Runner {
     throw removeStack(new Error(describeExit(exit)));
   }
 
-  async #spawn(entry: Delivery, timeout: AbortSignal | null): Promise<Run> {
+  async #spawn(entry: Delivery, timeout: AbortSignal | null, variables: object): Promise<Run> {
     const outcomePath = chooseOutcomePath();
     const env = {
       ...process.env,
+      ...variables,
       REPLICATED_LOG_CONSUMER: this.#name,
       REPLICATED_LOG_SEQ: String(entry.seq),
       REPLICATED_LOG_TIME: entry.time ?? '',

@@ -36,6 +36,7 @@ export function canShareGroup(previous: PendingAppend, next: PendingAppend): boo
   // An older node rejects a whole line if any append in it has tags. The untagged appends of that
   // line would then be overtaken by later lines.
   if (usesTags(previous) !== usesTags(next)) return false;
+  if (previous.resultOf !== next.resultOf) return false;
   return previous.w === next.w && !previous.isBatch && !next.isBatch;
 }
 
@@ -69,8 +70,8 @@ export function buildRequest(
   { appends, waitMs }: AppendGroup,
   afterKey: string | null,
 ): BulkRequest {
-  const { isBatch, w, expectedLength, isSingleOnly } = appends[0] as PendingAppend;
-  const prefer = formatPrefer(waitMs);
+  const { isBatch, w, expectedLength, isSingleOnly, resultOf } = appends[0] as PendingAppend;
+  const prefer = formatPrefer(waitMs) + (resultOf === undefined ? '' : `, ${resultOf}`);
   const hasTags = appends.some(({ tags }) => tags !== undefined);
   const hasUnless = appends.some(({ unless }) => unless !== undefined);
   return {

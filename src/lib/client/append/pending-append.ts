@@ -12,6 +12,7 @@ import type { Receipt, WriteConcern } from '../responses.ts';
 import { copyTags, copyUnless, type TagLists, type Unless } from '../tags.ts';
 import { utf8Length } from './bulk-sender.ts';
 import { newKey } from './idempotency-key.ts';
+import { findResultPreferences } from './result-marks.ts';
 
 /** The bytes of JSON around a message and its key. */
 const OVERHEAD_BYTES = 4;
@@ -25,6 +26,7 @@ const WAIT_RESTARTS_MAX = 3;
 
 /** The part of the append queue that a pending append uses. */
 export interface AppendOwner {
+  readonly nodes: { readonly urls: readonly string[] };
   /** Whether the client has an `onRetry`, which runs in the async context of a call. */
   readonly needsContext: boolean;
   /** Identifies the synchronous code that is running now. */
@@ -50,6 +52,8 @@ export class PendingAppend {
   /** One list for all its messages, or one for each; undefined for none. */
   readonly tags: TagLists | undefined;
   readonly unless: Unless | undefined;
+  /** What a worker's result adds to `Prefer`; undefined for other appends. */
+  readonly resultOf: string | undefined;
   /**
    * Whether the append must be sent alone, because a node would reject a whole bulk request that
    * contains it. That applies if it has `expectedLength`, is invalid, or has tags that an older
@@ -109,6 +113,7 @@ export class PendingAppend {
     this.isBatch = typeof messages !== 'string';
     this.json = this.isBatch ? JSON.stringify(messages).slice(1, -1) : JSON.stringify(messages);
     this.key = key ?? newKey();
+    this.resultOf = key === undefined ? undefined : findResultPreferences(key, owner.nodes.urls);
     this.isSingleOnly = expectedLength !== undefined || !isValid(messages, w);
     // A value that JSON cannot encode, such as a BigInt, must throw here. Otherwise it would fail
     // every request behind this append.

@@ -1,14 +1,18 @@
 /** One run of a handler for one delivery, from its start until its settlement is in the outbox. */
+import { formatResultOf } from '../../wire/result-of.ts';
 import type { CancelScope } from '../cancel-scope.ts';
+import { type AsyncContext, captureContext, runInCopy } from './async-context.ts';
 import { readProperty } from './error-text.ts';
 import { findOutcome, isHandlerError, replaceClass } from './handler-errors.ts';
 import type { Outbox } from './outbox.ts';
+import type { Fetched } from './queue.ts';
 import type { Reports } from './reports.ts';
 import {
   appendResult,
   describeIgnoredWork,
   type Input,
   isFatal,
+  isInputExpired,
   isInvalidResult,
   isResult,
   isRetaggedInput,
@@ -21,10 +25,19 @@ import type { AbortableHandler, ConsumerInfo, Delivery, Handler, Result } from '
 /** If handlers have no time limit, a stopping worker aborts the signals of its handlers after this long, in ms. */
 const STOP_GRACE_MS = 5000;
 
+/** The option of the command's worker, whose programs append their results themselves. */
+export const ON_START = Symbol('onStart');
+
+/** Called just before each handler, with the preferences that its result needs. */
+export type OnStart = (preferences: string | null) => void;
+
 /** The worker, as its attempts see it. */
 export interface HandlerHost {
   readonly handler: AbortableHandler;
   readonly handlerTimeoutMs: number | undefined;
+  readonly onStart: OnStart | undefined;
+  /** The async context of the call of `consume`. */
+  readonly context: AsyncContext;
   readonly log: ResultLog;
   readonly outbox: Outbox;
   readonly reports: Reports;
@@ -45,29 +58,46 @@ export class HandlerRun {
   readonly #host: HandlerHost;
   readonly #entry: Delivery;
   readonly #input: Input;
+  readonly #logId: string | null;
+  readonly #isReplayed: boolean;
+  /** The context that the handler has entered, for the append of its result and for the callbacks. */
+  #context: AsyncContext;
   /** Created lazily, because it costs more than a fast handler. */
   #controller: AbortController | undefined;
   /** When the ack timeout began; Infinity once the delivery has expired. */
   #extendedAt: number;
   #hasWarned = false;
 
-  constructor(host: HandlerHost, entry: Delivery, deliveredAt: number, now: number) {
+  constructor(host: HandlerHost, entry: Delivery, { deliveredAt, logId }: Fetched, now: number) {
     this.id = entry.id;
     this.#host = host;
     this.#entry = entry;
     const { message, tags = [], idempotencyKey } = entry;
     this.#input = { message, tags: [...tags], idempotencyKey };
+    this.#logId = logId;
+    this.#isReplayed = entry.replayed === true;
+    this.#context = host.context;
     this.#extendedAt = deliveredAt;
     this.startedAt = now;
+  }
+
+  /** Calls the handler in an async context of its own. */
+  callHandler(): ReturnType<Handler> {
+    return runInCopy(this.#host.context, () => {
+      const value = this.#call();
+      this.#context = captureContext();
+      return value;
+    });
   }
 
   /**
    * Turns a synchronous throw into a rejection, so that the caller always yields. Otherwise a worker
    * could fail its whole queue in one step.
    */
-  callHandler(): ReturnType<Handler> {
-    const { handler, handlerTimeoutMs } = this.#host;
+  #call(): ReturnType<Handler> {
+    const { handler, handlerTimeoutMs, onStart } = this.#host;
     try {
+      onStart?.(this.#formatPreferences());
       // The handler of an older program may have an optional second parameter for another purpose.
       if (handlerTimeoutMs === undefined) return (handler as Handler)(this.#entry);
       const getController = () => this.#getController();
@@ -92,7 +122,8 @@ export class HandlerRun {
     if (isHandlerError(value)) throw value;
     const ignored = describeIgnoredWork(value);
     if (ignored !== null) this.#report(() => reports.ignoredWork(this.#entry, ignored));
-    if (isResult(value)) return this.#appendAndSettle(value, info);
+    if (isResult(value))
+      return this.#context.runInAsyncScope(() => this.#appendAndSettle(value, info));
     outbox.ack.push(this.id);
     return null;
   }
@@ -152,13 +183,18 @@ export class HandlerRun {
     return this.#controller;
   }
 
+  #formatPreferences(): string | null {
+    const logId = this.#logId;
+    return logId === null ? null : formatResultOf({ logId, isReplayed: this.#isReplayed });
+  }
+
   async #appendAndSettle(result: Result, info: ConsumerInfo): Promise<void> {
     const isDone = await this.#append(result, info);
     const { outbox } = this.#host;
     (isDone ? outbox.ack : outbox.release).push(this.id);
   }
 
-  /** Returns false if no result can be appended, which stops the worker. */
+  /** Returns false if the result is dropped, or if no result can be appended, which stops the worker. */
   async #append(result: Result, info: ConsumerInfo): Promise<boolean> {
     const { log, reports, scope } = this.#host;
     this.phase = 'appending';
@@ -167,12 +203,19 @@ export class HandlerRun {
     if (isAccidental) this.#report(() => reports.unknownFields(this.#entry, unknownFields));
     try {
       if (!(isAccidental && repeatsInput(result, this.#input, info.tags)))
-        await appendResult(log, result, this.#input.idempotencyKey, scope.signal);
+        await appendResult(
+          log,
+          result,
+          this.#input.idempotencyKey,
+          this.#formatPreferences(),
+          scope.signal,
+        );
     } catch (error) {
       // The handler has succeeded, and another attempt would only repeat its side effects.
       if (isAccidental && isInvalidResult(error)) return true;
-      if (!isFatal(error)) throw error;
-      this.#host.fail(error);
+      if (isInputExpired(error)) this.#report(() => reports.dropped(error, this.#entry));
+      else if (isFatal(error)) this.#host.fail(error);
+      else throw error;
       return false;
     }
     return true;
@@ -206,7 +249,7 @@ export class HandlerRun {
   /** A callback that throws stops the worker. */
   #report(report: () => void): void {
     try {
-      report();
+      this.#context.runInAsyncScope(report);
     } catch (error) {
       this.#host.fail(error);
     }

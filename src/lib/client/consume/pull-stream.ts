@@ -65,10 +65,10 @@ export class PullStream {
   }
 
   /**
-   * Resolves with the body of the response, or with null if the pull must be sent as a plain request.
+   * Resolves with the result of the line, or with null if the pull must be sent as a plain request.
    * @throws NoAnswerError if the node is unresponsive; the reason why the scope ended
    */
-  async send(scope: CancelScope, body: string, poll: LinePoll): Promise<object | null> {
+  async send(scope: CancelScope, body: string, poll: LinePoll): Promise<AppendResult | null> {
     const stream = this.#opener.open;
     if (stream === null || this.lostPoll !== undefined) return null;
     scope.throwIfOver();
@@ -83,7 +83,7 @@ export class PullStream {
       );
       const isRejected = result.status !== 200;
       if (findHeader(result, PULL_STREAM) !== '1') stream.close(isRejected);
-      return isRejected ? null : result.body;
+      return isRejected ? null : result;
     } catch (error) {
       this.lostPoll = poll.poll ?? this.lostPoll;
       // As with a cancelled request, the closed connection ends the pull at the master.

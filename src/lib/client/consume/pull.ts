@@ -34,4 +34,8 @@ export interface Pulled {
   readonly superseded?: readonly string[];
   readonly skipped?: number;
   readonly stopped?: string;
+  /** Any other limit that stops the consumer. */
+  readonly warning?: string;
+  /** The `Log-Id` of the response. */
+  readonly logId: string | null;
 }

@@ -4,6 +4,8 @@ import type { Delivery } from './types.ts';
 /** The messages of one fetch. */
 export interface Fetched {
   readonly messages: readonly Delivery[];
+  /** The log that has delivered them. */
+  readonly logId: string | null;
   /** When the worker processed the response. */
   readonly receivedAt: number;
   /** When their ack timeout may have begun. It is earlier if the event loop was blocked. */

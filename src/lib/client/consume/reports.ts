@@ -6,6 +6,8 @@ import type { ConsumeOptions, ConsumerInfo, Delivery } from './types.ts';
 
 /** A recurring warning is emitted at most this often, in ms. */
 const WARNING_INTERVAL_MS = 10_000;
+/** The same for a limit that stops the consumer, which may last for days. */
+const LIMIT_WARNING_INTERVAL_MS = 60_000;
 /** A warning names at most this many fields. */
 const FIELDS_SHOWN_MAX = 5;
 
@@ -21,11 +23,14 @@ export const failedText = (error: unknown, { seq, attempt }: Delivery) =>
 
 export class Reports {
   readonly failed: (error: unknown, entry: Delivery) => void;
+  /** A result was dropped, because it has outlived its input. */
+  readonly dropped: (error: Error, entry: Delivery) => void;
   readonly #skipped: (count: number) => void;
   readonly #stopped: (reason: string) => void;
   readonly #expired: (count: number) => void;
   readonly #warn: (text: string) => void;
   readonly #warnSlow: (text: string) => void;
+  readonly #warnLimit: (text: string) => void;
   #isStopped = false;
   #hasWarnedOfFields = false;
   #hasWarnedOfWork = false;
@@ -42,7 +47,12 @@ export class Reports {
     this.#stopped = onStopped ?? warn;
     this.#expired =
       onExpired ?? ((count) => warnExpired(expiredText(count, Boolean(options.orderBy))));
+    this.dropped = (error, { seq }) => {
+      if (onExpired) onExpired(1);
+      else warnExpired(`message ${seq} has expired, so its result is dropped: ${error.message}`);
+    };
     this.#warn = onWarning ?? warn;
+    this.#warnLimit = throttled(this.#warn, LIMIT_WARNING_INTERVAL_MS);
     this.#warnSlow = throttled(this.#warn);
   }
 
@@ -112,11 +122,13 @@ export class Reports {
   }
 
   /** Reports the skipped messages, the stop and the expired acks in the response to a pull. */
-  pulled({ expired, superseded = [], skipped, stopped }: Pulled, { ack }: Settlement): void {
+  pulled(pulled: Pulled, { ack }: Settlement): void {
+    const { expired, superseded = [], skipped, stopped, warning } = pulled;
     const wasStopped = this.#isStopped;
     this.#isStopped = stopped !== undefined;
     if (skipped) this.#skipped(skipped);
     if (stopped !== undefined && !wasStopped) this.#stopped(stopped);
+    if (warning !== undefined) this.#warnLimit(warning);
     if (expired.length === 0) return;
     // Only acks are counted. The master also lists other ids as expired, if their request was
     // retried or their ack arrived first.
@@ -128,11 +140,14 @@ export class Reports {
   }
 }
 
-function throttled(warn: (text: string) => void): (text: string) => void {
+function throttled(
+  warn: (text: string) => void,
+  intervalMs = WARNING_INTERVAL_MS,
+): (text: string) => void {
   let nextAt = 0;
   return (text) => {
     if (performance.now() < nextAt) return;
-    nextAt = performance.now() + WARNING_INTERVAL_MS;
+    nextAt = performance.now() + intervalMs;
     warn(text);
   };
 }

@@ -2,6 +2,7 @@
 
 import { DEAD_MAX, IN_FLIGHT_MAX } from '../../consumers/limits.ts';
 import { pickSettings, type SettingName } from '../../consumers/settings.ts';
+import { findHeader } from '../../wire/append-result.ts';
 import { newKey } from '../append/idempotency-key.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { isRetryable, ProblemError } from '../errors.ts';
@@ -170,7 +171,7 @@ export class ConsumerRequests {
     const stream = holder?.stream;
     const linePoll = { poll: pollId, maxAfterWait: waits ? (maxAfterWait ?? max) : undefined };
     const line = await stream?.send(scope, request.body as string, linePoll);
-    if (line) return readPulled(line);
+    if (line) return readPulled(line.body, findHeader(line, 'log-id'));
     const lost = stream?.lostPoll;
     // A pull that repeats a lost one is a retry. An older master would ignore `maxAfterWait`.
     const mayWait = lost === undefined && (maxAfterWait === undefined || stream?.knowsMaxAfterWait);
@@ -182,7 +183,7 @@ export class ConsumerRequests {
     const sentAt = performance.now();
     const read = (body: Json, response: Response) => {
       stream?.noteResponse(response.headers, sentAt, lost);
-      return readPulled(body);
+      return readPulled(body, response.headers.get('log-id'));
     };
     return transport.requestJson(scope, url, { ...request, headers }, read, waitMs);
   }
@@ -196,7 +197,7 @@ export class ConsumerRequests {
     const pull = withBody('POST', `${consumerPath(name)}/pull`, { ...NO_SETTLEMENT, max: 0 });
     const request = { ...pull, headers: { ...pull.headers, prefer: `end-poll=${pollId}` } };
     return this.#sendToMaster(scope, 'consume', request, (body, { headers }) => ({
-      ...readPulled(body),
+      ...readPulled(body, headers.get('log-id')),
       isApplied: /\bend-poll\b/.test(headers.get('preference-applied') ?? ''),
     }));
   }
@@ -474,10 +475,10 @@ function readMessages(body: Json): Json {
   return required(Array.isArray(body?.messages), body?.messages);
 }
 
-function readPulled(body: Json): Pulled {
+function readPulled(body: Json, logId: string | null): Pulled {
   const { messages, expired, superseded = [] } = body ?? {};
   const hasLists = [messages, expired, superseded].every(Array.isArray);
-  return required(hasLists && messages.every(isDelivery), body);
+  return { ...required(hasLists && messages.every(isDelivery), body), logId };
 }
 
 function isDelivery(item: Json): boolean {

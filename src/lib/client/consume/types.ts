@@ -57,7 +57,7 @@ export interface ConsumeOptions extends ConsumerOptions {
   readonly onSkipped?: ((count: number) => void) | undefined;
   /** Called when the consumer has stopped delivering because it has too many dead letters. */
   readonly onStopped?: ((reason: string) => void) | undefined;
-  /** Called with the number of messages that were acknowledged after their timeout or a replay of their key, and so may be processed twice. */
+  /** Called with the number of messages that were acknowledged after their timeout or a replay of their key, and so may be processed twice. Also called with 1 for a result that is dropped because it has outlived its input. */
   readonly onExpired?: ((count: number) => void) | undefined;
   /** Called with the text of every other warning, such as that about a handler that seems to hang. */
   readonly onWarning?: ((text: string) => void) | undefined;
@@ -73,6 +73,8 @@ export interface Delivery extends Entry {
   readonly idempotencyKey: string;
   /** Present if the previous delivery timed out, so this message may have crashed its worker. */
   readonly timedOut?: boolean;
+  /** Present if a replay or a reset has moved the consumer back over this message, and has kept its idempotency key. */
+  readonly replayed?: boolean;
 }
 
 /** What a worker appends for a handler: one message or an atomic batch, optionally with a condition. */

@@ -16,9 +16,10 @@ import { findFixedDifference } from '../../consumers/settings.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { NoAnswerError, ProblemError } from '../errors.ts';
 import { nextTurn } from '../real-timers.ts';
+import { captureContext } from './async-context.ts';
 import { Fetch } from './fetch.ts';
 import { FilterWatch } from './filter-watch.ts';
-import { type HandlerHost, HandlerRun } from './handler-run.ts';
+import { type HandlerHost, HandlerRun, ON_START, type OnStart } from './handler-run.ts';
 import { Outbox } from './outbox.ts';
 import { NO_SETTLEMENT, type Pulled, type Settlement } from './pull.ts';
 import { type Fetched, PrefetchQueue } from './queue.ts';
@@ -56,7 +57,7 @@ export async function consume(
   log: ResultLog,
   scope: CancelScope,
   name: string,
-  options: ConsumeOptions,
+  options: ConsumeOptions & { readonly [ON_START]?: OnStart },
   handler: AbortableHandler,
 ): Promise<void> {
   if (typeof handler !== 'function')
@@ -72,6 +73,12 @@ export async function consume(
   if (handlerTimeoutMs !== undefined && !isPositive)
     throw new RangeError(`handlerTimeoutMs must be a number above 0; got ${handlerTimeoutMs}`);
   const reports = new Reports(name, options);
+  const calls = {
+    handler,
+    handlerTimeoutMs,
+    onStart: options[ON_START],
+    context: captureContext(),
+  };
   const running = new CancelScope([scope, signal]);
   try {
     const info = await requests.join(running, name, options).catch((error) => {
@@ -82,7 +89,7 @@ export async function consume(
     if (info.delayMs && !delayMs) reports.delayKept(info.delayMs);
     if (info.paused) reports.joinedPaused();
     const parts = { requests, log, reports, concurrency, scope, signal };
-    await new Worker({ ...parts, handler, handlerTimeoutMs }, running, info).run();
+    await new Worker({ ...parts, ...calls }, running, info).run();
   } finally {
     running.close();
   }
@@ -266,7 +273,7 @@ class Worker {
       return null;
     }
     const entry = this.#queue.shift();
-    const attempt = new HandlerRun(this.#host, entry, oldest.deliveredAt, now);
+    const attempt = new HandlerRun(this.#host, entry, oldest, now);
     return { attempt, isCritical: this.#isCritical(entry) };
   }
 
@@ -391,7 +398,7 @@ class Worker {
 
   /** Queues the messages of a fetch. They are queued even if the worker fails, so that they are released. */
   async #receive({ scope, blockedMs }: Fetch, pulled: Pulled, sent: Settlement): Promise<void> {
-    const { messages } = pulled;
+    const { messages, logId } = pulled;
     const receivedAt = performance.now();
     this.#report(pulled, sent);
     const prefix = messages[0] === undefined ? this.#idPrefix : parseIdPrefix(messages[0].id);
@@ -403,7 +410,7 @@ class Worker {
     } catch (error) {
       if (!scope.isOver) this.#fail(error);
     }
-    this.#admit({ messages, receivedAt, deliveredAt: receivedAt - blockedMs });
+    this.#admit({ messages, logId, receivedAt, deliveredAt: receivedAt - blockedMs });
   }
 
   /**
