@@ -3,6 +3,7 @@
  * response (NoAnswerError): a refused or reset connection, a timeout, a truncated body, or HTML
  * instead of JSON.
  */
+import { brandErrors } from './brand.ts';
 import type { LogReset } from './responses.ts';
 
 /** A node responded with a non-2xx status. */
@@ -135,6 +136,8 @@ export class LogResetError extends Error implements LogReset {
     this.id = id;
   }
 }
+
+brandErrors({ ProblemError, TrimmedError, ConflictError, NoAnswerError, LogResetError });
 
 const RESET_MESSAGES = {
   cut: (from) => `entries that the tail returned from seq ${from} on were truncated`,

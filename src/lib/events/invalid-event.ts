@@ -19,6 +19,7 @@ interface Details {
   readonly type?: string | undefined;
   readonly seq?: number | undefined;
   readonly issues?: readonly SchemaIssue[] | undefined;
+  readonly cause?: unknown;
 }
 
 /**
@@ -34,16 +35,24 @@ export class InvalidEventError extends PermanentError {
   /** The issues that the schema has found. Not enumerable, so that loggers omit quoted values. */
   declare readonly issues: readonly EventIssue[];
 
-  constructor(reason: string, { type, seq, issues = [] }: Details = {}) {
+  constructor(reason: string, { type, seq, issues = [], cause }: Details = {}) {
     const normalized = Array.from(issues, normalizeIssue);
     const name = type === undefined ? '' : ` '${type.slice(0, TYPE_LENGTH_MAX)}'`;
     const place = seq === undefined ? '' : ` at seq ${seq}`;
-    super(`the event${name}${place} ${reason}${formatPaths(normalized)}`);
+    super(
+      `the event${name}${place} ${reason}${formatPaths(normalized)}`,
+      cause === undefined ? undefined : { cause },
+    );
     this.type = type;
     this.seq = seq;
     Object.defineProperty(this, 'issues', { value: normalized });
   }
 }
+
+// With this brand, the `instanceof` inherited from PermanentError recognizes the errors of other bundles.
+Object.defineProperty(InvalidEventError.prototype, Symbol.for('replicated-log.error-class'), {
+  value: 'InvalidEventError',
+});
 
 function normalizeIssue({ message, path = [] }: SchemaIssue): EventIssue {
   return {
@@ -52,10 +61,14 @@ function normalizeIssue({ message, path = [] }: SchemaIssue): EventIssue {
   };
 }
 
+export function formatPath(path: readonly PropertyKey[]): string {
+  const formatKey = (key: PropertyKey) => (PLAIN_KEY.test(String(key)) ? String(key) : '*');
+  return path.map(formatKey).join('.') || '(root)';
+}
+
 function formatPaths(issues: readonly EventIssue[]): string {
   if (issues.length === 0) return '';
-  const formatKey = (key: PropertyKey) => (PLAIN_KEY.test(String(key)) ? String(key) : '*');
-  const paths = new Set(issues.map(({ path }) => path.map(formatKey).join('.') || '(root)'));
+  const paths = new Set(issues.map(({ path }) => formatPath(path)));
   const rest = paths.size > PATHS_MAX ? `, and ${paths.size - PATHS_MAX} more` : '';
   const hint = paths.has('type') ? "; a schema gets the fields without 'type'" : '';
   return `: ${[...paths].slice(0, PATHS_MAX).join(', ')}${rest}${hint}`;

@@ -1,9 +1,10 @@
 /** The errors with which a handler chooses what happens to its message, and how a worker recognizes them. */
 import { DELAY_MS_MAX } from '../../consumers/limits.ts';
+import { brandErrors } from '../brand.ts';
 
 /**
- * A process may load several copies of this package, such as its CommonJS and ES module builds, and
- * `instanceof` would recognize the classes of only one. All versions must keep this symbol and its values.
+ * A process may load several copies of this package, and `instanceof` does not recognize the errors of
+ * versions up to 0.5.0. All versions must keep this symbol and its values.
  */
 const KIND = Symbol.for('replicated-log.handler-error');
 /** A worker looks this far down a chain of causes. The limit also ends a cycle. */
@@ -43,6 +44,7 @@ export class PermanentError extends Error {
   }
 }
 
+brandErrors({ Snooze, PermanentError });
 for (const type of [Snooze, PermanentError]) Object.defineProperty(type, KIND, { value: 'class' });
 
 /** @param caller the stack of an error begins at the call of this class, so that a dead letter names the handler */
