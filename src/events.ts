@@ -135,7 +135,8 @@ export class EventLog<Definitions extends EventDefinitions> {
   /**
    * Runs a worker of the consumer `name`. Returning acknowledges the event, after any returned
    * events have been appended exactly once. Throwing retries it. An invalid message or result
-   * makes a dead letter at once. The handler gets `{ signal }` only with `handlerTimeoutMs`.
+   * makes a dead letter at once. A result that only repeats its input is ignored with a warning.
+   * The handler gets `{ signal }` only with `handlerTimeoutMs`.
    */
   async consume<
     Type extends TypeOf<Definitions> = TypeOf<Definitions>,
@@ -153,7 +154,13 @@ export class EventLog<Definitions extends EventDefinitions> {
   ): Promise<void> {
     requireArguments('consume', options, handler);
     const { types, options: plain } = resolveFilter(this.#codec, options);
-    const parts = { codec: this.#codec, tracing: this.#tracing, consumer: name, types };
+    const parts = {
+      codec: this.#codec,
+      tracing: this.#tracing,
+      consumer: name,
+      types,
+      options: plain,
+    };
     return this.#log.consume(name, plain, wrapHandler(parts, handler as AnyHandler) as Handler);
   }
 

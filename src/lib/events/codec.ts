@@ -1,10 +1,11 @@
 /** Converts between events and messages: one flat JSON object, tagged with its type and then its own tags. */
 import type { Entry } from '../../client.ts';
-import { type Awaitable, chain, mapInOrder } from './awaitable.ts';
-import type { EventDefinition, EventDefinitions, Schema } from './definition.ts';
+import { type Awaitable, chain, isPromise, mapInOrder } from './awaitable.ts';
+import type { EventDefinition, EventDefinitions, Schema, Validation } from './definition.ts';
 import { InvalidEventError } from './invalid-event.ts';
+import { warnOfLostContents } from './lost-contents.ts';
 
-interface AnyEvent {
+export interface AnyEvent {
   readonly type: string;
   readonly [field: string]: unknown;
 }
@@ -45,8 +46,14 @@ export class Codec {
   /**
    * Sets `entry.event`. Returns false for a valid event of another type, which the filter has
    * matched only because one of its own tags is the name of one of `types`.
+   * @param isRetried leaves an exception of the schema as it is, because it may be temporary.
+   *   Otherwise it makes the message invalid
    */
-  decode(entry: Entry & { event?: unknown }, types?: readonly string[]): Awaitable<boolean> {
+  decode(
+    entry: Entry & { event?: unknown },
+    types?: readonly string[],
+    { isRetried = false } = {},
+  ): Awaitable<boolean> {
     const { seq, tags = [] } = entry;
     const stored = parseJson(entry.message) as AnyEvent;
     if (stored === undefined) throw new InvalidEventError('is not JSON', { seq });
@@ -61,10 +68,27 @@ export class Codec {
       entry.event = isTraced ? { type, ...pickFields(stored) } : stored;
       return true;
     }
-    return chain(validate(schema, stored, seq), (fields) => {
+    const validation = isRetried ? validate(schema, stored) : validateOrReject(schema, stored, seq);
+    return chain(validation, (result) => {
+      const fields = requireFields(result, type, seq);
       entry.event = Object.assign({ type, ...fields }, { type });
       return true;
     });
+  }
+
+  /** The tags of a decoded event. */
+  listTags(event: AnyEvent): string[] {
+    return listTags(event.type, this.#findDefinition(event), event);
+  }
+
+  /** Whether the schema, if there is one, accepts these fields as they are. */
+  async passesSchema(event: AnyEvent): Promise<boolean> {
+    const { schema } = this.#findDefinition(event);
+    try {
+      return schema === undefined || !(await validate(schema, event)).issues;
+    } catch {
+      return false;
+    }
   }
 
   /** An event with a schema gets its tags later, from `#check`. */
@@ -83,6 +107,7 @@ export class Codec {
       toJSON === undefined && Object.prototype.propertyIsEnumerable.call(event, 'type');
     if (!isPlain && JSON.parse(message)?.type !== type)
       throw new InvalidEventError('lacks that type in its JSON form', { type });
+    if (message.includes('{', 1)) warnOfLostContents(type, definition, event as AnyEvent);
     return { type, message, tags: definition.schema ? [] : listTags(type, definition, event) };
   }
 
@@ -90,9 +115,9 @@ export class Codec {
   #check(event: EncodedEvent): Awaitable<EncodedEvent> {
     const definition = this.#findDefinition(event);
     if (definition.schema === undefined) return event;
-    return chain(validate(definition.schema, JSON.parse(event.message)), (fields) => ({
+    return chain(validate(definition.schema, JSON.parse(event.message)), (result) => ({
       ...event,
-      tags: listTags(event.type, definition, fields),
+      tags: listTags(event.type, definition, requireFields(result, event.type)),
     }));
   }
 
@@ -151,11 +176,25 @@ function pickFields({ type: _, traceparent: _parent, tracestate: _state, ...fiel
   return fields;
 }
 
-function validate(schema: Schema, stored: AnyEvent, seq?: number): Awaitable<object> {
-  const { type } = stored;
-  return chain(schema['~standard'].validate(pickFields(stored)), ({ value, issues }) => {
-    if (issues) throw new InvalidEventError('fails its schema in JSON form', { type, seq, issues });
-    if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value;
-    throw new TypeError(`the schema of '${type}' must return an object`);
-  });
+function validate(schema: Schema, stored: AnyEvent): Awaitable<Validation> {
+  return schema['~standard'].validate(pickFields(stored));
+}
+
+/** Schema libraries do not catch what a transform throws, such as the SyntaxError of `JSON.parse`. */
+function validateOrReject(schema: Schema, stored: AnyEvent, seq: number): Awaitable<Validation> {
+  const reject = (cause: unknown) => {
+    throw new InvalidEventError('makes its schema throw', { type: stored.type, seq, cause });
+  };
+  try {
+    const validation = validate(schema, stored);
+    return isPromise(validation) ? validation.then(null, reject) : validation;
+  } catch (error) {
+    return reject(error);
+  }
+}
+
+function requireFields({ value, issues }: Validation, type: string, seq?: number): object {
+  if (issues) throw new InvalidEventError('fails its schema in JSON form', { type, seq, issues });
+  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value;
+  throw new TypeError(`the schema of '${type}' must return an object`);
 }

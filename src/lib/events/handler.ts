@@ -1,11 +1,14 @@
 /** Turns a handler of events into a handler of messages, which runs in a consumer span. */
 
-import type { Delivery, HandlerContext } from '../../client.ts';
+import type { ConsumeOptions, Delivery, HandlerContext } from '../../client.ts';
 import { chain } from './awaitable.ts';
-import { type Codec, toDecision } from './codec.ts';
+import { type AnyEvent, type Codec, toDecision } from './codec.ts';
 import { InvalidEventError } from './invalid-event.ts';
+import { toLists } from './options.ts';
+import { type Input, RepeatGuard } from './repeat-guard.ts';
 import { setTraceFields } from './trace-fields.ts';
 import type { Span, Tracing } from './tracing.ts';
+import { emitWarning } from './warning.ts';
 
 export type AnyHandler = (entry: Delivery, context?: HandlerContext) => unknown;
 
@@ -14,16 +17,22 @@ interface Parts {
   readonly tracing: Tracing | undefined;
   readonly consumer: string;
   readonly types: readonly string[] | undefined;
+  /** The options for the client, whose `tags` include the types. */
+  readonly options: Pick<ConsumeOptions, 'tags' | 'onWarning'>;
 }
 
 export function wrapHandler(
-  { codec, tracing, consumer, types }: Parts,
+  { codec, tracing, consumer, types, options }: Parts,
   handler: AnyHandler,
 ): AnyHandler {
-  const encodeResult = async (value: unknown, span: Span | undefined) => {
+  const warn = options.onWarning ?? ((text) => emitWarning(`consumer ${consumer}: ${text}`));
+  const guard = new RepeatGuard(codec, toLists(options.tags ?? []), warn);
+  const encodeResult = async (value: unknown, input: Input, span: Span | undefined) => {
     if (value instanceof Error) throw value;
     try {
-      const encoded = await codec.encode(value);
+      const result = await guard.removeRepeats(value, input);
+      if (result === undefined) return undefined;
+      const encoded = await codec.encode(result);
       const producer = tracing?.startProducer('create', encoded, span);
       producer?.end();
       return toDecision(setTraceFields(encoded, producer?.fields ?? null));
@@ -35,13 +44,14 @@ export function wrapHandler(
     }
   };
   const run = (entry: Delivery, context?: HandlerContext, span?: Span) =>
-    chain(codec.decode(entry, types), (isSelected) =>
-      isSelected
-        ? chain(handler(entry, context), (value) =>
-            isResult(value) ? encodeResult(value, span) : value,
-          )
-        : undefined,
-    );
+    chain(codec.decode(entry, types, { isRetried: true }), (isSelected) => {
+      if (!isSelected) return undefined;
+      const { seq, message, tags = [], event } = entry as Delivery & { event: AnyEvent };
+      const input = { seq, message, tags, event, type: event.type };
+      return chain(handler(entry, context), (value) =>
+        isResult(value) ? encodeResult(value, input, span) : value,
+      );
+    });
   if (tracing === undefined) return run;
 
   return async (entry, context) => {

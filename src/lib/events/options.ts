@@ -55,7 +55,7 @@ export function addTags(encoded: Encoded, tags: Tags | undefined): Encoded {
 }
 
 /** The client validates the tags themselves. */
-function toLists(tags: Tags): readonly (readonly string[])[] {
+export function toLists(tags: Tags): readonly (readonly string[])[] {
   if (!Array.isArray(tags)) throw new TypeError("tags must be an array, such as ['order:17']");
   return tags.length > 0 && tags.every(Array.isArray) ? tags : [tags];
 }

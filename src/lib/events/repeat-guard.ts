@@ -1,0 +1,119 @@
+/**
+ * Keeps a worker from appending its own input for ever. `({ event }) => table.save(event)` would, because
+ * database libraries return the saved object or a copy, with added fields such as an id.
+ */
+import type { AnyEvent, Codec, EncodedEvent } from './codec.ts';
+import { InvalidEventError } from './invalid-event.ts';
+
+/** A schema rejects this in a field that it declares, and strips or keeps it in any other field. */
+const PROBE = Symbol('probe');
+
+/** A delivery as it was before its handler ran. The handler may have changed `event` since. */
+export interface Input {
+  readonly seq: number;
+  readonly message: string;
+  readonly tags: readonly string[];
+  readonly type: string;
+  readonly event: AnyEvent;
+}
+
+export class RepeatGuard {
+  readonly #codec: Codec;
+  readonly #filter: readonly (readonly string[])[];
+  readonly #warn: (text: string) => void;
+  #hasWarned = false;
+
+  /** @param filter the alternatives of the consumer's filter */
+  constructor(codec: Codec, filter: readonly (readonly string[])[], warn: (text: string) => void) {
+    this.#codec = codec;
+    this.#filter = filter;
+    this.#warn = warn;
+  }
+
+  /** Returns a handler's result without the repeats of its input; undefined if no event remains. */
+  async removeRepeats(result: unknown, input: Input): Promise<unknown> {
+    const events = (Array.isArray(result) ? result : [result]) as (AnyEvent | undefined)[];
+    if (!events.some((event) => event?.type === input.type)) return result;
+    // Decoding again costs only these handlers, where a copy in advance would cost all.
+    const original = { ...input };
+    await this.#codec.decode(original, undefined, { isRetried: true });
+    const kept: unknown[] = [];
+    for (const event of events)
+      if (!(await this.#isRepeat(event, original.event, input))) kept.push(event);
+    if (kept.length === events.length) return result;
+    this.#warnOnce(input);
+    return kept.length === 0 ? undefined : kept;
+  }
+
+  async #isRepeat(event: unknown, original: AnyEvent, input: Input): Promise<boolean> {
+    if (!hasValues(event, original)) return false;
+    const encoded = await this.#encodeIfValid(event);
+    // An added id may fail a strict schema. That is the same accident, and needs no dead letter.
+    const tags = encoded?.tags ?? this.#codec.listTags(original);
+    // The input's own tags match even a filter that was replaced while the worker ran.
+    const alternatives = [...this.#filter, input.tags];
+    if (!alternatives.some((all) => all.every((tag) => tags.includes(tag)))) return false;
+    if (encoded === null || event === input.event) return true;
+    // A new event that adds a field of its schema has changed, as with the cursor of a second page.
+    return this.#codec.passesSchema(probeAdditions(JSON.parse(encoded.message), original));
+  }
+
+  async #encodeIfValid(event: unknown): Promise<EncodedEvent | null> {
+    try {
+      return (await this.#codec.encode(event)) as EncodedEvent;
+    } catch (error) {
+      if (error instanceof InvalidEventError) return null;
+      throw error;
+    }
+  }
+
+  #warnOnce({ seq, type }: Input): void {
+    if (this.#hasWarned) return;
+    this.#hasWarned = true;
+    this.#warn(
+      `the handler of message ${seq} returned its own '${type}' event, which is not appended, because this consumer would receive it again; return nothing, or change one of its values`,
+    );
+  }
+}
+
+/** Whether `value` has all values of `original`, at any depth. Its objects may have more fields. */
+function hasValues(value: unknown, original: unknown): boolean {
+  if (original === undefined || value === original) return true;
+  // A database returns a Date for a time that was saved as a string.
+  if (value instanceof Date || original instanceof Date) return toMs(value) === toMs(original);
+  if (!isObject(value) || !isObject(original)) return false;
+  // A schema may return an object without enumerable fields, such as a URL.
+  if (typeof original.toJSON === 'function')
+    return typeof value.toJSON === 'function' && hasValues(value.toJSON(), original.toJSON());
+  if (isIterable(original)) {
+    if (!isIterable(value)) return false;
+    const [items, originals] = [[...value], [...original]];
+    return (
+      items.length === originals.length && originals.every((item, at) => hasValues(items[at], item))
+    );
+  }
+  return Object.keys(original).every((key) => hasValues(value[key], original[key]));
+}
+
+/** Puts `PROBE` into the fields of a JSON value that `original` lacks. Null is a database's empty column. */
+function probeAdditions<Value>(value: Value, original: unknown): Value {
+  if (!isObject(value) || !isObject(original)) return value;
+  const fields: Record<string, unknown> = value;
+  for (const [key, field] of Object.entries(fields)) {
+    if (original[key] !== undefined) probeAdditions(field, original[key]);
+    else if (field !== null) fields[key] = PROBE;
+  }
+  return value;
+}
+
+function toMs(time: unknown): number {
+  return time instanceof Date || typeof time === 'string' ? new Date(time).getTime() : Number.NaN;
+}
+
+function isIterable(value: object): value is Iterable<unknown> {
+  return Symbol.iterator in value;
+}
+
+function isObject(value: unknown): value is Record<string, unknown> {
+  return typeof value === 'object' && value !== null;
+}
