@@ -74,6 +74,15 @@ describe('the token in the web UI', { skip, concurrency: 2 }, () => {
     });
   }
 
+  browserTest('is not appended if it is pasted a second time', async (t) => {
+    const master = await startRecovered(t, [], TOKENS);
+    const page = await open(t, master, { mode: 'ok' });
+    await enterToken(page, TOKENS.API_TOKEN);
+    await page.keyboard.insertText(TOKENS.API_TOKEN);
+    assert.equal(await page.inputValue('#text'), '');
+    assert.equal(await page.locator('#log-title:focus').count(), 1);
+  });
+
   browserTest('is not sent after a restart that a polling tab has missed', async (t) => {
     const master = await startRecovered(t, [], TOKENS);
     const page = await open(t, master, NODE_DOWN);

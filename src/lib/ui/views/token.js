@@ -9,7 +9,8 @@ export function startToken() {
   tokenListeners.push((problem) => {
     setText(byId('token-note'), problem ?? '');
     byId('token-form').hidden = problem === null;
-    if (problem === null) byId(byId('log').hidden ? 'consumer-title' : 'text').focus();
+    // Not the append box, where a second paste would store the token in the log.
+    if (problem === null) byId(byId('log').hidden ? 'consumer-title' : 'log-title').focus();
   });
   onSubmit('token-form', () => {
     useToken(inputById('token').value);
