@@ -1,0 +1,75 @@
+/** The tarball in a production build of a Next.js application: next-app/. */
+import assert from 'node:assert/strict';
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import { it } from 'node:test';
+import { packedTarball } from '../deploy/tarball.ts';
+import { ROOT } from '../docs/pages.ts';
+import { CommandRun } from '../support/command.ts';
+import { newDirectory } from '../support/directory.ts';
+import { startRecovered } from '../support/nodes/cluster.ts';
+import { freePort } from '../support/nodes/port.ts';
+import { waitFor } from '../support/wait.ts';
+
+const ENV = {
+  HOME: process.env.HOME,
+  PATH: process.env.PATH,
+  NODE_V8_COVERAGE: '',
+  NEXT_TELEMETRY_DISABLED: '1',
+};
+const NPM_OPTIONS = ['--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund'];
+const NEXT = [process.execPath, 'node_modules/.bin/next'];
+const BOOKED = { type: 'booked', seat: 'a1' };
+
+it('a Next.js application that has installed the tarball', async (suite) => {
+  const project = newDirectory(suite);
+  const start = (command: string[], env = {}) =>
+    new CommandRun(suite, ['sh', '-c', 'cd "$0" && exec "$@"', project, ...command], {
+      ...ENV,
+      ...env,
+    });
+  cpSync(join(ROOT, 'test/neighbours/next-app'), project, { recursive: true });
+  await start(['npm', 'ci', ...NPM_OPTIONS]).succeeded();
+  await start(['npm', 'install', '--no-save', ...NPM_OPTIONS, await packedTarball()]).succeeded();
+  const build = start([...NEXT, 'build']);
+  await build.succeeded();
+
+  const master = await startRecovered(suite, []);
+  const port = String(await freePort());
+  const server = start([...NEXT, 'start', '-H', '127.0.0.1', '-p', port], { LOG_URL: master.url });
+  await waitFor('Next.js to listen', () => server.output.includes('Ready'));
+  const call = async (path: string, body?: unknown) => {
+    const request = body === undefined ? {} : { method: 'POST', body: JSON.stringify(body) };
+    const response = await fetch(`http://127.0.0.1:${port}${path}`, request);
+    assert.equal(response.status, 200, server.errors);
+    return response.json();
+  };
+
+  await suite.test('appends in a route', async () => {
+    assert.deepEqual(await call('/seats', BOOKED), { seq: 1 });
+  });
+
+  await suite.test(
+    'reads the result of the worker that its instrumentation has started',
+    async () => {
+      await waitFor('the result', async () => ((await call('/seats')) as unknown[]).length === 2);
+      assert.deepEqual(await call('/seats'), [BOOKED, { type: 'mailed', seat: 'a1' }]);
+    },
+  );
+
+  await suite.test('recognizes the ConflictError of a client from another bundle', async () => {
+    assert.deepEqual(await call('/seats', BOOKED), { error: 'taken', isSameClass: false });
+  });
+
+  await suite.test('recognizes the InvalidEventError of another bundle', async () => {
+    assert.deepEqual(await call('/seats', { type: 'unknown' }), { error: 'invalid' });
+  });
+
+  await suite.test('calls a node from middleware', async () => {
+    assert.deepEqual(await call('/middleware'), { runtime: 'edge', role: 'master' });
+  });
+
+  await suite.test('appends and reads in the edge runtime', async () => {
+    assert.deepEqual(await call('/edge', 7), { runtime: 'edge', messages: ['7'] });
+  });
+});
