@@ -6,11 +6,13 @@ import { describe, it } from 'node:test';
 import { parse } from 'yaml';
 import { SETTINGS } from '../../src/lib/runtime/config/settings.ts';
 import { textOf } from '../docs/pages.ts';
-import { missingHistory, RELEASES, releasedText } from '../releases/history.ts';
+import { missingHistory, RELEASES, releasedPaths, releasedText } from '../releases/history.ts';
 import { configErrorsOf } from './config-errors.ts';
 import { assertCompatible, type Broken } from './guard.ts';
 
 const FILES = ['docker-compose.yml', 'docker-compose.failover.yml'];
+/** Its path since 0.5.0. */
+const SETTINGS_PAGE = 'docs/reference/settings.md';
 /** Compose interpolation: `${NAME}`, `${NAME:-default}`, `${NAME:+if set}`, `${NAME:?error}`. */
 const VARIABLE = /\$\{(\w+)(?::?([-+?])([^}]*))?\}/g;
 
@@ -68,7 +70,8 @@ function replacementOf(old: string, values: readonly string[]): string {
 describe('the Compose files', { skip: missingHistory }, () => {
   for (const release of RELEASES) {
     it(`keep the values of ${release}, whose services can still start a current node`, () => {
-      const known = releasedText(release, 'docs/configuration.md');
+      const page = releasedPaths(release, SETTINGS_PAGE)[0] ?? 'docs/configuration.md';
+      const known = releasedText(release, page);
       const broken: Broken[] = [];
       for (const file of FILES) {
         const text = releasedText(release, file);

@@ -8,10 +8,10 @@ import { ROOT } from '../docs/pages.ts';
 
 /** TypeScript 5, because later versions have no compiler API. */
 const COMPILER_API = `${ROOT}tools/client-generator/node_modules/typescript/lib/typescript.js`;
-const { default: ts } = await import(COMPILER_API);
+export const { default: ts } = await import(COMPILER_API);
 
 // biome-ignore lint/suspicious/noExplicitAny: the compiler API is imported without types
-type CompilerObject = any;
+export type CompilerObject = any;
 
 /** A label and the source of a program. The source refers to the two clients as `old` and `now`. */
 export type Program = readonly [does: string, text: string];
@@ -76,7 +76,10 @@ export function programsFor(old: string, now: string): Program[] {
       const real = isAlias ? checker.getAliasedSymbol(symbol) : symbol;
       const isClass = (real.flags & ts.SymbolFlags.Class) !== 0;
       const type = checker.getDeclaredTypeOfSymbol(real);
-      const { name } = symbol;
+      const isGeneric = real.declarations[0].typeParameters?.some(
+        (one: CompilerObject) => !one.default,
+      );
+      const name = isGeneric ? `${symbol.name}<any>` : symbol.name;
       const literals = stringUnionPrograms(type, name, `now.${name}`);
       if (type.isUnion())
         return [consumed(name), produced(name), ...literals, ...discriminantPrograms(type, name)];

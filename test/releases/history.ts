@@ -17,7 +17,14 @@ const CACHE = fileURLToPath(new URL('../../node_modules/.cache/releases', import
  * The commits that count as releases, oldest first; add each new release here. `test/compatibility/`
  * checks the current code against each.
  */
-export const RELEASES = ['70c6cdc', '80aa89c', '6d1e352', 'f08605e8', 'c36a549a'] as const;
+export const RELEASES = [
+  '70c6cdc',
+  '80aa89c',
+  '6d1e352',
+  'f08605e8',
+  'c36a549a',
+  'b3725a59',
+] as const;
 
 export type Release = (typeof RELEASES)[number];
 
@@ -57,6 +64,7 @@ export const FORMATS = {
   'replicated-log-consumers/2 with round': '354bbfe3',
   'replicated-log-consumers-patch/1': '0a301b3e',
   backup: '1d1aace9',
+  'restored backup': '93977759',
   'streams/1': '6efd741',
   'streams/2': '619f9a8',
   'streams/3': '54d685af',

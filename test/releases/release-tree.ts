@@ -32,8 +32,9 @@ const COMPILED = 'node_modules/.cache/compiled';
 
 /** The files that mock a class of `mocked-internals.ts`, and the module that they import it from. */
 const MOCKS = {
-  'test/client/support.ts': 'lib/client/append/route-health.js',
+  'test/client/support.ts': /lib\/client\/[\w-]+\/route-health\.js/,
   'test/client/pull-stream.test.ts': 'lib/client/append/bulk-stream.js',
+  'test/client/consume/pull-stream.test.ts': 'lib/client/line-stream/bulk-stream.js',
 };
 /** In a release's test process, the expression for whether the subject is the nodes. */
 const IS_NODE_TEST = "process.argv[1].includes('/test/processes/')";
@@ -107,9 +108,14 @@ async function replacePrograms(folder: string): Promise<void> {
   }
 }
 
-/** Bundles the current client and `startLog` so that they share their classes. */
+/** Bundles the current client, `EventLog` and `startLog` so that they share their classes. */
 async function bundleLibraries(outdir: string): Promise<void> {
-  const sources = ['src/client.ts', 'src/testing.ts', 'test/releases/mocked-internals.ts'];
+  const sources = [
+    'src/client.ts',
+    'src/events.ts',
+    'src/testing.ts',
+    'test/releases/mocked-internals.ts',
+  ];
   const entryPoints = sources.map((source) => join(ROOT, source));
   const plugins = [besideSources];
   await build({ ...options, entryPoints, entryNames: '[name]', splitting: true, outdir, plugins });
@@ -165,7 +171,7 @@ export function skipTest(tree: string, file: string, title: string): void {
   replaceOnce(compiledPath(tree, file), `it${call}`, `it.skip${call}`);
 }
 
-function replaceOnce(path: string, from: string, to: string): void {
+function replaceOnce(path: string, from: string | RegExp, to: string): void {
   const parts = fs.readFileSync(path, 'utf8').split(from);
   assert.equal(parts.length, 2, `${path} must contain ${from} exactly once`);
   fs.writeFileSync(path, parts.join(to));

@@ -9,7 +9,7 @@ const EXCLUDED = new Set([
   // It packs the release's own sources.
   'package',
   // They need the git history, which the copy of a release does not have.
-  ...['old-data', 'tags-mixed-versions', 'update', 'upgrade'],
+  ...['consumer-bytes', 'downgrade', 'old-data', 'tags-mixed-versions', 'update', 'upgrade'],
   // It draws new seeds in each run.
   'append-model',
 ]);
@@ -26,16 +26,20 @@ const EXCLUDED_PATHS = [
   'test/processes/storage/bounded-work.test.ts',
   // It injects faults into file-system calls, which are no interface.
   'test/processes/backup/crashes.test.ts',
+  // The path of `append-model` since b3725a59.
+  'test/client/append/model.test.ts',
   // It bundles the release's own sources.
   'test/processes/testing/bundled.test.ts',
 ];
 
+const BACKUP_OF_OLD_CLUSTER = {
+  'test/processes/backup/command.test.ts': 'reports that a cluster of 0.3.0 must be upgraded first',
+};
+
 /** Tests that need the git history, but do not skip themselves without it. */
 export const NEEDING_HISTORY: Partial<Record<Release, Record<string, string>>> = {
-  c36a549a: {
-    'test/processes/backup/command.test.ts':
-      'reports that a cluster of 0.3.0 must be upgraded first',
-  },
+  c36a549a: BACKUP_OF_OLD_CLUSTER,
+  b3725a59: BACKUP_OF_OLD_CLUSTER,
 };
 
 /** The client and process tests of a release. Its other tests exercise only its own code. */

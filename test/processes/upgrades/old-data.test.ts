@@ -84,20 +84,26 @@ async function assertVerifies(directory: string, length: number): Promise<void> 
     assert.notEqual(parseCheckpoint(readFileSync(path, 'utf8').trim()), null);
 }
 
-/** Restores a directory, and checks what nodes serve from the result. The gate leaves this out. */
+/** Runs the command of an earlier version, and resolves with its output. */
+function runOldCommand(t: TestContext, release: OldRelease, args: string[]): Promise<string> {
+  const command = [process.execPath, release.program('cli'), ...args];
+  return new CommandRun(t, command, { NODE_V8_COVERAGE: '' }).succeeded();
+}
+
+/**
+ * Restores a directory, and checks what current nodes serve from the result.
+ * @param restore by default, the current command
+ */
 async function assertRestores(
   t: TestContext,
   path: string,
   log: StoredLog,
   consumers: StoredConsumers | null,
+  restore = runRestore,
 ): Promise<void> {
-  if (!isThorough) return;
   const cluster = await newDiskCluster(t, PATIENT).addAll(['master', 's1']);
-  const { logId, length } = await runRestore(
-    t,
-    path,
-    ...cluster.nodes.map(({ directory }) => directory),
-  );
+  const directories = cluster.nodes.map(({ directory }) => directory);
+  const { logId, length } = await restore(t, path, ...directories);
   await assertVerifies(cluster.directory('s1'), length);
   await log.assertServedBy(await cluster.start('s1'), logId);
   const master = await cluster.startRecovered();
@@ -138,7 +144,7 @@ async function checkFixedMaster(t: TestContext, commit: string): Promise<void> {
   await kill(third, oldSecondary);
   assertFormats(cluster.directory('master'), commit, 'fixed');
   for (const id of ['master', 's1']) await assertVerifies(cluster.directory(id), length);
-  await assertRestores(t, cluster.directory('master'), log, consumers);
+  if (isThorough) await assertRestores(t, cluster.directory('master'), log, consumers);
 
   for (const isFirstStart of [true, false]) {
     const secondary = await cluster.start('s1');
@@ -210,8 +216,8 @@ async function checkMembers(t: TestContext, commit: string): Promise<void> {
   await kill(oldMaster.process, other.process);
 }
 
-/** The old command writes a backup. The current code verifies, restores and continues it. */
-async function checkBackup(t: TestContext, commit: string): Promise<void> {
+/** Fills a cluster of an earlier version, and backs it up with the command of that version. */
+async function writeBackup(t: TestContext, commit: string) {
   const release = await OldRelease.of(t, commit);
   const source = newDiskCluster(t, PATIENT);
   await source.start('s1', {}, release);
@@ -222,14 +228,18 @@ async function checkBackup(t: TestContext, commit: string): Promise<void> {
   const consumers = await writeConsumers(oldMaster, commit);
   const { length } = await health(oldMaster);
   const path = newBackupPath(t);
-  const command = [process.execPath, release.program('cli'), 'backup', path];
-  const env = { REPLICATED_LOG_NODES: oldMaster.url, NODE_V8_COVERAGE: '' };
-  await new CommandRun(t, command, env).succeeded();
+  await runOldCommand(t, release, ['backup', path, '--nodes', oldMaster.url]);
   await source.stop();
   assertFormats(path, commit, 'backup');
+  return { release, path, log, consumers, length };
+}
+
+/** The current code verifies, restores and continues an old backup. */
+async function checkBackup(t: TestContext, commit: string): Promise<void> {
+  const { path, log, consumers, length } = await writeBackup(t, commit);
   const verified = await runCommand(t, [], ['verify', path]).succeeded();
   assert.match(verified, new RegExp(`^ok: seq \\d+ to ${length}, `));
-  await assertRestores(t, path, log, consumers);
+  if (isThorough) await assertRestores(t, path, log, consumers);
 
   const cluster = await newDiskCluster(t, PATIENT).addAll(['master', 's1']);
   for (const { directory } of cluster.nodes) copyDirectory(path, directory);
@@ -245,12 +255,23 @@ async function checkBackup(t: TestContext, commit: string): Promise<void> {
   await assertVerifies(path, length + 1);
 }
 
+/** The old command restores its own backup. */
+async function checkRestore(t: TestContext, commit: string): Promise<void> {
+  const { release, path, log, consumers } = await writeBackup(t, commit);
+  await assertRestores(t, path, log, consumers, async (_, ...paths) => {
+    const output = await runOldCommand(t, release, ['restore', ...paths, '--json']);
+    for (const directory of paths.slice(1)) assertFormats(directory, commit, 'restore');
+    return JSON.parse(output);
+  });
+}
+
 const SCENARIOS = [
   // First, because it waits for the scrub.
   ['rare', 'with a lookup table, an interrupted scrub or a full disk', checkRareFiles],
   ['fixed', 'with a fixed master', checkFixedMaster],
   ['elected', 'with an elected master', checkMembers],
   ['backup', 'from its backup command', checkBackup],
+  ['restore', 'from its restore command', checkRestore],
 ] as const;
 
 /** The commits that run a scenario. The gate has only the releases. */

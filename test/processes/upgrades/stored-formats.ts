@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { type Format, supports } from '../../releases/history.ts';
 
 /** The tests of `old-data.test.ts`. */
-export type Scenario = 'fixed' | 'elected' | 'rare' | 'backup';
+export type Scenario = 'fixed' | 'elected' | 'rare' | 'backup' | 'restore';
 
 interface Signature {
   /** The test that writes the format. */
@@ -64,6 +64,7 @@ const SIGNATURES: Readonly<Record<Format, Signature>> = {
   },
   'replicated-log-consumers-patch/1': { scenario: 'rare', file: /^consumers\.patch\.json$/ },
   backup: { scenario: 'backup', file: LOG, text: 'replicated-log/2' },
+  'restored backup': { scenario: 'restore', file: LOG, text: '{"complete":true' },
   'streams/1': { scenario: 'elected', file: LOG, text: '"message":"streams/1', until: 'streams/2' },
   'streams/2': { scenario: 'elected', file: LOG, text: '"message":"streams/2' },
   'streams/3': { scenario: 'elected', file: LOG, text: '"message":"streams/3' },

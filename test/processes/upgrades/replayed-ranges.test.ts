@@ -1,0 +1,52 @@
+/** `consumers.json` stores which messages a replay delivers again. Releases up to 0.5.0 ignore that field. */
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { missingHistory } from '../../releases/history.ts';
+import { assertStatus, type HasUrl, mustAppend } from '../../support/http/client.ts';
+import { ConsumerAt, type Delivery, idsOf, LONG_POLL } from '../../support/http/consumers.ts';
+import { kill, newDiskCluster } from '../../support/nodes/cluster.ts';
+import { OldRelease } from '../../support/nodes/old-release.ts';
+
+/** Leaves a directory whose consumer replays seq 2, and has not reached seq 3. */
+async function writeReplay(t: TestContext) {
+  const cluster = newDiskCluster(t, { SECONDARIES: '' });
+  const master = await cluster.startRecovered();
+  await mustAppend(master, { messages: ['a', 'b'] });
+  const consumer = await new ConsumerAt(master).create();
+  const deliveries = await consumer.take({ max: 2 }, LONG_POLL);
+  await consumer.take({ ack: idsOf(deliveries), max: 0 });
+  await mustAppend(master, { message: 'c' });
+  await assertStatus('200 ok', consumer.replay({ from: 2 }));
+  await kill(master);
+  return { cluster, key: deliveries[1]?.idempotencyKey };
+}
+
+function takeAll(master: HasUrl): Promise<(Delivery & { replayed?: true })[]> {
+  return new ConsumerAt(master).take({ max: 9 }, LONG_POLL);
+}
+
+describe('an unfinished replay', () => {
+  it('marks its deliveries after a restart', async (t) => {
+    const { cluster } = await writeReplay(t);
+    const deliveries = await takeAll(await cluster.startRecovered());
+    assert.deepEqual(
+      deliveries.map(({ seq, replayed }) => [seq, replayed]),
+      [
+        [2, true],
+        [3, undefined],
+      ],
+    );
+  });
+
+  it('continues with the same keys on 0.5.0', { skip: missingHistory }, async (t) => {
+    const { cluster, key } = await writeReplay(t);
+    const deliveries = await takeAll(
+      await cluster.startRecovered({}, await OldRelease.of(t, 'b3725a59')),
+    );
+    assert.deepEqual(
+      deliveries.map(({ seq }) => seq),
+      [2, 3],
+    );
+    assert.equal(deliveries[0]?.idempotencyKey, key);
+  });
+});
