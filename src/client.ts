@@ -89,6 +89,7 @@ import { retryUntilAcked } from './lib/client/routing/master-retry.ts';
 import { NodePool, urlOfNode } from './lib/client/routing/node-pool.ts';
 import type { TagFilter } from './lib/client/tags.ts';
 import { Transport } from './lib/client/transport.ts';
+import type { AnyUse, Call, Widened, WithTimes } from './lib/client/widened.ts';
 import { READ_WAIT_MS, TAIL_COMMENT_MS } from './lib/wire/limits.ts';
 
 // Users also construct these types in their tests, so any new field must be optional.
@@ -291,10 +292,7 @@ export class ReplicatedLogClient {
    * @throws TrimmedError if `from` is before the start of the log
    * @throws NoAnswerError if no node responds
    */
-  read<Time extends string>(options?: WithTimeStrings<ReadOptions, Time>): Promise<Page>;
-  /** The same, with Dates only. */
-  read(options?: ReadOptions): Promise<Page>;
-  async read(options: WithTimeStrings<ReadOptions> = {}): Promise<Page> {
+  async read<Use extends AnyUse = Call>(options: WithTimes<ReadOptions, Use> = {}): Promise<Page> {
     const snapshot = snapshotReadOptions(options);
     return this.#call('read', options, (scope) =>
       readPage(this.#transport, this.#nodes, scope, resolveRange(snapshot, this.#written)),
@@ -305,12 +303,9 @@ export class ReplicatedLogClient {
    * Streams the entries up to the current end of the log. If the node fails, the stream resumes at
    * the next node. Throws as `read` does.
    */
-  readAll<Time extends string>(
-    options?: WithTimeStrings<ReadOptions, Time>,
-  ): AsyncGenerator<Entry, void>;
-  /** The same, with Dates only. */
-  readAll(options?: ReadOptions): AsyncGenerator<Entry, void>;
-  readAll(options: WithTimeStrings<ReadOptions> = {}): AsyncGenerator<Entry, void> {
+  readAll<Use extends AnyUse = Call>(
+    options: WithTimes<ReadOptions, Use> = {},
+  ): AsyncGenerator<Entry, void> {
     // The body of a generator would read the options only at the first `next()`.
     return checkIteration('readAll', options, () => this.#readAll(snapshotReadOptions(options)));
   }
@@ -365,12 +360,9 @@ export class ReplicatedLogClient {
    * @throws ProblemError if a node rejects the request (4xx)
    * @throws the signal's reason on abort
    */
-  tail<Time extends string>(
-    options?: WithTimeStrings<TailOptions, Time>,
-  ): AsyncGenerator<TailEntry, void>;
-  /** The same, with Dates only. */
-  tail(options?: TailOptions): AsyncGenerator<TailEntry, void>;
-  tail(options: WithTimeStrings<TailOptions> = {}): AsyncGenerator<TailEntry, void> {
+  tail<Use extends AnyUse = Call>(
+    options: WithTimes<TailOptions, Use> = {},
+  ): AsyncGenerator<TailEntry, void> {
     return checkIteration('tail', options, () => this.#tail(snapshotTailOptions(options)));
   }
 
@@ -406,12 +398,11 @@ export class ReplicatedLogClient {
     }
   }
 
-  // Generic only so that a fake with the second signature is still a client.
   /** With `handlerTimeoutMs`, the handler gets `{ signal }` as its second argument. */
-  consume<Run extends AbortableHandler>(
+  consume<Use extends AnyUse = Call>(
     name: string,
     options: ConsumeOptions & { readonly handlerTimeoutMs: number },
-    handler: Run,
+    handler: Widened<Use, Handler, AbortableHandler>,
   ): Promise<void>;
   /**
    * Runs a worker of the consumer `name`, which it creates if necessary. Calls `handler` for each
@@ -426,7 +417,11 @@ export class ReplicatedLogClient {
    * @throws NoAnswerError if a stopping worker reaches no master for `2 * timeoutMs`
    * @throws TypeError or RangeError for an invalid name, filter, `concurrency`, `handlerTimeoutMs` or handler
    */
-  consume(name: string, options: ConsumeOptions, handler: Handler): Promise<void>;
+  consume<_Use extends AnyUse = Call>(
+    name: string,
+    options: ConsumeOptions,
+    handler: Handler,
+  ): Promise<void>;
   async consume(name: string, options: ConsumeOptions, handler: AbortableHandler): Promise<void> {
     checkOptionNames('consume', options);
     return this.#withScope(undefined, (scope) =>

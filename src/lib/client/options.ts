@@ -157,7 +157,6 @@ export interface ReadOptions extends CallOptions, ConcernOptions {
 /**
  * Options whose `since` and `until` may also be strings: an age such as `1h`, or an RFC 3339 time with a zone.
  * It is a separate type because programs read those fields of `ReadOptions` and `TailOptions` as Dates.
- * The methods are generic in `Time` only so that a fake that takes Dates is still a client.
  */
 export type WithTimeStrings<Options, Time = string> = {
   [Name in keyof Options]: Name extends 'since' | 'until' ? Options[Name] | Time : Options[Name];
