@@ -1,4 +1,4 @@
-/** Follows "Downgrade to 0.3.0" in docs/operate/upgrading.md, with the page's commands and nodes of that release. */
+/** Follows "Downgrade" in docs/operate/upgrading.md, with the page's commands and nodes of those releases. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
@@ -8,6 +8,7 @@ import { missingHistory } from '../../releases/history.ts';
 import { CommandRun } from '../../support/command.ts';
 import { assertStatus, health, mustAppend } from '../../support/http/client.ts';
 import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../support/http/consumers.ts';
+import { newDiskCluster } from '../../support/nodes/cluster.ts';
 import { type Member, type Members, startElected } from '../../support/nodes/members.ts';
 import { PROCESSES } from '../../support/nodes/node-process.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
@@ -24,6 +25,8 @@ const SETTINGS = {
   maxInFlight: 9,
   holdRetention: true,
 };
+/** The consumers that step 3 recreates. */
+const MOVED = ['replayed', 'reset'];
 const JOB = { message: 'm', tags: ['job'], w: 'majority' };
 const lacksTools = ['curl', 'jq'].some((tool) => spawnSync(tool, ['--version']).status !== 0);
 const skip = missingHistory || (lacksTools && 'needs curl and jq');
@@ -61,6 +64,27 @@ async function finish(consumer: ConsumerAt, seqs: number[]): Promise<string[]> {
   return deliveries.map(({ idempotencyKey }) => idempotencyKey);
 }
 
+describe('after a downgrade to 0.4.0, a reset', { skip: missingHistory }, () => {
+  it('keeps the idempotency keys only from the target of a replay with newKeys on', async (t) => {
+    const cluster = newDiskCluster(t, { SECONDARIES: '' });
+    const current = await cluster.startRecovered();
+    await mustAppend(current, { messages: ['a', 'b'] });
+    const consumer = await new ConsumerAt(current).create();
+    const [before] = await finish(consumer, [1, 2]);
+    await assertStatus('200 ok', consumer.replay({ from: 2, newKeys: true }));
+    const [atTarget] = await finish(consumer, [2]);
+    await current.stop();
+
+    const old = new ConsumerAt(
+      await cluster.startRecovered({}, await OldRelease.of(t, 'c36a549a')),
+    );
+    await assertStatus('200 ok', old.reset({ from: 1 }));
+    const keys = await finish(old, [1, 2]);
+    assert.notEqual(keys[0], before, 'the page warns of a second result');
+    assert.equal(keys[1], atTarget);
+  });
+});
+
 describe('the downgrade to 0.3.0', { skip }, () => {
   it('keeps the progress and the settings of all consumers, as does a second upgrade', async (t) => {
     const release = await OldRelease.of(t, RELEASE);
@@ -68,7 +92,7 @@ describe('the downgrade to 0.3.0', { skip }, () => {
     let master = first;
     const at = (name: string) => new ConsumerAt(master, name);
     const listBlocking = async (node: Member) => (await runStep(t, 4, node)).trim();
-    const names = ['delayed', 'retrying', 'snoozed', 'dead', 'paused', 'reset'];
+    const names = ['delayed', 'retrying', 'snoozed', 'dead', 'paused', ...MOVED];
     for (const name of names) await at(name).create(SETTINGS);
     await mustAppend(master, JOB);
     for (const name of ['snoozed', 'dead']) {
@@ -78,21 +102,25 @@ describe('the downgrade to 0.3.0', { skip }, () => {
     const [id] = idsOf(await at('dead').take({}, LONG_POLL));
     await at('dead').take({ nack: [{ id, permanent: true }], max: 0 });
     const [firstKey] = await finish(at('delayed'), [1]);
-    for (const name of ['retrying', 'snoozed', 'paused', 'reset']) await finish(at(name), [1]);
+    for (const name of ['retrying', 'snoozed', 'paused', ...MOVED]) await finish(at(name), [1]);
     await at('delayed').create({ ...SETTINGS, delayMs: 3_600_000 });
     await at('retrying').create({ ...SETTINGS, retryMs: 5 });
     await assertStatus('200 ok', at('paused').pause());
+    await assertStatus('200 ok', at('replayed').replay({ from: 1 }));
     await assertStatus('200 ok', at('reset').reset({ from: 1 }));
     await mustAppend(master, JOB);
     assert.equal((await listBlocking(master)).split('\n').length, names.length);
 
     // Step 1. The other consumers keep seq 2 as their backlog.
-    await finish(at('reset'), [1, 2]);
+    for (const name of MOVED) await finish(at(name), [1, 2]);
     for (const name of names) await runStep(t, 2, master, name);
-    assert.equal(await listBlocking(master), 'dead: repeat steps 1 and 2\nreset: needs step 3');
+    assert.equal(
+      await listBlocking(master),
+      'dead: repeat steps 1 and 2\nreplayed: needs step 3\nreset: needs step 3',
+    );
     await at('dead').take({ ack: idsOf((await at('dead').get('/dead')).body.messages), max: 0 });
     await runStep(t, 2, master, 'dead');
-    await runStep(t, 3, master, 'reset');
+    for (const name of MOVED) await runStep(t, 3, master, name);
     for (const member of [master, ...members.others(master)])
       await waitFor('step 4 to print nothing', async () => (await listBlocking(member)) === '');
     master = await roll(members, release, (member) => runStep(t, 5, member));
@@ -101,7 +129,7 @@ describe('the downgrade to 0.3.0', { skip }, () => {
     await assertStatus('409 consumer-differs', at('reset').put(SETTINGS));
     const oldKeys = new Map<string, string[]>();
     for (const name of names) {
-      const isReset = name === 'reset';
+      const isReset = MOVED.includes(name);
       await at(name).until({ ...SETTINGS, from: isReset ? 'end' : 1 });
       oldKeys.set(name, await finish(at(name), isReset ? [3] : [2, 3]));
     }
