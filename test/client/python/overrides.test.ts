@@ -12,6 +12,7 @@ const CALLED = [
   'def append(self, m, key, w, **t): return super().append(m.upper(), key, w=w, **t)',
   'def append(self, m, key=None, **t): return super().append(m.upper(), key, w=3, **t)',
   'def append(self, m, key=None, **t): return super().append(m.upper(), f"app:{key}", tags=t["tags"])',
+  'def append(self, m, key=None, **t): return pool.submit(lambda: time.sleep(0.1) or Log.append(self, m.upper(), key, **t))',
 ];
 
 const BYPASSED = [
@@ -22,11 +23,16 @@ const BYPASSED = [
   'def append(self, m, *tags, **t): return super().append(m, **{"tags": list(tags), **t})',
   'def append(self, m, routing_key=None, **t): return super().append(m, **t)',
   'def append(self, m, key=None, **t): return super().append(m, key, tags=["app"], **t)',
+  'def append(self, topic, *args, **t): return super().append(*args, **t)',
+  'def append(self, *texts, **t): return super().append(list(texts), **t)',
+  'def append(self, *texts, **t): return [Log.append(self, text, **t) for text in texts]',
+  'async def append(self, *args, **t): yield',
 ];
 
 /** Prints what two deliveries of one job have stored, for each override. */
 const PROGRAM = `
-import asyncio
+import asyncio, concurrent.futures, time
+pool = concurrent.futures.ThreadPoolExecutor()
 log = Log(*nodes)
 log.append("job", tags=["job"], w=2)
 stored = {}
@@ -60,3 +66,19 @@ for (const [behaviour, methods, stored, warning] of [
     assert.match(run.errors, warning);
   });
 }
+
+it('an override may copy a result to another cluster, under the same key', { skip }, async (t) => {
+  const [own, other] = await Promise.all([startCluster(t), startCluster(t)]);
+  const program = `
+mirror = Log(os.environ["MIRROR"])
+class Mirrored(Log):
+    def append(self, *args, **terms):
+        mirror.append(*args, **terms)
+        return super().append(*args, **terms)
+Log(*nodes).append("job", tags=["job"])
+stop = threading.Event()
+Mirrored(*nodes).consume("c", lambda _: stop.set() or {"message": "b"}, tags=["job"], stop=stop)
+print(json.dumps([Log(*nodes).read(), mirror.read()]))`;
+  const run = python(t, [own.master], program, { MIRROR: other.master.url });
+  assert.deepEqual(JSON.parse(await run.succeeded()), [['job', 'b'], ['b']]);
+});
