@@ -28,6 +28,7 @@ import traceback
 import uuid
 import warnings
 from collections.abc import Callable, Generator, Iterable, Iterator, Mapping
+from concurrent.futures import Future
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar, copy_context
 from datetime import datetime, timedelta, timezone
@@ -794,6 +795,9 @@ def _split_list(items: list[Any]) -> list[list[Any]]:
 
 # --- _overrides.py ---
 
+# The thread that completes an override's `Future` may be blocked by the worker itself.
+_FUTURE_WAIT_S = 5
+
 
 class _KeyNotForwarded(BaseException):
     """Stops an override that uses its second argument for something else. `except Exception` must not catch it."""
@@ -806,15 +810,21 @@ class _PendingResult:
         self.key = key
         self.preferences = preferences  # For `Prefer`; they name the result's input.
         self.gives_up = gives_up
+        self.nodes: list[str] = []  # Those of the worker's client.
         self.must_come_first = False
+        self.arguments: tuple[object, ...] = ()  # The message and the key, if the override takes them in `*args`.
         self.has_arrived = False
 
-    def claim(self, key: str) -> bool:
+    def claim(self, log: Log, message: object, key: str) -> bool:
         """Whether an append is this result. An override may add a prefix to the key, and may append other messages."""
+        # Another cluster would reject a result of this one's input.
+        is_own_cluster = any(node in self.nodes for node in log.nodes)
         if self.key in key:
             self.has_arrived = True
-            return True
-        if self.must_come_first and not self.has_arrived:
+            return is_own_cluster
+        parts = [message, *message] if isinstance(message, list) else [message]
+        lacks_key = is_own_cluster and any(part in self.arguments for part in parts)
+        if (self.must_come_first or lacks_key) and not self.has_arrived:
             raise _KeyNotForwarded
         return False
 
@@ -831,6 +841,7 @@ class _ResultWriter:
         self.sets_w = False
 
     def append(self, message: Any, fields: _Json, result: _PendingResult) -> None:
+        result.nodes = self.log.nodes
         token = _pending_result.set(result)
         try:
             if self.forwards_key is False or not self._try_override(message, fields, result):
@@ -851,6 +862,8 @@ class _ResultWriter:
         # Only a call distinguishes `append(message, k)` from `append(topic, text)`.
         is_trial = not (self.forwards_key or _names_key(arguments, result.key))
         result.must_come_first = is_trial
+        if any(isinstance(bound, tuple) and result.key in bound for bound in arguments.values()):
+            result.arguments = (message, result.key)
         try:
             value: object = self.log.append(message, result.key, **terms)
         except _KeyNotForwarded:
@@ -867,9 +880,22 @@ class _ResultWriter:
         if result.has_arrived:
             self.forwards_key = True
             return True
+        if isinstance(value, Future) and not is_trial:
+            return _wait_for_future(value)
         if inspect.iscoroutine(value):
             value.close()  # It may need the program's event loop.
-        return not (is_trial or inspect.isawaitable(value) or inspect.isgenerator(value))
+        is_deferred = inspect.isawaitable(value) or inspect.isgenerator(value) or inspect.isasyncgen(value)
+        return not (is_trial or is_deferred)
+
+
+def _wait_for_future(future: Future[object]) -> bool:
+    """Whether an append in another thread has finished in time. Raises its error."""
+    done = threading.Event()
+    future.add_done_callback(lambda _: done.set())
+    if not done.wait(_FUTURE_WAIT_S):
+        return False
+    future.result()
+    return True
 
 
 def _names_key(arguments: Mapping[str, object], key: str) -> bool:
@@ -1715,7 +1741,7 @@ class Log:
         headers = {**JSON, "Idempotency-Key": json.dumps(key)}
         result = _pending_result.get()
         gives_up = result.gives_up if result else None
-        if result and result.claim(key):
+        if result and result.claim(self, message, key):
             terms, headers["Prefer"] = {**terms, "w": "majority"}, result.preferences
         if not re.fullmatch("[ -~]{1,255}", key):
             raise ValueError(f"a key must be 1 to 255 printable ASCII characters; got {key!r}")

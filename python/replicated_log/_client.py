@@ -98,7 +98,7 @@ class Log:
         headers = {**JSON, "Idempotency-Key": json.dumps(key)}
         result = _pending_result.get()
         gives_up = result.gives_up if result else None
-        if result and result.claim(key):
+        if result and result.claim(self, message, key):
             terms, headers["Prefer"] = {**terms, "w": "majority"}, result.preferences
         if not re.fullmatch("[ -~]{1,255}", key):
             raise ValueError(f"a key must be 1 to 255 printable ASCII characters; got {key!r}")
