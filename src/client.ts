@@ -292,7 +292,9 @@ export class ReplicatedLogClient {
    * @throws TrimmedError if `from` is before the start of the log
    * @throws NoAnswerError if no node responds
    */
-  async read<Use extends AnyUse = Call>(options: WithTimes<ReadOptions, Use> = {}): Promise<Page> {
+  async read<_Time extends string = string, Use extends AnyUse = Call>(
+    options: WithTimes<ReadOptions, Use> = {},
+  ): Promise<Page> {
     const snapshot = snapshotReadOptions(options);
     return this.#call('read', options, (scope) =>
       readPage(this.#transport, this.#nodes, scope, resolveRange(snapshot, this.#written)),
@@ -303,7 +305,7 @@ export class ReplicatedLogClient {
    * Streams the entries up to the current end of the log. If the node fails, the stream resumes at
    * the next node. Throws as `read` does.
    */
-  readAll<Use extends AnyUse = Call>(
+  readAll<_Time extends string = string, Use extends AnyUse = Call>(
     options: WithTimes<ReadOptions, Use> = {},
   ): AsyncGenerator<Entry, void> {
     // The body of a generator would read the options only at the first `next()`.
@@ -360,7 +362,7 @@ export class ReplicatedLogClient {
    * @throws ProblemError if a node rejects the request (4xx)
    * @throws the signal's reason on abort
    */
-  tail<Use extends AnyUse = Call>(
+  tail<_Time extends string = string, Use extends AnyUse = Call>(
     options: WithTimes<TailOptions, Use> = {},
   ): AsyncGenerator<TailEntry, void> {
     return checkIteration('tail', options, () => this.#tail(snapshotTailOptions(options)));
@@ -399,7 +401,7 @@ export class ReplicatedLogClient {
   }
 
   /** With `handlerTimeoutMs`, the handler gets `{ signal }` as its second argument. */
-  consume<Use extends AnyUse = Call>(
+  consume<_Run extends AbortableHandler = AbortableHandler, Use extends AnyUse = Call>(
     name: string,
     options: ConsumeOptions & { readonly handlerTimeoutMs: number },
     handler: Widened<Use, Handler, AbortableHandler>,
@@ -417,7 +419,7 @@ export class ReplicatedLogClient {
    * @throws NoAnswerError if a stopping worker reaches no master for `2 * timeoutMs`
    * @throws TypeError or RangeError for an invalid name, filter, `concurrency`, `handlerTimeoutMs` or handler
    */
-  consume<_Use extends AnyUse = Call>(
+  consume<_Run extends AbortableHandler = AbortableHandler, _Use extends AnyUse = Call>(
     name: string,
     options: ConsumeOptions,
     handler: Handler,

@@ -4,7 +4,7 @@
  *
  * Such a method is generic in `Use extends AnyUse = Call`. No argument determines `Use`, so a call gets the default.
  * A fake and `Parameters` get the constraint. Overloads need identical type parameters, or a fake's parameters
- * are implicitly `any`.
+ * are implicitly `any`. An unused type parameter comes first, because programs for 0.5.0 may pass a type argument.
  */
 import type { WithTimeStrings } from './options.ts';
 

@@ -19,7 +19,7 @@ log.consume<AbortableHandler>('a', { handlerTimeoutMs: 1 }, handler);
 log.consume('a', {}, handler);
 
 export const consume = <Run extends AbortableHandler>(options: Timed, run: Run) =>
-  log.consume('a', options, run);
+  log.consume<Run>('a', options, run);
 
 export const fake: Pick<ReplicatedLogClient, 'consume'> = {
   async consume(_name: string, _options: ConsumeOptions, _handler: Handler) {},

@@ -37,3 +37,6 @@ export class Traced extends ReplicatedLogClient {
 
 declare const traced: Traced;
 traced.read({ since: '1h' });
+
+export const readSince = <Time extends string>(options: WithTimeStrings<ReadOptions, Time>) =>
+  log.read<Time>(options);
