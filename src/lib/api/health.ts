@@ -108,6 +108,7 @@ function masterPart(master: Master, now: number): object {
   const reason =
     recoveryReason ??
     master.logMismatch ??
+    master.differentLogs ??
     (master.hasLostVoterMajority ? DISKS_LOST : master.unreachableReason);
   return {
     ...(reason === null ? {} : { reason }),

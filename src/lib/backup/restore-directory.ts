@@ -52,9 +52,10 @@ export class RestoreDirectory {
 
   /**
    * Opens the copied log as a node does, which drops a torn tail and builds the missing indexes. Then marks
-   * it as complete, which an election needs, and moves the consumers to it. Returns their number.
+   * it as complete, which an election needs, and moves the consumers to it. Returns their number, and the
+   * size of the log.
    */
-  async adoptLog(backupLogId: string): Promise<number> {
+  async adoptLog(backupLogId: string): Promise<{ consumers: number; bytes: number }> {
     const { directory } = this;
     const failures: Error[] = [];
     const { journal, restored, close } = openLocked(directory, this.#lock, {
@@ -68,15 +69,17 @@ export class RestoreDirectory {
     // A node that has changed its log may still have the table of the earlier one, which is ignored.
     const table = store.restored?.logId === backupLogId ? store.restored : null;
     let isWritten: boolean;
+    let bytes: number;
     try {
       const replica = new Replica(journal, restored);
+      bytes = replica.bytes;
       const moved = table && restoreTable(table, replica.logId as string, replica.log.length);
       isWritten = (moved === null || store.save(moved)) && replica.becomeComplete();
     } finally {
       await close();
     }
     if (failures.length > 0 || !isWritten) throw this.explain(failures[0] ?? 'ENOSPC');
-    return table?.consumers.length ?? 0;
+    return { consumers: table?.consumers.length ?? 0, bytes };
   }
 
   finish(): void {

@@ -28,10 +28,12 @@ import { assertEmpty, assertSeparate, assertUnused, listFiles } from './restore-
 export interface RestoreResult extends BackupContents {
   readonly backupLogId: string;
   readonly directories: readonly string[];
+  /** The size of the log, as `MAX_LOG_BYTES` counts it. */
+  readonly bytes: number;
 }
 
 /** What all directories of one restore have in common. */
-type Plan = Omit<RestoreResult, 'consumers' | 'directories'>;
+type Plan = Omit<RestoreResult, 'consumers' | 'directories' | 'bytes'>;
 
 export interface RestoreRequest {
   readonly backup: string;
@@ -89,7 +91,7 @@ export async function writeRestore(
   const source = viewDirectory(request.backup);
   const targets = paths.map((path) => new RestoreDirectory(path));
   let copied = 0;
-  let consumers = 0;
+  let adopted = { consumers: 0, bytes: 0 };
   try {
     await forEachTarget(targets, (target) => target.begin(JSON.stringify(plan)));
     // A change of the backup also explains any error.
@@ -104,14 +106,14 @@ export async function writeRestore(
       await copier.copyTables();
     }).finally(files.assertUnchanged);
     await forEachTarget(targets, async (target) => {
-      consumers = await target.adoptLog(plan.backupLogId);
+      adopted = await target.adoptLog(plan.backupLogId);
       signal.throwIfAborted();
     });
     await forEachTarget(targets, (target) => target.finish());
   } finally {
     for (const target of targets) await target.close();
   }
-  return { ...plan, consumers, directories: request.paths };
+  return { ...plan, ...adopted, directories: request.paths };
 }
 
 async function forEachTarget(

@@ -3,6 +3,7 @@
  * appends.
  */
 import type { DamagedRange, Health, MasterHealth, ReaderHealth } from '../../client.ts';
+import { LOG_MISMATCH } from '../core/log-mismatch.ts';
 
 type AnyHealth = Health | ReaderHealth;
 
@@ -60,7 +61,7 @@ export function buildClusterView(responses: readonly NodeResponse[]): ClusterVie
     .find((health) => health?.role === 'secondary' && health.master);
   return {
     status: master?.status ?? (secondary ? 'known-master' : 'no-master'),
-    summary: summarizeNode(master, secondary),
+    summary: master ? summarizeMaster(master) : summarizeWithoutMaster(responses, secondary),
     nodes: [...nodes, ...others],
   };
 }
@@ -102,14 +103,21 @@ function buildRow(
   return { node: id, role, status, epoch: null, length, lag, url };
 }
 
-function summarizeNode(master: MasterHealth | undefined, secondary?: AnyHealth | null): string {
-  if (master === undefined) {
-    if (!secondary?.master) return 'no appends: no master responds';
+function summarizeWithoutMaster(
+  responses: readonly NodeResponse[],
+  secondary?: AnyHealth | null,
+): string {
+  if (secondary?.master)
     return `appends are possible: ${secondary.nodeId} forwards them to ${secondary.master.id}`;
-  }
+  const member = responses.find(({ health }) => health?.reason?.includes(LOG_MISMATCH))?.health;
+  const cause = member ? `; ${member.nodeId} reports: ${member.reason}` : '';
+  return `no appends: no master responds${cause}`;
+}
+
+function summarizeMaster(master: MasterHealth): string {
   const { status, reason, quorum } = master;
   if (status === 'recovering') return `no appends yet${reason === undefined ? '' : `: ${reason}`}`;
-  if (status === 'read-only' && reason?.startsWith('log-mismatch')) return `no appends: ${reason}`;
+  if (status === 'read-only' && reason?.startsWith(LOG_MISMATCH)) return `no appends: ${reason}`;
   if (master.diskFull) return 'no appends: the disk of the master is full';
   const { available, nodes, required } = quorum;
   const counts = `${available} of ${nodes} nodes are available, ${required} are needed`;

@@ -9,6 +9,19 @@ import type { LogEvent } from './rejection.ts';
 const ADVICE =
   "If the cluster's log is the right one, stop this node, move its DATA_DIR away if it has one, and start it empty";
 
+/** Begins each reason that is about different logs. */
+export const LOG_MISMATCH = 'log-mismatch: ';
+
+/** Names the log of each member that has one, if they differ; otherwise returns null. */
+export function describeDifferentLogs(
+  members: readonly { readonly id: string; readonly logId: string | null }[],
+): string | null {
+  const known = members.filter(({ logId }) => logId !== null);
+  if (new Set(known.map(({ logId }) => logId)).size < 2) return null;
+  const logs = known.map(({ id, logId }) => `${id} has the log ${logId}`).join(', ');
+  return `${LOG_MISMATCH}${logs}. If they have just been restored, restore them again with the same --log-id`;
+}
+
 export class LogMismatch {
   readonly #logEvent: (event: LogEvent) => void;
   /** The mismatch and its remedy, human-readable; null if there is none. */
@@ -53,7 +66,7 @@ export class LogMismatch {
 
   #report(logId: string, clusterLogId: string): void {
     const isNew = this.reason === null;
-    const reason = `log-mismatch: this node has the log ${logId}, but the cluster has a different log, ${clusterLogId}, as after a restore. ${ADVICE}`;
+    const reason = `${LOG_MISMATCH}this node has the log ${logId}, but the cluster has a different log, ${clusterLogId}, as after a restore without this node or with another --log-id. ${ADVICE}`;
     this.reason = reason;
     const fields = { logId, clusterLogId, reason };
     if (isNew) this.#logEvent({ level: 'error', event: 'log-mismatch', fields });

@@ -40,7 +40,7 @@ import { unlessDamaged } from './log/cold-log.ts';
 import { hasTags } from './log/messages.ts';
 import { Replica } from './log/replica.ts';
 import { allowedLagBytes, LogLimit } from './log-limit.ts';
-import { LogMismatch } from './log-mismatch.ts';
+import { describeDifferentLogs, LogMismatch } from './log-mismatch.ts';
 import type {
   CLUSTER_STATUSES,
   ElectedMember,
@@ -191,6 +191,13 @@ export class Master extends Role {
   /** Set while a majority of the nodes has a different log; see `LogMismatch`. */
   get logMismatch(): string | null {
     return this.#mismatch.reason;
+  }
+
+  /** Names the log of each member, if different logs are a reason why the quorum is missing. */
+  get differentLogs(): string | null {
+    if (!this.#isQuorumMissing()) return null;
+    const others = this.#cluster.members.map(({ id, reportedLogId: logId }) => ({ id, logId }));
+    return describeDifferentLogs([{ id: this.config.nodeId, logId: this.logId }, ...others]);
   }
 
   /** The log id that this master announces as the cluster's; null during recovery or a mismatch. */
@@ -406,7 +413,8 @@ export class Master extends Role {
   writeRejection(): Rejection | null {
     if (this.#drain !== null) return { kind: 'rejected', problem: 'shutting-down' };
     return (
-      this.#checkReady() ?? (this.#isQuorumMissing() ? this.#cluster.noQuorumRejection() : null)
+      this.#checkReady() ??
+      (this.#isQuorumMissing() ? this.#cluster.noQuorumRejection(this.differentLogs) : null)
     );
   }
 

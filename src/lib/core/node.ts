@@ -24,7 +24,7 @@ import { FEATURES, lacksFeature } from './features.ts';
 import { FollowedMaster } from './followed-master.ts';
 import { Applier } from './log/apply.ts';
 import { Replica } from './log/replica.ts';
-import { LogMismatch } from './log-mismatch.ts';
+import { LOG_MISMATCH, LogMismatch } from './log-mismatch.ts';
 import { Master } from './master.ts';
 import { MasterContact } from './master-contact.ts';
 import type { Member, MemberList } from './member-list.ts';
@@ -169,13 +169,15 @@ export class Node extends Role {
    */
   get notReadyReason(): string | null {
     if (this.#mismatch.reason !== null) return this.#mismatch.reason;
-    return notReadyReason({
+    const reason = notReadyReason({
       hasSeenMaster: this.hasSeenMaster,
       hasCaughtUp: this.#applier.hasCaughtUp,
       catchUpLength: this.#applier.catchUpLength,
       length: this.secondary.length,
       isDiskReplaced: this.#membership?.isListed === true && !this.isComplete,
     });
+    const { lastFailure } = this.stats;
+    return reason !== null && lastFailure?.includes(LOG_MISMATCH) ? lastFailure : reason;
   }
 
   /**

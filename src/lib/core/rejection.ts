@@ -19,6 +19,8 @@ export type Rejection = { readonly kind: 'rejected' } & (
       readonly required: number;
       readonly available: number;
       readonly missing: readonly string[];
+      /** Human-readable; present if the members have different logs. */
+      readonly note?: string;
     }
   | { readonly problem: 'recovering'; readonly reason: string | null }
   | { readonly problem: 'fenced'; readonly epoch: number }

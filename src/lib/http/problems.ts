@@ -136,7 +136,8 @@ export function problemHeaders(status: number, requestId: string): Record<string
 
 /** Converts a rejection of the core into a problem. */
 export function toHttpProblem(rejection: Rejection): HttpProblem {
-  const { kind: _, problem, ...fields } = rejection;
+  // A note is only part of the detail.
+  const { kind: _, note: __, problem, ...fields } = { note: null, ...rejection };
   const name = isRenamed(problem) ? PUBLIC_NAMES[problem] : problem;
   return new HttpProblem(name, describeRejection(rejection), fields);
 }
@@ -176,7 +177,8 @@ function describeRejection(rejection: Rejection): string {
     case 'read-only':
       return (
         `appends need ${rejection.required} available nodes, the master included; available: ` +
-        `${rejection.available}; missing: ${rejection.missing.join(', ')}`
+        `${rejection.available}; missing: ${rejection.missing.join(', ')}` +
+        (rejection.note === undefined ? '' : `; ${rejection.note}`)
       );
     case 'recovering':
       return `this master has just started and is recovering its log${rejection.reason === null ? '' : `: ${rejection.reason}`}`;
@@ -256,7 +258,7 @@ function describeRejection(rejection: Rejection): string {
     case 'stale-epoch':
       return `this node has seen epoch ${rejection.epoch}`;
     case 'log-mismatch':
-      return `this node stores the log ${rejection.logId}`;
+      return `this node stores the log ${rejection.logId}; restored nodes need the same --log-id`;
     case 'diverged':
       return `this node's log conflicts with the frame from seq ${rejection.seq} on`;
     case 'gap':

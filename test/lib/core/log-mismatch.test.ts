@@ -52,6 +52,28 @@ describe('A node that a master of a different log polls', () => {
   });
 });
 
+describe('A candidate whose peers have different logs', () => {
+  const campaign = () => new NodeHarness().tick(0).tick(3000).reply('a', 0, { logId: 'M' });
+
+  it('names each log and --log-id instead of missing members', () => {
+    const { node, now } = campaign().reply('c', 0, { logId: 'N' });
+    assert.match(
+      String(node.noMasterReason(now)),
+      /^log-mismatch: b has the log L, a has the log M, c has the log N\. .*--log-id$/,
+    );
+    assert.equal(node.notReadyReason, node.noMasterReason(now));
+  });
+
+  it('first names the missing members if one is down', () => {
+    const { node, master, now } = campaign();
+    master.heartbeatMissed(1, 'connection refused', true, now);
+    assert.match(
+      String(node.noMasterReason(now)),
+      /missing: a and c; log-mismatch: b has the log L, a has the log M\./,
+    );
+  });
+});
+
 describe('A master', () => {
   it('reports a different log, and stops announcing its own, while a majority has that log', () => {
     const harness = new NodeHarness().elected();

@@ -40,8 +40,8 @@ The restored log has a new log id, so nodes that still have the old log cannot c
     // A failed shell substitution leaves only the prefix, which every later restore would reuse.
     if (logId === RESTORED_PREFIX)
       throw new UsageError(`--log-id needs a unique part after '${logId}'`);
-    const result = await runRestore({ backup, paths, logId }, call.isJson);
-    await printResult(call, result, formatResult(result));
+    const { bytes, ...result } = await runRestore({ backup, paths, logId }, call.isJson);
+    await printResult(call, result, formatResult({ ...result, bytes }));
     if (paths.length === 1 && logId === undefined && !call.isJson)
       note(`all nodes need the same log id, so restore the others with --log-id ${result.logId}`);
     return EXIT.done;
@@ -70,8 +70,11 @@ async function runRestore(
   }
 }
 
-function formatResult({ start, length, consumers, directories, logId }: RestoreResult): string {
+function formatResult(result: RestoreResult): string {
+  const { start, length, consumers, directories, logId, bytes } = result;
   const range = length < start ? 'no messages' : `seq ${start} to ${length}`;
   return `restored ${range} and ${formatCount(consumers, 'consumer')} to ${directories.join(', ')}
+the log has ${formatCount(bytes, 'byte')}, including any trimmed messages that the backup has kept
+RETAIN_MS counts their age from now, so above MAX_LOG_BYTES appends get 507 until you run trim --until AGE
 the next backup needs a new directory, because the log id is now ${logId}`;
 }

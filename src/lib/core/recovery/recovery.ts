@@ -15,6 +15,7 @@
 import { type Ballot, compareBallots, NO_BALLOT, newerBallot, nextBallot } from '../ballot.ts';
 import type { Applier } from '../log/apply.ts';
 import type { Replica } from '../log/replica.ts';
+import { describeDifferentLogs } from '../log-mismatch.ts';
 import type { Frame, HeartbeatResponse, Prepare } from '../protocol.ts';
 import type { LogEvent } from '../rejection.ts';
 import { backoffMs } from '../replication/backoff.ts';
@@ -323,9 +324,17 @@ export class Recovery {
       this.#retryLater(
         `${this.#config.handedOverBy} does not respond, or has cancelled the leadership transfer`,
       );
-    else if (verdict.rule === null) this.#retryLater(verdict.reason);
+    else if (verdict.rule === null) this.#retryLater(this.#addDifferentLogs(verdict.reason));
     else if (this.#newestTableSource() !== null || !this.#yieldForHeld())
       this.#beginPrepare(logId ?? knownLogId ?? this.#config.newLogId);
+  }
+
+  /** A verdict counts a member with a different log as missing, although it has responded. */
+  #addDifferentLogs(reason: string): string {
+    const members = this.#members(this.#responses);
+    const logs = describeDifferentLogs(members);
+    if (logs === null) return reason;
+    return members.every(({ isComplete }) => isComplete) ? logs : `${reason}; ${logs}`;
   }
 
   /**

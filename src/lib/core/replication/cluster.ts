@@ -344,10 +344,11 @@ export class Cluster {
   }
 
   /** The rejection for an append that needs a quorum while there is none. */
-  noQuorumRejection(): Rejection {
+  noQuorumRejection(note: string | null): Rejection {
     const { required, available } = this.quorum();
     const missing = this.#members.filter((peer) => !peer.isAvailable).map(({ id }) => id);
-    return { kind: 'rejected', problem: 'read-only', required, available, missing };
+    const fields = { required, available, missing, ...(note !== null && { note }) };
+    return { kind: 'rejected', problem: 'read-only', ...fields };
   }
 
   /**
