@@ -2,6 +2,7 @@
 # secondaries, and whether the logs are on disk. See docs/operate/deployment.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+# Add failover/backup.yaml for hourly backups (docs/operate/backups.md).
 resources: [master.yaml, secondary.yaml, failover/reader.yaml, network.yaml, disruption.yaml]
 
 # Scale here. The replacement below passes the number of secondaries to the master; read replicas join automatically.
@@ -13,6 +14,11 @@ patches:
       - op: replace
         path: /spec/template/spec/containers/0/env/1/value
         value: http://master:8080
+  - target: { kind: CronJob, name: backup }
+    patch: |-
+      - op: replace
+        path: /spec/jobTemplate/spec/template/spec/containers/0/env/1/value
+        value: $(SCHEME)://master:8080
 
 # Uncomment to enable either or both components. `disk` stores each log in a PersistentVolumeClaim (DATA_DIR), and `tls`
 # enables HTTPS. Read replicas cannot join with `tls`: they have no DNS name to put in a certificate.

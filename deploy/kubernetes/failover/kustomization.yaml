@@ -1,6 +1,7 @@
 # Three members with automatic failover: `kubectl apply -k deploy/kubernetes/failover`. See docs/operate/deployment.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+# Add backup.yaml for hourly backups (docs/operate/backups.md).
 resources: [node.yaml, reader.yaml, network.yaml, disruption.yaml]
 
 # Scale here. Nodes beyond the first three join as read replicas; docs/operate/deployment.md shows how to promote them.

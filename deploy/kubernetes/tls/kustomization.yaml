@@ -41,3 +41,17 @@ patches:
       - op: add
         path: /spec/template/spec/containers/0/env/-
         value: { name: MASTER_URL, value: "https://master:8080" }
+  - target: { kind: CronJob, name: backup }
+    patch: |-
+      - op: replace
+        path: /spec/jobTemplate/spec/template/spec/containers/0/env/0/value
+        value: https
+      - op: add
+        path: /spec/jobTemplate/spec/template/spec/volumes/-
+        value: { name: tls, secret: { secretName: tls, items: [{ key: ca.crt, path: ca.crt }] } }
+      - op: add
+        path: /spec/jobTemplate/spec/template/spec/containers/0/volumeMounts/-
+        value: { name: tls, mountPath: /tls, readOnly: true }
+      - op: add
+        path: /spec/jobTemplate/spec/template/spec/containers/0/env/-
+        value: { name: NODE_EXTRA_CA_CERTS, value: /tls/ca.crt }

@@ -61,7 +61,10 @@ for (const [kind, ids] of Object.entries({ 'a fixed': FIXED, 'an elected': ELECT
     const explanation = new RegExp(`${logs}\\. .*--log-id`);
     await waitFor('the reason', async () => explanation.test((await health(first)).reason ?? ''));
     assert.match((await request(`${first.url}/readyz`)).body.detail, explanation);
-    assert.match((await append(first, { message: 'x' }, { prefer: 'wait=1' })).body.detail, explanation);
+    assert.match(
+      (await append(first, { message: 'x' }, { prefer: 'wait=1' })).body.detail,
+      explanation,
+    );
     assert.match(
       (await runCommand(t, nodes, ['health']).ended).output,
       /no appends: .*of-.*--log-id/,
