@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { describe, it, type TestContext } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import { ROOT, textOf } from '../docs/pages.ts';
+import { waitUntilReady } from '../processes/backup/busy-application.ts';
 import { CommandRun } from '../support/command.ts';
 import { newDirectory } from '../support/directory.ts';
 import { health, messages, mustAppend } from '../support/http/client.ts';
@@ -126,14 +127,15 @@ describe('backups on Kubernetes', { skip: withoutKustomize }, () => {
     await source.stop();
 
     const restored = await newMembers(t, ['a', 'b', 'c']);
-    for (const [index, node] of restored.nodes.entries())
-      claims[`data-node-${index}`] = node.directory;
+    for (const [index, node] of restored.entries()) claims[`data-node-${index}`] = node.directory;
     await Promise.all(
       restore.jobs.map((job) => runJob(t, job, claims, { LOG_ID: restore.LOG_ID })),
     );
-    await Promise.all(restored.nodes.map((node) => node.start()));
-    const master = await restored.waitUntilHealthy();
-    assert.deepEqual(await messages(master), ['Kept']);
-    assert.equal((await health(master)).logId, restore.LOG_ID);
+    await Promise.all(restored.map((node) => node.start()));
+    for (const node of restored) {
+      await waitUntilReady(node);
+      assert.deepEqual(await messages(node), ['Kept']);
+      assert.equal((await health(node)).logId, restore.LOG_ID);
+    }
   });
 });

@@ -1,7 +1,7 @@
 /** Follows the procedures of docs/build/guide.md on a busy application, with the commands in its text. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { PermanentError } from '../../src/client.ts';
+import { PermanentError, ReplicatedLogClient } from '../../src/client.ts';
 import {
   BusyApplication,
   CONSUMER,
@@ -11,6 +11,7 @@ import {
 } from '../processes/backup/busy-application.ts';
 import { newBackupPath } from '../processes/backup/support.ts';
 import { runCommand } from '../support/command.ts';
+import { startCluster } from '../support/nodes/local.ts';
 import { waitFor } from '../support/wait.ts';
 import { textOf } from './pages.ts';
 
@@ -213,7 +214,7 @@ describe('every job is accounted for', { concurrency: 2 }, () => {
     await assertOlderJobsKept();
   });
 
-  it('after a restore, which loses only the jobs after the backup', async (t) => {
+  it("after a restore, which loses only the jobs after the backup, with their running handlers' results", async (t) => {
     const { application, client, run, assertOlderJobsKept } = await start(t);
     const { members, reader } = application;
     const paths: Record<string, string> = { DIR: newBackupPath(t) };
@@ -223,10 +224,11 @@ describe('every job is accounted for', { concurrency: 2 }, () => {
     const [backUp = '', verify = '', restore = ''] = commands.map((text) =>
       text.replace(' backup', ' DIR'),
     );
+    await application.startSlowJob();
     const saved = [...application.jobs];
     await application.withBacklog(() => run(backUp, paths));
     await run(verify, paths);
-    const lost = await application.addJob('work');
+    const lost = await application.startSlowJob();
 
     await application.loseMembers([...members, reader]);
     await run(restore, paths);
@@ -235,5 +237,64 @@ describe('every job is accounted for', { concurrency: 2 }, () => {
     await assertOlderJobsKept();
     assert(!(await client.read({ tags: ['job'] })).messages.includes(lost));
     assert.deepEqual(application.resets, ['other-log']);
+  });
+});
+
+describe('a replay that retention overtakes', { concurrency: 2 }, () => {
+  const RETAIN_MESSAGES = 20;
+  const JOBS = ['a', 'b', 'skipped by the bug'];
+
+  /** Follows the guide. While the first replayed job runs, the log grows by all that it retains. */
+  async function replayUnderRetention(t: TestContext, settings: { holdRetention?: boolean }) {
+    const { master } = await startCluster(t, { count: 0, master: { RETAIN_MESSAGES } });
+    const client = new ReplicatedLogClient({ nodes: [master.url], signal: t.signal });
+    const run = (command = '') => runCommand(t, [master], command.split(' ')).succeeded();
+    const deploy = (more: object, handle: (job: string) => Promise<boolean>) => {
+      const stop = new AbortController();
+      const quiet = { onExpired: () => {}, onSkipped: () => {} };
+      const options = { tags: ['job'], concurrency: 1, signal: stop.signal, ...quiet, ...more };
+      const consuming = client.consume(CONSUMER, options, async ({ message }) =>
+        (await handle(message)) ? { message, tags: ['result'] } : null,
+      );
+      return async () => {
+        await waitFor('no backlog', async () => (await client.consumer(CONSUMER)).backlog === 0);
+        stop.abort();
+        await consuming;
+      };
+    };
+    await client.createConsumer(CONSUMER, { tags: ['job'] });
+    await client.append(JOBS, { tags: ['job'] });
+    await deploy({}, async (job) => !job.startsWith('skipped'))();
+
+    const [pause, replay, resume] = listCommands(readSection('How do I replay after a bug?'));
+    await run(pause);
+    let finishJob: (() => void) | undefined;
+    const drain = deploy(settings, async () => {
+      if (!finishJob) await new Promise<void>((resolve) => (finishJob = resolve));
+      return true;
+    });
+    await run(replay);
+    await run(resume);
+    await waitFor('the first replayed job', () => finishJob);
+    const { seq } = await client.append('after the first results');
+    await client.append(Array(RETAIN_MESSAGES).fill('padding'));
+    if (!settings.holdRetention)
+      await waitFor('the trim', async () => (await client.read({ last: 0 })).start >= seq);
+    finishJob?.();
+    await drain();
+    // Only results of the replay are left after this trim.
+    await waitFor('the trim', async () => (await client.read({ last: 0 })).start >= seq);
+    const { messages: added } = await client.read({ tags: ['result'] });
+    return { added, skipped: (await client.consumer(CONSUMER)).skipped };
+  }
+
+  it('skips the trimmed jobs, and repeats no result', async (t) => {
+    assert.deepEqual(await replayUnderRetention(t, {}), { added: [], skipped: JOBS.length });
+  });
+
+  it("skips nothing with the guide's holdRetention, and adds the missing result", async (t) => {
+    const name = findText(readSection('How do I replay after a bug?'), /`(\w+): true`/);
+    const expected = { added: JOBS.slice(-1), skipped: 0 };
+    assert.deepEqual(await replayUnderRetention(t, { [name]: true }), expected);
   });
 });

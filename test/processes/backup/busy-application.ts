@@ -1,7 +1,8 @@
 /**
  * A cluster with a read replica and an application that keeps running: a producer, workers and a tail. Some
  * jobs are snoozed for a day, and some become dead letters. Each other job appends one result. The
- * consumer and the tags have the names of the guide's shop, so that the guide's commands apply.
+ * consumer and the tags have the names of the guide's shop, so that the guide's commands apply. The log
+ * begins full of padding, so retention trims throughout, but does not reach the jobs.
  */
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
@@ -20,6 +21,11 @@ export const CONSUMER = 'mailer';
 export const TYPES = ['order-paid', 'order-reminded'];
 export const DAY_MS = 86_400_000;
 const KINDS = ['work', 'work', 'snooze', 'work', 'fail'];
+const PADDING = 'padding'.padEnd(1000);
+const PADDING_COUNT = 1500;
+const RETAIN_BYTES = PADDING.length * PADDING_COUNT;
+const withoutPadding = (texts: Iterable<string>) =>
+  `${[...texts].filter((text) => text !== PADDING)}`;
 const toFilter = (types: readonly string[]) => types.map((type) => [type]);
 const PYTHON_WORKER = `
 from log import PermanentError, Snooze
@@ -65,6 +71,8 @@ export class BusyApplication {
   #isProducing = false;
   /** Workers wait for this before they finish a job. */
   #gate = Promise.resolve();
+  /** By slow job: ends the wait of its first handler. */
+  readonly #slowHandlers = new Map<string, () => void>();
 
   /** Starts no node. `environment` is read at each start of a node. */
   static async create(t: TestContext, ids: readonly string[], environment = {}) {
@@ -74,7 +82,7 @@ export class BusyApplication {
       runtime: LOCAL,
       disks: true,
       elections,
-      environment: () => ({ ...timeouts, DEFAULT_W: 'majority', ...environment }),
+      environment: () => ({ ...timeouts, DEFAULT_W: 'majority', RETAIN_BYTES, ...environment }),
     }).addAll(ids);
     return new BusyApplication(t, cluster, await cluster.add('r', { isReadReplica: true }));
   }
@@ -85,6 +93,8 @@ export class BusyApplication {
     await application.startMembers();
     await application.reader.start();
     await waitUntilReady(application.reader);
+    for (let count = 0; count < PADDING_COUNT; count += 500)
+      await application.client.append(Array(500).fill(PADDING));
     application.startClients();
     await application.work();
     return application;
@@ -153,6 +163,7 @@ export class BusyApplication {
   async stopClients(): Promise<void> {
     await this.#stopProducer();
     this.#abort.abort();
+    this.#finishSlowJobs();
     await Promise.all([this.#consuming, this.#tailing]);
   }
 
@@ -176,6 +187,17 @@ export class BusyApplication {
     return job;
   }
 
+  /** Resolves when a handler has begun a job that it finishes only in `accountFor` or `stopClients`. */
+  async startSlowJob(): Promise<string> {
+    const job = await this.addJob('work slow');
+    await waitFor('the slow handler', () => this.#slowHandlers.has(job));
+    return job;
+  }
+
+  #finishSlowJobs(): void {
+    for (const finish of this.#slowHandlers.values()) finish();
+  }
+
   #consume(client: ReplicatedLogClient, { types = TYPES, bug }: Deployment): Promise<void> {
     const settings = {
       tags: toFilter(types),
@@ -184,10 +206,12 @@ export class BusyApplication {
       maxAttempts: 100,
     };
     const quiet = { onError: () => {}, onExpired: () => {}, onWarning: () => {} };
-    const options = { ...settings, ...quiet, concurrency: 4, signal: this.#stopWorkers.signal };
+    const options = { ...settings, ...quiet, concurrency: 6, signal: this.#stopWorkers.signal };
     return client.consume(CONSUMER, options, async (job) => {
       const { message, tags } = job;
       this.runs.push(message);
+      const isSlow = message.startsWith('work slow') && !this.#slowHandlers.has(message);
+      if (isSlow) await new Promise<void>((finish) => this.#slowHandlers.set(message, finish));
       await this.#gate;
       if (!types.some((type) => tags?.includes(type))) this.#failures.push(`unknown type: ${tags}`);
       if (bug?.(job)) return null;
@@ -201,7 +225,8 @@ export class BusyApplication {
     const tailed = this.#tailed;
     tailed.clear();
     const onReset = ({ from, reason }: { from: number; reason: string }) => {
-      this.resets.push(reason);
+      // The tail may fall behind in the padding.
+      if (reason !== 'trimmed') this.resets.push(reason);
       for (const seq of tailed.keys()) if (seq >= from) tailed.delete(seq);
     };
     for await (const { seq, message } of client.tail({ onReset })) tailed.set(seq, message);
@@ -238,6 +263,7 @@ export class BusyApplication {
   ): Promise<void> {
     const { client } = this;
     const resumedAt = this.jobs.length + 1;
+    this.#finishSlowJobs();
     await this.work();
     await this.#stopProducer();
     const read = async (tag: string) =>
@@ -254,14 +280,18 @@ export class BusyApplication {
         `${[snoozed, snoozed, 0, listKind('fail').length]}`
       );
     });
-    // A worker may also finish a job that the restore has lost.
-    const results = (await read('result')).filter((job) => jobs.includes(job));
+    const results = await read('result');
     const finished = listKind('work').filter((job) => !discarded.includes(job));
     assert.deepEqual(results.sort(), [...finished, ...repeated].sort());
-    const all = `${(await client.read({ readConcern: 'linearizable' })).messages}`;
+    const log = await client.read({ readConcern: 'linearizable' });
+    assert(log.start > 1, 'retention has trimmed the log');
+    const all = withoutPadding(log.messages);
     for (const node of this.cluster.awake)
-      await waitFor(`${node.id} to have the log`, async () => `${await messages(node)}` === all);
-    await waitFor('the tail to have the log', () => `${[...this.#tailed.values()]}` === all);
+      await waitFor(
+        `${node.id} to have the log`,
+        async () => withoutPadding(await messages(node)) === all,
+      );
+    await waitFor('the tail to have the log', () => withoutPadding(this.#tailed.values()) === all);
     await this.stopClients();
     assert.deepEqual(this.#failures, []);
   }

@@ -10,8 +10,10 @@ it('a restore undoes a trim and loses no job, while workers and a read replica k
   const application = await BusyApplication.start(t, FIXED);
   const { members, reader, client } = application;
   const path = newBackupPath(t);
+  await application.startSlowJob();
   const saved = [...application.jobs];
   const { length } = await application.withBacklog(() => backUp(t, members, path));
+  await application.startSlowJob();
   await application.work();
   await client.trim(length);
   await waitFor('the read replica to trim', async () => (await health(reader)).start === length);

@@ -17,15 +17,20 @@ import {
 } from './busy-application.ts';
 import { backUp, copyDirectory, newBackupPath, runRestore } from './support.ts';
 
-/** Starts an application, backs it up twice, verifies the backup, and lets the application continue. */
+/**
+ * Starts an application, backs it up twice, verifies the backup, and lets the application continue. Two
+ * handlers stay in flight; the backup has the job of only the first.
+ */
 async function startBackedUp(t: TestContext, ids: readonly string[], environment = {}) {
   const application = await BusyApplication.start(t, ids, environment);
   const members = application.members as [Member, Member, Member];
   const path = newBackupPath(t);
   await backUp(t, members, path);
+  await application.startSlowJob();
   const saved = [...application.jobs];
   await application.withBacklog(() => backUp(t, members, path, '--trim'));
   await runCommand(t, [], ['verify', path]).succeeded();
+  await application.startSlowJob();
   await application.work();
   const restoreTo = async (nodes: Member[]) => {
     await application.loseMembers(nodes);
@@ -93,6 +98,7 @@ for (const [kind, ids] of Object.entries({ 'a fixed': FIXED, 'an elected': ELECT
     it("after a restore from a stopped node's directory", async (t) => {
       const application = await BusyApplication.start(t, ids);
       const master = await application.cluster.master();
+      await application.startSlowJob();
       const saved = [...application.jobs];
       await application.withBacklog(() => master.kill());
       const path = newBackupPath(t);

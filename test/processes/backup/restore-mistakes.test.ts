@@ -1,6 +1,7 @@
-/** What an operator sees when a restored cluster rejects appends, and the remedies of docs/operate/backups.md. */
+/** What an operator sees when a restored cluster rejects appends or workers, and the remedies of docs/operate/backups.md. */
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
+import { ReplicatedLogClient } from '../../../src/client.ts';
 import { textOf } from '../../docs/pages.ts';
 import { runCommand } from '../../support/command.ts';
 import { append, health, messages, mustAppend, request } from '../../support/http/client.ts';
@@ -75,3 +76,32 @@ for (const [kind, ids] of Object.entries({ 'a fixed': FIXED, 'an elected': ELECT
     );
   });
 }
+
+it('a backup from before a filter change ends a worker, until the filter is set again', async (t) => {
+  const cluster = await createCluster(t, ['master']);
+  const master = await cluster.startRecovered();
+  const options = { nodes: [master.url], signal: t.signal, backoffMaxMs: 100, onRetry: () => {} };
+  const client = new ReplicatedLogClient(options);
+  const path = newBackupPath(t);
+  await client.createConsumer('mailer', { tags: ['old'] });
+  await backUp(t, [master], path);
+  const setFilter = () =>
+    runCommand(t, [master], ['consumers', 'filter', 'mailer', '--tags', 'new']).succeeded();
+  await setFilter();
+  const handled: string[] = [];
+  const consume = () =>
+    client.consume('mailer', { tags: ['new'] }, ({ message }) => void handled.push(message));
+  const ended = assert.rejects(consume(), { problem: 'consumer-differs' });
+  await client.append('lost', { tags: ['new'] });
+  await waitFor('the worker', () => handled.includes('lost'));
+
+  await cluster.node('master').kill();
+  cluster.node('master').wipe();
+  await runRestore(t, path, cluster.directory('master'));
+  await cluster.startRecovered();
+  await ended;
+  await setFilter();
+  consume().catch(() => {});
+  await client.append('next', { tags: ['new'] });
+  await waitFor('the restarted worker', () => handled.includes('next'));
+});
