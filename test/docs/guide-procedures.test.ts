@@ -251,7 +251,7 @@ describe('a replay that retention overtakes', { concurrency: 2 }, () => {
     const run = (command = '') => runCommand(t, [master], command.split(' ')).succeeded();
     const deploy = (more: object, handle: (job: string) => Promise<boolean>) => {
       const stop = new AbortController();
-      const quiet = { onExpired: () => {}, onSkipped: () => {} };
+      const quiet = { onExpired: () => {}, onSkipped: () => {}, onWarning: () => {} };
       const options = { tags: ['job'], concurrency: 1, signal: stop.signal, ...quiet, ...more };
       const consuming = client.consume(CONSUMER, options, async ({ message }) =>
         (await handle(message)) ? { message, tags: ['result'] } : null,
@@ -282,9 +282,9 @@ describe('a replay that retention overtakes', { concurrency: 2 }, () => {
       await waitFor('the trim', async () => (await client.read({ last: 0 })).start >= seq);
     finishJob?.();
     await drain();
-    // Only results of the replay are left after this trim.
-    await waitFor('the trim', async () => (await client.read({ last: 0 })).start >= seq);
-    const { messages: added } = await client.read({ tags: ['result'] });
+    const added: string[] = [];
+    for await (const result of client.readAll({ tags: ['result'] }))
+      if (result.seq > seq) added.push(result.message);
     return { added, skipped: (await client.consumer(CONSUMER)).skipped };
   }
 

@@ -71,6 +71,8 @@ export class BusyApplication {
   #isProducing = false;
   /** Workers wait for this before they finish a job. */
   #gate = Promise.resolve();
+  /** False in a test copy, whose log has the slow jobs of another application. */
+  #hasSlowJobs = false;
   /** By slow job: ends the wait of its first handler. */
   readonly #slowHandlers = new Map<string, () => void>();
 
@@ -189,6 +191,7 @@ export class BusyApplication {
 
   /** Resolves when a handler has begun a job that it finishes only in `accountFor` or `stopClients`. */
   async startSlowJob(): Promise<string> {
+    this.#hasSlowJobs = true;
     const job = await this.addJob('work slow');
     await waitFor('the slow handler', () => this.#slowHandlers.has(job));
     return job;
@@ -210,8 +213,9 @@ export class BusyApplication {
     return client.consume(CONSUMER, options, async (job) => {
       const { message, tags } = job;
       this.runs.push(message);
-      const isSlow = message.startsWith('work slow') && !this.#slowHandlers.has(message);
-      if (isSlow) await new Promise<void>((finish) => this.#slowHandlers.set(message, finish));
+      const isSlow = this.#hasSlowJobs && message.startsWith('work slow');
+      if (isSlow && !this.#slowHandlers.has(message))
+        await new Promise<void>((finish) => this.#slowHandlers.set(message, finish));
       await this.#gate;
       if (!types.some((type) => tags?.includes(type))) this.#failures.push(`unknown type: ${tags}`);
       if (bug?.(job)) return null;
