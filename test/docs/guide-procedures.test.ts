@@ -257,7 +257,10 @@ describe('a replay that retention overtakes', { concurrency: 2 }, () => {
         (await handle(message)) ? { message, tags: ['result'] } : null,
       );
       return async () => {
-        await waitFor('no backlog', async () => (await client.consumer(CONSUMER)).backlog === 0);
+        await waitFor('no backlog', async () => {
+          const { backlog, inFlight } = await client.consumer(CONSUMER);
+          return backlog + inFlight === 0;
+        });
         stop.abort();
         await consuming;
       };
