@@ -63,6 +63,7 @@ const RELEASE_ONLY = [
   'test/processes/backup/crashes.test.ts',
   'test/processes/backup/procedures.test.ts',
   'test/processes/backup/restore-command.test.ts',
+  'test/processes/backup/restore-mistakes.test.ts',
   'test/processes/reads/last-without-master.test.ts',
   'test/processes/replication/other-clusters.test.ts',
   'test/processes/replication/reachability.test.ts',
