@@ -6,6 +6,7 @@ import type { World } from '../world/world.ts';
 import type { Observer, SentAppends } from './checker.ts';
 import { includesChange, nameJob } from './definition-checks.ts';
 import { must } from './invariant-ids.ts';
+import { idAt } from './log-checks.ts';
 
 export class ResultChecks implements Observer {
   readonly #world: World;
@@ -26,9 +27,9 @@ export class ResultChecks implements Observer {
       `${id}: '${text}' is of another log`,
     );
     if (delivery.id.seq < node.log.start) this.#world.reached('result-after-trim');
-    // The history includes the trimmed entries, and ends with this result.
-    const copies = logs.fullHistory(node.log, at.seq).filter((entry) => entry.text === text);
-    this.#inputs.set(copies.pop()?.id as string, delivery);
+    // The history includes the trimmed entries, but not yet this result.
+    const copies = logs.fullHistory(node.log, at.seq - 1).filter((entry) => entry.text === text);
+    this.#inputs.set(idAt(node.log, at.seq), delivery);
     if (!durability.holds(node.logId)) return;
     for (const copy of copies) {
       const isRepeated = isReplayOf(delivery, this.#inputs.get(copy.id) as Received);
