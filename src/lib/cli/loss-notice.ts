@@ -21,6 +21,8 @@ export class LossNotice {
   readonly #call: Call;
   readonly #action: 'reset' | 'trim' | 'change';
   readonly #notes: string[] = [];
+  /** The notes that report a loss. */
+  readonly #losses: string[] = [];
   readonly #warnings: string[] = [];
 
   constructor(call: Call, action: 'reset' | 'trim' | 'change') {
@@ -47,14 +49,19 @@ export class LossNotice {
 
   addLoss(name: string, count: number | null): void {
     const verb = this.#call.has('dry-run') ? 'would lose' : 'loses';
-    if (count === null)
-      this.add(`the unfinished messages of the consumer ${name} could not be counted`);
-    else this.add(`consumer ${name} ${verb} ${formatUnfinished(count)}`);
+    const text =
+      count === null
+        ? `the unfinished messages of the consumer ${name} could not be counted`
+        : `consumer ${name} ${verb} ${formatUnfinished(count)}`;
+    this.add(text);
+    if (count) this.#losses.push(text);
   }
 
-  print(): void {
-    const notes = this.#notes;
+  /** Scripts treat any text on stderr as a problem, so they get only losses, and warnings with their context. */
+  print(isFull: boolean = process.stderr.isTTY): void {
     const warnings = this.#warnings;
+    const notes = isFull || warnings.length > 0 ? this.#notes : this.#losses;
+    if (!isFull && notes.length + warnings.length === 0) return;
     if (this.#call.isJson) process.stderr.write(`${printableJson({ notes, warnings })}\n`);
     else for (const text of [...notes, ...warnings.map((one) => `warning: ${one}`)]) note(text);
   }

@@ -24,7 +24,7 @@ export const trim: Command = {
     ...YES,
     ...NODES,
   },
-  notes: `A trim cannot be undone. It deletes only committed messages, and seqs do not change. It prints to stderr how many unfinished messages each consumer loses. With --json: {"start":5001}.\n${TOKEN_NOTE}`,
+  notes: `A trim cannot be undone. It deletes only committed messages, and seqs do not change. It prints to stderr how many unfinished messages each consumer loses; without a terminal, only losses and warnings. With --json: {"start":5001}.\n${TOKEN_NOTE}`,
 
   async run(call) {
     call.requireAtMostOne('before', 'until');
@@ -39,7 +39,8 @@ export const trim: Command = {
     const { before: seq, logId } = target;
     if (call.has('dry-run')) {
       const preview = await previewTrim(client, seq, notice);
-      notice.print();
+      // The notice is the result of this dry run, unlike that of a reset.
+      notice.print(true);
       const text = `a trim would delete ${formatCount(preview.deleted, 'message')}, and the log would begin at seq ${preview.start}`;
       await printResult(call, preview, text);
       return EXIT.done;
