@@ -1172,7 +1172,8 @@ paths:
       summary: Replace a consumer's filter
       description: |
         The consumer keeps its position, its pending messages and its idempotency keys. The new filter decides every message
-        that is appended afterwards. Returns once a majority has stored it, on disk where there are disks.
+        that is appended afterwards. A paused consumer passes over no message until the resume, so a mistake can be corrected.
+        Returns once a majority has stored it, on disk where there are disks.
       security: [{}, { apiToken: [] }]
       requestBody:
         required: true
@@ -1193,6 +1194,38 @@ paths:
         '421': { $ref: '#/components/responses/NotMaster' }
         '503': { $ref: '#/components/responses/ConsumersUnavailable' }
         '507': { $ref: '#/components/responses/ConsumersNotStored' }
+        default: { $ref: '#/components/responses/AnyRequest' }
+
+  /consumers/{name}/filter-preview:
+    parameters:
+      - $ref: '#/components/parameters/RequestId'
+      - $ref: '#/components/parameters/ConsumerName'
+    get:
+      tags: [master, secondary]
+      operationId: previewConsumerFilter
+      summary: Count the unfinished messages under a new filter
+      description: |
+        Without `tags`, the new filter matches all messages. Changes nothing. Nodes up to 0.5.0 return 404 `not-found`.
+      security: [{}, { apiToken: [] }]
+      parameters:
+        - $ref: '#/components/parameters/Tags'
+      responses:
+        '200':
+          description: What the new filter would do now
+          headers:
+            Cache-Control: { $ref: '#/components/headers/NoStore' }
+            Log-Committed: { $ref: '#/components/headers/LogCommittedAlways' }
+            Log-Id: { $ref: '#/components/headers/LogId' }
+            Log-Start: { $ref: '#/components/headers/LogStartAlways' }
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/FilterPreview' }
+              example: { before: 20, after: 0, dropped: 20, partial: false }
+        '400': { $ref: '#/components/responses/BadConsumerRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '404': { $ref: '#/components/responses/NoSuchConsumer' }
+        '421': { $ref: '#/components/responses/NotMaster' }
+        '503': { $ref: '#/components/responses/ConsumersUnavailable' }
         default: { $ref: '#/components/responses/AnyRequest' }
 
   /consumers/{name}/reset:
@@ -3863,6 +3896,22 @@ components:
         replayed:
           description: Messages that would be delivered again, counted up to 100,000
           $ref: '#/components/schemas/Count'
+    FilterPreview:
+      type: object
+      required: [before, after, dropped, partial]
+      properties:
+        before:
+          description: Unfinished messages with the current filter
+          $ref: '#/components/schemas/Count'
+        after:
+          description: Unfinished messages with the new filter, including the pending ones that it does not match
+          $ref: '#/components/schemas/Count'
+        dropped:
+          description: The part of `before` that the new filter would pass over
+          $ref: '#/components/schemas/Count'
+        partial:
+          description: Whether the counts are lower bounds, because one has reached 100,000 or they took more than 3 s
+          type: boolean
     FilterRequest:
       type: object
       additionalProperties: false

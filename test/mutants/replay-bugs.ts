@@ -58,7 +58,23 @@ export const REPLAY_BUGS: Bugs = {
       breaks: ['keys-identify-messages', 'exactly-once-results'],
     },
   },
+  'consumers/cursor.ts': {
+    'replays: a count moves a paused consumer past the matches of its earlier filter': {
+      text: '!state.paused && this.seek',
+      replacement: 'this.seek',
+      breaks: ['correction-loses-nothing'],
+    },
+  },
   'consumers/order-keys.ts': {
+    'replays: an ack under a wrong filter drops the later messages of its key': {
+      text: 'const earlier = this.#findEarlierMatch(key, log);',
+      replacement: 'const earlier = undefined;',
+      breaks: ['correction-loses-nothing'],
+      test: [
+        'consumers/paused-filter.test.ts',
+        'keeps the order of a key whose messages match either filter',
+      ],
+    },
     'replays: a replay unblocks the keys of the open messages that remain': {
       text: 'if (this.#unread.delete(seq)) this.#inheritKey(tag, seq);',
       replacement:
@@ -95,6 +111,15 @@ export const REPLAY_BUGS: Bugs = {
     },
   },
   'consumers/consumer.ts': {
+    'replays: retention moves a paused holder past the matches of its earlier filter': {
+      text: 'if (state.tagsAtPause === undefined) this.#cursor.seek',
+      replacement: 'this.#cursor.seek',
+      breaks: ['correction-loses-nothing'],
+      test: [
+        'consumers/paused-filter.test.ts',
+        'keeps the backlog after several mistakes and a restart',
+      ],
+    },
     'replays: the retry of a delayed message restarts its attempts': {
       text: 'if (message?.status !== DELAYED) continue;',
       replacement: 'if (message?.status !== DELAYED) continue; message.attempts = 0;',

@@ -24,6 +24,7 @@ const REPLAY_STATES = [
   'discarded',
   'failover-after-filter',
   'failover-after-replay',
+  'filter-corrected',
   'open-without-match',
   'released-by-replay',
   'replay-repeated',

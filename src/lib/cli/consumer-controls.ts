@@ -6,12 +6,18 @@ import type {
   ReplicatedLogClient,
   ResetPreview,
 } from '../../client.ts';
+import { CancelScope } from '../client/cancel-scope.ts';
+import { ConsumerRequests } from '../client/consume/requests.ts';
+import { NodePool } from '../client/routing/node-pool.ts';
 import { copyFilter, matchesFilter, type TagFilter } from '../client/tags.ts';
+import { Transport } from '../client/transport.ts';
+import { describeMatches as describeSorted } from '../consumers/difference-text.ts';
+import { findToken } from './cluster.ts';
 import type { Call } from './command.ts';
 import { note, UsageError } from './errors.ts';
 import { LossNotice, PREVIEW_TIMEOUT_MS } from './loss-notice.ts';
 import { describeTime, formatCapped, printResult } from './output.ts';
-import { formatFilter, parseFilterFlag, parseKeyFlag } from './tags.ts';
+import { parseFilterFlag, parseKeyFlag } from './tags.ts';
 
 /** The arguments of an action of `consumers`. */
 export interface ActionCall {
@@ -34,11 +40,13 @@ export async function deleteConsumer({ call, client, name }: ActionCall): Promis
   await printResult(call, { name, deleted: true }, `deleted the consumer ${name}`);
 }
 
-export async function setFilter({ call, client, name }: ActionCall): Promise<void> {
+export async function setFilter(action: ActionCall): Promise<void> {
+  const { call, client, name } = action;
   call.requireAtMostOne('tags', 'all');
   const tags = call.has('all') ? null : parseFilterFlag(call, 'tags');
   if (tags === undefined)
     throw new UsageError('filter needs --tags TAGS, or --all for all messages');
+  if (call.has('dry-run')) return previewFilter(action, tags);
   const before = await tryPreview((signal) => client.consumer(name, { signal }));
   const change = () => client.setConsumerFilter(name, { tags });
   const notice = before && tags && describeNarrowing(call, before.tags, tags);
@@ -48,6 +56,30 @@ export async function setFilter({ call, client, name }: ActionCall): Promise<voi
     info,
     `the consumer ${name} now gets ${describeMatches(info.tags)}\n${formatBacklog(info)}`,
   );
+}
+
+async function previewFilter({ call, client, name }: ActionCall, tags: TagFilter | null) {
+  const { tags: current } = await client.consumer(name);
+  const preview = await createRequests(client).previewFilter(new CancelScope([]), name, tags);
+  const format = (count: number) => `${count}${preview.partial ? ' or more' : ''}`;
+  const text = `the consumer ${name} gets ${describeMatches(current)}, and would get ${describeMatches(tags)}
+unfinished messages with the old filter: ${format(preview.before)}
+unfinished messages with the new filter: ${format(preview.after)}
+unfinished messages that would be skipped: ${format(preview.dropped)}`;
+  await printResult(call, { name, ...preview }, text);
+}
+
+/** For a request that has no method in the public client. */
+function createRequests({ nodes }: ReplicatedLogClient): ConsumerRequests {
+  const transport = new Transport({
+    token: findToken(),
+    timeoutMs: PREVIEW_TIMEOUT_MS,
+    tailCheckMs: PREVIEW_TIMEOUT_MS,
+    backoffBaseMs: 50,
+    backoffMaxMs: 1000,
+    onRetry: undefined,
+  });
+  return new ConsumerRequests(transport, new NodePool(nodes, transport, undefined));
 }
 
 /** Null if the new filter matches every message that the old one does. */
@@ -66,11 +98,8 @@ function describeNarrowing(
   return notice;
 }
 
-/** Spelled out, because `--tags a,b` is easily mistaken for either tag. */
 function describeMatches(filter: TagFilter | null): string {
-  return filter === null
-    ? 'all messages'
-    : `the messages tagged ${formatFilter(filter).replaceAll(',', ' and ')}`;
+  return describeSorted(filter && copyFilter(filter));
 }
 
 export async function replay({ call, client, name }: ActionCall): Promise<void> {

@@ -40,13 +40,22 @@ export async function listDead({ call, client, name }: ActionCall): Promise<void
 }
 
 export async function retry(action: ActionCall): Promise<void> {
-  const { call, client, name, seqs } = action;
+  const { call, client, name } = action;
+  const tags = parseFilterFlag(call, 'tags');
   const retried = await client.retryMessages(name, {
-    seqs: seqs.length > 0 ? seqs : undefined,
-    tags: parseFilterFlag(call, 'tags'),
+    seqs: await selectSeqs(action),
+    tags,
     delayed: call.has('delayed'),
   });
   await printCount(action, 'retried', retried);
+}
+
+/** Undefined for any seq. Only the first pending message of a key can have failed. */
+async function selectSeqs({ call, client, name, seqs }: ActionCall) {
+  const key = parseKeyFlag(call);
+  if (key === undefined) return seqs.length > 0 ? seqs : undefined;
+  const first = await client.pendingMessages(name, { key, limit: 1 });
+  return first.map(({ seq }) => seq).filter((seq) => seqs.length === 0 || seqs.includes(seq));
 }
 
 export async function discard(action: ActionCall): Promise<void> {
@@ -106,7 +115,7 @@ async function printCount({ call, name, seqs }: ActionCall, verb: string, count:
     ? 'only dead, retrying and snoozed messages can be'
     : 'retrying and snoozed messages need --delayed';
   if (missed > 0 && !call.isJson) note(`not ${verb}: ${missed} of the given seqs; ${hint}`);
-  else if (count === 0 && call.has('tags') && !call.isJson) note(hint);
+  else if (count === 0 && (call.has('tags') || call.has('key')) && !call.isJson) note(hint);
 }
 
 function parseListFlags(call: Call) {

@@ -9,14 +9,14 @@
  */
 
 import { DamagedError } from '../core/log/cold-log.ts';
-import type { TagFilter } from '../core/tags/tags.ts';
+import { TagFilter } from '../core/tags/tags.ts';
 import { Cursor } from './cursor.ts';
 import type { Delivery, DeliveryId, Settled, Settlement, Snooze } from './delivery.ts';
-import { DEAD_MAX, ERROR_LENGTH_MAX, OPEN_MAX } from './limits.ts';
+import { BACKLOG_MAX, DEAD_MAX, ERROR_LENGTH_MAX, OPEN_MAX } from './limits.ts';
 import type { MeteredLog } from './metered-log.ts';
 import { NO_SUCCESSOR, OrderKeys } from './order-keys.ts';
 import { Schedule } from './schedule.ts';
-import { computeRetryDelay } from './settings.ts';
+import { computeRetryDelay, type SortedFilter } from './settings.ts';
 import {
   type ConsumerState,
   createOpenMessage,
@@ -119,6 +119,11 @@ export class Consumer {
   /** Null if every message matches. */
   get filter(): TagFilter | null {
     return this.#cursor.filter;
+  }
+
+  /** The first match that the consumer has not passed, if it has counted any. */
+  get nextMatch(): number {
+    return this.#cursor.nextMatch;
   }
 
   /** Whether it has stopped because of too many dead letters. */
@@ -233,7 +238,7 @@ export class Consumer {
           if (!expired.includes(id)) expired.push(id);
           continue;
         }
-        while (state.next <= id.seq && id.seq <= committed && this.mayOpen) {
+        while (state.next <= id.seq && id.seq <= committed && this.mayOpen && !state.paused) {
           const seq = this.#cursor.seek(id.seq, log);
           if (seq !== undefined) this.#passMatch(seq, log);
           // Only afterwards, so that every turn makes progress.
@@ -493,12 +498,12 @@ export class Consumer {
   /**
    * Advances the consumer to `start`, because retention is about to trim the messages before it.
    * Unfinished matches among them count as skipped. With `holdRetention` nothing is skipped, and the
-   * consumer stops at the first match.
+   * consumer stops at the first match. It stays where it is while a new filter waits for the resume.
    */
   skipBefore(start: number, log: MeteredLog): void {
     const { state } = this;
     if (state.settings.holdRetention) {
-      this.#cursor.seek(start - 1, log);
+      if (state.tagsAtPause === undefined) this.#cursor.seek(start - 1, log);
       return;
     }
     try {
@@ -506,6 +511,7 @@ export class Consumer {
       for (const message of state.open.values()) {
         if (message.seq < start) state.skipped += 1 + this.#finish(message, start, log);
       }
+      if (state.tagsAtPause !== undefined) this.#skipEitherFilter(state.tagsAtPause, start, log);
       if (this.filter === null && state.next < start) {
         state.skipped += start - state.next;
         this.#cursor.jumpTo(start);
@@ -518,6 +524,21 @@ export class Consumer {
     } finally {
       log.countVisits(state.open.size);
       if (state.skipped > state.reported) this.wake();
+    }
+  }
+
+  /** Counts the matches of the filter at the pause too, so that a wrong filter hides no loss. */
+  #skipEitherFilter(earlier: SortedFilter | null, start: number, log: MeteredLog): void {
+    const { state } = this;
+    const { tags } = state.settings;
+    const filter = earlier && tags && new TagFilter([...earlier, ...tags]);
+    while (state.next < start) {
+      const [seqs, searchedTo] =
+        filter === null
+          ? [null, start - 1]
+          : log.search(filter, state.next, start - 1, BACKLOG_MAX);
+      state.skipped += seqs?.length ?? start - state.next;
+      this.#cursor.jumpTo(searchedTo + 1);
     }
   }
 

@@ -15,12 +15,14 @@ import { NO_VERSION } from '../core/side-table.ts';
 import { BackgroundWork } from './background-work.ts';
 import { Consumer, type ConsumerHost } from './consumer.ts';
 import type { Settlement, Snooze } from './delivery.ts';
+import { explainDifference } from './difference-text.ts';
 import { deriveIdPrefix, isOpenIdempotencyKey } from './idempotency-keys.ts';
 import {
   CONSUMERS_MAX,
   OPEN_GUARANTEED,
   TABLE_ERRORS_LENGTH_MAX,
   TABLE_OPEN_MAX,
+  TABLE_PAUSED_TAGS_LENGTH_MAX,
 } from './limits.ts';
 import type { MeteredLog } from './metered-log.ts';
 import type { ReplayPlan } from './replay.ts';
@@ -47,6 +49,11 @@ const EPOCHS_KEPT = 32;
 const DISK_FULL: Rejection = { kind: 'rejected', problem: 'disk-full' };
 const KEY_REUSED: Rejection = { kind: 'rejected', problem: 'reset-key-reused' };
 const LACKS_REPLAY: Rejection = { kind: 'rejected', problem: 'old-member', feature: 'replay' };
+const TOO_MANY_PAUSED_TAGS: Rejection = {
+  kind: 'rejected',
+  problem: 'bad-consumer-request',
+  reason: `paused consumers keep their earlier filters, which would exceed ${TABLE_PAUSED_TAGS_LENGTH_MAX} characters; resume one of them first`,
+};
 
 export type ReplicatedEnd = 'acked' | 'timeout' | 'fenced' | 'stopping';
 
@@ -164,7 +171,10 @@ export class Coordinator implements MasterService, ConsumerHost {
     const { state } = consumer;
     const before = state.settings;
     const setting = findFixedDifference(before, settings);
-    if (setting !== undefined) return { kind: 'rejected', problem: 'consumer-differs', setting };
+    if (setting !== undefined) {
+      const detail = explainDifference(state.name, setting, before, settings);
+      return { kind: 'rejected', problem: 'consumer-differs', setting, detail };
+    }
     const fields = { from: pickChangeable(before, settings), to: pickChangeable(settings, before) };
     if (Object.keys(fields.to).length === 0) return this.#confirmUnchanged(consumer);
     // If only `RETAIN_MS` has changed, workers must still be able to start.
@@ -198,7 +208,7 @@ export class Coordinator implements MasterService, ConsumerHost {
     const paused = isPaused || undefined;
     if (state.paused === paused)
       return this.#checkSupported(state, ['delays']) ?? this.#confirmUnchanged(consumer);
-    const rejection = this.#redefine(consumer, { paused });
+    const rejection = this.#redefine(consumer, { paused, tagsAtPause: undefined });
     if (rejection !== null) return rejection;
     consumer.wake();
     this.#logDefinition(isPaused ? 'consumer-paused' : 'consumer-resumed', state.name, {});
@@ -252,21 +262,31 @@ export class Coordinator implements MasterService, ConsumerHost {
 
   /** Replaces the filter. The consumer keeps its position and its open messages. */
   setFilter(consumer: Consumer, tags: SortedFilter | null, now: number): Rejection | null {
-    const { name, open, settings: before, filterChanges = 0 } = consumer.state;
+    const { name, open, paused, settings: before, filterChanges = 0 } = consumer.state;
     if (!this.#host.supports('replay')) return LACKS_REPLAY;
     const settings = { ...before, tags };
     if (findFixedDifference(before, settings) === undefined)
       return this.#confirmUnchanged(consumer);
+    const { tagsAtPause: original = before.tags } = consumer.state;
+    const tagsAtPause = paused && original;
+    if (!this.#hasRoomFor(consumer, tagsAtPause)) return TOO_MANY_PAUSED_TAGS;
     const uncounted = { countedTo: 0, ahead: 0, waiting: null };
     const rejection = this.#redefine(consumer, {
       settings,
       filterChanges: filterChanges + 1,
+      tagsAtPause,
       ...uncounted,
     });
     if (rejection !== null) return rejection;
     this.#restart(consumer, open, now);
     this.#logDefinition('consumer-changed', name, { from: { tags: before.tags }, to: { tags } });
     return null;
+  }
+
+  #hasRoomFor(consumer: Consumer, tagsAtPause: ConsumerState['tagsAtPause']): boolean {
+    const others = [...this.#consumers.values()].filter((other) => other !== consumer);
+    const filters = [tagsAtPause, ...others.map(({ state }) => state.tagsAtPause)];
+    return filters.join('').length <= TABLE_PAUSED_TAGS_LENGTH_MAX;
   }
 
   #move(consumer: Consumer, fields: Partial<ConsumerState>, now: number): Rejection | null {
@@ -324,6 +344,7 @@ export class Coordinator implements MasterService, ConsumerHost {
       paused: undefined,
       reset: undefined,
       filterChanges: undefined,
+      tagsAtPause: undefined,
       ...state,
     };
     Object.assign(state, after);

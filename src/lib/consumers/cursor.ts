@@ -20,12 +20,20 @@ export class Cursor {
   /** The matches from `next` to `#searchedTo`, in reverse order. */
   #found: number[] = [];
   #searchedTo = 0;
+  /** During a pause: no seq from `next` to before this one matches. */
+  #peekedTo = 0;
+  #peekedMatch: number | undefined;
 
   /** @param onChange is called before each change of `state` */
   constructor(state: ConsumerState, onChange: () => void) {
     this.filter = createFilter(state.settings);
     this.#state = state;
     this.#onChange = onChange;
+  }
+
+  /** The next match, once `count` has found one. */
+  get nextMatch(): number {
+    return Math.max(this.#state.next, this.#peekedTo);
   }
 
   /** Advances to the next match, and returns its seq. Searches no further than `to`. */
@@ -56,18 +64,33 @@ export class Cursor {
     this.#onChange();
     Object.assign(this.#state, { next, countedTo: 0, ahead: 0 });
     this.#found = [];
+    this.#peekedTo = 0;
   }
 
-  /** Extends the count to `committed`, or until it has `BACKLOG_MAX` matches. */
+  /**
+   * Extends the count to `committed`, or until it has `BACKLOG_MAX` matches. A paused consumer keeps its position,
+   * because its filter at the resume may match the messages in between.
+   */
   count(committed: number, log: MeteredLog): void {
     const state = this.#state;
-    if (this.filter === null || this.seek(committed, log) === undefined) return;
+    if (this.filter === null) return;
+    if (!state.paused && this.seek(committed, log) === undefined) return;
     while (state.countedTo < committed && state.ahead < BACKLOG_MAX) {
       const from = Math.max(state.next, state.countedTo + 1);
       const [seqs, searchedTo] = log.search(this.filter, from, committed, BACKLOG_MAX);
       this.#onChange();
       state.ahead += seqs.length;
       state.countedTo = searchedTo;
+    }
+    if (state.paused && state.ahead > 0) this.#peek(this.filter, log);
+  }
+
+  #peek(filter: TagFilter, log: MeteredLog): void {
+    const { countedTo } = this.#state;
+    while (this.nextMatch !== this.#peekedMatch && this.nextMatch <= countedTo) {
+      const [[match], searchedTo] = log.search(filter, this.nextMatch, countedTo, 1);
+      this.#peekedTo = match ?? searchedTo + 1;
+      this.#peekedMatch = match;
     }
   }
 

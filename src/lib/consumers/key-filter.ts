@@ -36,7 +36,7 @@ export class KeyFilter extends TagFilter {
   }
 
   override matches(tags: string): boolean {
-    return findKeyTag(tags, this.#prefix) === this.#tag && super.matches(tags);
+    return findKeyTag(tags, this.#prefix) === this.#tag && (this.#filter?.matches(tags) ?? true);
   }
 
   /** Reuses the hashes of the consumer's filter, which may have 512 tags. */

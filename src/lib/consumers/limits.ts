@@ -27,3 +27,5 @@ export const NACK_DELAY_MS_MAX = 24 * 60 * 60 * 1000;
 export const DELAY_MS_MAX = 366 * 24 * 60 * 60 * 1000;
 /** How long a request waits for a majority, in ms. */
 export const MAJORITY_WAIT_MS = 5000;
+/** For the `tagsAtPause` of all consumers together, in characters. The table must fit into one frame. */
+export const TABLE_PAUSED_TAGS_LENGTH_MAX = 1_000_000;

@@ -5,7 +5,7 @@
  */
 
 import { DueQueue } from '../core/due-queue.ts';
-import type { TagFilter } from '../core/tags/tags.ts';
+import { TagFilter } from '../core/tags/tags.ts';
 import { findKeyTag, KeyFilter } from './key-filter.ts';
 import { BACKLOG_MAX } from './limits.ts';
 import type { MeteredLog } from './metered-log.ts';
@@ -27,6 +27,8 @@ interface OrderKey {
   searchedTo: number;
   /** No message of this key waits after this seq. */
   lastSeq: number;
+  /** With `tagsAtPause`: no message between `openSeq` and this seq matches that filter. */
+  earlierFrom: number;
 }
 
 /** What becomes of a key when its open message is closed. */
@@ -131,8 +133,12 @@ export class OrderKeys {
           ? this.#search(key, from, Math.min(key.lastSeq, start - 1), BACKLOG_MAX, log)
           : this.#search(key, from, key.lastSeq, SEARCH_FOUND_MAX, log);
     }
-    const kept = key.found.findIndex((waiting) => waiting >= start);
-    const passed = key.found.splice(0, kept < 0 ? key.found.length : kept + 1);
+    const earlier = this.#findEarlierMatch(key, log);
+    // With two filters, skipping several matches of one could pass over a match of the other.
+    const from = this.#state.tagsAtPause === undefined ? start : 0;
+    const kept = key.found.findIndex((waiting) => waiting >= from);
+    const count = kept < 0 ? key.found.length : kept + 1;
+    const passed = earlier === undefined ? key.found.splice(0, count) : [earlier];
     const successor = passed.at(-1);
     this.#bySeq.delete(seq);
     if (successor === undefined) {
@@ -142,8 +148,26 @@ export class OrderKeys {
     }
     this.#bySeq.set(successor, key);
     key.openSeq = successor;
-    this.#subtractWaiting(key, passed);
+    if (earlier === undefined) this.#subtractWaiting(key, passed);
     return { successor, skipped: passed.length - 1 };
+  }
+
+  /**
+   * The key's next message, if only `tagsAtPause` matches it. Unless it is opened, it counts as finished, and
+   * a corrected filter would not find it again.
+   */
+  #findEarlierMatch(key: OrderKey, log: MeteredLog): number | undefined {
+    const { tagsAtPause } = this.#state;
+    if (tagsAtPause === undefined) return undefined;
+    const filter = new KeyFilter(key.tag, this.#prefix, tagsAtPause && new TagFilter(tagsAtPause));
+    const to = (key.found[0] ?? key.lastSeq + 1) - 1;
+    key.earlierFrom = Math.max(key.earlierFrom, key.openSeq + 1);
+    while (key.earlierFrom <= to) {
+      const [[match], searchedTo] = log.search(filter, key.earlierFrom, to, 1);
+      if (match !== undefined) return match;
+      key.earlierFrom = searchedTo + 1;
+    }
+    return undefined;
   }
 
   /**
@@ -215,7 +239,7 @@ export class OrderKeys {
   }
 
   #addKey(tag: string, seq: number, lastSeq: number): OrderKey {
-    const key = { tag, openSeq: seq, found: [], searchedTo: seq, lastSeq };
+    const key = { tag, openSeq: seq, found: [], searchedTo: seq, lastSeq, earlierFrom: 0 };
     this.#byTag.set(tag, key);
     this.#bySeq.set(seq, key);
     return key;

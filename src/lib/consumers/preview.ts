@@ -1,6 +1,6 @@
-/** Counts the messages that a reset or a replay would affect, on any node, as of the request. */
+/** Counts the messages that a reset, a replay or a new filter would affect, on any node, as of the request. */
 
-import type { TagFilter } from '../core/tags/tags.ts';
+import { TagFilter } from '../core/tags/tags.ts';
 import { KeyFilter } from './key-filter.ts';
 import { BACKLOG_MAX } from './limits.ts';
 import type { Metered } from './metered-log.ts';
@@ -90,5 +90,84 @@ export function beginKeyPreview(state: ConsumerState, key: string, from: number)
     const [open] = findOpen(log);
     const firstUndelivered = open === undefined ? next : open.seq + Number(wasDelivered(open));
     return Math.min(matches.extend(firstUndelivered - 1, log), BACKLOG_MAX);
+  };
+}
+
+/** The unfinished messages. Open messages count under any filter, because a new filter keeps them. */
+export interface FilterPreview {
+  readonly before: number;
+  readonly after: number;
+  /** The part of `before` that is not in `after`. */
+  readonly dropped: number;
+  /** Whether the counts are lower bounds, because of `BACKLOG_MAX` or `isLate`. */
+  readonly partial: boolean;
+}
+
+export function beginFilterPreview(
+  state: ConsumerState,
+  filter: TagFilter | null,
+  committed: number,
+  isLate: () => boolean,
+): Metered<FilterPreview> {
+  const current = createFilter(state.settings);
+  const begin = (one: TagFilter | null) => beginUnfinishedCount(state, one, committed, isLate);
+  const countBefore = begin(current);
+  const countAfter = begin(filter);
+  const countKept =
+    current === null
+      ? countAfter
+      : filter === null
+        ? countBefore
+        : begin(new Both(current, filter));
+  return (log) => {
+    const before = countBefore(log);
+    const after = countAfter(log);
+    const kept = countKept(log);
+    return {
+      before: before.count,
+      after: after.count,
+      dropped: kept.isExact ? Math.max(0, before.count - kept.count) : 0,
+      partial: ![before, after, kept].every(({ isExact }) => isExact),
+    };
+  };
+}
+
+class Both extends TagFilter {
+  readonly #other: TagFilter;
+
+  constructor(one: TagFilter, other: TagFilter) {
+    super(one.alternatives);
+    this.#other = other;
+  }
+
+  override matches(tags: string): boolean {
+    return super.matches(tags) && this.#other.matches(tags);
+  }
+}
+
+/** Counts the messages that would be unfinished if the consumer had this filter. */
+function beginUnfinishedCount(
+  state: ConsumerState,
+  filter: TagFilter | null,
+  committed: number,
+  isLate: () => boolean,
+): Metered<{ readonly count: number; readonly isExact: boolean }> {
+  const { next, open, settings } = state;
+  const { size } = open;
+  const matches = filter && new MatchCount(filter, next);
+  const keys =
+    settings.orderBy === null
+      ? null
+      : new OrderKeys({ ...state, waiting: null }, settings.orderBy, filter);
+  let isDone = false;
+  return (log) => {
+    if (!isDone && !isLate()) {
+      matches?.extend(committed, log);
+      keys?.count(log);
+      isDone = true;
+    }
+    const ahead = matches?.count ?? Math.max(0, committed + 1 - next);
+    const count = Math.min(size + (keys?.waiting ?? 0) + ahead, BACKLOG_MAX);
+    return { count, isExact: isDone && count < BACKLOG_MAX };
   };
 }

@@ -11,6 +11,7 @@ import {
   DEFAULT_SETTINGS,
   listSettingFeatures,
   pickSettings,
+  type SortedFilter,
   type TableFeature,
 } from './settings.ts';
 
@@ -106,6 +107,11 @@ export interface Definition {
   reset?: ResetRecord | undefined;
   /** Lets a running worker distinguish a new filter from a new consumer of the same name. */
   filterChanges?: number | undefined;
+  /**
+   * The filter with which the consumer was paused, from a change of the filter until the resume. The new filter
+   * may be a mistake, so no message is passed over because of it.
+   */
+  tagsAtPause?: SortedFilter | null | undefined;
 }
 
 /** The features without which a version would run this consumer incorrectly. */

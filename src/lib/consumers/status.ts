@@ -59,9 +59,9 @@ export function completeCount(
 
 /** The counts so far. Reads at most one block. Without `completeCount`, `backlog` is a lower bound. */
 export function readCounts(consumer: Consumer, committed: number, log: MeteredLog): ConsumerCounts {
-  const { next, open, skipped } = consumer.state;
-  const { inFlight, dead, waiting } = consumer;
-  const first = Math.max(next, log.log.start);
+  const { open, skipped } = consumer.state;
+  const { inFlight, dead, waiting, nextMatch } = consumer;
+  const first = Math.max(nextMatch, log.log.start);
   const ahead =
     consumer.filter === null ? Math.max(0, committed + 1 - first) : consumer.state.ahead;
   const oldestTime = findOldestDueTime(consumer.state, ahead > 0 ? first : 0, log);

@@ -36,6 +36,7 @@ export function pickDefinition(source: StoredDefinition): StoredDefinition {
     ...(paused && { paused }),
     ...(reset && { reset }),
     ...(filterChanges && { filterChanges }),
+    ...(source.tagsAtPause !== undefined && { tagsAtPause: source.tagsAtPause }),
   };
   return { id, generation, settings, ...optional, name };
 }
@@ -71,6 +72,10 @@ export function isStoredSettings(value: unknown): boolean {
     Object.keys(fields).length === names.length &&
     names.every((name) => isValid(SETTINGS[name], fields[name]))
   );
+}
+
+export function isStoredFilter(value: unknown): boolean {
+  return isValid(SETTINGS.tags, value);
 }
 
 function pickKnown<Source extends SettingFields>(

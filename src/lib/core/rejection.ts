@@ -43,7 +43,7 @@ export type Rejection = { readonly kind: 'rejected' } & (
   | { readonly problem: 'input-expired'; readonly reason: 'trimmed' | 'other-log' }
   | { readonly problem: 'no-such-consumer'; readonly name: string }
   | { readonly problem: 'not-replicated' }
-  | { readonly problem: 'consumer-differs'; readonly setting: string }
+  | { readonly problem: 'consumer-differs'; readonly setting: string; readonly detail: string }
   | { readonly problem: 'too-many-consumers'; readonly limit: number }
   | { readonly problem: 'delay-exceeds-retention'; readonly limit: number }
   | { readonly problem: 'bad-consumer-request'; readonly reason: string }

@@ -216,9 +216,7 @@ function describeRejection(rejection: Rejection): string {
     case 'not-replicated':
       return `no majority has stored the consumers' new state within ${MAJORITY_WAIT_MS} ms; the request may still take effect, and is safe to retry`;
     case 'consumer-differs':
-      if (rejection.setting === 'tags')
-        return "this consumer exists with another value of 'tags'; to change its filter and keep its progress, use PUT /consumers/{name}/filter, setConsumerFilter() or 'consumers filter'. Unless 'from' is set, a new consumer starts over and delivers all old messages again";
-      return `this consumer exists with another value of '${rejection.setting}', which cannot change; delete it first, or use another name. Unless 'from' is set, a new consumer starts over and delivers all old messages again, with new idempotency keys`;
+      return rejection.detail;
     case 'too-many-consumers':
       return `the limit of ${rejection.limit} consumers is reached; delete one first`;
     case 'delay-exceeds-retention':

@@ -2,7 +2,7 @@
 
 import { isIntegerIn } from '../consumers/settings.ts';
 import { DEAD, OPEN_ROW, ROUNDS } from '../consumers/state.ts';
-import { isStoredSettings } from '../consumers/stored-definition.ts';
+import { isStoredFilter, isStoredSettings } from '../consumers/stored-definition.ts';
 import type { TableSnapshot, TableUpdate } from '../consumers/table.ts';
 import type { TableVersion } from '../core/side-table.ts';
 import { isConsumerName } from './consumer-requests.ts';
@@ -73,12 +73,14 @@ export function isConsumerRow(row: Fields, hasValidSettings: boolean): boolean {
     paused = true,
     reset,
     filterChanges = 0,
+    tagsAtPause = null,
   } = row;
   return (
     isString(id) &&
     /^[\w-]+$/.test(id) &&
     isCount(generation) &&
     isCount(filterChanges) &&
+    isStoredFilter(tagsAtPause) &&
     isSeq(epochKeysFrom) &&
     paused === true &&
     (reset === undefined || isResetRecord(reset)) &&

@@ -58,8 +58,8 @@ describe('the definition of a consumer', () => {
   it('cannot change its tags, from or orderBy', () => {
     for (const change of [{ tags: [['x']] }, { from: 1 }, BY_KEY]) {
       const [setting] = Object.keys(change);
-      const rejection = { kind: 'rejected', problem: 'consumer-differs', setting };
-      assert.deepEqual(consumerOf(1).tryPut(change), rejection);
+      const rejection = consumerOf(1).tryPut(change) as object;
+      assert.deepEqual(rejection, { ...rejection, problem: 'consumer-differs', setting });
     }
   });
 

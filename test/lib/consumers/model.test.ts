@@ -223,6 +223,7 @@ class Comparison {
       this.#copy.apply(structuredClone(coordinator.feed.updateFrom(base)), head);
     const readState = ({ consumers }: ConsumerTable) => ({
       paused: undefined,
+      tagsAtPause: undefined,
       ...consumers.get('c'),
     });
     assert.deepEqual(readState(this.#copy), readState(replica.table));

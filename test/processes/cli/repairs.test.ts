@@ -1,7 +1,10 @@
 /** The commands that inspect and repair a consumer, and the notices of those that drop work. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
-import { createStuckConsumer, listStates } from '../../client/consume/stuck-consumer.ts';
+import { createStuckConsumer, listStates, STUCK } from '../../client/consume/stuck-consumer.ts';
 import { clientOf } from '../../client/support.ts';
 import { noTerminal } from '../../deploy/terminal.ts';
 import { CommandRun } from '../../support/command.ts';
@@ -24,7 +27,9 @@ async function start(t: TestContext) {
       env,
     );
   const output = (line: string) => run(`consumers ${line}`.trim()).succeeded();
-  return { client, run, runOnTerminal, output };
+  const runInShell = (line: string) =>
+    new CommandRun(t, ['sh', '-c', `exec ${program.command.join(' ')} ${line}`], env);
+  return { master, client, run, runInShell, runOnTerminal, output };
 }
 
 describe('the command', { concurrency: 2 }, () => {
@@ -80,6 +85,67 @@ describe('the command', { concurrency: 2 }, () => {
       /warning: it will get only the messages tagged job and refund.*repeat --tags/,
     );
     assert.equal((await run('consumers filter jobs --tags job --tags refund').ended).errors, '');
+  });
+
+  it('retries only the message of one key', async (t) => {
+    const { client, output } = await start(t);
+    assert.equal(await output('retry jobs --key key:z'), 'dead letters retried: 0\n');
+    assert.equal(await output('retry jobs 1 --key key:b'), 'dead letters retried: 0\n');
+    assert.equal(await output('retry jobs --key key:b'), 'dead letters retried: 1\n');
+    assert.equal(await listStates(client), '1 dead, 2 ready, 3 retrying, 4 snoozed');
+  });
+
+  it('counts what a filter would skip with --dry-run, and changes nothing', async (t) => {
+    const { client, output } = await start(t);
+    assert.match(
+      await output('filter jobs --tags job,refund --dry-run'),
+      /tagged job and refund\n.*old filter: 5\n.*new filter: 4\n.*skipped: 1\n$/,
+    );
+    assert.deepEqual((await client.consumer('jobs')).tags, ['job']);
+  });
+
+  it('sends only reads for the dry run of a filter, and exits with 1 at an older node', async (t) => {
+    const methods = new Set<string | undefined>();
+    const { master, run } = await start(t);
+    const older = createServer(async (req, res) => {
+      methods.add(req.method);
+      const path = (req.url as string).replace('filter-preview', 'unknown');
+      const response = await fetch(master.url + path);
+      res.writeHead(response.status, [...response.headers].flat()).end(await response.text());
+    }).listen(0, '127.0.0.1');
+    t.after(() => void older.close());
+    await once(older, 'listening');
+    const { port } = older.address() as AddressInfo;
+    const ended = await run(`consumers filter jobs --all --dry-run --nodes ${port}`).ended;
+    assert.match(ended.errors, /cannot preview a filter/);
+    assert.deepEqual([ended.code, [...methods]], [1, ['GET']]);
+  });
+
+  it('accepts the command of a consumer-differs error, as a shell reads it', {
+    skip: process.platform === 'win32',
+  }, async (t) => {
+    const { client, runInShell } = await start(t);
+    const settings = { ...STUCK, tags: [['-a', "it's"], ['a;b&`c`']] };
+    const error = await client.createConsumer('jobs', settings).catch((cause) => cause);
+    await runInShell(error.message.split(': replicated-log ')[1]).succeeded();
+    await client.createConsumer('jobs', settings);
+  });
+
+  it('prints nothing to stderr in a script if a trim or a reset loses nothing', async (t) => {
+    const { run } = await start(t);
+    for (const line of ['consumers reset jobs --since 1h', 'trim --until 1h --json']) {
+      const { code, errors } = await run(line).ended;
+      assert.deepEqual([code, errors], [0, '']);
+    }
+  });
+
+  it('prints only the loss in a script', async (t) => {
+    const { client, run } = await start(t);
+    await client.createConsumer('idle', { from: 'end' });
+    assert.equal(
+      (await run('trim --before 2').ended).errors,
+      'replicated-log: consumer jobs loses 1 unfinished message\n',
+    );
   });
 
   it('prints the time and the losses of a trim or a reset, and does not wait in a script', async (t) => {

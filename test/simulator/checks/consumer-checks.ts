@@ -16,6 +16,7 @@ import type {
   HeartbeatResponse,
   Prepare,
 } from '../../../src/lib/core/protocol.ts';
+import { uncounted } from '../world/block-meter.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { Call, Observer, SentAppends } from './checker.ts';
@@ -241,6 +242,22 @@ export class ConsumerChecks implements Observer {
     // Messages are counted as skipped some time before they are trimmed.
     const message = `${id}: ${state.id} delivers seq ${seq} before ${overtaken} of the same key`;
     must('keys-in-order', overtaken.length <= state.skipped - pass.skippedBefore, message);
+  }
+
+  /** Call after a further change of the filter in one pause. */
+  corrected({ id, node: { log, logId } }: Machine, state: ConsumerState, unfinished: Set<number>) {
+    if (!this.#isCovered(state, logId)) return;
+    const model = this.#definitions.get(state);
+    const { pass } = model;
+    const { acked } = this.#getTracked(pass);
+    const lost = uncounted(() => readMessages(log, log.start))
+      .map((text, index) => [log.start + index, text] as const)
+      .filter(([seq, text]) => this.#isRequired(state, seq, text, pass.first))
+      .filter(([seq]) => !unfinished.has(seq) && !acked.has(nameJob(model, seq)))
+      .map(([seq]) => seq);
+    // Messages are counted as skipped some time before they are trimmed.
+    const isKept = lost.length <= state.skipped - pass.skippedBefore;
+    must('correction-loses-nothing', isKept, `${id}: ${state.id} has lost ${lost} in a pause`);
   }
 
   /** Compares the counts in a master's table with a count of its log. */

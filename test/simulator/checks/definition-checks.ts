@@ -44,6 +44,11 @@ export interface Model {
   /** By seq: the texts that matched only one side of a filter change. They may or may not be delivered. */
   readonly optional: ReadonlyMap<number, string>;
   readonly isPaused: boolean;
+  /** While a paused consumer has a new filter: its filter at the pause, and the seqs that a correction need not restore. */
+  readonly atPause: {
+    readonly tags: SortedFilter | null;
+    readonly optional: ReadonlySet<number>;
+  } | null;
   readonly delayMs: number;
   readonly retryMs: number;
   /** The idempotency keys of its resets and replays. */
@@ -110,6 +115,7 @@ export class DefinitionChecks implements Observer {
       tags,
       keyRanges,
       isPaused: false,
+      atPause: null,
       ...history,
     });
   }

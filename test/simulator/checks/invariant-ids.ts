@@ -91,6 +91,8 @@ export const INVARIANTS = {
     'a replay makes the matches from its target on unfinished, with all their attempts, and no others',
   'unfinished-are-kept':
     'a replay or a new filter drops no other unfinished match, and keeps its attempts, due time and error',
+  'correction-loses-nothing':
+    'a filter that is corrected during a pause finds every unfinished match of the filter at the pause',
   'stale-acks-expire':
     'an ack from before a replay does not finish the replayed message, and is reported as expired',
   'retry-is-exact':

@@ -156,7 +156,7 @@ export class ConsumerController {
     this.send(target, {
       description: isPaused ? 'a pause' : 'a resume',
       send: (onEnd) => runCommand(node, setPaused(this.#name, isPaused), clock, onEnd),
-      fields: { isPaused },
+      fields: isPaused ? { isPaused } : { isPaused, atPause: null },
     });
   }
 

@@ -62,7 +62,9 @@ export class ConsumerRepairer {
     if (isSettling) return;
     this.#world.after(choices.upTo(INTERVAL_MS_MAX), () => this.#act());
     this.#controller.atMaster((target) => {
-      if (choices.happens(0.4)) {
+      if (this.#workload.definitions.get(target.state).isPaused && choices.happens(0.6))
+        this.#setFilter(target);
+      else if (choices.happens(0.4)) {
         const request = this.#newReplay(target);
         this.#controller.sendWithRetries((next, onSuccess) =>
           this.#replay(next, request, onSuccess),
@@ -130,7 +132,10 @@ export class ConsumerRepairer {
           send: (onEnd) => runCommand(node, command, machine.clock, onEnd),
           fields: isRepeated
             ? {}
-            : { ...this.#modelReplay(model, seqs), ...modelKeys(state, model, request, from) },
+            : {
+                ...this.#modelReplay(target, seqs, orderKey),
+                ...modelKeys(state, model, request, from),
+              },
         },
         onSuccess,
         afterSuccess,
@@ -143,24 +148,23 @@ export class ConsumerRepairer {
     });
   }
 
-  #modelReplay({ id, replays, optional }: Model, seqs: ReadonlySet<number>): Partial<Model> {
+  #modelReplay(target: Target, seqs: ReadonlySet<number>, orderKey: string | null): Partial<Model> {
+    const { id, replays, optional, atPause } = this.#workload.definitions.get(target.state);
     this.#replays += 1;
+    const fields = { replays: [...replays, { name: `${id}replay${this.#replays}-`, seqs }] };
+    if (orderKey === null || atPause === null)
+      return { ...fields, optional: new Map([...optional].filter(([seq]) => !seqs.has(seq))) };
+    // The replay begins at a match of the new filter, and the key may then continue with either filter.
     return {
-      replays: [...replays, { name: `${id}replay${this.#replays}-`, seqs }],
-      optional: new Map([...optional].filter(([seq]) => !seqs.has(seq))),
+      ...fields,
+      optional: this.#listOptional(target, atPause.tags),
+      atPause: { ...atPause, optional: new Set([...atPause.optional, ...seqs]) },
     };
   }
 
-  #setFilter(target: Target): void {
-    const { definitions, replayChecks, choices } = this.#workload;
-    const {
-      machine,
-      master: { log },
-      state,
-    } = target;
-    const model = definitions.get(state);
-    const tags = choices.pick(FILTERS);
-    const description = JSON.stringify(tags);
+  /** The optional messages, and those that match only one of `tags` and the consumer's filter. */
+  #listOptional({ master: { log }, state }: Target, tags: SortedFilter | null) {
+    const model = this.#workload.definitions.get(state);
     const optional = new Map(model.optional);
     const history = uncounted(() => this.#world.checker.logs.fullHistory(log, log.length));
     for (const [index, { text }] of history.entries()) {
@@ -168,15 +172,43 @@ export class ConsumerRepairer {
       if (matchesFilter(tags, own) !== matchesFilter(model.tags, own))
         optional.set(index + 1, text);
     }
+    return optional;
+  }
+
+  /** During a pause, a message that the filters at the pause and at the resume match must still be delivered. */
+  #modelFilter(target: Target, tags: SortedFilter | null): Partial<Model> {
+    const model = this.#workload.definitions.get(target.state);
+    const optional = this.#listOptional(target, tags);
+    if (!model.isPaused) return { tags, optional };
+    const atPause = model.atPause ?? { tags: model.tags, optional: new Set(model.optional.keys()) };
+    for (const [seq, text] of optional) {
+      const own = this.#world.tagsOf(text);
+      if (atPause.optional.has(seq) || !matchesFilter(atPause.tags, own)) continue;
+      if (!matchesFilter(tags, own)) continue;
+      optional.delete(seq);
+      this.#world.reached('filter-corrected');
+    }
+    return { tags, optional, atPause };
+  }
+
+  #setFilter(target: Target): void {
+    const { definitions, replayChecks, choices } = this.#workload;
+    const { machine, state } = target;
+    const model = definitions.get(state);
+    const tags = model.atPause && choices.happens(0.7) ? model.atPause.tags : choices.pick(FILTERS);
+    const description = JSON.stringify(tags);
     const before = replayChecks.takeSnapshot(target);
     const command = withCheck(setFilter(state.name, tags), () =>
       replayChecks.filtered(target, before),
     );
-    this.#controller.send(target, {
+    const isChanged = this.#controller.send(target, {
       description: `the filter ${description}`,
       send: (onEnd) => runCommand(machine.node, command, machine.clock, onEnd),
-      fields: description === JSON.stringify(model.tags) ? {} : { tags, optional },
+      fields: description === JSON.stringify(model.tags) ? {} : this.#modelFilter(target, tags),
     });
+    if (!isChanged || model.atPause === null) return;
+    const unfinished = replayChecks.takeSnapshot(target).rows.filter((row) => row.isUnfinished);
+    this.#workload.checks.corrected(machine, state, new Set(unfinished.map(({ seq }) => seq)));
   }
 
   #retry(target: Target): void {

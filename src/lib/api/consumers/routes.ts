@@ -43,6 +43,7 @@ import {
 } from '../../wire/consumer-requests.ts';
 import { parseJson, requireObject } from '../../wire/fields.ts';
 import type { NeededFeatures } from '../../wire/older-versions.ts';
+import { parseFilterQuery } from '../../wire/tags.ts';
 import type { AtMaster, RequestForMaster } from '../forward/at-master.ts';
 import { readJsonBody } from '../json-body.ts';
 import { CONSUMER_BODY_BYTES_MAX } from '../limits.ts';
@@ -56,7 +57,13 @@ import type { ConsumerViews } from './views.ts';
 /** Twelve characters in base64, the prefix length of a key with a counter (`key-parts.ts`). */
 const ID_BYTES = 9;
 const NO_BODY = Buffer.from('{}');
-const ROUTES_WITH_QUERY = ['/{}/dead', '/{}/pending', '/{}/reset-preview', '/{}/replay-preview'];
+const ROUTES_WITH_QUERY = [
+  '/{}/dead',
+  '/{}/pending',
+  '/{}/reset-preview',
+  '/{}/replay-preview',
+  '/{}/filter-preview',
+];
 
 type Serve = () => Promise<void>;
 
@@ -103,6 +110,7 @@ export function consumerRoutes(port: NodePort, atMaster: AtMaster): Route[] {
     one('POST', '/{}/replay', (context) => api.replay(context)),
     one('GET', '/{}/replay-preview', (context) => api.previewReplay(context)),
     one('PUT', '/{}/filter', (context) => api.setFilter(context)),
+    one('GET', '/{}/filter-preview', (context) => api.previewFilter(context)),
   ];
 }
 
@@ -242,6 +250,16 @@ class ConsumerApi {
       const command = setFilter(name, parseNewFilter(body));
       return { serve: () => this.#respondChanged(context, this.#run(command)), needs: REPLAY };
     });
+  }
+
+  previewFilter(context: RequestContext): Promise<void> {
+    const name = consumerName(context);
+    parseQuery(context.query, ['tags']);
+    const filter = parseFilterQuery(context.query);
+    const serve = () =>
+      respondCounted(context, 200, this.#views.previewFilter(this.#requireState(name), filter));
+    // No feature names this route, so the 404 of an older master is forwarded as it is.
+    return this.#read(context, serve, {});
   }
 
   #requireState(name: string): ConsumerState {

@@ -6,7 +6,12 @@ import { DelayedCount } from '../../consumers/delayed-count.ts';
 import { checkOrderKey } from '../../consumers/key-filter.ts';
 import type { Metered, MeteredLog } from '../../consumers/metered-log.ts';
 import { beginListing, type Pending, type PendingQuery } from '../../consumers/pending.ts';
-import { beginKeyPreview, beginPreview, type ResetPreview } from '../../consumers/preview.ts';
+import {
+  beginFilterPreview,
+  beginKeyPreview,
+  beginPreview,
+  type ResetPreview,
+} from '../../consumers/preview.ts';
 import { type ReplayRequest, resolveReplay } from '../../consumers/replay.ts';
 import { getTable } from '../../consumers/replica.ts';
 import { type ResetTarget, resolveTarget } from '../../consumers/reset.ts';
@@ -21,6 +26,7 @@ import { explainStop } from '../../consumers/warnings.ts';
 import { FEATURES } from '../../core/features.ts';
 import { unlessDamaged } from '../../core/log/cold-log.ts';
 import type { Node } from '../../core/node.ts';
+import type { TagFilter } from '../../core/tags/tags.ts';
 import { toHttpProblem } from '../../http/problems.ts';
 import type { HeaderList, RequestContext } from '../../http/server/request-context.ts';
 import { yieldToOthers } from '../read/read-queue.ts';
@@ -31,7 +37,7 @@ import { ConsumerTurns } from './turns.ts';
 
 /** How long a scrape waits for backlogs that are still being counted, in ms. */
 const SCRAPE_WAIT_MS = 1000;
-/** How long a preview searches for the messages that wait for a key, in ms. Clients time out after 5 s. */
+/** How long a preview searches, in ms. Clients time out after 5 s. */
 const PREVIEW_WAIT_MS = 3000;
 /** A list is written in chunks of about this size. */
 const CHUNK_BYTES = 64 * 1024;
@@ -128,9 +134,12 @@ export class ConsumerViews {
   }
 
   #preview(state: ConsumerState, from: number): Promise<ResetPreview> {
-    const deadline = performance.now() + PREVIEW_WAIT_MS;
-    const isLate = () => performance.now() > deadline;
-    return this.turns.run(beginPreview(state, from, this.#core.committed, isLate));
+    return this.turns.run(beginPreview(state, from, this.#core.committed, startPreviewClock()));
+  }
+
+  previewFilter(state: ConsumerState, filter: TagFilter | null) {
+    const { committed } = this.#core;
+    return this.turns.run(beginFilterPreview(state, filter, committed, startPreviewClock()));
   }
 
   async previewReplay(state: ConsumerState, request: Pick<ReplayRequest, 'target' | 'orderKey'>) {
@@ -212,4 +221,10 @@ export class ConsumerViews {
     writer.addText(res.headersSent ? ']}\n' : ']}');
     await (res.headersSent ? writer.end() : writer.endAsJson(200, headers));
   }
+}
+
+/** Returns a function that reports whether the time of a preview is up. */
+function startPreviewClock(): () => boolean {
+  const deadline = performance.now() + PREVIEW_WAIT_MS;
+  return () => performance.now() > deadline;
 }

@@ -52,7 +52,7 @@ const OPTIONS = {
   },
   'dry-run': {
     value: null,
-    help: 'change nothing, and count the messages that would be replayed or dropped',
+    help: 'change nothing, and count the messages that would be replayed, dropped or skipped',
   },
   tags: {
     value: 'TAGS',
@@ -82,9 +82,9 @@ const ACTIONS = new Map<string, Action>([
   ['replay', { run: replay, options: [...TARGET, 'key'], isControl: true }],
   ['pending', { run: listPending, options: ['from', 'limit', 'tags', 'key', 'state'] }],
   ['dead', { run: listDead, options: ['from', 'limit', 'tags'] }],
-  ['retry', { run: retry, options: ['tags', 'delayed'], takesSeqs: true }],
+  ['retry', { run: retry, options: ['tags', 'delayed', 'key'], takesSeqs: true }],
   ['discard', { run: discard, options: ['tags', 'delayed', 'key'], takesSeqs: true }],
-  ['filter', { run: setFilter, options: ['tags', 'all'], isControl: true }],
+  ['filter', { run: setFilter, options: ['tags', 'all', 'dry-run'], isControl: true }],
   ['pause', { run: pause, isControl: true }],
   ['resume', { run: resume, isControl: true }],
   ['delete', { run: deleteConsumer }],
@@ -101,9 +101,9 @@ export const consumers: Command = {
   options: { ...Object.fromEntries(LABELLED_OPTIONS), ...YES, ...NODES },
   notes: `ACTION is pending, dead, retry, discard, pause, resume, filter, replay, reset or delete. Without one, the consumers are listed.
 pending lists the messages that are ready, in flight, retrying, snoozed or dead. With --key, it adds those that wait behind that key.
-A dead letter is a message that has used up its attempts, or has failed permanently. dead lists them, retry delivers them again (all, if no SEQ is given), and discard acknowledges them without a delivery. With --key, it discards all messages of that key in a paused consumer.
+A dead letter is a message that has used up its attempts, or has failed permanently. dead lists them, retry delivers them again (all, unless SEQ, --tags or --key selects some), and discard acknowledges them without a delivery. With --key, discard removes all messages of that key in a paused consumer.
 pause stops the deliveries until resume. Workers keep waiting, and their running commands finish.
-filter replaces the consumer's --tags, and keeps its position.
+filter replaces the consumer's --tags, and keeps its position. A filter that is corrected during a pause loses nothing.
 replay delivers the messages from --from or --since on again, and keeps all unfinished messages: consumers replay NAME --since 2h
 reset moves the consumer to --from or --since, and drops the unfinished messages before that.
 ${TOKEN_NOTE}`,

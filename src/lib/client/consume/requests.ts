@@ -1,6 +1,7 @@
 /** The requests under `/consumers`. Changes go to the master, and are retried without limit because all are idempotent. */
 
 import { DEAD_MAX, IN_FLIGHT_MAX } from '../../consumers/limits.ts';
+import type { FilterPreview } from '../../consumers/preview.ts';
 import { pickSettings, type SettingName } from '../../consumers/settings.ts';
 import { newKey } from '../append/idempotency-key.ts';
 import { CancelScope } from '../cancel-scope.ts';
@@ -261,6 +262,18 @@ export class ConsumerRequests {
     return this.#sendToMaster(scope, call, request, readInfo).catch((error) =>
       explainOlderNode(`${call}()`, REPLAY_ROUTE, error),
     );
+  }
+
+  previewFilter(scope: CancelScope, name: string, tags: TagFilter | null): Promise<FilterPreview> {
+    const path = `${consumerPath(name)}/filter-preview?${encodeQuery({}, tags ?? undefined)}`;
+    const read = (body: Json) =>
+      required([body?.before, body?.after, body?.dropped].every(Number.isInteger), body);
+    return this.#read(scope, path, read).catch((error) => {
+      if (!(error instanceof ProblemError && error.problem === 'not-found')) throw error;
+      const detail =
+        'the node runs a version that cannot preview a filter: upgrade all nodes first';
+      throw new ProblemError(409, 'old-member', detail, error.fields);
+    });
   }
 
   setPaused(scope: CancelScope, name: string, action: 'pause' | 'resume'): Promise<ConsumerInfo> {
