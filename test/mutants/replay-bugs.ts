@@ -141,6 +141,7 @@ export const REPLAY_BUGS: Bugs = {
       text: 'inputs.logId !== logId',
       replacement: 'false',
       breaks: ['results-follow-inputs'],
+      test: ['core/placement.test.ts', 'are rejected by another log, once its master is confirmed'],
     },
   },
   'consumers/preview.ts': {

@@ -78,6 +78,17 @@ it('a replay and a new filter reach a waiting pull', async (t) => {
   assert.ok(detail.includes('PUT /consumers/{name}/filter'));
 });
 
+it('a filter that is corrected during a pause keeps the backlog', async (t) => {
+  const master = await startRecovered(t, []);
+  const mailer = await new ConsumerAt(master).create({ tags: ['a'] });
+  await mustAppend(master, { messages: ['m1', 'm2'], tags: ['a'] });
+  await assertStatus('200 ok', mailer.pause());
+  assert.equal((await assertStatus('200 ok', mailer.setFilter({ tags: ['a', 'b'] }))).backlog, 0);
+  await assertStatus('200 ok', mailer.setFilter({ tags: [['a'], ['b']] }));
+  await assertStatus('200 ok', mailer.resume());
+  assert.deepEqual(seqsOf(await mailer.take({ max: 9 })), [1, 2]);
+});
+
 it('a bad request gets a 400 that names the cause and the features, and changes nothing', async (t) => {
   const master = await startRecovered(t, []);
   const mailer = await createBusy(master);
