@@ -72,7 +72,8 @@ export function disruptChange(world: World, choices: Choices, master: Machine): 
     crashWithOthers,
     world.profile.wipeRate > 0 ? wipe : crash,
   ]);
-  return () => world.after(0, fault);
+  // A change may be confirmed after the faults have ended.
+  return () => world.after(0, () => world.isHealed || fault());
 }
 
 /**
