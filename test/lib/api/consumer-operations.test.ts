@@ -43,6 +43,8 @@ it('every node lists the pending messages, and only the master changes them', as
   assert.deepEqual((await copy.get('/pending?key=k:a')).body, { messages });
   assert.deepEqual(seqsOf((await copy.get('/dead?tags=k:b')).body.messages), [2]);
   assert.deepEqual((await copy.get('/dead?tags=k:a')).body.messages, []);
+  const preview = { before: 3, after: 2, dropped: 1, partial: false };
+  assert.deepEqual((await copy.get('/filter-preview?tags=k:b')).body, preview);
   await assertStatus('405 method-not-allowed', copy.replay({ from: 1 }));
   await assertStatus('405 method-not-allowed', copy.setFilter({ tags: null }));
 
@@ -74,6 +76,17 @@ it('a replay and a new filter reach a waiting pull', async (t) => {
     mailer.put({ tags: ['job'], orderBy: 'k:' }),
   );
   assert.ok(detail.includes('PUT /consumers/{name}/filter'));
+});
+
+it('a filter that is corrected during a pause keeps the backlog', async (t) => {
+  const master = await startRecovered(t, []);
+  const mailer = await new ConsumerAt(master).create({ tags: ['a'] });
+  await mustAppend(master, { messages: ['m1', 'm2'], tags: ['a'] });
+  await assertStatus('200 ok', mailer.pause());
+  assert.equal((await assertStatus('200 ok', mailer.setFilter({ tags: ['a', 'b'] }))).backlog, 0);
+  await assertStatus('200 ok', mailer.setFilter({ tags: [['a'], ['b']] }));
+  await assertStatus('200 ok', mailer.resume());
+  assert.deepEqual(seqsOf(await mailer.take({ max: 9 })), [1, 2]);
 });
 
 it('a bad request gets a 400 that names the cause and the features, and changes nothing', async (t) => {
