@@ -81,6 +81,8 @@ describe('a worker', () => {
     await assert.rejects(worker.ended, {
       problem: 'consumer-differs',
       fields: { setting: 'tags' },
+      message:
+        /gets the messages tagged x, .* all messages.*: replicated-log consumers filter \S+ --all$/,
     });
     assert.deepEqual([node.sent('ack'), node.sent('release')], [['c.1.1', 'd.1.1'], ['e.1.1']]);
   });

@@ -11,11 +11,14 @@
  * critical if it may cause a crash (`timedOut`) or cannot afford one (its last attempt), and is never
  * held together with prefetched messages; see `#admit`.
  */
+
+import { describeMatches, formatFilterCommand } from '../../consumers/difference-text.ts';
 import { IN_FLIGHT_MAX } from '../../consumers/limits.ts';
 import { findFixedDifference } from '../../consumers/settings.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { NoAnswerError, ProblemError } from '../errors.ts';
 import { nextTurn } from '../real-timers.ts';
+import { copyFilter } from '../tags.ts';
 import { captureContext } from './async-context.ts';
 import { Fetch } from './fetch.ts';
 import { FilterWatch } from './filter-watch.ts';
@@ -436,7 +439,12 @@ class Worker {
     const advice = mayBeRestored
       ? ', or restored with an earlier filter; after a restore, set the filter again and replay'
       : '';
-    const detail = `the consumer '${name}' was deleted and created again with another '${setting}'${advice}`;
+    let detail = `the consumer '${name}' was deleted and created again with another '${setting}'${advice}`;
+    if (setting === 'tags') {
+      const actual = info.tags && copyFilter(info.tags);
+      const expected = before.tags && copyFilter(before.tags);
+      detail += `. It gets ${describeMatches(actual)}, but this worker expects ${describeMatches(expected)}. If the worker is right, run: ${formatFilterCommand(name, expected)}`;
+    }
     throw new ProblemError(409, 'consumer-differs', detail, { setting });
   }
 
