@@ -12,7 +12,7 @@ import { BACKLOG_MAX } from './limits.ts';
 import type { MeteredLog } from './metered-log.ts';
 import { addReplayedRange, clipReplayedRanges } from './replayed-ranges.ts';
 import { deriveKeySalt, type ResetRequest, rememberRequest, resolveTarget } from './reset.ts';
-import { MatchCount } from './searches.ts';
+import { MatchList } from './searches.ts';
 import {
   type ConsumerState,
   createOpenMessage,
@@ -50,8 +50,8 @@ export function resolveReplay(
 export class ReplayPlan {
   readonly request: ReplayRequest;
   #resolved: { readonly state: ConsumerState; readonly from: number } | undefined;
-  /** The key's matches, and what their count depends on. */
-  #search: { readonly matches: MatchCount; readonly basis: string } | undefined;
+  /** The key's matches, and what they depend on. */
+  #search: { readonly matches: MatchList; readonly basis: string } | undefined;
 
   constructor(request: ReplayRequest) {
     this.request = request;
@@ -85,29 +85,30 @@ export class ReplayPlan {
       );
     if (state.next > committed + 1) return { kind: 'rejected', problem: 'not-replicated' };
     const openSeq = consumer.findOpenSeq(orderKey, log);
-    const matches = this.#continueSearch(consumer, orderKey, from);
     const last = openSeq ?? state.next - 1;
-    const count = matches.extend(last, log);
-    if (matches.first === undefined) return { reset };
+    const matches = this.#continueSearch(consumer, orderKey).find(from, last, log);
+    const [first] = matches;
+    const count = matches.length;
+    if (first === undefined) return { reset };
     if (openSeq === undefined && !consumer.mayOpen)
       return reject(
         'the consumer is at its limit of pending messages; finish or discard one first',
       );
     const open = new Map(state.open);
     if (openSeq !== undefined) open.delete(openSeq);
-    open.set(matches.first, createOpenMessage(matches.first, reset.round));
+    open.set(first, createOpenMessage(first, reset.round));
     const waiting =
       state.waiting === null || count >= BACKLOG_MAX ? null : state.waiting + count - 1;
     const range = { from, before: last + 1, orderKey };
     return { reset: addReplayedRange(reset, state, range), open, waiting };
   }
 
-  /** Starts again if a trim has moved the target, or the consumer has moved back or has a new filter. */
-  #continueSearch({ state, filter, moves }: Consumer, key: string, from: number): MatchCount {
-    const basis = `${state.id}/${moves}/${from}`;
+  /** Only a new filter starts it again. If a trim did, a search could never end under steady retention. */
+  #continueSearch({ state, filter }: Consumer, key: string): MatchList {
+    const basis = JSON.stringify([state.id, state.settings.tags]);
     if (this.#search?.basis !== basis) {
       const keyFilter = new KeyFilter(key, state.settings.orderBy as string, filter);
-      this.#search = { basis, matches: new MatchCount(keyFilter, from) };
+      this.#search = { basis, matches: new MatchList(keyFilter) };
     }
     return this.#search.matches;
   }

@@ -5,7 +5,6 @@ import type { Metered, MeteredLog } from './metered-log.ts';
 
 /** Counts the matches from a seq on. */
 export class MatchCount {
-  first: number | undefined;
   count = 0;
   readonly #filter: TagFilter;
   #searchedTo: number;
@@ -19,11 +18,33 @@ export class MatchCount {
   extend(to: number, log: MeteredLog, limit = BACKLOG_MAX): number {
     while (this.#searchedTo < to && this.count < limit) {
       const [seqs, searchedTo] = log.search(this.#filter, this.#searchedTo + 1, to, BACKLOG_MAX);
-      this.first ??= seqs[0];
       this.count += seqs.length;
       this.#searchedTo = searchedTo;
     }
     return this.count;
+  }
+}
+
+/** Lists the matches in a range that moves between turns. No committed entry is searched twice. */
+export class MatchList {
+  readonly #filter: TagFilter;
+  #seqs: number[] = [];
+  #searchedTo = 0;
+
+  constructor(filter: TagFilter) {
+    this.#filter = filter;
+  }
+
+  /** The matches in `from..to`, or at least the first `BACKLOG_MAX`. `from` must never decrease. */
+  find(from: number, to: number, log: MeteredLog): number[] {
+    if ((this.#seqs[0] ?? from) < from) this.#seqs = this.#seqs.filter((seq) => seq >= from);
+    this.#searchedTo = Math.max(this.#searchedTo, from - 1);
+    while (this.#searchedTo < to && this.#seqs.length < BACKLOG_MAX) {
+      const [seqs, searchedTo] = log.search(this.#filter, this.#searchedTo + 1, to, BACKLOG_MAX);
+      for (const seq of seqs) this.#seqs.push(seq);
+      this.#searchedTo = searchedTo;
+    }
+    return this.#seqs.filter((seq) => seq <= to);
   }
 }
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { deriveIdempotencyKey } from '../../../src/lib/consumers/idempotency-keys.ts';
 import { BACKLOG_MAX, OPEN_MAX } from '../../../src/lib/consumers/limits.ts';
-import { MeteredLog, Paused } from '../../../src/lib/consumers/metered-log.ts';
+import { catchStop, MeteredLog, Paused } from '../../../src/lib/consumers/metered-log.ts';
 import { beginPreview } from '../../../src/lib/consumers/preview.ts';
 import { EARLIER_SALTS_MAX } from '../../../src/lib/consumers/replay.ts';
 import { CachingColdLog } from './caching-cold-log.ts';
@@ -153,6 +153,27 @@ describe('a replay of one key', () => {
       harness.has({ backlog: 20 }).delivers(11);
     }
   });
+
+  for (const [cause, interrupt] of [
+    ['a trim', (one, turn) => one.trim(turn + 1)],
+    ['a replay of another key', (one) => one.replay({ from: 1, key: 'k:b' })],
+  ] as [string, (one: ConsumerHarness, turn: number) => void][]) {
+    it(`keeps the progress of its search after ${cause} in every turn`, () => {
+      const harness = new ConsumerHarness(new CachingColdLog(8, 3, 2));
+      for (const tags of repeat(60, 'k:a')) harness.append([tags]);
+      const step = harness
+        .put({ ...BY_KEY, from: 'end' })
+        .planReplay({ since: '1970-01-01T00:00:01Z', key: 'k:a' });
+      const log = new MeteredLog(harness.replica.log);
+      for (let turn = 1; catchStop(() => step(log)) !== null; turn += 1) {
+        assert.ok(turn <= 30, 'the search starts again and again');
+        interrupt(harness, turn);
+        log.beginTurn(1);
+      }
+      const start = harness.replica.trimmedStart;
+      harness.has({ backlog: 61 - start }).delivers(start);
+    });
+  }
 
   it('counts up to the limit of the backlog', () => {
     const harness = consumerOf(repeat(BACKLOG_MAX + 9, 'k:a'), { ...BY_KEY, from: 'end' });
