@@ -9,9 +9,9 @@ import { getTable } from '../consumers/replica.ts';
 import { type EpochStart, endOfStart, findEpochStart, WHOLE_LIST } from '../core/log/epochs.ts';
 import type { Role } from '../core/role.ts';
 import { HttpProblem, toHttpProblem } from '../http/problems.ts';
+import { isClosed } from '../http/server/closed.ts';
 import { parseQuery, positiveParameter } from '../http/server/query.ts';
 import { type RequestContext, readyForMore, writeAll } from '../http/server/request-context.ts';
-import { isClosed } from '../http/server/reservation.ts';
 import { type Route, route } from '../http/server/server.ts';
 import {
   type BackupEnd,

@@ -18,6 +18,7 @@ import {
   parseOrigin,
 } from '../http/node-address.ts';
 import { HttpProblem, toHttpProblem } from '../http/problems.ts';
+import { requireOpen } from '../http/server/closed.ts';
 import { decodePathSegment, parseQuery } from '../http/server/query.ts';
 import { type RequestContext, sendJson } from '../http/server/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server/server.ts';
@@ -84,6 +85,7 @@ async function changeMembers(
     throw toHttpProblem({ kind: 'rejected', problem: 'fixed-members' });
   }
   if (core.activeMaster !== null) await confirmLeadership(port);
+  requireOpen(context.res);
   const master = requireMaster(port);
   requireConditions(context.req, [], core.members?.some((member) => member.id === id) === true);
   const outcome = await new Promise<Rejection | 200 | 202>((resolve) => {

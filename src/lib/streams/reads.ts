@@ -1,5 +1,7 @@
 /** `GET` and `HEAD` of a stream: catch-up reads, long polls and server-sent events. */
+
 import { matchesEtag } from '../http/headers.ts';
+import { whenClosed } from '../http/server/closed.ts';
 import type { RequestContext } from '../http/server/request-context.ts';
 import type { LogTailer } from './log-tailer.ts';
 import { badRequest, rejectionError } from './outcome.ts';
@@ -158,7 +160,7 @@ export class Reads {
       };
       const timer = setTimeout(end, this.isStopping ? 0 : ms);
       const cancel = this.#tailer.watch(path, end);
-      res.on('close', end);
+      whenClosed(res, end);
     });
   }
 

@@ -27,34 +27,41 @@ export function parseRetry(body: unknown): RetryRequest {
   };
 }
 
-/** Parses the body of `POST /consumers/{name}/reset`. */
-export function parseReset(body: unknown): Omit<ResetRequest, 'idempotencyKey'> {
+/**
+ * Parses the body of `POST /consumers/{name}/reset`.
+ * @param calledAt the time from which an age counts, in ms since 1970; default now
+ */
+export function parseReset(body: unknown, calledAt?: number): Omit<ResetRequest, 'idempotencyKey'> {
   const { from, since, newKeys } = requireObject(body, 'POST /consumers/{name}/reset');
-  const target = parseResetTarget(from, since);
+  const target = parseResetTarget(from, since, calledAt);
   const hasNewKeys = parseFlag(newKeys, 'newKeys');
   return { target, hasNewKeys, fingerprint: JSON.stringify([from, since, hasNewKeys]) };
 }
 
 /** Parses the fields or the query parameters that name the position of a reset. */
-function parseResetTarget(from: unknown, since: unknown): ResetTarget {
+function parseResetTarget(from: unknown, since: unknown, calledAt?: number): ResetTarget {
   if ((from === undefined) === (since === undefined))
     throw badRequest("a reset needs either 'from', a seq or \"end\", or 'since', a time");
   if (from !== undefined) return { from: parseFrom(from) };
-  if (typeof since === 'string') return { since: requireTime(since, 'since', 'bad-request') };
+  if (typeof since === 'string')
+    return { since: requireTime(since, 'since', 'bad-request', calledAt) };
   throw badRequest(
     `'since' must be a string, such as "2026-12-24T18:00:00Z" or "10m", not ${describeType(since)}`,
   );
 }
 
 /** Parses the query of `reset-preview`. */
-export function parseResetQuery(query: string): ResetTarget {
-  return parseResetTarget(...readTarget(parseQuery(query, ['from', 'since'])));
+export function parseResetQuery(query: string, calledAt?: number): ResetTarget {
+  return parseResetTarget(...readTarget(parseQuery(query, ['from', 'since'])), calledAt);
 }
 
 /** Parses the body of `POST /consumers/{name}/replay`. */
-export function parseReplay(body: unknown): Omit<ReplayRequest, 'idempotencyKey'> {
+export function parseReplay(
+  body: unknown,
+  calledAt?: number,
+): Omit<ReplayRequest, 'idempotencyKey'> {
   const { from, since, key, newKeys } = requireObject(body, 'POST /consumers/{name}/replay');
-  const target = parseReplayTarget(from, since);
+  const target = parseReplayTarget(from, since, calledAt);
   const orderKey = parseOrderKey(key);
   const hasNewKeys = parseFlag(newKeys, 'newKeys');
   if (hasNewKeys && orderKey !== null)
@@ -70,21 +77,24 @@ export function parseReplay(body: unknown): Omit<ReplayRequest, 'idempotencyKey'
 }
 
 /** Parses the query of `replay-preview`. */
-export function parseReplayQuery(query: string): Pick<ReplayRequest, 'target' | 'orderKey'> {
+export function parseReplayQuery(
+  query: string,
+  calledAt?: number,
+): Pick<ReplayRequest, 'target' | 'orderKey'> {
   const parameters = parseQuery(query, ['from', 'since', 'key']);
   return {
-    target: parseReplayTarget(...readTarget(parameters)),
+    target: parseReplayTarget(...readTarget(parameters), calledAt),
     orderKey: readOrderKey(parameters),
   };
 }
 
-function parseReplayTarget(from: unknown, since: unknown): ResetTarget {
+function parseReplayTarget(from: unknown, since: unknown, calledAt?: number): ResetTarget {
   if ((from === undefined) === (since === undefined))
     throw badRequest("a replay needs either 'from', a seq, or 'since', a time");
   if (from === 'end')
     throw badRequest(`'from' cannot be "end", because a replay never skips messages; a reset does`);
   if (from !== undefined && !isSeq(from)) throw badRequest("'from' must be a seq from 1");
-  const target = parseResetTarget(from, since);
+  const target = parseResetTarget(from, since, calledAt);
   if ('since' in target && target.since > Date.now() + FUTURE_MS_MAX)
     throw badRequest(
       `'since' is more than a minute in the future; check its time zone. It is now ${new Date().toISOString()}`,

@@ -2,8 +2,10 @@
  * Decides whether this node serves a request for the master, first confirms its leadership, or forwards it.
  * Appends have their own path, `append/deferral.ts`, because they are not safe to repeat.
  */
+
 import { parsePrefer, type WaitPreference } from '../../http/headers.ts';
 import { HttpProblem } from '../../http/problems.ts';
+import { requireOpen, whenClosed } from '../../http/server/closed.ts';
 import type { RequestContext } from '../../http/server/request-context.ts';
 import { confirmUnlessReplaced, usesElections } from '../leadership-check.ts';
 import type { NodePort } from '../ports.ts';
@@ -48,18 +50,21 @@ export class AtMaster {
   serve(context: RequestContext, request: RequestForMaster): void | Promise<void> {
     if (!this.usesElections) return request.serve();
     context.log = this.#port.core;
-    if (isForwarded(context)) return this.#serveHere(request);
+    if (isForwarded(context)) return this.#serveHere(context, request);
     if (request.kind === 'wait' || this.#port.core.activeMaster === null)
       return this.#retry(context, request);
-    return this.#serveHere(request).catch((error: unknown) => {
+    return this.#serveHere(context, request).catch((error: unknown) => {
       const isDeposed = error instanceof HttpProblem && NOT_MASTER_PROBLEMS.includes(error.problem);
       if (!isDeposed || this.#port.core.activeMaster !== null) throw error;
       return this.#retry(context, request);
     });
   }
 
-  async #serveHere({ kind, serve }: RequestForMaster): Promise<void> {
-    if (kind !== 'command') await confirmUnlessReplaced(this.#port);
+  async #serveHere({ res }: RequestContext, { kind, serve }: RequestForMaster): Promise<void> {
+    if (kind !== 'command') {
+      await confirmUnlessReplaced(this.#port);
+      requireOpen(res);
+    }
     if (kind === 'read') requireMaster(this.#port);
     await serve();
   }
@@ -80,7 +85,7 @@ export class AtMaster {
       this.#electionWaitMs as number,
       isEndless,
     );
-    res.once('close', () => retry.cancel());
+    whenClosed(res, () => retry.cancel());
     // If this node is elected meanwhile, it may also step down again before the response.
     const serve = isWait ? request.serve : () => this.serve(context, request);
     return retry.run(new ForwardedRequest(context, preference, serve, request));

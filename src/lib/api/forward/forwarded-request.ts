@@ -7,7 +7,12 @@ import { CONDITIONS, type WaitPreference } from '../../http/headers.ts';
 import { sendWithToken } from '../../http/outbound/bearer-token.ts';
 import { readChunks } from '../../http/outbound/chunks.ts';
 import { toHttpProblem } from '../../http/problems.ts';
-import { type RequestContext, readyForMore, send } from '../../http/server/request-context.ts';
+import {
+  HELD_MS,
+  type RequestContext,
+  readyForMore,
+  send,
+} from '../../http/server/request-context.ts';
 import { discardConnection, fetchPeer } from '../../replication/peer-fetch.ts';
 import { readResponseBody } from '../../replication/peer-rpc.ts';
 import { parseProblemName } from '../../wire/append-result.ts';
@@ -116,8 +121,9 @@ export class ForwardedRequest implements Forwardable {
   }
 
   #fetch({ master, waitMs, scope }: ForwardAttempt): Promise<Response> {
-    const { req, requestId, path, query } = this.#context;
+    const { req, requestId, path, query, calledAt } = this.#context;
     const headers: Record<string, string> = { [FORWARDED]: '1', 'x-request-id': requestId };
+    headers[HELD_MS] = String(Math.max(0, Date.now() - calledAt));
     for (const name of ['authorization', 'traceparent', 'log-id', ...CONDITIONS]) {
       const value = req.headers[name];
       if (typeof value === 'string') headers[name] = value;

@@ -141,6 +141,7 @@ export class MasterRetry {
   async #serveHere(request: Forwardable): Promise<boolean> {
     try {
       if (!(await confirmLeadership(this.#port))) return false;
+      if (this.#scope.isOver) return true;
       return (await request.serve()) !== false;
     } catch (error) {
       if (error instanceof HttpProblem && request.isInDoubt(error.status)) return false;

@@ -12,7 +12,7 @@ import type { Chunk } from '../../core/log/chunk.ts';
 import type { BlockInfo } from '../../core/log/cold-log.ts';
 import type { Log } from '../../core/log/log.ts';
 import { memoryBudget } from '../../http/memory-budget.ts';
-import { isClosed } from '../../http/server/reservation.ts';
+import { isClosed } from '../../http/server/closed.ts';
 import { prefetch } from '../../replication/prefetch.ts';
 import { BLOCK_LEASE_MS, BLOCK_POLL_MS, LARGE_BLOCK_BYTES } from './limits.ts';
 

@@ -1,10 +1,12 @@
 /** `GET /messages/{seq}`: one entry. A master also reports which nodes have acknowledged it. */
+
 import { type ReadConcern, visibleLengthFor } from '../../core/concerns/read-concern.ts';
 import type { WaitEnd, WriteConcern } from '../../core/concerns/write-concern.ts';
 import type { Master } from '../../core/master.ts';
 import { parsePrefer, type WaitPreference } from '../../http/headers.ts';
 import { isResponseBudgetExhausted } from '../../http/memory-budget.ts';
 import { HttpProblem, toHttpProblem } from '../../http/problems.ts';
+import { whenClosed } from '../../http/server/closed.ts';
 import { parsePosition, parseQuery } from '../../http/server/query.ts';
 import type { HeaderList, RequestContext } from '../../http/server/request-context.ts';
 import { parseWText } from '../../wire/append-body.ts';
@@ -113,7 +115,7 @@ function awaitEntry(
   if (outcome.kind === 'rejected') throw toHttpProblem(outcome);
   const { wait } = outcome;
   if (typeof wait !== 'string') {
-    context.res.on('close', () => master.cancel(wait));
+    whenClosed(context.res, () => master.cancel(wait));
     return;
   }
   // The acknowledgements are read now. A node may restart, and lose its acknowledgement, before the

@@ -4,9 +4,11 @@
  * The master confirms its leadership with the other members. Any other member fetches the read
  * index from the master, and waits until that seq is visible locally.
  */
+
 import type { ConfirmEnd } from '../../core/concerns/read-index.ts';
 import { parsePrefer } from '../../http/headers.ts';
 import { HttpProblem, toHttpProblem } from '../../http/problems.ts';
+import { whenClosed } from '../../http/server/closed.ts';
 import { parseQuery, positiveParameter } from '../../http/server/query.ts';
 import {
   type HeaderList,
@@ -74,7 +76,7 @@ async function confirmReadIndex(
     const wait = master.confirmRead(deadline, port.now(), resolve);
     port.after();
     if ('kind' in wait) reject(toHttpProblem(wait));
-    else res.once('close', () => master.cancelRead(wait));
+    else whenClosed(res, () => master.cancelRead(wait));
   });
   if (end === 'confirmed') return length;
   if (end === 'stopping') throw new HttpProblem('shutting-down', 'this node is stopping');

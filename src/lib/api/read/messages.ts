@@ -65,16 +65,17 @@ async function readMessages(
   const parameters = parseQuery(context.query, PARAMETERS);
   const filter = parameters.has('tags') ? parseFilterQuery(context.query) : null;
   const requested = parseReadConcern(parameters);
+  // An age counts from now, not from the end of a wait.
+  const since = timeParameter(parameters, 'since');
+  const until = timeParameter(parameters, 'until');
   const resolved = await resolveReadConcern(port, masterLength, context, requested);
   const { concern } = resolved;
   const { core } = port;
   const from = positiveParameter(parameters, 'from', 0);
   const lastN = countParameter(parameters, 'last');
-  const since = timeParameter(parameters, 'since');
   if ([from || null, lastN, since].filter((value) => value !== null).length > 1) {
     throw new HttpProblem('bad-range', "'from', 'last' and 'since' are mutually exclusive");
   }
-  const until = timeParameter(parameters, 'until');
   if (until !== null && mediaType === EVENTS)
     throw new HttpProblem('bad-range', "'until' applies to lists and NDJSON, but not to a tail");
   const resumed =

@@ -10,6 +10,7 @@ import type { Chunk } from '../../core/log/chunk.ts';
 import type { Log } from '../../core/log/log.ts';
 import { BUFFER_FREE_BYTES, JOINED_BYTES_MAX } from '../../http/limits.ts';
 import { memoryBudget, responseAllowance } from '../../http/memory-budget.ts';
+import { isClosed } from '../../http/server/closed.ts';
 import {
   endWith,
   type HeaderList,
@@ -17,7 +18,7 @@ import {
   writeAll,
   writeCompleteHead,
 } from '../../http/server/request-context.ts';
-import { isClosed, Reservation } from '../../http/server/reservation.ts';
+import { Reservation } from '../../http/server/reservation.ts';
 import { BlockLease } from './block-lease.ts';
 import { COPIED_CHUNK_BYTES } from './limits.ts';
 import { hasReadTime, yieldToOthers } from './read-queue.ts';

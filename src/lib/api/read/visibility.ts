@@ -2,10 +2,12 @@
  * Which entries a read may return: its read concern, the waits for an entry to become visible, and
  * the 410 for an entry that is trimmed.
  */
+
 import type { ServerResponse } from 'node:http';
 import type { ReadEnd } from '../../core/concerns/read-barrier.ts';
 import { type ReadConcern, visibleLengthFor } from '../../core/concerns/read-concern.ts';
 import { HttpProblem, toHttpProblem } from '../../http/problems.ts';
+import { whenClosed } from '../../http/server/closed.ts';
 import type { HeaderList, RequestContext } from '../../http/server/request-context.ts';
 import type { LogView, NodePort } from '../ports.ts';
 import { getReadIndex, type MasterLength } from './linearizable.ts';
@@ -85,7 +87,7 @@ export function awaitVisible(
       };
     }
     if (waiter === null) resolve('stopping');
-    else res.once('close', onClose);
+    else whenClosed(res, onClose);
   });
 }
 

@@ -42,8 +42,12 @@ export class ConnectionTracker {
     socket.once('close', () => {
       this.#bySocket.delete(socket);
       // Node emits 'close' only on the first response. A pipelined response has no socket yet, and
-      // would never get the event.
-      for (const { res } of open.slice()) if (!res.socket) res.emit('close');
+      // would neither get the event nor be marked as destroyed.
+      for (const { res } of open.slice()) {
+        if (res.socket) continue;
+        res.destroy();
+        res.emit('close');
+      }
     });
     return open;
   }

@@ -52,13 +52,17 @@ export function timeParameter(values: ReadonlyMap<string, string>, name: string)
   return text === undefined ? null : requireTime(text, name, 'bad-range');
 }
 
-/** As `timeParameter`, for the value of any field. */
+/**
+ * As `timeParameter`, for the value of any field.
+ * @param calledAt the time from which an age counts, in ms since 1970
+ */
 export function requireTime(
   text: string,
   name: string,
   problem: 'bad-range' | 'bad-request',
+  calledAt = Date.now(),
 ): number {
-  const parsed = parseTime(text, 'Z');
+  const parsed = parseTime(text, 'Z', calledAt);
   if (parsed?.isUnambiguous) return parsed.time;
   const detail =
     parsed === null

@@ -6,8 +6,12 @@ import { BUFFER_FREE_BYTES, JOINED_BYTES_MAX } from '../limits.ts';
 import { memoryBudget } from '../memory-budget.ts';
 import { HttpProblem, toHttpProblem } from '../problems.ts';
 import { chooseRequestId, type Origin, originFields, parseTrace, type Trace } from '../trace.ts';
+import { isClosed } from './closed.ts';
 import { onImmediate } from './immediate-queue.ts';
-import { isClosed, Reservation } from './reservation.ts';
+import { Reservation } from './reservation.ts';
+
+/** The header with the time for which a member has held a request before it forwarded it, in ms. */
+export const HELD_MS = 'replicated-log-held-ms';
 
 /** The logger for rejected and failed requests. */
 export interface RequestLog {
@@ -47,6 +51,7 @@ export class RequestContext implements Origin {
   features: readonly string[] | undefined;
   readonly #logger: RequestLog;
   #requestId: string | null = null;
+  #calledAt: number | null = null;
 
   constructor(req: IncomingMessage, res: ServerResponse, logger: RequestLog) {
     this.req = req;
@@ -91,6 +96,16 @@ export class RequestContext implements Origin {
   get requestId(): string {
     this.#requestId ??= chooseRequestId(this.req);
     return this.#requestId;
+  }
+
+  /**
+   * When the request reached its first node, in ms since 1970 by this node's clock. An age such as `1h` counts from
+   * then. Read it before the first wait, because other requests should not pay for the clock.
+   */
+  get calledAt(): number {
+    const heldMs = /^\d{1,9}$/.exec(String(this.req.headers[HELD_MS]))?.[0] ?? 0;
+    this.#calledAt ??= Date.now() - Number(heldMs);
+    return this.#calledAt;
   }
 
   /** The request's trace context; null for none. */
@@ -261,7 +276,7 @@ export async function writeAll(res: ServerResponse, chunks: readonly Uint8Array[
   if (isClosed(res)) res.destroy();
 }
 
-/** Resolves at the event, or when the response closes. */
+/** Resolves at the event, or when the response closes. It must not be closed yet. */
 export function awaitEventOrClose(res: ServerResponse, event: 'drain' | 'socket'): Promise<void> {
   return new Promise((resolve) => {
     const done = () => {

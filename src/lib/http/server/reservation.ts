@@ -1,11 +1,7 @@
 /** The memory that one response uses of a share of the budget, at most until the response closes. */
 import type { ServerResponse } from 'node:http';
 import type { SharedBudget } from '../memory-budget.ts';
-
-/** Whether the response can no longer be sent. Node never marks a pipelined one as destroyed. */
-export function isClosed(res: ServerResponse): boolean {
-  return res.destroyed || res.req.socket.destroyed;
-}
+import { isClosed } from './closed.ts';
 
 export class Reservation {
   readonly #res: ServerResponse;
