@@ -18,6 +18,8 @@ export const PULL_OFFER_BYTES_MAX = 128 * 1024;
 export const PULL_LINES_MAX = 4;
 /** The longest wait of a pull, in ms. `fetch`, which forwards it, gives up after 300 s. */
 export const PULL_WAIT_MS_MAX = 120_000;
+/** The replays and retries of one consumer that may wait for their turn, and likewise its searching reads; above it, 503. */
+export const QUEUED_REQUESTS_MAX = 1000;
 /** How many backups a node sends at once. Each holds one frame in memory. */
 export const BACKUPS_MAX = 4;
 /** The maximum size of any other body. */

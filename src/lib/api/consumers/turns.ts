@@ -2,14 +2,18 @@
  * Shares the turns of the event loop among all consumer requests of a node. Together they do one turn's
  * work (`MeteredLog`), and they load blocks in the background.
  */
-import { MeteredLog, Paused } from '../../consumers/metered-log.ts';
+import type { ServerResponse } from 'node:http';
+import { type Metered, MeteredLog, Paused } from '../../consumers/metered-log.ts';
 import type { Log } from '../../core/log/log.ts';
+import { requireOpen } from '../../http/server/closed.ts';
 import { prefetch } from '../../replication/prefetch.ts';
+import { RequestQueues } from './request-queues.ts';
 
 export class ConsumerTurns {
   readonly #log: MeteredLog;
   /** The steps that wait for the next turn. A step that pauses again goes to the end. */
   readonly #queue = new Set<() => void>();
+  readonly #reads = new RequestQueues();
   #isScheduled = false;
 
   constructor(log: Log) {
@@ -42,6 +46,20 @@ export class ConsumerTurns {
         prefetch(log.log, seq, seq, 0).then(() => attempt(seq), reject);
       attempt(0);
     });
+  }
+
+  /**
+   * The turns of one read, whose steps stop when its client disconnects.
+   * @param consumer if the read has a search of its own: the consumer whose other searching reads it waits for
+   */
+  forRead(res: ServerResponse, consumer?: string): Pick<ConsumerTurns, 'run'> {
+    const run = <Result>(step: Metered<Result>) =>
+      this.run((log) => {
+        requireOpen(res);
+        return step(log);
+      });
+    if (consumer === undefined) return { run };
+    return { run: (step) => this.#reads.run(consumer, res, () => run(step)) };
   }
 
   #scheduleTurn(): void {
