@@ -7,9 +7,16 @@ from collections.abc import Iterable
 from contextlib import suppress
 from datetime import datetime, timedelta, timezone
 from typing import Any
-from urllib.parse import quote, urlsplit
+from urllib.parse import quote, unquote_plus, urlsplit
 
 from ._types import _Json
+
+# One part of an age, as the nodes parse it. Except for ms, the first letter identifies the unit.
+_AGE_PART = (
+    r"([0-9]+(?:\.[0-9]+)?) ?"
+    r"(?:ms|milliseconds?|(s(?:ec(?:ond)?s?)?|m(?:in(?:ute)?s?)?|h(?:(?:ou)?rs?)?|d(?:ays?)?|w(?:eeks?)?))(?![a-z]) ?"
+)
+_UNITS_S = {"": 0.001, "s": 1, "m": 60, "h": 3600, "d": 86_400, "w": 604_800}
 
 
 def _path(query: str, tags: Any, route: str = "/messages") -> str:
@@ -60,6 +67,24 @@ def _format_target(from_: object, since: object, action: str = "reset") -> _Json
     if not isinstance(since, str):
         raise ValueError(f'since must be a datetime, a positive timedelta, or a string such as "10m"; got {since!r}')
     return {"since": since}
+
+
+def _parse_age_s(text: str) -> float | None:
+    """Converts an age such as "10m" or "2 days ago" to seconds. Returns None for any other text."""
+    parts = re.sub("^-| ago$", "", text.strip())
+    if len(text) > 64 or not re.fullmatch(f"(?:{_AGE_PART})+", parts):
+        return None
+    return sum(float(count) * _UNITS_S[unit[:1]] for count, unit in re.findall(_AGE_PART, parts))
+
+
+def _extend_ages(path: str, elapsed_s: float) -> str:
+    """Adds the time since the call to the ages in a query, so that a retry reads the same range."""
+
+    def extend(match: re.Match[str]) -> str:
+        age_s = _parse_age_s(unquote_plus(match[2]))
+        return match[0] if age_s is None else f"{match[1]}{age_s + elapsed_s:.3f}s"
+
+    return re.sub("([?&](?:since|until)=)([^&]*)", extend, path) if elapsed_s >= 0.01 else path
 
 
 def _url(node: str | int) -> str:

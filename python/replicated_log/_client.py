@@ -19,7 +19,16 @@ from typing import TYPE_CHECKING, Any, Literal, cast
 from urllib.error import HTTPError
 from urllib.parse import urlencode, urlsplit
 
-from ._arguments import _authorization, _consumer_path, _convert_to_ms, _format_target, _omit_none, _path, _url
+from ._arguments import (
+    _authorization,
+    _consumer_path,
+    _convert_to_ms,
+    _extend_ages,
+    _format_target,
+    _omit_none,
+    _path,
+    _url,
+)
 from ._connections import _connection, _idle
 from ._errors import ConflictError, _Stopped
 from ._frames import _warn
@@ -192,8 +201,9 @@ class Log:
             process = os.getpid()
             idle_s = _choose_setting(TAIL_IDLE_S, SILENCE_S, _DEFAULT_TAIL_IDLE_S)
             headers = {"Accept": "text/event-stream", "Last-Event-ID": after}
+            target = _extend_ages(path, attempts.elapsed_s)
             try:
-                with self._open(node, path, headers, None, attempts.idle_timeout_s, idle_s) as response:
+                with self._open(node, target, headers, None, attempts.idle_timeout_s, idle_s) as response:
                     attempts.idle_timeout_s = idle_s
                     detour = attempts.update_detour(detour, node)
                     for event_id, entry in _events(response, after, is_filtered):
@@ -426,8 +436,9 @@ class Log:
         for node in attempts:
             preferences = filter(None, [f"wait={attempts.wait_s}", headers.get("Prefer")])
             all_headers = {**headers, "Prefer": ", ".join(preferences)}
+            target = _extend_ages(path, attempts.elapsed_s)
             try:
-                with self._open(node, path, all_headers, body, attempts.idle_timeout_s, method=method) as response:
+                with self._open(node, target, all_headers, body, attempts.idle_timeout_s, method=method) as response:
                     parts = []
                     while part := response.read(65536):
                         parts.append(part)
@@ -442,6 +453,7 @@ class Log:
                 continue
             attempts.succeeded()
             attempts.log_id = response.headers.get("Log-Id")
+            attempts.node_time = response.headers.get("Node-Time")
             self._prefer(node)
             return response.status, content
         raise AssertionError("unreachable: attempts end only by raising")

@@ -5,11 +5,12 @@ from __future__ import annotations
 import json
 import uuid
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
+from datetime import datetime, timezone
 from typing import Any
 from urllib.error import HTTPError
 
-from ._arguments import _consumer_path, _list_items
+from ._arguments import _consumer_path, _list_items, _parse_age_s
 from ._frames import _warn
 from ._responses import _create_conflict, _peek_problem
 from ._retries import _Attempts
@@ -41,12 +42,28 @@ def _send_query(attempts: _Attempts, name: str, route: str) -> Any:
 
 
 def _send_change(attempts: _Attempts, name: str, route: str, fields: _Json) -> Any:
-    path, body = f"{_consumer_path(name)}/{route}", json.dumps(fields).encode()
+    path, body = f"{_consumer_path(name)}/{route}", json.dumps(_pin_age(attempts, fields)).encode()
     headers = {**JSON, "Idempotency-Key": f'"{uuid.uuid4()}"'} if route in ("reset", "replay") else JSON
     try:
         return attempts.log._request(attempts, path, headers, body, "PUT" if route == "filter" else "POST")[1]
     except TimeoutError as error:
         raise TimeoutError(f"{error}; the {'discard' if route == 'pull' else route} may have taken effect") from None
+
+
+def _pin_age(attempts: _Attempts, fields: _Json) -> _Json:
+    """Replaces an age in `since` with the time that it meant at the call, so that all attempts have the same body.
+
+    The time is by the node's clock, as the times of messages are. An older node does not report it, and gets the age.
+    """
+    age_s = _parse_age_s(fields.get("since", ""))
+    if age_s is None:
+        return fields
+    with suppress(HTTPError):  # A proxy may expose only some routes.
+        attempts.log._request(attempts, "/health", {}, None, "GET")
+    if attempts.node_time is None:
+        return fields
+    since = datetime.fromtimestamp(max(0, int(attempts.node_time) / 1000 - attempts.elapsed_s - age_s), timezone.utc)
+    return {**fields, "since": since.isoformat(timespec="milliseconds")}
 
 
 def _retry_messages(attempts: _Attempts, name: str, messages: object, fields: _Json) -> int:

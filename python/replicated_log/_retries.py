@@ -79,12 +79,18 @@ class _Attempts:
         # A shorter wait in the first round over the nodes fails a read over sooner from a node that hangs.
         self.max_wait_s = min(first_wait_s, WAIT_S) if len(log.nodes) > 1 else WAIT_S
         self.body_bytes = body_bytes
-        self.end = float("inf") if timeout is None else time.monotonic() + timeout
+        self.called_at = time.monotonic()
+        self.end = float("inf") if timeout is None else self.called_at + timeout
         self.idle_timeout_s = 0.0
         self.slow_node: str | None = None  # The first node that has timed out.
         self.next_node: str | None = None  # Starts a new round at this node.
         self.log_id: str | None = None  # The `Log-Id` of the successful response.
+        self.node_time: str | None = None  # Its `Node-Time`.
         self.succeeded()
+
+    @property
+    def elapsed_s(self) -> float:
+        return time.monotonic() - self.called_at
 
     @property
     def left_s(self) -> float:

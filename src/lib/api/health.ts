@@ -21,7 +21,7 @@ export function healthRoutes(port: NodePort, nodeId: string, onTimeMs: number | 
     route('GET', '/health', 'open', [...JSON_ONLY, 'text/event-stream'], (context) => {
       parseQuery(context.query, []);
       if (context.mediaType === 'text/event-stream') feed.subscribe(context);
-      else sendJson(context.res, 200, JSON.stringify(health()));
+      else sendJson(context.res, 200, JSON.stringify(health()), ['Node-Time', String(Date.now())]);
     }),
     route('GET', '/livez', 'open', JSON_ONLY, (context) => {
       parseQuery(context.query, []);

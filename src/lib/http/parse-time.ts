@@ -32,7 +32,7 @@ export interface ParsedTime {
 export function parseTime(text: string, zone: 'Z' | '', now = Date.now()): ParsedTime | null {
   if (text.length > LENGTH_MAX) return null;
   const input = text.trim();
-  const ageMs = parseUnits(input.replace(/^-/, '').replace(/ ago$/, ''));
+  const ageMs = parseAge(input);
   if (ageMs !== null) return { time: Math.max(0, now - Math.round(ageMs)), isUnambiguous: true };
   const count = Number(UNIX_TIME.exec(input)?.[1]);
   if (count > 0)
@@ -46,6 +46,12 @@ export function parseTime(text: string, zone: 'Z' | '', now = Date.now()): Parse
   // A time without a date means its most recent occurrence.
   if (day === 'yesterday' || (day === undefined && time > now)) time = at(dayBefore(today));
   return Number.isNaN(time) ? null : { time, isUnambiguous: zoneText !== undefined };
+}
+
+/** Converts an age such as `10m` or `2 days ago` to ms, without rounding; null for any other text. */
+export function parseAge(text: string): number | null {
+  if (text.length > LENGTH_MAX) return null;
+  return parseUnits(text.trim().replace(/^-/, '').replace(/ ago$/, ''));
 }
 
 /** Converts a duration with units to ms, without rounding; null for any other text. */

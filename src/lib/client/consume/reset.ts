@@ -1,4 +1,6 @@
 /** The options and the results of a consumer's resets and replays, and of their previews. */
+import { parseAge } from '../../http/parse-time.ts';
+import { isRetryable } from '../errors.ts';
 import type { CallOptions } from '../options.ts';
 
 /** Where a consumer continues after a reset. */
@@ -11,7 +13,7 @@ export type ResetPosition =
   | {
       /**
        * The first message at or after this time. A string is an RFC 3339 time with a zone, or an
-       * age such as `10m`.
+       * age such as `10m`, which counts from the call by the cluster's clock.
        */
       readonly since: Date | string;
       readonly from?: undefined;
@@ -65,6 +67,28 @@ export function encodePosition(
       `${call}() needs either from or since, such as { from: 1 } or { since: '1h' }`,
     );
   return from === null ? { since: encodeSince(since) } : { from: requireFrom(from) };
+}
+
+/**
+ * Replaces an age in `since` with the time that it means now, so that no retry or delay moves it. The time is by the
+ * node's clock, as the times of messages are. An older node does not report its clock, and gets the age.
+ * @param fetchHealth resolves with the response to `GET /health`
+ */
+export async function pinAge<Fields extends object>(
+  fields: Fields,
+  fetchHealth: () => Promise<Response>,
+): Promise<Fields> {
+  const ageMs = 'since' in fields ? parseAge(fields.since as string) : null;
+  if (ageMs === null) return fields;
+  const calledAt = performance.now();
+  const response = await fetchHealth().catch((error: unknown) => {
+    // A proxy may expose only some routes.
+    if (isRetryable(error)) throw error;
+  });
+  const nodeTime = Number(response?.headers.get('node-time'));
+  if (!(nodeTime > 0)) return fields;
+  const since = nodeTime - (performance.now() - calledAt) - ageMs;
+  return { ...fields, since: new Date(Math.max(0, since)).toISOString() };
 }
 
 function requireFrom(from: unknown): number | 'end' {
