@@ -1333,6 +1333,9 @@ paths:
                 The response must not be cached, and proxies must not compress events, because compression would delay
                 them.
               schema: { type: string, enum: [no-store, 'no-store, no-transform'] }
+            Node-Time:
+              description: The node's clock, in ms since 1970. An event stream does not have it.
+              schema: { type: integer }
             Vary: { $ref: '#/components/headers/VaryAlways' }
             X-Accel-Buffering: { $ref: '#/components/headers/NoBuffering' }
           content:

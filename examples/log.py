@@ -39,7 +39,7 @@ from queue import SimpleQueue
 from types import FrameType
 from typing import Any, Dict, List, Literal, Protocol, TYPE_CHECKING, TypeVar, TypedDict, Union, cast, final
 from urllib.error import HTTPError
-from urllib.parse import quote, urlencode, urlsplit
+from urllib.parse import quote, unquote_plus, urlencode, urlsplit
 
 # --- _types.py ---
 
@@ -236,6 +236,13 @@ class Page(List[str]):
 
 # --- _arguments.py ---
 
+# One part of an age, as the nodes parse it. Except for ms, the first letter identifies the unit.
+_AGE_PART = (
+    r"([0-9]+(?:\.[0-9]+)?) ?"
+    r"(?:ms|milliseconds?|(s(?:ec(?:ond)?s?)?|m(?:in(?:ute)?s?)?|h(?:(?:ou)?rs?)?|d(?:ays?)?|w(?:eeks?)?))(?![a-z]) ?"
+)
+_UNITS_S = {"": 0.001, "s": 1, "m": 60, "h": 3600, "d": 86_400, "w": 604_800}
+
 
 def _path(query: str, tags: Any, route: str = "/messages") -> str:
     """The path of a read, with one `tags` parameter for each alternative of the filter."""
@@ -285,6 +292,24 @@ def _format_target(from_: object, since: object, action: str = "reset") -> _Json
     if not isinstance(since, str):
         raise ValueError(f'since must be a datetime, a positive timedelta, or a string such as "10m"; got {since!r}')
     return {"since": since}
+
+
+def _parse_age_s(text: str) -> float | None:
+    """Converts an age such as "10m" or "2 days ago" to seconds. Returns None for any other text."""
+    parts = re.sub("^-| ago$", "", text.strip())
+    if len(text) > 64 or not re.fullmatch(f"(?:{_AGE_PART})+", parts):
+        return None
+    return sum(float(count) * _UNITS_S[unit[:1]] for count, unit in re.findall(_AGE_PART, parts))
+
+
+def _extend_ages(path: str, elapsed_s: float) -> str:
+    """Adds the time since the call to the ages in a query, so that a retry reads the same range."""
+
+    def extend(match: re.Match[str]) -> str:
+        age_s = _parse_age_s(unquote_plus(match[2]))
+        return match[0] if age_s is None else f"{match[1]}{age_s + elapsed_s:.3f}s"
+
+    return re.sub("([?&](?:since|until)=)([^&]*)", extend, path) if elapsed_s >= 0.01 else path
 
 
 def _url(node: str | int) -> str:
@@ -625,12 +650,18 @@ class _Attempts:
         # A shorter wait in the first round over the nodes fails a read over sooner from a node that hangs.
         self.max_wait_s = min(first_wait_s, WAIT_S) if len(log.nodes) > 1 else WAIT_S
         self.body_bytes = body_bytes
-        self.end = float("inf") if timeout is None else time.monotonic() + timeout
+        self.called_at = time.monotonic()
+        self.end = float("inf") if timeout is None else self.called_at + timeout
         self.idle_timeout_s = 0.0
         self.slow_node: str | None = None  # The first node that has timed out.
         self.next_node: str | None = None  # Starts a new round at this node.
         self.log_id: str | None = None  # The `Log-Id` of the successful response.
+        self.node_time: str | None = None  # Its `Node-Time`.
         self.succeeded()
+
+    @property
+    def elapsed_s(self) -> float:
+        return time.monotonic() - self.called_at
 
     @property
     def left_s(self) -> float:
@@ -753,12 +784,28 @@ def _send_query(attempts: _Attempts, name: str, route: str) -> Any:
 
 
 def _send_change(attempts: _Attempts, name: str, route: str, fields: _Json) -> Any:
-    path, body = f"{_consumer_path(name)}/{route}", json.dumps(fields).encode()
+    path, body = f"{_consumer_path(name)}/{route}", json.dumps(_pin_age(attempts, fields)).encode()
     headers = {**JSON, "Idempotency-Key": f'"{uuid.uuid4()}"'} if route in ("reset", "replay") else JSON
     try:
         return attempts.log._request(attempts, path, headers, body, "PUT" if route == "filter" else "POST")[1]
     except TimeoutError as error:
         raise TimeoutError(f"{error}; the {'discard' if route == 'pull' else route} may have taken effect") from None
+
+
+def _pin_age(attempts: _Attempts, fields: _Json) -> _Json:
+    """Replaces an age in `since` with the time that it meant at the call, so that all attempts have the same body.
+
+    The time is by the node's clock, as the times of messages are. An older node does not report it, and gets the age.
+    """
+    age_s = _parse_age_s(fields.get("since", ""))
+    if age_s is None:
+        return fields
+    with suppress(HTTPError):  # A proxy may expose only some routes.
+        attempts.log._request(attempts, "/health", {}, None, "GET")
+    if attempts.node_time is None:
+        return fields
+    since = datetime.fromtimestamp(max(0, int(attempts.node_time) / 1000 - attempts.elapsed_s - age_s), timezone.utc)
+    return {**fields, "since": since.isoformat(timespec="milliseconds")}
 
 
 def _retry_messages(attempts: _Attempts, name: str, messages: object, fields: _Json) -> int:
@@ -1835,8 +1882,9 @@ class Log:
             process = os.getpid()
             idle_s = _choose_setting(TAIL_IDLE_S, SILENCE_S, _DEFAULT_TAIL_IDLE_S)
             headers = {"Accept": "text/event-stream", "Last-Event-ID": after}
+            target = _extend_ages(path, attempts.elapsed_s)
             try:
-                with self._open(node, path, headers, None, attempts.idle_timeout_s, idle_s) as response:
+                with self._open(node, target, headers, None, attempts.idle_timeout_s, idle_s) as response:
                     attempts.idle_timeout_s = idle_s
                     detour = attempts.update_detour(detour, node)
                     for event_id, entry in _events(response, after, is_filtered):
@@ -2069,8 +2117,9 @@ class Log:
         for node in attempts:
             preferences = filter(None, [f"wait={attempts.wait_s}", headers.get("Prefer")])
             all_headers = {**headers, "Prefer": ", ".join(preferences)}
+            target = _extend_ages(path, attempts.elapsed_s)
             try:
-                with self._open(node, path, all_headers, body, attempts.idle_timeout_s, method=method) as response:
+                with self._open(node, target, all_headers, body, attempts.idle_timeout_s, method=method) as response:
                     parts = []
                     while part := response.read(65536):
                         parts.append(part)
@@ -2085,6 +2134,7 @@ class Log:
                 continue
             attempts.succeeded()
             attempts.log_id = response.headers.get("Log-Id")
+            attempts.node_time = response.headers.get("Node-Time")
             self._prefer(node)
             return response.status, content
         raise AssertionError("unreachable: attempts end only by raising")

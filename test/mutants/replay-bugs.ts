@@ -23,8 +23,8 @@ export const REPLAY_BUGS: Bugs = {
       breaks: ['replay-is-exact'],
     },
     'replays: a replay of one key misses the message at its target': {
-      text: 'new MatchCount(keyFilter, from)',
-      replacement: 'new MatchCount(keyFilter, from + 1)',
+      text: '.find(from, last, log)',
+      replacement: '.find(from + 1, last, log)',
       breaks: ['replay-is-exact'],
     },
     'replays: an ack from before a replay of all keys counts': {

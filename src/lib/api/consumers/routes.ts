@@ -17,6 +17,7 @@ import {
 } from '../../consumers/commands.ts';
 import type { Metered } from '../../consumers/metered-log.ts';
 import { getTable } from '../../consumers/replica.ts';
+import { findEarlierReset } from '../../consumers/reset.ts';
 import { listSettingFeatures, type SettingFields } from '../../consumers/settings.ts';
 import type { ConsumerState } from '../../consumers/state.ts';
 import { FEATURES } from '../../core/features.ts';
@@ -52,6 +53,7 @@ import { runMeteredRequest, runRequest } from './access.ts';
 import { NamedLines } from './named-lines.ts';
 import { parsePoll, servePull } from './pull.ts';
 import { PullStreamRequest } from './pull-stream.ts';
+import { RequestQueues } from './request-queues.ts';
 import type { ConsumerViews } from './views.ts';
 
 /** Twelve characters in base64, the prefix length of a key with a counter (`key-parts.ts`). */
@@ -119,6 +121,8 @@ class ConsumerApi {
   readonly #views: ConsumerViews;
   readonly #atMaster: AtMaster;
   readonly #namedLines = new NamedLines();
+  /** A change that has begun continues without its client, so that the retry of a long search finds it done. */
+  readonly #changes = new RequestQueues();
 
   constructor(port: NodePort, atMaster: AtMaster) {
     this.#port = port;
@@ -127,20 +131,23 @@ class ConsumerApi {
   }
 
   list(context: RequestContext): Promise<void> {
-    return this.#read(context, () => this.#views.sendList(context));
+    return this.#read(context, () => this.#views.forRead(context.res).sendList(context));
   }
 
   describe(context: RequestContext): Promise<void> {
     const name = consumerName(context);
     return this.#read(context, async () => {
-      await respondCounted(context, 200, this.#views.describe(this.#requireState(name)));
+      const views = this.#views.forRead(context.res);
+      await respondCounted(context, 200, views.describe(this.#requireState(name)));
     });
   }
 
   listPending(context: RequestContext, route: 'pending' | 'dead'): Promise<void> {
     const name = consumerName(context);
     const query = parsePendingQuery(context.query, route);
-    const serve = () => this.#views.sendPending(this.#requireState(name), query, route, context);
+    const hasSearch = query.filter !== null || query.orderKey !== null;
+    const views = this.#views.forRead(context.res, hasSearch ? name : undefined);
+    const serve = () => views.sendPending(this.#requireState(name), query, route, context);
     const needsOfDead = query.filter === null ? CONSUMERS : REPLAY_FIELDS;
     return this.#read(context, serve, route === 'dead' ? needsOfDead : REPLAY);
   }
@@ -192,8 +199,10 @@ class ConsumerApi {
   retry(context: RequestContext): void {
     this.#write(context, 'seqs=@(17)', (name, body) => {
       const request = parseRetry(body);
-      const serve = async () =>
+      const retry = async () =>
         respond(context, 200, await this.#runMetered(retryMessages(name, request, Date.now())));
+      const serve = () =>
+        this.#changes.run(name, context.res, retry, () => request.filter === null);
       const hasNewerField = Object.keys(body as object).some((field) => field !== 'seqs');
       return { serve, needs: hasNewerField ? REPLAY_FIELDS : CONSUMERS };
     });
@@ -210,7 +219,10 @@ class ConsumerApi {
   reset(context: RequestContext): void {
     const { idempotencyKey, header } = chooseIdempotencyKey(context);
     this.#write(context, 'from=1', (name, body) => {
-      const command = resetConsumer(name, { ...parseReset(body), idempotencyKey });
+      const command = resetConsumer(name, {
+        ...parseReset(body, context.calledAt),
+        idempotencyKey,
+      });
       return {
         serve: () => this.#respondChanged(context, this.#run(command)),
         needs: DELAYS,
@@ -221,27 +233,36 @@ class ConsumerApi {
 
   previewReset(context: RequestContext): Promise<void> {
     const name = consumerName(context);
-    const target = parseResetQuery(context.query);
+    const target = parseResetQuery(context.query, context.calledAt);
+    const views = this.#views.forRead(context.res, name);
     const serve = () =>
-      respondCounted(context, 200, this.#views.previewReset(this.#requireState(name), target));
+      respondCounted(context, 200, views.previewReset(this.#requireState(name), target));
     return this.#read(context, serve, DELAYS);
   }
 
   replay(context: RequestContext): void {
     const { idempotencyKey, header } = chooseIdempotencyKey(context);
     this.#write(context, "since='1h'", (name, body) => {
-      const request = { ...parseReplay(body), idempotencyKey };
-      const serve = () =>
+      const request = { ...parseReplay(body, context.calledAt), idempotencyKey };
+      // The response is part of the turn, because the next replay would restart the count of the backlog.
+      const replay = () =>
         this.#respondChanged(context, this.#runMetered(replayConsumer(name, request)));
+      // A retry must not wait until later replays have displaced its idempotency key.
+      const isRepeated = () => {
+        const state = getTable(this.#port.core).consumers.get(name);
+        return state !== undefined && findEarlierReset(state, request) !== null;
+      };
+      const serve = () => this.#changes.run(name, context.res, replay, isRepeated);
       return { serve, needs: REPLAY, idempotencyKey: header };
     });
   }
 
   previewReplay(context: RequestContext): Promise<void> {
     const name = consumerName(context);
-    const request = parseReplayQuery(context.query);
+    const request = parseReplayQuery(context.query, context.calledAt);
+    const views = this.#views.forRead(context.res, name);
     const serve = () =>
-      respondCounted(context, 200, this.#views.previewReplay(this.#requireState(name), request));
+      respondCounted(context, 200, views.previewReplay(this.#requireState(name), request));
     return this.#read(context, serve, REPLAY);
   }
 
@@ -256,8 +277,9 @@ class ConsumerApi {
     const name = consumerName(context);
     parseQuery(context.query, ['tags']);
     const filter = parseFilterQuery(context.query);
+    const views = this.#views.forRead(context.res, name);
     const serve = () =>
-      respondCounted(context, 200, this.#views.previewFilter(this.#requireState(name), filter));
+      respondCounted(context, 200, views.previewFilter(this.#requireState(name), filter));
     // No feature names this route, so the 404 of an older master is forwarded as it is.
     return this.#read(context, serve, {});
   }

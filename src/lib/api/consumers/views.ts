@@ -1,5 +1,6 @@
 /** Describes the consumers, on any node: their settings and counts, and their pending messages. */
 
+import type { ServerResponse } from 'node:http';
 import type { Consumer } from '../../consumers/consumer.ts';
 import { getCoordinator } from '../../consumers/coordinator.ts';
 import { DelayedCount } from '../../consumers/delayed-count.ts';
@@ -54,14 +55,22 @@ type AddItem<Item> = (
 export type ConsumerView = Awaited<ReturnType<ConsumerViews['describe']>>;
 
 export class ConsumerViews {
-  readonly turns: ConsumerTurns;
+  readonly turns: Pick<ConsumerTurns, 'run'>;
   readonly leases: ConsumerLeases;
   readonly #core: Node;
+  readonly #allTurns: ConsumerTurns;
 
-  constructor(core: Node) {
+  constructor(core: Node, read?: { views: ConsumerViews; turns: ConsumerViews['turns'] }) {
     this.#core = core;
-    this.turns = new ConsumerTurns(core.log);
-    this.leases = new ConsumerLeases(core.log);
+    this.#allTurns = read === undefined ? new ConsumerTurns(core.log) : read.views.#allTurns;
+    this.turns = read?.turns ?? this.#allTurns;
+    this.leases = read?.views.leases ?? new ConsumerLeases(core.log);
+  }
+
+  /** The views for one read; see `ConsumerTurns.forRead`. */
+  forRead(res: ServerResponse, consumer?: string): ConsumerViews {
+    const turns = this.#allTurns.forRead(res, consumer);
+    return new ConsumerViews(this.#core, { views: this, turns });
   }
 
   /** All consumers by name, for the metrics. A backlog that takes too long to count is a lower bound. */

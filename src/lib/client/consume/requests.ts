@@ -37,6 +37,7 @@ import { NO_SETTLEMENT, type PullBody, type Pulled } from './pull.ts';
 import { PullStream } from './pull-stream.ts';
 import {
   encodePosition,
+  pinAge,
   type ReplayOptions,
   type ReplayPreview,
   type ResetOptions,
@@ -51,6 +52,7 @@ import type {
 } from './types.ts';
 
 const JSON_BODY = { 'content-type': 'application/json' };
+const HEALTH = '/health';
 const REPLAY_ROUTE = { route: 'replay' } as const;
 const REPLAY_FIELDS = { fields: ['replay'] } as const;
 
@@ -288,17 +290,16 @@ export class ConsumerRequests {
   reset(scope: CancelScope, name: string, options: ResetOptions): Promise<ConsumerInfo> {
     const call = 'resetConsumer';
     const body = { ...encodePosition(call, options), newKeys: options.newKeys ?? undefined };
-    const request = withKey(`${consumerPath(name)}/reset`, body);
-    return this.#sendToMaster(scope, call, request, readInfo).catch((error) =>
+    return this.#move(scope, call, `${consumerPath(name)}/reset`, body).catch((error) =>
       explainOlderNode(`${call}()`, { route: 'delays' }, error),
     );
   }
 
   previewReset(scope: CancelScope, name: string, options: ResetOptions): Promise<ResetPreview> {
     const call = 'previewConsumerReset';
-    const query = encodeQuery(encodePosition(call, options));
-    const path = `${consumerPath(name)}/reset-preview?${query}`;
-    return this.#read(scope, path, readPreview).catch((error) =>
+    const position = encodePosition(call, options);
+    const path = `${consumerPath(name)}/reset-preview`;
+    return this.#preview(scope, path, position, readPreview).catch((error) =>
       explainOlderNode(`${call}()`, { route: 'delays' }, error),
     );
   }
@@ -307,20 +308,36 @@ export class ConsumerRequests {
     const call = 'replayConsumer';
     const { key, newKeys } = options;
     const body = { ...encodePosition(call, options), key, newKeys: newKeys ?? undefined };
-    const request = withKey(`${consumerPath(name)}/replay`, body);
-    return this.#sendToMaster(scope, call, request, readInfo).catch((error) =>
+    return this.#move(scope, call, `${consumerPath(name)}/replay`, body).catch((error) =>
       explainOlderNode(`${call}()`, REPLAY_ROUTE, error),
     );
   }
 
   previewReplay(scope: CancelScope, name: string, options: ReplayOptions): Promise<ReplayPreview> {
     const call = 'previewConsumerReplay';
-    const query = encodeQuery({ ...encodePosition(call, options), key: options.key });
+    const query = { ...encodePosition(call, options), key: options.key };
     const read = (body: Json) =>
       required([body?.from, body?.replayed].every(Number.isInteger), body);
-    return this.#read(scope, `${consumerPath(name)}/replay-preview?${query}`, read).catch((error) =>
-      explainOlderNode(`${call}()`, REPLAY_ROUTE, error),
+    return this.#preview(scope, `${consumerPath(name)}/replay-preview`, query, read).catch(
+      (error) => explainOlderNode(`${call}()`, REPLAY_ROUTE, error),
     );
+  }
+
+  /** Sends a reset or a replay. */
+  async #move(scope: CancelScope, call: string, path: string, fields: object) {
+    const fetchHealth = () => this.#sendToMaster(scope, call, { path: HEALTH }, readResponse);
+    const request = withKey(path, await pinAge(fields, fetchHealth));
+    return this.#sendToMaster(scope, call, request, readInfo);
+  }
+
+  async #preview<Value>(
+    scope: CancelScope,
+    path: string,
+    fields: object,
+    read: (body: Json) => Value,
+  ) {
+    const query = await pinAge(fields, () => this.#read(scope, HEALTH, readResponse));
+    return this.#read(scope, `${path}?${encodeQuery(query)}`, read);
   }
 
   async delete(scope: CancelScope, name: string): Promise<void> {
@@ -377,7 +394,11 @@ export class ConsumerRequests {
   }
 
   /** Reads from the master, whose state is the newest, or from any other node if that fails. */
-  async #read<Value>(scope: CancelScope, path: string, read: (body: Json) => Value) {
+  async #read<Value>(
+    scope: CancelScope,
+    path: string,
+    read: (body: Json, response: Response) => Value,
+  ) {
     const send = (scope: CancelScope, url: string) =>
       this.#transport.requestJson(scope, url, { path }, read);
     let route = NO_MASTER;
@@ -474,6 +495,10 @@ function required(isValid: boolean, value: Json): Json {
 /** Does not compile if the public status lacks a setting. */
 function readInfo(body: Json): ConsumerInfo & Pick<ConsumerInfo, SettingName> {
   return addStatusDefaults(required(body?.ackTimeoutMs > 0 && body.maxInFlight > 0, body));
+}
+
+function readResponse(_: Json, response: Response): Response {
+  return response;
 }
 
 function readPreview(body: Json): ResetPreview {
