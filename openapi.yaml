@@ -3806,6 +3806,9 @@ components:
         stopped:
           description: Why the consumer delivers nothing; present only at the limit of 10,000 dead letters
           type: string
+        warning:
+          description: Why the consumer delivers no new messages; present only at a limit of pending messages
+          type: string
     DeadLetter:
       description: A node that cannot read the entry returns only the required fields
       type: object

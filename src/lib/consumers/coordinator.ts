@@ -511,9 +511,9 @@ export class Coordinator implements MasterService, ConsumerHost {
     }
   }
 
-  /** Logs a warning if the consumer has just reached a limit. */
-  checkStop(consumer: Consumer, now: number): void {
-    this.#warnings.checkStop(consumer, this.#open, now);
+  /** Logs a warning if the consumer has just reached a limit. Returns the limit that stops it, if any. */
+  checkStop(consumer: Consumer, now: number): string | undefined {
+    return this.#warnings.checkStop(consumer, this.#open, now);
   }
 
   // --- for the consumers -----------------------------------------------------------------------

@@ -59,7 +59,10 @@ export interface PullReport {
   /** The expired ids that are from before a reset, or of a deleted consumer. */
   readonly superseded: readonly DeliveryId[];
   readonly skipped: number;
+  /** Whether the consumer has too many dead letters. */
   readonly isStopped: boolean;
+  /** Any other limit that stops it. */
+  readonly warning?: string;
 }
 
 export class Pull {
@@ -177,15 +180,14 @@ export class Pull {
   /** Calls `onEnd` once, possibly synchronously, when the response may be sent or has failed. */
   confirm(now: number, onEnd: (outcome: PullReport | Rejection) => void): void {
     const consumer = this.#consumer;
-    if (this.#isActive) {
-      this.#skipped = consumer.reportSkipped();
-      this.#coordinator.checkStop(consumer, now);
-    }
+    if (this.#isActive) this.#skipped = consumer.reportSkipped();
+    const limit = this.#isActive ? this.#coordinator.checkStop(consumer, now) : undefined;
+    const warning = limit === undefined || consumer.isStopped ? null : { warning: limit };
     awaitMajority(this.#master, now, (rejection) => {
       const { expired } = this.#settled;
       const superseded = expired.filter((id) => !consumer.isOwn(id));
       const { isStopped } = consumer;
-      onEnd(rejection ?? { expired, superseded, skipped: this.#skipped, isStopped });
+      onEnd(rejection ?? { expired, superseded, skipped: this.#skipped, isStopped, ...warning });
     });
   }
 

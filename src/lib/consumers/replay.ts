@@ -7,6 +7,7 @@
 import type { Replica } from '../core/log/replica.ts';
 import type { Rejection } from '../core/rejection.ts';
 import type { Consumer } from './consumer.ts';
+import { hashToPrefix } from './idempotency-keys.ts';
 import { checkOrderKey, KeyFilter } from './key-filter.ts';
 import { BACKLOG_MAX } from './limits.ts';
 import type { MeteredLog } from './metered-log.ts';
@@ -99,7 +100,7 @@ export class ReplayPlan {
     open.set(first, createOpenMessage(first, reset.round));
     const waiting =
       state.waiting === null || count >= BACKLOG_MAX ? null : state.waiting + count - 1;
-    const range = { from, before: last + 1, orderKey };
+    const range = { from, before: last + 1, orderKeyHash: hashToPrefix(orderKey) };
     return { reset: addReplayedRange(reset, state, range), open, waiting };
   }
 

@@ -4,6 +4,7 @@
  * takes a further result only while the message is retained; see `core/result-input.ts`.
  */
 import type { Log } from '../core/log/log.ts';
+import { hashToPrefix } from './idempotency-keys.ts';
 import { findKeyTag } from './key-filter.ts';
 import { type ConsumerState, findFloor, type ReplayedRange, type ResetRecord } from './state.ts';
 
@@ -38,12 +39,12 @@ export function isInReplayedRange(
   log: Pick<Log, 'tagsAt'>,
   seq: number,
 ): boolean {
-  let keyOfEntry: string | undefined;
-  for (const { from, before, orderKey } of reset?.replayed ?? []) {
+  let hashOfEntry: string | undefined;
+  for (const { from, before, orderKeyHash } of reset?.replayed ?? []) {
     if (seq < from || seq >= before) continue;
-    if (orderKey === undefined) return true;
-    keyOfEntry ??= findKeyTag(log.tagsAt(seq), settings.orderBy as string);
-    if (orderKey === keyOfEntry) return true;
+    if (orderKeyHash === undefined) return true;
+    hashOfEntry ??= hashToPrefix(findKeyTag(log.tagsAt(seq), settings.orderBy as string) ?? '');
+    if (orderKeyHash === hashOfEntry) return true;
   }
   return false;
 }

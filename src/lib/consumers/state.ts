@@ -60,7 +60,8 @@ export interface ResetRecord {
 export interface ReplayedRange {
   readonly from: number;
   readonly before: number;
-  readonly orderKey?: string;
+  /** A hash, because a tag may be long, or a secret that must not outlive its messages. */
+  readonly orderKeyHash?: string;
 }
 
 const SERIALS_PER_ROUND = 100_000_000;

@@ -37,7 +37,8 @@ export class Warnings {
     this.#ages = ages;
   }
 
-  checkStop(consumer: Consumer, allOpen: number, now: number): void {
+  /** Returns the limit that stops the consumer; undefined if it runs. */
+  checkStop(consumer: Consumer, allOpen: number, now: number): string | undefined {
     const reason = explainStop(consumer.dead, consumer.state.open.size, allOpen);
     if (reason === undefined) this.#stopped.delete(consumer);
     else if (
@@ -45,6 +46,7 @@ export class Warnings {
       this.#warn(consumer, 'consumer-stopped', { reason }, now)
     )
       this.#stopped.add(consumer);
+    return reason;
   }
 
   /** Warns if `RETAIN_MS` will remove a message before its snooze ends. */

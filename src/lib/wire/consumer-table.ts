@@ -59,8 +59,8 @@ function isResetRecord(value: unknown): boolean {
 }
 
 function isReplayedRange(value: unknown): boolean {
-  const { from, before, orderKey = '' } = (value ?? {}) as Fields;
-  return isSeq(from) && isSeq(before) && isString(orderKey);
+  const { from, before, orderKeyHash = '' } = (value ?? {}) as Fields;
+  return isSeq(from) && isSeq(before) && isString(orderKeyHash);
 }
 
 /** @param hasValidSettings whether the settings are known to be valid */

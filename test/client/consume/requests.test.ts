@@ -115,6 +115,16 @@ describe('a worker', () => {
     );
   });
 
+  it('passes a limit of pending messages to onWarning once a minute, and not to onStopped', async (t) => {
+    const warn = (res: ServerResponse) =>
+      json(res, 200, { messages: [], expired: [], warning: 'full' });
+    const node = await scriptedNode(t, { fetches: [warn, warn, deliver([1])] });
+    const warnings: string[] = [];
+    const onWarning = (text: string) => void warnings.push(text);
+    await startWorker(t, node.client, { onWarning, onStopped: assert.fail }, () => {}).until(1);
+    assert.deepEqual(warnings, ['full']);
+  });
+
   it('fails with the error of a callback, after it has sent the nack', async (t) => {
     const node = await scriptedNode(t, { fetches: [deliver([1])] });
     const onError = (error: unknown) => assert.fail(error as Error);

@@ -138,6 +138,7 @@ it('the limit of snoozes shows in the status and in the log', async (t) => {
     master.events('consumer-stopped').map(({ reason }) => reason),
     [stopped],
   );
+  assert.deepEqual((await mailer.pull()).body, { messages: [], expired: [], warning: stopped });
   const { messages } = (await mailer.get('/pending?limit=1000')).body;
   await mailer.take({ ack: idsOf(messages) });
   const after = (await mailer.get()).body;

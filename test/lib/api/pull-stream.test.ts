@@ -72,7 +72,8 @@ describe('a pull stream', () => {
   it('delivers and settles as plain pulls do', async (t) => {
     const { mailer, pull } = await start(t, ['a', 'ß\n"', 'c']);
     const first = await pull({ pull: { max: 2 } });
-    assert.deepEqual([first.status, first.headers], [200, OFFER]);
+    assert.deepEqual([first.status, first.headers.slice(0, 2)], [200, OFFER]);
+    assert.ok(first.headers.includes('Log-Id'));
     const delivered = first.body.messages;
     const again = await mailer.take({ release: idsOf(delivered), max: 2 });
     const withoutIds = (list: Delivery[]) => list.map((delivery) => ({ ...delivery, id: '' }));
@@ -106,7 +107,7 @@ describe('a pull stream', () => {
     const large = 'x'.repeat(PULL_OFFER_BYTES_MAX);
     const { pull } = await start(t, [large, large, large]);
     const { headers, body } = await pull({ pull: { max: 9 } });
-    assert.deepEqual([headers, seqsOf(body.messages)], [NO_OFFER, [1, 2]]);
+    assert.deepEqual([headers.slice(0, 2), seqsOf(body.messages)], [NO_OFFER, [1, 2]]);
   });
 
   for (const [limit, bytes] of [
@@ -118,7 +119,7 @@ describe('a pull stream', () => {
       if (bytes < PULL_RESULT_BYTES_MAX) memoryBudget.responses.bytesMax = 0;
       t.after(() => sizeMemoryBudget(Number.POSITIVE_INFINITY, 0));
       const { headers, body } = await pull({ pull: { max: 9 } });
-      assert.deepEqual([headers, body.messages], [NO_OFFER, []]);
+      assert.deepEqual([headers.slice(0, 2), body.messages], [NO_OFFER, []]);
       const taken = (await mailer.take({ max: 9 })).map(({ seq, attempt }) => [seq, attempt]);
       assert.deepEqual(taken, [
         [1, 1],

@@ -4,8 +4,10 @@ import { runCommand } from '../../../src/lib/consumers/access.ts';
 import { deleteConsumer } from '../../../src/lib/consumers/commands.ts';
 import type { Consumer } from '../../../src/lib/consumers/consumer.ts';
 import { getCoordinator } from '../../../src/lib/consumers/coordinator.ts';
+import { OPEN_MAX } from '../../../src/lib/consumers/limits.ts';
 import { Paused } from '../../../src/lib/consumers/metered-log.ts';
 import type { PullWait } from '../../../src/lib/consumers/pull.ts';
+import { explainStop } from '../../../src/lib/consumers/warnings.ts';
 import { DamagedError } from '../../../src/lib/core/log/cold-log.ts';
 import type { Prepare } from '../../../src/lib/core/protocol.ts';
 import { consuming, type RequestHarness, type TestPull } from './request-harness.ts';
@@ -33,6 +35,14 @@ describe('a pull', () => {
     assert.equal(first.core.lastTaken?.seq, 2);
     first.confirm();
     harness.ended().replicate().ended(NOTHING);
+  });
+
+  it('warns at the limit of pending messages, and does not report a stop', () => {
+    const harness = consuming(OPEN_MAX, { maxInFlight: 10_000 });
+    for (let ids = harness.take({ max: 10_000 }); ids.length > 0; )
+      ids = harness.take({ max: 10_000, snooze: ids.map((id) => ({ id, retryMs: 60_000 })) });
+    harness.begin({ max: 0 }).confirm();
+    harness.replicate().ended({ ...NOTHING, warning: explainStop(0, OPEN_MAX, 0) });
   });
 
   it('waits for a majority even if its settlement changes nothing', () => {

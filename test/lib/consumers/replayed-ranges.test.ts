@@ -61,6 +61,15 @@ describe('the replayed ranges', () => {
     assert.deepEqual(listReplayed(harness.replay({ from: 1, key: 'k:a' })), [1, 3]);
   });
 
+  it('do not store the order key, and omit a message without one', () => {
+    const harness = consumerOf(['k:secret', 'other', 'k:secret'], BY_KEY)
+      .delivers(1, 2)
+      .ack(1)
+      .delivers(3);
+    assert.deepEqual(listReplayed(harness.replay({ from: 1, key: 'k:secret' })), [1, 3]);
+    assert.doesNotMatch(JSON.stringify(harness.consumer.state.reset), /secret/);
+  });
+
   it('are dropped once they are finished', () => {
     const harness = consumerOf(1).delivers(1).replay({ from: 1 }).delivers(1).ack(1);
     harness.append(1).delivers(2).replay({ from: 2 });

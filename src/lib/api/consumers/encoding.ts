@@ -89,6 +89,7 @@ export function formatReport(report: PullReport): string {
     superseded: report.superseded.length > 0 ? report.superseded.map(deliveryIdText) : undefined,
     skipped: report.skipped || undefined,
     stopped: report.isStopped ? TOO_MANY_DEAD : undefined,
+    warning: report.warning,
   });
   return `],${rest.slice(1)}`;
 }
