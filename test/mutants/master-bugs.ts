@@ -181,8 +181,8 @@ export const MASTER_BUGS: Bugs = {
       breaks: ['no-livelock'],
     },
     'a master without a quorum reports read-only but accepts appends': {
-      text: 'this.#isQuorumMissing() ? this.#cluster.noQuorumRejection() : null',
-      replacement: 'this.nodes === 0 ? this.#cluster.noQuorumRejection() : null',
+      text: 'this.#isQuorumMissing() ? this.#cluster.noQuorumRejection(',
+      replacement: 'this.nodes === 0 ? this.#cluster.noQuorumRejection(',
       breaks: ['appends-need-quorum'],
     },
     'a stale-epoch rejection does not fence the master': {

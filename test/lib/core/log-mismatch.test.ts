@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { bestLog } from '../../../src/lib/core/recovery/best-log.ts';
+import { range } from '../../support/range.ts';
+import { MasterHarness } from './master-harness.ts';
 import { NodeHarness } from './node-harness.ts';
 
 const OTHER = { masterLogId: 'M' };
@@ -85,6 +87,18 @@ describe('A master', () => {
     assert.deepEqual(respond('c', 'N'), ['L', 0]);
     assert.deepEqual(respond('c', 'M'), [null, 1]);
     assert.deepEqual(respond('c', 'L'), ['L', 0]);
+  });
+
+  it('names the different logs only while it has no quorum, also in its rejection', () => {
+    const harness = new MasterHarness({ heartbeatMs: 1000 })
+      .allUp()
+      .beat('s1', 1, { logId: 'M', epoch: 1 });
+    const { master } = harness;
+    assert.equal(master.differentLogs, null);
+    for (const round of range(1, 4)) harness.round(round * 1000, {});
+    const note = master.differentLogs;
+    assert.match(String(note), /s1 has the log M/);
+    assert.deepEqual(master.writeRejection(), { ...master.writeRejection(), note });
   });
 
   it('stays unready with that reason after it steps down', () => {

@@ -1,6 +1,7 @@
-/** `consumers.json` stores which messages a replay delivers again. Releases up to 0.5.0 ignore that field. */
+/** `consumers.json` stores the ranges of replays, and the filter from before a pause. Releases up to 0.5.0 ignore both. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { clientOf } from '../../client/support.ts';
 import { missingHistory } from '../../releases/history.ts';
 import { assertStatus, type HasUrl, mustAppend } from '../../support/http/client.ts';
 import { ConsumerAt, type Delivery, idsOf, LONG_POLL } from '../../support/http/consumers.ts';
@@ -49,4 +50,20 @@ describe('an unfinished replay', () => {
     );
     assert.equal(deliveries[0]?.idempotencyKey, key);
   });
+});
+
+it('0.5.0 opens a consumer that has kept its filter from before a pause', {
+  skip: missingHistory,
+}, async (t) => {
+  const cluster = newDiskCluster(t, { SECONDARIES: '' });
+  const master = await cluster.startRecovered();
+  const client = clientOf([master]);
+  await client.append('a', { tags: ['job'] });
+  await client.createConsumer('jobs', { tags: ['job'] });
+  await client.pauseConsumer('jobs');
+  await client.setConsumerFilter('jobs', { tags: [['job'], ['other']] });
+  await kill(master);
+  const old = await cluster.startRecovered({}, await OldRelease.of(t, 'b3725a59'));
+  const { paused, backlog, filterChanges } = await clientOf([old]).consumer('jobs');
+  assert.deepEqual([paused, backlog, filterChanges], [true, 1, 1]);
 });
