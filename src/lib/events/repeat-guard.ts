@@ -2,11 +2,14 @@
  * Keeps a worker from appending its own input for ever. `({ event }) => table.save(event)` would, because
  * database libraries return the saved object or a copy, with added fields such as an id.
  */
+import type { Entry } from '../../client.ts';
 import type { AnyEvent, Codec, EncodedEvent } from './codec.ts';
 import { InvalidEventError } from './invalid-event.ts';
 
 /** A schema rejects this in a field that it declares, and strips or keeps it in any other field. */
 const PROBE = Symbol('probe');
+/** The columns that databases fill in. Adding one is no change, even if the schema declares it. */
+const GENERATED_FIELD = /^(_?id|(created|updated)(At|_at))$/;
 
 /** A delivery as it was before its handler ran. The handler may have changed `event` since. */
 export interface Input {
@@ -35,19 +38,23 @@ export class RepeatGuard {
     const events = (Array.isArray(result) ? result : [result]) as (AnyEvent | undefined)[];
     if (!events.some((event) => event?.type === input.type)) return result;
     // Decoding again costs only these handlers, where a copy in advance would cost all.
-    const original = { ...input };
-    await this.#codec.decode(original, undefined, { isRetried: true });
+    const original = await this.#decode(input.seq, input.message);
     const kept: unknown[] = [];
     for (const event of events)
-      if (!(await this.#isRepeat(event, original.event, input))) kept.push(event);
+      if (!(await this.#isRepeat(event, original, input))) kept.push(event);
     if (kept.length === events.length) return result;
     this.#warnOnce(input);
     return kept.length === 0 ? undefined : kept;
   }
 
-  async #isRepeat(event: unknown, original: AnyEvent, input: Input): Promise<boolean> {
-    if (!hasValues(event, original)) return false;
+  async #isRepeat(event: AnyEvent | undefined, original: AnyEvent, input: Input): Promise<boolean> {
+    if (event?.type !== input.type) return false;
     const encoded = await this.#encodeIfValid(event);
+    // A schema may undo a conversion by the database, as of a decimal number to a string.
+    const isSame =
+      hasValues(event, original) ||
+      (encoded !== null && hasValues(await this.#decode(input.seq, encoded.message), original));
+    if (!isSame) return false;
     // An added id may fail a strict schema. That is the same accident, and needs no dead letter.
     const tags = encoded?.tags ?? this.#codec.listTags(original);
     // The input's own tags match even a filter that was replaced while the worker ran.
@@ -56,6 +63,12 @@ export class RepeatGuard {
     if (encoded === null || event === input.event) return true;
     // A new event that adds a field of its schema has changed, as with the cursor of a second page.
     return this.#codec.passesSchema(probeAdditions(JSON.parse(encoded.message), original));
+  }
+
+  async #decode(seq: number, message: string): Promise<AnyEvent> {
+    const entry: Entry & { event?: AnyEvent } = { seq, message };
+    await this.#codec.decode(entry, undefined, { isRetried: true });
+    return entry.event as AnyEvent;
   }
 
   async #encodeIfValid(event: unknown): Promise<EncodedEvent | null> {
@@ -101,7 +114,7 @@ function probeAdditions<Value>(value: Value, original: unknown): Value {
   const fields: Record<string, unknown> = value;
   for (const [key, field] of Object.entries(fields)) {
     if (original[key] !== undefined) probeAdditions(field, original[key]);
-    else if (field !== null) fields[key] = PROBE;
+    else if (field !== null && !GENERATED_FIELD.test(key)) fields[key] = PROBE;
   }
   return value;
 }

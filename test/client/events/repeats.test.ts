@@ -58,6 +58,14 @@ const IGNORED: Record<string, Case> = {
   'a copy with ids in nested rows': {
     handle: (paid) => ({ ...paid, lines: paid.lines.map(saveCopy) }),
   },
+  'a copy with an id that the schema declares': {
+    handle: saveCopy,
+    paid: event(z.object({ ...FIELDS, id: z.number().optional() })),
+  },
+  'a copy with a string for a number, which the schema converts': {
+    handle: (paid) => ({ ...paid, lines: [{ cents: '450.00' }] }),
+    paid: event(z.object({ lines: z.array(z.object({ cents: z.coerce.number() })) })),
+  },
   'a copy with an empty column': { handle: (paid) => ({ ...paid, cursor: null }) },
   'a copy with a Date for a string': { handle: (paid) => ({ ...paid, at: new Date(paid.at) }) },
   'a copy without a JSON form': { handle: (paid) => ({ ...paid, id: 7n }) },

@@ -100,6 +100,7 @@ async function assertRestores(
   log: StoredLog,
   consumers: StoredConsumers | null,
   restore = runRestore,
+  hasReleased = true,
 ): Promise<void> {
   const cluster = await newDiskCluster(t, PATIENT).addAll(['master', 's1']);
   const directories = cluster.nodes.map(({ directory }) => directory);
@@ -109,7 +110,7 @@ async function assertRestores(
   const master = await cluster.startRecovered();
   await untilHealth(master, { status: 'ok' });
   await log.assertAppendsAreChecked(master);
-  if (consumers !== null) await assertRestoredConsumers(master, consumers);
+  if (consumers !== null) await assertRestoredConsumers(master, consumers, hasReleased);
   assertNoDamage(master, false);
   await cluster.stop();
 }
@@ -258,11 +259,13 @@ async function checkBackup(t: TestContext, commit: string): Promise<void> {
 /** The old command restores its own backup. */
 async function checkRestore(t: TestContext, commit: string): Promise<void> {
   const { release, path, log, consumers } = await writeBackup(t, commit);
-  await assertRestores(t, path, log, consumers, async (_, ...paths) => {
+  const restore: typeof runRestore = async (_, ...paths) => {
     const output = await runOldCommand(t, release, ['restore', ...paths, '--json']);
     for (const directory of paths.slice(1)) assertFormats(directory, commit, 'restore');
     return JSON.parse(output);
-  });
+  };
+  // Before this commit, a restore left the deliveries in flight.
+  await assertRestores(t, path, log, consumers, restore, contains(commit, '09efd88d'));
 }
 
 const SCENARIOS = [

@@ -108,13 +108,17 @@ export async function assertSameConsumers(node: HasUrl, { described }: StoredCon
   assert.deepEqual(dropAddedFields(await describeConsumers(node), described), described);
 }
 
-/** Asserts that a restore has only changed the delivery ids, and released the delivery in flight. */
-export async function assertRestoredConsumers(node: HasUrl, stored: StoredConsumers) {
+/** Asserts that a restore has only changed the delivery ids, and released the delivery in flight if `hasReleased`. */
+export async function assertRestoredConsumers(
+  node: HasUrl,
+  stored: StoredConsumers,
+  hasReleased: boolean,
+) {
   const described = structuredClone(stored.described);
   const [{ id }] = (await describeConsumers(node)).deadLetters;
   assert.notEqual(id, described.deadLetters[0].id);
   described.deadLetters[0].id = id;
-  for (const consumer of described.consumers) {
+  for (const consumer of hasReleased ? described.consumers : []) {
     consumer.backlog += consumer.inFlight;
     consumer.inFlight = 0;
   }
