@@ -395,4 +395,12 @@ export const DIFFERENCES: readonly Difference[] = [
     why: 'Programs for f08605e8 pass such fields of their own, and no working program relies on the error.',
     changelog: 'such as `handlerTimeout`, causes a warning',
   },
+  {
+    failures: failuresOf('b3725a59', 'test/processes/cli/consumer-controls.test.ts', {
+      'the controls of a consumer in the command > exits with 64 for an invalid command line, and changes nothing':
+        'line 150: consumers retry jobs --key a\n\n1 !== 64\n',
+    }),
+    why: 'The flag is new, and no working program relies on its usage error.',
+    changelog: '`consumers retry` has `--key`',
+  },
 ];
