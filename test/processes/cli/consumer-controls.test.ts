@@ -138,7 +138,7 @@ describe('the controls of a consumer in the command', { concurrency: 2 }, () => 
     const before = await client.createConsumer('jobs', {});
     for (const [line, error] of [
       ['consumers delete jobs --dry-run', /--dry-run applies only to consumers reset/],
-      ['consumers pause jobs --key a', /--key applies only to consumers replay, pending/],
+      ['consumers pause jobs --key a', /--key applies only to consumers .*replay, pending/],
       ['consumers discard jobs --delayed', /SEQ..., or --tags/],
       ['consumers filter jobs', /needs --tags TAGS, or --all/],
       ['consumers reset jobs', /needs --from SEQ, --from start, --from end or --since TIME/],

@@ -1,5 +1,4 @@
 /** One run of a handler for one delivery, from its start until its settlement is in the outbox. */
-import { formatResultOf } from '../../wire/result-of.ts';
 import type { CancelScope } from '../cancel-scope.ts';
 import { type AsyncContext, captureContext, runInCopy } from './async-context.ts';
 import { readProperty } from './error-text.ts';
@@ -58,8 +57,7 @@ export class HandlerRun {
   readonly #host: HandlerHost;
   readonly #entry: Delivery;
   readonly #input: Input;
-  readonly #logId: string | null;
-  readonly #isReplayed: boolean;
+  readonly #preferences: string | null;
   /** The context that the handler has entered, for the append of its result and for the callbacks. */
   #context: AsyncContext;
   /** Created lazily, because it costs more than a fast handler. */
@@ -68,14 +66,19 @@ export class HandlerRun {
   #extendedAt: number;
   #hasWarned = false;
 
-  constructor(host: HandlerHost, entry: Delivery, { deliveredAt, logId }: Fetched, now: number) {
+  constructor(
+    host: HandlerHost,
+    entry: Delivery,
+    { deliveredAt, preferences }: Fetched,
+    now: number,
+  ) {
     this.id = entry.id;
     this.#host = host;
     this.#entry = entry;
     const { message, tags = [], idempotencyKey } = entry;
     this.#input = { message, tags: [...tags], idempotencyKey };
-    this.#logId = logId;
-    this.#isReplayed = entry.replayed === true;
+    this.#preferences =
+      preferences && (entry.replayed ? preferences.replayed : preferences.ordinary);
     this.#context = host.context;
     this.#extendedAt = deliveredAt;
     this.startedAt = now;
@@ -97,7 +100,7 @@ export class HandlerRun {
   #call(): ReturnType<Handler> {
     const { handler, handlerTimeoutMs, onStart } = this.#host;
     try {
-      onStart?.(this.#formatPreferences());
+      onStart?.(this.#preferences);
       // The handler of an older program may have an optional second parameter for another purpose.
       if (handlerTimeoutMs === undefined) return (handler as Handler)(this.#entry);
       const getController = () => this.#getController();
@@ -183,11 +186,6 @@ export class HandlerRun {
     return this.#controller;
   }
 
-  #formatPreferences(): string | null {
-    const logId = this.#logId;
-    return logId === null ? null : formatResultOf({ logId, isReplayed: this.#isReplayed });
-  }
-
   async #appendAndSettle(result: Result, info: ConsumerInfo): Promise<void> {
     const isDone = await this.#append(result, info);
     const { outbox } = this.#host;
@@ -207,7 +205,7 @@ export class HandlerRun {
           log,
           result,
           this.#input.idempotencyKey,
-          this.#formatPreferences(),
+          this.#preferences,
           scope.signal,
         );
     } catch (error) {

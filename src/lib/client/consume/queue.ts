@@ -1,11 +1,11 @@
 /** The messages that a worker has fetched but not started, oldest first. */
+import type { ResultPreferences } from './result.ts';
 import type { Delivery } from './types.ts';
 
 /** The messages of one fetch. */
 export interface Fetched {
   readonly messages: readonly Delivery[];
-  /** The log that has delivered them. */
-  readonly logId: string | null;
+  readonly preferences: ResultPreferences | null;
   /** When the worker processed the response. */
   readonly receivedAt: number;
   /** When their ack timeout may have begun. It is earlier if the event loop was blocked. */

@@ -1,5 +1,6 @@
 /** Appends the result of a handler exactly once, under the idempotency key of its message. */
 
+import { formatResultOf } from '../../wire/result-of.ts';
 import { markResult, unmarkResult } from '../append/result-marks.ts';
 import { parseMessages } from '../decide.ts';
 import { ProblemError } from '../errors.ts';
@@ -90,6 +91,19 @@ export function isInvalidResult(error: unknown): boolean {
 /** Whether this error of `appendResult` must stop the worker, so that it does not fail one message after another. */
 export function isFatal(error: unknown): boolean {
   return error instanceof ProblemError && FATAL_STATUSES.includes(error.status);
+}
+
+/** What the results of one pull add to `Prefer`. They share these strings, which makes comparing them cheap. */
+export interface ResultPreferences {
+  readonly ordinary: string;
+  readonly replayed: string;
+}
+
+/** @param logId the `Log-Id` of the pull */
+export function buildPreferences(logId: string | null): ResultPreferences | null {
+  if (logId === null) return null;
+  const format = (isReplayed: boolean) => formatResultOf({ logId, isReplayed });
+  return { ordinary: format(false), replayed: format(true) };
 }
 
 /** Whether this error of `appendResult` means that the result has outlived its input. */

@@ -28,7 +28,7 @@ import { NO_SETTLEMENT, type Pulled, type Settlement } from './pull.ts';
 import { type Fetched, PrefetchQueue } from './queue.ts';
 import { Reports } from './reports.ts';
 import type { ConsumerRequests, StreamHolder } from './requests.ts';
-import { isGenerator, type ResultLog } from './result.ts';
+import { buildPreferences, isGenerator, type ResultLog } from './result.ts';
 import type { AbortableHandler, ConsumeOptions, ConsumerInfo, Delivery } from './types.ts';
 
 /** A worker prefetches as many messages as it finishes in this time, in ms. */
@@ -413,7 +413,8 @@ class Worker {
     } catch (error) {
       if (!scope.isOver) this.#fail(error);
     }
-    this.#admit({ messages, logId, receivedAt, deliveredAt: receivedAt - blockedMs });
+    const preferences = buildPreferences(logId);
+    this.#admit({ messages, preferences, receivedAt, deliveredAt: receivedAt - blockedMs });
   }
 
   /**
