@@ -25,9 +25,9 @@ from ._retries import _Attempts
 from ._runner import _Runner
 from ._settings import (
     FATAL_STATUSES,
-    LIMIT_WARNING_INTERVAL_S,
     FIRST_REFRESH_S,
     JSON,
+    LIMIT_WARNING_INTERVAL_S,
     NODE_TIMEOUT_S_MIN,
     POLL_S,
     REFRESH_S,

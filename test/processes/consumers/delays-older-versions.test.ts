@@ -1,6 +1,6 @@
 /** Delays, pauses and resets beside members and workers of a release that predates them. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { missingHistory } from '../../releases/history.ts';
@@ -58,7 +58,9 @@ describe('a member of a release without delays', { skip: missingHistory }, () =>
     const [members, first, old] = await startElected(t);
     await mustAppend(first, THREE);
     await new ConsumerAt(first).create();
-    await waitFor('the table at every member', () => readFormat(old) !== undefined);
+    await waitFor('the table at every member', () =>
+      existsSync(join(old.directory, 'consumers.json')),
+    );
     await old.kill();
     await new ConsumerAt(await members.master()).create({ delayMs: HOUR_MS });
     old.runtime = release;
