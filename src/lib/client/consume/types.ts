@@ -6,7 +6,7 @@ import type { TagFilter, Unless } from '../tags.ts';
 
 /**
  * The settings of a consumer. `tags`, `from` and `orderBy` must be those of an existing consumer. Each call
- * sets the others. It keeps an omitted `delayMs` or `retryMs`, and resets the rest to their defaults.
+ * sets the others. It keeps an omitted `delayMs`, `retryMs` or rate limit, and resets the rest to their defaults.
  */
 export interface ConsumerOptions extends CallOptions {
   /** Only the messages that match this filter. */
@@ -30,6 +30,10 @@ export interface ConsumerOptions extends CallOptions {
   readonly delayMs?: number | undefined;
   /** The delay after a first failed attempt, which doubles with each further one, in ms; up to a day, initially 1000. */
   readonly retryMs?: number | undefined;
+  /** The rate limit of all workers together, in evenly spaced deliveries including retries; up to 600000, initially 0 for none. */
+  readonly maxPerMinute?: number | undefined;
+  /** The same limit for each key of `orderBy`, which it needs. Messages without a key are not limited. */
+  readonly maxPerKeyPerMinute?: number | undefined;
 }
 
 export interface FilterOptions extends CallOptions {
@@ -102,8 +106,8 @@ export interface HandlerContext {
 export type AbortableHandler = (entry: Delivery, context: HandlerContext) => ReturnType<Handler>;
 
 /**
- * The settings and the progress of a consumer. The client always sets `delayMs`, `retryMs`, `paused`,
- * `delayed` and `acked`, to their initial values for an older node. They are optional only because
+ * The settings and the progress of a consumer. The client always sets `delayMs`, `retryMs`, the rate limits,
+ * `paused`, `delayed` and `acked`, to their initial values for an older node. They are optional only because
  * programs construct this type in their tests.
  */
 export interface ConsumerInfo {
@@ -117,6 +121,8 @@ export interface ConsumerInfo {
   readonly holdRetention: boolean;
   readonly delayMs?: number;
   readonly retryMs?: number;
+  readonly maxPerMinute?: number;
+  readonly maxPerKeyPerMinute?: number;
   readonly paused?: boolean;
   /** Unfinished messages that are neither in flight nor dead, counted up to 100,000. */
   readonly backlog: number;
@@ -130,6 +136,17 @@ export interface ConsumerInfo {
   readonly skipped: number;
   /** How long the oldest unfinished message has been due, in ms. */
   readonly lagMs: number;
+  /**
+   * How long the oldest message that a worker could take has waited for one, in ms; 0 if there is none. This field
+   * and the next three are missing if the status is not from the master, or is from an older version.
+   */
+  readonly readyLagMs?: number;
+  /** The time since a worker last pulled, or since this master started the consumer, in ms; 0 while a long poll waits. */
+  readonly lastPullAgoMs?: number;
+  /** The messages that wait for their next attempt. */
+  readonly retrying?: number;
+  /** Whether a message waits for one of the rate limits. */
+  readonly rateLimited?: boolean;
   /** How often `setConsumerFilter` has replaced the filter; missing before the first time. */
   readonly filterChanges?: number;
   /** The limit that has stopped the consumer; missing while it runs. */
