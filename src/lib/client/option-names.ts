@@ -62,6 +62,7 @@ const RANGE = {
 const READ = {
   ...RANGE,
   until: STRICT,
+  before: LENIENT,
   limit: STRICT,
   minSeq: STRICT,
   afterMyWrites: STRICT,

@@ -141,6 +141,8 @@ export interface ReadOptions extends CallOptions, ConcernOptions {
   readonly since?: Date | undefined;
   /** Only the messages before this time. `last` then counts back from there. */
   readonly until?: Date | undefined;
+  /** Only the messages before this seq. With `last`, pass the first seq of a page to get the page before it. */
+  readonly before?: number | undefined;
   /** The maximum number of messages; default no limit. */
   readonly limit?: number | undefined;
   /** Read only from a node that has reached this seq. */
@@ -178,6 +180,7 @@ export interface Range {
   readonly last?: number | undefined;
   readonly since?: Date | undefined;
   readonly until?: Date | undefined;
+  readonly before?: number | undefined;
   readonly limit?: number | undefined;
   /** The seq that the node must have reached; 0 for any node. */
   readonly minSeq: number;
@@ -235,9 +238,9 @@ export function resolveRange(options: ReadOptions, written: Written): Range {
     afterMyWrites = false,
     waitMs = READ_WAIT_MS,
   } = options;
-  const { tags, until, readConcern = 'local' } = options;
+  const { tags, until, before, readConcern = 'local' } = options;
   requireWaitMs(waitMs);
-  const range = { tags, from, last, since, until, limit, waitMs, readConcern };
+  const range = { tags, from, last, since, until, before, limit, waitMs, readConcern };
   if (!afterMyWrites) return { ...range, minSeq, logId: null };
   return { ...range, minSeq: Math.max(minSeq, written.seq), logId: written.logId };
 }

@@ -37,16 +37,17 @@ export interface LastNStart {
 export type LateStart = () => Promise<LastNStart | Interruption>;
 
 /**
- * The last seq of the cluster's log. Throws 503 `not-caught-up` if this node cannot determine it in
- * time.
+ * The last seq of the cluster's log, or `seqMax` if that is lower. Throws 503 `not-caught-up` if this
+ * node cannot determine it in time.
  */
 export async function requireClusterEnd(
   port: NodePort,
   context: RequestContext,
   concern: ReadConcern,
   deadline: number,
+  seqMax: number,
 ): Promise<number> {
-  const seq = await awaitClusterEnd(port, context, concern, deadline);
+  const seq = await awaitClusterEnd(port, context, concern, deadline, seqMax);
   if (typeof seq === 'number') return seq;
   if (seq === 'gone') return 0;
   if (seq === 'stopping') throw new HttpProblem('shutting-down', 'this node is stopping');
@@ -66,15 +67,17 @@ async function awaitClusterEnd(
   context: RequestContext,
   concern: ReadConcern,
   deadline: number,
+  seqMax: number,
 ): Promise<number | Interruption> {
   const { core } = port;
   if (core.activeMaster?.leadership === null && !core.mayReadWithoutMaster) {
     throw toHttpProblem(core.activeMaster.writeRejection() as Rejection);
   }
-  const seq = await findClusterEnd(port, context, concern, deadline);
-  if (seq === 'no-master') return 0;
-  if (seq === 'timeout' && core.mayReadWithoutMaster) return core.announcedLength;
-  if (typeof seq !== 'number') return seq;
+  const end = await findClusterEnd(port, context, concern, deadline);
+  if (end === 'no-master') return 0;
+  if (end === 'timeout' && core.mayReadWithoutMaster) return Math.min(core.announcedLength, seqMax);
+  if (typeof end !== 'number') return end;
+  const seq = Math.min(end, seqMax);
   // The master may fail before it has sent the entries.
   const probe = () =>
     visibleLengthFor(core, concern) >= seq ? seq : isWithoutMaster(port) ? 0 : null;

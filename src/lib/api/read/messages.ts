@@ -2,7 +2,7 @@
  * `GET /messages`, which is the same on every node. It parses the request, waits until the node has
  * the entries that the request requires, and then sends a page or a tail.
  */
-import type { ReadConcern } from '../../core/concerns/read-concern.ts';
+import { type ReadConcern, visibleLengthFor } from '../../core/concerns/read-concern.ts';
 import { requireConditions } from '../../http/headers.ts';
 import { HttpProblem } from '../../http/problems.ts';
 import {
@@ -36,6 +36,7 @@ const PARAMETERS = [
   'last',
   'since',
   'until',
+  'before',
   'limit',
   'minSeq',
   'readConcern',
@@ -68,6 +69,7 @@ async function readMessages(
   // An age counts from now, not from the end of a wait.
   const since = timeParameter(parameters, 'since');
   const until = timeParameter(parameters, 'until');
+  const before = positiveParameter(parameters, 'before', Number.POSITIVE_INFINITY);
   const resolved = await resolveReadConcern(port, masterLength, context, requested);
   const { concern } = resolved;
   const { core } = port;
@@ -76,21 +78,24 @@ async function readMessages(
   if ([from || null, lastN, since].filter((value) => value !== null).length > 1) {
     throw new HttpProblem('bad-range', "'from', 'last' and 'since' are mutually exclusive");
   }
-  if (until !== null && mediaType === EVENTS)
-    throw new HttpProblem('bad-range', "'until' applies to lists and NDJSON, but not to a tail");
+  const bound = ['until', 'before'].find((name) => parameters.has(name));
+  if (bound !== undefined && mediaType === EVENTS)
+    throw new HttpProblem('bad-range', `'${bound}' applies to lists and NDJSON, but not to a tail`);
   const resumed =
     mediaType === EVENTS ? parseResumePosition(req, parameters.get('lastEventId')) : null;
   const limit = positiveParameter(parameters, 'limit', Number.MAX_SAFE_INTEGER);
   const minSeq = positiveParameter(parameters, 'minSeq', 0);
   // A linearizable read has already waited for the newest entries.
   const needsClusterEnd = lastN !== null && lastN > 0 && requested !== 'linearizable';
-  const isLastNPage = needsClusterEnd && mediaType !== EVENTS;
+  // The end of the cluster's log cannot change a page that ends within this node's log.
+  const hasPageEnd = before - 1 <= visibleLengthFor(core, concern);
+  const isLastNPage = needsClusterEnd && mediaType !== EVENTS && !hasPageEnd;
   const wait = minSeq > 0 || isLastNPage ? parseReadWait(port, context) : null;
   if (wait !== null) {
     const { deadline } = wait;
     const seq = Math.max(
       minSeq,
-      isLastNPage ? await requireClusterEnd(port, context, concern, deadline) : 0,
+      isLastNPage ? await requireClusterEnd(port, context, concern, deadline, before - 1) : 0,
     );
     await requireVisible(port, context, { seq, concern, deadline }, () =>
       buildNotCaughtUp(core, seq, concern),
@@ -107,7 +112,7 @@ async function readMessages(
     : null;
   if (res.destroyed) return;
   const { applied } = wait ?? resolved;
-  const request = { from, lastN: lastEntries, since, until, limit, concern, applied };
+  const request = { from, lastN: lastEntries, since, until, before, limit, concern, applied };
   if (mediaType !== EVENTS) {
     if (filter === null) await sendPage(core, context, request);
     else await sendFilteredPage(core, context, { ...request, lastN }, filter);

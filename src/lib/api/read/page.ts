@@ -34,6 +34,8 @@ export interface ReadRequest {
   readonly lastN: number | null;
   readonly since: number | null;
   readonly until: number | null;
+  /** An exclusive seq; Infinity if it is absent. */
+  readonly before: number;
   readonly limit: number;
   readonly concern: ReadConcern;
   /** The `Preference-Applied` header, if there is one. */
@@ -41,13 +43,14 @@ export interface ReadRequest {
 }
 
 /**
- * The first seq of a read, and the last visible seq before `until`. Both are valid only for a
- * response that begins now.
+ * The first seq of a read, and the last visible seq before `until` and `before`. Both are valid
+ * only for a response that begins now.
  */
-export function resolveRange(view: LogView, { from, lastN, since, until, concern }: ReadRequest) {
+export function resolveRange(view: LogView, request: ReadRequest) {
+  const { from, lastN, since, until, before, concern } = request;
   const { log } = view;
-  const visible = visibleLengthFor(view, concern);
-  const end = until === null ? visible : Math.min(visible, log.firstSince(until) - 1);
+  const bound = until === null ? before : Math.min(before, log.firstSince(until));
+  const end = Math.min(visibleLengthFor(view, concern), bound - 1);
   if (lastN !== null) return { first: Math.max(log.start, end - lastN + 1), end };
   return { first: since === null ? from || log.start : log.firstSince(since), end };
 }

@@ -19,6 +19,7 @@ export const read: Command = {
       help: "start at this time: 1h (ago), 10:00, yesterday, '2026-12-24 18:00'",
     },
     until: { value: 'TIME', help: 'stop before this time' },
+    before: { value: 'SEQ', help: 'stop before this seq; with --last, pages backwards' },
     limit: { value: 'N', help: 'print at most N messages' },
     'read-concern': {
       value: 'C',
@@ -38,6 +39,7 @@ export const read: Command = {
     const tags = parseFilterFlag(call, 'tags');
     const since = call.time('since');
     const until = call.time('until');
+    const before = call.positiveInt('before');
     const limit = call.positiveInt('limit');
     const readConcern = call.oneOf('read-concern', ['local', 'majority', 'linearizable']);
     const output = new Output();
@@ -47,6 +49,7 @@ export const read: Command = {
       last,
       since,
       until,
+      before,
       limit,
       readConcern,
     })) {

@@ -59,14 +59,15 @@ class ConsecutiveCursor implements ReadCursor {
   }
 
   beginResponse({ position, visibleEnd, endId, lastSeq }: Extent): void {
-    const { last, since, until } = this.#range;
+    const { last, since, until, before } = this.#range;
     this.#lastSeq = lastSeq;
     // A read that has no start yet begins again, and the log may have grown meanwhile.
     if (this.#next === null) this.#end = null;
     // With `last` or `since`, the start is known only from the first entry.
     if (last === undefined && since === undefined) this.#next ??= position.start;
-    // Only the node knows which seq `until` refers to.
-    if (until !== undefined) this.#end ??= endId === null ? visibleEnd : Number.parseInt(endId, 10);
+    // Only the node knows where a range with an upper bound ends.
+    if (until !== undefined || before !== undefined)
+      this.#end ??= endId === null ? visibleEnd : Number.parseInt(endId, 10);
     this.#end ??=
       this.#next === null ? visibleEnd : Math.min(visibleEnd, this.#next + this.#remaining - 1);
     this.#range = pinRange(this.#range, this.#end, position.logId);

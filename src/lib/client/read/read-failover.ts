@@ -154,12 +154,13 @@ class RangeRequest {
   }
 
   build(accept: string, waitMs: number): NodeRequest {
-    const { from, last, since, until, limit, minSeq, readConcern, logId } = this.#range;
+    const { from, last, since, until, before, limit, minSeq, readConcern, logId } = this.#range;
     const query = new URLSearchParams(this.#query);
     if (from !== null) query.set('from', String(from));
     if (last !== undefined) query.set('last', String(last));
     if (since !== undefined) query.set('since', since.toISOString());
     if (until !== undefined) query.set('until', until.toISOString());
+    if (before !== undefined) query.set('before', String(before));
     if (limit !== undefined) query.set('limit', String(limit));
     if (minSeq > 0) query.set('minSeq', String(minSeq));
     if (readConcern !== 'local') query.set('readConcern', readConcern);

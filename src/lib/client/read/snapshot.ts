@@ -19,6 +19,7 @@ export function snapshotReadOptions(options: WithTimeStrings<ReadOptions>): Read
   return {
     ...range,
     until: toDate(options.until, 'until'),
+    before: options.before ?? undefined,
     minSeq,
     afterMyWrites,
     waitMs,

@@ -62,6 +62,23 @@ describe('a page', () => {
     ['tags=a&readConcern=majority&last=1', [2], 3],
     ['from=2&limit=2', [2, 3], 3],
     ['from=9', [], 6],
+    ['before=4', [1, 2, 3], 3],
+    ['before=1', [], 0],
+    ['before=99', [1, 2, 3, 4, 5, 6], 6],
+    ['before=5&last=2', [3, 4], 4],
+    ['before=5&last=0', [], 4],
+    ['before=99&last=2', [5, 6], 6],
+    ['before=5&from=2&limit=2', [2, 3], 3],
+    ['before=3&from=5', [], 2],
+    ['before=5&since=1970-01-01T00:00:03Z', [3, 4], 4],
+    ['before=5&until=1970-01-01T00:00:03Z', [1, 2], 2],
+    ['before=3&until=1970-01-01T00:00:05Z', [1, 2], 2],
+    ['before=6&last=1&readConcern=majority', [3], 3],
+    ['tags=a&before=5', [1, 2], 4],
+    ['tags=a&before=1&last=1', [], 0],
+    ['tags=a&before=5&last=1', [2], 4],
+    ['tags=a&before=6&limit=2', [1, 2], 2],
+    ['tags=a&before=3&from=5', [], 2],
   ] as const) {
     it(`of ?${query} has the seqs [${seqs}] and the Log-Position ${position}`, async (t) => {
       const node = await serveTagged(t);

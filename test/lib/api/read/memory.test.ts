@@ -203,6 +203,8 @@ describe('the blocks of reads', () => {
         [`/messages?since=${at(0)}&until=${at(2)}&limit=60`, LIST],
         [`/messages?since=${at(1)}&until=${at(2)}&limit=1&tags=a`, LINES],
         [`/messages?since=${at(1)}&limit=51`, EVENTS],
+        ['/messages?before=76&last=60', LIST],
+        ['/messages?before=76&last=60&tags=a', LINES],
       ] as const;
       for (const [path, accept] of reads) {
         cold.reader.clear();
