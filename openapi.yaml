@@ -650,6 +650,8 @@ paths:
                 holdRetention: false
                 delayMs: 0
                 retryMs: 1000
+                maxPerMinute: 0
+                maxPerKeyPerMinute: 60
                 backlog: 120
                 inFlight: 10
                 dead: 1
@@ -658,6 +660,10 @@ paths:
                 delayed: 2
                 acked: 5310
                 paused: false
+                readyLagMs: 0
+                lastPullAgoMs: 0
+                retrying: 2
+                rateLimited: true
         '400': { $ref: '#/components/responses/BadConsumerRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '404': { $ref: '#/components/responses/NoSuchConsumer' }
@@ -671,7 +677,7 @@ paths:
       summary: Create a consumer, or change its limits
       description: |
         Returns once a majority has the consumer, on disk where there are disks. Idempotent. An omitted setting gets its
-        default, also if the consumer exists; only `delayMs` and `retryMs` keep their values. A paused consumer
+        default, also if the consumer exists; only `delayMs`, `retryMs` and the rate limits keep their values. A paused consumer
         stays paused. `tags` changes only through `PUT /consumers/{name}/filter`. To change `from` or `orderBy`, delete the
         consumer first. Its successor starts over, with new idempotency keys.
       security: [{}, { apiToken: [] }]
@@ -3529,7 +3535,7 @@ components:
       type: string
       pattern: '^[A-Za-z0-9_][A-Za-z0-9_.:-]{0,99}$'
     ConsumerSettings:
-      description: An absent or null setting has its default, but an existing consumer keeps its `delayMs` and `retryMs`
+      description: An absent or null setting has its default, but an existing consumer keeps its `delayMs`, `retryMs` and rate limits
       type: object
       additionalProperties: false
       properties:
@@ -3585,6 +3591,18 @@ components:
           type: [integer, 'null']
           minimum: 0
           maximum: 86400000
+        maxPerMinute:
+          description: >-
+            The maximum number of deliveries per minute to all workers together, including retries; default 0, no limit.
+            Deliveries are evenly spaced.
+          type: [integer, 'null']
+          minimum: 0
+          maximum: 600000
+        maxPerKeyPerMinute:
+          description: The same for each key; default 0, no limit. A limit needs `orderBy`. Messages without a key are not limited.
+          type: [integer, 'null']
+          minimum: 0
+          maximum: 600000
     Consumer:
       type: object
       required:
@@ -3598,6 +3616,8 @@ components:
         - holdRetention
         - delayMs
         - retryMs
+        - maxPerMinute
+        - maxPerKeyPerMinute
         - backlog
         - inFlight
         - dead
@@ -3650,6 +3670,12 @@ components:
         retryMs:
           description: The delay after the first nack
           $ref: '#/components/schemas/Count'
+        maxPerMinute:
+          description: The maximum number of deliveries per minute to all workers together; 0 for no limit
+          $ref: '#/components/schemas/Count'
+        maxPerKeyPerMinute:
+          description: The maximum number of deliveries per minute of each key; 0 for no limit
+          $ref: '#/components/schemas/Count'
         backlog:
           description: Unfinished messages that are neither in flight nor dead, counted up to 100,000
           $ref: '#/components/schemas/Count'
@@ -3674,6 +3700,22 @@ components:
           description: Messages that were acknowledged since the consumer's creation; it may fall back after a crash
           $ref: '#/components/schemas/Count'
         paused: { type: boolean }
+        readyLagMs:
+          description: >-
+            Only from the master: how long the oldest message that a worker could take has waited for one; 0 if there is none,
+            as during a pause. Dead, delayed, blocked and in-flight messages do not count, nor does a wait for a key's rate.
+          $ref: '#/components/schemas/Count'
+        lastPullAgoMs:
+          description: >-
+            Only from the master: the time since a worker last pulled, or since this master started the consumer; 0 while a
+            long poll waits
+          $ref: '#/components/schemas/Count'
+        retrying:
+          description: 'Only from the master: the messages that have failed, and wait for their next attempt'
+          $ref: '#/components/schemas/Count'
+        rateLimited:
+          description: 'Only from the master: whether a rate limit holds back a message that is otherwise ready'
+          type: boolean
         filterChanges:
           description: How often the filter was replaced; absent if never
           $ref: '#/components/schemas/Count'
@@ -3809,6 +3851,9 @@ components:
         warning:
           description: Why the consumer delivers no new messages; present only at a limit of pending messages
           type: string
+        paced:
+          description: Present while the consumer has a rate limit. A worker should then prefetch nothing.
+          const: true
     DeadLetter:
       description: A node that cannot read the entry returns only the required fields
       type: object

@@ -107,8 +107,8 @@ export function setFilter(name: string, tags: SortedFilter | null): Command<Chan
 export function setPaused(name: string, isPaused: boolean): Command<Changed> {
   return forConsumer(
     name,
-    (consumer, coordinator) =>
-      coordinator.setPaused(consumer, isPaused) ?? { state: consumer.state },
+    (consumer, coordinator, now) =>
+      coordinator.setPaused(consumer, isPaused, now) ?? { state: consumer.state },
   );
 }
 

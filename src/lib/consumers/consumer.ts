@@ -15,6 +15,9 @@ import type { Delivery, DeliveryId, Settled, Settlement, Snooze } from './delive
 import { BACKLOG_MAX, DEAD_MAX, ERROR_LENGTH_MAX, OPEN_MAX } from './limits.ts';
 import type { MeteredLog } from './metered-log.ts';
 import { NO_SUCCESSOR, OrderKeys } from './order-keys.ts';
+import { PullActivity } from './pull-activity.ts';
+import { RateLimits } from './rate-limits.ts';
+import { ReadyQueue } from './ready-queue.ts';
 import { Schedule } from './schedule.ts';
 import { computeRetryDelay, type SortedFilter } from './settings.ts';
 import {
@@ -64,11 +67,15 @@ export class Consumer {
   readonly polls = new Map<string, () => void>();
   /** Counts the changes after which the consumer's messages must be searched again. */
   moves = 0;
+  readonly activity: PullActivity;
+  readonly rates: RateLimits;
+  /** No message has waited for a worker since before this time: that of the creation, a resume or a replay. */
+  lagRestartedAt: number;
   #cursor: Cursor;
   readonly #host: ConsumerHost;
-  #ready = new Set<OpenMessage>();
-  /** The last of the ready messages that were sorted by seq; null once it has left them. */
-  #lastSorted: OpenMessage | null = null;
+  readonly #ready = new ReadyQueue();
+  /** The `now` of the last `expire`, from which a newly opened message counts as ready. */
+  #now: number;
   /**
    * The ack deadlines. All messages have the same timeout, so insertion order is deadline order.
    */
@@ -89,8 +96,13 @@ export class Consumer {
   /** Null without `orderBy`. */
   #orderKeys: OrderKeys | null = null;
 
-  constructor(state: ConsumerState, host: ConsumerHost, now: number) {
+  /** @param isNew false if another master may have run the consumer */
+  constructor(state: ConsumerState, host: ConsumerHost, now: number, isNew = false) {
     this.state = state;
+    this.activity = new PullActivity(now);
+    this.rates = new RateLimits(state, isNew ? Number.NEGATIVE_INFINITY : now);
+    this.lagRestartedAt = isNew ? now : Number.NEGATIVE_INFINITY;
+    this.#now = now;
     this.#cursor = new Cursor(state, () => host.changed(this));
     this.#orderKeys = this.#createOrderKeys();
     this.#host = host;
@@ -141,7 +153,8 @@ export class Consumer {
 
   get #mayDeliver(): boolean {
     const { paused, settings } = this.state;
-    return !paused && !this.isStopped && this.#inFlight.size < settings.maxInFlight;
+    const hasRoom = this.#inFlight.size < settings.maxInFlight;
+    return !paused && !this.isStopped && hasRoom && !this.rates.isWaiting;
   }
 
   get mayOpen(): boolean {
@@ -287,8 +300,9 @@ export class Consumer {
     hasOthers = false,
   ): void {
     this.expire(now);
-    if (this.#schedule.advance(now, time, (message) => this.#move(message, READY, now)))
+    if (this.#schedule.advance(now, time, (message, at) => this.#move(message, READY, at)))
       this.wake();
+    log.countVisits(this.rates.prune(now));
     try {
       this.#takeReady(committed, now, time, log, deliver, hasOthers);
     } catch (error) {
@@ -308,9 +322,9 @@ export class Consumer {
     deliver: (delivery: Delivery) => boolean,
     hasOthers: boolean,
   ): void {
-    for (let isFirst = !hasOthers; this.hasWork(committed); ) {
+    for (let isFirst = !hasOthers; this.hasWork(committed) && this.rates.admit(now); ) {
       const opensNew = this.#mustOpenNew && this.#hasNew(committed);
-      const message = opensNew ? undefined : this.#pickReady(log);
+      const message = opensNew ? undefined : this.#ready.pick(log);
       if (message === undefined) {
         const next = this.#cursor.seek(committed, log);
         if (next !== undefined && this.#schedule.admitMatch(next, time, log))
@@ -322,13 +336,20 @@ export class Consumer {
       if (timedOut && !isFirst) return;
       log.access(seq);
       if (!this.#schedule.admitReady(message, time, log)) {
-        this.#leaveReady(message);
+        this.#ready.delete(message);
+        continue;
+      }
+      const key = this.#limitedKeys?.readTag(seq, log);
+      const keySlot = this.rates.findKeySlot(key);
+      if (keySlot > now) {
+        this.#ready.hold(message, keySlot);
         continue;
       }
       const prefix = this.#host.deriveIdPrefix(this.state, seq);
       const attempt = message.attempts + 1;
       const serial = message.serial + 1;
       const wantsMore = deliver({ prefix, seq, serial, attempt, timedOut });
+      this.rates.record(key, now);
       message.attempts = attempt;
       message.serial = serial;
       this.#move(message, IN_FLIGHT, now);
@@ -336,20 +357,6 @@ export class Consumer {
       if (timedOut || !wantsMore) return;
       isFirst = false;
     }
-  }
-
-  /**
-   * The message that has been ready for longest. If it is on disk, the ready messages are first sorted,
-   * so that each block is loaded once. Those that become ready later stay behind them, and none starves.
-   */
-  #pickReady(log: MeteredLog): OpenMessage | undefined {
-    const [first] = this.#ready;
-    if (first === undefined || this.#lastSorted !== null || log.isLoaded(first.seq)) return first;
-    const sorted = [...this.#ready].sort((a, b) => a.seq - b.seq);
-    log.countVisits(sorted.length);
-    this.#ready = new Set(sorted);
-    this.#lastSorted = sorted.at(-1) as OpenMessage;
-    return sorted[0];
   }
 
   /** Makes dead letters ready again: those at `seqs`, or all for null. Returns how many. */
@@ -413,6 +420,12 @@ export class Consumer {
       if (message.status === READY) this.#move(message, READY, now);
   }
 
+  /** Call after a rate limit has changed. The next pull applies it to the messages that wait. */
+  applyRateLimits(now: number): void {
+    this.rates.cancelWait();
+    this.#ready.release(now, Number.POSITIVE_INFINITY);
+  }
+
   /**
    * Call after a reset, a replay or a new filter has been stored. The consumer itself stays, so that its long
    * polls keep waiting, and the open messages that remain keep their timers.
@@ -445,6 +458,7 @@ export class Consumer {
 
   /** Ends the deliveries that have timed out, wakes the long polls if a message may be due, and sets the timer. */
   expire(now: number): void {
+    this.#now = now;
     const before = this.#ready.size + this.#dead;
     for (const [message, deadline] of this.#inFlight) {
       if (deadline > now) {
@@ -457,9 +471,11 @@ export class Consumer {
         this.#move(message, READY, now);
       } else this.#moveToDead(message, TIMED_OUT, now);
     }
+    this.#ready.release(now);
+    const hasSlot = this.rates.endWaitIfDue(now);
     const hasFired = this.#schedule.fire(now);
-    this.#host.scheduleTick(this.#schedule.timerAt);
-    if (hasFired || this.#ready.size + this.#dead > before) this.wake();
+    this.#scheduleTick();
+    if (hasSlot || hasFired || this.#ready.size + this.#dead > before) this.wake();
   }
 
   // --- counts ----------------------------------------------------------------------------------
@@ -486,6 +502,48 @@ export class Consumer {
   count(committed: number, log: MeteredLog): void {
     this.#cursor.count(committed, log);
     if (this.#orderKeys?.count(log)) this.#host.changed(this);
+  }
+
+  /** How long an open message has been due, in ms, whatever its key's rate. Negative if it is not. */
+  measureWait(message: OpenMessage, now: number, time: number): number {
+    const since = this.#ready.findSince(message);
+    if (since !== undefined) return Math.max(0, now - since);
+    // A due time of 0 is unknown until the first pull.
+    return time - (this.#schedule.queue.get(message) || Number.POSITIVE_INFINITY);
+  }
+
+  /** The earliest time for a delivery of the open message at `seq`, by its key's rate. */
+  findKeySlot(seq: number): number {
+    return this.rates.findKeySlot(this.#limitedKeys?.findKey(seq));
+  }
+
+  /**
+   * How long the next match that a pull would get has waited, in ms; undefined if there is none. It passes the
+   * matches that wait for their key, as a pull would, so that no later request examines them again.
+   */
+  measureNextMatchWait(
+    committed: number,
+    now: number,
+    time: number,
+    log: MeteredLog,
+  ): number | undefined {
+    this.expire(now);
+    this.#limitedKeys?.readAllKeys(log);
+    while (this.mayOpen) {
+      const seq = this.#cursor.seek(committed, log);
+      if (seq === undefined || seq > committed) break;
+      const waitMs = time - this.#schedule.readDueTime(seq, log);
+      // Without `delayMs`, an entry is due even if it is from a clock that was ahead.
+      if (waitMs < 0 && this.state.settings.delayMs > 0) break;
+      const key = this.#orderKeys?.readTag(seq, log);
+      const isBlocked = key !== undefined && this.findOpenSeq(key, log) !== undefined;
+      const sinceSlotMs = now - this.rates.findKeySlot(key);
+      // An entry without a time has no known wait.
+      if (!isBlocked && sinceSlotMs >= 0)
+        return waitMs === time ? 0 : Math.max(0, Math.min(waitMs, sinceSlotMs));
+      this.#passMatch(seq, log);
+    }
+    return undefined;
   }
 
   // --- retention -------------------------------------------------------------------------------
@@ -568,6 +626,11 @@ export class Consumer {
 
   // --- internals -------------------------------------------------------------------------------
 
+  /** The keys, if they have a rate limit. */
+  get #limitedKeys(): OrderKeys | null {
+    return this.state.settings.maxPerKeyPerMinute > 0 ? this.#orderKeys : null;
+  }
+
   /** Advances past the next match, at `seq`, and opens it. If its key has an open message, it waits instead. */
   #passMatch(seq: number, log: MeteredLog): void {
     const mayOpen = this.#orderKeys?.admit(seq, log) ?? true;
@@ -582,7 +645,7 @@ export class Consumer {
     this.state.open.set(seq, message);
     this.#host.addOpen(1);
     this.changedSeqs.add(seq);
-    this.#ready.add(message);
+    this.#ready.add(message, this.#now);
   }
 
   /**
@@ -617,7 +680,12 @@ export class Consumer {
 
   #setTimer(now: number, time: number): void {
     this.#schedule.setTimer(now, time);
-    this.#host.scheduleTick(this.#schedule.timerAt);
+    this.#scheduleTick();
+  }
+
+  #scheduleTick(): void {
+    const at = Math.min(this.#schedule.timerAt, this.rates.timerAt, this.#ready.timerAt);
+    this.#host.scheduleTick(at);
   }
 
   #moveToDead(message: OpenMessage, error: string, now: number): void {
@@ -664,19 +732,14 @@ export class Consumer {
     this.#host.changed(this);
     this.changedSeqs.add(message.seq);
     this.#schedule.queue.delete(message);
-    if (message.status === READY) this.#leaveReady(message);
+    if (message.status === READY) this.#ready.delete(message);
     else if (message.status === IN_FLIGHT) this.#inFlight.delete(message);
     else if (message.status === DEAD) this.#dead -= 1;
     if (message.error !== '') this.#clearError(message);
   }
 
-  #leaveReady(message: OpenMessage): void {
-    if (message === this.#lastSorted) this.#lastSorted = null;
-    this.#ready.delete(message);
-  }
-
   #enter(message: OpenMessage, now: number): void {
-    if (message.status === READY) this.#ready.add(message);
+    if (message.status === READY) this.#ready.add(message, now);
     else if (message.status === DEAD) this.#dead += 1;
     else if (message.status === IN_FLIGHT) {
       const deadline = now + this.state.settings.ackTimeoutMs;

@@ -122,8 +122,8 @@ export class Coordinator implements MasterService, ConsumerHost {
     table.saveNow();
   }
 
-  #start(state: ConsumerState, now: number): void {
-    const consumer = new Consumer(state, this, now);
+  #start(state: ConsumerState, now: number, { isNew = false } = {}): void {
+    const consumer = new Consumer(state, this, now, isNew);
     this.#background.add(consumer);
     this.#consumers.set(state.name, consumer);
     consumer.dropBefore(this.#replica.trimmedStart);
@@ -162,7 +162,7 @@ export class Coordinator implements MasterService, ConsumerHost {
     if (rejection !== null) return rejection;
     state.features = features;
     if (!this.#define((states) => states.set(name, state))) return DISK_FULL;
-    this.#start(state, now);
+    this.#start(state, now, { isNew: true });
     this.#logDefinition('consumer-created', name, pickChangeable(encodeDefinition(state).settings));
     return 'created';
   }
@@ -185,6 +185,9 @@ export class Coordinator implements MasterService, ConsumerHost {
     if (rejection !== null) return rejection;
     if (settings.ackTimeoutMs !== before.ackTimeoutMs) consumer.restartTimeouts(now);
     if (settings.delayMs !== before.delayMs) consumer.reschedule(now);
+    if (settings.delayMs < before.delayMs) consumer.lagRestartedAt = now;
+    if ('maxPerMinute' in fields.to || 'maxPerKeyPerMinute' in fields.to)
+      consumer.applyRateLimits(now);
     consumer.wake();
     this.#logDefinition('consumer-changed', state.name, fields);
     return null;
@@ -203,13 +206,14 @@ export class Coordinator implements MasterService, ConsumerHost {
     return { kind: 'rejected', problem: 'delay-exceeds-retention', limit };
   }
 
-  setPaused(consumer: Consumer, isPaused: boolean): Rejection | null {
+  setPaused(consumer: Consumer, isPaused: boolean, now: number): Rejection | null {
     const { state } = consumer;
     const paused = isPaused || undefined;
     if (state.paused === paused)
       return this.#checkSupported(state, ['delays']) ?? this.#confirmUnchanged(consumer);
     const rejection = this.#redefine(consumer, { paused, tagsAtPause: undefined });
     if (rejection !== null) return rejection;
+    consumer.lagRestartedAt = now;
     consumer.wake();
     this.#logDefinition(isPaused ? 'consumer-paused' : 'consumer-resumed', state.name, {});
     return null;
@@ -291,12 +295,14 @@ export class Coordinator implements MasterService, ConsumerHost {
 
   #move(consumer: Consumer, fields: Partial<ConsumerState>, now: number): Rejection | null {
     const { state } = consumer;
-    const { open } = state;
+    const { open, next } = state;
     // After the move, an upgrade of the keys could not determine which messages were delivered with the old ones.
     const epochKeysFrom = state.epochKeysFrom ?? this.#findFirstUndelivered(state);
     const rejection = this.#redefine(consumer, { ...fields, epochKeysFrom });
-    if (rejection === null) this.#restart(consumer, open, now);
-    return rejection;
+    if (rejection !== null) return rejection;
+    if (state.next < next) consumer.lagRestartedAt = now;
+    this.#restart(consumer, open, now);
+    return null;
   }
 
   #restart(consumer: Consumer, previous: ConsumerState['open'], now: number): void {

@@ -25,6 +25,10 @@ export const RETRY_MAX_MS = 60 * 60 * 1000;
 export const NACK_DELAY_MS_MAX = 24 * 60 * 60 * 1000;
 /** The limit of `delayMs`, and of a snooze. */
 export const DELAY_MS_MAX = 366 * 24 * 60 * 60 * 1000;
+/** The highest rate limit, in deliveries per minute. */
+export const RATE_MAX = 600_000;
+/** With this many keys that have had a delivery within their interval, a consumer waits until some have not. */
+export const RATE_KEYS_MAX = 100_000;
 /** How long a request waits for a majority, in ms. */
 export const MAJORITY_WAIT_MS = 5000;
 /** For the `tagsAtPause` of all consumers together, in characters. The table must fit into one frame. */

@@ -80,8 +80,13 @@ export class OrderKeys {
 
   /** The seq of the open message that has this key, if any. */
   findOpenSeq(tag: string, log: MeteredLog): number | undefined {
-    this.#readAllKeys(log);
+    this.readAllKeys(log);
     return this.#byTag.get(tag)?.openSeq;
+  }
+
+  /** The key of the open message at `seq`; undefined if it has none, or `readAllKeys` has yet to read it. */
+  findKey(seq: number): string | undefined {
+    return this.#bySeq.get(seq)?.tag;
   }
 
   /** The number of waiting messages; a lower bound while `state.waiting` is unknown. */
@@ -91,8 +96,8 @@ export class OrderKeys {
 
   /** Records the next match. Returns whether it may be opened; if not, it waits for its key. */
   admit(seq: number, log: MeteredLog): boolean {
-    this.#readAllKeys(log);
-    const tag = this.#readTag(seq, log);
+    this.readAllKeys(log);
+    const tag = this.readTag(seq, log);
     if (tag === undefined) return true;
     const key = this.#byTag.get(tag);
     if (key === undefined) {
@@ -112,8 +117,8 @@ export class OrderKeys {
   /** Whether the match at `seq`, which the consumer has passed, waits for an open message. */
   isWaiting(seq: number, log: MeteredLog): boolean {
     if (!log.isRetained(seq)) return false;
-    this.#readAllKeys(log);
-    const key = this.#byTag.get(this.#readTag(seq, log) as string);
+    this.readAllKeys(log);
+    const key = this.#byTag.get(this.readTag(seq, log) as string);
     return key !== undefined && key.openSeq < seq;
   }
 
@@ -176,7 +181,7 @@ export class OrderKeys {
    */
   count(log: MeteredLog): boolean {
     if (this.#state.waiting !== null) return false;
-    this.#readAllKeys(log);
+    this.readAllKeys(log);
     for (let key = this.#uncounted.first; key !== undefined; key = this.#uncounted.first) {
       const from = this.#uncounted.nextDueAt;
       if (from > this.#inheritedTo) break;
@@ -218,13 +223,14 @@ export class OrderKeys {
     if (this.#state.waiting !== null) this.#state.waiting = this.#waiting;
   }
 
-  #readAllKeys(log: MeteredLog): void {
+  /** Reads the keys of the open messages that this master has inherited. */
+  readAllKeys(log: MeteredLog): void {
     for (const seq of this.#unread) this.#readKey(seq, log);
   }
 
   #readKey(seq: number, log: MeteredLog): void {
     // The log of a secondary may lack an open message.
-    const tag = log.isRetained(seq) ? this.#readTag(seq, log) : undefined;
+    const tag = log.isRetained(seq) ? this.readTag(seq, log) : undefined;
     this.#unread.delete(seq);
     if (tag !== undefined) this.#inheritKey(tag, seq);
   }
@@ -234,7 +240,7 @@ export class OrderKeys {
     if (this.#state.waiting === null) this.#uncounted.set(key, seq + 1);
   }
 
-  #readTag(seq: number, log: MeteredLog): string | undefined {
+  readTag(seq: number, log: MeteredLog): string | undefined {
     return findKeyTag(log.access(seq).tagsAt(seq), this.#prefix);
   }
 

@@ -15,6 +15,7 @@ import type { Consumer } from './consumer.ts';
 import { type Coordinator, getCoordinator } from './coordinator.ts';
 import type { Delivery, DeliveryId, Settled, Settlement } from './delivery.ts';
 import type { MeteredLog } from './metered-log.ts';
+import { hasRateLimit } from './settings.ts';
 
 /** A pull that has a message takes more for at most this part of the ack timeout. */
 const COLLECT_SHARE_MAX = 0.1;
@@ -63,6 +64,8 @@ export interface PullReport {
   readonly isStopped: boolean;
   /** Any other limit that stops it. */
   readonly warning?: string;
+  /** Present if the consumer has a rate limit, so that workers prefetch nothing. */
+  readonly isPaced?: true;
 }
 
 export class Pull {
@@ -108,6 +111,7 @@ export class Pull {
     if (ack.length + nack.length + extend.length + release.length + snooze.length > 0)
       this.#coordinator.changed(consumer);
     this.#settled = consumer.settle(settlement, now, time);
+    consumer.activity.begin(this);
     if (poll.ends !== undefined) consumer.polls.get(poll.ends)?.();
     if (poll.name !== undefined) consumer.polls.set(poll.name, this.#endPoll);
   }
@@ -180,14 +184,17 @@ export class Pull {
   /** Calls `onEnd` once, possibly synchronously, when the response may be sent or has failed. */
   confirm(now: number, onEnd: (outcome: PullReport | Rejection) => void): void {
     const consumer = this.#consumer;
+    consumer.activity.end(this, now);
     if (this.#isActive) this.#skipped = consumer.reportSkipped();
     const limit = this.#isActive ? this.#coordinator.checkStop(consumer, now) : undefined;
     const warning = limit === undefined || consumer.isStopped ? null : { warning: limit };
+    const paced = hasRateLimit(consumer.state.settings) ? { isPaced: true as const } : null;
     awaitMajority(this.#master, now, (rejection) => {
       const { expired } = this.#settled;
       const superseded = expired.filter((id) => !consumer.isOwn(id));
       const { isStopped } = consumer;
-      onEnd(rejection ?? { expired, superseded, skipped: this.#skipped, isStopped, ...warning });
+      const skipped = this.#skipped;
+      onEnd(rejection ?? { expired, superseded, skipped, isStopped, ...warning, ...paced });
     });
   }
 
@@ -205,6 +212,7 @@ export class Pull {
    */
   undo(now: number): void {
     this.finish();
+    this.#consumer.activity.end(this, now);
     if (!this.#isActive) return;
     const consumer = this.#consumer;
     consumer.state.reported -= this.#skipped;

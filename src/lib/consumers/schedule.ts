@@ -54,7 +54,7 @@ export class Schedule {
   /** Whether the next match, at `seq`, is due. If not, it is held until its time. */
   admitMatch(seq: number, time: number, log: MeteredLog): boolean {
     if (!this.#state.settings.delayMs || seq === this.#dueSeq) return true;
-    const dueAt = this.#readDueTime(seq, log);
+    const dueAt = this.readDueTime(seq, log);
     if (dueAt > time) this.#matchDueAt = dueAt;
     else this.#dueSeq = seq;
     return dueAt <= time;
@@ -71,7 +71,8 @@ export class Schedule {
     return dueAt <= time;
   }
 
-  #readDueTime(seq: number, log: MeteredLog): number {
+  /** When `delayMs` ends for this entry; 0 if it has no time. */
+  readDueTime(seq: number, log: MeteredLog): number {
     return this.#addDelay(log.access(seq).timeAt(seq));
   }
 
@@ -86,13 +87,17 @@ export class Schedule {
     this.#dueSeq = 0;
   }
 
-  /** Passes each queued message that is due to `onDue`. Returns whether anything has become due. */
-  advance(now: number, time: number, onDue: (message: OpenMessage) => void): boolean {
+  /**
+   * Passes each queued message that is due to `onDue`, with the monotonic time at which it became due. Returns
+   * whether anything has become due.
+   */
+  advance(now: number, time: number, onDue: (message: OpenMessage, at: number) => void): boolean {
     if (this.#startedAt !== null) this.#checkInherited(time - (now - this.#startedAt), time);
     this.#hasFired = false;
     const isAnyDue = this.#nextDueAt <= time;
     if (this.#matchDueAt <= time) this.forgetNextMatch();
-    for (let due = this.queue.takeDue(time); due; due = this.queue.takeDue(time)) onDue(due);
+    for (let dueAt = this.queue.nextDueAt; dueAt <= time; dueAt = this.queue.nextDueAt)
+      onDue(this.queue.takeDue(time) as OpenMessage, now - (time - dueAt));
     return isAnyDue;
   }
 

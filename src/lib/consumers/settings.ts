@@ -5,7 +5,13 @@
 
 import type { Feature } from '../core/features.ts';
 import { TagFilter } from '../core/tags/tags.ts';
-import { DELAY_MS_MAX, IN_FLIGHT_MAX, NACK_DELAY_MS_MAX, RETRY_MAX_MS } from './limits.ts';
+import {
+  DELAY_MS_MAX,
+  IN_FLIGHT_MAX,
+  NACK_DELAY_MS_MAX,
+  RATE_MAX,
+  RETRY_MAX_MS,
+} from './limits.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 
@@ -119,6 +125,24 @@ export const SETTINGS = {
     feature: 'delays',
     help: 'The delay after the first nack. It doubles with each attempt, up to an hour or `retryMs`, whichever is longer.',
   },
+  maxPerMinute: {
+    kind: 'integer',
+    range: [0, RATE_MAX],
+    default: 0,
+    isFixed: false,
+    ifOmitted: 'keep',
+    feature: 'rates',
+    help: 'The [rate limit](#rate-limits) of all workers together, in deliveries per minute; 0 for none.',
+  },
+  maxPerKeyPerMinute: {
+    kind: 'integer',
+    range: [0, RATE_MAX],
+    default: 0,
+    isFixed: false,
+    ifOmitted: 'keep',
+    feature: 'rates',
+    help: 'The rate limit of each key; 0 for none. It needs `orderBy`.',
+  },
 } as const satisfies Record<string, SettingRule>;
 
 export type SettingName = keyof typeof SETTINGS;
@@ -177,6 +201,10 @@ export function computeRetryDelay({ retryMs }: ConsumerSettings, attempt: number
   // A larger power would be Infinity, and 0 times that is NaN.
   const doubled = retryMs * 2 ** Math.min(attempt - 1, 32);
   return Math.min(doubled, Math.max(retryMs, RETRY_MAX_MS));
+}
+
+export function hasRateLimit({ maxPerMinute, maxPerKeyPerMinute }: ConsumerSettings): boolean {
+  return maxPerMinute > 0 || maxPerKeyPerMinute > 0;
 }
 
 export function isIntegerIn(value: unknown, min: number, max: number): boolean {

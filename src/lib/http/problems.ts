@@ -202,6 +202,8 @@ function describeRejection(rejection: Rejection): string {
     case 'old-member':
       if (rejection.feature === 'replay')
         return 'a member runs a version that does not support replays, pending messages and new filters: upgrade all members first';
+      if (rejection.feature === 'rates')
+        return 'a member runs a version that does not support rate limits: upgrade all members first';
       if (rejection.feature === 'delays')
         return 'a member runs a version that does not support delays, snoozes, permanent nacks, pauses and resets: upgrade all members first';
       return `a member runs a version that does not support ${rejection.feature ?? 'membership changes'}: upgrade all members first`;

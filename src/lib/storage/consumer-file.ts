@@ -25,6 +25,7 @@ export const CONSUMERS_NAME = 'consumers.json';
 const FORMATS: Readonly<Record<TableFeature, string>> = {
   consumers: 'replicated-log-consumers/1',
   delays: 'replicated-log-consumers/2',
+  rates: 'replicated-log-consumers/3',
 };
 export const PATCH_NAME = 'consumers.patch.json';
 const PATCH_FORMAT = 'replicated-log-consumers-patch/1';

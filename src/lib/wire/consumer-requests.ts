@@ -45,7 +45,12 @@ function parseInteger(value: unknown, name: string, min: number, max: number): n
 export function parseSettingsRequest(body: unknown): SettingsRequest {
   const fields = requireObject(body, 'PUT /consumers/{name}');
   const entries = SETTING_NAMES.map((name) => [name, parseSetting(name, fields[name] ?? null)]);
-  return Object.fromEntries(entries.filter(([, value]) => value !== undefined));
+  const request: SettingsRequest = Object.fromEntries(
+    entries.filter(([, value]) => value !== undefined),
+  );
+  if (request.maxPerKeyPerMinute && request.orderBy === null)
+    throw badRequest("'maxPerKeyPerMinute' needs 'orderBy', which selects the key of a message");
+  return request;
 }
 
 /** Returns undefined if an existing consumer keeps its value. */

@@ -269,7 +269,7 @@ export class ConsumerHarness {
   }
 
   setPaused(isPaused: boolean): this {
-    assert.equal(this.coordinator.setPaused(this.consumer, isPaused), null);
+    assert.equal(this.coordinator.setPaused(this.consumer, isPaused, this.now), null);
     return this;
   }
 

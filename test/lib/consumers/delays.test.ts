@@ -182,8 +182,8 @@ describe('with a member that lacks delays', () => {
       harness.tryPut({ retryMs: 1 }),
       coordinator.prepareSettlement(consumer, { ...NO_SETTLEMENT, snooze: [{ id, retryMs: 1 }] }),
       coordinator.prepareSettlement(consumer, { ...NO_SETTLEMENT, nack }),
-      coordinator.setPaused(consumer, true),
-      coordinator.setPaused(consumer, false),
+      coordinator.setPaused(consumer, true, 0),
+      coordinator.setPaused(consumer, false, 0),
       harness.tryReset({ from: 1 }),
     ];
     assert.deepEqual(outcomes, new Array(outcomes.length).fill(OLD_MEMBER));

@@ -138,7 +138,7 @@ describe('a paused consumer', () => {
     );
     const problems = Array.from({ length: 8 }, (_, index) => {
       const consumer = harness.put({ tags }, `c${index}`).named(`c${index}`);
-      harness.coordinator.setPaused(consumer, true);
+      harness.coordinator.setPaused(consumer, true, 0);
       return harness.coordinator.setFilter(consumer, A, 0)?.problem;
     });
     const fitting = Math.floor(TABLE_PAUSED_TAGS_LENGTH_MAX / String(tags).length);

@@ -165,7 +165,7 @@ describe('a reset', () => {
     harness.store.isFull = true;
     const full = { kind: 'rejected', problem: 'disk-full' };
     assert.deepEqual(harness.tryReset({ from: 1 }), full);
-    assert.deepEqual(harness.coordinator.setPaused(harness.consumer, true), full);
+    assert.deepEqual(harness.coordinator.setPaused(harness.consumer, true, 0), full);
     assert.deepEqual(harness.replica.table.snapshot().consumers, before);
     harness.delivers().ack(2).append(1).delivers(3);
   });

@@ -90,6 +90,7 @@ export function formatReport(report: PullReport): string {
     skipped: report.skipped || undefined,
     stopped: report.isStopped ? TOO_MANY_DEAD : undefined,
     warning: report.warning,
+    paced: report.isPaced,
   });
   return `],${rest.slice(1)}`;
 }

@@ -24,6 +24,7 @@ import {
   readCounts,
 } from '../../consumers/status.ts';
 import { explainStop } from '../../consumers/warnings.ts';
+import { readWorkerStatus, type WorkerStatus } from '../../consumers/worker-status.ts';
 import { FEATURES } from '../../core/features.ts';
 import { unlessDamaged } from '../../core/log/cold-log.ts';
 import type { Node } from '../../core/node.ts';
@@ -107,8 +108,35 @@ export class ConsumerViews {
     // One alternative is shown in the short form, as it is usually written.
     const tags = settings.tags?.length === 1 ? settings.tags[0] : settings.tags;
     const stopped = explainStop(counts.dead, state.open.size, getTable(this.#core).openCount);
-    const optional = { ...(filterChanges && { filterChanges }), ...(stopped && { stopped }) };
+    const workers = await this.#describeWorkers(state);
+    const optional = {
+      ...workers,
+      ...(filterChanges && { filterChanges }),
+      ...(stopped && { stopped }),
+    };
     return { name, ...settings, tags, ...counts, lagMs, delayed, acked, paused, ...optional };
+  }
+
+  /** The master's object for this consumer; undefined on any other node. */
+  #findOwn(state: ConsumerState) {
+    const master = this.#core.activeMaster;
+    const coordinator = master?.fencedBy === null ? getCoordinator(master) : undefined;
+    const consumer = coordinator?.get(state.name);
+    return coordinator && consumer?.state === state ? { coordinator, consumer } : undefined;
+  }
+
+  /** Empty on any node but the master. */
+  #describeWorkers(state: ConsumerState): Promise<Partial<WorkerStatus>> {
+    let turn = 0;
+    return this.turns.run((log) => {
+      const own = this.#findOwn(state);
+      if (own === undefined) return {};
+      const { committed } = this.#core;
+      const request = { committed, now: performance.now(), time: Date.now(), turn: turn++ };
+      const status = readWorkerStatus(own.consumer, request, log);
+      own.coordinator.saveIfAlone();
+      return status;
+    });
   }
 
   /** On the master, all requests and its own background work advance the same count. */
@@ -121,15 +149,13 @@ export class ConsumerViews {
     const early = await this.turns.run((log) => DelayedCount.moveTo(state, Date.now(), log));
     let copy: Consumer | undefined;
     return this.turns.run((log) => {
-      const master = core.activeMaster;
-      const coordinator = master?.fencedBy === null ? getCoordinator(master) : undefined;
-      const own = coordinator?.get(state.name);
-      if (own?.state !== state) copy ??= copyConsumer(state, log);
-      const consumer = copy ?? (own as Consumer);
+      const own = this.#findOwn(state);
+      if (own === undefined) copy ??= copyConsumer(state, log);
+      const consumer = copy ?? (own?.consumer as Consumer);
       const count = () => completeCount(consumer, Math.min(committed, core.committed), log, early);
       if (deadline === null) count();
       else if (performance.now() < deadline) unlessDamaged(count, () => {});
-      if (consumer === own) coordinator?.saveIfAlone();
+      if (consumer === own?.consumer) own.coordinator.saveIfAlone();
       const counts = readCounts(consumer, core.committed, log);
       const delayed = Math.min(early.read(consumer.filter, core.committed, log), counts.backlog);
       return { ...counts, delayed };

@@ -5,7 +5,7 @@ import type { ConsumerView } from '../../api/consumers/views.ts';
 import { formatMetric, type Sample } from '../../wire/exposition.ts';
 
 const CONSUMER_METRICS: Readonly<
-  Record<string, readonly [string, (view: ConsumerView) => number]>
+  Record<string, readonly [string, (view: ConsumerView) => number | undefined]>
 > = {
   replicated_log_consumer_backlog_messages: [
     'Unfinished messages of a consumer that are neither in flight nor dead, counted up to 100,000.',
@@ -36,7 +36,27 @@ const CONSUMER_METRICS: Readonly<
     '1 while a consumer is paused, otherwise 0.',
     ({ paused }) => Number(paused),
   ],
+  replicated_log_consumer_ready_lag_seconds: [
+    'How long the oldest message of a consumer that a worker could take has waited for one.',
+    ({ readyLagMs }) => toSeconds(readyLagMs),
+  ],
+  replicated_log_consumer_last_pull_age_seconds: [
+    'Time since a worker of a consumer last pulled, or since this master started the consumer.',
+    ({ lastPullAgoMs }) => toSeconds(lastPullAgoMs),
+  ],
+  replicated_log_consumer_retrying_messages: [
+    'Messages of a consumer that have failed, and wait for their next attempt.',
+    ({ retrying }) => retrying,
+  ],
+  replicated_log_consumer_rate_limited: [
+    '1 while a rate limit holds back a message of a consumer, otherwise 0.',
+    ({ rateLimited }) => (rateLimited === undefined ? undefined : Number(rateLimited)),
+  ],
 };
+
+function toSeconds(ms: number | undefined): number | undefined {
+  return ms === undefined ? undefined : ms / 1000;
+}
 
 export const CONSUMER_METRIC_NAMES = Object.keys(CONSUMER_METRICS);
 
@@ -44,7 +64,11 @@ export const CONSUMER_METRIC_NAMES = Object.keys(CONSUMER_METRICS);
 export function renderConsumerMetrics(views: readonly ConsumerView[]): string {
   if (views.length === 0) return '';
   const texts = Object.entries(CONSUMER_METRICS).map(([name, [help, value]]) => {
-    const samples = views.map((view): Sample => [value(view), { consumer: view.name }]);
+    // A master that was deposed during the scrape lacks some values.
+    const samples = views.flatMap((view): Sample[] => {
+      const number = value(view);
+      return number === undefined ? [] : [[number, { consumer: view.name }]];
+    });
     return formatMetric(name, name.endsWith('_total') ? 'counter' : 'gauge', help, samples);
   });
   return texts.join('');
