@@ -162,6 +162,8 @@ class ConsumerSettings(TypedDict, total=False):
     holdRetention: bool | Literal["keep"] | None
     delayMs: int | timedelta | None
     retryMs: int | timedelta | None
+    maxPerMinute: int | None
+    maxPerKeyPerMinute: int | None
 
 
 class _ConsumerFields(_FromSetting):
@@ -189,6 +191,12 @@ class ConsumerInfo(_ConsumerFields, total=False):
 
     stopped: str
     filterChanges: int  # Absent if the filter was never replaced.
+    maxPerMinute: int  # The limits are absent if the node is of an older version.
+    maxPerKeyPerMinute: int
+    readyLagMs: int  # This field and the next three are only in the status from the master.
+    lastPullAgoMs: int
+    retrying: int
+    rateLimited: bool
 
 
 class ResetPreview(_FromSeq):
@@ -412,6 +420,8 @@ RETRY_MS_MAX = 24 * 60 * 60 * 1000
 SNOOZE_MS_MAX = 366 * RETRY_MS_MAX
 # A snooze of more than 50 years is a Unix time that was passed by mistake.
 UNIX_TIME_MS_MIN = 50 * 365 * RETRY_MS_MAX
+# The settings that limit a consumer's rate.
+_RATE_LIMITS = ("maxPerMinute", "maxPerKeyPerMinute")
 # The fields of a handler's result. A value with other fields was probably returned by accident.
 RESULT_FIELDS = {"message", "messages", "tags", "unless", "expectedLength", "w", "timeout"}
 # The statuses with which every result would be rejected, whatever its content.
@@ -560,9 +570,9 @@ def _parsed(text: bytes, kind: Any, marker: str = "") -> Any:
     return content
 
 
-# What nodes reject if they predate delays, pauses and resets.
+# What nodes reject if they predate delays, pauses, resets or rate limits.
 _NEWER_ROUTES = re.compile(r"/consumers/[^/]+/(pause|resume|reset)")
-_NEWER_FIELDS = re.compile("unknown field '(delayMs|retryMs)'")
+_NEWER_FIELDS = re.compile("unknown field '(delayMs|retryMs|maxPerMinute|maxPerKeyPerMinute)'")
 
 
 def _http_error(url: str, response: HTTPResponse) -> HTTPError:
@@ -1399,6 +1409,13 @@ class _Worker:
                     f"it delays messages by {info['delayMs']} ms, and this worker leaves that unchanged; "
                     "set delayMs to that value to confirm the delay, or to 0 to end it"
                 )
+        for setting in _RATE_LIMITS:
+            if info.get(setting) and setting not in settings:
+                with suppress(Warning):
+                    self._warn(
+                        f"it has a {setting} of {info[setting]}, and this worker leaves that unchanged; "
+                        f"set {setting} to confirm it, or to 0 to end it"
+                    )
         self.filter = _read_filter(info)
 
     def _refresh(self, timeout: float | None = None) -> None:
@@ -1940,9 +1957,13 @@ class Log:
         fields = {key: _convert_to_ms(value) if key.endswith("Ms") else value for key, value in settings.items()}
         if "from_" in fields and "from" not in fields:
             fields["from"] = fields.pop("from_")
-        for setting in ("delayMs", "retryMs"):
+        for setting in ("delayMs", "retryMs", *_RATE_LIMITS):
             if fields.get(setting) is None:
                 fields.pop(setting, None)  # Older nodes reject these fields even if they are null.
+        for setting in _RATE_LIMITS:
+            # The node checks the range, but cannot name a value that is no JSON, such as infinity.
+            if not isinstance(fields.get(setting, 0), int):
+                raise TypeError(f"{setting} must be an integer, or 0 for no limit; got {fields[setting]!r}")
         _Worker(self, name, runner, stop or threading.Event()).run(fields)
 
     def pause_consumer(self, name: str, *, timeout: float | None = None) -> ConsumerInfo:

@@ -38,7 +38,7 @@ from ._positions import _Position, _StaleNodeCheck
 from ._responses import _events, _http_error, _page, _parse_object, _parsed
 from ._retries import _Attempts, _Detour, _first_wait_s
 from ._runner import _cancellation, _Runner
-from ._settings import _DEFAULT_TAIL_IDLE_S, JSON, NDJSON, SILENCE_S, TAIL_IDLE_S, WAIT_S, _choose_setting
+from ._settings import _DEFAULT_TAIL_IDLE_S, _RATE_LIMITS, JSON, NDJSON, SILENCE_S, TAIL_IDLE_S, WAIT_S, _choose_setting
 from ._types import (
     AppendTerms,
     ConsumerInfo,
@@ -259,9 +259,13 @@ class Log:
         fields = {key: _convert_to_ms(value) if key.endswith("Ms") else value for key, value in settings.items()}
         if "from_" in fields and "from" not in fields:
             fields["from"] = fields.pop("from_")
-        for setting in ("delayMs", "retryMs"):
+        for setting in ("delayMs", "retryMs", *_RATE_LIMITS):
             if fields.get(setting) is None:
                 fields.pop(setting, None)  # Older nodes reject these fields even if they are null.
+        for setting in _RATE_LIMITS:
+            # The node checks the range, but cannot name a value that is no JSON, such as infinity.
+            if not isinstance(fields.get(setting, 0), int):
+                raise TypeError(f"{setting} must be an integer, or 0 for no limit; got {fields[setting]!r}")
         _Worker(self, name, runner, stop or threading.Event()).run(fields)
 
     def pause_consumer(self, name: str, *, timeout: float | None = None) -> ConsumerInfo:

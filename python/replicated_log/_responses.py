@@ -74,9 +74,9 @@ def _parsed(text: bytes, kind: Any, marker: str = "") -> Any:
     return content
 
 
-# What nodes reject if they predate delays, pauses and resets.
+# What nodes reject if they predate delays, pauses, resets or rate limits.
 _NEWER_ROUTES = re.compile(r"/consumers/[^/]+/(pause|resume|reset)")
-_NEWER_FIELDS = re.compile("unknown field '(delayMs|retryMs)'")
+_NEWER_FIELDS = re.compile("unknown field '(delayMs|retryMs|maxPerMinute|maxPerKeyPerMinute)'")
 
 
 def _http_error(url: str, response: HTTPResponse) -> HTTPError:

@@ -51,6 +51,8 @@ RETRY_MS_MAX = 24 * 60 * 60 * 1000
 SNOOZE_MS_MAX = 366 * RETRY_MS_MAX
 # A snooze of more than 50 years is a Unix time that was passed by mistake.
 UNIX_TIME_MS_MIN = 50 * 365 * RETRY_MS_MAX
+# The settings that limit a consumer's rate.
+_RATE_LIMITS = ("maxPerMinute", "maxPerKeyPerMinute")
 # The fields of a handler's result. A value with other fields was probably returned by accident.
 RESULT_FIELDS = {"message", "messages", "tags", "unless", "expectedLength", "w", "timeout"}
 # The statuses with which every result would be rejected, whatever its content.

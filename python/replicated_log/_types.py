@@ -126,6 +126,8 @@ class ConsumerSettings(TypedDict, total=False):
     holdRetention: bool | Literal["keep"] | None
     delayMs: int | timedelta | None
     retryMs: int | timedelta | None
+    maxPerMinute: int | None
+    maxPerKeyPerMinute: int | None
 
 
 class _ConsumerFields(_FromSetting):
@@ -153,6 +155,12 @@ class ConsumerInfo(_ConsumerFields, total=False):
 
     stopped: str
     filterChanges: int  # Absent if the filter was never replaced.
+    maxPerMinute: int  # The limits are absent if the node is of an older version.
+    maxPerKeyPerMinute: int
+    readyLagMs: int  # This field and the next three are only in the status from the master.
+    lastPullAgoMs: int
+    retrying: int
+    rateLimited: bool
 
 
 class ResetPreview(_FromSeq):

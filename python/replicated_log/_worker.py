@@ -24,6 +24,7 @@ from ._responses import _peek_problem
 from ._retries import _Attempts
 from ._runner import _Runner
 from ._settings import (
+    _RATE_LIMITS,
     FATAL_STATUSES,
     FIRST_REFRESH_S,
     JSON,
@@ -124,6 +125,13 @@ class _Worker:
                     f"it delays messages by {info['delayMs']} ms, and this worker leaves that unchanged; "
                     "set delayMs to that value to confirm the delay, or to 0 to end it"
                 )
+        for setting in _RATE_LIMITS:
+            if info.get(setting) and setting not in settings:
+                with suppress(Warning):
+                    self._warn(
+                        f"it has a {setting} of {info[setting]}, and this worker leaves that unchanged; "
+                        f"set {setting} to confirm it, or to 0 to end it"
+                    )
         self.filter = _read_filter(info)
 
     def _refresh(self, timeout: float | None = None) -> None:

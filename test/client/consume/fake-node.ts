@@ -13,9 +13,9 @@ export const INFO = {
   maxInFlight: 1000,
 };
 
-/** Responds to a pull with these messages. `fields` are added to each. */
+/** Responds to a pull with these messages. `fields` are added to each, and `report` to the response. */
 export const deliver =
-  (seqs: readonly number[], prefix = 'c', fields: object = {}) =>
+  (seqs: readonly number[], prefix = 'c', fields: object = {}, report: object = {}) =>
   (res: ServerResponse) => {
     const messages = seqs.map((seq) => {
       return {
@@ -27,7 +27,7 @@ export const deliver =
         ...fields,
       };
     });
-    json(res, 200, { messages, expired: [] });
+    json(res, 200, { messages, expired: [], ...report });
   };
 
 interface Script {

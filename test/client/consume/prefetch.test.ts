@@ -94,6 +94,32 @@ describe('a fast worker', { timeout: 5 * DEADLINE_MS }, () => {
   });
 });
 
+describe('a fast worker of a consumer with a rate limit', () => {
+  const paced = (seqs: readonly number[]) => deliver(seqs, 'c', {}, { paced: true });
+
+  it('prefetches only while the responses lack `paced`', async (t) => {
+    freezeClock(t);
+    const fetches = [deliver([1]), paced([2]), paced([3]), deliver([4]), deliver([5])];
+    const node = await scriptedNode(t, { fetches });
+    await startWorker(t, node.client, {}, () => {}).until(5);
+    assert.deepEqual(listSizes(node.pulls).slice(0, 5), [1, 250, 1, 1, 250]);
+  });
+
+  for (const [name, responses] of Object.entries({
+    'the messages of a paced response that have no slot': [paced([2, 3, 4])],
+    'its prefetched messages when it learns of the limit': [deliver([2, 3, 4]), paced([])],
+  })) {
+    it(`releases ${name}`, async (t) => {
+      freezeClock(t);
+      const fetches = [deliver([1]), ...responses];
+      const node = await scriptedNode(t, { fetches, settle: paced([]) });
+      startWorker(t, node.client, {}, ({ seq }) => (seq === 2 ? gate().opened : null));
+      await waitFor('the releases', () => node.sent('release').length === 2);
+      assert.deepEqual(node.sent('release'), ['c.3.1', 'c.4.1']);
+    });
+  }
+});
+
 describe('the last attempt of a message that has timed out', () => {
   it('waits at the master for the other handlers, and then runs alone', async (t) => {
     const suspect = deliver([9], 'c', { ...TIMED_OUT, ...LAST });

@@ -42,10 +42,13 @@ export type Behaviour =
 /** The options of `consume` that scenarios use. An adapter passes only those that are present. */
 export interface WorkerSettings {
   readonly tags?: readonly string[];
+  readonly orderBy?: string;
   readonly ackTimeoutMs?: number;
   readonly maxAttempts?: number;
   readonly delayMs?: number;
   readonly retryMs?: number;
+  readonly maxPerMinute?: number;
+  readonly maxPerKeyPerMinute?: number;
   readonly holdRetention?: boolean;
   readonly handlerTimeoutMs?: number;
 }

@@ -26,10 +26,13 @@ function formatFlags(settings: WorkerSettings): string[] {
   const formatMs = (ms?: number) => (ms === undefined ? undefined : `${ms}ms`);
   const values = {
     tags: tags?.join(),
+    'order-by': settings.orderBy,
     'ack-timeout': ackTimeoutMs && ackTimeoutMs / 1000,
     'max-attempts': maxAttempts,
     delay: formatMs(settings.delayMs),
     'retry-delay': formatMs(settings.retryMs),
+    'max-per-minute': settings.maxPerMinute,
+    'max-per-key-per-minute': settings.maxPerKeyPerMinute,
     'handler-timeout': handlerTimeoutMs && handlerTimeoutMs / 1000,
   };
   const flags = Object.entries(values).flatMap(([name, value]) =>

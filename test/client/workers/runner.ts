@@ -4,6 +4,7 @@ import { startMaster } from '../../support/nodes/local.ts';
 import type { Adapter } from './adapter.ts';
 import { DELAY_SCENARIOS } from './delay-scenarios.ts';
 import { Fixture } from './fixture.ts';
+import { RATE_SCENARIOS } from './rate-scenarios.ts';
 import { RESET_SCENARIOS } from './reset-scenarios.ts';
 import { RESULT_SCENARIOS } from './result-scenarios.ts';
 import { SCENARIOS } from './scenarios.ts';
@@ -13,6 +14,7 @@ export function runScenarios(adapter: Adapter): void {
     for (const scenario of [
       ...SCENARIOS,
       ...DELAY_SCENARIOS,
+      ...RATE_SCENARIOS,
       ...RESET_SCENARIOS,
       ...RESULT_SCENARIOS,
     ]) {

@@ -21,7 +21,7 @@ export interface Scenario {
 
 export const NO_RESULTS = { command: 'a command returns only an exit code' };
 
-const succeed = (count: number) => range(1, count).map((): Behaviour => 'succeed');
+export const succeed = (count: number) => range(1, count).map((): Behaviour => 'succeed');
 export const returning = (value: object): Behaviour => `return ${JSON.stringify(value)}`;
 export const countMatches = (text: string, pattern: RegExp) => text.split(pattern).length - 1;
 

@@ -4,7 +4,7 @@ import type { ConsumeOptions, ReplicatedLogClient } from '../../../client.ts';
 import { ON_START } from '../../client/consume/handler-run.ts';
 import { expiredText, failedText, skippedText } from '../../client/consume/reports.ts';
 import type { Delivery, HandlerContext } from '../../client/consume/types.ts';
-import { DELAY_MS_MAX, NACK_DELAY_MS_MAX } from '../../consumers/limits.ts';
+import { DELAY_MS_MAX, NACK_DELAY_MS_MAX, RATE_MAX } from '../../consumers/limits.ts';
 import type { SettingName } from '../../consumers/settings.ts';
 import { watchPipeReader } from '../../platform/broken-pipe.ts';
 import { printableJson } from '../../runtime/logging/printable.ts';
@@ -54,6 +54,11 @@ export const consume: Command = {
       value: 'N',
       help: 'the limit of unfinished messages at all workers together; default 1000',
     },
+    'max-per-minute': {
+      value: 'N',
+      help: 'the rate limit of all workers together, including retries; default 0: no limit',
+    },
+    'max-per-key-per-minute': { value: 'N', help: 'the same limit for each key of --order-by' },
     'handler-timeout': {
       value: 'DURATION',
       help: 'kill a command and its descendants after this long, as a failed attempt; default: no limit',
@@ -68,7 +73,7 @@ export const consume: Command = {
   notes: `Creates the consumer NAME if necessary, and runs until Ctrl-C, which lets running commands finish. A second Ctrl-C interrupts them.
 COMMAND runs without a shell, and gets the message on stdin. Exit code 0 acknowledges the message; otherwise it is retried. If COMMAND cannot be started, or its output is a broken pipe, the worker releases the message and exits.
 COMMAND can override its exit code by writing to the file $REPLICATED_LOG_OUTCOME: 'snooze DURATION' postpones the message without using an attempt, and 'permanent [REASON]' makes it a dead letter at once.
-A DURATION is in seconds, or has units: 500ms, 30m, 1h30m, 2d. Without --delay or --retry-delay, an existing consumer keeps its value.
+A DURATION is in seconds, or has units: 500ms, 30m, 1h30m, 2d. Without --delay, --retry-delay or a rate limit, an existing consumer keeps its value.
 The message has no final newline, so a shell script reads it with message=$(cat), not with read.
 The environment of COMMAND also has REPLICATED_LOG_CONSUMER, REPLICATED_LOG_SEQ, REPLICATED_LOG_TIME, REPLICATED_LOG_TAGS, REPLICATED_LOG_ATTEMPT and REPLICATED_LOG_IDEMPOTENCY_KEY.
 ${TOKEN_NOTE}`,
@@ -124,6 +129,9 @@ function parseSettingFlags(call: Call): ConsumeOptions & Record<SettingName, unk
   const handlerTimeoutMs = call.seconds('handler-timeout');
   if (handlerTimeoutMs === 0)
     throw new UsageError('--handler-timeout must be above 0; omit it for no limit');
+  const maxPerKeyPerMinute = parseRateFlag(call, 'max-per-key-per-minute');
+  if (maxPerKeyPerMinute && !call.has('order-by'))
+    throw new UsageError('--max-per-key-per-minute needs --order-by, which defines the keys');
   return {
     tags: parseFilterFlag(call, 'tags'),
     from: call.seqOr('from', 'end'),
@@ -134,9 +142,17 @@ function parseSettingFlags(call: Call): ConsumeOptions & Record<SettingName, unk
     ackTimeoutMs: call.seconds('ack-timeout'),
     maxAttempts: call.positiveInt('max-attempts'),
     maxInFlight: call.positiveInt('max-in-flight'),
+    maxPerMinute: parseRateFlag(call, 'max-per-minute'),
+    maxPerKeyPerMinute,
     handlerTimeoutMs,
     holdRetention: call.has('no-hold-retention') ? false : call.has('hold-retention') || undefined,
   };
+}
+
+function parseRateFlag(call: Call, name: string): number | undefined {
+  const limit = call.nonNegativeInt(name);
+  if (limit === undefined || limit <= RATE_MAX) return limit;
+  throw new UsageError(`--${name} must be at most ${RATE_MAX}; got '${limit}'`);
 }
 
 /** Reports go to stderr even with `--json`, because stdout belongs to the commands. */
@@ -154,6 +170,8 @@ function nameFlags(text: string): string {
     .replace('to false to end', '--no-hold-retention to end')
     .replace('holdRetention', '--hold-retention')
     .replace('set delayMs to confirm it, or to 0', 'pass --delay to confirm it, or --delay 0')
+    .replaceAll('maxPerMinute', '--max-per-minute')
+    .replaceAll('maxPerKeyPerMinute', '--max-per-key-per-minute')
     .replace('handlerTimeoutMs', '--handler-timeout');
 }
 

@@ -36,6 +36,8 @@ export interface Pulled {
   readonly stopped?: string;
   /** Any other limit that stops the consumer. */
   readonly warning?: string;
+  /** Present while the consumer has a rate limit. */
+  readonly paced?: boolean;
   /** The `Log-Id` of the response. */
   readonly logId: string | null;
 }

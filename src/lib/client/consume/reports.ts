@@ -68,6 +68,12 @@ export class Reports {
     );
   }
 
+  rateLimitKept(setting: string, limit: number): void {
+    this.#warn(
+      `it has a ${setting} of ${limit}, and this worker leaves that unchanged; set ${setting} to confirm it, or to 0 to end it`,
+    );
+  }
+
   filterChanged({ tags }: ConsumerInfo): void {
     const messages = tags === null ? 'all messages' : `the matches of ${JSON.stringify(tags)}`;
     this.#warn(

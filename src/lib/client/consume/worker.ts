@@ -10,6 +10,9 @@
  * A crash costs an attempt of every message that the worker holds. A message is therefore called
  * critical if it may cause a crash (`timedOut`) or cannot afford one (its last attempt), and is never
  * held together with prefetched messages; see `#admit`.
+ *
+ * The master paces the deliveries of a consumer that has a rate limit. A message that waited in the
+ * worker would start too close to the next one, so the worker then holds only what it can start.
  */
 
 import { describeMatches, formatFilterCommand } from '../../consumers/difference-text.ts';
@@ -90,6 +93,8 @@ export async function consume(
     if (info === undefined || running.isOver) return scope.throwIfOver();
     if (info.holdRetention && !holdRetention) reports.holdKept();
     if (info.delayMs && !delayMs) reports.delayKept(info.delayMs);
+    for (const setting of ['maxPerMinute', 'maxPerKeyPerMinute'] as const)
+      if (info[setting] && !options[setting]) reports.rateLimitKept(setting, info[setting]);
     if (info.paused) reports.joinedPaused();
     const parts = { requests, log, reports, concurrency, scope, signal };
     await new Worker({ ...parts, ...calls }, running, info).run();
@@ -125,6 +130,8 @@ class Worker {
   #lastFetch: 'full' | 'partial' | 'empty' = 'full';
   /** Whether the worker may hold a critical message, or get one next. It then does not prefetch. */
   #isCautious = false;
+  /** Whether the consumer had a rate limit at the last response to a pull. */
+  #isPaced = false;
   /** Whether handlers wait until the master has confirmed the settlements that are due. */
   #mustSettle = false;
   /** Until this time, the worker fetches only when no handler is running. */
@@ -196,6 +203,8 @@ class Worker {
     if (this.#scope.isOver) return;
     const outbox = this.#outbox;
     this.#fillSlots();
+    // Only messages that were requested before the worker knew of the limit have no slot.
+    if (this.#isPaced && !this.#mustSettle) this.#releaseQueued();
     if (this.#running.isOver) this.#stopFetching();
     else if (this.#fetch === null) this.#fetchIfDue();
     const isUrgent = this.#mustSettle || outbox.extend.size > 0;
@@ -357,7 +366,10 @@ class Worker {
     const limit = Math.floor(this.#info.maxInFlight * PREFETCH_SHARE);
     // A pull that has waited never prefetches: it would take a burst of messages from other idle workers.
     const mayPrefetch =
-      this.#lastFetch !== 'empty' && !this.#isCautious && this.#info.maxAttempts !== 1;
+      this.#lastFetch !== 'empty' &&
+      !this.#isCautious &&
+      !this.#isPaced &&
+      this.#info.maxAttempts !== 1;
     const prefetch = mayPrefetch
       ? Math.min(limit, Math.floor((concurrency * PREFETCH_MS) / this.#meanMs))
       : 0;
@@ -365,7 +377,9 @@ class Worker {
     const free = concurrency - this.#slots.size;
     const max = Math.min(IN_FLIGHT_MAX, Math.max(free, Math.min(limit, free + prefetch - queued)));
     if (max <= 0) return;
-    if (prefetch === 0 && this.#lastFetch !== 'full') void this.#runFetch(max, true);
+    // With a rate limit, a full fetch does not suggest that another message is ready.
+    const mustWait = this.#isPaced || (prefetch === 0 && this.#lastFetch !== 'full');
+    if (mustWait) void this.#runFetch(max, true);
     // One pull either prefetches from a backlog, or is the long poll that would follow.
     else if (free > 0 && this.#holder.stream?.knowsMaxAfterWait)
       void this.#runFetch(max, true, Math.min(free, max));
@@ -504,6 +518,7 @@ class Worker {
   }
 
   #report(pulled: Pulled, sent: Settlement): void {
+    this.#isPaced = pulled.paced === true;
     if (pulled.superseded !== undefined) this.#dropSuperseded(pulled.superseded);
     if (pulled.expired.length > 0) {
       // Another worker may have lowered the ack timeout.

@@ -1,0 +1,105 @@
+/** The rate limits and the workers' status in the client, also beside nodes that predate them. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { missingHistory } from '../../releases/history.ts';
+import { runCommand } from '../../support/command.ts';
+import { startRecovered } from '../../support/nodes/local.ts';
+import { OldRelease } from '../../support/nodes/old-release.ts';
+import { waitFor } from '../../support/wait.ts';
+import { python, skip } from '../python/support.ts';
+import { clientOf, validateResponses } from '../support.ts';
+
+validateResponses();
+
+const LIMITS = ['maxPerMinute', 'maxPerKeyPerMinute'] as const;
+
+describe('a rate limit', () => {
+  it('that is invalid is rejected by name, and creates no consumer', async (t) => {
+    const client = clientOf([await startRecovered(t, [])]);
+    for (const name of LIMITS)
+      for (const value of [-1, 0.5, 600_001, '60', Number.NaN, Number.POSITIVE_INFINITY]) {
+        const worker = client.consume('jobs', { orderBy: 'a:', [name]: value }, () => {});
+        await assert.rejects(worker, { message: new RegExp(name) });
+      }
+    await assert.rejects(client.createConsumer('jobs', { maxPerKeyPerMinute: 1 }), {
+      status: 400,
+      detail: /maxPerKeyPerMinute.*orderBy/,
+    });
+    assert.deepEqual(await client.consumers(), []);
+  });
+
+  it('that is invalid is rejected by name in log.py', { skip }, async (t) => {
+    const master = await startRecovered(t, []);
+    const program = `
+for value in -1, 600_001, True, 0.5, "60", float("inf"):
+    try: Log(*nodes).consume("jobs", print, maxPerMinute=value)
+    except (TypeError, OSError) as error: print(error)`;
+    assert.match(await python(t, [master], program).succeeded(), /^(.*maxPerMinute.*\n){6}$/);
+    assert.deepEqual(await clientOf([master]).consumers(), []);
+  });
+
+  it('that is invalid makes the command exit with 64', async (t) => {
+    const master = await startRecovered(t, []);
+    for (const [flag, error] of [
+      ['--max-per-minute=1.5', /--max-per-minute must be a non-negative integer/],
+      ['--max-per-minute=600001', /--max-per-minute must be at most 600000/],
+      ['--max-per-key-per-minute=1', /--max-per-key-per-minute needs --order-by/],
+    ] as const) {
+      const { code, errors } = await runCommand(t, [master], ['consume', 'jobs', flag, '--', 'cat'])
+        .ended;
+      assert.equal(code, 64);
+      assert.match(errors, error);
+    }
+  });
+
+  it("and the workers' status are in `consumers --json`, and add no column to its table", async (t) => {
+    const master = await startRecovered(t, []);
+    await clientOf([master]).createConsumer('jobs', { maxPerMinute: 60 });
+    const list = (...flags: string[]) =>
+      runCommand(t, [master], ['consumers', ...flags]).succeeded();
+    const status = JSON.parse(await list('--json'));
+    const expected = { maxPerMinute: 60, readyLagMs: 0, retrying: 0, rateLimited: false };
+    assert.deepEqual(status, { ...status, ...expected });
+    assert.equal(typeof status.lastPullAgoMs, 'number');
+    assert.match(await list(), /^name +backlog +in-flight +dead +skipped +lag +tags +order-by\n/i);
+  });
+});
+
+it('with a master of b3725a59', { skip: missingHistory }, async (t) => {
+  const master = await (await OldRelease.of(t, 'b3725a59')).starters.startRecovered(t, []);
+  const client = clientOf([master], { signal: t.signal });
+
+  await t.test('a rate limit fails with 409 old-member', async () => {
+    for (const name of LIMITS) {
+      const detail = `the node runs a version that does not support '${name}': upgrade all nodes first`;
+      const worker = client.consume('jobs', { orderBy: 'a:', [name]: 5 }, () => {});
+      await assert.rejects(worker, { status: 409, problem: 'old-member', detail });
+    }
+    assert.deepEqual(await client.consumers(), []);
+  });
+
+  await t.test('the command advises an upgrade', async (t) => {
+    const line = ['consume', 'jobs', '--max-per-minute', '5', '--', 'cat'];
+    const { code, errors } = await runCommand(t, [master], line).ended;
+    assert.equal(code, 1);
+    assert.match(errors, /maxPerMinute.*upgrade all nodes first/);
+  });
+
+  await t.test('log.py advises an upgrade', { skip }, async (t) => {
+    const program = 'Log(*nodes).consume("jobs", print, maxPerMinute=5)';
+    const { errors } = await python(t, [master], program).ended;
+    assert.match(errors, /maxPerMinute.*upgrade all nodes first/);
+  });
+
+  await t.test('log.py omits limits that are None', { skip }, async (t) => {
+    const program = 'Log(*nodes).consume("py", print, maxPerMinute=None, maxPerKeyPerMinute=None)';
+    python(t, [master], program);
+    await waitFor('the consumer', async () => (await client.consumers()).length === 1);
+  });
+
+  await t.test("the status has no limits, and lacks the workers' status", async () => {
+    const info = await client.createConsumer('jobs');
+    assert.deepEqual([info.maxPerMinute, info.maxPerKeyPerMinute], [0, 0]);
+    assert.deepEqual([info.readyLagMs, info.lastPullAgoMs], [undefined, undefined]);
+  });
+});
