@@ -300,6 +300,7 @@ paths:
         - $ref: '#/components/parameters/Last'
         - $ref: '#/components/parameters/Since'
         - $ref: '#/components/parameters/Until'
+        - $ref: '#/components/parameters/ReadBefore'
         - $ref: '#/components/parameters/Limit'
         - $ref: '#/components/parameters/MinSeq'
         - $ref: '#/components/parameters/ReadConcern'
@@ -2664,6 +2665,15 @@ components:
         from there. A tail rejects it.
       schema: { type: string }
       example: '2026-12-24T19:00:00Z'
+    ReadBefore:
+      name: before
+      in: query
+      description: |
+        Ends before this seq. `last` then counts back from there, so the first seq of a page selects the page before it.
+        At or below the first retained seq the page is empty. Beyond the end of the log it has no effect. A tail rejects
+        it.
+      schema: { $ref: '#/components/schemas/Position' }
+      example: 101
     Limit:
       name: limit
       in: query

@@ -42,7 +42,7 @@ export const CONSUMER_BUGS: Bugs = {
   },
   'consumers/order-keys.ts': {
     'consumers: a new master does not know the keys of the open messages': {
-      text: 'this.#readAllKeys(log);\n    const tag',
+      text: 'this.readAllKeys(log);\n    const tag',
       replacement: 'const tag',
       breaks: ['keys-in-order', 'backlog-is-exact'],
       test: ['consumers/consumer.test.ts', 'keeps the order after a failover'],

@@ -1,5 +1,10 @@
 /** All mutants, each with the simulator that must kill it. */
-import { delaySeeds, replaySeeds, workloadSeeds } from '../simulator/clients/workloads.ts';
+import {
+  delaySeeds,
+  rateSeeds,
+  replaySeeds,
+  workloadSeeds,
+} from '../simulator/clients/workloads.ts';
 import { consumerFailoverSeeds } from '../simulator/faults/consumer-failovers.ts';
 import { consumerTrimSeeds } from '../simulator/faults/consumer-trims.ts';
 import type { KindName } from '../simulator/kinds.ts';
@@ -12,6 +17,7 @@ import { MASTER_BUGS } from './master-bugs.ts';
 import { MEMBERSHIP_BUGS } from './membership-bugs.ts';
 import type { Bugs, Mutant } from './mutant.ts';
 import { PLACEMENT_BUGS } from './placement-bugs.ts';
+import { RATE_BUGS } from './rate-bugs.ts';
 import { RECOVERY_BUGS } from './recovery-bugs.ts';
 import { REPLAY_BUGS } from './replay-bugs.ts';
 import { CONSUMER_TRIM_BUGS, RETENTION_BUGS } from './retention-bugs.ts';
@@ -36,6 +42,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...withSeeds(consumerFailoverSeeds, mutantsFor('elections', CONSUMER_FAILOVER_BUGS)),
   ...withSeeds(delaySeeds, mutantsFor('elections', DELAY_BUGS)),
   ...withSeeds(replaySeeds, mutantsFor('elections', REPLAY_BUGS)),
+  ...withSeeds(rateSeeds, mutantsFor('elections', RATE_BUGS)),
 ];
 
 function withSeeds(listSeeds: (count: number) => number[], mutants: readonly Mutant[]): Mutant[] {

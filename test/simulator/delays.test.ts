@@ -1,9 +1,9 @@
-/** Simulations whose consumers are delayed, paused, reset and replayed. */
+/** Simulations whose consumers are delayed, paused, reset, replayed and rate limited. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isInDepth } from '../support/depth.ts';
 import { play } from './kinds.ts';
-import { DELAY_SEEDS, REPLAY_SEEDS } from './test-seeds.ts';
+import { DELAY_SEEDS, RATE_SEEDS, REPLAY_SEEDS } from './test-seeds.ts';
 
 const DELAY_STATES = [
   'delayed-counted',
@@ -36,11 +36,21 @@ const REPLAY_STATES = [
   'retried-by-tags',
 ];
 
+const RATE_STATES = [
+  'maxPerKeyPerMinute-taken-over',
+  'maxPerKeyPerMinute-used',
+  'maxPerMinute-taken-over',
+  'maxPerMinute-used',
+  'status-behind',
+  'status-rate-limited',
+];
+
 const KINDS = ['', 'elections'] as const;
 
 for (const [title, seeds, states] of [
   ['delays, pauses and resets', DELAY_SEEDS, DELAY_STATES],
   ['replays, retries, discards and new filters', REPLAY_SEEDS, REPLAY_STATES],
+  ['rate limits', RATE_SEEDS, RATE_STATES],
 ] as const) {
   describe(`simulated clusters of both kinds, with ${title}`, () => {
     if (isInDepth) {

@@ -5,7 +5,7 @@
  */
 import { isInDepth } from '../support/depth.ts';
 import { range } from '../support/range.ts';
-import { delaySeeds, replaySeeds, workloadSeeds } from './clients/workloads.ts';
+import { delaySeeds, rateSeeds, replaySeeds, workloadSeeds } from './clients/workloads.ts';
 
 const QUICK_SEED_MAX = 2;
 
@@ -21,3 +21,5 @@ export const WORKLOAD_SEEDS = workloadSeeds(isInDepth ? 30 : 10);
 export const DELAY_SEEDS = delaySeeds(isInDepth ? 9 : 3);
 /** For `delays.test.ts` too: seeds that add replays, retries, discards and new filters. */
 export const REPLAY_SEEDS = replaySeeds(isInDepth ? 9 : 2);
+/** For `delays.test.ts` too: seeds that add rate limits, and read the workers' status. */
+export const RATE_SEEDS = rateSeeds(isInDepth ? 9 : 1);

@@ -380,7 +380,8 @@ export class Consumer {
       const message = this.state.open.get(seq);
       if (message?.status !== DELAYED) continue;
       message.snoozedUntil = Math.min(message.snoozedUntil, Math.ceil(time));
-      this.#move(message, READY, now);
+      const overdueMs = Math.max(0, this.measureWait(message, now, time));
+      this.#move(message, READY, now - overdueMs);
       count += 1;
     }
     this.wake();
@@ -542,6 +543,8 @@ export class Consumer {
       if (!isBlocked && sinceSlotMs >= 0)
         return waitMs === time ? 0 : Math.max(0, Math.min(waitMs, sinceSlotMs));
       this.#passMatch(seq, log);
+      // Only a pull sets the timer for the key.
+      if (!isBlocked) this.wake();
     }
     return undefined;
   }

@@ -20,9 +20,9 @@ const OPEN_ADVICE =
 export function explainStop(dead: number, open: number, allOpen: number): string | undefined {
   if (dead >= DEAD_MAX) return TOO_MANY_DEAD;
   if (open >= OPEN_MAX)
-    return `the consumer has ${OPEN_MAX} messages that are snoozed, retrying, dead or in flight, and delivers ${OPEN_ADVICE}`;
+    return `the consumer has ${OPEN_MAX} messages that are snoozed, retrying, rate limited, dead or in flight, and delivers ${OPEN_ADVICE}`;
   if (open < OPEN_GUARANTEED || allOpen < TABLE_OPEN_MAX) return undefined;
-  return `all consumers together have ${TABLE_OPEN_MAX} messages that are snoozed, retrying, dead or in flight, so this one delivers ${OPEN_ADVICE}`;
+  return `all consumers together have ${TABLE_OPEN_MAX} messages that are snoozed, retrying, rate limited, dead or in flight, so this one delivers ${OPEN_ADVICE}`;
 }
 
 export class Warnings {

@@ -34,6 +34,7 @@ import {
   readCounts,
 } from '../../../src/lib/consumers/status.ts';
 import type { TableSnapshot, TableStore } from '../../../src/lib/consumers/table.ts';
+import { readWorkerStatus, type WorkerStatus } from '../../../src/lib/consumers/worker-status.ts';
 import type { Feature } from '../../../src/lib/core/features.ts';
 import type { ColdLog } from '../../../src/lib/core/log/cold-log.ts';
 import { MEMORY } from '../../../src/lib/core/log/journal.ts';
@@ -354,6 +355,17 @@ export class ConsumerHarness {
       completeCount(consumer, committed, log);
       return readCounts(consumer, committed, log);
     });
+  }
+
+  /** Asserts these fields of the master's status. */
+  reports(expected: Partial<WorkerStatus>): this {
+    const request = { committed: this.replica.committed, now: this.now, time: this.time };
+    let turn = 0;
+    const status = this.run((log) =>
+      readWorkerStatus(this.consumer, { ...request, turn: turn++ }, log),
+    );
+    assert.deepEqual(status, { ...status, ...expected });
+    return this;
   }
 
   /** The status field `delayed`. With a copy as `counted`, the master's backlog count stays as it is. */

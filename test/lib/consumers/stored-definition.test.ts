@@ -36,7 +36,8 @@ describe('the stored settings of a consumer', () => {
 
   for (const name of SETTING_NAMES) {
     it(`keep ${name}, and are complete after a restart`, () => {
-      const settings = { [name]: chooseOtherValue(SETTINGS[name]) };
+      const needed = name === 'maxPerKeyPerMinute' && { orderBy: 'a:' };
+      const settings = { ...needed, [name]: chooseOtherValue(SETTINGS[name]) };
       const { store, consumer } = consumerOf(0, settings).restart();
       assert.ok(isStoredSettings(store.restored?.consumers[0]?.settings));
       assert.deepEqual(consumer.state.settings, { ...DEFAULT_SETTINGS, ...settings });

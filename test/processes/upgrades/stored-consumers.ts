@@ -19,6 +19,8 @@ const SETTINGS = {
   holdRetention: true,
 };
 
+const UNSTORED = ['lagMs', 'readyLagMs', 'lastPullAgoMs', 'retrying', 'rateLimited'];
+
 export interface StoredConsumers {
   /** The result of `describeConsumers` at the earlier version. */
   readonly described: Awaited<ReturnType<typeof describeConsumers>>;
@@ -30,11 +32,13 @@ export interface StoredConsumers {
   readonly beforeReplay: Delivery | null;
 }
 
-/** The settings, counts and dead letters. The lag is left out, because it grows with time. */
+/** The settings, counts and dead letters. Times, and the fields that only a master has, are left out. */
 export async function describeConsumers(node: HasUrl) {
   const { consumers } = (await request(`${node.url}/consumers`)).body;
   return {
-    consumers: consumers.map(({ lagMs: _, ...fields }: Record<string, unknown>) => fields),
+    consumers: consumers.map((status: object) =>
+      Object.fromEntries(Object.entries(status).filter(([name]) => !UNSTORED.includes(name))),
+    ),
     deadLetters: (await new ConsumerAt(node, 'billing').get('/dead')).body.messages,
   };
 }
@@ -67,6 +71,13 @@ async function writeReplay(master: HasUrl): Promise<Delivery> {
   return second;
 }
 
+/** Leaves a paused consumer whose filter has changed. */
+async function writePausedFilter(master: HasUrl): Promise<void> {
+  const refiltered = await new ConsumerAt(master, 'refiltered').create({ tags: ['paid'] });
+  await assertStatus('200 ok', refiltered.pause());
+  await assertStatus('200 ok', refiltered.setFilter({ tags: [['order:0']] }));
+}
+
 /** Asserts that the replay continues, and that an ack from before it does not count. */
 async function assertReplayResumes(master: HasUrl, beforeReplay: Delivery): Promise<void> {
   const repaired = new ConsumerAt(master, 'repaired');
@@ -96,6 +107,12 @@ export async function writeConsumers(master: HasUrl, commit: string): Promise<St
   if (supports(commit, 'replicated-log-consumers/2')) await writeDelays(master);
   const hasReplays = supports(commit, 'replicated-log-consumers/2 with round');
   const beforeReplay = hasReplays ? await writeReplay(master) : null;
+  if (supports(commit, 'replicated-log-consumers/2 with tagsAtPause'))
+    await writePausedFilter(master);
+  if (supports(commit, 'replicated-log-consumers/3')) {
+    const limits = { orderBy: 'order:', maxPerMinute: 600, maxPerKeyPerMinute: 6 };
+    await new ConsumerAt(master, 'limited').create(limits);
+  }
   // Creating a consumer also saves the progress of the others.
   await new ConsumerAt(master, 'live').create({ from: 'end' });
   const described = await describeConsumers(master);

@@ -51,7 +51,11 @@ const SIGNATURES: Readonly<Record<Format, Signature>> = {
     until: 'replicated-log-consumers/2',
   },
   'replicated-log-consumers/1 with due': { scenario: 'fixed', file: CONSUMERS, text: '"due":[' },
-  'replicated-log-consumers/2': { scenario: 'fixed', file: CONSUMERS },
+  'replicated-log-consumers/2': {
+    scenario: 'fixed',
+    file: CONSUMERS,
+    until: 'replicated-log-consumers/3',
+  },
   'replicated-log-consumers/2 with filterChanges': {
     scenario: 'fixed',
     file: CONSUMERS,
@@ -62,6 +66,17 @@ const SIGNATURES: Readonly<Record<Format, Signature>> = {
     file: CONSUMERS,
     text: '"round":1',
   },
+  'replicated-log-consumers/2 with replayed': {
+    scenario: 'fixed',
+    file: CONSUMERS,
+    text: '"orderKeyHash":',
+  },
+  'replicated-log-consumers/2 with tagsAtPause': {
+    scenario: 'fixed',
+    file: CONSUMERS,
+    text: '"tagsAtPause":',
+  },
+  'replicated-log-consumers/3': { scenario: 'fixed', file: CONSUMERS },
   'replicated-log-consumers-patch/1': { scenario: 'rare', file: /^consumers\.patch\.json$/ },
   backup: { scenario: 'backup', file: LOG, text: 'replicated-log/2' },
   'restored backup': { scenario: 'restore', file: LOG, text: '{"complete":true' },

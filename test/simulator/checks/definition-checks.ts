@@ -51,6 +51,8 @@ export interface Model {
   } | null;
   readonly delayMs: number;
   readonly retryMs: number;
+  readonly maxPerMinute: number;
+  readonly maxPerKeyPerMinute: number;
   /** The idempotency keys of its resets and replays. */
   readonly resetKeys: readonly string[];
   /** The model before the last change. */
@@ -112,6 +114,8 @@ export class DefinitionChecks implements Observer {
       pass,
       delayMs,
       retryMs,
+      maxPerMinute: 0,
+      maxPerKeyPerMinute: 0,
       tags,
       keyRanges,
       isPaused: false,

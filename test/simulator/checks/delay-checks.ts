@@ -132,15 +132,24 @@ export class DelayChecks {
     this.#world.reached(pull.master === master ? 'snooze-ended' : 'snooze-taken-over');
   }
 
-  /** Whether a pull at this time would get a message, or at least pass a match. */
-  hasDue({ log, committed }: Master, state: ConsumerState, time: number): boolean {
+  /**
+   * Whether a pull at this time would get a message, or at least pass a match.
+   * @param isAllowed whether its key's rate allows a delivery of this open message
+   */
+  hasDue(
+    { log, committed }: Master,
+    state: ConsumerState,
+    time: number,
+    isAllowed: (seq: number) => boolean,
+  ): boolean {
     const { isPaused, delayMs } = this.#definitions.get(state);
     const open = [...state.open.values()];
     const inFlight = open.filter(({ status }) => status === IN_FLIGHT).length;
     if (isPaused || inFlight >= state.settings.maxInFlight) return false;
     const ready = open
       .filter(({ status, dueAt }) => status === READY || (status === DELAYED && dueAt <= time))
-      .map(({ seq }) => seq);
+      .map(({ seq }) => seq)
+      .filter(isAllowed);
     const seqs = [...ready, ...this.#listMatchesAhead(log, state, committed)];
     return seqs.some((seq) => !isEarly(log, seq, delayMs, time));
   }

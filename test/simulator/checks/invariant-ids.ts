@@ -80,6 +80,12 @@ export const INVARIANTS = {
   'snooze-is-free': 'a snoozed message returns with the same attempt number',
   'permanent-nack-holds': 'a permanent nack makes its message a dead letter',
   'delayed-is-exact': 'at every node, the number of delayed messages equals a count of its log',
+  'rates-hold':
+    "no interval has more of a master's deliveries, of a consumer or a key, than its limit allows",
+  'new-master-waits': 'a new master waits for one interval of a rate limit',
+  'ready-lag-is-exact':
+    'the ready lag is 0 if a worker could take no message, and otherwise covers the wait of each',
+  'last-pull-is-exact': 'the time since the last pull is 0 during a pull, and counts from its end',
   'pause-holds': 'a paused consumer delivers nothing',
   'definitions-are-final':
     'every later master has a confirmed pause, resume, reset, replay, filter or PUT',

@@ -1,5 +1,5 @@
 /**
- * An operator who pauses, resumes and resets a consumer, changes its delays and reads its status. Requests go
+ * An operator who pauses, resumes and resets a consumer, changes its delays and rate limits, and reads its status. Requests go
  * to any master, also a deposed one. A reset is retried with its key, sometimes after it has succeeded.
  */
 
@@ -10,6 +10,7 @@ import {
   resetConsumer,
   setPaused,
 } from '../../../src/lib/consumers/commands.ts';
+import type { Consumer } from '../../../src/lib/consumers/consumer.ts';
 import { getTable } from '../../../src/lib/consumers/replica.ts';
 import type { ResetRequest, ResetTarget } from '../../../src/lib/consumers/reset.ts';
 import type { SettingsRequest } from '../../../src/lib/consumers/settings.ts';
@@ -30,6 +31,9 @@ import { type ConsumerWorkload, DELAY_MS_MAX, omitDelays } from './consumer-work
 const INTERVAL_MS_MAX = 2000;
 /** A `delayMs` that holds back messages which have been delivered already. */
 const LONG_DELAY_MS_MAX = 30_000;
+/** In deliveries per minute. */
+const RATES = [0, 40, 170, 900];
+const RATE_INTERVAL_MS_MAX = 8000;
 const STATUS_INTERVAL_MS_MAX = 600;
 /** Few enough attempts that the master still remembers the key at the last one. */
 const RESET_ATTEMPTS_MAX = 4;
@@ -66,6 +70,23 @@ export class ConsumerController {
   begin(): void {
     this.#world.after(0, () => this.#act());
     this.#world.after(0, () => this.#readStatus());
+    if (this.#workload.hasRates) this.#world.after(0, () => this.#changeRates());
+  }
+
+  /** At the end it removes the limits. All other requests omit them, and must keep them. */
+  #changeRates(): void {
+    const { choices, definitions, isSettling } = this.#workload;
+    this.#world.after(choices.upTo(RATE_INTERVAL_MS_MAX), () => this.#changeRates());
+    this.atMaster((target) => {
+      const before = definitions.get(target.state);
+      if (isSettling && before.maxPerMinute + before.maxPerKeyPerMinute === 0) return;
+      const chooseRate = (isAllowed: boolean) =>
+        isAllowed && !isSettling ? choices.pick(RATES) : 0;
+      this.#putFields(target, {
+        maxPerMinute: chooseRate(choices.happens(0.6)),
+        maxPerKeyPerMinute: chooseRate(this.#settings.orderBy !== null),
+      });
+    });
   }
 
   /** At the end it only resumes the consumer and shortens its delay, so that the workers can finish. */
@@ -110,6 +131,13 @@ export class ConsumerController {
       const state = getTable(machine.node).consumers.get(this.#name);
       if (state !== undefined) delayChecks.checkCount(machine, state, machine.time);
     }
+    // This read may advance the consumer, which would change the other seeds.
+    if (!this.#workload.hasRates) return;
+    this.atMaster(({ machine, master }) => {
+      const consumer = findConsumer(master, this.#name) as Consumer;
+      this.#workload.statusChecks.check(machine, master, consumer);
+      master.flush(machine.clock);
+    });
   }
 
   /** Sends a request, and returns whether the master has changed the definition. */
@@ -162,9 +190,13 @@ export class ConsumerController {
 
   /** @param delayMsMax null to omit the delays, as an older worker does. They must then stay as they are. */
   #put(target: Target, delayMsMax: number | null): void {
-    const { node, clock } = target.machine;
     const fields =
       delayMsMax === null ? {} : this.#workload.chooseDelays(this.#settings, delayMsMax);
+    this.#putFields(target, fields);
+  }
+
+  #putFields(target: Target, fields: SettingsRequest): void {
+    const { node, clock } = target.machine;
     const { tags } = this.#workload.definitions.get(target.state);
     const settings = { ...omitDelays(this.#settings), ...fields, tags };
     this.send(target, {

@@ -22,8 +22,10 @@ import { DefinitionChecks } from '../checks/definition-checks.ts';
 import { DelayChecks } from '../checks/delay-checks.ts';
 import { DeliveryChecks } from '../checks/delivery-checks.ts';
 import type { Operation } from '../checks/linearizer.ts';
+import { RateChecks } from '../checks/rate-checks.ts';
 import { ReplayChecks } from '../checks/replay-checks.ts';
 import { ResultChecks } from '../checks/result-checks.ts';
+import { WorkerStatusChecks } from '../checks/worker-status-checks.ts';
 import { findFailoverKind } from '../faults/consumer-failovers.ts';
 import { findConsumer } from '../world/find-consumer.ts';
 import type { Machine } from '../world/machine.ts';
@@ -35,7 +37,7 @@ import { runOperator } from './consumer-operator.ts';
 import { ConsumerRepairer } from './consumer-repairer.ts';
 import { type Connection, PullServer, type Received } from './pull-server.ts';
 import { KEY_PREFIX } from './tag-workload.ts';
-import { Choices, hasDelays, hasReplays } from './workloads.ts';
+import { Choices, hasDelays, hasRates, hasReplays } from './workloads.ts';
 
 /** The longest wait of a long poll, in ms. */
 const POLL_WAIT_MS_MAX = 1000;
@@ -70,11 +72,14 @@ export class ConsumerWorkload {
   /** Whether the consumers are delayed, paused and reset. */
   readonly hasDelays: boolean;
   readonly hasReplays: boolean;
+  readonly hasRates: boolean;
   readonly definitions: DefinitionChecks;
   readonly delayChecks: DelayChecks;
   readonly checks: ConsumerChecks;
   readonly deliveryChecks: DeliveryChecks;
   readonly replayChecks: ReplayChecks;
+  readonly rateChecks: RateChecks;
+  readonly statusChecks: WorkerStatusChecks;
   readonly turnWork: number;
   readonly #resultChecks: ResultChecks;
   /** By result text: the operation of its first append. Later appends of that text are retries. */
@@ -89,11 +94,14 @@ export class ConsumerWorkload {
     this.choices = new Choices(seed + 10_000_019);
     this.hasDelays = hasDelays(seed);
     this.hasReplays = hasReplays(seed);
+    this.hasRates = hasRates(seed);
     this.definitions = new DefinitionChecks(world);
     this.delayChecks = new DelayChecks(world, this.definitions);
     this.checks = new ConsumerChecks(world, this.definitions);
     this.deliveryChecks = new DeliveryChecks(world, this.definitions);
     this.replayChecks = new ReplayChecks(world, this.definitions, this.delayChecks);
+    this.rateChecks = new RateChecks(world, this.definitions);
+    this.statusChecks = new WorkerStatusChecks(world, this.definitions, this.rateChecks);
     this.#resultChecks = new ResultChecks(world);
     this.turnWork = TURN_WORKS[seed % TURN_WORKS.length] as number;
     const { choices } = this;
@@ -129,7 +137,13 @@ export class ConsumerWorkload {
 
   /** The model must come first, because the other checks read it. */
   get observers(): readonly Observer[] {
-    return [this.definitions, this.checks, this.deliveryChecks, this.#resultChecks];
+    return [
+      this.definitions,
+      this.checks,
+      this.deliveryChecks,
+      this.rateChecks,
+      this.#resultChecks,
+    ];
   }
 
   /** Generates the settings `delayMs` and `retryMs`. A master rejects a delay that retention would overtake. */
@@ -372,5 +386,5 @@ function emptyReport(): Report {
 
 /** The settings as an older worker sends them. */
 export function omitDelays(settings: SettingsRequest): SettingsRequest {
-  return pickSettings(settings, (name) => SETTINGS[name].feature !== 'delays');
+  return pickSettings(settings, (name) => SETTINGS[name].feature === 'consumers');
 }

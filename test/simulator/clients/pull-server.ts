@@ -95,6 +95,7 @@ export class PullServer {
       request.ack,
       () => new Pull(master, consumer, request, poll, response, machine.clock, time),
     );
+    workload.statusChecks.pullBegan(consumer, this);
   }
 
   run(): void {
@@ -122,6 +123,8 @@ export class PullServer {
       checks.taken(this.#machine, this.#record, id);
       delayChecks.taken(this.#master, received);
       deliveryChecks.taken(this.#master, this.#messages);
+      if (this.#workload.hasRates)
+        this.#workload.rateChecks.taken(this.#master, state, id.seq, this.#machine.clock);
     });
     return true;
   }
@@ -184,10 +187,17 @@ export class PullServer {
   }
 
   get #hasDue(): boolean {
-    const { hasDelays, delayChecks } = this.#workload;
+    const { hasDelays, delayChecks, rateChecks } = this.#workload;
     if (!hasDelays || getCoordinator(this.#master).isHandingOver) return false;
     const { state } = this.#consumer;
-    return uncounted(() => delayChecks.hasDue(this.#master, state, this.#machine.time));
+    const master = this.#master;
+    const { clock, time } = this.#machine;
+    const isAllowed = (seq: number) => {
+      const key = this.#workload.hasRates ? rateChecks.findKey(master, state, seq) : undefined;
+      return key === undefined || rateChecks.mustAllow(master, state, clock, key);
+    };
+    if (!rateChecks.mustAllow(master, state, clock)) return false;
+    return uncounted(() => delayChecks.hasDue(master, state, time, isAllowed));
   }
 
   #resume(): void {
@@ -201,6 +211,7 @@ export class PullServer {
     const master = this.#master;
     uncounted(() => checks.applied(machine, this.#record));
     const model = definitions.get(this.#consumer.state);
+    this.#workload.statusChecks.pullEnded(this.#consumer, this, machine.clock);
     this.#pull.confirm(machine.clock, (outcome) => {
       // A real node continues in a later step, too.
       if ('problem' in outcome) return machine.later(0, () => this.#fail());
@@ -231,6 +242,7 @@ export class PullServer {
   #fail(): void {
     const { clock } = this.#machine;
     this.#pull.undo(clock);
+    this.#workload.statusChecks.pullEnded(this.#consumer, this, clock);
     if (this.#messages.length > 0) this.#workload.world.reached('pull-undone');
     this.#workload.deliveryChecks.undone(this.#master, this.#consumer.state, this.#messages);
     this.#master.flush(clock);

@@ -12,6 +12,9 @@ const REMAINDERS = [2, 3, 5];
 const DELAY_REMAINDERS = [4, 8, 20];
 /** From here on, the seeds with delays also have replays, retries, discards and new filters. */
 const FIRST_REPLAY_SEED = 100_000;
+/** From here on, two in five of them also have rate limits. Their remainders modulo 5 are in no regression seed. */
+const FIRST_RATE_SEED = 200_000;
+const RATE_REMAINDERS = [1, 3];
 
 export function hasWorkloads(seed: number): boolean {
   return seed >= FIRST_WORKLOAD_SEED && REMAINDERS.includes(seed % 7);
@@ -23,6 +26,10 @@ export function hasDelays(seed: number): boolean {
 
 export function hasReplays(seed: number): boolean {
   return seed >= FIRST_REPLAY_SEED && hasDelays(seed);
+}
+
+export function hasRates(seed: number): boolean {
+  return seed >= FIRST_RATE_SEED && hasDelays(seed) && RATE_REMAINDERS.includes(seed % 5);
 }
 
 /** The first `count` seeds with tags and consumers, but without delays. */
@@ -38,6 +45,11 @@ export function delaySeeds(count: number): number[] {
 /** The first `count` seeds with replays. */
 export function replaySeeds(count: number): number[] {
   return listSeeds(count, hasReplays);
+}
+
+/** The first `count` seeds with rate limits. */
+export function rateSeeds(count: number): number[] {
+  return listSeeds(count, hasRates);
 }
 
 function listSeeds(count: number, isListed: (seed: number) => boolean): number[] {
