@@ -65,6 +65,7 @@ export const RATE_BUGS: Bugs = {
       text: 'Math.min(waitMs, sinceSlotMs)',
       replacement: 'waitMs',
       breaks: ['ready-lag-is-exact'],
+      test: ['consumers/worker-status.test.ts', "is 0 during a wait for the key's rate"],
     },
     'status: the lag grows during a pause': {
       text: '!state.paused && !consumer.isStopped',
@@ -75,6 +76,14 @@ export const RATE_BUGS: Bugs = {
   'consumers/pull.ts': {
     'status: an abandoned long poll counts as a worker forever': {
       text: 'this.#consumer.activity.end(this, now);',
+      breaks: ['last-pull-is-exact'],
+      test: [
+        'consumers/worker-status.test.ts',
+        'is 0 while a long poll waits, and counts from its undo',
+      ],
+    },
+    'status: a waiting long poll does not count as a worker': {
+      text: 'consumer.activity.begin(this);',
       breaks: ['last-pull-is-exact'],
     },
   },

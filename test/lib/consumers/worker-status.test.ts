@@ -75,6 +75,11 @@ describe('readyLagMs', () => {
     }
   });
 
+  it("is 0 during a wait for the key's rate", () => {
+    const harness = consumerOf(['k:a', 'k:a'], PER_KEY).delivers(1).ack(1);
+    harness.tick(500).reports(NO_LAG).tick(900).reports(NO_LAG);
+  });
+
   it('includes a wait for maxPerMinute', () => {
     consumerOf(2, { maxPerMinute: 1 }).delivers(1).tick(800).reports({ readyLagMs: 800 });
   });

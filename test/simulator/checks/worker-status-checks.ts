@@ -96,7 +96,9 @@ export class WorkerStatusChecks {
       possible.length > 0 || readyLagMs === 0,
       `${subject} for no message`,
     );
-    if (candidates.length > possible.length) {
+    // The search ends at the first match that a worker could take.
+    const held = candidates.filter((one) => !possible.includes(one));
+    if (held.some(({ seq }) => possible.length === 0 || state.open.has(seq))) {
       must(
         'ready-lag-is-exact',
         status.rateLimited,
