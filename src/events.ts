@@ -22,15 +22,17 @@ import type {
 import { type Awaitable, mapInOrder } from './lib/events/awaitable.ts';
 import { Codec, toDecision } from './lib/events/codec.ts';
 import type { EventDefinitions, EventInput, EventOf } from './lib/events/definition.ts';
-import { type AnyHandler, wrapHandler } from './lib/events/handler.ts';
+import { type AnyHandler, toTracedDecision, wrapHandler } from './lib/events/handler.ts';
 import {
   type EventFilter,
   type EventReadOptions,
   type Filtered,
+  requireFunction,
   resolveFilter,
 } from './lib/events/options.ts';
 import { decodeBatches, decodeEntries, startRead } from './lib/events/reader.ts';
 import { type OpenTelemetry, Tracing } from './lib/events/tracing.ts';
+import { checkWorkOptions, dispatchJobs } from './lib/events/work.ts';
 import { Writer } from './lib/events/writer.ts';
 
 export { type EventDefinition, event } from './lib/events/definition.ts';
@@ -54,12 +56,48 @@ export interface EventDelivery<Event> extends Delivery {
   readonly event: Event;
 }
 
+/** The argument of a handler of `work`. */
+export interface Job<Definitions, Type extends keyof Definitions = keyof Definitions>
+  extends EventDelivery<EventOf<Definitions, Type>> {
+  /**
+   * Aborts after `handlerTimeoutMs`, or without that option when a stopping worker has waited for 5 s.
+   * Also aborts when the delivery has expired or predates a reset or a replay, and with the client's signal.
+   */
+  readonly signal: AbortSignal;
+  /**
+   * Adds events to the job's results, as they are now. If the handler succeeds, all its results are
+   * appended as one batch, exactly once.
+   * @throws InvalidEventError for an invalid event, which makes a dead letter unless it is caught
+   * @throws Error after the handler has ended or timed out
+   */
+  readonly emit: (events: OneOrMany<EventInput<Definitions>>) => void;
+}
+
+/** The handlers of `work`, by event type. Their return values are ignored. */
+export type JobHandlers<Definitions, Type extends keyof Definitions = keyof Definitions> = {
+  readonly [Name in Type]?: (job: Job<Definitions, Name>) => unknown;
+};
+
+/** The result of `encode` for one event. */
+export interface EncodedMessage {
+  readonly message: string;
+  readonly tags: readonly string[];
+}
+
+/** The result of `encode` for an array: an atomic batch, with one list of tags for each message. */
+export interface EncodedBatch {
+  readonly messages: readonly string[];
+  readonly tags: readonly (readonly string[])[];
+}
+
 type Client = Pick<
   ReplicatedLogClient,
   'append' | 'consume' | 'decide' | 'get' | 'readAll' | 'tail' | 'tailBatches'
 >;
 type TypeOf<Definitions> = keyof Definitions & string;
 type OneOrMany<Event> = Event | readonly Event[];
+/** As `NoInfer`, which needs TypeScript 5.4. */
+type NotInferred<Type> = [Type][Type extends unknown ? 0 : never];
 // biome-ignore lint/suspicious/noConfusingVoidType: a handler need not return anything
 type HandlerResult<Event> = Awaitable<OneOrMany<Event> | null | undefined | void>;
 
@@ -103,6 +141,19 @@ export class EventLog<Definitions extends EventDefinitions> {
   }
 
   /**
+   * Validates an event, and returns the message and the tags that `append` would send, with the
+   * active trace. Sends no request. The result is for an outbox, or for the plain client.
+   * @throws InvalidEventError
+   */
+  encode(event: EventInput<Definitions>): Promise<EncodedMessage>;
+  /** An array becomes an atomic batch. */
+  encode(events: readonly EventInput<Definitions>[]): Promise<EncodedBatch>;
+  encode(events: OneOrMany<EventInput<Definitions>>): Promise<EncodedMessage | EncodedBatch>;
+  async encode(events: unknown): Promise<EncodedMessage | EncodedBatch> {
+    return toTracedDecision(await this.#codec.encode(events), this.#tracing);
+  }
+
+  /**
    * Calls `decider` with the matching events, and appends its result unless another match has
    * arrived meanwhile. After a conflict it starts over, so `decider` may run many times.
    * @returns the receipt, or null if `decider` returned null or an empty array
@@ -133,6 +184,37 @@ export class EventLog<Definitions extends EventDefinitions> {
   }
 
   /**
+   * Runs a worker of the consumer `name`, with one handler for each event type and the options of
+   * `consume`. The filter comes from `tags` or `types`, never from the handlers. Returning
+   * acknowledges the event, after the events passed to `emit` have been appended. Throwing retries it.
+   *
+   * - A type without a handler is snoozed for 2 s at a time, with one warning, so that a worker with
+   *   newer code can take it. After an hour of that, its messages fail as usual.
+   * - An event that fails its schema is a failed attempt.
+   * - A message that is no event is a dead letter at once.
+   * @throws TypeError for an invalid option or handler, before any request
+   * @throws the errors of the client's `consume`
+   */
+  async work<Type extends TypeOf<Definitions> = TypeOf<Definitions>>(
+    name: string,
+    options: Filtered<ConsumeOptions, Type>,
+    handlers: JobHandlers<Definitions, NotInferred<Type>>,
+  ): Promise<void> {
+    requireFilter('work', options);
+    const parts = this.#buildParts(name, options);
+    // Only with a timeout does the client pass a signal. Infinity also aborts it in a slow stop, so
+    // that a deploy releases the message at no cost of an attempt.
+    const { handlerTimeoutMs = Number.POSITIVE_INFINITY } = options;
+    const plain = { ...parts.options, handlerTimeoutMs };
+    checkWorkOptions(plain);
+    return this.#log.consume(
+      name,
+      plain,
+      dispatchJobs(parts, handlers, handlerTimeoutMs) as Handler,
+    );
+  }
+
+  /**
    * Runs a worker of the consumer `name`. Returning acknowledges the event, after any returned
    * events have been appended exactly once. Throwing retries it. An invalid message or result
    * makes a dead letter at once. A result that only repeats its input is ignored with a warning.
@@ -153,15 +235,14 @@ export class EventLog<Definitions extends EventDefinitions> {
     ) => HandlerResult<EventInput<Definitions>>,
   ): Promise<void> {
     requireArguments('consume', options, handler);
-    const { types, options: plain } = resolveFilter(this.#codec, options);
-    const parts = {
-      codec: this.#codec,
-      tracing: this.#tracing,
-      consumer: name,
-      types,
-      options: plain,
-    };
-    return this.#log.consume(name, plain, wrapHandler(parts, handler as AnyHandler) as Handler);
+    const parts = this.#buildParts(name, options);
+    const wrapped = wrapHandler(parts, handler as AnyHandler);
+    return this.#log.consume(name, parts.options, wrapped as Handler);
+  }
+
+  #buildParts<Options extends EventFilter<string>>(consumer: string, options: Options) {
+    const codec = this.#codec;
+    return { codec, tracing: this.#tracing, consumer, ...resolveFilter(codec, options) };
   }
 
   /**
@@ -199,9 +280,12 @@ export class EventLog<Definitions extends EventDefinitions> {
 }
 
 /** A default filter of all defined types would change with every new definition. */
-function requireArguments(method: string, options: EventFilter<string>, callback: unknown): void {
+function requireFilter(method: string, options: EventFilter<string>): void {
   if (!options?.types && !options?.tags)
     throw new TypeError(`${method}() needs the option types, tags or both`);
-  if (typeof callback !== 'function' || callback.constructor.name.includes('Generator'))
-    throw new TypeError(`the last argument of ${method}() must be a function, and no generator`);
+}
+
+function requireArguments(method: string, options: EventFilter<string>, callback: unknown): void {
+  requireFilter(method, options);
+  requireFunction(callback, `the last argument of ${method}()`);
 }

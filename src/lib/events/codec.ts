@@ -55,14 +55,23 @@ export class Codec {
     { isRetried = false } = {},
   ): Awaitable<boolean> {
     const { seq, tags = [] } = entry;
-    const stored = parseJson(entry.message) as AnyEvent;
-    if (stored === undefined) throw new InvalidEventError('is not JSON', { seq });
-    const { schema } = this.#findDefinition(stored, seq);
+    const stored = parseEvent(entry);
     const { type } = stored;
-    if (types !== undefined && !types.includes(type)) {
-      if (tags.includes(type) && types.some((wanted) => tags.includes(wanted))) return false;
-      throw new InvalidEventError(`is none of the types ${types.join(', ')}`, { type, seq });
-    }
+    if (types === undefined || types.includes(type) || !this.has(type))
+      return this.setEvent(entry, stored, isRetried);
+    if (isMatchedByOwnTag(type, tags, types)) return false;
+    throw new InvalidEventError(`is none of the types ${types.join(', ')}`, { type, seq });
+  }
+
+  /** The second half of `decode`, for the result of `parseEvent`. */
+  setEvent(
+    entry: Entry & { event?: unknown },
+    stored: AnyEvent,
+    isRetried: boolean,
+  ): Awaitable<true> {
+    const { seq } = entry;
+    const { type } = stored;
+    const { schema } = this.#findDefinition(stored, seq);
     if (schema === undefined) {
       const isTraced = stored.traceparent !== undefined || stored.tracestate !== undefined;
       entry.event = isTraced ? { type, ...pickFields(stored) } : stored;
@@ -122,9 +131,7 @@ export class Codec {
   }
 
   #findDefinition(event: unknown, seq?: number): EventDefinition {
-    const type = (event as AnyEvent | undefined)?.type;
-    if (typeof type !== 'string')
-      throw new InvalidEventError("is not an object with a string 'type'", { seq });
+    const { type } = requireEvent(event, seq);
     const definition = this.#definitions.get(type);
     if (definition === undefined) throw new InvalidEventError('has an unknown type', { type, seq });
     return definition;
@@ -135,6 +142,23 @@ export class Codec {
 export function toDecision(encoded: Encoded) {
   if (!Array.isArray(encoded)) return { message: encoded.message, tags: encoded.tags };
   return { messages: encoded.map(({ message }) => message), tags: encoded.map(({ tags }) => tags) };
+}
+
+/** @throws InvalidEventError if the message is no event of any type, defined or not */
+export function parseEvent({ message, seq }: Entry): AnyEvent {
+  const stored = parseJson(message);
+  if (stored === undefined) throw new InvalidEventError('is not JSON', { seq });
+  return requireEvent(stored, seq);
+}
+
+function requireEvent(value: unknown, seq: number | undefined): AnyEvent {
+  if (typeof (value as AnyEvent | undefined)?.type === 'string') return value as AnyEvent;
+  throw new InvalidEventError("is not an object with a string 'type'", { seq });
+}
+
+/** Whether an event of another type has matched `types` because one of its own tags is among them. */
+export function isMatchedByOwnTag(type: string, tags: readonly string[], types: readonly string[]) {
+  return tags.includes(type) && types.some((wanted) => tags.includes(wanted));
 }
 
 /** Returns undefined instead of the parser's error, which would quote the text. */

@@ -2,7 +2,7 @@
 
 import type { ConsumeOptions, Delivery, HandlerContext } from '../../client.ts';
 import { chain } from './awaitable.ts';
-import { type AnyEvent, type Codec, toDecision } from './codec.ts';
+import { type AnyEvent, type Codec, type Encoded, toDecision } from './codec.ts';
 import { InvalidEventError } from './invalid-event.ts';
 import { toLists } from './options.ts';
 import { type Input, RepeatGuard } from './repeat-guard.ts';
@@ -12,7 +12,7 @@ import { emitWarning } from './warning.ts';
 
 export type AnyHandler = (entry: Delivery, context?: HandlerContext) => unknown;
 
-interface Parts {
+export interface Parts {
   readonly codec: Codec;
   readonly tracing: Tracing | undefined;
   readonly consumer: string;
@@ -21,26 +21,17 @@ interface Parts {
   readonly options: Pick<ConsumeOptions, 'tags' | 'onWarning'>;
 }
 
-export function wrapHandler(
-  { codec, tracing, consumer, types, options }: Parts,
-  handler: AnyHandler,
-): AnyHandler {
-  const warn = options.onWarning ?? ((text) => emitWarning(`consumer ${consumer}: ${text}`));
-  const guard = new RepeatGuard(codec, toLists(options.tags ?? []), warn);
+export function wrapHandler(parts: Parts, handler: AnyHandler): AnyHandler {
+  const { codec, tracing, types, options } = parts;
+  const guard = new RepeatGuard(codec, toLists(options.tags ?? []), chooseWarn(parts));
   const encodeResult = async (value: unknown, input: Input, span: Span | undefined) => {
     if (value instanceof Error) throw value;
     try {
       const result = await guard.removeRepeats(value, input);
       if (result === undefined) return undefined;
-      const encoded = await codec.encode(result);
-      const producer = tracing?.startProducer('create', encoded, span);
-      producer?.end();
-      return toDecision(setTraceFields(encoded, producer?.fields ?? null));
+      return toTracedDecision(await codec.encode(result), tracing, span);
     } catch (error) {
-      // An operator must know that a retry of this dead letter repeats the handler's side effects.
-      if (error instanceof InvalidEventError)
-        error.message = `the handler has finished, but its result is invalid: ${error.message}`;
-      throw error;
+      return rejectResult(error);
     }
   };
   const run = (entry: Delivery, context?: HandlerContext, span?: Span) =>
@@ -52,8 +43,32 @@ export function wrapHandler(
         isResult(value) ? encodeResult(value, input, span) : value,
       );
     });
-  if (tracing === undefined) return run;
+  return traceHandler(parts, run);
+}
 
+export function chooseWarn({ consumer, options }: Parts): (text: string) => void {
+  return options.onWarning ?? ((text) => emitWarning(`consumer ${consumer}: ${text}`));
+}
+
+/** An operator must know that a retry of this dead letter repeats the handler's side effects. */
+export function rejectResult(error: unknown): never {
+  if (error instanceof InvalidEventError)
+    error.message = `the handler has finished, but its result is invalid: ${error.message}`;
+  throw error;
+}
+
+/** Gives events that are appended later, by other code, the trace of `parent` or else the active one. */
+export function toTracedDecision(encoded: Encoded, tracing: Tracing | undefined, parent?: Span) {
+  const producer = tracing?.startProducer('create', encoded, parent);
+  producer?.end();
+  return toDecision(setTraceFields(encoded, producer?.fields ?? null));
+}
+
+export function traceHandler(
+  { tracing, consumer }: Parts,
+  run: (entry: Delivery, context?: HandlerContext, span?: Span) => unknown,
+): AnyHandler {
+  if (tracing === undefined) return run;
   return async (entry, context) => {
     const span = tracing.startConsumer(consumer, entry);
     // A handler that has timed out may never return.

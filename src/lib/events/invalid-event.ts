@@ -7,7 +7,7 @@ const PATHS_MAX = 10;
 /** Other names are shown as `*`, because the key of a record may be data, such as an e-mail address. */
 const PLAIN_KEY = /^[\p{L}\p{N}_$-]{1,64}$/u;
 /** An unknown type is shortened to this many characters. */
-const TYPE_LENGTH_MAX = 255;
+export const TYPE_LENGTH_MAX = 255;
 
 export interface EventIssue {
   readonly path: readonly PropertyKey[];

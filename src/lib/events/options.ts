@@ -59,3 +59,15 @@ export function toLists(tags: Tags): readonly (readonly string[])[] {
   if (!Array.isArray(tags)) throw new TypeError("tags must be an array, such as ['order:17']");
   return tags.length > 0 && tags.every(Array.isArray) ? tags : [tags];
 }
+
+/** The body of a generator would never run. */
+export function requireFunction(value: unknown, name: string): void {
+  if (typeof value !== 'function' || value.constructor.name.includes('Generator'))
+    throw new TypeError(`${name} must be a function, and no generator`);
+}
+
+export function requireSignal(signal: AbortSignal | undefined): void {
+  // `instanceof` is false for the signal of another realm, as under Jest.
+  if (signal !== undefined && typeof signal?.addEventListener !== 'function')
+    throw new TypeError('signal must be an AbortSignal, such as controller.signal');
+}

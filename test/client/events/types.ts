@@ -2,7 +2,14 @@
 import * as openTelemetry from '@opentelemetry/api';
 import { type } from 'arktype';
 import type { ReplicatedLogClient } from 'replicated-log';
-import { type EventInput, EventLog, type EventOf, event } from 'replicated-log/events';
+import {
+  type EventInput,
+  EventLog,
+  type EventOf,
+  event,
+  type Job,
+  type JobHandlers,
+} from 'replicated-log/events';
 import * as v from 'valibot';
 import { z } from 'zod';
 
@@ -91,4 +98,55 @@ export async function rejectInvalidCalls() {
   event(z.object({ order: z.string() }), (e) => [e.customer]);
   // @ts-expect-error a schema that is not for an object
   event(z.string());
+}
+
+export async function compileJobs() {
+  await events.work(
+    'a',
+    { tags: ['to:a'], orderBy: 'order:' },
+    {
+      placed: ({ event, signal }) => {
+        true satisfies IsSame<typeof event, { type: 'placed'; order: string; cents: number }>;
+        return fetch(event.order, { signal });
+      },
+      async weighed({ event, emit, attempt }) {
+        true satisfies IsSame<typeof event, { type: 'weighed'; grams: number }>;
+        emit({ type: 'weighed', grams: String(event.grams + attempt) });
+        emit([{ type: 'placed', order: 'o1' }, { type: 'closed' }]);
+      },
+      closed: () => {},
+    },
+  );
+  const pay = ({ event }: Job<Definitions, 'paid'>) => event.order;
+  const handlers: JobHandlers<Definitions> = { paid: pay };
+  await events.work('a', { tags: ['to:a'] }, handlers);
+  await events.work('a', { types: ['paid', 'closed'], handlerTimeoutMs: 1 }, { paid: pay });
+  const one = await events.encode({ type: 'paid', order: 'o1' });
+  await log.append(one.message, { tags: one.tags });
+  const batch = await events.encode([{ type: 'opened' }, { type: 'closed' }]);
+  await log.append(batch.messages, { tags: batch.tags });
+}
+
+export async function rejectInvalidJobs() {
+  const queue = { tags: ['to:a'] };
+  // @ts-expect-error no filter
+  await events.work('a', {}, { paid: () => {} });
+  // @ts-expect-error an unknown type
+  await events.work('a', queue, { paid: () => {}, payed: () => {} });
+  // @ts-expect-error a type that the filter excludes
+  await events.work('a', { types: ['paid'] }, { paid: () => {}, placed: () => {} });
+  // @ts-expect-error one function for all types
+  await events.work('a', queue, () => {});
+  // @ts-expect-error a field of another type
+  await events.work('a', queue, { paid: ({ event }) => event.cents });
+  // @ts-expect-error an unknown emitted type
+  await events.work('a', queue, { paid: ({ emit }) => emit({ type: 'payed', order: 'o1' }) });
+  // @ts-expect-error a wrong emitted value
+  await events.work('a', queue, { paid: ({ emit }) => emit({ type: 'shipped', by: 'car' }) });
+  // @ts-expect-error a missing emitted field
+  await events.work('a', queue, { paid: ({ emit }) => emit([{ type: 'paid' }]) });
+  // @ts-expect-error an emitted field of another type
+  await events.work('a', queue, { paid: (job) => job.emit({ type: 'paid', order: '', cents: 1 }) });
+  // @ts-expect-error a field of another type
+  await events.encode({ type: 'paid', order: 'o1', cents: 1 });
 }
