@@ -10,14 +10,25 @@ const { NODES, API_TOKEN } = process.env;
 const nodes = (NODES || '8080,8081,8082').split(',');
 const log = new ReplicatedLogClient({ nodes, token: API_TOKEN || undefined });
 const events = new EventLog(log, {
-  webhook: event<{ endpoint: string; body: string }>((e) => [`endpoint:${e.endpoint}`]),
+  webhook: event<{ endpoint: string; body: string }>((e) => [
+    'to:webhooks',
+    `endpoint:${e.endpoint}`,
+  ]),
 });
 
 function runSender(findUrl: (endpoint: string) => string, signal: AbortSignal): Promise<void> {
-  return events.consume(
-    'webhooks',
-    { types: ['webhook'], orderBy: 'endpoint:', concurrency: 20, handlerTimeoutMs: 10_000, signal },
-    async ({ event, idempotencyKey }, { signal }) => {
+  const options = {
+    tags: ['to:webhooks'],
+    orderBy: 'endpoint:',
+    concurrency: 20,
+    handlerTimeoutMs: 10_000,
+    // The wait doubles from a second up to an hour, so the last attempt comes after about a day.
+    retryMs: 1000,
+    maxAttempts: 36,
+    signal,
+  };
+  return events.work('webhooks', options, {
+    webhook: async ({ event, idempotencyKey, signal }) => {
       const response = await fetch(findUrl(event.endpoint), {
         method: 'POST',
         // A webhook may be sent twice, so the receiver needs an id to drop the repeat.
@@ -34,7 +45,7 @@ function runSender(findUrl: (endpoint: string) => string, signal: AbortSignal): 
       if (response.status === 410) throw new PermanentError('the endpoint is gone');
       throw new Error(`the endpoint returned ${response.status}`);
     },
-  );
+  });
 }
 
 /** Parses seconds or a date. The receiver chooses the value, so it is kept between a second and an hour. */

@@ -1,6 +1,7 @@
 /** Side effects. A worker gets each message at least once, so every handler can safely run twice. */
 import { findEmail, remind } from './commands.ts';
-import type { Events } from './events.ts';
+import { orEarlierFilter } from './earlier-filter.ts';
+import type { Events, ShopJob } from './events.ts';
 import type { SendMail } from './mail.ts';
 import type { Vault } from './vault.ts';
 
@@ -14,31 +15,39 @@ interface Parts {
 const handlerTimeoutMs = 10_000;
 
 export function runMailer({ events, vault, signal }: Parts, sendMail: SendMail) {
-  const types = ['order-paid', 'order-reminded'] as const;
-  const options = { types, orderBy: 'order:', concurrency: 10, handlerTimeoutMs, signal };
-  return events.consume('mailer', options, async ({ event, idempotencyKey }, { signal }) => {
+  const mail = async (job: ShopJob<'order-paid' | 'order-reminded'>, subject: string) => {
+    const { event, idempotencyKey, signal, emit } = job;
     const { order, customer, requestId } = event;
     const to = await findEmail({ events, vault, requestId, signal }, customer);
     if (to === null) return;
-    const subject = event.type === 'order-paid' ? 'Your receipt' : 'Please pay your order';
     await sendMail({ to, subject, requestId, idempotencyKey }, signal).catch((error) => {
       // A dead letter keeps the error and its causes, and a provider's error may quote the address.
       throw new Error(`the mail of request ${requestId} failed: ${error.code ?? error.name}`);
     });
-    return { type: 'mail-sent', order, subject, requestId };
+    emit({ type: 'mail-sent', order, subject, requestId });
+  };
+  return orEarlierFilter(['to:mailer'], (tags) => {
+    const options = { tags, orderBy: 'order:', concurrency: 10, handlerTimeoutMs, signal };
+    return events.work('mailer', options, {
+      'order-paid': (job) => mail(job, 'Your receipt'),
+      'order-reminded': (job) => mail(job, 'Please pay your order'),
+    });
   });
 }
 
+// These two follow a single type, so its name is their fixed tag.
+
 export function runReminder({ events, vault, signal }: Parts, delayMs: number) {
-  const options = { types: ['order-placed'], delayMs, handlerTimeoutMs, signal } as const;
-  return events.consume('reminder', options, async ({ event }, { signal }) => {
-    const { order, customer, requestId } = event;
-    await remind({ events, vault, requestId, signal }, order, customer);
+  const options = { tags: ['order-placed'], delayMs, handlerTimeoutMs, signal };
+  return events.work('reminder', options, {
+    'order-placed': ({ event: { order, customer, requestId }, signal }) =>
+      remind({ events, vault, requestId, signal }, order, customer),
   });
 }
 
 export function runEraser({ events, vault, signal }: Parts) {
-  return events.consume('eraser', { types: ['customer-erased'], signal }, ({ event }) => {
-    vault.deleteKey(event.customer);
+  const options = { tags: ['customer-erased'], signal };
+  return events.work('eraser', options, {
+    'customer-erased': ({ event }) => vault.deleteKey(event.customer),
   });
 }

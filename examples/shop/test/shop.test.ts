@@ -118,8 +118,7 @@ test('erasure deletes the key, and leaves no address in tags or dead letters', a
   const sendMail = () => Promise.reject(new Error(`unknown recipient ${ANN.email}`));
   const { buy, log, request, directory, untilIdle } = await setUp(t, { sendMail });
   await untilIdle('mailer');
-  const tags = [['order-paid'], ['order-reminded']];
-  await log.createConsumer('mailer', { tags, orderBy: 'order:', maxAttempts: 1 });
+  await log.createConsumer('mailer', { tags: ['to:mailer'], orderBy: 'order:', maxAttempts: 1 });
   await buy('o1');
   await eventually(async () => assert.equal((await log.deadLetters('mailer')).length, 1));
   assert.deepEqual(await (await request('GET', '/customers/c1')).json(), ANN);
@@ -187,7 +186,7 @@ test('rejects bad requests, and skips the messages of other programs', async (t)
     ['/orders/o1/refund', {}, 404],
   ];
   for (const [path, body, status] of cases) assert.equal(await put(path, body), status, path);
-  await log.append('Hello', { tags: ['order-paid'] });
+  await log.append('Hello', { tags: ['order-paid', 'to:mailer'] });
   await buy('o1');
   await untilRevenue(450);
   await eventually(async () => assert.equal((await log.consumer('mailer')).dead, 1));
