@@ -4,7 +4,7 @@ import { it } from 'node:test';
 import { PAGES, textOf } from './pages.ts';
 
 const CREATION =
-  /(?:\.(?:consume|createConsumer|create_consumer)\(\s*['"]|replicated-log consume |PUT \$M\/consumers\/)([a-z][\w-]*)/g;
+  /(?:\.(?:work|consume|createConsumer|create_consumer)\(\s*['"]|replicated-log consume |PUT \$M\/consumers\/)([a-z][\w-]*)/g;
 
 it('no two examples create a consumer of the same name', () => {
   // The guide quotes the shop.

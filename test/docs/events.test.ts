@@ -31,7 +31,7 @@ async function traceWorker(
     suppressTracing: suppress,
     events,
     options: { types: ['paid'], signal: stop.signal },
-    handler: () => record('query'),
+    handlers: { paid: () => record('query') },
   };
   const [, call] =
     /^await (context\.with\(suppress.*)$/m.exec(textOf('docs/build/events.md')) ?? [];

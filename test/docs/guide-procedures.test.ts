@@ -1,4 +1,4 @@
-/** Follows the procedures of docs/build/guide.md on a busy application, with the commands in its text. */
+/** Follows the procedures of docs/build/guide.md, and a change of the filter, on a busy application, with the commands in their text. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { PermanentError, ReplicatedLogClient } from '../../src/client.ts';
@@ -22,8 +22,8 @@ function findText(text: string, pattern: RegExp): string {
   return pattern.exec(text)?.[1] ?? assert.fail(`the guide has no match of ${pattern}`);
 }
 
-function readSection(heading: string): string {
-  const sections = textOf('docs/build/guide.md').split(/^#+ /m);
+function readSection(heading: string, page = 'docs/build/guide.md'): string {
+  const sections = textOf(page).split(/^#+ /m);
   return sections.find((text) => text.startsWith(heading)) ?? assert.fail(`no section ${heading}`);
 }
 
@@ -103,8 +103,8 @@ describe('every job is accounted for', { concurrency: 2 }, () => {
     const { application, run, assertOlderJobsKept } = await start(t);
     const type = 'order-refunded';
     let hasNewFilter = false;
-    for (const step of readSection("How do I change a worker's filter?").match(/^\d\. .*/gm) ??
-      []) {
+    const section = readSection('Change the filter', 'docs/reference/consumers.md');
+    for (const step of section.match(/^\d\. .*/gm) ?? []) {
       for (const command of listCommands(step)) await application.withBacklog(() => run(command));
       if (step.includes('Deploy')) await application.deploy({ types: [...TYPES, type] });
       hasNewFilter ||= step.includes(type);
