@@ -31,13 +31,22 @@ import {
   resolveFilter,
 } from './lib/events/options.ts';
 import { decodeBatches, decodeEntries, startRead } from './lib/events/reader.ts';
+import { runSchedule, type ScheduleOptions } from './lib/events/schedule.ts';
 import { type OpenTelemetry, Tracing } from './lib/events/tracing.ts';
 import { checkWorkOptions, dispatchJobs } from './lib/events/work.ts';
 import { Writer } from './lib/events/writer.ts';
 
 export { type EventDefinition, event } from './lib/events/definition.ts';
 export { type EventIssue, InvalidEventError } from './lib/events/invalid-event.ts';
-export type { EventDefinitions, EventFilter, EventInput, EventOf, EventReadOptions, Filtered };
+export type {
+  EventDefinitions,
+  EventFilter,
+  EventInput,
+  EventOf,
+  EventReadOptions,
+  Filtered,
+  ScheduleOptions,
+};
 
 export interface EventLogOptions {
   /** The application's `@opentelemetry/api` module. With it, appends and handlers have spans. */
@@ -202,16 +211,12 @@ export class EventLog<Definitions extends EventDefinitions> {
   ): Promise<void> {
     requireFilter('work', options);
     const parts = this.#buildParts(name, options);
+    checkWorkOptions(parts.options);
+    const handler = dispatchJobs(parts, handlers) as Handler;
     // Only with a timeout does the client pass a signal. Infinity also aborts it in a slow stop, so
     // that a deploy releases the message at no cost of an attempt.
     const { handlerTimeoutMs = Number.POSITIVE_INFINITY } = options;
-    const plain = { ...parts.options, handlerTimeoutMs };
-    checkWorkOptions(plain);
-    return this.#log.consume(
-      name,
-      plain,
-      dispatchJobs(parts, handlers, handlerTimeoutMs) as Handler,
-    );
+    return this.#log.consume(name, { ...parts.options, handlerTimeoutMs }, handler);
   }
 
   /**
@@ -243,6 +248,28 @@ export class EventLog<Definitions extends EventDefinitions> {
   #buildParts<Options extends EventFilter<string>>(consumer: string, options: Options) {
     const codec = this.#codec;
     return { codec, tracing: this.#tracing, consumer, ...resolveFilter(codec, options) };
+  }
+
+  /**
+   * Appends the event `build(at)` once for each tick, at `majority`, however many copies of the
+   * application run this schedule. The event also gets the tags `schedule:NAME` and `at:TIME`.
+   *
+   * The newest tick in the log is the only state. Without one, the schedule begins after now, so
+   * retention must be longer than the interval for missed ticks to be noticed.
+   *
+   * Retries without limit through outages and a full log, with one warning for each. Resolves when
+   * `signal` aborts, or `next` returns null.
+   * @throws TypeError for an invalid argument, before any request, or if `next` does not advance
+   * @throws InvalidEventError, and any error of `next` or `build`
+   * @throws ProblemError if a node rejects a request permanently, as with 401
+   */
+  schedule(
+    name: string,
+    options: ScheduleOptions,
+    build: (at: Date) => Awaitable<EventInput<Definitions>>,
+  ): Promise<void> {
+    const parts = { log: this.#log, codec: this.#codec, tracing: this.#tracing };
+    return runSchedule(parts, name, options, build);
   }
 
   /**

@@ -18,7 +18,7 @@ export interface Parts {
   readonly consumer: string;
   readonly types: readonly string[] | undefined;
   /** The options for the client, whose `tags` include the types. */
-  readonly options: Pick<ConsumeOptions, 'tags' | 'onWarning'>;
+  readonly options: ConsumeOptions;
 }
 
 export function wrapHandler(parts: Parts, handler: AnyHandler): AnyHandler {

@@ -71,6 +71,11 @@ export class Tracing {
     );
   }
 
+  /** Calls `work` outside the active trace. */
+  runInRoot<Value>(work: () => Value): Value {
+    return this.#api.context.with(this.#api.ROOT_CONTEXT, work);
+  }
+
   startConsumer(consumer: string, { message, seq }: Delivery): Span {
     const stored = parseJson(message) ?? {};
     const destination = this.#codec.has(stored.type) ? stored.type : undefined;

@@ -10,6 +10,7 @@ import {
   toTracedDecision,
   traceHandler,
 } from './handler.ts';
+import { HangWatch } from './hang-watch.ts';
 import { InvalidEventError } from './invalid-event.ts';
 import { MissingHandlers } from './missing-handlers.ts';
 import { requireFunction, requireSignal } from './options.ts';
@@ -17,11 +18,14 @@ import type { Span } from './tracing.ts';
 
 const CALLBACKS = ['onError', 'onSkipped', 'onStopped', 'onExpired', 'onWarning'] as const;
 
+/** The default of `ackTimeoutMs`, after which the client too suspects a hang, in ms. */
+const HANG_MS = 30_000;
+
 type JobHandler = (job: Job) => unknown;
 
 /** The client checks the other options. It would notice a bad callback only when it calls it. */
 export function checkWorkOptions(options: ConsumeOptions): void {
-  const { concurrency = 1, handlerTimeoutMs, signal } = options;
+  const { concurrency = 1, handlerTimeoutMs = 1, signal } = options;
   if (!Number.isInteger(concurrency) || concurrency < 1)
     throw new TypeError(`concurrency must be an integer from 1; got ${concurrency}`);
   if (typeof handlerTimeoutMs !== 'number' || !(handlerTimeoutMs > 0))
@@ -32,16 +36,19 @@ export function checkWorkOptions(options: ConsumeOptions): void {
 }
 
 /** @throws TypeError if `given` is not an object with handlers of the selected types */
-export function dispatchJobs(parts: Parts, given: object, timeoutMs: number): AnyHandler {
+export function dispatchJobs(parts: Parts, given: object): AnyHandler {
   const { codec, tracing, types } = parts;
   const handlers = copyHandlers(parts, given);
-  const missing = new MissingHandlers(chooseWarn(parts));
+  const { handlerTimeoutMs, ackTimeoutMs = HANG_MS } = parts.options;
+  const warn = chooseWarn(parts);
+  const missing = new MissingHandlers(warn);
+  const hangs = handlerTimeoutMs === undefined ? new HangWatch(ackTimeoutMs, warn) : null;
 
   const run = (handler: JobHandler, entry: Delivery, context: HandlerContext, span?: Span) => {
     const results: Awaitable<Encoded>[] = [];
     let hasEnded = false;
     const emit = (events: unknown) => {
-      if (hasEnded || (Number.isFinite(timeoutMs) && hasTimedOut(context)))
+      if (hasEnded || (Number.isFinite(handlerTimeoutMs) && hasTimedOut(context)))
         throw new Error(
           `emit() was called after the handler of message ${entry.seq} had ended or timed out, so nothing is appended; await the code that calls it`,
         );
@@ -50,12 +57,16 @@ export function dispatchJobs(parts: Parts, given: object, timeoutMs: number): An
       if (isPromise(encoding)) encoding.then(null, () => {});
       results.push(encoding);
     };
-    const fail = (error: unknown) => {
+    const end = () => {
       hasEnded = true;
+      hangs?.delete(entry);
+    };
+    const fail = (error: unknown) => {
+      end();
       throw error;
     };
     const succeed = () => {
-      hasEnded = true;
+      end();
       if (results.length === 0) return undefined;
       return Promise.all(results).then((lists) => {
         const batch = lists.flat();
@@ -64,7 +75,9 @@ export function dispatchJobs(parts: Parts, given: object, timeoutMs: number): An
     };
     try {
       const value = handler.call(given, new Job(entry, context, emit));
-      return isPromise(value) ? Promise.resolve(value).then(succeed, fail) : succeed();
+      if (!isPromise(value)) return succeed();
+      hangs?.add(entry);
+      return Promise.resolve(value).then(succeed, fail);
     } catch (error) {
       return fail(error);
     }

@@ -1,5 +1,6 @@
 /** Appends encoded events: in call order, in a producer span, and without the trace defeating an idempotency key. */
 import type { AppendOptions, ProblemError, Receipt, ReplicatedLogClient } from '../../client.ts';
+import { raceSignal } from './abortable.ts';
 import { type Awaitable, isPromise } from './awaitable.ts';
 import { type Encoded, toDecision } from './codec.ts';
 import { addTags } from './options.ts';
@@ -78,23 +79,4 @@ export class Writer {
     const { message, messages, tags } = toDecision(encoded);
     return this.#log.append(messages ?? message, { ...options, tags });
   }
-}
-
-/** A signal gets one listener for all its appends, because Node warns about more than ten. */
-const rejectsBySignal = new WeakMap<AbortSignal, Set<(reason: unknown) => void>>();
-
-function raceSignal<Value>(promise: Promise<Value>, signal?: AbortSignal): Promise<Value> {
-  if (!signal) return promise;
-  const rejects = rejectsBySignal.get(signal) ?? new Set();
-  if (!rejectsBySignal.has(signal)) {
-    rejectsBySignal.set(signal, rejects);
-    signal.addEventListener('abort', () => {
-      for (const reject of rejects) reject(signal.reason);
-    });
-  }
-  return new Promise((resolve, reject) => {
-    rejects.add(reject);
-    promise.then(resolve, reject).finally(() => rejects.delete(reject));
-    if (signal.aborted) reject(signal.reason);
-  });
 }

@@ -1,0 +1,196 @@
+/**
+ * One call of `schedule`. Each pass reads the newest tick, and then either waits for the next or appends
+ * it. The append is conditional on that read, so copies need no leader, and tick times only increase.
+ */
+import {
+  ConflictError,
+  LogResetError,
+  NoAnswerError,
+  ProblemError,
+  TrimmedError,
+} from '../../client.ts';
+import { raceSignal, sleep } from './abortable.ts';
+import type { Codec, EncodedEvent } from './codec.ts';
+import { toTracedDecision } from './handler.ts';
+import { requireFunction, requireSignal } from './options.ts';
+import { type TickClient, TickLog, type TickState } from './tick-log.ts';
+import { buildNextTick, findLatestTick, type NextTick } from './tick-times.ts';
+import type { Tracing } from './tracing.ts';
+import { emitWarning } from './warning.ts';
+
+/** Timers ignore a suspended machine and changes of the clock, so a wait reads the clock at this interval, in ms. */
+const CLOCK_CHECK_MS = 1000;
+/** A long wait reads the log again after this many checks, to notice a restore or another version's tick. */
+const CHECKS_MAX = 60;
+/** If the previous tick is no longer retained, a tick that is later than this counts as missed, in ms. */
+const LATE_MS_MAX = 60_000;
+const BACKOFF_BASE_MS = 20;
+const BACKOFF_MS_MAX = 2000;
+/** A conflict is normal, and gets a warning only as the last of this many failures in a row. */
+const CONFLICTS_MAX = 20;
+/** Besides 5xx: a paused process, a member that awaits its upgrade, a master outside `nodes`, a proxy's limit. */
+const RETRIED_STATUSES = [408, 409, 421, 429];
+
+export interface ScheduleOptions {
+  /** Ticks at the multiples of this interval since 1970, in ms; at least 1000. */
+  readonly everyMs?: number | undefined;
+  /** Instead of `everyMs`: returns the first tick after any given time, or null to end the schedule. */
+  readonly next?: ((after: Date) => Date | null) | undefined;
+  /** After downtime, `latest` (the default) appends only the newest missed tick, and `all` each, in order. */
+  readonly missed?: 'latest' | 'all' | undefined;
+  /** Stops the schedule, and the call resolves. */
+  readonly signal?: AbortSignal | undefined;
+  /** Called once for each outage or full log, which the schedule outlasts; default a `ReplicatedLogWarning`. */
+  readonly onWarning?: ((text: string) => void) | undefined;
+}
+
+interface Parts {
+  readonly log: TickClient;
+  readonly codec: Codec;
+  readonly tracing: Tracing | undefined;
+}
+
+type Build = (at: Date) => unknown;
+
+export async function runSchedule(
+  parts: Parts,
+  name: string,
+  options: ScheduleOptions,
+  build: Build,
+): Promise<void> {
+  const schedule = new Schedule(parts, name, options ?? {}, build);
+  const { signal } = options;
+  try {
+    if (!signal?.aborted) await raceSignal(schedule.run(), signal);
+  } catch (error) {
+    if (!signal?.aborted) throw error;
+  }
+}
+
+class Schedule {
+  readonly #parts: Parts;
+  readonly #ticks: TickLog;
+  readonly #next: NextTick;
+  readonly #build: Build;
+  readonly #appendsAll: boolean;
+  readonly #signal: AbortSignal | undefined;
+  readonly #warn: (text: string) => void;
+  /** Without a retained tick, the next is the first after this time: the start, or the newest known tick. */
+  #fallback = Date.now();
+  #hasKnownTick = false;
+  #failures = 0;
+  #hasWarned = false;
+
+  constructor(parts: Parts, name: string, options: ScheduleOptions, build: Build) {
+    const { everyMs, next, missed = 'latest', signal, onWarning, ...others } = options;
+    const [unknown] = Object.keys(others);
+    if (unknown !== undefined)
+      throw new TypeError(
+        `schedule() has no option '${unknown}'; its options are everyMs, missed, next, onWarning, signal`,
+      );
+    this.#ticks = new TickLog(parts.log, name, signal);
+    this.#next = buildNextTick(everyMs, next);
+    if (missed !== 'latest' && missed !== 'all')
+      throw new TypeError(`missed must be 'latest' or 'all'; got '${missed}'`);
+    requireSignal(signal);
+    if (onWarning !== undefined) requireFunction(onWarning, 'onWarning');
+    requireFunction(build, 'build, the last argument of schedule(),');
+    this.#parts = parts;
+    this.#build = build;
+    this.#appendsAll = missed === 'all';
+    this.#signal = signal;
+    this.#warn = onWarning ?? ((text) => emitWarning(`schedule ${name}: ${text}`));
+  }
+
+  async run(): Promise<void> {
+    for (let previous: number | null = null; ; ) {
+      const state = await this.#ticks.read().catch((error) => this.#backOff(error));
+      if (state === undefined) continue;
+      // A copy that keeps losing to another is not failing.
+      if (state.time !== previous) this.#resetFailures();
+      previous = state.time;
+      if (state.time !== null) this.#noteTick(state.time);
+      const at = this.#next(state.time ?? this.#chooseStart());
+      if (at === null) return;
+      if (at > Date.now()) await this.#wait(at);
+      else if (this.#appendsAll) await this.#append(at, state);
+      else
+        await this.#append(await findLatestTick(this.#next, at, Date.now(), this.#signal), state);
+    }
+  }
+
+  #noteTick(time: number): void {
+    this.#fallback = Math.max(this.#fallback, time);
+    this.#hasKnownTick = true;
+  }
+
+  /** Once ticks have been trimmed, a missed one may have been appended by another copy, and trimmed too. */
+  #chooseStart(): number {
+    const now = Date.now();
+    const due = this.#hasKnownTick ? this.#next(this.#fallback) : null;
+    if (due === null || due > now) return this.#fallback;
+    const following = this.#next(due) ?? Number.POSITIVE_INFINITY;
+    if (now - due > LATE_MS_MAX || following <= now) this.#fallback = now;
+    return this.#fallback;
+  }
+
+  async #wait(at: number): Promise<void> {
+    this.#resetFailures();
+    for (let checks = 0; checks < CHECKS_MAX && Date.now() < at; checks += 1)
+      await sleep(Math.min(at - Date.now(), CLOCK_CHECK_MS), this.#signal);
+  }
+
+  async #append(at: number, state: TickState): Promise<void> {
+    const { tracing } = this.#parts;
+    const encode = () => this.#encode(at);
+    // Each tick begins a trace, instead of joining the one in which its schedule was started.
+    const { message, tags } = await (tracing === undefined ? encode() : tracing.runInRoot(encode));
+    try {
+      await this.#ticks.append(message, tags, state);
+      this.#noteTick(at);
+      this.#resetFailures();
+    } catch (error) {
+      // The winner's tick may be trimmed before the next pass reads it.
+      if (error instanceof ConflictError && error.reason === 'match') this.#noteTick(at);
+      await this.#backOff(error);
+    }
+  }
+
+  async #encode(at: number): Promise<Pick<EncodedEvent, 'message' | 'tags'>> {
+    const { codec, tracing } = this.#parts;
+    const event = await this.#build(new Date(at));
+    if (Array.isArray(event)) throw new TypeError('build must return one event, not an array');
+    const encoded = await codec.encode(event);
+    const { message, tags } = toTracedDecision(encoded, tracing) as EncodedEvent;
+    return { message, tags: this.#ticks.addTags(tags, at) };
+  }
+
+  /** @throws the error of a request, unless another pass may succeed */
+  async #backOff(error: unknown): Promise<undefined> {
+    const isConflict = [ConflictError, TrimmedError, LogResetError].some(
+      (type) => error instanceof type,
+    );
+    if (this.#signal?.aborted || !(isConflict || isTemporary(error))) throw error;
+    this.#failures += 1;
+    if (!this.#hasWarned && (!isConflict || this.#failures >= CONFLICTS_MAX)) {
+      this.#hasWarned = true;
+      this.#warn(
+        `no tick can be appended now, so the schedule retries: ${(error as Error).message}`,
+      );
+    }
+    const limitMs = Math.min(BACKOFF_BASE_MS * 2 ** this.#failures, BACKOFF_MS_MAX);
+    await sleep(limitMs * (0.5 + Math.random() / 2), this.#signal);
+    return undefined;
+  }
+
+  #resetFailures(): void {
+    this.#failures = 0;
+    this.#hasWarned = false;
+  }
+}
+
+/** Includes a full log, which has room again after a trim. */
+function isTemporary(error: unknown): boolean {
+  if (!(error instanceof ProblemError)) return error instanceof NoAnswerError;
+  return error.status >= 500 || RETRIED_STATUSES.includes(error.status);
+}

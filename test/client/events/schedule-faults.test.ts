@@ -1,0 +1,162 @@
+/** `events.schedule` through outages, trims, restores and rejections. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { NoAnswerError, ProblemError } from '../../../src/client.ts';
+import { EventLog } from '../../../src/events.ts';
+import { newDiskCluster, startMaster } from '../../support/nodes/local.ts';
+import { waitFor } from '../../support/wait.ts';
+import { clientOf } from '../support.ts';
+import {
+  appendTick,
+  buildTick,
+  HOURLY,
+  listTicks,
+  replaceMethods,
+  setUpClock,
+  startSchedule,
+  stopClock,
+  TICKS,
+  timeAt,
+  waitForTick,
+} from './schedule-support.ts';
+
+it('warns once during an outage, and then appends only the latest tick', async (t) => {
+  const setClock = stopClock(t, timeAt('00:30'));
+  const cluster = newDiskCluster(t);
+  const log = clientOf([await cluster.startRecovered()], { signal: t.signal });
+  await appendTick(log, timeAt('00:00'));
+  const warnings: string[] = [];
+  const impatient = replaceMethods(log, {
+    readAll: (options) => log.readAll({ ...options, waitMs: 0 }),
+  });
+  const onWarning = (text: string) => warnings.push(text);
+  const schedule = startSchedule(t, impatient, { ...HOURLY, onWarning });
+  await cluster.node('master').kill();
+  for (const time of ['01:00', '02:00', '03:00']) {
+    setClock(timeAt(time));
+    await schedule.settle();
+  }
+  await cluster.startRecovered();
+  assert.deepEqual(await waitForTick(log, timeAt('03:00')), [timeAt('00:00'), timeAt('03:00')]);
+  assert.equal(warnings.length, 1);
+  assert.match(warnings[0] as string, /the schedule retries: .*127\.0\.0\.1/);
+});
+
+it('warns about a full log, and appends the tick after a trim', async (t) => {
+  const setClock = stopClock(t, timeAt('00:30'));
+  const log = clientOf([await startMaster(t, [], { MAX_LOG_BYTES: 2000 })], { signal: t.signal });
+  await assert.rejects(async () => {
+    for (;;) await log.append('x'.repeat(50));
+  }, /log-full/);
+  const warnings: string[] = [];
+  startSchedule(t, log, { ...HOURLY, onWarning: (text) => warnings.push(text) });
+  setClock(timeAt('01:00'));
+  assert.match(await waitFor('a warning', () => warnings[0]), /507 log-full/);
+  await log.trim(log.lastWritten);
+  assert.deepEqual(await waitForTick(log, timeAt('01:00')), [timeAt('01:00')]);
+});
+
+it('rejects with 401 without a token', async (t) => {
+  const log = clientOf([await startMaster(t, [], { API_TOKEN: 'a-token-of-16-bytes' })]);
+  await assert.rejects(new EventLog(log, TICKS).schedule('s', HOURLY, buildTick), { status: 401 });
+});
+
+it('retries an append after a temporary error, and rejects with a permanent one', async (t) => {
+  const { log } = await setUpClock(t, timeAt('01:00'));
+  await appendTick(log, timeAt('00:00'));
+  const problems = [408, 409, 421, 429, 502, 403].map((status) => new ProblemError(status, '', ''));
+  const errors = [new NoAnswerError(), ...problems];
+  const failing = replaceMethods(log, { append: () => Promise.reject(errors.shift()) });
+  const options = { ...HOURLY, onWarning() {} };
+  await assert.rejects(new EventLog(failing, TICKS).schedule('s', options, buildTick), {
+    status: 403,
+  });
+});
+
+it('appends a first tick to a trimmed log', async (t) => {
+  const { log, setClock } = await setUpClock(t);
+  await log.append(['a', 'b', 'c']);
+  await log.trim(3);
+  startSchedule(t, log, HOURLY);
+  setClock(timeAt('01:00'));
+  assert.deepEqual(await waitForTick(log, timeAt('01:00')), [timeAt('01:00')]);
+});
+
+it('continues on time, and repeats no tick, when each tick is trimmed', async (t) => {
+  const { log, setClock } = await setUpClock(t);
+  const schedule = startSchedule(t, log, { ...HOURLY, missed: 'all' });
+  for (const at of [timeAt('01:00'), timeAt('02:00')]) {
+    setClock(at);
+    assert.deepEqual(await waitForTick(log, at), [at]);
+    await log.trim((await log.append('other')).seq);
+    await schedule.settle();
+    assert.deepEqual(await listTicks(log), []);
+  }
+});
+
+it('appends the tick whose predecessor is trimmed just before the append', async (t) => {
+  const { log, setClock } = await setUpClock(t);
+  await appendTick(log, timeAt('00:00'));
+  await log.append(['a', 'b']);
+  const trimming = replaceMethods(log, {
+    append: (messages, options) => log.trim(3).then(() => log.append(messages, options)),
+  });
+  startSchedule(t, trimming, HOURLY);
+  setClock(timeAt('01:00'));
+  assert.deepEqual(await waitForTick(log, timeAt('01:00')), [timeAt('01:00')]);
+});
+
+for (const [late, everyMs, wakesAt, expected] of [
+  ['above a minute', 3_600_000, timeAt('01:02'), timeAt('02:00')],
+  ['a whole interval', 20_000, '2020-01-01T00:00:50.000Z', timeAt('00:01')],
+] as const) {
+  it(`begins after now if its ticks were trimmed and it is late by ${late}`, async (t) => {
+    const { log, setClock } = await setUpClock(t, timeAt('00:00'));
+    await appendTick(log, timeAt('00:00'));
+    const schedule = startSchedule(t, log, { everyMs, missed: 'all' });
+    await schedule.settle();
+    await log.trim((await log.append('other')).seq);
+    await schedule.settle();
+    setClock(wakesAt);
+    await schedule.settle();
+    setClock(expected);
+    assert.deepEqual(await waitForTick(log, expected), [expected]);
+  });
+}
+
+it('appends the ticks again that a shorter restored log lacks', async (t) => {
+  const { log: original } = await setUpClock(t, timeAt('02:30'));
+  const restored = clientOf([await startMaster(t, [])], { signal: t.signal });
+  for (const time of ['00:00', '01:00', '02:00']) await appendTick(original, timeAt(time));
+  await appendTick(restored, timeAt('00:00'));
+  let log = original;
+  const moving = replaceMethods(log, {
+    append: (messages, options) => log.append(messages, options),
+    readAll: (options) => log.readAll(options),
+    tail: (options) => log.tail(options),
+  });
+  await startSchedule(t, moving, { ...HOURLY, missed: 'all' }).settle();
+  log = restored;
+  assert.deepEqual(await waitForTick(log, timeAt('02:00')), await listTicks(original));
+});
+
+it('does not repeat a tick that a restored log has before the seq that was read', async (t) => {
+  const { log: original } = await setUpClock(t, timeAt('01:00'));
+  const restored = clientOf([await startMaster(t, [])], { signal: t.signal });
+  await original.append(['a', 'b']);
+  await appendTick(original, timeAt('00:00'));
+  await appendTick(restored, timeAt('01:00'));
+  await restored.append(['a', 'b', 'c']);
+  let log = original;
+  const moving = replaceMethods(log, {
+    append(messages, options) {
+      log = restored;
+      return log.append(messages, options);
+    },
+    readAll: (options) => log.readAll(options),
+    tail: (options) => log.tail(options),
+  });
+  await startSchedule(t, moving, HOURLY).settle();
+  assert.equal(log, restored);
+  assert.deepEqual(await listTicks(restored), [timeAt('01:00')]);
+});
