@@ -70,10 +70,8 @@ describe('docs/build/jobs.md', { concurrency: true }, () => {
     const { messages } = await log.read({ tags: ['billing-due'] });
     assert.equal(new Set(messages).size, messages.length);
     const at = new Date(billed[0] as string);
-    assert.equal(
-      at.toLocaleTimeString('en-GB', { timeZone: 'Europe/Kyiv', minute: 'numeric' }),
-      '0',
-    );
+    // The change to summer time skips 03:00.
+    assert.match(at.toLocaleTimeString('en-GB', { timeZone: 'Europe/Kyiv' }), /^0[34]:00:00$/);
     assert(Date.now() - at.getTime() < 2 * 86_400_000, billed[0]);
   });
 
