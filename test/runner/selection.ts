@@ -36,6 +36,7 @@ const SLOW = [
   'test/docs/commands.test.ts',
   'test/docs/damage-runbook.test.ts',
   'test/docs/guide-procedures.test.ts',
+  'test/docs/jobs.test.ts',
   'test/docs/remove-a-secret.test.ts',
   'test/docs/three-machines.test.ts',
   'test/fuzz/fuzz.test.ts',
