@@ -306,7 +306,146 @@ tests:
               description: "No entry is lost, but the disk of s:8081 may be failing."
               runbook: docs/operate/runbooks.md#segment-repaired
       - { alertname: ReplicatedLogSegmentRepaired, eval_time: 45m, exp_alerts: [] }
+  - name: ReplicatedLogConsumerNoWorkers
+    interval: 1m
+    input_series:
+      # The workers crash at minute 0, and their deliveries time out at minute 3. They return at minute 10.
+      - { series: 'replicated_log_consumer_ready_lag_seconds{instance="a:8080",consumer="mailer"}', values: "0+60x9 600x5" }
+      - { series: 'replicated_log_consumer_last_pull_age_seconds{instance="a:8080",consumer="mailer"}', values: "0+60x9 0x5" }
+      - { series: 'replicated_log_consumer_in_flight_messages{instance="a:8080",consumer="mailer"}', values: "4x2 0x6 4x5" }
+    alert_rule_test:
+      - { alertname: ReplicatedLogConsumerNoWorkers, eval_time: 5m, exp_alerts: [] }
+      - alertname: ReplicatedLogConsumerNoWorkers
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "consumer": "mailer"}
+            exp_annotations:
+              summary: "Consumer mailer has no workers"
+              description: "A message of mailer has been ready for 6m 0s, and no worker is pulling."
+              runbook: docs/operate/runbooks.md#consumer-without-workers
+      - { alertname: ReplicatedLogConsumerNoWorkers, eval_time: 10m, exp_alerts: [] }
+  - name: a consumer without workers stays reported across a failover
+    interval: 1m
+    input_series:
+      - { series: 'replicated_log_consumer_ready_lag_seconds{instance="a:8080",consumer="mailer"}', values: "0+60x9 stale" }
+      - { series: 'replicated_log_consumer_last_pull_age_seconds{instance="a:8080",consumer="mailer"}', values: "0+60x9 stale" }
+      - { series: 'replicated_log_consumer_ready_lag_seconds{instance="b:8080",consumer="mailer"}', values: "_x10 600+60x10" }
+      - { series: 'replicated_log_consumer_last_pull_age_seconds{instance="b:8080",consumer="mailer"}', values: "_x10 5+60x10" }
+    alert_rule_test:
+      - alertname: ReplicatedLogConsumerNoWorkers
+        eval_time: 11m50s
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "consumer": "mailer"}
+            exp_annotations:
+              summary: "Consumer mailer has no workers"
+              description: "A message of mailer has been ready for 11m 0s, and no worker is pulling."
+              runbook: docs/operate/runbooks.md#consumer-without-workers
+      - alertname: ReplicatedLogConsumerNoWorkers
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "consumer": "mailer"}
+            exp_annotations:
+              summary: "Consumer mailer has no workers"
+              description: "A message of mailer has been ready for 15m 0s, and no worker is pulling."
+              runbook: docs/operate/runbooks.md#consumer-without-workers
+  - name: busy, paused, idle and rate-limited consumers do not lack workers
+    interval: 1m
+    input_series:
+      # Every worker is in a long handler.
+      - { series: 'replicated_log_consumer_ready_lag_seconds{instance="a:8080",consumer="busy"}', values: "0+60x20" }
+      - { series: 'replicated_log_consumer_last_pull_age_seconds{instance="a:8080",consumer="busy"}', values: "0+60x20" }
+      - { series: 'replicated_log_consumer_in_flight_messages{instance="a:8080",consumer="busy"}', values: "4x20" }
+      - { series: 'replicated_log_consumer_ready_lag_seconds{instance="a:8080",consumer="paused"}', values: "0x20" }
+      - { series: 'replicated_log_consumer_last_pull_age_seconds{instance="a:8080",consumer="paused"}', values: "0+60x20" }
+      - { series: 'replicated_log_consumer_in_flight_messages{instance="a:8080",consumer="paused"}', values: "0x20" }
+      - { series: 'replicated_log_consumer_paused{instance="a:8080",consumer="paused"}', values: "1x20" }
+      - { series: 'replicated_log_consumer_ready_lag_seconds{instance="a:8080",consumer="idle"}', values: "0x20" }
+      - { series: 'replicated_log_consumer_last_pull_age_seconds{instance="a:8080",consumer="idle"}', values: "0+60x20" }
+      - { series: 'replicated_log_consumer_in_flight_messages{instance="a:8080",consumer="idle"}', values: "0x20" }
+      # A long poll waits for `maxPerMinute`.
+      - { series: 'replicated_log_consumer_ready_lag_seconds{instance="a:8080",consumer="limited"}', values: "0+60x20" }
+      - { series: 'replicated_log_consumer_last_pull_age_seconds{instance="a:8080",consumer="limited"}', values: "0x20" }
+      - { series: 'replicated_log_consumer_in_flight_messages{instance="a:8080",consumer="limited"}', values: "0x20" }
+      # The same, but a deploy stops its workers for three minutes.
+      - { series: 'replicated_log_consumer_ready_lag_seconds{instance="a:8080",consumer="deployed"}', values: "0+60x20" }
+      - { series: 'replicated_log_consumer_last_pull_age_seconds{instance="a:8080",consumer="deployed"}', values: "0x13 30+60x2 0x3" }
+      - { series: 'replicated_log_consumer_in_flight_messages{instance="a:8080",consumer="deployed"}', values: "0x20" }
+    alert_rule_test:
+      - { alertname: ReplicatedLogConsumerNoWorkers, eval_time: 18m30s, exp_alerts: [] }
   - name: ReplicatedLogConsumerLagging
+    interval: 1m
+    input_series:
+      # The workers are too slow until minute 15.
+      - { series: 'replicated_log_consumer_ready_lag_seconds{instance="a:8080",consumer="mailer"}', values: "0+60x14 2x5" }
+      - { series: 'replicated_log_consumer_lag_seconds{instance="a:8080",consumer="mailer"}', values: "0+60x20" }
+      - { series: 'replicated_log_consumer_backlog_messages{instance="a:8080",consumer="mailer"}', values: "50x20" }
+      - { series: 'replicated_log_consumer_in_flight_messages{instance="a:8080",consumer="mailer"}', values: "4x20" }
+      # One customer's endpoint is down, and blocks that customer's key.
+      - { series: 'replicated_log_consumer_ready_lag_seconds{instance="a:8080",consumer="hooks"}', values: "0x20" }
+      - { series: 'replicated_log_consumer_lag_seconds{instance="a:8080",consumer="hooks"}', values: "3600+60x20" }
+      - { series: 'replicated_log_consumer_backlog_messages{instance="a:8080",consumer="hooks"}', values: "50x20" }
+      - { series: 'replicated_log_consumer_in_flight_messages{instance="a:8080",consumer="hooks"}', values: "1x20" }
+    alert_rule_test:
+      - { alertname: ReplicatedLogConsumerLagging, eval_time: 10m, exp_alerts: [] }
+      - alertname: ReplicatedLogConsumerLagging
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "consumer": "mailer"}
+            exp_annotations:
+              summary: "Consumer mailer is lagging"
+              description: "A message of mailer has been waiting for 11m 0s."
+              runbook: docs/operate/runbooks.md#consumer-lagging
+      - { alertname: ReplicatedLogConsumerLagging, eval_time: 15m, exp_alerts: [] }
+  - name: the lag alert follows a failover from an older master to a newer one, and back
+    interval: 1m
+    input_series:
+      - { series: 'replicated_log_consumer_lag_seconds{instance="a:8080",consumer="slow"}', values: "600x9 stale _x9 600x9" }
+      - { series: 'replicated_log_consumer_backlog_messages{instance="a:8080",consumer="slow"}', values: "50x9 stale _x9 50x9" }
+      - { series: 'replicated_log_consumer_in_flight_messages{instance="a:8080",consumer="slow"}', values: "4x9 stale _x9 4x9" }
+      - { series: 'replicated_log_consumer_ready_lag_seconds{instance="b:8080",consumer="slow"}', values: "_x10 540x9 stale" }
+      - { series: 'replicated_log_consumer_lag_seconds{instance="b:8080",consumer="slow"}', values: "_x10 600x9 stale" }
+      - { series: 'replicated_log_consumer_backlog_messages{instance="b:8080",consumer="slow"}', values: "_x10 50x9 stale" }
+      - { series: 'replicated_log_consumer_in_flight_messages{instance="b:8080",consumer="slow"}', values: "_x10 4x9 stale" }
+      # Only the newer master can distinguish a failing customer.
+      - { series: 'replicated_log_consumer_lag_seconds{instance="a:8080",consumer="hooks"}', values: "600x9 stale _x9 600x9" }
+      - { series: 'replicated_log_consumer_backlog_messages{instance="a:8080",consumer="hooks"}', values: "50x9 stale _x9 50x9" }
+      - { series: 'replicated_log_consumer_in_flight_messages{instance="a:8080",consumer="hooks"}', values: "1x9 stale _x9 1x9" }
+      - { series: 'replicated_log_consumer_ready_lag_seconds{instance="b:8080",consumer="hooks"}', values: "_x10 0x9 stale" }
+      - { series: 'replicated_log_consumer_lag_seconds{instance="b:8080",consumer="hooks"}', values: "_x10 600x9 stale" }
+      - { series: 'replicated_log_consumer_backlog_messages{instance="b:8080",consumer="hooks"}', values: "_x10 50x9 stale" }
+      - { series: 'replicated_log_consumer_in_flight_messages{instance="b:8080",consumer="hooks"}', values: "_x10 1x9 stale" }
+    alert_rule_test:
+      - alertname: ReplicatedLogConsumerLagging
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "consumer": "slow"}
+            exp_annotations:
+              summary: "Consumer slow is lagging"
+              description: "A message of slow has been waiting for 10m 0s."
+              runbook: docs/operate/runbooks.md#consumer-lagging
+          - exp_labels: {"severity": "warning", "consumer": "hooks"}
+            exp_annotations:
+              summary: "Consumer hooks is lagging"
+              description: "A message of hooks has been waiting for 10m 0s."
+              runbook: docs/operate/runbooks.md#consumer-lagging
+      - alertname: ReplicatedLogConsumerLagging
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "consumer": "slow"}
+            exp_annotations:
+              summary: "Consumer slow is lagging"
+              description: "A message of slow has been waiting for 9m 0s."
+              runbook: docs/operate/runbooks.md#consumer-lagging
+      - alertname: ReplicatedLogConsumerLagging
+        eval_time: 21m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "consumer": "slow"}
+            exp_annotations:
+              summary: "Consumer slow is lagging"
+              description: "A message of slow has been waiting for 10m 0s."
+              runbook: docs/operate/runbooks.md#consumer-lagging
+  # The next three tests have older masters, which export no ready lag.
+  - name: the lag alert stays active across a failover
     interval: 10s
     input_series:
       # The master changes from a to b after three minutes.
@@ -328,7 +467,7 @@ tests:
           - exp_labels: {"severity": "warning", "consumer": "mailer"}
             exp_annotations:
               summary: "Consumer mailer is lagging"
-              description: "The oldest unfinished message of mailer has been due for 10m 0s."
+              description: "A message of mailer has been waiting for 10m 0s."
               runbook: docs/operate/runbooks.md#consumer-lagging
       - { alertname: ReplicatedLogConsumerLagging, eval_time: 10m, exp_alerts: [] }
   - name: messages that are not due raise no alert, and hide no lag
@@ -374,17 +513,17 @@ tests:
           - exp_labels: {"severity": "warning", "consumer": "overdue"}
             exp_annotations:
               summary: "Consumer overdue is lagging"
-              description: "The oldest unfinished message of overdue has been due for 10m 0s."
+              description: "A message of overdue has been waiting for 10m 0s."
               runbook: docs/operate/runbooks.md#consumer-lagging
           - exp_labels: {"severity": "warning", "consumer": "mixed"}
             exp_annotations:
               summary: "Consumer mixed is lagging"
-              description: "The oldest unfinished message of mixed has been due for 10m 0s."
+              description: "A message of mixed has been waiting for 10m 0s."
               runbook: docs/operate/runbooks.md#consumer-lagging
           - exp_labels: {"severity": "warning", "consumer": "older"}
             exp_annotations:
               summary: "Consumer older is lagging"
-              description: "The oldest unfinished message of older has been due for 10m 0s."
+              description: "A message of older has been waiting for 10m 0s."
               runbook: docs/operate/runbooks.md#consumer-lagging
   - name: a paused consumer is lagging only five minutes after its resume
     interval: 1m
@@ -404,7 +543,7 @@ tests:
           - exp_labels: {"severity": "warning", "consumer": "mailer"}
             exp_annotations:
               summary: "Consumer mailer is lagging"
-              description: "The oldest unfinished message of mailer has been due for 10m 0s."
+              description: "A message of mailer has been waiting for 10m 0s."
               runbook: docs/operate/runbooks.md#consumer-lagging
   - name: ReplicatedLogConsumerPaused
     interval: 1m

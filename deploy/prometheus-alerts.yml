@@ -171,23 +171,41 @@ groups:
           description: "No entry is lost, but the disk of {{ $labels.instance }} may be failing."
           runbook: docs/operate/runbooks.md#segment-repaired
       # Only the master exports the metrics of consumers. Dropping `instance` keeps an alert active across a failover.
-      - alert: ReplicatedLogConsumerLagging
-        # A dead letter counts as lag too. It is left to its own alert if the rest of the backlog is empty or not due yet.
-        # Older nodes export neither `delayed` nor `paused`, so both appear only after `unless`.
+      - alert: ReplicatedLogConsumerNoWorkers
+        # Workers that are all busy do not pull either, but have messages in flight. The ready lag is 0 during a pause.
+        # The range bridges a failover, after which the age starts again. A waiting long poll ends the alert at once.
         expr: |
-          max by (job, consumer) (replicated_log_consumer_lag_seconds) > 300
-          and max by (job, consumer) (replicated_log_consumer_backlog_messages + replicated_log_consumer_in_flight_messages) > 0
-          unless on (job, consumer) (
-            replicated_log_consumer_dead_letters > 0
-            and replicated_log_consumer_backlog_messages + replicated_log_consumer_in_flight_messages
-              <= replicated_log_consumer_delayed_messages
+          max by (job, consumer) (replicated_log_consumer_ready_lag_seconds) > 0
+          and max by (job, consumer) (max_over_time(replicated_log_consumer_last_pull_age_seconds[3m])) > 60
+          unless on (job, consumer) replicated_log_consumer_in_flight_messages > 0
+          unless on (job, consumer) replicated_log_consumer_last_pull_age_seconds == 0
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: "Consumer {{ $labels.consumer }} has no workers"
+          description: "A message of {{ $labels.consumer }} has been ready for {{ $value | humanizeDuration }}, and no worker is pulling."
+          runbook: docs/operate/runbooks.md#consumer-without-workers
+      - alert: ReplicatedLogConsumerLagging
+        # The part after `or` is for older masters, which export no ready lag. Their lag includes dead letters, which are
+        # left to their own alert if the rest of the backlog is empty or not due yet. The oldest masters export neither
+        # `delayed` nor `paused`, so both appear only after `unless`.
+        expr: |
+          max by (job, consumer) (replicated_log_consumer_ready_lag_seconds) > 300
+          or (
+            max by (job, consumer) (replicated_log_consumer_lag_seconds unless replicated_log_consumer_ready_lag_seconds) > 300
+            and max by (job, consumer) (replicated_log_consumer_backlog_messages + replicated_log_consumer_in_flight_messages) > 0
+            unless on (job, consumer) (
+              replicated_log_consumer_dead_letters > 0
+              and replicated_log_consumer_backlog_messages + replicated_log_consumer_in_flight_messages
+                <= replicated_log_consumer_delayed_messages
+            )
+            unless on (job, consumer) replicated_log_consumer_paused == 1
           )
-          unless on (job, consumer) replicated_log_consumer_paused == 1
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "Consumer {{ $labels.consumer }} is lagging"
-          description: "The oldest unfinished message of {{ $labels.consumer }} has been due for {{ $value | humanizeDuration }}."
+          description: "A message of {{ $labels.consumer }} has been waiting for {{ $value | humanizeDuration }}."
           runbook: docs/operate/runbooks.md#consumer-lagging
       - alert: ReplicatedLogConsumerPaused
         # The range bridges a restart of the master, which would otherwise restart the hour. A resume ends the alert at once.
