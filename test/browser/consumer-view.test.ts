@@ -203,15 +203,15 @@ describe("a consumer's view", { skip, concurrency: 2 }, () => {
     },
   );
 
-  browserTest('shows the worst fact in the list, and no pause on an older node', async (t) => {
+  browserTest('shows the badges of an older node in the list, and no pause', async (t) => {
     const { page, status } = await openMailer(t, 1);
-    const idle = { ...(await status()), inFlight: 0, lagMs: 0 };
+    const { readyLagMs, lastPullAgoMs, retrying, rateLimited, ...older } = await status();
+    const idle = { ...older, inFlight: 0, lagMs: 0 };
     const late = { backlog: 9, lagMs: 47 * 60_000 };
     const facts = {
       'stopped, bad': { dead: 10_000, stopped: 'the consumer has 10000 dead letters' },
       '1 dead letter, bad': { dead: 1, lagMs: late.lagMs },
-      '2 dead letters, bad': { ...late, dead: 2, paused: true },
-      'paused, warn': { ...late, paused: true },
+      '2 dead letters, bad; paused, warn': { dead: 2, paused: true },
       'behind, warn': { ...late, inFlight: 1 },
       'processing, busy': { inFlight: 1, lagMs: 20 },
       'waiting, busy': { backlog: 9, delayed: 9 },
@@ -222,8 +222,8 @@ describe("a consumer's view", { skip, concurrency: 2 }, () => {
     await page.route('**/consumers', (route) => route.fulfill({ headers, json: { consumers } }));
     await page.until('[data-consumer="c0"]', /Stopped at 10,000 dead letters.*or discarded/);
     await page.until('[data-consumer="c1"]', '47 min');
-    const badges = `[...document.querySelectorAll('#consumer-list .consumer-state')]
-      .map(({ textContent, dataset }) => textContent + ', ' + dataset.tone)`;
+    const badges = `[...document.querySelectorAll('#consumer-list .consumer-badges')].map(({ children }) =>
+      [...children].map(({ textContent, dataset }) => textContent + ', ' + dataset.tone).join('; '))`;
     assert.deepEqual(await page.evaluate(badges), Object.keys(facts));
     await page.until('#consumer-obstacle', 'older version without pause and reset');
     assert.equal(await page.isDisabled('#consumer-pause'), true);

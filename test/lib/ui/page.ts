@@ -24,6 +24,7 @@ interface Modules {
   'data/tag-filter.js': typeof import('../../../src/lib/ui/data/tag-filter.js');
   'data/typed-time.js': typeof import('../../../src/lib/ui/data/typed-time.js');
   'views/format.js': typeof import('../../../src/lib/ui/views/format.js');
+  'views/consumers/consumer-status.js': typeof import('../../../src/lib/ui/views/consumers/consumer-status.js');
   'views/curl.js': typeof import('../../../src/lib/ui/views/curl.js');
   'views/cluster/history.js': typeof import('../../../src/lib/ui/views/cluster/history.js');
   'data/setup.js': typeof import('../../../src/lib/ui/data/setup.js');

@@ -82,6 +82,15 @@ export interface ConsumerStatus {
   /** The part of the backlog that is not due yet. */
   delayed?: number;
   acked?: number;
+  /** 0 is no limit. */
+  maxPerMinute?: number;
+  maxPerKeyPerMinute?: number;
+  /** Only a master sends this field and the following ones. It includes a wait for `maxPerMinute`. */
+  readyLagMs?: number;
+  lastPullAgoMs?: number;
+  retrying?: number;
+  /** Whether a message waits for one of the two limits. */
+  rateLimited?: boolean;
 }
 
 /** The body of `GET /consumers/{name}/reset-preview`, or of `replay-preview`, which has no `dropped`. */

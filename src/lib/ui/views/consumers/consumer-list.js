@@ -15,11 +15,12 @@ import { openPanel } from '../panel.js';
 import { onFragment, parseConsumerName } from '../url-fragment.js';
 import { showConsumerAlert } from './consumer-alert.js';
 import {
+  createBadges,
+  describeRates,
   describeSelection,
   describeWarnings,
   formatCount,
   formatLag,
-  listBadges,
 } from './consumer-status.js';
 import { PendingList } from './pending-list.js';
 
@@ -31,8 +32,9 @@ let consumerItems = new Map();
 /** One consumer in the list. It is updated in place, so that its controls keep the focus. */
 class ConsumerItem {
   #link;
-  #state = element('span', 'consumer-state');
+  #badges = element('p', 'consumer-badges');
   #selection = element('p', 'note');
+  #rates = element('p', 'note');
   #delayed = element('p', 'note');
   #warning = element('p', { class: 'note', 'data-kind': 'bad' });
   #backlog = element('dd', '');
@@ -53,19 +55,24 @@ class ConsumerItem {
       Lag: this.#lag,
       Dead: element('dd', '', this.#dead),
     }).map(([label, value]) => element('div', '', element('dt', 'muted', label), value));
-    const parts = [this.#selection, element('dl', '', ...figures), this.#delayed, this.#warning];
-    const heading = element('div', 'consumer-head', element('h3', '', this.#link), this.#state);
+    const parts = [
+      this.#selection,
+      this.#rates,
+      element('dl', '', ...figures),
+      this.#delayed,
+      this.#warning,
+    ];
+    const heading = element('div', 'consumer-head', element('h3', '', this.#link), this.#badges);
     this.node = element('li', { 'data-consumer': name }, heading, ...parts);
   }
 
   /** @param {ConsumerStatus} consumer */
   update(consumer) {
     const { name, backlog, inFlight, lagMs, dead, delayed = 0 } = consumer;
-    const [{ label, tone }] = listBadges(consumer);
     this.#link.ariaCurrent = name === parseConsumerName(location.hash.slice(1)) ? 'page' : null;
-    setText(this.#state, label);
-    setData(this.#state, 'tone', tone);
+    this.#badges.replaceChildren(...createBadges(consumer));
     setText(this.#selection, describeSelection(consumer));
+    setText(this.#rates, describeRates(consumer));
     setText(this.#backlog, formatCount(backlog));
     setText(this.#inFlight, number(inFlight));
     setText(this.#lag, formatLag(lagMs));

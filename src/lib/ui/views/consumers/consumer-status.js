@@ -1,6 +1,7 @@
 /** Describes a consumer's status: its badges, figures and warnings. */
 
 /** @import { ConsumerStatus } from '../../data/responses.d.ts' */
+import { element } from '../dom.js';
 import { counted, duration, number, shortened } from '../format.js';
 
 /** Nodes count a backlog, and the messages of a reset, up to this number. */
@@ -9,21 +10,50 @@ const COUNT_MAX = 100_000;
 const DEAD_MAX = 10_000;
 /** A consumer with this lag is behind. Less is normal while workers keep up. */
 const BEHIND_MS = 10_000;
+/** A worker pulls again within this time, also after a failover. */
+const NO_PULL_MS = 10_000;
 
 /** @typedef {{label: string, tone: 'bad' | 'warn' | 'busy' | 'good'}} Badge */
 
+/**
+ * Whether messages are ready, and no worker pulls. Workers that are all busy do not pull either.
+ * @param {ConsumerStatus} consumer
+ */
+export function lacksWorkers({ readyLagMs = 0, lastPullAgoMs = 0, inFlight }) {
+  return readyLagMs > 0 && lastPullAgoMs >= NO_PULL_MS && inFlight === 0;
+}
+
+/** Whether the workers are too slow. @param {ConsumerStatus} consumer */
+function isBehind({ readyLagMs, lagMs, backlog, inFlight, rateLimited, maxPerMinute }) {
+  // The lag may be the age of a dead letter, with nothing else left to do.
+  if (readyLagMs === undefined) return lagMs >= BEHIND_MS && backlog + inFlight > 0;
+  // The ready lag includes a wait for `maxPerMinute`, which more workers would not shorten.
+  return readyLagMs >= BEHIND_MS && !(rateLimited && maxPerMinute);
+}
+
 /** The badges that apply, worst first. There is at least one. @param {ConsumerStatus} consumer @returns {Badge[]} */
-export function listBadges({ stopped, dead, paused, lagMs, inFlight, backlog }) {
+export function listBadges(consumer) {
+  const { stopped, dead, paused, retrying = 0, rateLimited, inFlight, backlog } = consumer;
+  const hasNoWorkers = lacksWorkers(consumer);
   /** @type {Badge[]} */
   const badges = [];
   if (stopped !== undefined) badges.push({ label: 'stopped', tone: 'bad' });
+  if (hasNoWorkers) badges.push({ label: 'no workers', tone: 'bad' });
   if (dead > 0) badges.push({ label: counted(dead, 'dead letter'), tone: 'bad' });
   if (paused) badges.push({ label: 'paused', tone: 'warn' });
-  // The lag may be the age of a dead letter, with nothing else left to do.
-  if (lagMs >= BEHIND_MS && backlog + inFlight > 0) badges.push({ label: 'behind', tone: 'warn' });
+  if (!hasNoWorkers && isBehind(consumer)) badges.push({ label: 'behind', tone: 'warn' });
+  if (retrying > 0) badges.push({ label: `${number(retrying)} failing`, tone: 'warn' });
+  if (rateLimited && !hasNoWorkers && !paused) badges.push({ label: 'rate limited', tone: 'busy' });
   if (badges.length > 0) return badges;
   if (inFlight > 0) return [{ label: 'processing', tone: 'busy' }];
   return [backlog > 0 ? { label: 'waiting', tone: 'busy' } : { label: 'idle', tone: 'good' }];
+}
+
+/** @param {ConsumerStatus} consumer */
+export function createBadges(consumer) {
+  return listBadges(consumer).map(({ label, tone }) =>
+    element('span', { class: 'consumer-state', 'data-tone': tone }, label),
+  );
 }
 
 /** `12`, or `100,000+` where a node stops counting. @param {number} count */
@@ -42,6 +72,15 @@ export function describeSelection({ tags, orderBy }, lengthMax = 120) {
   const filter = alternatives.map((all) => all.join(' and ')).join(', or ');
   const order = orderBy === null ? '' : `, ordered by "${orderBy}"`;
   return `${filter === '' ? 'All messages' : `Tagged ${shortened(filter, lengthMax)}`}${order}`;
+}
+
+/** Empty if the consumer has no rate limit. @param {ConsumerStatus} consumer */
+export function describeRates({ maxPerMinute, maxPerKeyPerMinute }) {
+  const rates = [
+    maxPerMinute && `${number(maxPerMinute)} per minute`,
+    maxPerKeyPerMinute && `${number(maxPerKeyPerMinute)} per key per minute`,
+  ].filter(Boolean);
+  return rates.length === 0 ? '' : `At most ${rates.join(', and ')}`;
 }
 
 /** Any other limit than that of dead letters is shown in the node's words. @param {string} reason @param {number} dead */

@@ -19,15 +19,15 @@ import { findObstacle, findReplayObstacle } from '../../data/rights.js';
 import { createChart } from '../chart.js';
 import { byId, element, inputById, setChildren, setData, setText } from '../dom.js';
 import { disableFor, reportOutcome, showObstacle } from '../forbidden.js';
-import { number, shortened } from '../format.js';
+import { duration, number, shortened } from '../format.js';
 import { closePanel } from '../panel.js';
 import { onFragment, parseConsumerName } from '../url-fragment.js';
 import {
+  createBadges,
   describeSelection,
   describeWarnings,
   formatCount,
   formatLag,
-  listBadges,
 } from './consumer-status.js';
 import { OutcomeNote } from './outcome-note.js';
 import { PendingList } from './pending-list.js';
@@ -37,7 +37,7 @@ import { PositionDialog } from './position-dialog.js';
 const NAME_LENGTH_MAX = 100;
 /** The number of characters shown of a filter. */
 const FILTER_LENGTH_MAX = 1000;
-/** Stands for a field that an older node does not report. */
+/** Stands for a field that an older node or a secondary does not report. */
 const UNREPORTED = '–';
 
 /** Empty while the log is shown. */
@@ -94,30 +94,46 @@ function showTerms(list, entries) {
   }
 }
 
+/** @param {number | undefined} value @param {(value: number) => string} format */
+function formatIfReported(value, format) {
+  return value === undefined ? UNREPORTED : format(value);
+}
+
 /** @param {ConsumerStatus} consumer */
-function listFigures({ backlog, delayed, inFlight, lagMs, dead, acked }) {
+function listFigures(consumer) {
+  const { backlog, delayed, retrying, inFlight, dead, acked } = consumer;
+  const { lagMs, readyLagMs, lastPullAgoMs } = consumer;
+  /** @param {number} ms */
+  const formatAge = (ms) => (ms < 1000 ? 'now' : duration(ms));
   return [
     ['Backlog', formatCount(backlog), 'waiting for delivery'],
-    ['Delayed', delayed === undefined ? UNREPORTED : formatCount(delayed), 'of these, not due yet'],
+    ['Delayed', formatIfReported(delayed, formatCount), 'of these, not due yet'],
+    ['Retrying', formatIfReported(retrying, number), 'of these, failing'],
     ['In flight', number(inFlight), 'at a worker'],
-    ['Lag', formatLag(lagMs), 'oldest unfinished'],
     ['Dead', number(dead), 'no attempts left'],
-    ['Acknowledged', acked === undefined ? UNREPORTED : number(acked), 'since creation'],
+    ['Acknowledged', formatIfReported(acked, number), 'since creation'],
+    ['Lag', formatLag(lagMs), 'oldest unfinished'],
+    ['Ready lag', formatIfReported(readyLagMs, formatLag), 'oldest deliverable'],
+    ['Last pull', formatIfReported(lastPullAgoMs, formatAge), 'by any worker'],
   ];
 }
 
 /** @param {ConsumerStatus} consumer */
 function listSettings(consumer) {
   const { delayMs, retryMs, ackTimeoutMs, maxAttempts, maxInFlight, holdRetention } = consumer;
-  /** @param {number | undefined} ms */
-  const formatWait = (ms) => (ms === undefined ? UNREPORTED : formatLag(ms).replace('.0 ', ' '));
+  /** @param {number} ms */
+  const formatWait = (ms) => formatLag(ms).replace('.0 ', ' ');
+  /** @param {number} limit */
+  const formatLimit = (limit) => (limit === 0 ? 'no limit' : number(limit));
   return [
     ['Messages', describeSelection(consumer, FILTER_LENGTH_MAX)],
-    ['Delay', formatWait(delayMs)],
-    ['First retry delay', formatWait(retryMs)],
+    ['Delay', formatIfReported(delayMs, formatWait)],
+    ['First retry delay', formatIfReported(retryMs, formatWait)],
     ['Ack timeout', formatWait(ackTimeoutMs)],
     ['Max attempts', number(maxAttempts)],
     ['Max in flight', number(maxInFlight)],
+    ['Max per minute', formatIfReported(consumer.maxPerMinute, formatLimit)],
+    ['Max per key per minute', formatIfReported(consumer.maxPerKeyPerMinute, formatLimit)],
     ['Holds retention', holdRetention ? 'yes' : 'no'],
   ];
 }
@@ -152,10 +168,7 @@ function showConsumer() {
   setText(byId('consumer-problem'), describeProblem(consumer));
   if (consumersProblem === '') consumerOutcome.clearIfOutdated(consumer?.paused);
   showConsumerControls(consumer);
-  const badges = (consumer === undefined ? [] : listBadges(consumer)).map(({ label, tone }) => {
-    return element('span', { class: 'consumer-state', 'data-tone': tone }, label);
-  });
-  byId('consumer-badges').replaceChildren(...badges);
+  byId('consumer-badges').replaceChildren(...(consumer ? createBadges(consumer) : []));
   byId('consumer-body').hidden = consumer === undefined;
   if (consumer === undefined) {
     // It may be created again with another `orderBy`.
