@@ -49,7 +49,7 @@ describe('the state of a consumer', { skip, concurrency: 2 }, () => {
     const page = await openHooks(t, master);
     await page.until('#consumer-badges', /^rate limited$/);
     await page.until('#consumer-settings', 'Max per minute1Max per key per minute1,200');
-    await page.until('[data-consumer="hooks"]', 'At most 1 per minute, and 1,200 per key per');
+    await page.until('[data-consumer="hooks"]', 'At most 1/min, and 1,200/min per key');
   });
 
   browserTest('has the limits but no ready lag on the secondary of a fixed master', async (t) => {
@@ -73,6 +73,7 @@ describe('the state of a consumer', { skip, concurrency: 2 }, () => {
   browserTest('fits a phone with the longest name and four badges', async (t) => {
     const { master, status } = await startHooks(t, LIMITS);
     const name = 'w'.repeat(100);
+    await assertStatus('201 ok', put(`${master.url}/consumers/${name}`, {}));
     const figures = { readyLagMs: 60_000, inFlight: 1, dead: 9999, retrying: 20_000 };
     const consumer = { ...(await status()), ...figures, name, maxPerMinute: 0, rateLimited: true };
     const page = await openHooks(t, master, { viewport: { width: 320, height: 700 } });

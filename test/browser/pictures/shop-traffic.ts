@@ -33,8 +33,8 @@ export async function openShop(master: NodeProcess): Promise<(second: number) =>
   await work('mailer', 400);
   const failed = await pull('mailer', { max: 42 });
   const nack = ERRORS.map((error, i) => ({ id: failed[i]?.id, error, permanent: true }));
-  const snooze = failed.slice(nack.length).map(({ id }) => ({ id, retryMs: 3_600_000 }));
-  await pull('mailer', { max: 0, nack, snooze });
+  const later = failed.slice(nack.length).map(({ id }) => ({ id, retryMs: 3_600_000 }));
+  await pull('mailer', { max: 0, nack: [...nack, ...later.slice(0, 3)], snooze: later.slice(3) });
   await post(url('search-index/pause'), {});
   return async (second) => {
     const isRush = second >= 15 && second < 30;

@@ -56,8 +56,8 @@ describe('the description of rate limits', () => {
   // biome-ignore format: one case per line
   const table: [what: string, figures: Figures, expected: string][] = [
     ['is empty on an older node', {}, ''],
-    ['omits a limit of 0', { maxPerMinute: 0, maxPerKeyPerMinute: 6 }, 'At most 6 per key per minute'],
-    ['has both limits', { maxPerMinute: 1200, maxPerKeyPerMinute: 6 }, 'At most 1,200 per minute, and 6 per key per minute'],
+    ['omits a limit of 0', { maxPerMinute: 0, maxPerKeyPerMinute: 6 }, 'At most 6/min per key'],
+    ['has both limits', { maxPerMinute: 1200, maxPerKeyPerMinute: 6 }, 'At most 1,200/min, and 6/min per key'],
   ];
   for (const [what, figures, expected] of table)
     it(what, () => assert.equal(describeRates(figures as ConsumerStatus), expected));

@@ -85,7 +85,7 @@ export interface ConsumerStatus {
   /** 0 is no limit. */
   maxPerMinute?: number;
   maxPerKeyPerMinute?: number;
-  /** Only a master sends this field and the following ones. It includes a wait for `maxPerMinute`. */
+  /** Only a master sends this field and the following ones. */
   readyLagMs?: number;
   lastPullAgoMs?: number;
   retrying?: number;

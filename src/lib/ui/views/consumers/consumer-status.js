@@ -77,8 +77,8 @@ export function describeSelection({ tags, orderBy }, lengthMax = 120) {
 /** Empty if the consumer has no rate limit. @param {ConsumerStatus} consumer */
 export function describeRates({ maxPerMinute, maxPerKeyPerMinute }) {
   const rates = [
-    maxPerMinute && `${number(maxPerMinute)} per minute`,
-    maxPerKeyPerMinute && `${number(maxPerKeyPerMinute)} per key per minute`,
+    maxPerMinute && `${number(maxPerMinute)}/min`,
+    maxPerKeyPerMinute && `${number(maxPerKeyPerMinute)}/min per key`,
   ].filter(Boolean);
   return rates.length === 0 ? '' : `At most ${rates.join(', and ')}`;
 }

@@ -108,7 +108,7 @@ function listFigures(consumer) {
   return [
     ['Backlog', formatCount(backlog), 'waiting for delivery'],
     ['Delayed', formatIfReported(delayed, formatCount), 'of these, not due yet'],
-    ['Retrying', formatIfReported(retrying, number), 'of these, failing'],
+    ['Retrying', formatIfReported(retrying, number), 'failed, attempts left'],
     ['In flight', number(inFlight), 'at a worker'],
     ['Dead', number(dead), 'no attempts left'],
     ['Acknowledged', formatIfReported(acked, number), 'since creation'],
