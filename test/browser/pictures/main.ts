@@ -56,7 +56,7 @@ const SHOTS: Readonly<Record<string, Shot>> = {
     },
   },
   'page-consumer': {
-    options: { viewport: DESKTOP },
+    options: { viewport: { ...DESKTOP, height: 1010 } },
     play: async ({ master }, page) => {
       const runSecond = await openShop(master);
       await page.goto(`${master.url}/#consumer=mailer`);
