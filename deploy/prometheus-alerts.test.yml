@@ -444,6 +444,28 @@ tests:
               summary: "Consumer slow is lagging"
               description: "A message of slow has been waiting for 10m 0s."
               runbook: docs/operate/runbooks.md#consumer-lagging
+  - name: a stopped consumer is lagging, although none of its messages is ready
+    interval: 1m
+    input_series:
+      - { series: 'replicated_log_consumer_ready_lag_seconds{instance="a:8080",consumer="mailer"}', values: "0x6" }
+      - { series: 'replicated_log_consumer_lag_seconds{instance="a:8080",consumer="mailer"}', values: "600x6" }
+      - { series: 'replicated_log_consumer_backlog_messages{instance="a:8080",consumer="mailer"}', values: "50000x6" }
+      - { series: 'replicated_log_consumer_in_flight_messages{instance="a:8080",consumer="mailer"}', values: "0x6" }
+      - { series: 'replicated_log_consumer_stopped{instance="a:8080",consumer="mailer"}', values: "1x6" }
+      - { series: 'replicated_log_consumer_ready_lag_seconds{instance="a:8080",consumer="hooks"}', values: "0x6" }
+      - { series: 'replicated_log_consumer_lag_seconds{instance="a:8080",consumer="hooks"}', values: "600x6" }
+      - { series: 'replicated_log_consumer_backlog_messages{instance="a:8080",consumer="hooks"}', values: "50000x6" }
+      - { series: 'replicated_log_consumer_in_flight_messages{instance="a:8080",consumer="hooks"}', values: "0x6" }
+      - { series: 'replicated_log_consumer_stopped{instance="a:8080",consumer="hooks"}', values: "0x6" }
+    alert_rule_test:
+      - alertname: ReplicatedLogConsumerLagging
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "consumer": "mailer"}
+            exp_annotations:
+              summary: "Consumer mailer is lagging"
+              description: "A message of mailer has been waiting for 10m 0s."
+              runbook: docs/operate/runbooks.md#consumer-lagging
   # The next three tests have older masters, which export no ready lag.
   - name: the lag alert stays active across a failover
     interval: 10s

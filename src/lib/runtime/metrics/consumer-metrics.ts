@@ -36,6 +36,10 @@ const CONSUMER_METRICS: Readonly<
     '1 while a consumer is paused, otherwise 0.',
     ({ paused }) => Number(paused),
   ],
+  replicated_log_consumer_stopped: [
+    '1 while a consumer has reached a limit and delivers nothing new, otherwise 0.',
+    ({ stopped }) => Number(stopped !== undefined),
+  ],
   replicated_log_consumer_ready_lag_seconds: [
     'How long the oldest message of a consumer that a worker could take has waited for one.',
     ({ readyLagMs }) => toSeconds(readyLagMs),
