@@ -125,7 +125,7 @@ export const CONSUMER_FAILOVER_BUGS: Bugs = {
       breaks: ['attempts-reach-workers'],
     },
     'pulls: a long poll is not woken by a released message': {
-      text: 'this.#consumer.listeners.add(onWake);',
+      text: 'this.#consumer.listeners.set(onWake, this.#startedAt);',
       breaks: ['polls-wake'],
     },
     'pulls: a pull that has paused adds a timed-out message to others': {

@@ -60,9 +60,9 @@ export class Consumer {
   /** The seqs of the open messages that have changed since the last version. */
   readonly changedSeqs = new Set<number>();
   /**
-   * The callbacks of the pulls that found no message. `wake` calls each once, and the pull retries.
+   * The callbacks of the pulls that found no message, and when each pull began. `wake` calls each once, and the pull retries.
    */
-  readonly listeners = new Set<() => void>();
+  readonly listeners = new Map<() => void, number>();
   /** The functions that end the named long polls. */
   readonly polls = new Map<string, () => void>();
   /** Counts the changes after which the consumer's messages must be searched again. */
@@ -452,9 +452,11 @@ export class Consumer {
   }
 
   wake(): void {
-    const listeners = [...this.listeners];
+    // The oldest poll is first. Otherwise the pull that has nacked or snoozed a message would be, and
+    // the same worker would get that message every time, although another may have newer code.
+    const listeners = [...this.listeners].sort((a, b) => a[1] - b[1]);
     this.listeners.clear();
-    for (const listener of listeners) listener();
+    for (const [listener] of listeners) listener();
   }
 
   /** Ends the deliveries that have timed out, wakes the long polls if a message may be due, and sets the timer. */

@@ -74,6 +74,7 @@ export class Pull {
   readonly #consumer: Consumer;
   readonly #response: PullResponse;
   readonly #poll: PollOptions;
+  readonly #startedAt: number;
   readonly #settled: Settled;
   readonly #taken: Delivery[] = [];
   /** Why the pull has been rejected before it settled anything. */
@@ -101,6 +102,7 @@ export class Pull {
     this.#consumer = consumer;
     this.#response = response;
     this.#poll = poll;
+    this.#startedAt = now;
     this.#max = request.max;
     this.#coordinator.upgradeIdempotencyKeys(consumer);
     this.#rejection = this.#coordinator.prepareSettlement(consumer, request);
@@ -172,7 +174,7 @@ export class Pull {
       : isOutdated || this.#consumer.hasWork(committed);
     if (isDue || !this.#isActive || this.#max === 0) return false;
     this.#onWake = onWake;
-    this.#consumer.listeners.add(onWake);
+    this.#consumer.listeners.set(onWake, this.#startedAt);
     return true;
   }
 

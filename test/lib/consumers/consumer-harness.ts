@@ -410,9 +410,9 @@ export class ConsumerHarness {
   wakes(action: () => unknown): boolean {
     const { listeners } = this.consumer;
     let calls = 0;
-    listeners.add(() => {
+    listeners.set(() => {
       calls += 1;
-    });
+    }, 0);
     action();
     listeners.clear();
     assert.ok(calls <= 1);

@@ -55,6 +55,19 @@ describe('a pull', () => {
     harness.ended().replicate().ended(NOTHING);
   });
 
+  it('is woken before a newer pull, so that a snoozed message goes to another worker', () => {
+    const harness = consuming(1);
+    const snooze = harness.take().map((id) => ({ id, retryMs: 10 }));
+    const other = harness.begin({}, LONG);
+    harness.now += 1;
+    const snoozer = harness.begin({ snooze }, LONG);
+    const woken: TestPull[] = [];
+    for (const pull of [snoozer, other])
+      pull.core.beginWait(pull.step() as PullWait, () => woken.push(pull));
+    harness.tick(harness.now + 10);
+    assert.deepEqual([woken.indexOf(other), woken.indexOf(snoozer)], [0, 1]);
+  });
+
   it('takes up to max from a backlog, but only maxAfterWait once it has waited', () => {
     const harness = consuming(2);
     const poll = { ...LONG, maxAfterWait: 1 };
