@@ -327,8 +327,9 @@ export class Consumer {
       const message = opensNew ? undefined : this.#ready.pick(log);
       if (message === undefined) {
         const next = this.#cursor.seek(committed, log);
-        if (next !== undefined && this.#schedule.admitMatch(next, time, log))
-          this.#passMatch(next, log);
+        if (next === undefined || !this.#schedule.admitMatch(next, time, log)) continue;
+        this.#passMatch(next, log);
+        this.activity.recordPass(now);
         continue;
       }
       const { seq } = message;
@@ -522,7 +523,7 @@ export class Consumer {
 
   /**
    * How long the next match that a pull would get has waited, in ms; undefined if there is none. It passes the
-   * matches that wait for their key, as a pull would, so that no later request examines them again.
+   * matches that wait or have waited for their key, as a pull would, so that no later request examines them again.
    */
   measureNextMatchWait(
     committed: number,
@@ -535,18 +536,21 @@ export class Consumer {
     while (this.mayOpen) {
       const seq = this.#cursor.seek(committed, log);
       if (seq === undefined || seq > committed) break;
-      const waitMs = time - this.#schedule.readDueTime(seq, log);
-      // Without `delayMs`, an entry is due even if it is from a clock that was ahead.
-      if (waitMs < 0 && this.state.settings.delayMs > 0) break;
-      const key = this.#orderKeys?.readTag(seq, log);
-      const isBlocked = key !== undefined && this.findOpenSeq(key, log) !== undefined;
-      const sinceSlotMs = now - this.rates.findKeySlot(key);
       // An entry without a time has no known wait.
-      if (!isBlocked && sinceSlotMs >= 0)
-        return waitMs === time ? 0 : Math.max(0, Math.min(waitMs, sinceSlotMs));
+      const dueAt = this.#schedule.readDueTime(seq, log) || time;
+      // Without `delayMs`, an entry is due even if it is from a clock that was ahead.
+      if (dueAt > time && this.state.settings.delayMs > 0) break;
+      const waitMs = Math.max(0, time - dueAt);
+      const key = this.#orderKeys?.readTag(seq, log);
+      if (key === undefined) return waitMs;
+      const isBlocked = this.findOpenSeq(key, log) !== undefined;
+      const waitEnd = this.activity.findKeyWaitEnd(key, this.rates.findKeySlot(key));
+      if (!isBlocked && waitEnd <= now - waitMs) return waitMs;
       this.#passMatch(seq, log);
+      if (isBlocked) continue;
+      this.#ready.add(this.state.open.get(seq) as OpenMessage, Math.min(waitEnd, now));
       // Only a pull sets the timer for the key.
-      if (!isBlocked) this.wake();
+      this.wake();
     }
     return undefined;
   }
@@ -658,10 +662,12 @@ export class Consumer {
    * messages before `start` it has skipped.
    */
   #finish(message: OpenMessage, start: number, log: MeteredLog): number {
+    const key = this.#orderKeys?.findKey(message.seq);
     const { successor, skipped } =
       this.#orderKeys?.release(message.seq, start, log) ?? NO_SUCCESSOR;
     this.#close(message);
     if (successor !== undefined) this.#open(successor);
+    else if (key !== undefined) this.activity.recordFreedKey(key, this.#now);
     log.countVisits(1 + skipped);
     return skipped;
   }

@@ -62,9 +62,25 @@ describe('readyLagMs', () => {
     harness.tick(1250).reports({ readyLagMs: 250 }).has({ backlog: 5 }).delivers(6);
   });
 
-  it('counts from the ack of the previous message of the key', () => {
-    const harness = consumerOf(['k:a', 'k:a'], ORDERED).delivers(1).tick(9000).ack(1);
-    harness.tick(9100).reports({ readyLagMs: 100 });
+  for (const max of [1, 2]) {
+    it(`counts from the ack of the previous message of the key, after a pull with max ${max}`, () => {
+      const harness = consumerOf(['k:a', 'k:a'], ORDERED);
+      harness.pull(max);
+      harness.tick(9000).ack(1).tick(9100).reports({ readyLagMs: 100 });
+    });
+  }
+
+  it('does not hide an older message behind one whose key has just been freed', () => {
+    const harness = consumerOf(['k:a', 'k:a', 'k:b'], ORDERED);
+    harness.pull(1);
+    harness.tick(9000).ack(1).reports({ readyLagMs: 9000 }).delivers(2, 3);
+  });
+
+  it('counts from the append if the workers are still busy with earlier messages', () => {
+    const harness = consumerOf(['k:a', 'k:b', 'k:a'], PER_KEY);
+    harness.pull(1);
+    harness.tick(100).ack(1).tick(990).pull(1);
+    harness.reports({ readyLagMs: 990 });
   });
 
   it("counts from the end of a wait for the key's rate, whether or not a pull has seen the message", () => {

@@ -109,8 +109,6 @@ export class WorkerStatusChecks {
     // A message from a clock that was ahead has not waited by this one.
     const certain = possible
       .filter(({ seq }) => master.log.timeAt(seq) <= machine.time)
-      // Only the first free match is examined, whose key may have had a later slot than that of the next.
-      .filter(({ seq }) => model.maxPerKeyPerMinute === 0 || state.open.has(seq))
       .filter(({ key }) => !key || rates.mustAllow(master, state, now, key));
     const last = this.#readings.get(consumer);
     const names = new Set(certain.map(({ name }) => name));
