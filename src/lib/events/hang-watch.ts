@@ -6,10 +6,18 @@ import { emitWarning } from './warning.ts';
 
 /** The least time between two warnings, in ms. */
 const REPEAT_MS = 60_000;
+/** Ended runs are removed after this many more have started, which is cheaper than removing each. */
+const SWEEP_RUNS = 64;
+
+export interface WatchedRun {
+  readonly seq: number;
+  readonly hasEnded: boolean;
+}
 
 export class HangWatch {
-  /** When each running handler has started, oldest first. */
-  readonly #running = new Map<{ readonly seq: number }, number>();
+  /** Oldest first. */
+  #runs: { readonly run: WatchedRun; readonly startedAt: number }[] = [];
+  #sweepAt = SWEEP_RUNS;
   readonly #limitMs: number;
   readonly #warn: (text: string) => void;
   #hasTimer = false;
@@ -19,13 +27,14 @@ export class HangWatch {
     this.#warn = warn;
   }
 
-  add(entry: { readonly seq: number }): void {
-    this.#running.set(entry, performance.now());
+  add(run: WatchedRun): void {
+    if (this.#runs.push({ run, startedAt: performance.now() }) >= this.#sweepAt) this.#sweep();
     if (!this.#hasTimer) this.#checkIn(this.#limitMs);
   }
 
-  delete(entry: { readonly seq: number }): void {
-    this.#running.delete(entry);
+  #sweep(): void {
+    this.#runs = this.#runs.filter(({ run }) => !run.hasEnded);
+    this.#sweepAt = 2 * this.#runs.length + SWEEP_RUNS;
   }
 
   #checkIn(ms: number): void {
@@ -35,14 +44,15 @@ export class HangWatch {
 
   #check(): void {
     this.#hasTimer = false;
-    const [oldest] = this.#running;
+    this.#sweep();
+    const [oldest] = this.#runs;
     if (oldest === undefined) return;
-    const [entry, startedAt] = oldest;
+    const { run, startedAt } = oldest;
     const runMs = Math.round(performance.now() - startedAt);
     this.#checkIn(runMs < this.#limitMs ? this.#limitMs - runMs : REPEAT_MS);
     if (runMs < this.#limitMs) return;
-    this.#running.delete(entry);
-    const text = `the handler of message ${entry.seq} is still running after ${runMs} ms, and may hang; handlerTimeoutMs sets a limit`;
+    this.#runs.shift();
+    const text = `the handler of message ${run.seq} is still running after ${runMs} ms, and may hang; handlerTimeoutMs sets a limit`;
     try {
       this.#warn(text);
     } catch {

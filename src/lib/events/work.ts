@@ -43,45 +43,7 @@ export function dispatchJobs(parts: Parts, given: object): AnyHandler {
   const warn = chooseWarn(parts);
   const missing = new MissingHandlers(warn);
   const hangs = handlerTimeoutMs === undefined ? new HangWatch(ackTimeoutMs, warn) : null;
-
-  const run = (handler: JobHandler, entry: Delivery, context: HandlerContext, span?: Span) => {
-    const results: Awaitable<Encoded>[] = [];
-    let hasEnded = false;
-    const emit = (events: unknown) => {
-      if (hasEnded || (Number.isFinite(handlerTimeoutMs) && hasTimedOut(context)))
-        throw new Error(
-          `emit() was called after the handler of message ${entry.seq} had ended or timed out, so nothing is appended; await the code that calls it`,
-        );
-      const encoding = codec.encode(events);
-      // Nothing awaits an asynchronous schema until the handler has succeeded.
-      if (isPromise(encoding)) encoding.then(null, () => {});
-      results.push(encoding);
-    };
-    const end = () => {
-      hasEnded = true;
-      hangs?.delete(entry);
-    };
-    const fail = (error: unknown) => {
-      end();
-      throw error;
-    };
-    const succeed = () => {
-      end();
-      if (results.length === 0) return undefined;
-      return Promise.all(results).then((lists) => {
-        const batch = lists.flat();
-        return batch.length === 0 ? undefined : toTracedDecision(batch, tracing, span);
-      }, rejectResult);
-    };
-    try {
-      const value = handler.call(given, new Job(entry, context, emit));
-      if (!isPromise(value)) return succeed();
-      hangs?.add(entry);
-      return Promise.resolve(value).then(succeed, fail);
-    } catch (error) {
-      return fail(error);
-    }
-  };
+  const shared = { codec, tracing, hangs, hasTimeout: Number.isFinite(handlerTimeoutMs) };
 
   return traceHandler(parts, (entry, context, span) => {
     const stored = parseEvent(entry);
@@ -89,13 +51,83 @@ export function dispatchJobs(parts: Parts, given: object): AnyHandler {
     const handler = handlers.get(type);
     if (handler !== undefined)
       return chain(decodeOrFail(codec, entry, stored), () =>
-        run(handler, entry, context as HandlerContext, span),
+        new JobRun(shared, entry, context as HandlerContext, span).start(handler, given),
       );
     // No worker with this filter can have a handler for it.
     if (types && !types.includes(type) && isMatchedByOwnTag(type, entry.tags ?? [], types))
       return undefined;
     throw missing.postpone(type, entry.seq);
   });
+}
+
+/** What the jobs of one worker share. */
+interface Shared extends Pick<Parts, 'codec' | 'tracing'> {
+  readonly hangs: HangWatch | null;
+  readonly hasTimeout: boolean;
+}
+
+/** One call of a handler, and the events that it emits. */
+class JobRun {
+  readonly #shared: Shared;
+  readonly #entry: Delivery;
+  readonly #context: HandlerContext;
+  readonly #span: Span | undefined;
+  readonly #results: Awaitable<Encoded>[] = [];
+  hasEnded = false;
+
+  constructor(shared: Shared, entry: Delivery, context: HandlerContext, span: Span | undefined) {
+    this.#shared = shared;
+    this.#entry = entry;
+    this.#context = context;
+    this.#span = span;
+  }
+
+  get seq(): number {
+    return this.#entry.seq;
+  }
+
+  /** Returns the batch that the client must append, if there is one. */
+  start(handler: JobHandler, receiver: object): unknown {
+    try {
+      const job = new Job(this.#entry, this.#context, (events) => this.#emit(events));
+      const value = handler.call(receiver, job);
+      if (!isPromise(value)) return this.#succeed();
+      this.#shared.hangs?.add(this);
+      return Promise.resolve(value).then(
+        () => this.#succeed(),
+        (error) => this.#fail(error),
+      );
+    } catch (error) {
+      return this.#fail(error);
+    }
+  }
+
+  #emit(events: unknown): void {
+    if (this.hasEnded || (this.#shared.hasTimeout && hasTimedOut(this.#context)))
+      throw new Error(
+        `emit() was called after the handler of message ${this.seq} had ended or timed out, so nothing is appended; await the code that calls it`,
+      );
+    const encoding = this.#shared.codec.encode(events);
+    // Nothing awaits an asynchronous schema until the handler has succeeded.
+    if (isPromise(encoding)) encoding.then(null, () => {});
+    this.#results.push(encoding);
+  }
+
+  #succeed(): unknown {
+    this.hasEnded = true;
+    if (this.#results.length === 0) return undefined;
+    return Promise.all(this.#results).then((lists) => {
+      const batch = lists.flat();
+      return batch.length === 0
+        ? undefined
+        : toTracedDecision(batch, this.#shared.tracing, this.#span);
+    }, rejectResult);
+  }
+
+  #fail(error: unknown): never {
+    this.hasEnded = true;
+    throw error;
+  }
 }
 
 /** The argument of a handler: the fields of its delivery, `emit` and `signal`. */

@@ -239,6 +239,30 @@ it("keeps a key's order while a type waits for a worker that has its handler", a
   assert.deepEqual(seen, ['placed 1', 'paid 1']);
 });
 
+for (const [verb, error] of [
+  ['snoozed', new Snooze(50)],
+  ['failed', new Error('failed')],
+] as const) {
+  it(`gives a job that one worker has ${verb} to another that was waiting`, async (t) => {
+    const { log, events, work } = await setUpWork(t);
+    await events.append(PAID);
+    const stop = new AbortController();
+    const seen: string[] = [];
+    let other: Promise<void> | undefined;
+    const options = { ...QUEUE, retryMs: 50, signal: stop.signal };
+    await events.work('jobs', options, {
+      async paid() {
+        if (seen.push('old') > 1) return stop.abort();
+        other = work({ paid: () => seen.push('new') }, options).finally(() => stop.abort());
+        await waitFor('a long poll', async () => (await log.consumer('jobs')).lastPullAgoMs === 0);
+        throw error;
+      },
+    });
+    await other;
+    assert.deepEqual(seen, ['old', 'new']);
+  });
+}
+
 it('skips an event that matches types only through one of its own tags', async (t) => {
   const { log, events } = await setUpWork(t);
   await log.append('{"type":"refunded"}', { tags: ['refunded', 'paid'] });
