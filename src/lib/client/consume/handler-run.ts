@@ -19,7 +19,14 @@ import {
   type ResultLog,
   repeatsInput,
 } from './result.ts';
-import type { AbortableHandler, ConsumerInfo, Delivery, Handler, Result } from './types.ts';
+import type {
+  AbortableHandler,
+  ConsumerInfo,
+  Delivery,
+  Handler,
+  HandlerContext,
+  Result,
+} from './types.ts';
 
 /** If handlers have no time limit, a stopping worker aborts the signals of its handlers after this long, in ms. */
 const STOP_GRACE_MS = 5000;
@@ -103,12 +110,7 @@ export class HandlerRun {
       onStart?.(this.#preferences);
       // The handler of an older program may have an optional second parameter for another purpose.
       if (handlerTimeoutMs === undefined) return (handler as Handler)(this.#entry);
-      const getController = () => this.#getController();
-      return handler(this.#entry, {
-        get signal() {
-          return getController().signal;
-        },
-      });
+      return handler(this.#entry, new LazyContext(() => this.#getController()));
     } catch (error) {
       return Promise.reject(error);
     }
@@ -251,6 +253,24 @@ export class HandlerRun {
     } catch (error) {
       this.#host.fail(error);
     }
+  }
+}
+
+/** A getter in an object literal would cost more than a fast handler. This one is an own property too, which a spread copies. */
+class LazyContext implements HandlerContext {
+  static readonly #SIGNAL = {
+    enumerable: true,
+    configurable: true,
+    get(this: LazyContext) {
+      return this.#getController().signal;
+    },
+  };
+  declare readonly signal: AbortSignal;
+  readonly #getController: () => AbortController;
+
+  constructor(getController: () => AbortController) {
+    this.#getController = getController;
+    Object.defineProperty(this, 'signal', LazyContext.#SIGNAL);
   }
 }
 
