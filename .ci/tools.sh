@@ -1,15 +1,16 @@
 # Installs the system tools of `run` and `release-check`. Tests that need a missing one are skipped, with a notice.
 
-# install_debian PROGRAM:PACKAGE...: for a package without a program, name one of its files by its absolute path.
+# install_debian PROGRAM:PACKAGE...: for a package without a program, name one of its files by its absolute path, or by a pattern for it.
 install_debian() {
   local pair service missing=()
-  for pair; do command -v "${pair%:*}" || [[ $pair = /* && -e ${pair%:*} ]] || missing+=("${pair#*:}"); done
+  for pair; do command -v "${pair%:*}" || { [[ $pair = /* ]] && compgen -G "${pair%:*}"; } || missing+=("${pair#*:}"); done
   if [ ${#missing[@]} = 0 ] || ! command -v apt-get || [ "$(id -u)" != 0 ]; then return; fi
   apt-get update -qq &&
     DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null || return
   # The tests start their own servers.
-  for service in prometheus nginx haproxy; do
-    if [[ " ${missing[*]} " = *" $service "* ]]; then systemctl disable --now "$service" >/dev/null 2>&1 || true; fi
+  for service in prometheus nginx haproxy postgresql pgbouncer; do
+    [[ " ${missing[*]} " = *" $service "* ]] || continue
+    { systemctl disable --now "$service" || service "$service" stop; } >/dev/null 2>&1 || true
   done
 }
 
@@ -42,6 +43,7 @@ install_runtimes() {
 
 # install_tools PROGRAM:PACKAGE...: the tools of the gate, and these from Debian.
 install_tools() {
-  install_debian promtool:prometheus chromium-headless-shell:chromium-headless-shell zsh:zsh ps:procps "$@" &&
+  install_debian promtool:prometheus chromium-headless-shell:chromium-headless-shell zsh:zsh ps:procps \
+    '/usr/lib/postgresql/*/bin/initdb:postgresql' "$@" &&
     install_kustomize && install_python_tools && install_runtimes
 }
