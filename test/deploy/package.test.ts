@@ -44,6 +44,7 @@ const MODULES = [
 
 const TYPES = `import { type Receipt, ReplicatedLogClient } from 'replicated-log';
 export { EventLog } from 'replicated-log/events';
+export { Outbox } from 'replicated-log/postgres';
 export const append = (client: ReplicatedLogClient): Promise<Receipt> => client.append('Hello');
 `;
 
@@ -61,6 +62,9 @@ import('replicated-log').then((imported) => console.log(
 
 const REQUIRING_EVENTS = `require('replicated-log/events').InvalidEventError.prototype
   instanceof require('replicated-log').PermanentError`;
+
+const LOADING_OUTBOX = `import('replicated-log/postgres').then(({ Outbox }) =>
+  console.log(typeof Outbox, typeof require('replicated-log/postgres').Outbox))`;
 
 const COMPILER = {
   strict: true,
@@ -170,6 +174,11 @@ describe('the package', () => {
       compile({ module: 'nodenext', declaration: true, skipLibCheck: true }, 'events.ts');
       const flags = ['--no-experimental-require-module', '--print', REQUIRING_EVENTS];
       assert.equal(run(folder, process.execPath, ...flags), 'true\n');
+    });
+
+    await suite.test('exports the outbox in both module formats, without pg', () => {
+      const flags = ['--no-experimental-require-module', '--eval', LOADING_OUTBOX];
+      assert.equal(run(folder, process.execPath, ...flags), 'function function\n');
     });
 
     await suite.test('has a command that starts a cluster, appends and tails', async (t) => {

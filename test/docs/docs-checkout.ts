@@ -42,7 +42,7 @@ export class DocsCheckout extends Checkout {
     fs.symlinkSync(join(ROOT, 'examples'), join(this.path, 'examples'));
     // Example programs import the package by name, as they can in a clone.
     fs.mkdirSync(join(this.path, 'dist'));
-    for (const name of ['client', 'events', 'testing']) {
+    for (const name of ['client', 'events', 'postgres', 'testing']) {
       const module = commandOf(join(ROOT, `src/${name}.ts`)).at(-1);
       fs.writeFileSync(join(this.path, `dist/${name}.js`), `export * from '${module}';\n`);
     }

@@ -1,7 +1,7 @@
 /**
- * Builds dist/, the contents of the npm package: the CLI, the client, typed events and the test server as
- * JavaScript, and the static files that nodes serve. The layout mirrors src/, so stack traces lead
- * to the source. The three libraries also get type declarations, and CommonJS bundles
+ * Builds dist/, the contents of the npm package: the CLI, the client, typed events, the outbox and the test
+ * server as JavaScript, and the static files that nodes serve. The layout mirrors src/, so stack traces lead
+ * to the source. The four libraries also get type declarations, and CommonJS bundles
  * for tools that cannot `require` an ES module, such as Jest.
  *   build.mjs                always builds
  *   build.mjs --for-others   from `prepare`, the only script that npm runs for a git URL
@@ -54,7 +54,9 @@ async function build() {
   fs.rmSync('dist', { recursive: true, force: true });
   compile('tools/package');
   compile('tools/package/tsconfig.types.json');
-  pruneDeclarations(['client', 'events', 'testing'].map((name) => join(TYPES, `${name}.d.ts`)));
+  pruneDeclarations(
+    ['client', 'events', 'postgres', 'testing'].map((name) => join(TYPES, `${name}.d.ts`)),
+  );
   fs.writeFileSync(join(TYPES, 'package.json'), '{ "type": "commonjs" }\n');
   fs.cpSync('src/lib/api/openapi.json', 'dist/lib/api/openapi.json');
   const isServed = (/** @type {string} */ path) => !/\.(json|ts)$/.test(path);
@@ -63,6 +65,7 @@ async function build() {
   await bundleExamples();
   await bundleCommonJs('client');
   await bundleCommonJs('events', { plugins: [EXTERNAL_CLIENT] });
+  await bundleCommonJs('postgres', { plugins: [EXTERNAL_CLIENT] });
   await bundleCommonJs('testing', {
     plugins: [EXTERNAL_CLIENT],
     // Only this module uses its URL, to find the entry point of the nodes.

@@ -1,0 +1,160 @@
+/**
+ * `replicated-log/postgres`: a transactional outbox. The application adds messages in its own SQL transactions, and
+ * a relay appends the committed ones to the log. It runs on the client's public API and the application's driver.
+ */
+import { isDate } from 'node:util/types';
+import type { Decision, ReplicatedLogClient } from './client.ts';
+import { encodeBody, encodeName } from './lib/postgres/content.ts';
+import { type Queryable, query, requireQueryable, selectState } from './lib/postgres/database.ts';
+import { Relay, type RelayOptions } from './lib/postgres/relay.ts';
+import { buildMigration, nameTables, type Tables } from './lib/postgres/table.ts';
+
+export type { Queryable, RelayOptions };
+
+const KEEP_MS = 7 * 24 * 60 * 60 * 1000;
+
+export interface OutboxOptions {
+  /** `name` or `schema.name`, case-sensitive and without SQL quotes. Default `outbox`. */
+  readonly table?: string | undefined;
+  /** How long a sent row is kept, so that it can be sent again after a restore of the log. Default 7 days. */
+  readonly keepMs?: number | undefined;
+}
+
+export interface AddOptions {
+  /** Replaces the unsent row with this name, and lets `cancel` find the new one. Up to 255 characters. */
+  readonly name?: string | undefined;
+  /** Holds the row back until this time, by the database's clock. */
+  readonly runAt?: Date | undefined;
+}
+
+export interface OutboxStatus {
+  /** The rows that should be in the log by now, including those that a relay is appending. */
+  readonly due: number;
+  /** The rows that wait for their `runAt`. */
+  readonly scheduled: number;
+  /** The rows whose content the log has rejected. */
+  readonly failed: number;
+  /** How long the oldest due row has been due; 0 if there is none. */
+  readonly oldestDueMs: number;
+}
+
+/** An outbox in one table. Each committed row is appended to the log exactly once, and a rolled-back row never. */
+export class Outbox {
+  /** The statement that `migrate` runs, for the application's own migrations. */
+  readonly sql: string;
+  readonly #pool: Queryable;
+  readonly #log: ReplicatedLogClient;
+  readonly #tables: Tables;
+  readonly #keepMs: number;
+
+  /**
+   * Opens no connection.
+   * @param pool runs each statement as a transaction of its own, as a `Pool` of `pg` does
+   * @throws TypeError for an invalid argument or an unknown option
+   */
+  constructor(pool: Queryable, log: ReplicatedLogClient, options: OutboxOptions = {}) {
+    requireQueryable(pool, 'pool');
+    if (typeof log?.append !== 'function' || typeof log.read !== 'function' || 'encode' in log)
+      throw new TypeError('log must be a ReplicatedLogClient');
+    requireOptions('Outbox', options, ['table', 'keepMs']);
+    const { table = 'outbox', keepMs = KEEP_MS } = options;
+    if (!Number.isSafeInteger(keepMs) || keepMs < 0)
+      throw new TypeError(`keepMs must be an integer from 0; got ${String(keepMs)}`);
+    this.#pool = pool;
+    this.#log = log;
+    this.#tables = nameTables(table);
+    this.#keepMs = keepMs;
+    this.sql = buildMigration(this.#tables);
+  }
+
+  /**
+   * Creates the tables unless they exist. Any number of processes may call it at once.
+   * @throws Error if the table has a newer format, or is not an outbox
+   */
+  async migrate(): Promise<void> {
+    await query(this.#pool, this.#tables, this.sql);
+    await selectState(this.#pool, this.#tables, '');
+  }
+
+  /**
+   * Adds a message, or an atomic batch, as one row in the transaction `tx`. Never contacts the log.
+   * @throws TypeError for an invalid argument, before any SQL, so that the transaction stays usable
+   */
+  async add(tx: Queryable, content: Decision, options: AddOptions = {}): Promise<void> {
+    requireQueryable(tx, 'tx');
+    requireOptions('add', options, ['name', 'runAt']);
+    const { name, runAt } = options;
+    const values = [
+      encodeBody(content),
+      runAt === undefined ? 0 : toEpochMs(runAt),
+      name === undefined ? null : encodeName(name),
+    ];
+    // Rows are sent by `run_at` and `id`. So neither a past `runAt`, an old transaction nor a replacement may
+    // give a row an earlier place than now.
+    const insert = `INSERT INTO ${this.#tables.rows} (body, run_at, name)
+      VALUES ($1, greatest(to_timestamp($2::float8 / 1000), clock_timestamp()), $3)`;
+    const replace = `ON CONFLICT (name) WHERE name IS NOT NULL DO UPDATE
+      SET id = excluded.id, key = excluded.key, body = excluded.body, run_at = excluded.run_at`;
+    await query(tx, this.#tables, name === undefined ? insert : `${insert} ${replace}`, values);
+  }
+
+  /**
+   * Deletes the unsent row with this name in the transaction `tx`.
+   * @returns false if there is none, as when its append has begun
+   * @throws TypeError for an invalid argument, before any SQL
+   */
+  async cancel(tx: Queryable, name: string): Promise<boolean> {
+    requireQueryable(tx, 'tx');
+    const text = `DELETE FROM ${this.#tables.rows} WHERE name = $1 RETURNING true AS deleted`;
+    const deleted = await query(tx, this.#tables, text, [encodeName(name)]);
+    if (!Array.isArray(deleted)) throw new TypeError('tx.query must resolve with { rows }');
+    return deleted.length > 0;
+  }
+
+  /**
+   * Appends the due rows until `signal` aborts, and then resolves. Run it in every copy of the application: one
+   * relay works at a time. It retries through outages of the database and of the log.
+   * @throws TypeError for an invalid option
+   */
+  async relay(options: RelayOptions = {}): Promise<void> {
+    requireOptions('relay', options, ['signal', 'onError']);
+    const { signal, onError } = options;
+    if (signal !== undefined && typeof signal?.addEventListener !== 'function')
+      throw new TypeError('signal must be an AbortSignal');
+    if (onError !== undefined && typeof onError !== 'function')
+      throw new TypeError('onError must be a function');
+    return new Relay(this.#pool, this.#log, this.#tables, this.#keepMs, { signal, onError }).run();
+  }
+
+  /** Counts the rows that are not sent. Never contacts the log. */
+  status(): Promise<OutboxStatus> {
+    const from = `FROM ${this.#tables.rows} WHERE`;
+    const due = `${from} waiting AND run_at <= now()`;
+    // With only one bound, the planner would expect a third of the table.
+    const claimed = `${from} turn > relay.done_turn AND turn <= relay.last_turn`;
+    const oldest = `least((SELECT min(run_at) ${due}), (SELECT min(run_at) ${claimed}), now())`;
+    const fields = `
+      'due', (SELECT count(*) ${due}) + (SELECT count(*) ${claimed}),
+      'scheduled', (SELECT count(*) ${from} waiting AND run_at > now()),
+      'failed', (SELECT count(*) FILTER (WHERE NOT waiting) ${from} error IS NOT NULL),
+      'oldestDueMs', ceil(extract(epoch FROM now() - ${oldest}) * 1000)`;
+    return selectState(this.#pool, this.#tables, fields);
+  }
+}
+
+/** Rejects every unknown option, because ignoring `runat` or `delayMs` would send a message too early. */
+function requireOptions(call: string, options: object, known: readonly string[]): void {
+  const names = known.join(' and ');
+  if (Object.prototype.toString.call(options) !== '[object Object]')
+    throw new TypeError(`the options of ${call}() must be an object with ${names}`);
+  for (const [name, value] of Object.entries(options))
+    if (value !== undefined && !known.includes(name))
+      throw new TypeError(`${call}() has no option '${name}'; its options are ${names}`);
+}
+
+/** A time before 1970 may be outside the range of Postgres, and is due like any other past time. */
+function toEpochMs(runAt: Date): number {
+  if (!isDate(runAt) || Number.isNaN(runAt.getTime()))
+    throw new TypeError('runAt must be a valid Date');
+  return Math.max(0, runAt.getTime());
+}

@@ -1,0 +1,184 @@
+/** An outbox in a table of its own, with a real pool and a real log. */
+import { randomUUID } from 'node:crypto';
+import { join } from 'node:path';
+import type { TestContext } from 'node:test';
+import pg from 'pg';
+import { ReplicatedLogClient } from '../../src/client.ts';
+import { type AddOptions, Outbox, type OutboxOptions, type Queryable } from '../../src/postgres.ts';
+import { type StartLogOptions, startLog, type TestLog } from '../../src/testing.ts';
+import { runCommand } from './command.ts';
+import { newDirectory } from './directory.ts';
+import { waitFor } from './wait.ts';
+
+interface RigOptions extends OutboxOptions {
+  readonly log?: StartLogOptions;
+  readonly pool?: pg.PoolConfig;
+}
+
+/** What one relay uses instead of the rig's own. */
+interface RelayParts {
+  readonly pool?: Queryable;
+  readonly log?: ReplicatedLogClient;
+}
+
+export class OutboxRig {
+  readonly pool: pg.Pool;
+  readonly table: string;
+  readonly outbox: Outbox;
+  /** What the relays have passed to `onError`. */
+  readonly errors: { error: Error; id: string | undefined }[] = [];
+  readonly warnings: string[] = [];
+  /** Always calls the current `server`, as a client does whose cluster is replaced. */
+  readonly log: ReplicatedLogClient;
+  server: TestLog;
+  readonly #t: TestContext;
+  readonly #options: OutboxOptions;
+  readonly #cleanups: (() => unknown)[] = [];
+
+  static async start(t: TestContext, url: string, options: RigOptions = {}): Promise<OutboxRig> {
+    const rig = new OutboxRig(t, url, await startLog(options.log), options);
+    await rig.outbox.migrate();
+    return rig;
+  }
+
+  private constructor(t: TestContext, url: string, server: TestLog, options: RigOptions) {
+    const { table = `outbox_${randomUUID().slice(0, 8)}`, keepMs } = options;
+    this.#t = t;
+    this.#options = { table, keepMs };
+    this.table = table;
+    this.server = server;
+    this.log = new Proxy({} as ReplicatedLogClient, {
+      get: (_, call: 'append' | 'read') => this.server.client[call].bind(this.server.client),
+    });
+    this.pool = new pg.Pool({ connectionString: url, ...options.pool });
+    this.outbox = new Outbox(this.pool, this.log, this.#options);
+    const onWarning = ({ message }: Error) => {
+      if (message.includes(table)) this.warnings.push(message);
+    };
+    process.on('warning', onWarning);
+    t.after(async () => {
+      for (const cleanup of this.#cleanups.reverse()) await cleanup();
+      process.off('warning', onWarning);
+      await this.pool.on('error', () => {}).end();
+      await this.server.stop();
+    });
+  }
+
+  /** Starts a relay, and returns a function that stops it. */
+  startRelay({ pool = this.pool, log = this.log }: RelayParts = {}): () => Promise<void> {
+    const controller = new AbortController();
+    const ended = new Outbox(pool, log, this.#options).relay({
+      signal: controller.signal,
+      onError: (error, row) => this.errors.push({ error, id: row?.id }),
+    });
+    const stop = () => {
+      controller.abort();
+      return ended;
+    };
+    this.#cleanups.push(stop);
+    return stop;
+  }
+
+  /** A connection with an open transaction. */
+  async begin(mode = ''): Promise<pg.PoolClient> {
+    const tx = await this.pool.connect();
+    this.#cleanups.push(() => tx.release(true));
+    await tx.query(`BEGIN ${mode}`);
+    return tx;
+  }
+
+  add(message: string, options: AddOptions = {}, tx: Queryable = this.pool): Promise<void> {
+    return this.outbox.add(tx, { message }, options);
+  }
+
+  async addEach(messages: readonly string[]): Promise<void> {
+    for (const message of messages) await this.add(message);
+  }
+
+  async read(): Promise<string[]> {
+    return (await this.log.read({ readConcern: 'linearizable' })).messages;
+  }
+
+  /** Waits until a relay has settled every due row in the current log, and returns that log. */
+  async drain(): Promise<string[]> {
+    const { logId } = await this.log.read({ last: 0, readConcern: 'linearizable' });
+    await waitFor('the relay', async () => {
+      const { rows } = await this.pool.query(`SELECT log_id FROM ${this.relayTable}`);
+      return rows[0].log_id === logId && (await this.outbox.status()).due === 0;
+    });
+    return this.read();
+  }
+
+  /** Adds these messages, and runs a relay until the outbox is drained. */
+  async relayAll(messages: readonly string[] = []): Promise<string[]> {
+    await this.addEach(messages);
+    const stop = this.startRelay();
+    return this.drain().finally(stop);
+  }
+
+  get relayTable(): string {
+    return `${this.table}_relay`;
+  }
+
+  async countRows(where = 'true'): Promise<number> {
+    return (await this.pool.query(`SELECT FROM ${this.table} WHERE ${where}`)).rows.length;
+  }
+
+  /** Saves the wait for the lease of a frozen relay. */
+  async expireLease(): Promise<void> {
+    await this.pool.query(`UPDATE ${this.relayTable} SET lease_until = now()`);
+  }
+
+  async backUp(): Promise<string> {
+    const path = join(newDirectory(this.#t), 'backup');
+    await runCommand(this.#t, this.server.nodes, ['backup', path]).succeeded();
+    return path;
+  }
+
+  async restore(backup: string, ...flags: string[]): Promise<void> {
+    const DATA_DIR = join(newDirectory(this.#t), 'data');
+    await runCommand(this.#t, [], ['restore', backup, DATA_DIR, ...flags]).succeeded();
+    await this.replaceLog({ env: { DATA_DIR } });
+  }
+
+  async replaceLog(options: StartLogOptions = {}): Promise<void> {
+    const old = this.server;
+    this.server = await startLog(options);
+    await old.stop();
+  }
+
+  /**
+   * A client whose appends wait for `thaw`, and then ignore any abort, as those of a frozen process would.
+   * `thaw` resolves when they have settled.
+   * @param passed how many appends go through before the freeze
+   */
+  freezeAppends(passed = 0) {
+    const held: Promise<unknown>[] = [];
+    let calls = 0;
+    let open = () => {};
+    const gate = new Promise<void>((resolve) => {
+      open = resolve;
+    });
+    const append: ReplicatedLogClient['append'] = (messages, options) => {
+      calls += 1;
+      if (calls <= passed) return this.log.append(messages, options);
+      const call = gate.then(() => this.log.append(messages, { ...options, signal: undefined }));
+      held.push(call);
+      return call;
+    };
+    const thaw = () => {
+      open();
+      return Promise.allSettled(held);
+    };
+    const read: ReplicatedLogClient['read'] = (options) => this.log.read(options);
+    const log = { append, read } as ReplicatedLogClient;
+    const stop = this.startRelay({ log });
+    this.#cleanups.push(thaw);
+    return { frozen: waitFor('an append', () => held.length > 0), thaw, stop };
+  }
+
+  /** A client that does not warn about retries. */
+  connect(nodes: readonly string[], token?: string): ReplicatedLogClient {
+    return new ReplicatedLogClient({ nodes, token, onRetry: () => {} });
+  }
+}
