@@ -1,7 +1,7 @@
 /** Our side of the `consumers` scenario: a consumer with workers of the typed client. */
 import { type ConsumerOptions, ReplicatedLogClient } from '../../src/client.ts';
 import { MESSAGE } from '../large-log/disk-log.ts';
-import { startCluster } from '../measure/cluster.ts';
+import { type Cluster, startCluster } from '../measure/cluster.ts';
 import {
   CONCURRENCY,
   type OnMessage,
@@ -19,33 +19,37 @@ const BATCH = 1000;
 /** The stuck message must stay in flight for the whole run. */
 const LIMITS = { ackTimeoutMs: 3_600_000 } as const;
 
-export function keyTag(index: number): string {
-  return `${KEY_PREFIX}${index % KEYS}`;
+export function keyTag(index: number, keys = KEYS): string {
+  return `${KEY_PREFIX}${index % keys}`;
 }
 
 export function createClient(port: number): ReplicatedLogClient {
   return new ReplicatedLogClient({ nodes: [`http://127.0.0.1:${port}`], timeoutMs: 60_000 });
 }
 
-/** A master and two secondaries in memory. The messages take turns among `KEYS` keys. */
+/** A master and two secondaries in memory. The messages take turns among the keys. */
 export class LogQueue implements Queue {
   readonly pids: readonly number[];
+  readonly masterPid: number;
   readonly #port: number;
   readonly #options: ConsumerOptions;
+  readonly #keys: number;
   /** The messages that no worker finishes. */
   #stuck = 0;
 
-  static async start(orderBy?: string): Promise<LogQueue> {
-    const { master, pids } = await startCluster(2);
-    const options = { ...LIMITS, orderBy };
-    await createClient(master.port).createConsumer(NAME, options);
-    return new LogQueue(master.port, Object.values(pids), options);
+  static async start(settings: ConsumerOptions = {}, keys = KEYS): Promise<LogQueue> {
+    const cluster = await startCluster(2);
+    const options = { ...LIMITS, ...settings };
+    await createClient(cluster.master.port).createConsumer(NAME, options);
+    return new LogQueue(cluster, options, keys);
   }
 
-  private constructor(port: number, pids: readonly number[], options: ConsumerOptions) {
-    this.#port = port;
-    this.pids = pids;
+  private constructor({ master, pids }: Cluster, options: ConsumerOptions, keys: number) {
+    this.#port = master.port;
+    this.pids = Object.values(pids);
+    this.masterPid = master.pid;
     this.#options = options;
+    this.#keys = keys;
   }
 
   /** Leaves one message in flight, with `count` of its key behind it. `add` then extends that key too. */
@@ -56,8 +60,9 @@ export class LogQueue implements Queue {
   }
 
   add(count: number): Promise<void> {
-    if (this.#stuck === 0) return this.#append(count, keyTag);
-    return this.#append(2 * count, (index) => (index % 2 === 0 ? STUCK_TAG : keyTag(index >> 1)));
+    const tagOf = (index: number) => keyTag(index, this.#keys);
+    if (this.#stuck === 0) return this.#append(count, tagOf);
+    return this.#append(2 * count, (index) => (index % 2 === 0 ? STUCK_TAG : tagOf(index >> 1)));
   }
 
   startWorkers(onMessage: OnMessage): Workers {

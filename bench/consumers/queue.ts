@@ -60,7 +60,7 @@ export async function drain(
 }
 
 /** Each slice appends `count` messages unmeasured; its one step consumes them. */
-export function draining(name: string, queue: Queue, count: number): Contender {
+export function draining(name: string, queue: Queue, count: number): Required<Contender> {
   let finish = async () => {};
   return {
     name,

@@ -14,9 +14,12 @@ import { failover } from './failover.ts';
 import { growth } from './growth.ts';
 import { largeLog } from './large-log.ts';
 import { memory } from './memory.ts';
+import { outbox } from './outbox.ts';
+import { outboxGrowth } from './outbox-growth.ts';
 import { pausedReaders } from './paused-readers.ts';
 import { programs } from './programs.ts';
 import { queues } from './queues.ts';
+import { rateLimits } from './rate-limits.ts';
 import { reading } from './reading.ts';
 import { recovery } from './recovery.ts';
 import { retention } from './retention.ts';
@@ -29,14 +32,18 @@ import { tags } from './tags.ts';
 import { testServer } from './test-server.ts';
 import { throughput } from './throughput.ts';
 import { tls } from './tls.ts';
+import { work } from './work.ts';
 
 export const SCENARIOS: readonly Scenario[] = [
   queues,
+  outbox,
+  outboxGrowth,
   throughput,
   bun,
   programs,
   roundTrip,
   events,
+  work,
   tls,
   batches,
   connections,
@@ -53,6 +60,7 @@ export const SCENARIOS: readonly Scenario[] = [
   tags,
   consumers,
   delays,
+  rateLimits,
   recovery,
   failover,
   anywhere,

@@ -19,11 +19,12 @@ export const consumers: Scenario = {
   name: 'consumers',
   shows: `${WORKERS} workers with a concurrency of ${CONCURRENCY} share 100-byte messages, on three nodes in memory`,
   async run({ peers }) {
-    const stuck = await LogQueue.start(KEY_PREFIX);
+    const ordered = { orderBy: KEY_PREFIX };
+    const stuck = await LogQueue.start(ordered);
     await stuck.blockKey(BEHIND_STUCK_KEY);
     const contenders = [
       await warmUp('consume()', await LogQueue.start()),
-      await warmUp(`with orderBy over ${numberText(KEYS)} keys`, await LogQueue.start(KEY_PREFIX)),
+      await warmUp(`with orderBy over ${numberText(KEYS)} keys`, await LogQueue.start(ordered)),
       await warmUp(`with ${numberText(BEHIND_STUCK_KEY)} messages behind a stuck key`, stuck),
     ];
     if (peers.has('redis')) contenders.push(await warmUp('ioredis', await startRedisQueue()));

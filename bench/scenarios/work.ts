@@ -1,0 +1,68 @@
+/** The client CPU of `events.work`, beside `events.consume`. */
+import { EventLog, event } from '../../src/events.ts';
+import { createClient } from '../consumers/log-queue.ts';
+import { drain, type OnMessage, runUntilStopped } from '../consumers/queue.ts';
+import { startCluster } from '../measure/cluster.ts';
+import { Comparison, type Contender } from '../measure/compare.ts';
+import { median } from '../measure/statistics.ts';
+import { settings } from '../settings.ts';
+import type { Scenario } from './scenario.ts';
+
+/** The events of one slice. */
+const EVENTS = settings.isQuick ? 5000 : 100_000;
+const BATCH = 1000;
+const NAME = 'jobs';
+const OPTIONS = { tags: ['to:jobs'], concurrency: 100 };
+
+type Order = { order: string; customer: string; cents: number };
+type Run = (signal: AbortSignal, handle: OnMessage) => Promise<void>;
+
+export const work: Scenario = {
+  name: 'work',
+  shows: 'the client CPU per event of a typed worker, with one node in memory',
+  async run() {
+    const { master } = await startCluster(0);
+    const log = createClient(master.port);
+    // No schema, because its cost would hide a part of the difference.
+    const events = new EventLog(log, { placed: event<Order>(() => OPTIONS.tags) });
+    const customer = 'c'.repeat(36);
+    for (let done = 0; done < EVENTS; done += BATCH) {
+      const create = (_: unknown, i: number) =>
+        ({ type: 'placed', order: `o${done + i}`, customer, cents: 450 }) as const;
+      await events.append(Array.from({ length: BATCH }, create));
+    }
+
+    const createContender = (name: string, run: Run): Contender => {
+      const startWorkers = (handle: OnMessage) => runUntilStopped((signal) => run(signal, handle));
+      let finish = async () => {};
+      return {
+        name,
+        pid: process.pid,
+        prepare: async () => async () => {
+          await finish();
+          await log.deleteConsumer(NAME);
+        },
+        async step() {
+          finish = await drain({ startWorkers }, EVENTS);
+        },
+      };
+    };
+    const baseline = createContender('events.consume', (signal, handle) =>
+      events.consume(NAME, { ...OPTIONS, signal }, async ({ event }) => handle(event.order)),
+    );
+    const worker = createContender('events.work', (signal, handle) =>
+      events.work(
+        NAME,
+        { ...OPTIONS, signal },
+        { placed: async ({ event }) => handle(event.order) },
+      ),
+    );
+    const result = await Comparison.run([baseline, worker], 1, EVENTS);
+    const rows = [baseline, worker].map((contender) => [
+      contender.name,
+      median(result.values(contender, 'cpuUs')),
+      result.ratio(contender, baseline),
+    ]);
+    return { tables: [{ title: work.shows, columns: ['worker', 'client CPU µs', 'ratio'], rows }] };
+  },
+};
