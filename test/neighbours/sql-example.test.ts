@@ -1,0 +1,47 @@
+/** Runs `examples/sql/` from the tarball as docs/build/sql.md says, and expects the page's output. */
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { it } from 'node:test';
+import pg from 'pg';
+import { NPM_ENV, runIn } from '../deploy/shop.ts';
+import { copyProject } from '../deploy/tarball.ts';
+import { examplesOf } from '../docs/examples.ts';
+import { textOf } from '../docs/pages.ts';
+import { CommandRun } from '../support/command.ts';
+import { newDirectory } from '../support/directory.ts';
+import { skipWithoutPostgres as skip, startPostgres } from '../support/postgres.ts';
+
+it('the SQL example, from an installed package', async (suite) => {
+  const [example] = examplesOf(textOf('docs/build/sql.md'));
+  assert(example !== undefined);
+  assert.match(example.text, /\nnpm start$/);
+  const project = await copyProject(newDirectory(suite));
+  await runIn(project, example.text.replace(/npm start$/, ''));
+  const directory = join(project, 'sql');
+
+  const expectOutput = async (env: NodeJS.ProcessEnv) => {
+    const line = ['sh', '-c', 'cd "$0" && exec npm start --silent', directory];
+    const run = new CommandRun(suite, line, { ...NPM_ENV, ...env });
+    assert.deepEqual((await run.succeeded()).trimEnd().split('\n'), example.shown);
+    assert.equal(run.errors, '');
+  };
+
+  await suite.test('has no type errors', async () => {
+    assert.equal(await runIn(directory, 'npm run --silent typecheck'), '');
+  });
+
+  await suite.test("prints the page's output on PGlite", () => expectOutput({}));
+
+  await suite.test(
+    'prints the same with DATABASE_URL, and leaves no table',
+    { skip },
+    async (t) => {
+      const postgres = await startPostgres(t, { log_statement: 'ddl' });
+      await expectOutput({ DATABASE_URL: postgres.url });
+      assert.match(postgres.log, /DROP TABLE example_bookings/);
+      const pool = new pg.Pool({ connectionString: postgres.url });
+      const tables = pool.query("SELECT tablename FROM pg_tables WHERE schemaname = 'public'");
+      assert.deepEqual((await tables.finally(() => pool.end())).rows, []);
+    },
+  );
+});
