@@ -128,7 +128,7 @@ export class Outbox {
 
   /** Counts the rows that are not sent. Never contacts the log. */
   status(): Promise<OutboxStatus> {
-    const from = `FROM ${this.#tables.rows} WHERE`;
+    const from = `FROM ${this.#tables.rows} counted WHERE`;
     const due = `${from} waiting AND run_at <= now()`;
     // With only one bound, the planner would expect a third of the table.
     const claimed = `${from} turn > relay.done_turn AND turn <= relay.last_turn`;

@@ -1,13 +1,15 @@
 /** An outbox in a table of its own, with a real pool and a real log. */
 import { randomUUID } from 'node:crypto';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { TestContext } from 'node:test';
+import { after, before, type TestContext } from 'node:test';
 import pg from 'pg';
 import { ReplicatedLogClient } from '../../src/client.ts';
 import { type AddOptions, Outbox, type OutboxOptions, type Queryable } from '../../src/postgres.ts';
 import { type StartLogOptions, startLog, type TestLog } from '../../src/testing.ts';
 import { runCommand } from './command.ts';
 import { newDirectory } from './directory.ts';
+import { Postgres } from './postgres.ts';
 import { waitFor } from './wait.ts';
 
 interface RigOptions extends OutboxOptions {
@@ -52,13 +54,9 @@ export class OutboxRig {
     });
     this.pool = new pg.Pool({ connectionString: url, ...options.pool });
     this.outbox = new Outbox(this.pool, this.log, this.#options);
-    const onWarning = ({ message }: Error) => {
-      if (message.includes(table)) this.warnings.push(message);
-    };
-    process.on('warning', onWarning);
+    t.mock.method(process, 'emitWarning', (text: string) => this.warnings.push(text));
     t.after(async () => {
       for (const cleanup of this.#cleanups.reverse()) await cleanup();
-      process.off('warning', onWarning);
       await this.pool.on('error', () => {}).end();
       await this.server.stop();
     });
@@ -82,6 +80,8 @@ export class OutboxRig {
   /** A connection with an open transaction. */
   async begin(mode = ''): Promise<pg.PoolClient> {
     const tx = await this.pool.connect();
+    // An earlier hook may stop the server.
+    tx.on('error', () => {});
     this.#cleanups.push(() => tx.release(true));
     await tx.query(`BEGIN ${mode}`);
     return tx;
@@ -181,4 +181,18 @@ export class OutboxRig {
   connect(nodes: readonly string[], token?: string): ReplicatedLogClient {
     return new ReplicatedLogClient({ nodes, token, onRetry: () => {} });
   }
+}
+
+/** One server for the tests of the calling suite. */
+export function sharePostgres(): { readonly url: string } {
+  let postgres: Postgres;
+  before(async () => {
+    postgres = await Postgres.create(tmpdir(), { fsync: 'off' });
+  });
+  after(() => postgres.remove());
+  return {
+    get url() {
+      return postgres.url;
+    },
+  };
 }

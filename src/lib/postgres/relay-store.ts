@@ -89,8 +89,8 @@ export class RelayStore {
       'logId', log_id, 'earlierLogs', earlier_logs, 'unrelatedTurn', unrelated_turn,
       'doneTurn', done_turn, 'lastTurn', last_turn,
       'isHolder', holder IS NOT DISTINCT FROM $1, 'leaseMs', extract(epoch FROM lease_until - now()) * 1000,
-      'dueId', (SELECT id FROM ${rows} WHERE waiting AND run_at <= now() ORDER BY run_at, id LIMIT 1)::text,
-      'hasExpired', (SELECT ${isExpired('$2')} FROM ${rows} WHERE turn <= relay.done_turn ORDER BY turn LIMIT 1)`;
+      'dueId', (SELECT id FROM ${rows} due WHERE waiting AND run_at <= now() ORDER BY run_at, id LIMIT 1)::text,
+      'hasExpired', (SELECT ${isExpired('$2')} FROM ${rows} sent WHERE turn <= relay.done_turn ORDER BY turn LIMIT 1)`;
     return selectState(this.#db, this.#tables, fields, [this.#holder, this.#keepMs]);
   }
 
@@ -104,17 +104,20 @@ export class RelayStore {
    */
   async claim(from: Progress): Promise<number | null> {
     const { rows, relay } = this.#tables;
+    // These would hide a table of the same name, but no table's name has a dot.
+    const lease = '"claim.lease"';
+    const due = '"claim.due"';
     const [claimed] = await this.#query<{ turn: string }>(
-      `WITH lease AS (
+      `WITH ${lease} AS (
         SELECT done_turn, last_turn FROM ${relay} WHERE ${IS_UNCHANGED} AND ${MAY_LEASE} FOR UPDATE
-      ), due AS (
+      ), ${due} AS (
         SELECT id, run_at, octet_length(body) AS bytes FROM ${rows}
-        WHERE waiting AND run_at <= now() AND (SELECT done_turn = last_turn FROM lease)
+        WHERE waiting AND run_at <= now() AND (SELECT done_turn = last_turn FROM ${lease})
         ORDER BY run_at, id LIMIT ${BATCH_ROWS_MAX}
       ), ranked AS (
         SELECT id, run_at, sum(bytes) OVER earlier AS total, row_number() OVER earlier AS place,
           bool_and(locked.waiting IS TRUE) OVER earlier AS is_free
-        FROM due LEFT JOIN LATERAL (
+        FROM ${due} due LEFT JOIN LATERAL (
           SELECT waiting FROM ${rows} latest WHERE latest.id = due.id FOR UPDATE SKIP LOCKED
         ) locked ON true
         WINDOW earlier AS (ORDER BY run_at, id)
@@ -124,11 +127,11 @@ export class RelayStore {
         ) AS ids
       ), claimed AS (
         UPDATE ${rows} SET waiting = false, name = NULL, error = NULL,
-          turn = (SELECT last_turn FROM lease) + array_position((SELECT ids FROM batch), id)
+          turn = (SELECT last_turn FROM ${lease}) + array_position((SELECT ids FROM batch), id)
         WHERE id = ANY ((SELECT ids FROM batch)::bigint[])
       )
       UPDATE ${relay} SET ${TAKE_LEASE}, last_turn = last_turn + (SELECT cardinality(ids) FROM batch)
-      WHERE EXISTS (SELECT FROM lease) RETURNING last_turn::text AS turn`,
+      WHERE EXISTS (SELECT FROM ${lease}) RETURNING last_turn::text AS turn`,
       [...listProgress(from), this.#holder],
     );
     return claimed === undefined ? null : Number(claimed.turn);

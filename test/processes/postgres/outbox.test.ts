@@ -1,18 +1,13 @@
 /** The outbox's main uses, with a real Postgres. Faults and rare cases are in test/neighbours/outbox/. */
 import assert from 'node:assert/strict';
-import { tmpdir } from 'node:os';
-import { after, before, describe, test } from 'node:test';
+import { describe, test } from 'node:test';
 import { EventLog, event } from '../../../src/events.ts';
-import { OutboxRig } from '../../support/outbox.ts';
-import { Postgres, skipWithoutPostgres } from '../../support/postgres.ts';
+import { OutboxRig, sharePostgres } from '../../support/outbox.ts';
+import { skipWithoutPostgres } from '../../support/postgres.ts';
 import { waitFor } from '../../support/wait.ts';
 
 describe('the outbox', { skip: skipWithoutPostgres }, () => {
-  let postgres: Postgres;
-  before(async () => {
-    postgres = await Postgres.create(tmpdir(), { fsync: 'off' });
-  });
-  after(() => postgres.remove());
+  const postgres = sharePostgres();
 
   test('appends the events of a commit with their tags, and none of a rollback', async (t) => {
     const rig = await OutboxRig.start(t, postgres.url);
