@@ -77,10 +77,11 @@ export class LargeOutbox {
     const { logId } = await this.#log.read({ last: 0 });
     const body = JSON.stringify({ messages: [MESSAGE] });
     const series = `FROM generate_series(1, ${this.size}) n`;
+    // The log does not have these rows. With a seq beyond its end, the relay would send them again.
     await Promise.all([
       this.#pool.query(
         `INSERT INTO ${table} (body, run_at, waiting, turn, log_id, seq, sent_at)
-        SELECT $1, now(), false, n, $2, n, now() ${series}`,
+        SELECT $1, now(), false, n, $2, 0, now() ${series}`,
         [body, logId],
       ),
       this.#pool.query(
