@@ -3,6 +3,7 @@
  * same rows in the same order, and the keys drop the repeats.
  */
 import { ProblemError, type ReplicatedLogClient } from '../../client.ts';
+import type { CancelScope } from '../client/cancel-scope.ts';
 import { type Body, decodeBody } from './content.ts';
 import type { Row } from './relay-store.ts';
 
@@ -22,24 +23,22 @@ export type Outcome =
   | { readonly kind: 'interrupted'; readonly error: unknown };
 
 /**
- * Resolves with the outcome of each row, and never rejects.
+ * Resolves with the outcome of each row, at the latest when the scope ends.
  * @param position precedes any earlier append of these rows. The master rejects the rows if it has another log, or
  *   has trimmed beyond this position and so may have lost their keys. That fences a relay that was frozen.
  */
-export async function appendRows(
+export function appendRows(
   log: Log,
   rows: readonly Row[],
   position: string,
-  signal: AbortSignal,
+  scope: CancelScope,
 ): Promise<Outcome[]> {
   const unless = { tags: [UNUSED_TAG], after: position };
   const calls = rows.map((row) => ({ row, controller: new AbortController() }));
   const abortFrom = (index: number, reason: unknown) => {
     for (const { controller } of calls.slice(index)) controller.abort(reason);
   };
-  const onAbort = () => abortFrom(0, signal.reason);
-  if (signal.aborted) onAbort();
-  signal.addEventListener('abort', onAbort);
+  scope.onEnd((reason) => abortFrom(0, reason));
 
   const outcomes = calls.map(async ({ row, controller }, index): Promise<Outcome> => {
     let body: Body;
@@ -61,7 +60,8 @@ export async function appendRows(
       return { kind: 'interrupted', error };
     }
   });
-  return Promise.all(outcomes).finally(() => signal.removeEventListener('abort', onAbort));
+  const interrupt = (error: unknown): Outcome => ({ kind: 'interrupted', error });
+  return Promise.all(outcomes.map((outcome) => scope.within(outcome).catch(interrupt)));
 }
 
 /** Whether the log has this row. Appends nothing: the master checks the key before the impossible length. */

@@ -1,4 +1,4 @@
-/** Decides which sent rows to send again when the cluster has another log than before. */
+/** Decides which sent rows to send again when the cluster has another log than before, or a shorter one. */
 import { RESTORED_PREFIX } from '../core/recovery/best-log.ts';
 import type { Progress, RelayStore, Row } from './relay-store.ts';
 
@@ -27,6 +27,10 @@ export async function planLogChange(
   isInLog: (row: Row) => Promise<boolean>,
 ): Promise<LogChange> {
   if (from.logId === null) return { progress: { ...from, logId }, warning: null };
+  if (from.logId === logId) {
+    const warning = `the log ${logId} has lost sent rows; sending the kept rows again`;
+    return { progress: { ...from, doneTurn: from.unrelatedTurn }, warning };
+  }
   const limits = Object.entries({ ...from.earlierLogs, [from.logId]: length });
   const earlierLogs = Object.fromEntries(limits.map(([id, seq]) => [id, Math.min(seq, length)]));
   const rewindTo = (turn: number): LogChange => ({
@@ -36,23 +40,24 @@ export async function planLogChange(
 
   // A restore always gives a new id.
   if (!Object.hasOwn(from.earlierLogs, logId)) {
+    const oldest = await store.findSent(from.unrelatedTurn, start);
+    if (oldest !== undefined && (await isInLog(oldest))) return rewindTo(from.unrelatedTurn);
     // Nodes that have lost their disks may start an empty log before the operator restores the one before it.
+    // The restored log then has inherited nothing from that empty log.
     const older = from.unrelatedTurn > 0 ? await store.findSent(0, start) : undefined;
-    if (older !== undefined && older.turn <= from.unrelatedTurn && (await isInLog(older))) {
+    if (older !== undefined && (await isInLog(older))) {
       if (older.sent?.logId !== from.logId) earlierLogs[from.logId] = 0;
       return rewindTo(0);
     }
-    if (logId.startsWith(RESTORED_PREFIX)) return rewindTo(from.unrelatedTurn);
-    const oldest = await store.findSent(from.unrelatedTurn, start);
-    if (oldest !== undefined && (await isInLog(oldest))) return rewindTo(from.unrelatedTurn);
+    // A repeat is better than a loss.
+    if (logId.startsWith(RESTORED_PREFIX)) return rewindTo(0);
   }
 
   const turn = Math.max(from.doneTurn, await store.findLastSentTurn());
-  const { earlierLogs: known } = from;
   return {
     progress: {
       logId,
-      earlierLogs: { ...known, [from.logId]: Number.MAX_SAFE_INTEGER },
+      earlierLogs: { ...from.earlierLogs, [from.logId]: Number.MAX_SAFE_INTEGER },
       unrelatedTurn: turn,
       doneTurn: turn,
     },

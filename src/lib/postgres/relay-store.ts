@@ -10,7 +10,7 @@ import { type Queryable, query, selectState } from './database.ts';
 import type { Tables } from './table.ts';
 
 export const LEASE_MS = 15_000;
-const BATCH_ROWS_MAX = 500;
+export const BATCH_ROWS_MAX = 500;
 /** A larger row is a batch of its own. */
 const BATCH_BYTES_MAX = 4 * 1024 * 1024;
 const DELETED_ROWS_MAX = 1000;
@@ -37,6 +37,8 @@ export interface RelayState extends Progress {
   readonly dueId: string | null;
   /** Whether the oldest sent row is older than `keepMs`. */
   readonly hasExpired: boolean | null;
+  /** The seq of the last settled row, if that was sent to the current log and can be sent again. */
+  readonly doneSeq: number | null;
 }
 
 export interface Row {
@@ -62,11 +64,17 @@ type RowText = Record<'id' | 'key' | 'body' | 'turn', string> &
   Record<'log' | 'seq', string | null>;
 
 const ROW_COLUMNS = 'id::text, key::text, body, turn::text, log_id AS log, seq::text';
-/** With the parameters of `listProgress` first. */
-const IS_UNCHANGED = 'log_id IS NOT DISTINCT FROM $1 AND done_turn = $2::bigint';
+/**
+ * With the parameters of `listProgress` first. It also limits the statement's waits for row locks, or the relay's
+ * retries would fill the application's pool.
+ */
+const IS_UNCHANGED = `log_id IS NOT DISTINCT FROM $1 AND done_turn = $2::bigint
+  AND set_config('lock_timeout', '2s', true) IS NOT NULL`;
 /** With the holder as the third parameter. */
 const MAY_LEASE = '(holder = $3 OR lease_until <= now())';
 const TAKE_LEASE = `holder = $3, lease_until = now() + interval '${LEASE_MS} milliseconds'`;
+/** A crash of Postgres must undo neither a claim whose rows are in the log, nor the commits of those rows. */
+const COMMIT_DURABLY = `set_config('synchronous_commit', replace(current_setting('synchronous_commit'), 'off', 'on'), true)`;
 
 export class RelayStore {
   readonly #db: Queryable;
@@ -82,15 +90,18 @@ export class RelayStore {
     this.#keepMs = keepMs;
   }
 
-  /** Writes nothing, and reads at most two rows of the outbox. */
+  /** Writes nothing, and reads at most three rows of the outbox. */
   poll(): Promise<RelayState> {
     const { rows } = this.#tables;
+    const settled = `${rows} sent WHERE turn <= relay.done_turn ORDER BY turn`;
     const fields = `
       'logId', log_id, 'earlierLogs', earlier_logs, 'unrelatedTurn', unrelated_turn,
       'doneTurn', done_turn, 'lastTurn', last_turn,
       'isHolder', holder IS NOT DISTINCT FROM $1, 'leaseMs', extract(epoch FROM lease_until - now()) * 1000,
       'dueId', (SELECT id FROM ${rows} due WHERE waiting AND run_at <= now() ORDER BY run_at, id LIMIT 1)::text,
-      'hasExpired', (SELECT ${isExpired('$2')} FROM ${rows} sent WHERE turn <= relay.done_turn ORDER BY turn LIMIT 1)`;
+      'doneSeq', (SELECT CASE WHEN log_id = relay.log_id AND turn > relay.unrelated_turn THEN seq END
+        FROM ${settled} DESC LIMIT 1),
+      'hasExpired', (SELECT ${isExpired('$2')} FROM ${settled} LIMIT 1)`;
     return selectState(this.#db, this.#tables, fields, [this.#holder, this.#keepMs]);
   }
 
@@ -109,7 +120,8 @@ export class RelayStore {
     const due = '"claim.due"';
     const [claimed] = await this.#query<{ turn: string }>(
       `WITH ${lease} AS (
-        SELECT done_turn, last_turn FROM ${relay} WHERE ${IS_UNCHANGED} AND ${MAY_LEASE} FOR UPDATE
+        SELECT done_turn, last_turn, ${COMMIT_DURABLY}
+        FROM ${relay} WHERE ${IS_UNCHANGED} AND ${MAY_LEASE} FOR UPDATE
       ), ${due} AS (
         SELECT id, run_at, octet_length(body) AS bytes FROM ${rows}
         WHERE waiting AND run_at <= now() AND (SELECT done_turn = last_turn FROM ${lease})

@@ -11,10 +11,18 @@ import { appendRows, hasRow, type Log } from './append-rows.ts';
 import { encodeText } from './content.ts';
 import type { Queryable } from './database.ts';
 import { findInheritedSeq, type LogState, planLogChange } from './log-change.ts';
-import { LEASE_MS, type RelayState, RelayStore, type Settlement } from './relay-store.ts';
+import {
+  BATCH_ROWS_MAX,
+  LEASE_MS,
+  type RelayState,
+  RelayStore,
+  type Settlement,
+} from './relay-store.ts';
 import type { Tables } from './table.ts';
 
 const POLL_MS = 100;
+/** The pause after a batch that was not full. Many small passes would slow down the application's transactions. */
+const LINGER_MS = 50;
 /** The poll interval while another relay has the lease. */
 const STANDBY_MS = 500;
 /** Longer than `STANDBY_MS`, so that another relay gets the lease that a failing one has released. */
@@ -28,6 +36,10 @@ const TIMEOUT_MS = 10_000;
 const STOP_MS = 2000;
 /** The relay warns once a locked row has held up the others for this long. */
 const BLOCKED_WARNING_MS = 10_000;
+/** Without `onError`, the relay warns of an outage at most this often. */
+const OUTAGE_WARNING_MS = 60_000;
+/** An ordinary conflict with the application, if the database's default isolation level is above READ COMMITTED. */
+const SERIALIZATION_FAILURE = '40001';
 
 export interface RelayOptions {
   /** Stops the relay, which hands its lease over and resolves. */
@@ -57,8 +69,7 @@ export class Relay {
   /** Kept through an outage of the database, which may outlast the keys in the log. */
   #unrecorded: BatchResult | null = null;
   #blocked: { readonly id: string; warnAt: number } | null = null;
-  /** Without `onError`, an outage causes one warning. */
-  #hasWarned = false;
+  #warnedAt = Number.NEGATIVE_INFINITY;
 
   constructor(pool: Queryable, log: Log, tables: Tables, keepMs: number, options: RelayOptions) {
     this.#pool = pool;
@@ -79,15 +90,7 @@ export class Relay {
     const onPoolError = (error: unknown) => this.#report(error);
     emitter.on?.('error', onPoolError);
     while (!running.isOver) {
-      let pauseMs = RETRY_MS;
-      try {
-        pauseMs = await this.#runPass();
-        this.#hasWarned = false;
-      } catch (error) {
-        if (running.isOver) break;
-        this.#report(error);
-        await this.#releaseLease();
-      }
+      const pauseMs = await this.#runPass().catch((error) => this.#recover(error));
       // Also without a pause, because an in-process database may never yield to the event loop.
       await running.sleep(pauseMs).catch(() => {});
     }
@@ -98,6 +101,15 @@ export class Relay {
     await this.#releaseLease();
     this.#scope.close();
     emitter.off?.('error', onPoolError);
+  }
+
+  /** Returns the pause after a failed pass, in ms. */
+  async #recover(error: unknown): Promise<number> {
+    if (this.#options.signal?.aborted) return 0;
+    if (Object(error).code === SERIALIZATION_FAILURE) return POLL_MS;
+    this.#report(error);
+    await this.#releaseLease();
+    return RETRY_MS;
   }
 
   /** Returns the pause before the next pass, in ms. */
@@ -115,7 +127,7 @@ export class Relay {
     this.#logCheckedAt = performance.now();
     if (this.#options.signal?.aborted) return 0;
     this.#mayHoldLease = true;
-    if (log.logId !== state.logId) {
+    if (log.logId !== state.logId || log.length < (state.doneSeq ?? 0)) {
       await this.#changeLog(state, log);
       return 0;
     }
@@ -125,7 +137,9 @@ export class Relay {
     this.#watchBlocked(hasBatch ? null : state.dueId);
     if (hasBatch) await this.#sendBatch(state, lastTurn, log);
     if (state.hasExpired) await this.#store.deleteExpired();
-    return hasBatch ? 0 : POLL_MS;
+    if (!hasBatch) return POLL_MS;
+    const isBehind = state.doneTurn < state.lastTurn || lastTurn - state.doneTurn >= BATCH_ROWS_MAX;
+    return isBehind ? 0 : LINGER_MS;
   }
 
   async #readLog(range: ReadOptions): Promise<LogState> {
@@ -155,7 +169,7 @@ export class Relay {
     if (fence.logId !== log.logId || fence.start > from) return;
 
     const scope = this.#startTimeout();
-    const outcomes = await appendRows(this.#log, rows, fence.position, scope.signal);
+    const outcomes = await appendRows(this.#log, rows, fence.position, scope);
     scope.done();
 
     let doneTurn = batch.at(-1)?.turn ?? lastTurn;
@@ -240,8 +254,8 @@ export class Relay {
         emitWarning(`${this.#name}: onError has thrown: ${thrown}`);
       }
     } else if (row !== undefined) emitWarning(`${this.#name}: row ${row.id} has failed: ${error}`);
-    else if (!this.#hasWarned) {
-      this.#hasWarned = true;
+    else if (performance.now() - this.#warnedAt >= OUTAGE_WARNING_MS) {
+      this.#warnedAt = performance.now();
       emitWarning(`${this.#name} cannot relay, and keeps retrying: ${error}`);
     }
   }

@@ -110,11 +110,46 @@ describe('a relay', { skip: skipWithoutPostgres }, () => {
     assert.equal((await rig.log.read({ last: 0 })).length, 1200);
   });
 
-  test('takes over from a frozen relay, which then repeats nothing', async (t) => {
+  test('takes over when the lease of a dead relay ends', async (t) => {
+    const rig = await OutboxRig.start(t, postgres.url);
+    const query: Queryable['query'] = (text, values) =>
+      rig.server.client.lastWritten > 0
+        ? Promise.reject(new Error('dead'))
+        : rig.pool.query(text, values);
+    await rig.add('a');
+    rig.startRelay({ pool: { query } });
+    await waitFor('its death', () => rig.errors.length > 0);
+    assert.deepEqual(await rig.relayAll(['b']), ['a', 'b']);
+  });
+
+  test('returns its connection while another transaction locks a claimed row', async (t) => {
+    const rig = await OutboxRig.start(t, postgres.url);
+    await rig.add('a');
+    const relay = rig.freezeAppends();
+    await relay.frozen;
+    const tx = await rig.begin(`; SELECT FROM ${rig.table} FOR UPDATE`);
+    await relay.thaw();
+    assert.match(`${(await waitFor('an error', () => rig.errors[0])).error}`, /lock timeout/);
+    await tx.query('COMMIT');
+    assert.deepEqual(await rig.drain(), ['a']);
+  });
+
+  test('works beside concurrent writers if the default isolation level is SERIALIZABLE', async (t) => {
+    const pool = { options: '-c default_transaction_isolation=serializable' };
+    const rig = await OutboxRig.start(t, postgres.url, { pool });
+    rig.startRelay();
+    rig.startRelay();
+    await Promise.all(range(1, 4).map(() => rig.addEach(listMessages(300))));
+    assert.equal((await rig.drain()).length, 1200);
+    assert.deepEqual(rig.errors, []);
+  });
+
+  test('repeats nothing when it wakes up after a takeover', async (t) => {
     const rig = await OutboxRig.start(t, postgres.url);
     await rig.addEach(['a', 'b', 'c']);
     const relay = rig.freezeAppends(1);
     await relay.frozen;
+    await rig.expireLease();
     assert.deepEqual(await rig.relayAll(['d']), ['a', 'b', 'c', 'd']);
     await relay.thaw();
     assert.deepEqual(await rig.drain(), ['a', 'b', 'c', 'd']);
@@ -236,7 +271,7 @@ describe('a relay', { skip: skipWithoutPostgres }, () => {
   });
 
   test('outlasts a crash of Postgres, with a pool that has no error listener', async (t) => {
-    const own = await startPostgres({ after: (remove) => t.after(() => remove()) });
+    const own = await startPostgres(t);
     const rig = await OutboxRig.start(t, own.url);
     rig.startRelay();
     await Promise.all(range(1, 4).map(() => rig.pool.query('SELECT pg_sleep(0.01)')));
@@ -246,6 +281,17 @@ describe('a relay', { skip: skipWithoutPostgres }, () => {
     await own.start();
     await rig.add('b');
     assert.deepEqual(await rig.drain(), ['a', 'b']);
+  });
+
+  test('appends no row that a crash of Postgres can undo, with synchronous_commit=off', async (t) => {
+    const own = await startPostgres(t, { synchronous_commit: 'off', wal_writer_delay: '10s' });
+    const rig = await OutboxRig.start(t, own.url);
+    rig.startRelay();
+    await rig.add('a', { name: 'a' });
+    await rig.drain();
+    await own.crash();
+    await own.start();
+    assert.equal(await rig.countRows('NOT waiting'), 1);
   });
 
   test('works behind PgBouncer, with pools of two', { skip: skipWithoutPgBouncer }, async (t) => {

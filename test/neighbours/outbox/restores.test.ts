@@ -129,10 +129,9 @@ describe('an outbox at another log', { skip: skipWithoutPostgres }, () => {
     const rig = await OutboxRig.start(t, postgres.url);
     await rig.relayAll(['old']);
     await rig.replaceLog();
-    const backup = await rig.backUp();
     assert.deepEqual(await rig.relayAll(['new']), ['new']);
     assert.match(await waitFor('the warning', () => rig.warnings[0]), /unrelated/);
-    await rig.restore(backup);
+    await rig.restore(await rig.backUp());
     assert.deepEqual(await rig.relayAll(), ['new']);
     assert.deepEqual(rig.errors, []);
   });
@@ -147,6 +146,25 @@ describe('an outbox at another log', { skip: skipWithoutPostgres }, () => {
     await rig.relayAll(['c']);
     await rig.restore(backup);
     assert.deepEqual(await rig.relayAll(), ['a', 'b', 'c']);
+  });
+
+  test('repeats all kept rows if a backup has none that shows which log it is of', async (t) => {
+    const rig = await OutboxRig.start(t, postgres.url);
+    const backup = await rig.backUp();
+    await rig.relayAll(['a']);
+    await rig.replaceLog();
+    await rig.relayAll(['b']);
+    await rig.restore(backup);
+    assert.deepEqual(await rig.relayAll(), ['a', 'b']);
+  });
+
+  test('notices a restore by copying while the log is shorter than before', async (t) => {
+    const rig = await OutboxRig.start(t, postgres.url);
+    await rig.relayAll(['a']);
+    const DATA_DIR = await rig.backUp();
+    await rig.relayAll(['b', 'c']);
+    await rig.replaceLog({ env: { DATA_DIR } });
+    assert.deepEqual(await rig.relayAll(['d']), ['a', 'b', 'c', 'd']);
   });
 
   test('sends all kept rows again after an operator has reset done_turn', async (t) => {
