@@ -50,7 +50,10 @@ export class OutboxRig {
     this.table = table;
     this.server = server;
     this.log = new Proxy({} as ReplicatedLogClient, {
-      get: (_, call: 'append' | 'read') => this.server.client[call].bind(this.server.client),
+      get: (_, name: keyof ReplicatedLogClient) => {
+        const value = this.server.client[name];
+        return typeof value === 'function' ? value.bind(this.server.client) : value;
+      },
     });
     this.pool = new pg.Pool({ connectionString: url, ...options.pool });
     this.outbox = new Outbox(this.pool, this.log, this.#options);

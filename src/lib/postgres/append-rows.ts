@@ -8,7 +8,7 @@ import { type Body, decodeBody } from './content.ts';
 import type { Row } from './relay-store.ts';
 
 /** The calls that the outbox needs of the client. */
-export type Log = Pick<ReplicatedLogClient, 'append' | 'read'>;
+export type Log = Pick<ReplicatedLogClient, 'append' | 'health' | 'nodes' | 'read'>;
 
 /** Not every 400, because that of a proxy says nothing about the row. */
 const CONTENT_PROBLEMS = ['bad-json', 'bad-request', 'bad-tag', 'idempotency-key-reused'];
@@ -22,15 +22,21 @@ export type Outcome =
   /** The row, and all later ones, must be sent again. */
   | { readonly kind: 'interrupted'; readonly error: unknown };
 
-/**
- * Resolves with the outcome of each row, at the latest when the scope ends.
- * @param position precedes any earlier append of these rows. The master rejects the rows if it has another log, or
- *   has trimmed beyond this position and so may have lost their keys. That fences a relay that was frozen.
- */
+interface Terms {
+  /**
+   * Precedes any earlier append of the rows. The master rejects them if it has another log, or has trimmed beyond
+   * this position and so may have lost their keys. That fences a relay that was frozen.
+   */
+  readonly position: string;
+  /** Whether the master may reject a large row for lack of room, and accept a small one behind it. */
+  readonly mayFill: boolean;
+}
+
+/** Resolves with the outcome of each row, at the latest when the scope ends. */
 export function appendRows(
   log: Log,
   rows: readonly Row[],
-  position: string,
+  { position, mayFill }: Terms,
   scope: CancelScope,
 ): Promise<Outcome[]> {
   const unless = { tags: [UNUSED_TAG], after: position };
@@ -48,10 +54,18 @@ export function appendRows(
       return { kind: 'rejected', error: error as Error };
     }
     try {
-      // Even one message goes as an array. The client then sends each row with the key of its predecessor, so a
-      // nearly full log that rejects a large row cannot accept the small one behind it.
-      const options = { key: row.key, tags: body.tags, unless, signal: controller.signal };
-      const { seq } = await log.append(body.messages, { ...options, w: 'majority' });
+      // The client coalesces strings into independent appends. It sends an array with the key of its predecessor,
+      // which the master must have.
+      const { messages, tags } = body;
+      const content = mayFill || messages.length > 1 ? messages : (messages[0] as string);
+      const { signal } = controller;
+      const { seq } = await log.append(content, {
+        key: row.key,
+        tags,
+        unless,
+        w: 'majority',
+        signal,
+      });
       return { kind: 'sent', seq };
     } catch (error) {
       if (isContentRejection(error)) return { kind: 'rejected', error };

@@ -5,6 +5,7 @@ import type { Progress, RelayStore, Row } from './relay-store.ts';
 /** The result of a linearizable read. */
 export interface LogState {
   readonly logId: string;
+  readonly epoch: number;
   readonly start: number;
   readonly length: number;
   readonly position: string;

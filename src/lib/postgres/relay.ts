@@ -18,6 +18,7 @@ import {
   RelayStore,
   type Settlement,
 } from './relay-store.ts';
+import { SizeLimit } from './size-limit.ts';
 import type { Tables } from './table.ts';
 
 const POLL_MS = 100;
@@ -62,6 +63,7 @@ export class Relay {
   readonly #name: string;
   readonly #options: RelayOptions;
   readonly #store: RelayStore;
+  readonly #sizeLimit: SizeLimit;
   /** Ends the calls in flight. */
   #scope = new CancelScope([]);
   #mayHoldLease = false;
@@ -76,6 +78,7 @@ export class Relay {
     this.#log = log;
     this.#name = `the outbox ${tables.rows}`;
     this.#options = options;
+    this.#sizeLimit = new SizeLimit(log);
     const query: Queryable['query'] = (text, values) =>
       this.#limit('the database', async () => pool.query(text, values));
     this.#store = new RelayStore({ query }, tables, randomUUID(), keepMs);
@@ -143,12 +146,12 @@ export class Relay {
   }
 
   async #readLog(range: ReadOptions): Promise<LogState> {
-    const { logId, start, length, position } = await this.#limit('the log', (signal) =>
+    const { logId, epoch, start, length, position } = await this.#limit('the log', (signal) =>
       this.#log.read({ ...range, readConcern: 'linearizable', signal }),
     );
     if (typeof logId !== 'string' || position === undefined)
       throw new Error('the nodes do not support conditional appends; upgrade them');
-    return { logId, start, length, position };
+    return { logId, epoch, start, length, position };
   }
 
   async #changeLog(state: RelayState, log: LogState): Promise<void> {
@@ -168,8 +171,14 @@ export class Relay {
     const fence = from > log.length ? log : await this.#readLog(upToKey);
     if (fence.logId !== log.logId || fence.start > from) return;
 
+    const mayFill = this.#sizeLimit.mayBeSet(log, this.#scope.signal);
     const scope = this.#startTimeout();
-    const outcomes = await appendRows(this.#log, rows, fence.position, scope);
+    const outcomes = await appendRows(
+      this.#log,
+      rows,
+      { position: fence.position, mayFill },
+      scope,
+    );
     scope.done();
 
     let doneTurn = batch.at(-1)?.turn ?? lastTurn;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { ReplicatedLogClient } from '../../../src/client.ts';
-import { EventLog } from '../../../src/events.ts';
+import { EventLog, event } from '../../../src/events.ts';
 import { Outbox } from '../../../src/postgres.ts';
 
 const db = { query: () => assert.fail('a statement was run') };
@@ -17,7 +17,11 @@ const relay = (options: unknown) => () => outbox.relay(options as never);
 
 const CASES: readonly (readonly [string, () => Promise<unknown>, RegExp])[] = [
   ['a URL as the pool', async () => new Outbox('postgres://' as never, log), /^pool must/],
-  ['an EventLog', async () => new Outbox(db, new EventLog(log, {}) as never), /^log must/],
+  [
+    'an EventLog',
+    async () => new Outbox(db, new EventLog(log, { a: event() }) as never),
+    /^log must/,
+  ],
   ['a misspelled option', create({ tables: 'a' }), /no option 'tables'/],
   ['a negative keepMs', create({ keepMs: -1 }), /^keepMs must/],
   ['a string as keepMs', create({ keepMs: '7d' }), /^keepMs must/],

@@ -54,13 +54,31 @@ describe('a relay', { skip: skipWithoutPostgres }, () => {
     });
     await rig.log.append('x'.repeat(90_000));
     const messages = ['a', 'y'.repeat(20_000), ...listMessages(20)];
-    await rig.addEach(messages);
+    await rig.add('first');
     rig.startRelay();
+    await rig.drain();
+    const tx = await rig.begin();
+    for (const message of messages) await rig.add(message, {}, tx);
+    await tx.query('COMMIT');
     await waitForStatus(rig, 507);
     await waitFor('a retry', () => rig.errors.length > 1);
-    assert.equal((await rig.read()).length, 2);
-    await rig.log.trim(2);
+    assert.equal((await rig.read()).length, 3);
+    await rig.log.trim(3);
     assert.deepEqual(await rig.drain(), messages);
+  });
+
+  test('coalesces its rows once it knows that the log has no size limit', async (t) => {
+    const rig = await OutboxRig.start(t, postgres.url);
+    const append = t.mock.method(rig.server.client, 'append');
+    rig.startRelay();
+    await waitFor('an append of a plain string', async () => {
+      await rig.add('a');
+      return append.mock.calls.some((call) => call.arguments[0] === 'a');
+    });
+    const tx = await rig.begin();
+    for (const message of ['b', 'x'.repeat(2_000_000), 'c']) await rig.add(message, {}, tx);
+    await tx.query('COMMIT');
+    assert.deepEqual((await rig.drain()).slice(-3), ['a', 'b', 'c']);
   });
 
   for (const [status, token] of [
