@@ -1,7 +1,7 @@
 /** The settings of a run, from environment variables. */
-import { existsSync, readdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { RUNTIME } from '../test/support/runtime.ts';
+import { listServerDirectories } from '../test/support/server-directory.ts';
 import { isOn } from '../test/support/settings.ts';
 
 const { env } = process;
@@ -19,13 +19,6 @@ export interface SliceTimes {
 const isQuick = isOn('QUICK');
 const full: SliceTimes = { rounds: 5, warmUpMs: 100, measureMs: 400, firstMs: 3000 };
 const quick: SliceTimes = { rounds: 3, warmUpMs: 50, measureMs: 150, firstMs: 600 };
-
-/** Debian installs servers outside the PATH of users. */
-function listServerDirectories(): string[] {
-  const postgres = '/usr/lib/postgresql';
-  const versions = existsSync(postgres) ? readdirSync(postgres).reverse() : [];
-  return ['/usr/sbin', ...versions.map((version) => `${postgres}/${version}/bin`)];
-}
 
 /** `tsx` distorts the figures of clients and servers, so it is loaded only where it is needed. */
 const runsTypeScript = Boolean(Reflect.get(process.features, 'typescript'));

@@ -12,13 +12,14 @@ import { besideSources, options } from './bundle.mjs';
 import { bundleWithCache } from './code-cache.mjs';
 
 const OUT = 'node_modules/.cache/compiled';
+/** They have their own packages. */
+const PROJECTS = ['examples/shop/', 'examples/sql/', 'test/neighbours/orm-app/'];
 
 function sourcesIn(folder) {
   const names = readdirSync(folder, { recursive: true });
   const isSource = (name) => name.endsWith('.ts') && !name.endsWith('.d.ts');
   const paths = names.filter(isSource).map((name) => join(folder, name));
-  // The shop is a project of its own.
-  return paths.filter((path) => !path.startsWith(join('examples/shop/')));
+  return paths.filter((path) => !PROJECTS.some((project) => path.startsWith(join(project))));
 }
 
 /**
