@@ -58,6 +58,7 @@ const RELEASE_ONLY = [
   'test/processes/storage/large-log.test.ts',
   // Long scenarios of faults.
   'test/client/append/model.test.ts',
+  'test/client/events/schedule-faults.test.ts',
   'test/client/routing/elections.test.ts',
   'test/client/tags-race.test.ts',
   'test/processes/backup/crashes.test.ts',
@@ -76,6 +77,7 @@ const RELEASE_ONLY = [
   'test/client/append/bulk-stream.test.ts',
   'test/client/consume/pull-stream.test.ts',
   // The shared worker scenarios and the platform suite cover the main cases of these.
+  'test/client/consume/rates.test.ts',
   'test/client/python/consume.test.ts',
   'test/processes/backup/command.test.ts',
   'test/processes/testing/start-log.test.ts',
@@ -88,6 +90,7 @@ const RELEASE_ONLY = [
   'test/compatibility/programs/rollout.test.ts',
   'test/compatibility/telemetry.test.ts',
   'test/processes/consumers/delays-older-versions.test.ts',
+  'test/processes/consumers/rates.test.ts',
   'test/processes/upgrades/downgrade.test.ts',
   'test/processes/upgrades/tags-mixed-versions.test.ts',
   // Installations, terminals, examples and runbooks.
@@ -96,6 +99,7 @@ const RELEASE_ONLY = [
   'test/deploy/counters.test.ts',
   'test/deploy/examples.test.ts',
   'test/deploy/install.test.ts',
+  'test/deploy/jobs.test.ts',
   'test/deploy/monitoring.test.ts',
   'test/deploy/read-model.test.ts',
   'test/deploy/repair.test.ts',
