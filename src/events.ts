@@ -268,7 +268,9 @@ export class EventLog<Definitions extends EventDefinitions> {
     options: ScheduleOptions,
     build: (at: Date) => Awaitable<EventInput<Definitions>>,
   ): Promise<void> {
-    const parts = { log: this.#log, codec: this.#codec, tracing: this.#tracing };
+    // The constructor's type cannot require `read`, because released programs pass wrappers without it.
+    const log = this.#log as Client & Pick<ReplicatedLogClient, 'read'>;
+    const parts = { log, codec: this.#codec, tracing: this.#tracing };
     return runSchedule(parts, name, options, build);
   }
 

@@ -3,9 +3,12 @@ import { Snooze } from '../../client.ts';
 import { TYPE_LENGTH_MAX } from './invalid-event.ts';
 
 const SNOOZE_MS = 2000;
+/** Each delivery counts toward `maxPerMinute`, so postponed messages return at only this share of that rate. */
+const RATE_SHARE = 0.1;
+const SNOOZE_MS_MAX = 60_000;
 /** After a type has been postponed for this long, its messages fail, in ms. */
 const POSTPONE_MS_MAX = 60 * 60 * 1000;
-/** Snoozed messages return within seconds. If none has for this long, another worker has taken them, in ms. */
+/** Snoozed messages return within a minute. If none has for this long, another worker has taken them, in ms. */
 const QUIET_MS = 5 * 60 * 1000;
 /** Further types share one record and one warning. */
 const TYPES_MAX = 1000;
@@ -19,9 +22,13 @@ interface Postponed {
 export class MissingHandlers {
   readonly #types = new Map<string | null, Postponed>();
   readonly #warn: (text: string) => void;
+  /** The time between the returns of two postponed messages, in ms. */
+  readonly #spacingMs: number;
+  #lastReturnAt = 0;
 
-  constructor(warn: (text: string) => void) {
+  constructor(warn: (text: string) => void, maxPerMinute = 0) {
     this.#warn = warn;
+    this.#spacingMs = maxPerMinute > 0 ? 60_000 / maxPerMinute / RATE_SHARE : 0;
   }
 
   /** Returns the error that a message of this type must throw: a Snooze, or an ordinary failure. */
@@ -42,9 +49,16 @@ export class MissingHandlers {
     if (!hasFailed && seq > record.highestSeq && now - record.lastAt > QUIET_MS) record.since = now;
     record.lastAt = now;
     record.highestSeq = Math.max(record.highestSeq, seq);
-    if (now - record.since < POSTPONE_MS_MAX) return new Snooze(SNOOZE_MS);
+    if (now - record.since < POSTPONE_MS_MAX) return new Snooze(this.#chooseSnoozeMs(now));
     return new Error(
       `this worker has no handler for '${name}', and has postponed that type for an hour; add a handler, or an empty one to skip it`,
     );
+  }
+
+  #chooseSnoozeMs(now: number): number {
+    const spacedMs = Math.ceil(this.#lastReturnAt + this.#spacingMs - now);
+    const snoozeMs = Math.min(Math.max(spacedMs, SNOOZE_MS), SNOOZE_MS_MAX);
+    this.#lastReturnAt = now + snoozeMs;
+    return snoozeMs;
   }
 }

@@ -71,3 +71,8 @@ export function requireSignal(signal: AbortSignal | undefined): void {
   if (signal !== undefined && typeof signal?.addEventListener !== 'function')
     throw new TypeError('signal must be an AbortSignal, such as controller.signal');
 }
+
+/** For an error message. A string has quotes, so that '5' differs from 5. */
+export function formatValue(value: unknown): string {
+  return typeof value === 'string' ? `'${value}'` : String(value);
+}

@@ -22,8 +22,8 @@ import { emitWarning } from './warning.ts';
 const CLOCK_CHECK_MS = 1000;
 /** A long wait reads the log again after this many checks, to notice a restore or another version's tick. */
 const CHECKS_MAX = 60;
-/** If the previous tick is no longer retained, a tick that is later than this counts as missed, in ms. */
-const LATE_MS_MAX = 60_000;
+/** A wait also reads the log this long before its tick, so that a trim of older messages leaves no doubt, in ms. */
+const LAST_READ_MS = 500;
 const BACKOFF_BASE_MS = 20;
 const BACKOFF_MS_MAX = 2000;
 /** A conflict is normal, and gets a warning only as the last of this many failures in a row. */
@@ -40,7 +40,7 @@ export interface ScheduleOptions {
   readonly missed?: 'latest' | 'all' | undefined;
   /** Stops the schedule, and the call resolves. */
   readonly signal?: AbortSignal | undefined;
-  /** Called once for each outage or full log, which the schedule outlasts; default a `ReplicatedLogWarning`. */
+  /** Called once for each outage or full log, which the schedule outlasts, and for skipped ticks; default a `ReplicatedLogWarning`. */
   readonly onWarning?: ((text: string) => void) | undefined;
 }
 
@@ -77,7 +77,7 @@ class Schedule {
   readonly #warn: (text: string) => void;
   /** Without a retained tick, the next is the first after this time: the start, or the newest known tick. */
   #fallback = Date.now();
-  #hasKnownTick = false;
+  #lastRead: TickState | null = null;
   #failures = 0;
   #hasWarned = false;
 
@@ -103,14 +103,10 @@ class Schedule {
   }
 
   async run(): Promise<void> {
-    for (let previous: number | null = null; ; ) {
-      const state = await this.#ticks.read().catch((error) => this.#backOff(error));
+    for (;;) {
+      const state = await this.#read();
       if (state === undefined) continue;
-      // A copy that keeps losing to another is not failing.
-      if (state.time !== previous) this.#resetFailures();
-      previous = state.time;
-      if (state.time !== null) this.#noteTick(state.time);
-      const at = this.#next(state.time ?? this.#chooseStart());
+      const at = this.#next(state.time ?? this.#fallback);
       if (at === null) return;
       if (at > Date.now()) await this.#wait(at);
       else if (this.#appendsAll) await this.#append(at, state);
@@ -119,25 +115,44 @@ class Schedule {
     }
   }
 
-  #noteTick(time: number): void {
-    this.#fallback = Math.max(this.#fallback, time);
-    this.#hasKnownTick = true;
+  /** Resolves with undefined after a temporary failure. */
+  async #read(): Promise<TickState | undefined> {
+    const backOff = (error: unknown) => this.#backOff(error);
+    const state = await this.#ticks.read().catch(backOff);
+    if (state === undefined) return undefined;
+    // A copy that keeps losing to another is not failing.
+    if (state.time !== (this.#lastRead?.time ?? null)) this.#resetFailures();
+    if (state.time !== null) this.#noteTick(state.time);
+    else {
+      // It is read even if no tick is due, because one may be when the response arrives.
+      const trimmedTime = await this.#ticks.findTrimmedTime(this.#lastRead).catch(backOff);
+      if (trimmedTime === undefined) return undefined;
+      this.#skipUnknownTicks(Math.min(trimmedTime, Date.now()));
+    }
+    this.#lastRead = state;
+    return state;
   }
 
-  /** Once ticks have been trimmed, a missed one may have been appended by another copy, and trimmed too. */
-  #chooseStart(): number {
-    const now = Date.now();
-    const due = this.#hasKnownTick ? this.#next(this.#fallback) : null;
-    if (due === null || due > now) return this.#fallback;
-    const following = this.#next(due) ?? Number.POSITIVE_INFINITY;
-    if (now - due > LATE_MS_MAX || following <= now) this.#fallback = now;
-    return this.#fallback;
+  #noteTick(time: number): void {
+    this.#fallback = Math.max(this.#fallback, time);
+  }
+
+  /** Another copy may have appended the ticks up to this time, and retention may have removed them since. */
+  #skipUnknownTicks(until: number): void {
+    const first = this.#next(this.#fallback);
+    if (first === null || first > until) return;
+    this.#fallback = until;
+    const [from, to] = [first, until].map((time) => new Date(time).toISOString());
+    this.#warn(
+      `the ticks from ${from} to ${to} are skipped, because the log has been trimmed beyond them, and another copy may have appended them; keep messages for longer`,
+    );
   }
 
   async #wait(at: number): Promise<void> {
     this.#resetFailures();
-    for (let checks = 0; checks < CHECKS_MAX && Date.now() < at; checks += 1)
-      await sleep(Math.min(at - Date.now(), CLOCK_CHECK_MS), this.#signal);
+    const until = at - Date.now() > 2 * LAST_READ_MS ? at - LAST_READ_MS : at;
+    for (let checks = 0; checks < CHECKS_MAX && Date.now() < until; checks += 1)
+      await sleep(Math.min(until - Date.now(), CLOCK_CHECK_MS), this.#signal);
   }
 
   async #append(at: number, state: TickState): Promise<void> {

@@ -1,6 +1,5 @@
 /** The ticks of one schedule in the log: reads the newest, and appends the next unless another has arrived. */
-import { type Entry, NoAnswerError, type ReplicatedLogClient } from '../../client.ts';
-import { raceSignal } from './abortable.ts';
+import type { Entry, ReplicatedLogClient } from '../../client.ts';
 
 const NAME_PREFIX = 'schedule:';
 /** The rules for tags. The client would report a broken one as an error in an option `tags`. */
@@ -10,16 +9,16 @@ const TIME_PREFIX = 'at:';
 const TIME_TAG = /^at:\d{4}-\d\d-\d\dT/;
 /** While the newest matches are no ticks, each read takes this many times more. */
 const READ_GROWTH = 16;
-/** After a restore, the tail that looks up a position may wait for a message that never comes. In ms. */
-const POSITION_WAIT_MS = 10_000;
 
-export type TickClient = Pick<ReplicatedLogClient, 'append' | 'readAll' | 'tail'>;
+export type TickClient = Pick<ReplicatedLogClient, 'append' | 'read' | 'readAll'>;
 
 export interface TickState {
   /** The time of the newest retained tick, in ms since 1970; null if there is none. */
   readonly time: number | null;
-  /** The newest message with the schedule's tag. It may be no tick, such as a result that copies the tag. */
-  readonly newest: Entry | undefined;
+  /** The end of the log before that tick was read. */
+  readonly logId: string | null;
+  readonly length: number;
+  readonly position: string;
 }
 
 export class TickLog {
@@ -40,6 +39,18 @@ export class TickLog {
 
   /** Linearizable, because a stale node could hide a missed tick until the next one. */
   async read(): Promise<TickState> {
+    const { logId, length, position } = await this.#readEnd();
+    if (position === undefined)
+      throw new Error('the nodes do not support conditional appends; upgrade them');
+    return { time: await this.#readNewestTime(), logId, length, position };
+  }
+
+  #readEnd() {
+    return this.#log.read({ last: 0, readConcern: 'linearizable', signal: this.#signal });
+  }
+
+  /** The newest messages with the schedule's tag may be no ticks, such as results that copy the tag. */
+  async #readNewestTime(): Promise<number | null> {
     const options = {
       tags: [this.#tag],
       readConcern: 'linearizable',
@@ -47,14 +58,27 @@ export class TickLog {
     } as const;
     for (let last = 1; ; last *= READ_GROWTH) {
       let time: number | null = null;
-      let newest: Entry | undefined;
       let count = 0;
-      for await (newest of this.#log.readAll({ ...options, last })) {
-        time = this.#parseTime(newest) ?? time;
+      for await (const entry of this.#log.readAll({ ...options, last })) {
+        time = this.#parseTime(entry) ?? time;
         count += 1;
       }
-      if (time !== null || count < last) return { time, newest };
+      if (time !== null || count < last) return time;
     }
+  }
+
+  /**
+   * Until when messages that were appended after the read `earlier` may have been trimmed, in ms since 1970.
+   * -Infinity if none has been, and Infinity if that is unknown.
+   */
+  async findTrimmedTime(earlier: TickState | null): Promise<number> {
+    const { logId, start } = await this.#readEnd();
+    const seenLength = earlier !== null && earlier.logId === logId ? earlier.length : 0;
+    if (start <= seenLength + 1) return Number.NEGATIVE_INFINITY;
+    const options = { limit: 1, readConcern: 'linearizable', signal: this.#signal } as const;
+    for await (const { time } of this.#log.readAll(options))
+      if (time !== undefined) return Date.parse(time);
+    return Number.POSITIVE_INFINITY;
   }
 
   /** The schedule's tags precede similar tags of the event, because `read` and `orderBy` take the first. */
@@ -65,9 +89,9 @@ export class TickLog {
   }
 
   /** @throws ConflictError, TrimmedError or LogResetError if `state` is out of date */
-  async append(message: string, tags: readonly string[], { newest }: TickState): Promise<void> {
-    const after = newest === undefined ? undefined : await this.#findPosition(newest);
-    const unless = { tags: [this.#tag], after };
+  async append(message: string, tags: readonly string[], { position }: TickState): Promise<void> {
+    // Unlike a seq, a position names its log. A trim beyond it fails the condition too.
+    const unless = { tags: [this.#tag], after: position };
     await this.#log.append(message, { tags, unless, w: 'majority', signal: this.#signal });
   }
 
@@ -77,31 +101,5 @@ export class TickLog {
       tags.find((tag) => TIME_TAG.test(tag))?.slice(TIME_PREFIX.length) ?? '',
     );
     return Number.isNaN(time) ? null : time;
-  }
-
-  /**
-   * A seq is no safe `after`: a restored log may have later ticks before it. Only the entries of a tail
-   * have a position, which names the log too. Undefined if the entry is gone; the condition then fails.
-   */
-  async #findPosition({ seq, time, message }: Entry): Promise<string | undefined> {
-    const end = new AbortController();
-    const timer = setTimeout(
-      () => end.abort(new NoAnswerError(`no node has returned the message at seq ${seq}`)),
-      POSITION_WAIT_MS,
-    );
-    const options = { tags: [this.#tag], from: seq, readConcern: 'majority' } as const;
-    const find = async () => {
-      for await (const entry of this.#log.tail({ ...options, signal: end.signal })) {
-        const isSame = entry.seq === seq && entry.time === time && entry.message === message;
-        return isSame ? entry.id : undefined;
-      }
-      return undefined;
-    };
-    try {
-      return await raceSignal(find(), this.#signal);
-    } finally {
-      clearTimeout(timer);
-      end.abort();
-    }
   }
 }

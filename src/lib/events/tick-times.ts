@@ -1,5 +1,6 @@
 /** The times of a schedule's ticks, in ms since 1970. */
 import { sleep } from './abortable.ts';
+import { formatValue } from './options.ts';
 
 /** A search visits this many missed ticks one by one, which also suits a `next` that only adds an interval. */
 const STEPS_MAX = 1000;
@@ -18,7 +19,7 @@ export function buildNextTick(everyMs: unknown, next: unknown): NextTick {
     return (after) => checkTick(next(new Date(after)), after);
   }
   if (typeof everyMs !== 'number' || !Number.isSafeInteger(everyMs) || everyMs < 1000)
-    throw new TypeError(`everyMs must be an integer from 1000; got ${everyMs}`);
+    throw new TypeError(`everyMs must be an integer from 1000; got ${formatValue(everyMs)}`);
   return (after) => (Math.floor(after / everyMs) + 1) * everyMs;
 }
 

@@ -13,26 +13,61 @@ import {
 import { HangWatch } from './hang-watch.ts';
 import { InvalidEventError } from './invalid-event.ts';
 import { MissingHandlers } from './missing-handlers.ts';
-import { requireFunction, requireSignal } from './options.ts';
+import { formatValue, requireFunction, requireSignal } from './options.ts';
 import type { Span } from './tracing.ts';
 
-const CALLBACKS = ['onError', 'onSkipped', 'onStopped', 'onExpired', 'onWarning'] as const;
+/** The compiler checks that these are exactly the options of `consume`. */
+const OPTION_KINDS: Record<keyof ConsumeOptions, 'callback' | 'number' | 'other'> = {
+  ackTimeoutMs: 'number',
+  concurrency: 'other',
+  delayMs: 'number',
+  from: 'number',
+  handlerTimeoutMs: 'other',
+  holdRetention: 'other',
+  maxAttempts: 'number',
+  maxInFlight: 'number',
+  maxPerKeyPerMinute: 'number',
+  maxPerMinute: 'number',
+  onError: 'callback',
+  onExpired: 'callback',
+  onSkipped: 'callback',
+  onStopped: 'callback',
+  onWarning: 'callback',
+  orderBy: 'other',
+  retryMs: 'number',
+  signal: 'other',
+  tags: 'other',
+};
 
 /** The default of `ackTimeoutMs`, after which the client too suspects a hang, in ms. */
 const HANG_MS = 30_000;
 
 type JobHandler = (job: Job) => unknown;
 
-/** The client checks the other options. It would notice a bad callback only when it calls it. */
+/**
+ * The master checks the settings' ranges. The client would only warn about most unknown options, such as a
+ * misspelled rate limit, and would notice a bad callback only when it calls it.
+ */
 export function checkWorkOptions(options: ConsumeOptions): void {
   const { concurrency = 1, handlerTimeoutMs = 1, signal } = options;
   if (!Number.isInteger(concurrency) || concurrency < 1)
-    throw new TypeError(`concurrency must be an integer from 1; got ${concurrency}`);
+    throw new TypeError(`concurrency must be an integer from 1; got ${formatValue(concurrency)}`);
   if (typeof handlerTimeoutMs !== 'number' || !(handlerTimeoutMs > 0))
-    throw new TypeError(`handlerTimeoutMs must be a number above 0; got ${handlerTimeoutMs}`);
+    throw new TypeError(
+      `handlerTimeoutMs must be a number above 0; got ${formatValue(handlerTimeoutMs)}`,
+    );
   requireSignal(signal);
-  for (const name of CALLBACKS)
-    if (options[name] !== undefined) requireFunction(options[name], name);
+  for (const [name, value] of Object.entries(options)) {
+    if (value === undefined) continue;
+    if (!Object.hasOwn(OPTION_KINDS, name)) {
+      const known = [...Object.keys(OPTION_KINDS), 'types'].join(', ');
+      throw new TypeError(`work() has no option '${name}'; its options are ${known}`);
+    }
+    const kind = OPTION_KINDS[name as keyof ConsumeOptions];
+    if (kind === 'callback') requireFunction(value, name);
+    else if (kind === 'number' && typeof value === 'number' && !Number.isFinite(value))
+      throw new TypeError(`${name} must be an integer; got ${value}`);
+  }
 }
 
 /** @throws TypeError if `given` is not an object with handlers of the selected types */
@@ -41,7 +76,7 @@ export function dispatchJobs(parts: Parts, given: object): AnyHandler {
   const handlers = copyHandlers(parts, given);
   const { handlerTimeoutMs, ackTimeoutMs = HANG_MS } = parts.options;
   const warn = chooseWarn(parts);
-  const missing = new MissingHandlers(warn);
+  const missing = new MissingHandlers(warn, parts.options.maxPerMinute);
   const hangs = handlerTimeoutMs === undefined ? new HangWatch(ackTimeoutMs, warn) : null;
   const shared = { codec, tracing, hangs, hasTimeout: Number.isFinite(handlerTimeoutMs) };
 

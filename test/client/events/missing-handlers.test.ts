@@ -51,3 +51,10 @@ it('shares one warning and one hour among the types beyond 1,000', (t) => {
   for (const seq of range(1, 1100)) deliver(0, seq, `type ${seq}`);
   assert.deepEqual([warnings.length, deliver(60, 1100, 'type 1100')], [1001, 'fail']);
 });
+
+it('spaces the returns so that they use a tenth of maxPerMinute, up to a minute ahead', (t) => {
+  t.mock.method(Date, 'now', () => 1_000_000);
+  const missing = new MissingHandlers(() => {}, 600);
+  const delays = range(1, 100).map((seq) => (missing.postpone('a', seq) as Snooze).ms);
+  assert.deepEqual([...delays.slice(0, 3), delays.at(-1)], [2000, 3000, 4000, 60_000]);
+});

@@ -1,7 +1,7 @@
 /** `events.schedule` through outages, trims, restores and rejections. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { NoAnswerError, ProblemError } from '../../../src/client.ts';
+import { NoAnswerError, ProblemError, type ReplicatedLogClient } from '../../../src/client.ts';
 import { EventLog } from '../../../src/events.ts';
 import { newDiskCluster, startMaster } from '../../support/nodes/local.ts';
 import { waitFor } from '../../support/wait.ts';
@@ -27,6 +27,7 @@ it('warns once during an outage, and then appends only the latest tick', async (
   await appendTick(log, timeAt('00:00'));
   const warnings: string[] = [];
   const impatient = replaceMethods(log, {
+    read: (options) => log.read({ ...options, waitMs: 0 }),
     readAll: (options) => log.readAll({ ...options, waitMs: 0 }),
   });
   const onWarning = (text: string) => warnings.push(text);
@@ -106,23 +107,81 @@ it('appends the tick whose predecessor is trimmed just before the append', async
   assert.deepEqual(await waitForTick(log, timeAt('01:00')), [timeAt('01:00')]);
 });
 
-for (const [late, everyMs, wakesAt, expected] of [
-  ['above a minute', 3_600_000, timeAt('01:02'), timeAt('02:00')],
-  ['a whole interval', 20_000, '2020-01-01T00:00:50.000Z', timeAt('00:01')],
-] as const) {
-  it(`begins after now if its ticks were trimmed and it is late by ${late}`, async (t) => {
-    const { log, setClock } = await setUpClock(t, timeAt('00:00'));
-    await appendTick(log, timeAt('00:00'));
-    const schedule = startSchedule(t, log, { everyMs, missed: 'all' });
-    await schedule.settle();
-    await log.trim((await log.append('other')).seq);
-    await schedule.settle();
-    setClock(wakesAt);
-    await schedule.settle();
-    setClock(expected);
-    assert.deepEqual(await waitForTick(log, expected), [expected]);
+/** A client whose reads wait while `freeze` runs, as in a process that is frozen. */
+function createFreezable(log: ReplicatedLogClient) {
+  let thawed: Promise<unknown> = Promise.resolve();
+  let onFrozen = () => {};
+  const client = replaceMethods(log, {
+    async read(options) {
+      onFrozen();
+      await thawed;
+      return log.read(options);
+    },
   });
+  const freeze = (meanwhile: () => Promise<unknown>) => {
+    thawed = new Promise<void>((resolve) => {
+      onFrozen = resolve;
+    }).then(meanwhile);
+    return thawed;
+  };
+  return { client, freeze };
 }
+
+it('does not repeat a tick that another copy has appended, and that is trimmed, and warns', async (t) => {
+  const { log, setClock } = await setUpClock(t);
+  const { client, freeze } = createFreezable(log);
+  const warnings: string[] = [];
+  const schedule = startSchedule(t, client, {
+    ...HOURLY,
+    onWarning: (text) => warnings.push(text),
+  });
+  await schedule.settle();
+  await freeze(async () => {
+    setClock(timeAt('01:00'));
+    await log.trim((await appendTick(log, timeAt('01:00'))).seq + 1);
+  });
+  await schedule.settle();
+  setClock(timeAt('02:00'));
+  assert.deepEqual(await waitForTick(log, timeAt('02:00')), [timeAt('02:00')]);
+  assert.match(warnings.join(), /^the ticks from 2020-01-01T01:00:00.000Z to \S+ are skipped/);
+});
+
+it('does not repeat a tick that is appended and trimmed while build runs', async (t) => {
+  const { log, setClock } = await setUpClock(t);
+  let isBuilt = false;
+  const schedule = startSchedule(t, log, { ...HOURLY, onWarning() {} }, async (at) => {
+    await log.trim((await appendTick(log, at.toISOString())).seq + 1);
+    isBuilt = true;
+    return buildTick(at);
+  });
+  setClock(timeAt('01:00'));
+  await waitFor('a tick', () => isBuilt);
+  await schedule.settle();
+  assert.deepEqual([await listTicks(log), (await log.read()).length], [[], 1]);
+});
+
+it('appends the missed ticks that are later than the oldest retained message', async (t) => {
+  const { log, setClock } = await setUpClock(t);
+  const { client, freeze } = createFreezable(log);
+  await startSchedule(t, client, { ...HOURLY, missed: 'all', onWarning() {} }).settle();
+  await freeze(async () => {
+    setClock(timeAt('01:30'));
+    await log.append('trimmed');
+    await log.trim((await log.append('kept')).seq);
+    setClock(timeAt('03:30'));
+  });
+  assert.deepEqual(await waitForTick(log, timeAt('03:00')), [timeAt('02:00'), timeAt('03:00')]);
+});
+
+it('appends all missed ticks if only messages that it has seen are trimmed', async (t) => {
+  const { log, setClock } = await setUpClock(t);
+  await appendTick(log, timeAt('00:00'));
+  const schedule = startSchedule(t, log, { ...HOURLY, missed: 'all' });
+  await schedule.settle();
+  await log.trim(2);
+  setClock(timeAt('02:30'));
+  assert.deepEqual(await waitForTick(log, timeAt('02:00')), [timeAt('01:00'), timeAt('02:00')]);
+});
 
 it('appends the ticks again that a shorter restored log lacks', async (t) => {
   const { log: original } = await setUpClock(t, timeAt('02:30'));
@@ -133,7 +192,7 @@ it('appends the ticks again that a shorter restored log lacks', async (t) => {
   const moving = replaceMethods(log, {
     append: (messages, options) => log.append(messages, options),
     readAll: (options) => log.readAll(options),
-    tail: (options) => log.tail(options),
+    read: (options) => log.read(options),
   });
   await startSchedule(t, moving, { ...HOURLY, missed: 'all' }).settle();
   log = restored;
@@ -154,7 +213,7 @@ it('does not repeat a tick that a restored log has before the seq that was read'
       return log.append(messages, options);
     },
     readAll: (options) => log.readAll(options),
-    tail: (options) => log.tail(options),
+    read: (options) => log.read(options),
   });
   await startSchedule(t, moving, HOURLY).settle();
   assert.equal(log, restored);

@@ -10,7 +10,7 @@ export const TICKS = { due: event<{ at: string; own?: string[] }>((e) => e.own ?
 export const HOUR_MS = 3_600_000;
 export const HOURLY = { everyMs: HOUR_MS };
 
-type Client = ConstructorParameters<typeof EventLog>[0];
+type Client = ConstructorParameters<typeof EventLog>[0] & Pick<ReplicatedLogClient, 'read'>;
 
 /** A time on a day long ago, such as `02:00`. */
 export const timeAt = (time: string) => `2020-01-01T${time}:00.000Z`;
@@ -38,14 +38,16 @@ export function startSchedule(
   t: TestContext,
   log: Client,
   options: ScheduleOptions,
-  build: (at: Date) => ReturnType<typeof buildTick> | Promise<never> = buildTick,
+  build: (
+    at: Date,
+  ) => ReturnType<typeof buildTick> | Promise<ReturnType<typeof buildTick>> = buildTick,
 ) {
   const controller = new AbortController();
   let reads = 0;
   const counting = replaceMethods(log, {
-    readAll(options) {
+    read(options) {
       reads += 1;
-      return log.readAll(options);
+      return log.read(options);
     },
   });
   const { signal } = controller;
@@ -55,9 +57,9 @@ export function startSchedule(
     return running;
   };
   t.after(stop);
-  /** Resolves after a whole pass that began after this call. */
+  /** Resolves after a whole pass that began after this call. A pass has one or two reads. */
   const settle = () => {
-    const wanted = reads + 2;
+    const wanted = reads + 4;
     return Promise.race([running, waitFor('a pass of the schedule', () => reads >= wanted)]);
   };
   return { stop, settle };
@@ -65,7 +67,16 @@ export function startSchedule(
 
 /** A client that has these methods instead of its own. */
 export function replaceMethods(log: Client, methods: Partial<Client>): Client {
-  const names = ['append', 'consume', 'decide', 'get', 'readAll', 'tail', 'tailBatches'] as const;
+  const names = [
+    'append',
+    'consume',
+    'decide',
+    'get',
+    'read',
+    'readAll',
+    'tail',
+    'tailBatches',
+  ] as const;
   const own = Object.fromEntries(names.map((name) => [name, log[name].bind(log)]));
   return { ...own, ...methods } as Client;
 }

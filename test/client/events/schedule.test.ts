@@ -277,6 +277,7 @@ it('resolves at an abort while build hangs', async (t) => {
 
 it('clears its timer at an abort', async (t) => {
   const { client } = await fakeNode(t, () => {});
+  t.mock.method(client, 'read', async () => ({ start: 1, length: 0, position: 'p' }));
   t.mock.method(client, 'readAll', async function* () {});
   const set = t.mock.method(globalThis, 'setTimeout');
   const clear = t.mock.method(globalThis, 'clearTimeout');

@@ -361,6 +361,8 @@ it('rejects a bad option or handler with a TypeError that names it, before any r
     [{ ...QUEUE, handlerTimeoutMs: '5' }, { paid }, /^handlerTimeoutMs/],
     [{ ...QUEUE, signal: new AbortController() }, { paid }, /^signal/],
     [{ ...QUEUE, onError: 'log' }, { paid }, /^onError/],
+    [{ ...QUEUE, maxPerMinut: 60 }, { paid }, /work\(\) has no option 'maxPerMinut'/],
+    [{ ...QUEUE, maxAttempts: Number.POSITIVE_INFINITY }, { paid }, /maxAttempts must be/],
     [QUEUE, { payed: paid }, /unknown event type 'payed'/],
     [QUEUE, { constructor: paid }, /unknown event type 'constructor'/],
     [QUEUE, { paid: undefined }, /handler of 'paid' must be a function/],
