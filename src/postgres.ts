@@ -106,13 +106,17 @@ export class Outbox {
   async cancel(tx: Queryable, name: string): Promise<boolean> {
     requireQueryable(tx, 'tx');
     const text = `DELETE FROM ${this.#tables.rows} WHERE name = $1 RETURNING true AS deleted`;
-    const deleted = await query(tx, this.#tables, text, [encodeName(name)]);
-    if (!Array.isArray(deleted)) throw new TypeError('tx.query must resolve with { rows }');
-    return deleted.length > 0;
+    const deleteRow = async () => {
+      const deleted = await query(tx, this.#tables, text, [encodeName(name)]);
+      if (!Array.isArray(deleted)) throw new TypeError('tx.query must resolve with { rows }');
+      return deleted.length > 0;
+    };
+    // A statement that has waited for another transaction's `cancel` does not see the row of its later `add`.
+    return (await deleteRow()) || deleteRow();
   }
 
   /**
-   * Appends the due rows until `signal` aborts, and then resolves. Run it in every copy of the application: one
+   * Appends the due rows until `signal` aborts or the pool is ended, and then resolves. Run it in every copy of the application: one
    * relay works at a time. It retries through outages of the database and of the log.
    * @throws TypeError for an invalid option
    */

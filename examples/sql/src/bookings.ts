@@ -84,7 +84,7 @@ export async function openBookings(log: ReplicatedLogClient, sendMail: SendMail)
   function runJobs(signal: AbortSignal) {
     const worker = events.work(
       'mails',
-      { tags: ['to:mails'], signal },
+      { tags: ['to:mails'], holdRetention: true, signal },
       {
         booked: ({ event }) => confirm(event.id),
         'reminder-due': ({ event }) => remind(event.id),

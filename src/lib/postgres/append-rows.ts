@@ -68,7 +68,8 @@ export function appendRows(
       });
       return { kind: 'sent', seq };
     } catch (error) {
-      if (isContentRejection(error)) return { kind: 'rejected', error };
+      if (isContentRejection(error) || exceedsLog(body, error))
+        return { kind: 'rejected', error: error as Error };
       // The client would continue with the later rows. The earlier ones may still get their receipts.
       if (!controller.signal.aborted) abortFrom(index + 1, error);
       return { kind: 'interrupted', error };
@@ -90,6 +91,13 @@ export async function hasRow(log: Log, row: Row, signal: AbortSignal): Promise<b
     if (isContentRejection(error)) return false;
     throw error;
   }
+}
+
+/** Whether the row would not even fit into an empty log. */
+function exceedsLog({ messages }: Body, error: unknown): boolean {
+  if (!(error instanceof ProblemError) || error.problem !== 'log-full') return false;
+  const bytes = messages.reduce((sum, message) => sum + Buffer.byteLength(message), 0);
+  return bytes > Number(error.fields.limit);
 }
 
 function isContentRejection(error: unknown): error is ProblemError {

@@ -84,7 +84,7 @@ export class Relay {
     this.#store = new RelayStore({ query }, tables, randomUUID(), keepMs);
   }
 
-  /** Resolves after the signal has aborted, and never rejects. */
+  /** Resolves after the signal has aborted or the pool is ended, and never rejects. */
   async run(): Promise<void> {
     const running = new CancelScope([this.#options.signal]);
     running.onEnd(() => this.#scope.expireIn(STOP_MS));
@@ -92,11 +92,13 @@ export class Relay {
     const emitter = this.#pool as Partial<Pick<NodeJS.EventEmitter, 'on' | 'off'>>;
     const onPoolError = (error: unknown) => this.#report(error);
     emitter.on?.('error', onPoolError);
-    while (!running.isOver) {
+    // An ended pool of `pg` never recovers, and retries would keep the process alive.
+    while (!running.isOver && Object(this.#pool).ending !== true) {
       const pauseMs = await this.#runPass().catch((error) => this.#recover(error));
       // Also without a pause, because an in-process database may never yield to the event loop.
       await running.sleep(pauseMs).catch(() => {});
     }
+    running.close();
     this.#scope.close();
     this.#scope = new CancelScope([]);
     this.#scope.expireIn(STOP_MS);

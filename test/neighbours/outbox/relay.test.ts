@@ -1,6 +1,7 @@
 /** The relay under faults of the log, of the database and of other relays. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import pg from 'pg';
 import { ProblemError, type ReplicatedLogClient } from '../../../src/client.ts';
 import { Outbox, type Queryable } from '../../../src/postgres.ts';
 import { startProxy } from '../../support/http/http-proxy.ts';
@@ -65,6 +66,32 @@ describe('a relay', { skip: skipWithoutPostgres }, () => {
     assert.equal((await rig.read()).length, 3);
     await rig.log.trim(3);
     assert.deepEqual(await rig.drain(), messages);
+  });
+
+  test('fails a row that is larger than the whole log, and appends the later ones', async (t) => {
+    const rig = await OutboxRig.start(t, postgres.url, { log: { env: { MAX_LOG_BYTES: 10_000 } } });
+    assert.deepEqual(await rig.relayAll(['a', 'x'.repeat(10_001), 'b']), ['a', 'b']);
+    assert.equal((await rig.outbox.status()).failed, 1);
+  });
+
+  test('resolves when its pool is ended', async (t) => {
+    const rig = await OutboxRig.start(t, postgres.url);
+    const pool = new pg.Pool({ connectionString: postgres.url });
+    const relay = new Outbox(pool, rig.log, { table: rig.table }).relay({ onError() {} });
+    await rig.add('a');
+    assert.deepEqual(await rig.drain(), ['a']);
+    await Promise.all([pool.end(), relay]);
+  });
+
+  test('keeps no connection for a statement that hangs if the pool has a query_timeout', async (t) => {
+    const rig = await OutboxRig.start(t, postgres.url);
+    const pool = new pg.Pool({ connectionString: postgres.url, max: 2, query_timeout: 200 });
+    await rig.begin(`; LOCK ${rig.table}`);
+    const stop = rig.startRelay({ pool });
+    await waitFor('more timeouts than connections', () => rig.errors.length > 2);
+    await stop();
+    await pool.end();
+    assert.match(`${rig.errors[2]?.error}`, /Query read timeout/);
   });
 
   test('coalesces its rows once it knows that the log has no size limit', async (t) => {

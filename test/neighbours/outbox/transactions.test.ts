@@ -67,6 +67,21 @@ describe('transactions with an outbox', { skip: skipWithoutPostgres }, () => {
     assert.deepEqual(rig.errors, []);
   });
 
+  test('cancel deletes the row that a concurrent transaction has cancelled and added again', async (t) => {
+    const rig = await OutboxRig.start(t, postgres.url);
+    await rig.add('scheduled', { name: 'a' });
+    const tx = await rig.begin();
+    await rig.outbox.cancel(tx, 'a');
+    await rig.add('moved', { name: 'a' }, tx);
+    const cancelled = rig.outbox.cancel(rig.pool, 'a');
+    await waitFor('its wait for the lock', async () => {
+      const { rows } = await rig.pool.query('SELECT FROM pg_locks WHERE NOT granted');
+      return rows.length > 0;
+    });
+    await tx.query('COMMIT');
+    assert.deepEqual([await cancelled, await rig.relayAll(['other'])], [true, ['other']]);
+  });
+
   test('an open transaction that has moved a scheduled row holds up no other', async (t) => {
     const rig = await OutboxRig.start(t, postgres.url);
     await rig.add('scheduled', { name: 'a', runAt: new Date(Date.now() + 86_400_000) });
