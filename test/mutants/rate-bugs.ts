@@ -50,8 +50,8 @@ export const RATE_BUGS: Bugs = {
       test: ['consumers/rate-limits.test.ts', 'applies a raised limit to the keys that wait'],
     },
     'status: a blocked message counts as ready': {
-      text: 'if (!isBlocked && waitEnd',
-      replacement: 'if (waitEnd',
+      text: 'keyWaitEnd: Number.POSITIVE_INFINITY',
+      replacement: 'keyWaitEnd: Number.NEGATIVE_INFINITY',
       breaks: ['ready-lag-is-exact'],
     },
     'status: an overdue retry does not count as ready': {

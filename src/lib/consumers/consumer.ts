@@ -522,35 +522,34 @@ export class Consumer {
   }
 
   /**
-   * How long the next match that a pull would get has waited, in ms; undefined if there is none. It passes the
-   * matches that wait or have waited for their key, as a pull would, so that no later request examines them again.
+   * When a match that the consumer has not passed is due by `delayMs`, on the wall clock, and until when it
+   * waits for its key, on the monotonic clock. The latter is Infinity while the key has an open message.
    */
-  measureNextMatchWait(
-    committed: number,
-    now: number,
-    time: number,
-    log: MeteredLog,
-  ): number | undefined {
+  describeMatch(seq: number, log: MeteredLog): { dueAt: number; keyWaitEnd: number } {
+    const dueAt = this.#schedule.readDueTime(seq, log);
+    const key = this.#orderKeys?.readTag(seq, log);
+    if (key === undefined) return { dueAt, keyWaitEnd: Number.NEGATIVE_INFINITY };
+    if (this.findOpenSeq(key, log) !== undefined)
+      return { dueAt, keyWaitEnd: Number.POSITIVE_INFINITY };
+    return { dueAt, keyWaitEnd: this.activity.findKeyWaitEnd(key, this.rates.findKeySlot(key)) };
+  }
+
+  /**
+   * The next match that does not wait for its key now, if the consumer may open it. Passes those that do, as
+   * a pull would, so that no later request examines them again.
+   */
+  seekUnblocked(committed: number, now: number, time: number, log: MeteredLog): number | undefined {
     this.expire(now);
     this.#limitedKeys?.readAllKeys(log);
     while (this.mayOpen) {
       const seq = this.#cursor.seek(committed, log);
-      if (seq === undefined || seq > committed) break;
-      // An entry without a time has no known wait.
-      const dueAt = this.#schedule.readDueTime(seq, log) || time;
-      // Without `delayMs`, an entry is due even if it is from a clock that was ahead.
+      if (seq === undefined) break;
+      const { dueAt, keyWaitEnd } = this.describeMatch(seq, log);
       if (dueAt > time && this.state.settings.delayMs > 0) break;
-      const waitMs = Math.max(0, time - dueAt);
-      const key = this.#orderKeys?.readTag(seq, log);
-      if (key === undefined) return waitMs;
-      const isBlocked = this.findOpenSeq(key, log) !== undefined;
-      const waitEnd = this.activity.findKeyWaitEnd(key, this.rates.findKeySlot(key));
-      if (!isBlocked && waitEnd <= now - waitMs) return waitMs;
+      if (keyWaitEnd <= now) return seq;
       this.#passMatch(seq, log);
-      if (isBlocked) continue;
-      this.#ready.add(this.state.open.get(seq) as OpenMessage, Math.min(waitEnd, now));
-      // Only a pull sets the timer for the key.
-      this.wake();
+      // Only a pull sets the timer for the key's rate.
+      if (this.state.open.has(seq)) this.wake();
     }
     return undefined;
   }

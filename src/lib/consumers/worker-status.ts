@@ -11,6 +11,9 @@ import { DELAYED, type OpenMessage, READY } from './state.ts';
  */
 export const SEARCH_TURNS_MAX = 20;
 
+/** How many further matches are examined if the first has waited for its key until recently. */
+const PEEKED_MAX = 100;
+
 export interface WorkerStatus {
   /** How long the oldest message that a worker could take has waited; 0 if there is none. */
   readonly readyLagMs: number;
@@ -33,12 +36,13 @@ export interface StatusRequest {
 /** May throw `Paused`. Damage in the log hides only the messages that have not been taken from it. */
 export function readWorkerStatus(
   consumer: Consumer,
-  { committed, now, time, turn }: StatusRequest,
+  request: StatusRequest,
   log: MeteredLog,
 ): WorkerStatus {
   const { state, activity, rates } = consumer;
+  const { now, time, turn } = request;
   const mayDeliver = !state.paused && !consumer.isStopped;
-  const search = () => consumer.measureNextMatchWait(committed, now, time, log);
+  const search = () => measureUnopened(consumer, request, log);
   const maySearch = mayDeliver && turn < SEARCH_TURNS_MAX;
   const nextWaitMs = maySearch ? unlessDamaged(search, () => undefined) : undefined;
   const { delayMs } = state.settings;
@@ -61,6 +65,33 @@ export function readWorkerStatus(
     retrying,
     rateLimited: waitsForKey || (longestMs >= 0 && rates.isLimiting(now)),
   };
+}
+
+/** The longest wait of the matches that the consumer has not passed; undefined if a worker could take none. */
+function measureUnopened(
+  consumer: Consumer,
+  { committed, now, time }: StatusRequest,
+  log: MeteredLog,
+): number | undefined {
+  const first = consumer.seekUnblocked(committed, now, time, log);
+  if (first === undefined) return undefined;
+  let longestMs = 0;
+  for (const seq of listMatches(consumer, first, committed, log)) {
+    const { dueAt, keyWaitEnd } = consumer.describeMatch(seq, log);
+    // An entry without a time has no known wait.
+    const dueMs = dueAt === 0 ? 0 : time - dueAt;
+    longestMs = Math.max(longestMs, Math.min(dueMs, now - keyWaitEnd));
+    // No later match has been due for longer.
+    if (dueMs <= longestMs) break;
+  }
+  return longestMs;
+}
+
+function* listMatches({ filter }: Consumer, first: number, committed: number, log: MeteredLog) {
+  yield first;
+  if (filter !== null) yield* log.search(filter, first + 1, committed, PEEKED_MAX)[0];
+  else
+    for (let seq = first + 1; seq <= Math.min(committed, first + PEEKED_MAX); seq += 1) yield seq;
 }
 
 function isRetrying({ status, attempts, dueAt, snoozedUntil }: OpenMessage): boolean {

@@ -192,7 +192,10 @@ describe('the consumer calls', () => {
       url === '/consumers' ? json(res, 200, { consumers: [INFO] }) : res.destroy(),
     );
     const defaults = { delayMs: 0, retryMs: 1000, paused: false, delayed: 0, acked: 0 };
-    assert.deepEqual(await clientOf([down, other]).consumers(), [{ ...INFO, ...defaults }]);
+    const limits = { maxPerMinute: 0, maxPerKeyPerMinute: 0 };
+    assert.deepEqual(await clientOf([down, other]).consumers(), [
+      { ...INFO, ...defaults, ...limits },
+    ]);
   });
 });
 

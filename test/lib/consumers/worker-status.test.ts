@@ -70,11 +70,14 @@ describe('readyLagMs', () => {
     });
   }
 
-  it('does not hide an older message behind one whose key has just been freed', () => {
-    const harness = consumerOf(['k:a', 'k:a', 'k:b'], ORDERED);
-    harness.pull(1);
-    harness.tick(9000).ack(1).reports({ readyLagMs: 9000 }).delivers(2, 3);
-  });
+  for (const tags of [null, [['k:a'], ['k:b']]]) {
+    it(`finds an older message behind one whose key has just been freed, ${tags ? 'with' : 'without'} a filter`, () => {
+      const harness = consumerOf(['k:a', 'k:a', 'k:b'], { ...ORDERED, tags });
+      harness.pull(1);
+      harness.tick(9000).ack(1).reports({ readyLagMs: 9000 });
+      assert.deepEqual(harness.listPending(), []);
+    });
+  }
 
   it('counts from the append if the workers are still busy with earlier messages', () => {
     const harness = consumerOf(['k:a', 'k:b', 'k:a'], PER_KEY);

@@ -67,7 +67,7 @@ describe('consumers.json', { concurrency: true }, () => {
     'a changed digit': (text) => text.replace('"next":3', '"next":4'),
     'a torn end': (text) => text.slice(0, -20),
     'no content': () => '',
-    'a later format': (text) => text.replace('consumers/1', 'consumers/3'),
+    'a later format': (text) => text.replace('consumers/1', 'consumers/4'),
   };
   for (const [what, damage] of Object.entries(damages)) {
     it(`with ${what} gives exit code 65, until it is moved away`, async (t) => {

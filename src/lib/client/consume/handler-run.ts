@@ -262,7 +262,7 @@ class LazyContext implements HandlerContext {
     enumerable: true,
     configurable: true,
     get(this: LazyContext) {
-      return this.#getController().signal;
+      return LazyContext.#getSignal(this);
     },
   };
   declare readonly signal: AbortSignal;
@@ -271,6 +271,10 @@ class LazyContext implements HandlerContext {
   constructor(getController: () => AbortController) {
     this.#getController = getController;
     Object.defineProperty(this, 'signal', LazyContext.#SIGNAL);
+  }
+
+  static #getSignal(context: LazyContext): AbortSignal {
+    return context.#getController().signal;
   }
 }
 
