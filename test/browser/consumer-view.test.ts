@@ -209,7 +209,10 @@ describe("a consumer's view", { skip, concurrency: 2 }, () => {
     const idle = { ...older, inFlight: 0, lagMs: 0 };
     const late = { backlog: 9, lagMs: 47 * 60_000 };
     const facts = {
-      'stopped, bad': { dead: 10_000, stopped: 'the consumer has 10000 dead letters' },
+      'stopped, bad; 10,000 dead letters, bad': {
+        dead: 10_000,
+        stopped: 'the consumer has 10000 dead letters',
+      },
       '1 dead letter, bad': { dead: 1, lagMs: late.lagMs },
       '2 dead letters, bad; paused, warn': { dead: 2, paused: true },
       'behind, warn': { ...late, inFlight: 1 },

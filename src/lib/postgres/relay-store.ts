@@ -31,7 +31,7 @@ export interface Progress {
 export interface RelayState extends Progress {
   readonly lastTurn: number;
   readonly isHolder: boolean;
-  /** The rest of the lease, whoever holds it; 0 or less if it is free. */
+  /** The rest of any relay's lease; 0 or less if it is free. */
   readonly leaseMs: number;
   /** The id of the first row that is due and not claimed; null if there is none. */
   readonly dueId: string | null;

@@ -52,15 +52,25 @@ describe('PUT /consumers/{name}', () => {
     const counts = { backlog: 0, inFlight: 0, dead: 0, skipped: 0, lagMs: 0 };
     const fixed = { name: 'mailer', tags: null, from: null, orderBy: null };
     const delays = { delayMs: 0, retryMs: 1000, delayed: 0, acked: 0, paused: false };
-    const described = { ...fixed, ...limits, holdRetention: false, ...counts, ...delays };
-    assert.deepEqual(
-      await assertStatus('201 ok', request(mailer.url, { method: 'PUT' })),
-      described,
-    );
-    const changed = await assertStatus('200 ok', mailer.put({ maxAttempts: 2 }));
+    const rates = { maxPerMinute: 0, maxPerKeyPerMinute: 0, rateLimited: false };
+    const workers = { readyLagMs: 0, retrying: 0, ...rates };
+    const described = {
+      ...fixed,
+      ...limits,
+      holdRetention: false,
+      ...counts,
+      ...delays,
+      ...workers,
+    };
+    const read = async (...expected: Parameters<typeof assertStatus>) => {
+      const { lastPullAgoMs: _, ...status } = await assertStatus(...expected);
+      return status;
+    };
+    assert.deepEqual(await read('201 ok', request(mailer.url, { method: 'PUT' })), described);
+    const changed = await read('200 ok', mailer.put({ maxAttempts: 2 }));
     assert.deepEqual(changed, { ...described, maxAttempts: 2 });
-    assert.deepEqual(await assertStatus('200 ok', mailer.put()), described);
-    assert.deepEqual(await assertStatus('200 ok', mailer.get()), described);
+    assert.deepEqual(await read('200 ok', mailer.put()), described);
+    assert.deepEqual(await read('200 ok', mailer.get()), described);
   });
 
   it('returns 409 for other tags, from or orderBy, but not for the same filter in another order', async (t) => {
@@ -110,7 +120,10 @@ describe('a bad request to a consumer', () => {
     const { master, mailer } = await start(t, {}, 2);
     const [id] = idsOf(await mailer.take());
     const describeAll = async () =>
-      JSON.stringify((await request(`${master.url}/consumers`)).body).replace(/"lagMs":\d+/, '');
+      JSON.stringify((await request(`${master.url}/consumers`)).body).replace(
+        /"(lag|readyLag|lastPullAgo)Ms":\d+/g,
+        '',
+      );
     const before = await describeAll();
     const ack = `"ack":["${id}"]`;
     const cases: [target: string, body: string | null, status: string, detail: RegExp][] = [
@@ -526,10 +539,13 @@ describe('the consumers of a fixed master', () => {
       return Object.fromEntries([...samples].map(([, name, value]) => [name, Number(value)]));
     };
     await waitFor('a lag', async () => (await samplesOf(master)).lag_seconds > 0);
-    const { lag_seconds: _, ...counts } = await samplesOf(master);
+    const { lag_seconds, ready_lag_seconds, last_pull_age_seconds, ...counts } =
+      await samplesOf(master);
+    assert.ok([lag_seconds, ready_lag_seconds, last_pull_age_seconds].every((age) => age >= 0));
     const expected = { backlog_messages: 3, in_flight_messages: 2, dead_letters: 1 };
     const zeros = { delayed_messages: 0, acked_messages_total: 0, paused: 0 };
-    assert.deepEqual(counts, { ...expected, ...zeros, skipped_messages_total: 1 });
+    const workers = { stopped: 0, retrying_messages: 0, rate_limited: 0 };
+    assert.deepEqual(counts, { ...expected, ...zeros, ...workers, skipped_messages_total: 1 });
     await new ConsumerAt(s1).until({ dead: 1 });
     assert.deepEqual(await samplesOf(s1), {});
   });

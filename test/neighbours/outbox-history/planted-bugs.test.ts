@@ -114,13 +114,12 @@ const BUGS: Record<Check, readonly Bug[]> = {
       edits: [
         [
           RELAY,
-          'if (hasBatch) await this.#sendBatch(state, lastTurn, log);',
+          'const outcomes = await appendRows(',
           `const tx = await this.#pool.connect();
-          await tx.query('BEGIN; SELECT FROM outbox WHERE waiting FOR SHARE SKIP LOCKED');
-          if (hasBatch) await this.#sendBatch(state, lastTurn, log);
-          await tx.query('COMMIT');
-          tx.release();`,
+          await tx.query('BEGIN; LOCK outbox IN SHARE MODE');
+          const outcomes = await appendRows(`,
         ],
+        [RELAY, 'let doneTurn =', "await tx.query('COMMIT'); tx.release(); let doneTurn ="],
       ],
       faults: [faults.killRelay('request')],
     },
