@@ -56,7 +56,7 @@ export class WorkerStatusChecks {
     if (pulls?.running.delete(pull)) pulls.endedAt = now;
   }
 
-  /** Reads the status as `GET /consumers` does, with little work in each turn. */
+  /** Reads the status as `GET /consumers` does, but with turns that grow, so that the lag is never a lower bound. */
   check(machine: Machine, master: Master, consumer: Consumer): void {
     const { clock: now, time } = machine;
     const request = { committed: master.committed, now, time, turn: 0 };
@@ -65,8 +65,10 @@ export class WorkerStatusChecks {
     const read = () => {
       status = readWorkerStatus(consumer, request, log);
     };
-    do log.beginTurn(10);
-    while (uncounted(() => catchStop(read)) !== null);
+    for (let work = 10; ; work *= 2) {
+      log.beginTurn(work);
+      if (uncounted(() => catchStop(read)) === null) break;
+    }
     this.#checkLastPull(consumer, status, now);
     if (!this.#definitions.isIntact(consumer.state, master.logId)) return;
     uncounted(() => this.#checkLag(machine, master, consumer, status));
