@@ -53,9 +53,6 @@ const DEMO = /^(?:\w+=\S* )*replicated-log demo\b(?! --help)/;
 const SHOP = /\bnpm start$/;
 /** Stops the shop and then the demo, whose process ids are in `$demo`. */
 const STOP_DEMO = 'for pid in $(echo $demo); do kill $pid; wait $pid; done; demo=';
-/** Repeats the signal after 5 s, because an interactive shell's child ignores it until it has begun its command. */
-const STOP_STARTED =
-  'eval "kill $started; (sleep 5; kill $started) >/dev/null & wait $started; kill -KILL \\$!"';
 /** Setup commands that a page takes for granted, by the example that needs them. */
 const PREREQUISITES: readonly [RegExp, string][] = [
   [/^M=/, '[ -n "$demo" ] || make up'],
@@ -153,7 +150,7 @@ async function runExample(example: Example, shell: InteractiveShell, checkout: D
     await sleep(pauseMs);
     if (READ_ONLY_COMMAND.test(last)) await shell.run(last);
   }
-  if (runsUntilStopped(last)) await shell.run(STOP_STARTED);
+  if (runsUntilStopped(last)) await shell.run('eval "kill $started; wait $started"');
   await shell.run('started=');
 }
 
