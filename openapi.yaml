@@ -3626,8 +3626,6 @@ components:
         - holdRetention
         - delayMs
         - retryMs
-        - maxPerMinute
-        - maxPerKeyPerMinute
         - backlog
         - inFlight
         - dead
@@ -3681,10 +3679,10 @@ components:
           description: The delay after the first nack
           $ref: '#/components/schemas/Count'
         maxPerMinute:
-          description: The maximum number of deliveries per minute to all workers together; 0 for no limit
+          description: The maximum number of deliveries per minute to all workers together; 0 for no limit. An older master omits it.
           $ref: '#/components/schemas/Count'
         maxPerKeyPerMinute:
-          description: The maximum number of deliveries per minute of each key; 0 for no limit
+          description: The maximum number of deliveries per minute of each key; 0 for no limit. An older master omits it.
           $ref: '#/components/schemas/Count'
         backlog:
           description: Unfinished messages that are neither in flight nor dead, counted up to 100,000

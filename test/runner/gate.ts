@@ -59,6 +59,7 @@ const RELEASE_ONLY = [
   // Long scenarios of faults.
   'test/client/append/model.test.ts',
   'test/client/events/schedule-faults.test.ts',
+  'test/client/events/schedule.test.ts',
   'test/client/routing/elections.test.ts',
   'test/client/tags-race.test.ts',
   'test/processes/backup/crashes.test.ts',
