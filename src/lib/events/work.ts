@@ -165,20 +165,23 @@ class JobRun {
   }
 }
 
+/** Not a private field, which a getter cannot read through a Proxy or a derived object. */
+const CONTEXT = Symbol('context');
+
 /** The argument of a handler: the fields of its delivery, `emit` and `signal`. */
 class Job {
   /** A getter, because a signal costs more than a fast handler. It is an own property, so that a spread copies it. */
   static readonly #SIGNAL = {
     enumerable: true,
     get(this: Job) {
-      return this.#context.signal;
+      return this[CONTEXT].signal;
     },
   };
-  readonly #context: HandlerContext;
+  readonly [CONTEXT]: HandlerContext;
   readonly emit: (events: unknown) => void;
 
   constructor(entry: Delivery, context: HandlerContext, emit: Job['emit']) {
-    this.#context = context;
+    this[CONTEXT] = context;
     this.emit = emit;
     Object.assign(this, entry);
     Object.defineProperty(this, 'signal', Job.#SIGNAL);

@@ -107,6 +107,16 @@ describe('handlerTimeoutMs', () => {
     assert.deepEqual(errors, []);
   });
 
+  it('passes a context whose signal can be read through a Proxy or a derived object', async (t) => {
+    const signals = new Set<AbortSignal>();
+    const { node, errors } = await start(t, UNLIMITED, ({ seq }, context) => {
+      const views = [context, new Proxy(context, {}), Object.create(context)];
+      if (seq === 1) for (const { signal } of views) signals.add(signal);
+    });
+    await waitFor('a settlement', () => node.sent('ack').length + errors.length > 0);
+    assert.deepEqual([errors, signals.size], [[], 1]);
+  });
+
   it('must be a number above 0', async (t) => {
     for (const handlerTimeoutMs of [0, -1, Number.NaN, '5' as never])
       await assert.rejects((await start(t, { handlerTimeoutMs }, () => {})).ended, RangeError);

@@ -64,6 +64,18 @@ it('passes one argument, whose spread has the delivery, emit and signal', async 
   );
 });
 
+it('passes a job whose signal can be read through a Proxy or a derived object', async (t) => {
+  const { events, work, listDead } = await setUpWork(t);
+  await events.append(PAID);
+  const signals = new Set<AbortSignal>();
+  await work({
+    paid(job) {
+      for (const { signal } of [job, new Proxy(job, {}), Object.create(job)]) signals.add(signal);
+    },
+  });
+  assert.deepEqual([await listDead(), signals.size], [[], 1]);
+});
+
 it('takes over the consumer of consume', async (t) => {
   const { log, events } = await setUpWork(t);
   const seqs: number[] = [];

@@ -256,25 +256,24 @@ export class HandlerRun {
   }
 }
 
+/** Not a private field, which a getter cannot read through a Proxy or a derived object. */
+const GET_CONTROLLER = Symbol('getController');
+
 /** A getter in an object literal would cost more than a fast handler. This one is an own property too, which a spread copies. */
 class LazyContext implements HandlerContext {
   static readonly #SIGNAL = {
     enumerable: true,
     configurable: true,
     get(this: LazyContext) {
-      return LazyContext.#getSignal(this);
+      return this[GET_CONTROLLER]().signal;
     },
   };
   declare readonly signal: AbortSignal;
-  readonly #getController: () => AbortController;
+  readonly [GET_CONTROLLER]: () => AbortController;
 
   constructor(getController: () => AbortController) {
-    this.#getController = getController;
+    this[GET_CONTROLLER] = getController;
     Object.defineProperty(this, 'signal', LazyContext.#SIGNAL);
-  }
-
-  static #getSignal(context: LazyContext): AbortSignal {
-    return context.#getController().signal;
   }
 }
 
