@@ -11,6 +11,7 @@ export async function startBullMq(): Promise<JobQueue> {
   return {
     name: 'BullMQ',
     enqueue: () => queue.add('job', JOB),
+    readId: ({ id }) => id,
     add: (count) => queue.addBulk(new Array(count).fill({ name: 'job', data: JOB })),
     clear: () => queue.obliterate(),
     startWorker(concurrency, onMessage) {

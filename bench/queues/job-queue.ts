@@ -1,5 +1,6 @@
-/** The operations of the `queues` scenario, which all compared systems implement. */
+/** The operations of the `queues` and `traffic` scenarios, which all compared systems implement. */
 import type { OnMessage, Workers } from '../consumers/queue.ts';
+import type { Untyped } from '../peers/libraries.ts';
 
 export const QUEUE = 'jobs';
 /** 100 bytes as JSON. */
@@ -9,6 +10,8 @@ export const JOB = { text: 'x'.repeat(89) };
 export interface JobQueue {
   readonly name: string;
   enqueue(): Promise<unknown>;
+  /** The id with which the worker reports the job, from the result of `enqueue`. */
+  readId(result: Untyped): number | string;
   /** Enqueues a backlog in bulk. */
   add(count: number): Promise<unknown>;
   /** Leaves no job to deliver. */

@@ -19,6 +19,7 @@ export async function startLogQueue(): Promise<JobQueue> {
   return {
     name: 'replicated-log',
     enqueue,
+    readId: ({ seq }) => seq,
     add: (count) => Promise.all(Array.from({ length: count }, enqueue)),
     async clear() {
       await producer.deleteConsumer(QUEUE);

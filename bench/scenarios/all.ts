@@ -32,10 +32,12 @@ import { tags } from './tags.ts';
 import { testServer } from './test-server.ts';
 import { throughput } from './throughput.ts';
 import { tls } from './tls.ts';
+import { traffic } from './traffic.ts';
 import { work } from './work.ts';
 
 export const SCENARIOS: readonly Scenario[] = [
   queues,
+  traffic,
   outbox,
   outboxGrowth,
   throughput,
