@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { startWorker } from '../client/consume/support.ts';
 import { clientOf, collected, RecordedTail } from '../client/support.ts';
 import { senderTo, startGateway } from '../streams/gateway.ts';
 import { CommandRun } from '../support/command.ts';
@@ -19,6 +21,7 @@ import { freePort } from '../support/nodes/port.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
 import {
+  DEFAULT_HAPROXY,
   DEFAULT_NGINX,
   type ProxySetup,
   readSnippet,
@@ -96,6 +99,31 @@ for (const setup of SUPPLIED) {
     });
   });
 }
+
+describe('jobs with pauses, for longer than a stream lasts', { skip, concurrency: true }, () => {
+  for (const setup of [DEFAULT_NGINX, DEFAULT_HAPROXY, ...SUPPLIED]) {
+    it(`need no retry behind ${setup.name}`, async (t) => {
+      const { master, secondaries } = await startCluster(t);
+      const proxy = await startRealProxy(t, setup, [master, ...secondaries]);
+      const retries: unknown[] = [];
+      const log = clientOf([proxy], { onRetry: (retry: unknown) => retries.push(retry) });
+      const worker = startWorker(t, log, {}, () => {});
+      const seqs = range(1, 70);
+      for (const seq of seqs) {
+        await sleep(120);
+        const receipt = await log.append('job');
+        assert.deepEqual([receipt.seq, receipt.isDuplicate], [seq, false]);
+      }
+      await worker.until(seqs.length);
+      await worker.stop();
+      assert.deepEqual(
+        worker.entries.map(({ seq, attempt }) => [seq, attempt]),
+        seqs.map((seq) => [seq, 1]),
+      );
+      assert.deepEqual(retries, []);
+    });
+  }
+});
 
 describe(DEFAULT_NGINX.name, { skip }, () => {
   it('returns 413 above 1 MiB', async (t) => {

@@ -28,6 +28,7 @@ const SLOW = [
   'test/client/events/schedule.test.ts',
   'test/client/events/work.test.ts',
   'test/client/examples.test.ts',
+  'test/client/ordinary-traffic.test.ts',
   'test/client/read/before.test.ts',
   'test/client/consume/pull-stream.test.ts',
   'test/client/python/consume.test.ts',

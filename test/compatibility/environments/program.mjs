@@ -7,6 +7,7 @@
  * `Setup` in `../environments.test.ts` describes the argument.
  */
 import { createRequire } from 'node:module';
+import { limitConnections } from '../../support/http/limit-connections.mjs';
 import { mockFetch } from './fetch-mock.mjs';
 import { JestSandbox } from './jest-sandbox.mjs';
 
@@ -22,16 +23,6 @@ async function nodeTestTimers(apis) {
     useFakeTimers: () => mock.timers.enable({ apis }),
     useRealTimers: () => mock.timers.reset(),
   };
-}
-
-/** Does what `setGlobalDispatcher(new Agent({ connections }))` does, without the undici package. */
-async function limitConnections(connections) {
-  // Node creates the global dispatcher on first use.
-  await fetch('data:,');
-  const name = Object.getOwnPropertySymbols(globalThis)
-    .filter(({ description }) => description.startsWith('undici.globalDispatcher'))
-    .sort((a, b) => b.description.localeCompare(a.description))[0];
-  globalThis[name] = new globalThis[name].constructor({ connections });
 }
 
 if (setup.connections) await limitConnections(setup.connections);

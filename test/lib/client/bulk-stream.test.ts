@@ -6,7 +6,11 @@ import assert from 'node:assert/strict';
 import type { RequestListener } from 'node:http';
 import { createInterface } from 'node:readline';
 import { describe, it, type TestContext } from 'node:test';
-import { BulkStream, type Post } from '../../../src/lib/client/line-stream/bulk-stream.ts';
+import {
+  BulkStream,
+  PAUSE_MS_MAX,
+  type Post,
+} from '../../../src/lib/client/line-stream/bulk-stream.ts';
 import { oneShotBody } from '../../../src/lib/replication/one-shot-body.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
 import { serve } from '../replication/serve.ts';
@@ -76,5 +80,55 @@ describe('a bulk stream', () => {
     const { closes } = await streamTo(t, ponging(0, 500), { idleMs: 50 });
     await waitFor('the stream to close', () => closes.length > 0);
     assert.deepEqual(closes, [false]);
+  });
+});
+
+describe('a bulk stream that may pause', () => {
+  /** Short enough for several checks within `PAUSE_MS_MAX`, and long enough for the test to act before them. */
+  const IDLE_MS = 100;
+
+  /** Resolves with the number of checks that found the stream idle, when it has closed. */
+  async function countIdleChecks(
+    t: TestContext,
+    onCheck: (checks: number, stream: BulkStream) => boolean,
+  ) {
+    let checks = 0;
+    let paused: BulkStream | undefined;
+    const mayPause = () => {
+      checks += 1;
+      return paused === undefined || onCheck(checks, paused);
+    };
+    // The age of the stream must not depend on the speed of the machine.
+    const { stream, closes } = await streamTo(t, ponging(0, 500), { idleMs: IDLE_MS, mayPause });
+    t.mock.method(performance, 'now', () => nowMs);
+    paused = stream;
+    await waitFor('the stream to close', () => closes.length > 0);
+    assert.deepEqual(closes, [false]);
+    return checks;
+  }
+
+  it('ends after the longest pause', async (t) => {
+    assert.equal(await countIdleChecks(t, () => true), PAUSE_MS_MAX / IDLE_MS - 1);
+  });
+
+  it('ends at the first check after nothing else keeps the process alive', async (t) => {
+    assert.equal(await countIdleChecks(t, (checks) => checks < 3), 3);
+  });
+
+  it('ends at a pause once it is 4 s old', async (t) => {
+    const age = (checks: number) => {
+      if (checks === 3) nowMs += 4001;
+      return true;
+    };
+    assert.equal(await countIdleChecks(t, age), 3);
+  });
+
+  it('ends at a pause once it has sent 512 KiB', async (t) => {
+    const listener = { count: 1, onResult() {}, onError() {} };
+    const fill = (checks: number, stream: BulkStream) => {
+      if (checks === 3) stream.send(`${' '.repeat(512 * 1024)}\n`, listener)();
+      return true;
+    };
+    assert.equal(await countIdleChecks(t, fill), 3);
   });
 });

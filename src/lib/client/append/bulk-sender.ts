@@ -76,8 +76,9 @@ export class BulkSender {
   readonly health = new RouteHealth();
   readonly #options: SenderOptions;
   readonly #opener: StreamOpener;
-  /** For requests outside the bulk stream: how many are in flight, and when the last one ended. */
+  /** The requests in flight outside the bulk stream. */
   #inFlight = 0;
+  /** When the last request or line ended. */
   #lastEndedAt = 0;
 
   constructor(options: SenderOptions) {
@@ -116,7 +117,7 @@ export class BulkSender {
   ): Promise<void> {
     if (encoding === 'stream') return this.#sendLines(bulks, listener, outer);
     const [first] = bulks as [BulkRequest];
-    if (!first.isSingleOnly) this.#opener.noteRequest(this.#isIdle);
+    if (!first.isSingleOnly) this.#opener.noteRequest(this.#pauseMs);
     const scope = new CancelScope([outer]);
     this.#inFlight += 1;
     try {
@@ -244,6 +245,7 @@ export class BulkSender {
       await scope.within(results);
     } finally {
       for (const cancel of cancels) cancel();
+      this.#lastEndedAt = performance.now();
     }
   }
 
@@ -263,8 +265,8 @@ export class BulkSender {
     return sendRequest(url + request.path, { method: 'POST', headers: all, body, signal }, fetch);
   };
 
-  get #isIdle(): boolean {
-    return this.#inFlight === 0 && performance.now() - this.#lastEndedAt > this.#options.idleMs;
+  get #pauseMs(): number {
+    return this.#inFlight > 0 ? 0 : performance.now() - this.#lastEndedAt;
   }
 }
 

@@ -13,6 +13,7 @@
 import { BATCH_MESSAGES_MAX } from '../../wire/limits.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { type NoAnswerError, ProblemError, retryAfterMs } from '../errors.ts';
+import { isProcessKeptAlive } from '../line-stream/process-alive.ts';
 import { checkOptionNames } from '../option-names.ts';
 import type { AppendOptions } from '../options.ts';
 import type { Receipt } from '../responses.ts';
@@ -29,7 +30,7 @@ import { SendWindow } from './send-window.ts';
 
 /**
  * The client closes its bulk stream after this long without appends, in ms, so that it does not
- * delay the program's exit.
+ * delay the program's exit, unless the process is kept alive anyway.
  */
 const STREAM_IDLE_MS = 25;
 /**
@@ -276,7 +277,11 @@ export class SendQueue implements AppendOwner, AttemptOwner {
     let sender = this.#senders.get(url);
     if (sender === undefined) {
       const { headers, timeoutMs } = this.transport;
-      const times = { idleMs: STREAM_IDLE_MS, silenceMs: timeoutMs + 1000 };
+      const times = {
+        idleMs: STREAM_IDLE_MS,
+        mayPause: isProcessKeptAlive,
+        silenceMs: timeoutMs + 1000,
+      };
       // The global `fetch` is looked up for each request, because tests replace it.
       sender = new BulkSender({ url, headers, fetch: (...request) => fetch(...request), ...times });
       this.#senders.set(url, sender);

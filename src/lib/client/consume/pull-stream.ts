@@ -1,5 +1,5 @@
 /**
- * Sends the pulls of a busy worker to one node as lines of a pull stream, which cost far less than requests.
+ * Sends the pulls of a worker with steady traffic to one node as lines of a pull stream, which cost far less than requests.
  *
  * A stream may be cut while a result is on its way. The worker then repeats the pull as a plain request that
  * names the lost one, whose messages the master releases.
@@ -15,17 +15,13 @@ import {
 } from '../../wire/pull-stream.ts';
 import { utf8Length } from '../append/bulk-sender.ts';
 import type { CancelScope } from '../cancel-scope.ts';
-import type { BulkStream, Post } from '../line-stream/bulk-stream.ts';
+import type { Post } from '../line-stream/bulk-stream.ts';
 import { RouteHealth } from '../line-stream/route-health.ts';
 import { StreamOpener } from '../line-stream/stream-opener.ts';
 import { sendRequest, type Transport, toClientError } from '../transport.ts';
 
-/** A worker is busy while its pulls are at most this far apart, in ms. An idle stream frees its connection. */
+/** A worker is busy while its pulls are at most this far apart, in ms. */
 const STREAM_IDLE_MS = 100;
-/** A stream takes no line after this time from its first one, in ms. Proxies cut requests that last long. */
-const STREAM_MS_MAX = 4000;
-/** A stream takes no line beyond this many bytes. Many proxies accept 1 MiB. */
-const STREAM_BYTES_MAX = 512 * 1024;
 
 export class PullStream {
   readonly url: string;
@@ -35,9 +31,8 @@ export class PullStream {
   knowsMaxAfterWait = false;
   readonly #health = new RouteHealth();
   readonly #opener: StreamOpener;
-  /** The stream of the last line, when its first line was sent, and the bytes of its lines. */
-  #used: { readonly stream: BulkStream; readonly since: number; bytes: number } | null = null;
-  #respondedAt = 0;
+  /** When the last pull got a response that offered a stream; -Infinity if it offered none. */
+  #offeredAt = Number.NEGATIVE_INFINITY;
   readonly #timeoutMs: number;
 
   /** @param pullPath the path of the consumer's plain pulls */
@@ -49,7 +44,9 @@ export class PullStream {
       return sendRequest(`${url}${pullPath}-stream`, { method: 'POST', headers, body, signal });
     };
     const times = { idleMs: STREAM_IDLE_MS, silenceMs: transport.timeoutMs + PULL_LINE_WAIT_MS };
-    this.#opener = new StreamOpener(post, { ...times, pong: PULL_PONG }, this.#health);
+    // The worker keeps the process alive, and closes the stream when it stops.
+    const options = { ...times, mayPause: () => true, pong: PULL_PONG };
+    this.#opener = new StreamOpener(post, options, this.#health);
   }
 
   /** Counts the response to a plain pull that was sent at `sentAt`, and has reported `lostPoll`. */
@@ -60,8 +57,9 @@ export class PullStream {
     const isOffered = offer === '1';
     this.knowsMaxAfterWait = offer !== null;
     if (isOffered) this.#health.nodeResponded(now - sentAt);
-    this.#opener.noteRequest(!isOffered || now - this.#respondedAt > STREAM_IDLE_MS);
-    this.#respondedAt = now;
+    else this.#offeredAt = Number.NEGATIVE_INFINITY;
+    this.#opener.noteRequest(now - this.#offeredAt);
+    if (isOffered) this.#offeredAt = now;
   }
 
   /**
@@ -73,8 +71,9 @@ export class PullStream {
     if (stream === null || this.lostPoll !== undefined) return null;
     scope.throwIfOver();
     const line = encodePullLine(body, poll);
+    if (stream.isSpent) stream.close(false);
+    if (!stream.isOpen || utf8Length(line) > PULL_LINE_BYTES_MAX) return null;
     const sentAt = performance.now();
-    if (!this.#admits(stream, utf8Length(line), sentAt)) return null;
     try {
       const result = await scope.within(
         new Promise<AppendResult>((onResult, onError) => {
@@ -82,7 +81,9 @@ export class PullStream {
         }),
       );
       const isRejected = result.status !== 200;
-      if (findHeader(result, PULL_STREAM) !== '1') stream.close(isRejected);
+      const isOffered = findHeader(result, PULL_STREAM) === '1';
+      this.#offeredAt = isOffered ? performance.now() : Number.NEGATIVE_INFINITY;
+      if (!isOffered) stream.close(isRejected);
       return isRejected ? null : result;
     } catch (error) {
       this.lostPoll = poll.poll ?? this.lostPoll;
@@ -93,16 +94,6 @@ export class PullStream {
       if (performance.now() - sentAt < this.#timeoutMs) return null;
       throw toClientError(this.url, error);
     }
-  }
-
-  /** Counts a line of this size. Returns false if it is too large, or if the stream is now closed. */
-  #admits(stream: BulkStream, bytes: number, now: number): boolean {
-    if (bytes > PULL_LINE_BYTES_MAX) return false;
-    if (this.#used?.stream !== stream) this.#used = { stream, since: now, bytes: 0 };
-    this.#used.bytes += bytes;
-    if (now - this.#used.since > STREAM_MS_MAX || this.#used.bytes > STREAM_BYTES_MAX)
-      stream.close(false);
-    return stream.isOpen;
   }
 
   /** Outstanding results still arrive. */

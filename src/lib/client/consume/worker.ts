@@ -4,8 +4,8 @@
  * At most two pulls are in flight. The first, called the fetch, requests messages and carries the
  * settlements that are due; it may be a long poll. The second only carries settlements, so that
  * acks and extensions never wait behind a long poll. A request costs as much as a hundred messages,
- * so each pull carries as many messages and settlements as it can. A busy worker sends its pulls as
- * lines of a pull stream.
+ * so each pull carries as many messages and settlements as it can. Under steady traffic, the pulls
+ * are lines of a pull stream.
  *
  * A crash costs an attempt of every message that the worker holds. A message is therefore called
  * critical if it may cause a crash (`timedOut`) or cannot afford one (its last attempt), and is never
@@ -20,6 +20,7 @@ import { IN_FLIGHT_MAX } from '../../consumers/limits.ts';
 import { findFixedDifference } from '../../consumers/settings.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { NoAnswerError, ProblemError } from '../errors.ts';
+import { noteLongCall } from '../line-stream/process-alive.ts';
 import { nextTurn } from '../real-timers.ts';
 import { copyFilter } from '../tags.ts';
 import { captureContext } from './async-context.ts';
@@ -86,6 +87,7 @@ export async function consume(
     context: captureContext(),
   };
   const running = new CancelScope([scope, signal]);
+  noteLongCall(running);
   try {
     const info = await requests.join(running, name, options).catch((error) => {
       if (!running.isOver) throw error;

@@ -18,6 +18,12 @@ const PINGS_MAX = 8;
 const CHECK_MS_MAX = 1000;
 /** How long the response may take to end after the request body has, in ms; then the request is aborted. */
 const CLOSE_MS = 250;
+/** The longest pause across which a stream stays open, in ms. An idle worker's long polls take at least as long. */
+export const PAUSE_MS_MAX = 1000;
+/** A stream is spent at this age, in ms. Proxies cut requests that last long, and wait for them at a reload. */
+const STREAM_MS_MAX = 4000;
+/** A stream is spent after this many bytes. Many proxies accept 1 MiB. */
+const STREAM_BYTES_MAX = 512 * 1024;
 
 const utf8 = new TextEncoder();
 
@@ -33,6 +39,8 @@ export interface StreamOptions {
    * process alive.
    */
   readonly idleMs: number;
+  /** While this returns true, a stream that is not spent stays open across pauses of up to `PAUSE_MS_MAX`. */
+  readonly mayPause?: () => boolean;
   /**
    * The stream fails after this long without a byte while results are outstanding, in ms. A node
    * sends one every second.
@@ -71,6 +79,8 @@ export class BulkStream {
   /** Lines with outstanding results, in order. */
   readonly #lines: OpenLine[] = [];
   #nextIndex = 0;
+  readonly #openedAt = performance.now();
+  #sentBytes = 0;
   /**
    * The time since a byte arrived, or since a line was sent on an idle stream. It is the sum of the
    * check intervals, because tests may fake the clock.
@@ -108,6 +118,11 @@ export class BulkStream {
 
   get isOpen(): boolean {
     return this.#state === 'open';
+  }
+
+  /** Whether the stream should be replaced before a proxy cuts it. */
+  get isSpent(): boolean {
+    return performance.now() - this.#openedAt > STREAM_MS_MAX || this.#sentBytes > STREAM_BYTES_MAX;
   }
 
   /** Sends a line on an open stream. Returns a function that cancels its wait. */
@@ -185,7 +200,9 @@ export class BulkStream {
   }
 
   #write(text: string): void {
-    this.#body?.enqueue(utf8.encode(text));
+    const bytes = utf8.encode(text);
+    this.#sentBytes += bytes.length;
+    this.#body?.enqueue(bytes);
   }
 
   #checkLater(): void {
@@ -194,13 +211,19 @@ export class BulkStream {
     afterRealMs(intervalMs, () => {
       if (this.#state === 'closed') return;
       const isIdle = this.#lines.length === 0;
-      if (isIdle && this.isOpen && this.#quietMs >= idleMs) this.close(false);
+      if (isIdle && this.isOpen && this.#hasIdledTooLong) this.close(false);
       else if (isIdle && this.#state === 'closing' && this.#quietMs >= CLOSE_MS) this.abort(null);
       else if (!isIdle && this.#quietMs >= silenceMs)
         this.abort(new Error(`timed out after ${silenceMs} ms`));
       this.#quietMs += intervalMs;
       this.#checkLater();
     });
+  }
+
+  get #hasIdledTooLong(): boolean {
+    const { idleMs, mayPause } = this.#options;
+    if (this.#quietMs < idleMs) return false;
+    return this.#quietMs >= PAUSE_MS_MAX || this.isSpent || !mayPause?.();
   }
 
   /** Closes the connection, and fails the outstanding lines with this error. */

@@ -15,6 +15,11 @@ const AVOID_MS = 60_000;
 const STREAM_BACKOFF_MS_MIN = 1000;
 /** The longest backoff between bulk streams, in ms. */
 const STREAM_BACKOFF_MS_MAX = 60_000;
+/**
+ * Traffic with pauses backs off this many times as long. It gains less from a stream, and in a pool of one connection
+ * each attempt can delay a request.
+ */
+const PAUSING_BACKOFF_FACTOR = 30;
 
 export class RouteHealth {
   /** The size limit of a bulk request; a 413 lowers it. */
@@ -29,6 +34,7 @@ export class RouteHealth {
   #hasBulkEverWorked = false;
   #avoidBulkUntil = 0;
   #avoidStreamUntil = 0;
+  #avoidPausingStreamUntil = 0;
   #streamBackoffMs = STREAM_BACKOFF_MS_MIN;
 
   get canBulk(): boolean {
@@ -42,6 +48,10 @@ export class RouteHealth {
 
   get mayTryStream(): boolean {
     return this.isNode && this.canBulk && performance.now() >= this.#avoidStreamUntil;
+  }
+
+  get mayTryPausingStream(): boolean {
+    return performance.now() >= this.#avoidPausingStreamUntil;
   }
 
   nodeResponded(afterMs: number): void {
@@ -87,7 +97,9 @@ export class RouteHealth {
   }
 
   streamClosed(hasFailed: boolean): void {
-    if (hasFailed) this.#avoidStreamUntil = performance.now() + this.#streamBackoffMs;
+    const backoffMs = hasFailed ? this.#streamBackoffMs : 0;
+    this.#avoidStreamUntil = performance.now() + backoffMs;
+    this.#avoidPausingStreamUntil = performance.now() + PAUSING_BACKOFF_FACTOR * backoffMs;
     this.#streamBackoffMs = hasFailed
       ? Math.min(2 * this.#streamBackoffMs, STREAM_BACKOFF_MS_MAX)
       : STREAM_BACKOFF_MS_MIN;

@@ -1,7 +1,7 @@
-/** Opens a bulk stream or a pull stream once a sender is busy, and keeps it until it closes. */
+/** Opens a bulk stream or a pull stream once a sender has steady traffic, and keeps it until it closes. */
 import { IS_BROWSER } from '../../replication/one-shot-body.ts';
 import { afterRealMs } from '../real-timers.ts';
-import { BulkStream, type Post, type StreamOptions } from './bulk-stream.ts';
+import { BulkStream, PAUSE_MS_MAX, type Post, type StreamOptions } from './bulk-stream.ts';
 import type { RouteHealth } from './route-health.ts';
 
 /**
@@ -21,7 +21,7 @@ export class StreamOpener {
   readonly #health: RouteHealth;
   /** `starting` until the timer that opens it fires. */
   #stream: BulkStream | 'starting' | null = null;
-  /** The plain requests since the last idle period. */
+  /** The plain requests since the last idle period or failed stream. */
   #inARow = 0;
   #isClosed = false;
 
@@ -36,10 +36,13 @@ export class StreamOpener {
     return this.#stream instanceof BulkStream && this.#stream.isOpen ? this.#stream : null;
   }
 
-  /** Counts a plain request that could have been a line. */
-  noteRequest(wasIdle: boolean): void {
+  /**
+   * Counts a plain request that could have been a line.
+   * @param pauseMs the time since the previous request or line
+   */
+  noteRequest(pauseMs: number): void {
     const health = this.#health;
-    this.#inARow = wasIdle ? 1 : this.#inARow + 1;
+    this.#inARow = this.#isIdlePeriod(pauseMs) ? 1 : this.#inARow + 1;
     if (this.#inARow <= BUSY_REQUESTS || this.#stream !== null || !health.mayTryStream) return;
     this.#stream = 'starting';
     const proofMs = Math.min(PROOF.fixedMs + PROOF.roundTrips * health.roundTripMs, PROOF.msMax);
@@ -49,10 +52,18 @@ export class StreamOpener {
       if (this.#isClosed) return;
       this.#stream = new BulkStream(this.#post, this.#options, proofMs, (hasFailed) => {
         this.#stream = null;
-        this.#inARow = 0;
+        // The next request replaces a spent stream, unless an idle period comes first.
+        if (hasFailed) this.#inARow = 0;
         health.streamClosed(hasFailed);
       });
     });
+  }
+
+  /** Whether a stream would have closed during this pause. */
+  #isIdlePeriod(pauseMs: number): boolean {
+    const { idleMs, mayPause } = this.#options;
+    if (pauseMs <= idleMs) return false;
+    return pauseMs >= PAUSE_MS_MAX || !this.#health.mayTryPausingStream || !mayPause?.();
   }
 
   /** Closes the stream, and opens no other. Outstanding results still arrive. */

@@ -7,6 +7,7 @@
 import { TAIL_COMMENT_MS } from '../../wire/limits.ts';
 import type { CancelScope } from '../cancel-scope.ts';
 import { isBadRequest, isRetryable, LogResetError, NoAnswerError } from '../errors.ts';
+import { noteLongCall } from '../line-stream/process-alive.ts';
 import type { TailOptions } from '../options.ts';
 import type { Entry, LogReset, TailEntry } from '../responses.ts';
 import type { NodePool } from '../routing/node-pool.ts';
@@ -73,6 +74,7 @@ export async function* followEntries(
     if (onReset === undefined) throw new LogResetError(reset, id);
     onReset(reset);
   };
+  noteLongCall(scope);
   for (;;) {
     const plan = await nodes.reads.plan(scope, true);
     let [url] = plan.urls as [string];
