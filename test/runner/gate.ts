@@ -77,6 +77,7 @@ const RELEASE_ONLY = [
   // A client opens these streams only while its requests are fast, which takes long on a busy machine.
   'test/client/append/bulk-stream.test.ts',
   'test/client/consume/pull-stream.test.ts',
+  'test/client/ordinary-traffic.test.ts',
   // The shared worker scenarios and the platform suite cover the main cases of these.
   'test/client/consume/rates.test.ts',
   'test/client/python/consume.test.ts',
