@@ -17,7 +17,7 @@ export interface SliceTimes {
 }
 
 const isQuick = isOn('QUICK');
-const full: SliceTimes = { rounds: 5, warmUpMs: 100, measureMs: 400, firstMs: 3000 };
+const full: SliceTimes = { rounds: 5, warmUpMs: 100, measureMs: 300, firstMs: 2000 };
 const quick: SliceTimes = { rounds: 3, warmUpMs: 50, measureMs: 150, firstMs: 600 };
 
 /** `tsx` distorts the figures of clients and servers, so it is loaded only where it is needed. */
@@ -46,7 +46,7 @@ export const settings = {
   /** The number of messages in large logs. */
   messages: isQuick ? 100_000 : 1_000_000,
   /** Repetitions of measurements that do not use slices, such as startup time. */
-  repeats: isQuick ? 2 : 5,
+  repeats: isQuick ? 2 : 3,
   /** A scenario that takes longer fails. */
   scenarioMs: isOn('TENFOLD') ? 1_800_000 : 600_000,
 } as const;

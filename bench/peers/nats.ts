@@ -13,9 +13,21 @@ import type { Target } from '../measure/targets.ts';
 import { createPeerDirectory, type PeerStorage } from './peers.ts';
 
 const STREAM = 'log';
+/** A new cluster usually has its stream after 3 s, but rarely never gets it. It is then replaced. */
+const START = { deadlineMs: 12_000, attempts: 3 };
 
 /** Publishes of 100 bytes, each acknowledged by the stream. Storage on disk needs NATS 2.10. */
 export async function startNats(storage: PeerStorage = 'memory'): Promise<Target> {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await startServers(storage);
+    } catch (error) {
+      if (attempt === START.attempts) throw error;
+    }
+  }
+}
+
+async function startServers(storage: PeerStorage): Promise<Target> {
   const names = ['n1', 'n2', 'n3'];
   const ports = await Promise.all(names.map(freePort));
   const routePorts = await Promise.all(names.map(freePort));
@@ -36,7 +48,11 @@ export async function startNats(storage: PeerStorage = 'memory'): Promise<Target
       ...store,
     ]);
   });
-  const leader = await until('a NATS stream', () => createStream(ports[0] as number, storage));
+  const create = () => createStream(ports[0] as number, storage);
+  const leader = await until('a NATS stream', create, START).catch(async (error) => {
+    await Promise.all(started.map((server) => server.kill()));
+    throw error;
+  });
   return {
     kind: 'nats',
     variant: '',

@@ -10,7 +10,7 @@ import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
 
 /** The events of one slice. */
-const EVENTS = settings.isQuick ? 6400 : 25_600;
+const EVENTS = settings.isQuick ? 6400 : 12_800;
 const WRITERS = 64;
 const ORDER = z.object({ order: z.string(), customer: z.string(), cents: z.number() });
 

@@ -6,7 +6,7 @@ import type { Cell } from '../report/table.ts';
 import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
 
-const ROUNDS = settings.isQuick ? 1 : 5;
+const ROUNDS = settings.isQuick ? 1 : 3;
 /** How many appends must have succeeded after the fault. */
 const APPENDS_AFTER = 10;
 

@@ -11,7 +11,7 @@ import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
 
 /** Even a quick run must seal a segment. */
-const MESSAGES = settings.isQuick ? 200_000 : 1_000_000;
+const MESSAGES = settings.isQuick ? 200_000 : 500_000;
 
 const ROWS: readonly [name: string, value: (figures: Figures) => number][] = [
   ['start when empty: CPU s', ({ emptyStart }) => emptyStart.cpuMs / 1000],

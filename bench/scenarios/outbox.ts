@@ -17,7 +17,7 @@ import {
 } from '../transactions/transactional-queue.ts';
 import type { Scenario } from './scenario.ts';
 
-const ROUNDS = settings.isQuick ? 2 : 5;
+const ROUNDS = settings.isQuick ? 2 : 3;
 const TRANSACTIONS = 16;
 /** pg-boss's polling interval. Pauses of up to this length meet each phase of its polls equally often. */
 const POLL_MS = 500;

@@ -17,7 +17,7 @@ const TYPES = ['application/json', 'application/x-ndjson', 'text/event-stream'];
 /** A master that uses less than a twentieth of this period has filled the buffers of its sockets. */
 const IDLE_MS = 1000;
 
-const READERS = settings.isQuick ? 50 : 500;
+const READERS = settings.isQuick ? 50 : 250;
 const BATCHES = 20;
 
 export const pausedReaders: Scenario = {

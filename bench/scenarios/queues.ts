@@ -10,7 +10,7 @@ import type { Cell } from '../report/table.ts';
 import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
 
-const ROUNDS = settings.isQuick ? 2 : 7;
+const ROUNDS = settings.isQuick ? 2 : 5;
 const SLICE_MS = settings.isQuick ? 150 : 400;
 /** V8 needs thousands of requests to optimize a client or a node. */
 const WARM_UP_MS = 5 * SLICE_MS;

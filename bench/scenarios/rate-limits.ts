@@ -4,11 +4,10 @@ import { drain, draining } from '../consumers/queue.ts';
 import { Comparison, type Contender } from '../measure/compare.ts';
 import { median } from '../measure/statistics.ts';
 import { numberText } from '../report/table.ts';
-import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
 
 /** The messages of one slice. */
-const MESSAGES = settings.isQuick ? 10_000 : 20_000;
+const MESSAGES = 10_000;
 /** The sum of all keys' limits. It is far below the rate without limits, so the keys have to wait. */
 const TOTAL_PER_MINUTE = 600_000;
 

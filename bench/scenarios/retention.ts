@@ -12,7 +12,7 @@ const MEBIBYTE = 2 ** 20;
 const RETAIN_BYTES = 64 * MEBIBYTE;
 const MILLION = 1_000_000;
 /** In millions. */
-const STEPS = settings.isQuick ? [0.5, 1] : [2, 4, 6, 8, 10];
+const STEPS = settings.isQuick ? [0.5, 1] : [1, 2, 3, 4, 5];
 const PANELS = ['memory', 'files'] as const;
 
 export const retention: Scenario = {

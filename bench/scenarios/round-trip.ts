@@ -10,7 +10,7 @@ import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
 
 /** The messages of one slice. */
-const MESSAGES = settings.isQuick ? 200 : 1000;
+const MESSAGES = settings.isQuick ? 200 : 500;
 
 export const roundTrip: Scenario = {
   name: 'round-trip',

@@ -65,7 +65,7 @@ async function startGateway() {
 /** Resident bytes per stream and per message, for the gateway and the master. */
 async function memory(): Promise<Table> {
   const { url, pids, master } = await startGateway();
-  const count = settings.messages / 40;
+  const count = settings.messages / 100;
   const resting = () =>
     Promise.all([pids.front, master.pid].map((pid) => restingBytes(pid, REST_MS)));
   const bytesOf = async (method: string, rounds: number) => {

@@ -5,7 +5,7 @@ import { computeSpread, median } from '../measure/statistics.ts';
 import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
 
-const ROUNDS = settings.isQuick ? 2 : 5;
+const ROUNDS = settings.isQuick ? 2 : 3;
 
 /** The label of each time that targets/start-log.mjs logs. */
 const STEPS = {

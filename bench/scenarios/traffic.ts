@@ -19,12 +19,12 @@ interface Load {
   readonly measureMs: number;
 }
 
-const ROUNDS = settings.isQuick ? 2 : 4;
+const ROUNDS = settings.isQuick ? 2 : 3;
 const SCALE = settings.isQuick ? 0.2 : 1;
 const CONCURRENCY = 10;
 const LOADS: readonly Load[] = [
-  { perSecond: 10, leadMs: 1500, measureMs: 5000 * SCALE },
-  { perSecond: 200, leadMs: 250, measureMs: 1250 * SCALE },
+  { perSecond: 10, leadMs: 1500, measureMs: 6000 * SCALE },
+  { perSecond: 200, leadMs: 250, measureMs: 1750 * SCALE },
 ];
 /** A service that has run for a while has optimized code, which takes V8 thousands of jobs. */
 const WARM_UP: Load = { perSecond: 1000, leadMs: 2000 * SCALE, measureMs: 0 };

@@ -9,7 +9,7 @@ import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
 
 /** The events of one slice. */
-const EVENTS = settings.isQuick ? 5000 : 100_000;
+const EVENTS = settings.isQuick ? 5000 : 50_000;
 const BATCH = 1000;
 const NAME = 'jobs';
 const OPTIONS = { tags: ['to:jobs'], concurrency: 100 };
