@@ -48,7 +48,7 @@ export const GATE: readonly GateGroup[] = [
 ];
 
 /** Files in those folders that only the release check runs. */
-const RELEASE_ONLY = [
+export const RELEASE_ONLY = [
   // Resource limits.
   'test/processes/http/endpoints-bytes.test.ts',
   'test/processes/runtime/address-space.test.ts',

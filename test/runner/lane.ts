@@ -8,7 +8,6 @@ import { pathToFileURL } from 'node:url';
 import { beginFile } from '../support/runtime.ts';
 import { takeOverCleanup } from './at-end.ts';
 import { compiledPath, FILE_ENDS, FileQueue } from './queue.ts';
-import { minutesMax } from './selection.ts';
 
 /** A larger lane ends and is replaced, because the cost of starting a child grows with its size. */
 const RSS_BYTES_MAX = 700 * 2 ** 20;
@@ -46,18 +45,13 @@ function snapshotGlobals(): () => void {
   };
 }
 
-function exitAsHung(file: string): never {
-  console.error(`${file} did not finish within ${minutesMax(file)} minutes`);
-  process.exit(1);
-}
-
 const end = takeOverCleanup();
 const queue = new FileQueue(process.env.TEST_QUEUE as string);
 let restoreGlobals = () => {};
 for (const file of queue.claimEach()) {
   const begin = performance.now();
   const cpuBefore = cpuSeconds();
-  const watchdog = setTimeout(exitAsHung, minutesMax(file) * 60_000, file).unref();
+  queue.recordRunning(process.ppid, file);
   beginFile();
   // Not earlier, because the last file may still have timers that use its globals.
   restoreGlobals();
@@ -69,7 +63,6 @@ for (const file of queue.claimEach()) {
     // Tests in a process run in order, so this one runs after the last test of the file.
     test(FILE_ENDS, () => done());
   });
-  clearTimeout(watchdog);
   const seconds = ((performance.now() - begin) / 1000).toFixed(1);
   const cpu = (cpuSeconds() - cpuBefore).toFixed(1);
   await test(`${FILE_ENDS} ${file} ${seconds} ${cpu}`, () => {});

@@ -12,10 +12,10 @@ const FIXTURE = 'test/runner/fixtures/scripted.ts';
 const skip = existsSync(RUNNER) ? false : '`npm test` has not compiled the tests';
 
 /** Runs the fixture. `unused` is the part of the script that no run has reached. */
-async function runScript(t: TestContext, script: string) {
+async function runScript(t: TestContext, script: string, env = {}) {
   const SCRIPT = join(newDirectory(t), 'script');
   writeFileSync(SCRIPT, script);
-  const run = new CommandRun(t, [process.execPath, RUNNER, FIXTURE], { SCRIPT });
+  const run = new CommandRun(t, [process.execPath, RUNNER, FIXTURE], { SCRIPT, ...env });
   const { code, output } = await run.ended;
   const summary = output.trim().split('\n\n').at(-1);
   return { code, summary, unused: readFileSync(SCRIPT, 'utf8') };
@@ -40,5 +40,11 @@ describe('the test runner', { skip }, () => {
   it('fails a file that throws on import, or that ends its process with 0', async (t) => {
     const summary = `failed: ${FIXTURE}\n0 passed, 1 failed, 0 skipped`;
     assert.deepEqual(await runScript(t, 'throw exit'), { code: 1, summary, unused: '' });
+  });
+
+  it('exits with 1, and without a rerun, if a file hangs in an endless loop', async (t) => {
+    const summary = `hung: ${FIXTURE} has reported nothing for 5 s`;
+    const outcome = await runScript(t, 'loop pass', { TEST_SILENT_SECONDS: '5' });
+    assert.deepEqual(outcome, { code: 1, summary, unused: 'pass' });
   });
 });

@@ -51,6 +51,17 @@ export class FileQueue {
     }
   }
 
+  /** @param lane the pid of the lane's `node --test` */
+  recordRunning(lane: number, file: string): void {
+    writeFileSync(join(this.path, `lane-${lane}`), file);
+  }
+
+  /** The file that the lane has begun last; empty before its first. */
+  readRunning(lane: number): string {
+    const path = join(this.path, `lane-${lane}`);
+    return existsSync(path) ? readFileSync(path, 'utf8') : '';
+  }
+
   #readFiles(): string[] {
     return JSON.parse(readFileSync(join(this.path, 'files'), 'utf8'));
   }

@@ -21,6 +21,8 @@ export interface FileResult {
 
 export type Report =
   | { readonly output: string }
+  /** The title of a test that has ended, which shows that the lane does not hang. */
+  | { readonly ended: string }
   | { readonly result: FileResult }
   /** A failure after the last finished file, such as a crash or a late unhandled rejection. */
   | { readonly laneFailure: string };
@@ -53,6 +55,7 @@ async function* groupByFile(events: AsyncIterable<TestEvent>): AsyncGenerator<Re
     } else if (event.type === 'test:pass' || event.type === 'test:fail') {
       const { name, nesting, skip, todo, details } = event.data;
       const title = [...path.slice(0, nesting), name].join(' > ');
+      yield { ended: title };
       const [, file, seconds, cpu] = FILE_REPORT.exec(name) ?? [];
       if (file !== undefined) {
         yield { result: { ...current, file, seconds: Number(seconds), cpuSeconds: Number(cpu) } };

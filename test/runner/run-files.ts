@@ -9,6 +9,7 @@ import { createInterface } from 'node:readline';
 import { pathToFileURL } from 'node:url';
 import { compiledPath, FileQueue } from './queue.ts';
 import { createResult, type FileResult, type Report } from './reporter.ts';
+import { silentSecondsMax } from './selection.ts';
 
 /** More lanes than cores, because tests spend much of their time waiting. */
 const LANES = availableParallelism() + 2;
@@ -64,9 +65,12 @@ async function runLane(queue: FileQueue, onResult: (result: FileResult) => void)
   const closed = once(child, 'close');
   const failures: string[] = [];
   let hasFailedFile = false;
+  const watchdog = startWatchdog(() => queue.readRunning(child.pid as number));
   for await (const line of createInterface({ input: child.stdout })) {
     const report: Report = JSON.parse(line);
-    if ('output' in report) process.stdout.write(report.output);
+    watchdog.reset();
+    if ('ended' in report) watchdog.lastTest = report.ended;
+    else if ('output' in report) process.stdout.write(report.output);
     else if ('laneFailure' in report) failures.push(report.laneFailure);
     else {
       hasFailedFile ||= report.result.failures.length > 0;
@@ -74,6 +78,31 @@ async function runLane(queue: FileQueue, onResult: (result: FileResult) => void)
     }
   }
   const [code, signal] = await closed;
+  watchdog.stop();
   const isExplained = code === 0 || hasFailedFile || failures.length > 0;
   return isExplained ? failures : [`node --test exited with ${code ?? signal}`];
+}
+
+/**
+ * Ends the whole run if a lane reports nothing for too long; `endTogether` then kills its processes. A timer in the
+ * lane would not fire during an endless loop, and a rerun would double the wait.
+ */
+function startWatchdog(readFile: () => string) {
+  let silentSeconds = 0;
+  const timer = setInterval(() => {
+    silentSeconds += 1;
+    const file = readFile();
+    if (file === '' || silentSeconds < silentSecondsMax(file)) return;
+    console.log(`\nthe last test that ended: ${watchdog.lastTest}`);
+    console.log(`\nhung: ${file} has reported nothing for ${silentSecondsMax(file)} s`);
+    process.exit(1);
+  }, 1000);
+  const watchdog = {
+    lastTest: 'none',
+    reset: () => {
+      silentSeconds = 0;
+    },
+    stop: () => clearInterval(timer),
+  };
+  return watchdog;
 }

@@ -1,7 +1,7 @@
 /** Which test files each part of the suite runs, and how. The lists contain path prefixes. */
 import { readdirSync, statSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
-import { findGateGroup } from './gate.ts';
+import { findGateGroup, RELEASE_ONLY } from './gate.ts';
 
 /** They run on a virtual clock and keep all cores busy, so they have a step of their own. */
 const LONG_SIMULATIONS = [
@@ -195,9 +195,18 @@ export function mayRerun(file: string): boolean {
   return !isListed(file, [...DETERMINISTIC, ...RELEASES]);
 }
 
-/** A file that runs longer counts as hung. One file runs all tests of all releases. */
-export function minutesMax(file: string): number {
-  return isListed(file, RELEASES) ? 75 : 20;
+/**
+ * A file counts as hung if no test ends and nothing is printed for this long. Outside CI, single tests take many
+ * minutes, and one runs all tests of a release.
+ */
+export function silentSecondsMax(file: string): number {
+  const { TEST_SILENT_SECONDS, TEST_ALL, ALL_RELEASES, PLATFORMS } = process.env;
+  if (TEST_SILENT_SECONDS) return Number(TEST_SILENT_SECONDS);
+  if (isListed(file, RELEASES)) return 75 * 60;
+  const isInCi = (['--quick', '--simulations', '--gate'] as const).some((part) =>
+    PARTS[part](file),
+  );
+  return isInCi && !(TEST_ALL || ALL_RELEASES || PLATFORMS) ? 170 : 20 * 60;
 }
 
 function isRegular(file: string): boolean {
@@ -209,7 +218,7 @@ function isCore(file: string): boolean {
 }
 
 function isQuick(file: string): boolean {
-  return !isListed(file, SLOW) || isListed(file, QUICK_EXCEPTIONS);
+  return !isListed(file, [...SLOW, ...RELEASE_ONLY]) || isListed(file, QUICK_EXCEPTIONS);
 }
 
 function isListed(file: string, prefixes: readonly string[]): boolean {
