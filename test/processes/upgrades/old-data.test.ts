@@ -277,13 +277,16 @@ const SCENARIOS = [
   ['restore', 'from its restore command', checkRestore],
 ] as const;
 
-/** The commits that run a scenario. The gate has only the releases. */
+/** The commits that run a scenario. The gate has only the oldest and the newest release that support it. */
 function listWriters(scenario: Scenario): string[] {
   const formats = listFormats(scenario);
   const isForAll = isAllReleases || scenario === 'fixed';
   const others = isForAll ? Object.values(FORMATS) : formats.map((format) => FORMATS[format]);
   const commits = new Set([...RELEASES, ...(isThorough ? others : [])]);
-  return [...commits].filter((commit) => formats.some((format) => supports(commit, format)));
+  const writers = [...commits].filter((commit) =>
+    formats.some((format) => supports(commit, format)),
+  );
+  return writers.filter((_, index) => isThorough || index === 0 || index === writers.length - 1);
 }
 
 describe('current nodes open the directories of', { concurrency: 3, skip: missingHistory }, () => {
