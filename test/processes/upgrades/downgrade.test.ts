@@ -1,4 +1,4 @@
-/** Follows "Downgrade" in docs/operate/upgrading.md, with the page's commands and nodes of those releases. */
+/** Follows "Downgrade" on both upgrade pages in docs/operate/, with their commands and nodes of those releases. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
@@ -33,7 +33,8 @@ const skip = missingHistory || (lacksTools && 'needs curl and jq');
 
 /** Runs the commands of a numbered step, and resolves with their output. */
 function runStep(t: TestContext, step: number, node: Member, name = ''): Promise<string> {
-  const section = textOf('docs/operate/upgrading.md').split('### Downgrade to 0.3.0')[1];
+  const page = textOf('docs/operate/upgrading-early-builds.md');
+  const section = page.split('### Downgrade to 0.3.0')[1];
   const commands = section?.split(/^\d\. /m)[step]?.match(/```sh\n([^`]+)```/)?.[1];
   assert(commands, `step ${step} has no commands`);
   const env = { M: node.url, DATA_DIR: node.directory, NAME: name };
