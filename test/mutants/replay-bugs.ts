@@ -2,6 +2,12 @@
 import type { Bugs } from './mutant.ts';
 
 export const REPLAY_BUGS: Bugs = {
+  'consumers/state.ts': {
+    'replays: a superseded delivery costs an attempt': {
+      text: 'attempts: message.attempts - 1,',
+      breaks: ['unfinished-are-kept'],
+    },
+  },
   'consumers/replay.ts': {
     'replays: a replay forgets the open messages before its target': {
       text: 'if (seq >= from) continue;',
@@ -11,10 +17,6 @@ export const REPLAY_BUGS: Bugs = {
     'replays: a replay with newKeys moves the position forward': {
       text: 'Math.min(state.next, from)',
       replacement: 'from',
-      breaks: ['unfinished-are-kept'],
-    },
-    'replays: a superseded delivery costs an attempt': {
-      text: 'attempts: message.attempts - 1,',
       breaks: ['unfinished-are-kept'],
     },
     'replays: the open message at the target keeps its attempts': {

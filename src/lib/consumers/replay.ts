@@ -17,11 +17,10 @@ import { MatchList } from './searches.ts';
 import {
   type ConsumerState,
   createOpenMessage,
-  IN_FLIGHT,
   type OpenMessage,
-  READY,
   type ResetRecord,
   ROUNDS,
+  releaseIfInFlight,
 } from './state.ts';
 
 /** How many ranges of messages keep their own idempotency keys. Beyond that, the oldest range gets new keys. */
@@ -144,13 +143,7 @@ export function moveBack(state: ConsumerState, from: number): Fields {
   const open = new Map<number, OpenMessage>();
   for (const [seq, message] of state.open) {
     if (seq >= from) continue;
-    const isInFlight = message.status === IN_FLIGHT;
-    open.set(
-      seq,
-      isInFlight
-        ? { ...message, status: READY, attempts: message.attempts - 1, error: '' }
-        : message,
-    );
+    open.set(seq, releaseIfInFlight(message));
   }
   const next = Math.min(state.next, from);
   const waiting = state.waiting === 0 || next === state.next ? state.waiting : null;

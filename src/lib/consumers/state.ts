@@ -85,6 +85,15 @@ export function createOpenMessage(seq: number, round = 0): OpenMessage {
   return { seq, status: READY, attempts: 0, serial, error: '', dueAt: 0, snoozedUntil: 0 };
 }
 
+/**
+ * The message as it is in a new generation. No worker can settle a delivery of an earlier one, so that delivery
+ * must not wait for its timeout or count as an attempt.
+ */
+export function releaseIfInFlight(message: OpenMessage): OpenMessage {
+  if (message.status !== IN_FLIGHT) return message;
+  return { ...message, status: READY, attempts: message.attempts - 1, error: '' };
+}
+
 export interface Definition {
   readonly name: string;
   /**
