@@ -297,8 +297,9 @@ class ConsumerApi {
 
   #runMetered<Result extends object>(command: Metered<Command<Result>>): Promise<Result> {
     const port = this.#port;
-    return runMeteredRequest<Result>(port, (log, now, onEnd) =>
-      runCommand(port.core, command(log), now, onEnd),
+    return runMeteredRequest<Result>(
+      port,
+      (log) => (now, onEnd) => runCommand(port.core, command(log), now, onEnd),
     );
   }
 
