@@ -360,10 +360,10 @@ export class Consumer {
     }
   }
 
-  /** Makes dead letters ready again: those at `seqs`, or all for null. Returns how many. */
-  retry(seqs: readonly number[] | null, now: number): number {
+  /** Makes the dead letters at `seqs` ready again. Returns how many. */
+  retry(seqs: readonly number[], now: number): number {
     let count = 0;
-    for (const seq of seqs ?? this.state.open.keys()) {
+    for (const seq of seqs) {
       const message = this.state.open.get(seq);
       if (message?.status !== DEAD) continue;
       message.attempts = 0;

@@ -231,7 +231,7 @@ describe('a message whose attempt has timed out', () => {
   it('is delivered with others again after a nack, and as a retried dead letter', () => {
     const harness = consumerOf(2, { maxAttempts: 3 }).delivers(1, 2).tick(30_000).delivers(1, 2);
     assert.deepEqual(pullAll(harness.nack(1, 0).nack(2, 0)), ['1,2']);
-    harness.tick(60_000).consumer.retry(null, harness.now);
+    harness.tick(60_000).retries({}, 2);
     assert.deepEqual(pullAll(harness), ['1,2']);
   });
 
@@ -294,7 +294,7 @@ describe('dead letters', () => {
     assert.ok(harness.wakes(() => assert.equal(consumer.retry([2, 2, 4, 9], 0), 1)));
     assert.equal(harness.delivers(2).id(2).attempt, 1);
     assert.deepEqual(harness.settle({ extend: [old] }), [2]);
-    assert.equal(consumer.retry(null, 0), 2);
+    harness.retries({}, 2);
     assert.equal(consumer.state.open.get(1)?.error, '');
     harness.delivers(1, 3);
   });

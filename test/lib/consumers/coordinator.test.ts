@@ -265,7 +265,7 @@ describe('retention', () => {
     const harness = consumerOf(['', 'x', '', 'x', '', ''], settings);
     assert.equal(harness.trim(7), 2);
     assert.equal(harness.delivers(2, 4).ack(2).nack(4).trim(7), 4);
-    harness.consumer.retry(null, 0);
+    harness.retries({}, 1);
     assert.equal(harness.delivers(4).ack(4).trim(7), 7);
     harness.has({ skipped: 0 });
   });

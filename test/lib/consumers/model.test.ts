@@ -198,7 +198,7 @@ class Comparison {
   }
 
   retry(): void {
-    assert.equal(this.#harness.consumer.retry(null, this.#harness.now), this.#count('dead'));
+    this.#harness.retries({}, this.#count('dead'));
     for (const match of this.#matches) {
       if (match.status === 'dead') Object.assign(match, { status: 'ready', attempts: 0 });
     }
