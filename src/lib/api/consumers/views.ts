@@ -93,21 +93,29 @@ export class ConsumerViews {
   }
 
   async #list(deadline: number | null): Promise<ConsumerView[]> {
-    const states = [...getTable(this.#core).consumers.values()];
+    const { consumers, openCount } = getTable(this.#core);
+    const states = [...consumers.values()];
     const views: ConsumerView[] = [];
     for (const state of states.sort((a, b) => (a.name < b.name ? -1 : 1)))
-      views.push(await this.describe(state, deadline));
+      views.push(await this.describe(state, deadline, openCount));
     return views;
   }
 
-  /** @param deadline when to stop counting; null to wait for the exact backlog */
-  async describe(state: ConsumerState, deadline: number | null = null) {
+  /**
+   * @param deadline when to stop counting; null to wait for the exact backlog
+   * @param allOpen the open messages of all consumers, which a list sums only once
+   */
+  async describe(
+    state: ConsumerState,
+    deadline: number | null = null,
+    allOpen = getTable(this.#core).openCount,
+  ) {
     const { name, settings, acked, paused = false, filterChanges } = state;
     const { oldestTime, delayed, ...counts } = await this.#count(state, deadline);
     const lagMs = oldestTime === 0 ? 0 : Math.max(0, Date.now() - oldestTime);
     // One alternative is shown in the short form, as it is usually written.
     const tags = settings.tags?.length === 1 ? settings.tags[0] : settings.tags;
-    const stopped = explainStop(counts.dead, state.open.size, getTable(this.#core).openCount);
+    const stopped = explainStop(counts.dead, state.open.size, allOpen);
     const workers = await this.#describeWorkers(state);
     const optional = {
       ...workers,
