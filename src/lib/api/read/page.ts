@@ -8,7 +8,6 @@ import type { ServerResponse } from 'node:http';
 import { type ReadConcern, visibleLengthFor } from '../../core/concerns/read-concern.ts';
 import type { Log } from '../../core/log/log.ts';
 import { matchesEtag, requireConditions } from '../../http/headers.ts';
-import { JOINED_BYTES_MAX } from '../../http/limits.ts';
 import { responseAllowance } from '../../http/memory-budget.ts';
 import type { HeaderList, RequestContext } from '../../http/server/request-context.ts';
 import { formatPosition } from '../../wire/event-id.ts';
@@ -147,12 +146,8 @@ export async function sendPage(
 
 async function sendList(res: ServerResponse, log: Log, range: SeqRange): Promise<void> {
   const { from, to } = range;
-  // A list of this size is exempt from the budget, and needs only one copy.
-  if (from <= to && from > log.coldLength && log.sliceBytes(from, to) <= JOINED_BYTES_MAX) {
-    res.end(Buffer.concat([LIST_START_BYTES, ...log.slices(from, to), LIST_END_BYTES]));
-    return;
-  }
   const writer = new ResponseWriter(res, log);
+  if (writer.endIfSmall(LIST_START_BYTES, range, LIST_END_BYTES)) return;
   const encoder = new ListEncoder(writer, to);
   const bytesMax = Math.min(READ_CHUNK_BYTES, responseAllowance());
   // One chunk that is in memory needs no pause, and goes out in one write with its brackets.

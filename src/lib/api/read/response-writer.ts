@@ -22,6 +22,7 @@ import { Reservation } from '../../http/server/reservation.ts';
 import { BlockLease } from './block-lease.ts';
 import { COPIED_CHUNK_BYTES } from './limits.ts';
 import { hasReadTime, yieldToOthers } from './read-queue.ts';
+import type { SeqRange } from './scan.ts';
 
 /** A message that is sent in pieces. */
 interface LargeMessage {
@@ -145,6 +146,18 @@ export class ResponseWriter {
     if (this.#large !== null) await this.flush();
     this.#encodeText();
     if (!res.destroyed) endWith(res, this.#parts);
+  }
+
+  /**
+   * Sends `head`, the messages of a range and `tail` as the whole body, with a single copy. Returns false, and
+   * sends nothing, unless the range has messages that are in memory and exempt from the budget.
+   */
+  endIfSmall(head: Uint8Array, { from, to }: SeqRange, tail: Uint8Array): boolean {
+    const { log } = this;
+    if (from > to || from <= log.coldLength || log.sliceBytes(from, to) > JOINED_BYTES_MAX)
+      return false;
+    this.#res.end(Buffer.concat([head, ...log.slices(from, to), tail]));
+    return true;
   }
 
   /** Sends the chunk as a complete response, with the same headers and newline as `sendJson`. */
