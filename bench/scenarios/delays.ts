@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Snooze } from '../../src/client.ts';
 import { createClient } from '../consumers/log-queue.ts';
+import { runUntilStopped } from '../consumers/queue.ts';
 import { MESSAGE } from '../large-log/disk-log.ts';
 import { Latencies } from '../load/latencies.ts';
 import { startCluster } from '../measure/cluster.ts';
@@ -38,17 +39,18 @@ async function sample(port: number, isSnoozed: boolean) {
   const latencies = new Latencies();
   const snoozedUntil = new Map<number, number>();
   let leastMs = 0;
-  const stopping = new AbortController();
-  const { signal } = stopping;
-  const worker = createClient(port).consume(NAME, { ...options, signal }, ({ seq, time }) => {
-    if (isSnoozed && !snoozedUntil.has(seq)) {
-      snoozedUntil.set(seq, Date.now() + DELAY_MS);
-      throw new Snooze(DELAY_MS);
-    }
-    const lateMs = Date.now() - (snoozedUntil.get(seq) ?? new Date(time ?? 0).getTime() + DELAY_MS);
-    leastMs = Math.min(leastMs, lateMs);
-    latencies.add(lateMs);
-  });
+  const worker = runUntilStopped((signal) =>
+    createClient(port).consume(NAME, { ...options, signal }, ({ seq, time }) => {
+      if (isSnoozed && !snoozedUntil.has(seq)) {
+        snoozedUntil.set(seq, Date.now() + DELAY_MS);
+        throw new Snooze(DELAY_MS);
+      }
+      const lateMs =
+        Date.now() - (snoozedUntil.get(seq) ?? new Date(time ?? 0).getTime() + DELAY_MS);
+      leastMs = Math.min(leastMs, lateMs);
+      latencies.add(lateMs);
+    }),
+  );
   const appendAll = async () => {
     for (let i = 0; i < SAMPLES; i += 1) {
       await log.append(MESSAGE, { w: 'majority' });
@@ -56,7 +58,7 @@ async function sample(port: number, isSnoozed: boolean) {
     }
     await until('the last delayed message', async () => latencies.count >= SAMPLES);
   };
-  await Promise.all([appendAll().finally(() => stopping.abort()), worker]);
+  await Promise.all([appendAll().finally(worker.stop), worker.running]);
   await log.deleteConsumer(NAME);
   if (leastMs < 0) throw new Error(`a message was delivered ${-leastMs} ms before it was due`);
   return latencies.percentiles();

@@ -1,12 +1,12 @@
 /** Runs the commands of docs/operate/remove-a-secret.md, and searches all files for the secret. */
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PermanentError, ReplicatedLogClient } from '../../src/client.ts';
 import { CommandRun, runCommand } from '../support/command.ts';
+import { newDirectory } from '../support/directory.ts';
 import { newDiskCluster, startMembers } from '../support/nodes/cluster.ts';
 import type { Members } from '../support/nodes/members.ts';
 import { freePorts } from '../support/nodes/port.ts';
@@ -44,14 +44,14 @@ function findSecret(directory: string): string[] {
 
 /** Follows the page in a working directory of its own. */
 class Operator {
-  readonly directory = fs.mkdtempSync(join(tmpdir(), 'remove-a-secret-'));
+  readonly directory: string;
   readonly #t: TestContext;
   readonly #cluster: Members;
 
   constructor(t: TestContext, cluster: Members) {
     this.#t = t;
     this.#cluster = cluster;
-    t.after(() => fs.rmSync(this.directory, { recursive: true }));
+    this.directory = newDirectory(t);
     fs.writeFileSync(join(this.directory, 'secret.txt'), `${SECRET}\n`);
   }
 
