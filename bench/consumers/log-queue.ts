@@ -1,4 +1,4 @@
-/** Our side of the `consumers` scenario: a consumer with workers of the typed client. */
+/** Our side of the `consumers` scenario: a consumer with workers of the JavaScript client. */
 import { type ConsumerOptions, ReplicatedLogClient } from '../../src/client.ts';
 import { MESSAGE } from '../large-log/disk-log.ts';
 import { type Cluster, startCluster } from '../measure/cluster.ts';

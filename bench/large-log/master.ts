@@ -1,4 +1,4 @@
-/** Our side of the `large-log` scenario: a master without secondaries, and the typed client. */
+/** Our side of the `large-log` scenario: a master without secondaries, and the JavaScript client. */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';

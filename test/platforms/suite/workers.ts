@@ -1,4 +1,4 @@
-/** Workers of the typed client and of the command. */
+/** Workers of the JavaScript client and of the command. */
 import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
 import { once } from 'node:events';
