@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { temporaryDirectory } from '../measure/cleanup.ts';
 import { settings } from '../settings.ts';
+import { canNatsSync, isOlder, type Peer } from './versions.ts';
 
 /** The command of each peer, and how to install it. */
 const SERVERS = {
@@ -12,9 +13,7 @@ const SERVERS = {
   nats: ['nats-server', 'apt install nats-server'],
   etcd: ['etcd', 'apt install etcd-server'],
   bun: [settings.bun, 'npm install -g bun'],
-} as const;
-
-export type Peer = keyof typeof SERVERS;
+} as const satisfies Record<Peer, unknown>;
 
 /** The versions of the peers that can run, and a hint for each other peer. */
 export function findPeers(path = settings.path, nodeVersion = process.versions.node) {
@@ -32,14 +31,6 @@ export function findPeers(path = settings.path, nodeVersion = process.versions.n
   if (versions.nats !== undefined && !canNatsSync(versions.nats))
     skip('nats in durable', `${versions.nats} cannot sync each write; install 2.10 or later`);
   return { versions, hints };
-}
-
-export function canNatsSync(version: string | undefined): boolean {
-  return version !== undefined && !isOlder(version, '2.10');
-}
-
-function isOlder(version: string, other: string): boolean {
-  return version.localeCompare(other, 'en', { numeric: true }) < 0;
 }
 
 /** The directory for files that peers cannot avoid writing; a tmpfs if available. */

@@ -22,6 +22,6 @@ if (pages.every((page) => canFill(readFileSync(page, 'utf8'), all[0]))) {
   for (const page of pages) writeFileSync(page, fillPage(readFileSync(page, 'utf8'), all[0]));
 } else {
   console.error(
-    'the tables of the manual are unchanged: they need a whole run of make bench PEERS=1',
+    'the tables of the manual are unchanged: they need a whole run of make bench PEERS=1 that skips no peer',
   );
 }

@@ -3,6 +3,7 @@
  * A name is a scenario, or `machine`.
  */
 import { DETAIL_COLUMNS } from '../measure/load-table.ts';
+import { hasAllPeers } from '../peers/versions.ts';
 import type { Results } from '../results.ts';
 import { NAMES } from './names.ts';
 import { formatMarkdown, type Table } from './table.ts';
@@ -17,10 +18,10 @@ export function listScenarios(page: string): string[] {
   return names.filter((name) => name !== 'machine');
 }
 
-/** Whether this run alone has all figures of the page, at full size. */
+/** Whether this run alone has all figures of the page, at full size and with every peer. */
 export function canFill(page: string, results: Results): boolean {
   const hasTables = (name: string) => findTables(results, name).length > 0;
-  return !results.isQuick && listScenarios(page).every(hasTables);
+  return !results.isQuick && hasAllPeers(results.peers) && listScenarios(page).every(hasTables);
 }
 
 export function fillPage(page: string, results: Results): string {

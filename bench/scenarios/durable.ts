@@ -7,8 +7,8 @@ import { startCluster } from '../measure/cluster.ts';
 import { loadTable } from '../measure/load-table.ts';
 import { alternate, appending, type Target, throughLibrary } from '../measure/targets.ts';
 import { startNats } from '../peers/nats.ts';
-import { canNatsSync } from '../peers/peers.ts';
 import { redisAppending, startRedis } from '../peers/redis.ts';
+import { canNatsSync } from '../peers/versions.ts';
 import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
 

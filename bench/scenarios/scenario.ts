@@ -1,7 +1,7 @@
 /** The scenario interface: a name, a description, and a run that returns tables and series. */
 import type { LoadGenerator } from '../measure/load.ts';
 import type { Spread } from '../measure/statistics.ts';
-import type { Peer } from '../peers/peers.ts';
+import type { Peer } from '../peers/versions.ts';
 import type { Table } from '../report/table.ts';
 
 export interface Context {
