@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { ROOT, textOf } from '../docs/pages.ts';
+import { createOnce } from '../support/create-once.ts';
 
 const CACHE = join(ROOT, 'node_modules/.cache/package');
 const TARBALL = 'replicated-log.tgz';
@@ -86,7 +87,7 @@ function hashSources(): string {
   return hash.digest('hex').slice(0, 16);
 }
 
-/** Returns the cached project. The lock only saves work: the rename makes concurrent builds safe. */
+/** Returns the cached project. The lock only saves work: `createOnce` makes concurrent builds safe. */
 async function buildOnce(): Promise<string> {
   const hash = hashSources();
   const project = join(CACHE, hash, 'project');
@@ -99,15 +100,13 @@ async function buildOnce(): Promise<string> {
   if (fs.existsSync(project)) return project;
 
   for (const name of fs.readdirSync(CACHE)) if (name !== hash) remove(join(CACHE, name));
-  const draft = fs.mkdtempSync(`${project}-`);
   try {
-    await packAndInstall(draft);
-    if (hashSources() !== hash) throw new Error('the sources changed during the build; run again');
-    fs.renameSync(draft, project);
-  } catch (error) {
-    if (!fs.existsSync(project)) throw error;
+    await createOnce(project, async (draft) => {
+      await packAndInstall(draft);
+      if (hashSources() !== hash)
+        throw new Error('the sources changed during the build; run again');
+    });
   } finally {
-    remove(draft);
     remove(lock);
   }
   return project;

@@ -5,6 +5,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { createOnce } from '../support/create-once.ts';
 import { isInDepth } from '../support/depth.ts';
 import { newDirectory } from '../support/directory.ts';
 
@@ -145,18 +146,4 @@ export async function releasedProgram(
     return bundlePrograms(join(root, 'src'), entries, draft);
   });
   return join(root, 'whole', `${entry}.js`);
-}
-
-/** Creates a folder atomically, unless it exists. Of several processes, the first to finish wins. */
-async function createOnce(folder: string, fill: (draft: string) => unknown): Promise<void> {
-  if (fs.existsSync(folder)) return;
-  fs.mkdirSync(CACHE, { recursive: true });
-  const draft = fs.mkdtempSync(join(CACHE, 'draft-'));
-  try {
-    await fill(draft);
-    fs.renameSync(draft, folder);
-  } catch (error) {
-    fs.rmSync(draft, { recursive: true });
-    if (!fs.existsSync(folder)) throw error;
-  }
 }
