@@ -105,16 +105,13 @@ export class ConsumerViews {
    * @param deadline when to stop counting; null to wait for the exact backlog
    * @param allOpen the open messages of all consumers, which a list sums only once
    */
-  async describe(
-    state: ConsumerState,
-    deadline: number | null = null,
-    allOpen = getTable(this.#core).openCount,
-  ) {
+  async describe(state: ConsumerState, deadline: number | null = null, allOpen?: number) {
     const { name, settings, acked, paused = false, filterChanges } = state;
     const { oldestTime, delayed, ...counts } = await this.#count(state, deadline);
     const lagMs = oldestTime === 0 ? 0 : Math.max(0, Date.now() - oldestTime);
     // One alternative is shown in the short form, as it is usually written.
     const tags = settings.tags?.length === 1 ? settings.tags[0] : settings.tags;
+    allOpen ??= getTable(this.#core).openCount;
     const stopped = explainStop(counts.dead, state.open.size, allOpen);
     const workers = await this.#describeWorkers(state);
     const optional = {
