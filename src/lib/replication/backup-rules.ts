@@ -4,7 +4,7 @@
  */
 
 import { rewind } from '../consumers/coordinator.ts';
-import { type ConsumerState, IN_FLIGHT, READY } from '../consumers/state.ts';
+import { type ConsumerState, releaseIfInFlight } from '../consumers/state.ts';
 import { buildSnapshot, ConsumerTable, type TableSnapshot } from '../consumers/table.ts';
 import { type Ballot, ballotsCompatible, NO_BALLOT } from '../core/ballot.ts';
 import { halfSipHash } from '../core/keys/half-sip-hash.ts';
@@ -116,12 +116,7 @@ export function restoreTable(
   const generation = (1 + (hash(0) % 2048)) * 2 ** 32 + hash(1);
   return changeConsumers({ ...fitTable(snapshot, length), logId }, (state) => {
     state.generation = generation;
-    // No worker can settle these deliveries, so they must not wait for a timeout or count as attempts.
-    for (const message of state.open.values()) {
-      if (message.status !== IN_FLIGHT) continue;
-      message.status = READY;
-      message.attempts -= 1;
-    }
+    for (const [seq, message] of state.open) state.open.set(seq, releaseIfInFlight(message));
   });
 }
 
