@@ -60,8 +60,6 @@ export interface RetryRequest {
   readonly includesDelayed: boolean;
 }
 
-export const ALL_DEAD: RetryRequest = { seqs: null, filter: null, includesDelayed: false };
-
 /**
  * Makes dead letters ready again, and perhaps delayed messages.
  * @param time the wall-clock time in ms since 1970

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { runCommand, withConsumer } from '../../../src/lib/consumers/access.ts';
-import { ALL_DEAD, deleteConsumer, retryMessages } from '../../../src/lib/consumers/commands.ts';
+import { deleteConsumer, retryMessages } from '../../../src/lib/consumers/commands.ts';
 import { MAJORITY_WAIT_MS } from '../../../src/lib/consumers/limits.ts';
 import { MeteredLog } from '../../../src/lib/consumers/metered-log.ts';
 import { ConsumerReplica } from '../../../src/lib/consumers/replica.ts';
@@ -17,7 +17,11 @@ function remove(harness: RequestHarness): RequestHarness {
 function retry(harness: RequestHarness): RequestHarness {
   runCommand(
     harness.node,
-    retryMessages('c', ALL_DEAD, 0)(new MeteredLog(harness.node.log)),
+    retryMessages(
+      'c',
+      { seqs: null, filter: null, includesDelayed: false },
+      0,
+    )(new MeteredLog(harness.node.log)),
     harness.now,
     harness.onEnd,
   );

@@ -6,7 +6,7 @@
  */
 
 import { runCommand, withConsumer } from '../../../src/lib/consumers/access.ts';
-import { ALL_DEAD, putConsumer, retryMessages } from '../../../src/lib/consumers/commands.ts';
+import { putConsumer, retryMessages } from '../../../src/lib/consumers/commands.ts';
 import type { DeliveryId, Nack, Snooze } from '../../../src/lib/consumers/delivery.ts';
 import { MeteredLog, WORK_MAX } from '../../../src/lib/consumers/metered-log.ts';
 import {
@@ -292,9 +292,10 @@ class Worker {
       // A dead letter would hold retention forever, so the operator retries it after the faults.
       const mustRetry = workload.isSettling && this.#settings.holdRetention;
       if (consumer.dead > 0 && (mustRetry || workload.fails(0.03))) {
+        const allDead = { seqs: null, filter: null, includesDelayed: false };
         runCommand(
           node,
-          retryMessages(this.#name, ALL_DEAD, 0)(new MeteredLog(node.log)),
+          retryMessages(this.#name, allDead, 0)(new MeteredLog(node.log)),
           clock,
           () => {},
         );
