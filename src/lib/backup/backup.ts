@@ -35,7 +35,8 @@ export interface BackupOptions {
   onRetry(error: Error, failingMs: number): void;
 }
 
-export interface BackupResult extends BackupContents {
+/** What `backup --json` prints. */
+export interface BackupReport extends BackupContents {
   /** The number of messages that this run has added. */
   readonly added: number;
   /** The first seq that the cluster still has. */
@@ -44,6 +45,10 @@ export interface BackupResult extends BackupContents {
   readonly source: string;
   /** Whether a master has confirmed that the backup has every message that was committed before it. */
   readonly confirmed: boolean;
+}
+
+export interface BackupResult {
+  readonly report: BackupReport;
   /** Another node's consumers can be ahead of its commit index. */
   readonly isFromMaster: boolean;
 }
@@ -173,14 +178,14 @@ class BackupRun {
       }
       const { start: clusterStart = 1 } = head;
       const contents = await directory.finish(head, mustConfirm, followsTrims ? clusterStart : 1);
-      return {
+      const report = {
         ...contents,
         added: this.#added,
         clusterStart,
         source: url,
         confirmed: mustConfirm,
-        isFromMaster: health.role === 'master',
       };
+      return { report, isFromMaster: health.role === 'master' };
     } finally {
       await frames.return(undefined);
     }

@@ -6,7 +6,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import type { BackupResult } from '../../../src/lib/backup/backup.ts';
+import type { BackupReport } from '../../../src/lib/backup/backup.ts';
 import type { RestoreResult } from '../../../src/lib/backup/restore.ts';
 import { CommandRun, runCommand } from '../../support/command.ts';
 import { newDirectory } from '../../support/directory.ts';
@@ -38,7 +38,7 @@ export async function backUp(
   t: TestContext,
   nodes: readonly HasUrl[],
   ...args: string[]
-): Promise<Omit<BackupResult, 'isFromMaster'>> {
+): Promise<BackupReport> {
   return JSON.parse(await startBackup(t, nodes, [...args, '--json']).succeeded());
 }
 

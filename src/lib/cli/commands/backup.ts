@@ -1,5 +1,5 @@
 /** `replicated-log backup`: copies the committed log of a running cluster into a directory. */
-import type { BackupOptions, BackupResult } from '../../backup/backup.ts';
+import type { BackupOptions, BackupReport, BackupResult } from '../../backup/backup.ts';
 import { BackupRejection } from '../../backup/errors.ts';
 import { Transport } from '../../client/transport.ts';
 import { UNITS_MS } from '../../http/parse-time.ts';
@@ -41,22 +41,22 @@ export const backup: Command = {
       backoffMaxMs: 1000,
       onRetry: undefined,
     });
-    const { isFromMaster, ...result } = await runBackup({
+    const { report, isFromMaster } = await runBackup({
       path,
       nodes,
       transport,
       timeoutMs,
       followsTrims: call.has('trim'),
     });
-    if (!result.confirmed) {
+    if (!report.confirmed) {
       const risk = 'so the backup may lack messages that other nodes have';
-      note(`no master has confirmed that ${result.source} is up to date, ${risk}`);
+      note(`no master has confirmed that ${report.source} is up to date, ${risk}`);
     }
-    if (!isFromMaster && result.consumers > 0) {
+    if (!isFromMaster && report.consumers > 0) {
       const risk = 'so the backup may have acks without their results';
-      note(`${result.source} is not the master, ${risk}; include the master in --nodes`);
+      note(`${report.source} is not the master, ${risk}; include the master in --nodes`);
     }
-    await printResult(call, result, formatResult(path, result));
+    await printResult(call, report, formatReport(path, report));
     return EXIT.done;
   },
 };
@@ -101,8 +101,8 @@ function createReporters(status: StatusLine): Pick<BackupOptions, 'onProgress' |
   };
 }
 
-function formatResult(path: string, result: Omit<BackupResult, 'isFromMaster'>): string {
-  const { start, length, added, consumers, clusterStart } = result;
+function formatReport(path: string, report: BackupReport): string {
+  const { start, length, added, consumers, clusterStart } = report;
   const range = length < start ? 'no messages' : `seq ${start} to ${length}`;
   const text = `${path} has ${range} and ${formatCount(consumers, 'consumer')}; added ${formatCount(added, 'message')}`;
   if (clusterStart <= start) return text;
