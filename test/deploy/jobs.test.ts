@@ -48,7 +48,7 @@ it('deploys a new job type, rolls back and deploys again, while masters are kill
   const project = await copyProject(newDirectory(t));
   const app = join(project, 'app.js');
   copyFileSync(join(ROOT, 'test/deploy/jobs-app.mjs'), app);
-  const [node = ''] = PLATFORMS['node-22']().command;
+  const [node = ''] = (await PLATFORMS['node-22']()).command;
   const members = await startMembers(t, 3, { ...SHORT_ELECTION_TIMEOUT, ...TOKENS });
   const log = clientOf(members.nodes, { token: TOKENS.APPEND_TOKEN, signal: t.signal });
   const events = new EventLog(log, DEFINITIONS);

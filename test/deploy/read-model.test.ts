@@ -34,7 +34,7 @@ it('applies each event once despite kills, and restarts after retention has pass
   const project = await copyProject(newDirectory(t));
   writeFileSync(join(project, 'model.js'), MODEL);
   writeFileSync(join(project, 'dump.js'), DUMP);
-  const [node = ''] = PLATFORMS['node-22']().command;
+  const [node = ''] = (await PLATFORMS['node-22']()).command;
   const master = await startMaster(t, []);
   const log = clientOf([master]);
   const events = new EventLog(log, { 'seat-booked': event<{ seat: string; cents: number }>() });

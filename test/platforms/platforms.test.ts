@@ -60,7 +60,7 @@ async function runSuite(project: string, platform: Platform) {
 describe('the installed package passes the platform suite', { concurrency: 2 }, () => {
   for (const name of names.map(parsePlatform)) {
     it(`on ${name}`, { skip: explainMissing(name) }, async (t) => {
-      const platform = PLATFORMS[name]();
+      const platform = await PLATFORMS[name]();
       t.after(() => platform.close?.());
       const { code, output } = await runSuite(await copyProject(newDirectory(t)), platform);
       assert.equal(code, 0, output);

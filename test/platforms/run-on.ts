@@ -8,7 +8,7 @@ import { PLATFORMS, parsePlatform } from './platforms.ts';
 
 const [name = '', program = '', ...args] = process.argv.slice(2);
 if (['bun', 'windows'].includes(name)) throw new Error(`${name} runs only the platform suite`);
-const { env, close } = PLATFORMS[parsePlatform(name)]();
+const { env, close } = await PLATFORMS[parsePlatform(name)]();
 const options = { env: { ...process.env, ...env }, stdio: 'inherit' } as const;
 const { status, error } = spawnSync(program, args, options);
 close?.();
