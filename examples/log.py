@@ -606,7 +606,64 @@ def _create_conflict(url: str, kind: str, title: str, detail: str, **fields: str
     return HTTPError(url, 409, f"{title}: {detail}", HTTPMessage(), BytesIO(json.dumps(problem).encode()))
 
 
+# --- _positions.py ---
+
+
+class _Position:
+    """The end of a node's log, from its `/health`."""
+
+    def __init__(self, health: _Json) -> None:
+        self.log_id: str | None = health.get("logId")
+        self.end: tuple[int, int] = health.get("epoch", 0), health.get("length", 0)
+        # The node reports that the cluster has a different log, as after a restore.
+        self.has_mismatch = str((health.get("stale") or health).get("reason")).startswith("log-mismatch")
+
+    def is_other_log(self, other: _Position) -> bool:
+        return bool(self.log_id and other.log_id and self.log_id != other.log_id)
+
+    def is_behind(self, other: _Position) -> bool:
+        if other.has_mismatch and self.log_id != other.log_id:
+            return False
+        # The epochs and lengths of different logs are not comparable.
+        return self.has_mismatch if self.is_other_log(other) else self.end < other.end
+
+
+class _StaleNodeCheck:
+    """Compares the node of a tail with a random node's position at the previous check, which allows for a short lag."""
+
+    def __init__(self, log: Log) -> None:
+        self.log = log
+        self.other = ""
+        self.before = _Position({})
+
+    def find_node_ahead(self, node: str) -> str | None:
+        current = self.log._position(node)
+        if current.is_behind(self.before) or (current.is_other_log(self.before) and self._has_other_grown()):
+            self.before = _Position({})
+            return self.other
+        self.other = random.choice(self.log.nodes)
+        self.before = self.log._position(self.other)
+        return None
+
+    def _has_other_grown(self) -> bool:
+        """A partitioned node cannot report a mismatch, but only the log with an active master grows."""
+        now = self.log._position(self.other)
+        return not now.has_mismatch and now.log_id == self.before.log_id and now.end > self.before.end
+
+
 # --- _retries.py ---
+
+
+class _Cluster(Protocol):
+    """The part of `Log` that sends requests to the nodes."""
+
+    nodes: list[str]  # In the order in which a call tries them.
+
+    def _position(self, node: str) -> _Position: ...
+    def _fetch_position(self, node: str, timeout_s: float) -> _Position | None: ...
+    def _request(
+        self, attempts: _Attempts, path: str, headers: dict[str, str], body: bytes | None, method: str
+    ) -> tuple[int, Any]: ...
 
 
 class _Detour:
@@ -617,7 +674,7 @@ class _Detour:
         self.has_responded = False
         self.probe_at = time.monotonic()
 
-    def can_end(self, log: Log, current: str) -> bool:
+    def can_end(self, log: _Cluster, current: str) -> bool:
         """Whether the node responds again, and does not lag behind the `current` node."""
         if not self.has_responded and time.monotonic() >= self.probe_at:
             self._probe(log).join(PROBE_WAIT_S)
@@ -628,7 +685,7 @@ class _Detour:
         position = log._fetch_position(self.node, 1)
         return position is not None and not position.is_behind(current_position)
 
-    def _probe(self, log: Log) -> threading.Thread:
+    def _probe(self, log: _Cluster) -> threading.Thread:
         """Waits for a response in the background, so that a node that still hangs does not delay reads."""
 
         def run() -> None:
@@ -645,7 +702,7 @@ class _Attempts:
 
     def __init__(
         self,
-        log: Log,
+        log: _Cluster,
         timeout: float | None = None,
         body_bytes: int = 0,
         first_wait_s: float = float("inf"),
@@ -856,6 +913,15 @@ def _split_list(items: list[Any]) -> list[list[Any]]:
 _FUTURE_WAIT_S = 5
 
 
+class _Appender(Protocol):
+    """The part of `Log` that appends results. An override of `append` may have any signature."""
+
+    nodes: list[str]
+
+    def append(self, *args: Any, **terms: Any) -> object: ...
+    def _append(self, message: Any, key: Any, terms: Mapping[str, object], timeout: float | None) -> object: ...
+
+
 class _KeyNotForwarded(BaseException):
     """Stops an override that uses its second argument for something else. `except Exception` must not catch it."""
 
@@ -872,7 +938,7 @@ class _PendingResult:
         self.arguments: tuple[object, ...] = ()  # The message and the key, if the override takes them in `*args`.
         self.has_arrived = False
 
-    def claim(self, log: Log, message: object, key: str) -> bool:
+    def claim(self, log: _Appender, message: object, key: str) -> bool:
         """Whether an append is this result. An override may add a prefix to the key, and may append other messages."""
         # Another cluster would reject a result of this one's input.
         is_own_cluster = any(node in self.nodes for node in log.nodes)
@@ -892,7 +958,7 @@ _pending_result: ContextVar[_PendingResult | None] = ContextVar("pending_result"
 class _ResultWriter:
     """Appends the results of one worker."""
 
-    def __init__(self, log: Log) -> None:
+    def __init__(self, log: _Appender) -> None:
         self.log = log
         self.forwards_key: bool | None = None  # None until a call has shown it.
         self.sets_w = False
@@ -966,51 +1032,6 @@ def _find_repeated_keyword(error: Exception) -> str | None:
     """The term that an override passes twice, as in `super().append(message, key, w=2, **terms)`."""
     match = isinstance(error, TypeError) and re.search(r"multiple values for keyword argument '(\w+)'", str(error))
     return match[1] if match else None
-
-
-# --- _positions.py ---
-
-
-class _Position:
-    """The end of a node's log, from its `/health`."""
-
-    def __init__(self, health: _Json) -> None:
-        self.log_id: str | None = health.get("logId")
-        self.end: tuple[int, int] = health.get("epoch", 0), health.get("length", 0)
-        # The node reports that the cluster has a different log, as after a restore.
-        self.has_mismatch = str((health.get("stale") or health).get("reason")).startswith("log-mismatch")
-
-    def is_other_log(self, other: _Position) -> bool:
-        return bool(self.log_id and other.log_id and self.log_id != other.log_id)
-
-    def is_behind(self, other: _Position) -> bool:
-        if other.has_mismatch and self.log_id != other.log_id:
-            return False
-        # The epochs and lengths of different logs are not comparable.
-        return self.has_mismatch if self.is_other_log(other) else self.end < other.end
-
-
-class _StaleNodeCheck:
-    """Compares the node of a tail with a random node's position at the previous check, which allows for a short lag."""
-
-    def __init__(self, log: Log) -> None:
-        self.log = log
-        self.other = ""
-        self.before = _Position({})
-
-    def find_node_ahead(self, node: str) -> str | None:
-        current = self.log._position(node)
-        if current.is_behind(self.before) or (current.is_other_log(self.before) and self._has_other_grown()):
-            self.before = _Position({})
-            return self.other
-        self.other = random.choice(self.log.nodes)
-        self.before = self.log._position(self.other)
-        return None
-
-    def _has_other_grown(self) -> bool:
-        """A partitioned node cannot report a mismatch, but only the log with an active master grows."""
-        now = self.log._position(self.other)
-        return not now.has_mismatch and now.log_id == self.before.log_id and now.end > self.before.end
 
 
 # --- _threads.py ---
@@ -1283,11 +1304,11 @@ class _Gate:
 
     def __init__(self) -> None:
         self.changed = threading.Condition()
-        self.active: set[_Worker] = set()  # The workers that may hold a message.
-        self.owner: _Worker | None = None  # The worker that runs alone, or waits to.
+        self.active: set[object] = set()  # The workers that may hold a message.
+        self.owner: object = None  # The worker that runs alone, or waits to.
         self.give_up_at = 0.0
 
-    def enter(self, worker: _Worker, timeout: float) -> bool:
+    def enter(self, worker: object, timeout: float) -> bool:
         """Returns whether the worker may pull, after waiting for at most `timeout` seconds."""
         with self.changed:
             if self.owner is worker and time.monotonic() > self.give_up_at:
@@ -1297,26 +1318,26 @@ class _Gate:
                 self.active.add(worker)
             return may_pull
 
-    def claim(self, worker: _Worker, timeout: float) -> bool:
+    def claim(self, worker: object, timeout: float) -> bool:
         """Returns whether the worker is alone now. Otherwise the others stop pulling, for at most `timeout` seconds."""
         with self.changed:
             if self.owner is None:
                 self.owner, self.give_up_at = worker, time.monotonic() + timeout
             return self._is_alone(worker)
 
-    def leave(self, worker: _Worker) -> None:
+    def leave(self, worker: object) -> None:
         with self.changed:
             if worker in self.active:
                 self.active.remove(worker)
                 self.changed.notify_all()
 
-    def reopen(self, worker: _Worker) -> None:
+    def reopen(self, worker: object) -> None:
         with self.changed:
             if self.owner is worker:
                 self.owner = None
                 self.changed.notify_all()
 
-    def _is_alone(self, worker: _Worker) -> bool:
+    def _is_alone(self, worker: object) -> bool:
         return self.owner is worker and self.active <= {worker}
 
 
@@ -1331,10 +1352,14 @@ def _find_gate(name: str) -> _Gate:
 # --- _worker.py ---
 
 
+class _WorkerClient(_Cluster, _Appender, Protocol):
+    """The part of `Log` that a worker uses."""
+
+
 class _Worker:
     """One call of `consume`. It holds at most one message, so it has no prefetched message to lose in a crash."""
 
-    def __init__(self, log: Log, name: str, runner: _Runner, stop: threading.Event) -> None:
+    def __init__(self, log: _WorkerClient, name: str, runner: _Runner, stop: threading.Event) -> None:
         self.log = log
         self.name = name
         self.runner = runner

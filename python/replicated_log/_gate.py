@@ -5,10 +5,6 @@ from __future__ import annotations
 import os
 import threading
 import time
-from typing import TYPE_CHECKING
-
-if TYPE_CHECKING:
-    from ._worker import _Worker
 
 
 class _Gate:
@@ -16,11 +12,11 @@ class _Gate:
 
     def __init__(self) -> None:
         self.changed = threading.Condition()
-        self.active: set[_Worker] = set()  # The workers that may hold a message.
-        self.owner: _Worker | None = None  # The worker that runs alone, or waits to.
+        self.active: set[object] = set()  # The workers that may hold a message.
+        self.owner: object = None  # The worker that runs alone, or waits to.
         self.give_up_at = 0.0
 
-    def enter(self, worker: _Worker, timeout: float) -> bool:
+    def enter(self, worker: object, timeout: float) -> bool:
         """Returns whether the worker may pull, after waiting for at most `timeout` seconds."""
         with self.changed:
             if self.owner is worker and time.monotonic() > self.give_up_at:
@@ -30,26 +26,26 @@ class _Gate:
                 self.active.add(worker)
             return may_pull
 
-    def claim(self, worker: _Worker, timeout: float) -> bool:
+    def claim(self, worker: object, timeout: float) -> bool:
         """Returns whether the worker is alone now. Otherwise the others stop pulling, for at most `timeout` seconds."""
         with self.changed:
             if self.owner is None:
                 self.owner, self.give_up_at = worker, time.monotonic() + timeout
             return self._is_alone(worker)
 
-    def leave(self, worker: _Worker) -> None:
+    def leave(self, worker: object) -> None:
         with self.changed:
             if worker in self.active:
                 self.active.remove(worker)
                 self.changed.notify_all()
 
-    def reopen(self, worker: _Worker) -> None:
+    def reopen(self, worker: object) -> None:
         with self.changed:
             if self.owner is worker:
                 self.owner = None
                 self.changed.notify_all()
 
-    def _is_alone(self, worker: _Worker) -> bool:
+    def _is_alone(self, worker: object) -> bool:
         return self.owner is worker and self.active <= {worker}
 
 

@@ -8,15 +8,21 @@ import threading
 from collections.abc import Callable, Mapping
 from concurrent.futures import Future
 from contextvars import ContextVar
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
 from ._types import _Json
 
-if TYPE_CHECKING:
-    from ._client import Log
-
 # The thread that completes an override's `Future` may be blocked by the worker itself.
 _FUTURE_WAIT_S = 5
+
+
+class _Appender(Protocol):
+    """The part of `Log` that appends results. An override of `append` may have any signature."""
+
+    nodes: list[str]
+
+    def append(self, *args: Any, **terms: Any) -> object: ...
+    def _append(self, message: Any, key: Any, terms: Mapping[str, object], timeout: float | None) -> object: ...
 
 
 class _KeyNotForwarded(BaseException):
@@ -35,7 +41,7 @@ class _PendingResult:
         self.arguments: tuple[object, ...] = ()  # The message and the key, if the override takes them in `*args`.
         self.has_arrived = False
 
-    def claim(self, log: Log, message: object, key: str) -> bool:
+    def claim(self, log: _Appender, message: object, key: str) -> bool:
         """Whether an append is this result. An override may add a prefix to the key, and may append other messages."""
         # Another cluster would reject a result of this one's input.
         is_own_cluster = any(node in self.nodes for node in log.nodes)
@@ -55,7 +61,7 @@ _pending_result: ContextVar[_PendingResult | None] = ContextVar("pending_result"
 class _ResultWriter:
     """Appends the results of one worker."""
 
-    def __init__(self, log: Log) -> None:
+    def __init__(self, log: _Appender) -> None:
         self.log = log
         self.forwards_key: bool | None = None  # None until a call has shown it.
         self.sets_w = False

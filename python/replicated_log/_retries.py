@@ -7,11 +7,12 @@ import ssl
 import threading
 import time
 from collections.abc import Callable, Iterator
-from typing import TYPE_CHECKING
+from typing import Any, Protocol
 from urllib.error import HTTPError
 
 from ._errors import _Stopped
 from ._frames import _warn
+from ._positions import _Position
 from ._settings import (
     _DEFAULT_WRONG_NODE,
     ELSEWHERE,
@@ -24,8 +25,17 @@ from ._settings import (
     _choose_setting,
 )
 
-if TYPE_CHECKING:
-    from ._client import Log
+
+class _Cluster(Protocol):
+    """The part of `Log` that sends requests to the nodes."""
+
+    nodes: list[str]  # In the order in which a call tries them.
+
+    def _position(self, node: str) -> _Position: ...
+    def _fetch_position(self, node: str, timeout_s: float) -> _Position | None: ...
+    def _request(
+        self, attempts: _Attempts, path: str, headers: dict[str, str], body: bytes | None, method: str
+    ) -> tuple[int, Any]: ...
 
 
 class _Detour:
@@ -36,7 +46,7 @@ class _Detour:
         self.has_responded = False
         self.probe_at = time.monotonic()
 
-    def can_end(self, log: Log, current: str) -> bool:
+    def can_end(self, log: _Cluster, current: str) -> bool:
         """Whether the node responds again, and does not lag behind the `current` node."""
         if not self.has_responded and time.monotonic() >= self.probe_at:
             self._probe(log).join(PROBE_WAIT_S)
@@ -47,7 +57,7 @@ class _Detour:
         position = log._fetch_position(self.node, 1)
         return position is not None and not position.is_behind(current_position)
 
-    def _probe(self, log: Log) -> threading.Thread:
+    def _probe(self, log: _Cluster) -> threading.Thread:
         """Waits for a response in the background, so that a node that still hangs does not delay reads."""
 
         def run() -> None:
@@ -64,7 +74,7 @@ class _Attempts:
 
     def __init__(
         self,
-        log: Log,
+        log: _Cluster,
         timeout: float | None = None,
         body_bytes: int = 0,
         first_wait_s: float = float("inf"),

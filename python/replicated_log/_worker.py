@@ -11,7 +11,7 @@ import time
 from collections.abc import Iterable
 from contextlib import suppress
 from contextvars import copy_context
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 from urllib.error import HTTPError
 
 from ._arguments import _consumer_path, _convert_to_ms
@@ -19,9 +19,9 @@ from ._errors import PermanentError, Snooze, _Fatal, _InputExpired, _Stopped
 from ._failures import _find_outcome, _format_error, _is_cancellation, _is_interrupt
 from ._frames import _warn
 from ._gate import _find_gate
-from ._overrides import _PendingResult, _ResultWriter
+from ._overrides import _Appender, _PendingResult, _ResultWriter
 from ._responses import _peek_problem
-from ._retries import _Attempts
+from ._retries import _Attempts, _Cluster
 from ._runner import _Runner
 from ._settings import (
     _RATE_LIMITS,
@@ -43,14 +43,15 @@ from ._settings import (
 from ._threads import _Call, _Thread
 from ._types import Delivery, _Json
 
-if TYPE_CHECKING:
-    from ._client import Log
+
+class _WorkerClient(_Cluster, _Appender, Protocol):
+    """The part of `Log` that a worker uses."""
 
 
 class _Worker:
     """One call of `consume`. It holds at most one message, so it has no prefetched message to lose in a crash."""
 
-    def __init__(self, log: Log, name: str, runner: _Runner, stop: threading.Event) -> None:
+    def __init__(self, log: _WorkerClient, name: str, runner: _Runner, stop: threading.Event) -> None:
         self.log = log
         self.name = name
         self.runner = runner
