@@ -340,51 +340,14 @@ def _authorization(token: str | None) -> dict[str, str]:
     return {"Authorization": f"Bearer {text}"} if text else {}
 
 
-# --- _connections.py ---
-
-# Idle connections, by node and proxy.
-_idle: dict[tuple[str, str | None], list[HTTPConnection]] = {}
-
-
-def _connection(node: str, proxy: str | None) -> HTTPConnection:
-    """An idle connection, or a new one."""
-    try:
-        return _idle[node, proxy].pop()
-    except (KeyError, IndexError):
-        pass
-    is_secure = node.startswith("https:")
-    kind = HTTPSConnection if is_secure else HTTPConnection
-    target, via = urlsplit(node), urlsplit(proxy or node)
-    connection = kind(str(via.hostname), via.port or (443 if via.scheme == "https" else 80))
-    if proxy and is_secure:
-        connection.set_tunnel(str(target.hostname), target.port or 443)
-    return connection
-
-
-def _close_idle() -> None:
-    while _idle:
-        for connection in _idle.popitem()[1]:
-            connection.close()
-
-
-atexit.register(_close_idle)
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_close_idle)  # The parent's connections stay open.
-
-
 # --- _settings.py ---
 
 # The wait of one long poll, in seconds. Short polls let the client detect a dead connection.
 WAIT_S: float = 3
 # The idle timeout of a tail, in seconds. Nodes send a keep-alive comment every 15 s.
-# A program may assign to either public name of this setting and the next.
-_DEFAULT_TAIL_IDLE_S = 40
-TAIL_IDLE_S: float = _DEFAULT_TAIL_IDLE_S
-SILENCE_S: float = _DEFAULT_TAIL_IDLE_S
+TAIL_IDLE_S: float = 40
 # Statuses after which another node is tried: 405 from a secondary of a fixed master, 421 from a non-master member.
-_DEFAULT_WRONG_NODE = (405, 421)
-WRONG_NODE: tuple[int, ...] = _DEFAULT_WRONG_NODE
-ELSEWHERE: tuple[int, ...] = _DEFAULT_WRONG_NODE
+WRONG_NODE: tuple[int, ...] = (405, 421)
 # After reads have left a slow node: the timeout of a probe of that node, how long a read waits for a probe that it has
 # started, and the pause before the next probe if the node responds but lags, in seconds.
 PROBE_TIMEOUT_S: float = 10
@@ -437,9 +400,209 @@ TLS_HINTS = {
 }
 
 
-def _choose_setting(value: Any, alias: Any, default: Any) -> Any:
-    """The value of a setting with two names: the one that the program has changed, or the first if it changed both."""
-    return alias if value == default else value
+# --- _compatibility.py ---
+
+# Former names of settings. If a program assigns to both names, the current name takes precedence.
+
+SILENCE_S: float = TAIL_IDLE_S
+ELSEWHERE: tuple[int, ...] = WRONG_NODE
+_DEFAULT_TAIL_IDLE_S = TAIL_IDLE_S
+_DEFAULT_WRONG_NODE = WRONG_NODE
+
+
+def _get_tail_idle_s() -> float:
+    return SILENCE_S if TAIL_IDLE_S == _DEFAULT_TAIL_IDLE_S else TAIL_IDLE_S
+
+
+def _get_wrong_node_statuses() -> tuple[int, ...]:
+    return ELSEWHERE if WRONG_NODE == _DEFAULT_WRONG_NODE else WRONG_NODE
+
+
+# Star imports.
+
+# A star import replaces only these names of a program. Do not add any: existing programs may use them for other things.
+_REPLACING_NAMES = """
+    Cancelled ConflictError Log Page PermanentError Snooze main
+    ELSEWHERE JSON NDJSON SETTLE_S SILENCE_S TAIL_IDLE_S TLS_HINTS WAIT_S WRONG_NODE
+    Any BytesIO Callable HTTPConnection HTTPError HTTPException HTTPResponse HTTPSConnection Iterator
+    annotations atexit contextmanager json os quote random re ssl suppress sys threading time urlsplit uuid warnings
+"""
+# Earlier versions imported these names, so a star import provided them.
+_FORMER_IMPORTS = {"Request": "urllib.request", "Sequence": "collections.abc", "urlopen": "urllib.request"}
+
+
+def _create_module_getattr(namespace: Mapping[str, object]) -> Callable[[str], object]:
+    """The `__getattr__` of the module with these globals."""
+
+    def get_attribute(name: str) -> object:
+        # Each importer gets its own `__all__`: one has its own `datetime`, and another relies on this module's.
+        if name == "__all__":
+            taken = sys._getframe(1).f_globals.keys() - _REPLACING_NAMES.split()
+            return [one for one in (*namespace, *_FORMER_IMPORTS) if not one.startswith("_") and one not in taken]
+        if name in _FORMER_IMPORTS:
+            return getattr(importlib.import_module(_FORMER_IMPORTS[name]), name)
+        raise AttributeError(f"module {namespace['__name__']!r} has no attribute {name!r}")
+
+    return get_attribute
+
+
+# Overrides of `append`. A handler's result passes through an override that forwards the idempotency key.
+
+# The thread that completes an override's `Future` may be blocked by the worker itself.
+_FUTURE_WAIT_S = 5
+
+
+class _Appender(Protocol):
+    """The part of `Log` that appends results. An override of `append` may have any signature."""
+
+    nodes: list[str]
+
+    def append(self, *args: Any, **terms: Any) -> object: ...
+    def _append(self, message: Any, key: Any, terms: Mapping[str, object], timeout: float | None) -> object: ...
+
+
+class _KeyNotForwarded(BaseException):
+    """Stops an override that uses its second argument for something else. `except Exception` must not catch it."""
+
+
+class _PendingResult:
+    """A result on its way through `append`. It is no argument, because an override would take it for a term."""
+
+    def __init__(self, key: str, preferences: str, gives_up: Callable[[], bool]) -> None:
+        self.key = key
+        self.preferences = preferences  # For `Prefer`; they name the result's input.
+        self.gives_up = gives_up
+        self.nodes: list[str] = []  # Those of the worker's client.
+        self.must_come_first = False
+        self.arguments: tuple[object, ...] = ()  # The message and the key, if the override takes them in `*args`.
+        self.has_arrived = False
+
+    def claim(self, log: _Appender, message: object, key: str) -> bool:
+        """Whether an append is this result. An override may add a prefix to the key, and may append other messages."""
+        # Another cluster would reject a result of this one's input.
+        is_own_cluster = any(node in self.nodes for node in log.nodes)
+        if self.key in key:
+            self.has_arrived = True
+            return is_own_cluster
+        parts = [message, *message] if isinstance(message, list) else [message]
+        lacks_key = is_own_cluster and any(part in self.arguments for part in parts)
+        if (self.must_come_first or lacks_key) and not self.has_arrived:
+            raise _KeyNotForwarded
+        return False
+
+
+_pending_result: ContextVar[_PendingResult | None] = ContextVar("pending_result", default=None)
+
+
+class _ResultWriter:
+    """Appends the results of one worker."""
+
+    def __init__(self, log: _Appender) -> None:
+        self.log = log
+        self.forwards_key: bool | None = None  # None until a call has shown it.
+        self.sets_w = False
+
+    def append(self, message: Any, fields: _Json, result: _PendingResult) -> None:
+        result.nodes = self.log.nodes
+        token = _pending_result.set(result)
+        try:
+            if self.forwards_key is False or not self._try_override(message, fields, result):
+                timeout = fields.pop("timeout", None)
+                self.log._append(message, result.key, fields, timeout)
+        finally:
+            _pending_result.reset(token)
+
+    def _try_override(self, message: Any, fields: _Json, result: _PendingResult) -> bool:
+        """Calls `append`. Returns False if it does not take results, and has stored nothing."""
+        terms = {**fields, "w": "majority"}
+        if self.sets_w:
+            del terms["w"]
+        try:
+            arguments = inspect.signature(self.log.append).bind(message, result.key, **terms).arguments
+        except TypeError:
+            return False
+        # Only a call distinguishes `append(message, k)` from `append(topic, text)`.
+        is_trial = not (self.forwards_key or _names_key(arguments, result.key))
+        result.must_come_first = is_trial
+        if any(isinstance(bound, tuple) and result.key in bound for bound in arguments.values()):
+            result.arguments = (message, result.key)
+        try:
+            value: object = self.log.append(message, result.key, **terms)
+        except _KeyNotForwarded:
+            self.forwards_key = False
+            return False
+        except Exception as error:
+            repeated = _find_repeated_keyword(error)
+            if result.has_arrived or not (is_trial or repeated):
+                raise
+            if repeated != "w" or self.sets_w:
+                return False
+            self.sets_w = True
+            return self._try_override(message, fields, result)
+        if result.has_arrived:
+            self.forwards_key = True
+            return True
+        if isinstance(value, Future) and not is_trial:
+            return _wait_for_future(value)
+        if inspect.iscoroutine(value):
+            value.close()  # It may need the program's event loop.
+        is_deferred = inspect.isawaitable(value) or inspect.isgenerator(value) or inspect.isasyncgen(value)
+        return not (is_trial or is_deferred)
+
+
+def _wait_for_future(future: Future[object]) -> bool:
+    """Whether an append in another thread has finished in time. Raises its error."""
+    done = threading.Event()
+    future.add_done_callback(lambda _: done.set())
+    if not done.wait(_FUTURE_WAIT_S):
+        return False
+    future.result()
+    return True
+
+
+def _names_key(arguments: Mapping[str, object], key: str) -> bool:
+    """Whether the key is bound as in `Log.append`, or as in a generic wrapper such as `(*args, **kwargs)`."""
+    names, values = list(arguments), list(arguments.values())
+    is_variadic = isinstance(values[0], tuple) and key in values[0]
+    return is_variadic or names[1] in ("key", "idempotency_key", "args")
+
+
+def _find_repeated_keyword(error: Exception) -> str | None:
+    """The term that an override passes twice, as in `super().append(message, key, w=2, **terms)`."""
+    match = isinstance(error, TypeError) and re.search(r"multiple values for keyword argument '(\w+)'", str(error))
+    return match[1] if match else None
+
+
+# --- _connections.py ---
+
+# Idle connections, by node and proxy.
+_idle: dict[tuple[str, str | None], list[HTTPConnection]] = {}
+
+
+def _connection(node: str, proxy: str | None) -> HTTPConnection:
+    """An idle connection, or a new one."""
+    try:
+        return _idle[node, proxy].pop()
+    except (KeyError, IndexError):
+        pass
+    is_secure = node.startswith("https:")
+    kind = HTTPSConnection if is_secure else HTTPConnection
+    target, via = urlsplit(node), urlsplit(proxy or node)
+    connection = kind(str(via.hostname), via.port or (443 if via.scheme == "https" else 80))
+    if proxy and is_secure:
+        connection.set_tunnel(str(target.hostname), target.port or 443)
+    return connection
+
+
+def _close_idle() -> None:
+    while _idle:
+        for connection in _idle.popitem()[1]:
+            connection.close()
+
+
+atexit.register(_close_idle)
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_close_idle)  # The parent's connections stay open.
 
 
 # --- _errors.py ---
@@ -806,10 +969,9 @@ class _Attempts:
 
 def _is_retryable(error: Exception) -> bool:
     """Whether the request may succeed later or at another node. 507 (log full) is the only permanent 5xx."""
-    wrong_node = _choose_setting(WRONG_NODE, ELSEWHERE, _DEFAULT_WRONG_NODE)
     if not isinstance(error, HTTPError):
         return True
-    return error.code in wrong_node or error.code == 408 or (error.code >= 500 and error.code != 507)
+    return error.code in _get_wrong_node_statuses() or error.code == 408 or (error.code >= 500 and error.code != 507)
 
 
 def _is_permanent(error: Exception) -> bool:
@@ -905,133 +1067,6 @@ def _discard_messages(attempts: _Attempts, name: str, messages: object) -> None:
 def _split_list(items: list[Any]) -> list[list[Any]]:
     """An empty list is sent too, so that an unknown consumer is still reported."""
     return [items[start : start + _LIST_MAX] for start in range(0, len(items) or 1, _LIST_MAX)]
-
-
-# --- _overrides.py ---
-
-# The thread that completes an override's `Future` may be blocked by the worker itself.
-_FUTURE_WAIT_S = 5
-
-
-class _Appender(Protocol):
-    """The part of `Log` that appends results. An override of `append` may have any signature."""
-
-    nodes: list[str]
-
-    def append(self, *args: Any, **terms: Any) -> object: ...
-    def _append(self, message: Any, key: Any, terms: Mapping[str, object], timeout: float | None) -> object: ...
-
-
-class _KeyNotForwarded(BaseException):
-    """Stops an override that uses its second argument for something else. `except Exception` must not catch it."""
-
-
-class _PendingResult:
-    """A result on its way through `append`. It is no argument, because an override would take it for a term."""
-
-    def __init__(self, key: str, preferences: str, gives_up: Callable[[], bool]) -> None:
-        self.key = key
-        self.preferences = preferences  # For `Prefer`; they name the result's input.
-        self.gives_up = gives_up
-        self.nodes: list[str] = []  # Those of the worker's client.
-        self.must_come_first = False
-        self.arguments: tuple[object, ...] = ()  # The message and the key, if the override takes them in `*args`.
-        self.has_arrived = False
-
-    def claim(self, log: _Appender, message: object, key: str) -> bool:
-        """Whether an append is this result. An override may add a prefix to the key, and may append other messages."""
-        # Another cluster would reject a result of this one's input.
-        is_own_cluster = any(node in self.nodes for node in log.nodes)
-        if self.key in key:
-            self.has_arrived = True
-            return is_own_cluster
-        parts = [message, *message] if isinstance(message, list) else [message]
-        lacks_key = is_own_cluster and any(part in self.arguments for part in parts)
-        if (self.must_come_first or lacks_key) and not self.has_arrived:
-            raise _KeyNotForwarded
-        return False
-
-
-_pending_result: ContextVar[_PendingResult | None] = ContextVar("pending_result", default=None)
-
-
-class _ResultWriter:
-    """Appends the results of one worker."""
-
-    def __init__(self, log: _Appender) -> None:
-        self.log = log
-        self.forwards_key: bool | None = None  # None until a call has shown it.
-        self.sets_w = False
-
-    def append(self, message: Any, fields: _Json, result: _PendingResult) -> None:
-        result.nodes = self.log.nodes
-        token = _pending_result.set(result)
-        try:
-            if self.forwards_key is False or not self._try_override(message, fields, result):
-                timeout = fields.pop("timeout", None)
-                self.log._append(message, result.key, fields, timeout)
-        finally:
-            _pending_result.reset(token)
-
-    def _try_override(self, message: Any, fields: _Json, result: _PendingResult) -> bool:
-        """Calls `append`. Returns False if it does not take results, and has stored nothing."""
-        terms = {**fields, "w": "majority"}
-        if self.sets_w:
-            del terms["w"]
-        try:
-            arguments = inspect.signature(self.log.append).bind(message, result.key, **terms).arguments
-        except TypeError:
-            return False
-        # Only a call distinguishes `append(message, k)` from `append(topic, text)`.
-        is_trial = not (self.forwards_key or _names_key(arguments, result.key))
-        result.must_come_first = is_trial
-        if any(isinstance(bound, tuple) and result.key in bound for bound in arguments.values()):
-            result.arguments = (message, result.key)
-        try:
-            value: object = self.log.append(message, result.key, **terms)
-        except _KeyNotForwarded:
-            self.forwards_key = False
-            return False
-        except Exception as error:
-            repeated = _find_repeated_keyword(error)
-            if result.has_arrived or not (is_trial or repeated):
-                raise
-            if repeated != "w" or self.sets_w:
-                return False
-            self.sets_w = True
-            return self._try_override(message, fields, result)
-        if result.has_arrived:
-            self.forwards_key = True
-            return True
-        if isinstance(value, Future) and not is_trial:
-            return _wait_for_future(value)
-        if inspect.iscoroutine(value):
-            value.close()  # It may need the program's event loop.
-        is_deferred = inspect.isawaitable(value) or inspect.isgenerator(value) or inspect.isasyncgen(value)
-        return not (is_trial or is_deferred)
-
-
-def _wait_for_future(future: Future[object]) -> bool:
-    """Whether an append in another thread has finished in time. Raises its error."""
-    done = threading.Event()
-    future.add_done_callback(lambda _: done.set())
-    if not done.wait(_FUTURE_WAIT_S):
-        return False
-    future.result()
-    return True
-
-
-def _names_key(arguments: Mapping[str, object], key: str) -> bool:
-    """Whether the key is bound as in `Log.append`, or as in a generic wrapper such as `(*args, **kwargs)`."""
-    names, values = list(arguments), list(arguments.values())
-    is_variadic = isinstance(values[0], tuple) and key in values[0]
-    return is_variadic or names[1] in ("key", "idempotency_key", "args")
-
-
-def _find_repeated_keyword(error: Exception) -> str | None:
-    """The term that an override passes twice, as in `super().append(message, key, w=2, **terms)`."""
-    match = isinstance(error, TypeError) and re.search(r"multiple values for keyword argument '(\w+)'", str(error))
-    return match[1] if match else None
 
 
 # --- _threads.py ---
@@ -1922,7 +1957,7 @@ class Log:
         attempts = _Attempts(self, first_wait_s=_first_wait_s(query))
         for node in attempts:
             process = os.getpid()
-            idle_s = _choose_setting(TAIL_IDLE_S, SILENCE_S, _DEFAULT_TAIL_IDLE_S)
+            idle_s = _get_tail_idle_s()
             headers = {"Accept": "text/event-stream", "Last-Event-ID": after}
             target = _extend_ages(path, attempts.elapsed_s)
             try:
@@ -2260,26 +2295,8 @@ def _run_program() -> None:
 
 # --- __init__.py ---
 
-# A star import replaces only these names of a program. Do not add any: existing programs may use them for other things.
-_REPLACING_NAMES = """
-    Cancelled ConflictError Log Page PermanentError Snooze main
-    ELSEWHERE JSON NDJSON SETTLE_S SILENCE_S TAIL_IDLE_S TLS_HINTS WAIT_S WRONG_NODE
-    Any BytesIO Callable HTTPConnection HTTPError HTTPException HTTPResponse HTTPSConnection Iterator
-    annotations atexit contextmanager json os quote random re ssl suppress sys threading time urlsplit uuid warnings
-"""
-# Earlier versions imported these names, so a star import provided them.
-_FORMER_IMPORTS = {"Request": "urllib.request", "Sequence": "collections.abc", "urlopen": "urllib.request"}
-
 if not TYPE_CHECKING:  # Type checkers would accept every misspelled name.
-
-    def __getattr__(name: str) -> object:
-        """Computes `__all__` for each importer: one has its own `datetime`, and another relies on this module's."""
-        if name == "__all__":
-            taken = sys._getframe(1).f_globals.keys() - _REPLACING_NAMES.split()
-            return [one for one in (*globals(), *_FORMER_IMPORTS) if not one.startswith("_") and one not in taken]
-        if name in _FORMER_IMPORTS:
-            return getattr(importlib.import_module(_FORMER_IMPORTS[name]), name)
-        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+    __getattr__ = _create_module_getattr(globals())
 
 
 if __name__ == "__main__":

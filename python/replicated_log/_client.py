@@ -29,16 +29,16 @@ from ._arguments import (
     _path,
     _url,
 )
+from ._compatibility import _get_tail_idle_s, _pending_result
 from ._connections import _connection, _idle
 from ._errors import ConflictError, _Stopped
 from ._frames import _warn
 from ._operations import _discard_messages, _explain_older_node, _retry_messages, _send_change, _send_query
-from ._overrides import _pending_result
 from ._positions import _Position, _StaleNodeCheck
 from ._responses import _events, _http_error, _page, _parse_object, _parsed
 from ._retries import _Attempts, _Detour, _first_wait_s
 from ._runner import _cancellation, _Runner
-from ._settings import _DEFAULT_TAIL_IDLE_S, _RATE_LIMITS, JSON, NDJSON, SILENCE_S, TAIL_IDLE_S, WAIT_S, _choose_setting
+from ._settings import _RATE_LIMITS, JSON, NDJSON, WAIT_S
 from ._types import (
     AppendTerms,
     ConsumerInfo,
@@ -199,7 +199,7 @@ class Log:
         attempts = _Attempts(self, first_wait_s=_first_wait_s(query))
         for node in attempts:
             process = os.getpid()
-            idle_s = _choose_setting(TAIL_IDLE_S, SILENCE_S, _DEFAULT_TAIL_IDLE_S)
+            idle_s = _get_tail_idle_s()
             headers = {"Accept": "text/event-stream", "Last-Event-ID": after}
             target = _extend_ages(path, attempts.elapsed_s)
             try:

@@ -10,20 +10,11 @@ from collections.abc import Callable, Iterator
 from typing import Any, Protocol
 from urllib.error import HTTPError
 
+from ._compatibility import _get_wrong_node_statuses
 from ._errors import _Stopped
 from ._frames import _warn
 from ._positions import _Position
-from ._settings import (
-    _DEFAULT_WRONG_NODE,
-    ELSEWHERE,
-    PROBE_INTERVAL_S,
-    PROBE_TIMEOUT_S,
-    PROBE_WAIT_S,
-    TLS_HINTS,
-    WAIT_S,
-    WRONG_NODE,
-    _choose_setting,
-)
+from ._settings import PROBE_INTERVAL_S, PROBE_TIMEOUT_S, PROBE_WAIT_S, TLS_HINTS, WAIT_S
 
 
 class _Cluster(Protocol):
@@ -178,10 +169,9 @@ class _Attempts:
 
 def _is_retryable(error: Exception) -> bool:
     """Whether the request may succeed later or at another node. 507 (log full) is the only permanent 5xx."""
-    wrong_node = _choose_setting(WRONG_NODE, ELSEWHERE, _DEFAULT_WRONG_NODE)
     if not isinstance(error, HTTPError):
         return True
-    return error.code in wrong_node or error.code == 408 or (error.code >= 500 and error.code != 507)
+    return error.code in _get_wrong_node_statuses() or error.code == 408 or (error.code >= 500 and error.code != 507)
 
 
 def _is_permanent(error: Exception) -> bool:

@@ -3,19 +3,13 @@
 from __future__ import annotations
 
 import signal
-from typing import Any
 
 # The wait of one long poll, in seconds. Short polls let the client detect a dead connection.
 WAIT_S: float = 3
 # The idle timeout of a tail, in seconds. Nodes send a keep-alive comment every 15 s.
-# A program may assign to either public name of this setting and the next.
-_DEFAULT_TAIL_IDLE_S = 40
-TAIL_IDLE_S: float = _DEFAULT_TAIL_IDLE_S
-SILENCE_S: float = _DEFAULT_TAIL_IDLE_S
+TAIL_IDLE_S: float = 40
 # Statuses after which another node is tried: 405 from a secondary of a fixed master, 421 from a non-master member.
-_DEFAULT_WRONG_NODE = (405, 421)
-WRONG_NODE: tuple[int, ...] = _DEFAULT_WRONG_NODE
-ELSEWHERE: tuple[int, ...] = _DEFAULT_WRONG_NODE
+WRONG_NODE: tuple[int, ...] = (405, 421)
 # After reads have left a slow node: the timeout of a probe of that node, how long a read waits for a probe that it has
 # started, and the pause before the next probe if the node responds but lags, in seconds.
 PROBE_TIMEOUT_S: float = 10
@@ -66,8 +60,3 @@ TLS_HINTS = {
     "WRONG_VERSION_NUMBER": "if the node does not use TLS, address it as http://",
     "RECORD_LAYER_FAILURE": "if the node does not use TLS, address it as http://",
 }
-
-
-def _choose_setting(value: Any, alias: Any, default: Any) -> Any:
-    """The value of a setting with two names: the one that the program has changed, or the first if it changed both."""
-    return alias if value == default else value

@@ -15,11 +15,11 @@ from typing import Any, Protocol
 from urllib.error import HTTPError
 
 from ._arguments import _consumer_path, _convert_to_ms
+from ._compatibility import _Appender, _PendingResult, _ResultWriter
 from ._errors import PermanentError, Snooze, _Fatal, _InputExpired, _Stopped
 from ._failures import _find_outcome, _format_error, _is_cancellation, _is_interrupt
 from ._frames import _warn
 from ._gate import _find_gate
-from ._overrides import _Appender, _PendingResult, _ResultWriter
 from ._responses import _peek_problem
 from ._retries import _Attempts, _Cluster
 from ._runner import _Runner

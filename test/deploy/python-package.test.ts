@@ -211,6 +211,16 @@ print(single.keys() ^ package.keys(), package["datetime"])`;
     assert.equal(await python(t, [], program).succeeded(), 'set() own\n');
   });
 
+  it('apply an assignment to either name of a setting', { skip }, async (t) => {
+    const program = `${IMPORT_PACKAGE}
+from replicated_log._compatibility import _get_tail_idle_s, _get_wrong_node_statuses
+replicated_log.SILENCE_S, replicated_log.ELSEWHERE = 1, (429,)
+print(_get_tail_idle_s(), *_get_wrong_node_statuses())
+replicated_log.TAIL_IDLE_S, replicated_log.WRONG_NODE = 2, (404,)
+print(_get_tail_idle_s(), *_get_wrong_node_statuses())`;
+    assert.equal(await python(t, [], program).succeeded(), '1 429\n2 404\n');
+  });
+
   it('attribute a warning and a nack to the program', { skip }, async (t) => {
     const { master } = await startCluster(t, { count: 1 });
     const program = `${IMPORT_PACKAGE}

@@ -1,16 +1,70 @@
-"""Passes a handler's result through a subclass's `append`, if that method forwards the idempotency key."""
+"""Code that exists only so that programs written for earlier releases keep working. Such a program may:
+
+- assign to a setting under its former name;
+- rely on the names that a star import provided, or did not replace;
+- override `append` in a subclass, and expect the results of handlers to pass through it.
+"""
 
 from __future__ import annotations
 
+import importlib
 import inspect
 import re
+import sys
 import threading
 from collections.abc import Callable, Mapping
 from concurrent.futures import Future
 from contextvars import ContextVar
 from typing import Any, Protocol
 
+from ._settings import TAIL_IDLE_S, WRONG_NODE
 from ._types import _Json
+
+# Former names of settings. If a program assigns to both names, the current name takes precedence.
+
+SILENCE_S: float = TAIL_IDLE_S
+ELSEWHERE: tuple[int, ...] = WRONG_NODE
+_DEFAULT_TAIL_IDLE_S = TAIL_IDLE_S
+_DEFAULT_WRONG_NODE = WRONG_NODE
+
+
+def _get_tail_idle_s() -> float:
+    return SILENCE_S if TAIL_IDLE_S == _DEFAULT_TAIL_IDLE_S else TAIL_IDLE_S
+
+
+def _get_wrong_node_statuses() -> tuple[int, ...]:
+    return ELSEWHERE if WRONG_NODE == _DEFAULT_WRONG_NODE else WRONG_NODE
+
+
+# Star imports.
+
+# A star import replaces only these names of a program. Do not add any: existing programs may use them for other things.
+_REPLACING_NAMES = """
+    Cancelled ConflictError Log Page PermanentError Snooze main
+    ELSEWHERE JSON NDJSON SETTLE_S SILENCE_S TAIL_IDLE_S TLS_HINTS WAIT_S WRONG_NODE
+    Any BytesIO Callable HTTPConnection HTTPError HTTPException HTTPResponse HTTPSConnection Iterator
+    annotations atexit contextmanager json os quote random re ssl suppress sys threading time urlsplit uuid warnings
+"""
+# Earlier versions imported these names, so a star import provided them.
+_FORMER_IMPORTS = {"Request": "urllib.request", "Sequence": "collections.abc", "urlopen": "urllib.request"}
+
+
+def _create_module_getattr(namespace: Mapping[str, object]) -> Callable[[str], object]:
+    """The `__getattr__` of the module with these globals."""
+
+    def get_attribute(name: str) -> object:
+        # Each importer gets its own `__all__`: one has its own `datetime`, and another relies on this module's.
+        if name == "__all__":
+            taken = sys._getframe(1).f_globals.keys() - _REPLACING_NAMES.split()
+            return [one for one in (*namespace, *_FORMER_IMPORTS) if not one.startswith("_") and one not in taken]
+        if name in _FORMER_IMPORTS:
+            return getattr(importlib.import_module(_FORMER_IMPORTS[name]), name)
+        raise AttributeError(f"module {namespace['__name__']!r} has no attribute {name!r}")
+
+    return get_attribute
+
+
+# Overrides of `append`. A handler's result passes through an override that forwards the idempotency key.
 
 # The thread that completes an override's `Future` may be blocked by the worker itself.
 _FUTURE_WAIT_S = 5
