@@ -320,7 +320,7 @@ class Log:
     ) -> ConsumerInfo:
         """Delivers the messages from the seq `from_`, or from `since` on, again, and returns the consumer's status.
 
-        With `key`, such as "order:17", only that key of `orderBy` is replayed. Earlier unfinished messages keep their
+        With `key`, such as "order:17", only that order key is replayed. Earlier unfinished messages keep their
         state. Workers keep running, and append no second result unless `newKeys` changes the idempotency keys.
         """
         fields = _omit_none({**_format_target(from_, since, "replay"), "key": key, "newKeys": newKeys or None})
@@ -353,7 +353,7 @@ class Log:
     ) -> list[PendingMessage]:
         """Lists the unfinished messages that a consumer has taken from the log, in log order.
 
-        `state="dead"` lists the dead letters. With `key`, the list includes the messages that are blocked behind it.
+        `state="dead"` lists the dead letters. With an order key in `key`, the list includes its blocked messages.
         """
         route = _path(
             urlencode(_omit_none({"state": state, "key": key, "from": from_, "limit": limit})), tags, "pending"
