@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { bundle } from '../../tools/python/bundle.mjs';
@@ -200,6 +200,21 @@ describe('the Python sources', () => {
 
   it('match the generated single file', () => {
     assert(textOf('examples/log.py') === bundle(), 'examples/log.py is stale; run npm run python');
+  });
+
+  it('have no import cycle, even under TYPE_CHECKING or in a function', () => {
+    const checked = new Set<string>();
+    function visit(module: string, importers: readonly string[]): void {
+      const chain = [...importers, module];
+      assert(!importers.includes(module), `import cycle: ${chain.join(' > ')}`);
+      if (checked.has(module)) return;
+      const imports = textOf(`${PACKAGE}/${module}.py`).matchAll(/\bfrom \.(\w*) import (\w*)/g);
+      for (const [, from, name] of imports) {
+        visit(from || (MODULES.includes(`${name}.py`) ? `${name}` : '__init__'), chain);
+      }
+      checked.add(module);
+    }
+    for (const file of MODULES) visit(basename(file, '.py'), []);
   });
 
   it('export the same names as the single file', { skip }, async (t) => {
