@@ -340,51 +340,14 @@ def _authorization(token: str | None) -> dict[str, str]:
     return {"Authorization": f"Bearer {text}"} if text else {}
 
 
-# --- _connections.py ---
-
-# Idle connections, by node and proxy.
-_idle: dict[tuple[str, str | None], list[HTTPConnection]] = {}
-
-
-def _connection(node: str, proxy: str | None) -> HTTPConnection:
-    """An idle connection, or a new one."""
-    try:
-        return _idle[node, proxy].pop()
-    except (KeyError, IndexError):
-        pass
-    is_secure = node.startswith("https:")
-    kind = HTTPSConnection if is_secure else HTTPConnection
-    target, via = urlsplit(node), urlsplit(proxy or node)
-    connection = kind(str(via.hostname), via.port or (443 if via.scheme == "https" else 80))
-    if proxy and is_secure:
-        connection.set_tunnel(str(target.hostname), target.port or 443)
-    return connection
-
-
-def _close_idle() -> None:
-    while _idle:
-        for connection in _idle.popitem()[1]:
-            connection.close()
-
-
-atexit.register(_close_idle)
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_close_idle)  # The parent's connections stay open.
-
-
 # --- _settings.py ---
 
 # The wait of one long poll, in seconds. Short polls let the client detect a dead connection.
 WAIT_S: float = 3
 # The idle timeout of a tail, in seconds. Nodes send a keep-alive comment every 15 s.
-# A program may assign to either public name of this setting and the next.
-_DEFAULT_TAIL_IDLE_S = 40
-TAIL_IDLE_S: float = _DEFAULT_TAIL_IDLE_S
-SILENCE_S: float = _DEFAULT_TAIL_IDLE_S
+TAIL_IDLE_S: float = 40
 # Statuses after which another node is tried: 405 from a secondary of a fixed master, 421 from a non-master member.
-_DEFAULT_WRONG_NODE = (405, 421)
-WRONG_NODE: tuple[int, ...] = _DEFAULT_WRONG_NODE
-ELSEWHERE: tuple[int, ...] = _DEFAULT_WRONG_NODE
+WRONG_NODE: tuple[int, ...] = (405, 421)
 # After reads have left a slow node: the timeout of a probe of that node, how long a read waits for a probe that it has
 # started, and the pause before the next probe if the node responds but lags, in seconds.
 PROBE_TIMEOUT_S: float = 10
@@ -437,9 +400,209 @@ TLS_HINTS = {
 }
 
 
-def _choose_setting(value: Any, alias: Any, default: Any) -> Any:
-    """The value of a setting with two names: the one that the program has changed, or the first if it changed both."""
-    return alias if value == default else value
+# --- _compatibility.py ---
+
+# Former names of settings. If a program assigns to both names, the current name takes precedence.
+
+SILENCE_S: float = TAIL_IDLE_S
+ELSEWHERE: tuple[int, ...] = WRONG_NODE
+_DEFAULT_TAIL_IDLE_S = TAIL_IDLE_S
+_DEFAULT_WRONG_NODE = WRONG_NODE
+
+
+def _get_tail_idle_s() -> float:
+    return SILENCE_S if TAIL_IDLE_S == _DEFAULT_TAIL_IDLE_S else TAIL_IDLE_S
+
+
+def _get_wrong_node_statuses() -> tuple[int, ...]:
+    return ELSEWHERE if WRONG_NODE == _DEFAULT_WRONG_NODE else WRONG_NODE
+
+
+# Star imports.
+
+# A star import replaces only these names of a program. Do not add any: existing programs may use them for other things.
+_REPLACING_NAMES = """
+    Cancelled ConflictError Log Page PermanentError Snooze main
+    ELSEWHERE JSON NDJSON SETTLE_S SILENCE_S TAIL_IDLE_S TLS_HINTS WAIT_S WRONG_NODE
+    Any BytesIO Callable HTTPConnection HTTPError HTTPException HTTPResponse HTTPSConnection Iterator
+    annotations atexit contextmanager json os quote random re ssl suppress sys threading time urlsplit uuid warnings
+"""
+# Earlier versions imported these names, so a star import provided them.
+_FORMER_IMPORTS = {"Request": "urllib.request", "Sequence": "collections.abc", "urlopen": "urllib.request"}
+
+
+def _create_module_getattr(namespace: Mapping[str, object]) -> Callable[[str], object]:
+    """The `__getattr__` of the module with these globals."""
+
+    def get_attribute(name: str) -> object:
+        # Each importer gets its own `__all__`: one has its own `datetime`, and another relies on this module's.
+        if name == "__all__":
+            taken = sys._getframe(1).f_globals.keys() - _REPLACING_NAMES.split()
+            return [one for one in (*namespace, *_FORMER_IMPORTS) if not one.startswith("_") and one not in taken]
+        if name in _FORMER_IMPORTS:
+            return getattr(importlib.import_module(_FORMER_IMPORTS[name]), name)
+        raise AttributeError(f"module {namespace['__name__']!r} has no attribute {name!r}")
+
+    return get_attribute
+
+
+# Overrides of `append`. A handler's result passes through an override that forwards the idempotency key.
+
+# The thread that completes an override's `Future` may be blocked by the worker itself.
+_FUTURE_WAIT_S = 5
+
+
+class _Appender(Protocol):
+    """The part of `Log` that appends results. An override of `append` may have any signature."""
+
+    nodes: list[str]
+
+    def append(self, *args: Any, **terms: Any) -> object: ...
+    def _append(self, message: Any, key: Any, terms: Mapping[str, object], timeout: float | None) -> object: ...
+
+
+class _KeyNotForwarded(BaseException):
+    """Stops an override that uses its second argument for something else. `except Exception` must not catch it."""
+
+
+class _PendingResult:
+    """A result on its way through `append`. It is no argument, because an override would take it for a term."""
+
+    def __init__(self, key: str, preferences: str, gives_up: Callable[[], bool]) -> None:
+        self.key = key
+        self.preferences = preferences  # For `Prefer`; they name the result's input.
+        self.gives_up = gives_up
+        self.nodes: list[str] = []  # Those of the worker's client.
+        self.must_come_first = False
+        self.arguments: tuple[object, ...] = ()  # The message and the key, if the override takes them in `*args`.
+        self.has_arrived = False
+
+    def claim(self, log: _Appender, message: object, key: str) -> bool:
+        """Whether an append is this result. An override may add a prefix to the key, and may append other messages."""
+        # Another cluster would reject a result of this one's input.
+        is_own_cluster = any(node in self.nodes for node in log.nodes)
+        if self.key in key:
+            self.has_arrived = True
+            return is_own_cluster
+        parts = [message, *message] if isinstance(message, list) else [message]
+        lacks_key = is_own_cluster and any(part in self.arguments for part in parts)
+        if (self.must_come_first or lacks_key) and not self.has_arrived:
+            raise _KeyNotForwarded
+        return False
+
+
+_pending_result: ContextVar[_PendingResult | None] = ContextVar("pending_result", default=None)
+
+
+class _ResultWriter:
+    """Appends the results of one worker."""
+
+    def __init__(self, log: _Appender) -> None:
+        self.log = log
+        self.forwards_key: bool | None = None  # None until a call has shown it.
+        self.sets_w = False
+
+    def append(self, message: Any, fields: _Json, result: _PendingResult) -> None:
+        result.nodes = self.log.nodes
+        token = _pending_result.set(result)
+        try:
+            if self.forwards_key is False or not self._try_override(message, fields, result):
+                timeout = fields.pop("timeout", None)
+                self.log._append(message, result.key, fields, timeout)
+        finally:
+            _pending_result.reset(token)
+
+    def _try_override(self, message: Any, fields: _Json, result: _PendingResult) -> bool:
+        """Calls `append`. Returns False if it does not take results, and has stored nothing."""
+        terms = {**fields, "w": "majority"}
+        if self.sets_w:
+            del terms["w"]
+        try:
+            arguments = inspect.signature(self.log.append).bind(message, result.key, **terms).arguments
+        except TypeError:
+            return False
+        # Only a call distinguishes `append(message, k)` from `append(topic, text)`.
+        is_trial = not (self.forwards_key or _names_key(arguments, result.key))
+        result.must_come_first = is_trial
+        if any(isinstance(bound, tuple) and result.key in bound for bound in arguments.values()):
+            result.arguments = (message, result.key)
+        try:
+            value: object = self.log.append(message, result.key, **terms)
+        except _KeyNotForwarded:
+            self.forwards_key = False
+            return False
+        except Exception as error:
+            repeated = _find_repeated_keyword(error)
+            if result.has_arrived or not (is_trial or repeated):
+                raise
+            if repeated != "w" or self.sets_w:
+                return False
+            self.sets_w = True
+            return self._try_override(message, fields, result)
+        if result.has_arrived:
+            self.forwards_key = True
+            return True
+        if isinstance(value, Future) and not is_trial:
+            return _wait_for_future(value)
+        if inspect.iscoroutine(value):
+            value.close()  # It may need the program's event loop.
+        is_deferred = inspect.isawaitable(value) or inspect.isgenerator(value) or inspect.isasyncgen(value)
+        return not (is_trial or is_deferred)
+
+
+def _wait_for_future(future: Future[object]) -> bool:
+    """Whether an append in another thread has finished in time. Raises its error."""
+    done = threading.Event()
+    future.add_done_callback(lambda _: done.set())
+    if not done.wait(_FUTURE_WAIT_S):
+        return False
+    future.result()
+    return True
+
+
+def _names_key(arguments: Mapping[str, object], key: str) -> bool:
+    """Whether the key is bound as in `Log.append`, or as in a generic wrapper such as `(*args, **kwargs)`."""
+    names, values = list(arguments), list(arguments.values())
+    is_variadic = isinstance(values[0], tuple) and key in values[0]
+    return is_variadic or names[1] in ("key", "idempotency_key", "args")
+
+
+def _find_repeated_keyword(error: Exception) -> str | None:
+    """The term that an override passes twice, as in `super().append(message, key, w=2, **terms)`."""
+    match = isinstance(error, TypeError) and re.search(r"multiple values for keyword argument '(\w+)'", str(error))
+    return match[1] if match else None
+
+
+# --- _connections.py ---
+
+# Idle connections, by node and proxy.
+_idle: dict[tuple[str, str | None], list[HTTPConnection]] = {}
+
+
+def _connection(node: str, proxy: str | None) -> HTTPConnection:
+    """An idle connection, or a new one."""
+    try:
+        return _idle[node, proxy].pop()
+    except (KeyError, IndexError):
+        pass
+    is_secure = node.startswith("https:")
+    kind = HTTPSConnection if is_secure else HTTPConnection
+    target, via = urlsplit(node), urlsplit(proxy or node)
+    connection = kind(str(via.hostname), via.port or (443 if via.scheme == "https" else 80))
+    if proxy and is_secure:
+        connection.set_tunnel(str(target.hostname), target.port or 443)
+    return connection
+
+
+def _close_idle() -> None:
+    while _idle:
+        for connection in _idle.popitem()[1]:
+            connection.close()
+
+
+atexit.register(_close_idle)
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_close_idle)  # The parent's connections stay open.
 
 
 # --- _errors.py ---
@@ -606,7 +769,64 @@ def _create_conflict(url: str, kind: str, title: str, detail: str, **fields: str
     return HTTPError(url, 409, f"{title}: {detail}", HTTPMessage(), BytesIO(json.dumps(problem).encode()))
 
 
+# --- _positions.py ---
+
+
+class _Position:
+    """The end of a node's log, from its `/health`."""
+
+    def __init__(self, health: _Json) -> None:
+        self.log_id: str | None = health.get("logId")
+        self.end: tuple[int, int] = health.get("epoch", 0), health.get("length", 0)
+        # The node reports that the cluster has a different log, as after a restore.
+        self.has_mismatch = str((health.get("stale") or health).get("reason")).startswith("log-mismatch")
+
+    def is_other_log(self, other: _Position) -> bool:
+        return bool(self.log_id and other.log_id and self.log_id != other.log_id)
+
+    def is_behind(self, other: _Position) -> bool:
+        if other.has_mismatch and self.log_id != other.log_id:
+            return False
+        # The epochs and lengths of different logs are not comparable.
+        return self.has_mismatch if self.is_other_log(other) else self.end < other.end
+
+
+class _StaleNodeCheck:
+    """Compares the node of a tail with a random node's position at the previous check, which allows for a short lag."""
+
+    def __init__(self, log: Log) -> None:
+        self.log = log
+        self.other = ""
+        self.before = _Position({})
+
+    def find_node_ahead(self, node: str) -> str | None:
+        current = self.log._position(node)
+        if current.is_behind(self.before) or (current.is_other_log(self.before) and self._has_other_grown()):
+            self.before = _Position({})
+            return self.other
+        self.other = random.choice(self.log.nodes)
+        self.before = self.log._position(self.other)
+        return None
+
+    def _has_other_grown(self) -> bool:
+        """A partitioned node cannot report a mismatch, but only the log with an active master grows."""
+        now = self.log._position(self.other)
+        return not now.has_mismatch and now.log_id == self.before.log_id and now.end > self.before.end
+
+
 # --- _retries.py ---
+
+
+class _Cluster(Protocol):
+    """The part of `Log` that sends requests to the nodes."""
+
+    nodes: list[str]  # In the order in which a call tries them.
+
+    def _position(self, node: str) -> _Position: ...
+    def _fetch_position(self, node: str, timeout_s: float) -> _Position | None: ...
+    def _request(
+        self, attempts: _Attempts, path: str, headers: dict[str, str], body: bytes | None, method: str
+    ) -> tuple[int, Any]: ...
 
 
 class _Detour:
@@ -617,7 +837,7 @@ class _Detour:
         self.has_responded = False
         self.probe_at = time.monotonic()
 
-    def can_end(self, log: Log, current: str) -> bool:
+    def can_end(self, log: _Cluster, current: str) -> bool:
         """Whether the node responds again, and does not lag behind the `current` node."""
         if not self.has_responded and time.monotonic() >= self.probe_at:
             self._probe(log).join(PROBE_WAIT_S)
@@ -628,7 +848,7 @@ class _Detour:
         position = log._fetch_position(self.node, 1)
         return position is not None and not position.is_behind(current_position)
 
-    def _probe(self, log: Log) -> threading.Thread:
+    def _probe(self, log: _Cluster) -> threading.Thread:
         """Waits for a response in the background, so that a node that still hangs does not delay reads."""
 
         def run() -> None:
@@ -645,7 +865,7 @@ class _Attempts:
 
     def __init__(
         self,
-        log: Log,
+        log: _Cluster,
         timeout: float | None = None,
         body_bytes: int = 0,
         first_wait_s: float = float("inf"),
@@ -749,10 +969,9 @@ class _Attempts:
 
 def _is_retryable(error: Exception) -> bool:
     """Whether the request may succeed later or at another node. 507 (log full) is the only permanent 5xx."""
-    wrong_node = _choose_setting(WRONG_NODE, ELSEWHERE, _DEFAULT_WRONG_NODE)
     if not isinstance(error, HTTPError):
         return True
-    return error.code in wrong_node or error.code == 408 or (error.code >= 500 and error.code != 507)
+    return error.code in _get_wrong_node_statuses() or error.code == 408 or (error.code >= 500 and error.code != 507)
 
 
 def _is_permanent(error: Exception) -> bool:
@@ -848,169 +1067,6 @@ def _discard_messages(attempts: _Attempts, name: str, messages: object) -> None:
 def _split_list(items: list[Any]) -> list[list[Any]]:
     """An empty list is sent too, so that an unknown consumer is still reported."""
     return [items[start : start + _LIST_MAX] for start in range(0, len(items) or 1, _LIST_MAX)]
-
-
-# --- _overrides.py ---
-
-# The thread that completes an override's `Future` may be blocked by the worker itself.
-_FUTURE_WAIT_S = 5
-
-
-class _KeyNotForwarded(BaseException):
-    """Stops an override that uses its second argument for something else. `except Exception` must not catch it."""
-
-
-class _PendingResult:
-    """A result on its way through `append`. It is no argument, because an override would take it for a term."""
-
-    def __init__(self, key: str, preferences: str, gives_up: Callable[[], bool]) -> None:
-        self.key = key
-        self.preferences = preferences  # For `Prefer`; they name the result's input.
-        self.gives_up = gives_up
-        self.nodes: list[str] = []  # Those of the worker's client.
-        self.must_come_first = False
-        self.arguments: tuple[object, ...] = ()  # The message and the key, if the override takes them in `*args`.
-        self.has_arrived = False
-
-    def claim(self, log: Log, message: object, key: str) -> bool:
-        """Whether an append is this result. An override may add a prefix to the key, and may append other messages."""
-        # Another cluster would reject a result of this one's input.
-        is_own_cluster = any(node in self.nodes for node in log.nodes)
-        if self.key in key:
-            self.has_arrived = True
-            return is_own_cluster
-        parts = [message, *message] if isinstance(message, list) else [message]
-        lacks_key = is_own_cluster and any(part in self.arguments for part in parts)
-        if (self.must_come_first or lacks_key) and not self.has_arrived:
-            raise _KeyNotForwarded
-        return False
-
-
-_pending_result: ContextVar[_PendingResult | None] = ContextVar("pending_result", default=None)
-
-
-class _ResultWriter:
-    """Appends the results of one worker."""
-
-    def __init__(self, log: Log) -> None:
-        self.log = log
-        self.forwards_key: bool | None = None  # None until a call has shown it.
-        self.sets_w = False
-
-    def append(self, message: Any, fields: _Json, result: _PendingResult) -> None:
-        result.nodes = self.log.nodes
-        token = _pending_result.set(result)
-        try:
-            if self.forwards_key is False or not self._try_override(message, fields, result):
-                timeout = fields.pop("timeout", None)
-                self.log._append(message, result.key, fields, timeout)
-        finally:
-            _pending_result.reset(token)
-
-    def _try_override(self, message: Any, fields: _Json, result: _PendingResult) -> bool:
-        """Calls `append`. Returns False if it does not take results, and has stored nothing."""
-        terms = {**fields, "w": "majority"}
-        if self.sets_w:
-            del terms["w"]
-        try:
-            arguments = inspect.signature(self.log.append).bind(message, result.key, **terms).arguments
-        except TypeError:
-            return False
-        # Only a call distinguishes `append(message, k)` from `append(topic, text)`.
-        is_trial = not (self.forwards_key or _names_key(arguments, result.key))
-        result.must_come_first = is_trial
-        if any(isinstance(bound, tuple) and result.key in bound for bound in arguments.values()):
-            result.arguments = (message, result.key)
-        try:
-            value: object = self.log.append(message, result.key, **terms)
-        except _KeyNotForwarded:
-            self.forwards_key = False
-            return False
-        except Exception as error:
-            repeated = _find_repeated_keyword(error)
-            if result.has_arrived or not (is_trial or repeated):
-                raise
-            if repeated != "w" or self.sets_w:
-                return False
-            self.sets_w = True
-            return self._try_override(message, fields, result)
-        if result.has_arrived:
-            self.forwards_key = True
-            return True
-        if isinstance(value, Future) and not is_trial:
-            return _wait_for_future(value)
-        if inspect.iscoroutine(value):
-            value.close()  # It may need the program's event loop.
-        is_deferred = inspect.isawaitable(value) or inspect.isgenerator(value) or inspect.isasyncgen(value)
-        return not (is_trial or is_deferred)
-
-
-def _wait_for_future(future: Future[object]) -> bool:
-    """Whether an append in another thread has finished in time. Raises its error."""
-    done = threading.Event()
-    future.add_done_callback(lambda _: done.set())
-    if not done.wait(_FUTURE_WAIT_S):
-        return False
-    future.result()
-    return True
-
-
-def _names_key(arguments: Mapping[str, object], key: str) -> bool:
-    """Whether the key is bound as in `Log.append`, or as in a generic wrapper such as `(*args, **kwargs)`."""
-    names, values = list(arguments), list(arguments.values())
-    is_variadic = isinstance(values[0], tuple) and key in values[0]
-    return is_variadic or names[1] in ("key", "idempotency_key", "args")
-
-
-def _find_repeated_keyword(error: Exception) -> str | None:
-    """The term that an override passes twice, as in `super().append(message, key, w=2, **terms)`."""
-    match = isinstance(error, TypeError) and re.search(r"multiple values for keyword argument '(\w+)'", str(error))
-    return match[1] if match else None
-
-
-# --- _positions.py ---
-
-
-class _Position:
-    """The end of a node's log, from its `/health`."""
-
-    def __init__(self, health: _Json) -> None:
-        self.log_id: str | None = health.get("logId")
-        self.end: tuple[int, int] = health.get("epoch", 0), health.get("length", 0)
-        # The node reports that the cluster has a different log, as after a restore.
-        self.has_mismatch = str((health.get("stale") or health).get("reason")).startswith("log-mismatch")
-
-    def is_other_log(self, other: _Position) -> bool:
-        return bool(self.log_id and other.log_id and self.log_id != other.log_id)
-
-    def is_behind(self, other: _Position) -> bool:
-        if other.has_mismatch and self.log_id != other.log_id:
-            return False
-        # The epochs and lengths of different logs are not comparable.
-        return self.has_mismatch if self.is_other_log(other) else self.end < other.end
-
-
-class _StaleNodeCheck:
-    """Compares the node of a tail with a random node's position at the previous check, which allows for a short lag."""
-
-    def __init__(self, log: Log) -> None:
-        self.log = log
-        self.other = ""
-        self.before = _Position({})
-
-    def find_node_ahead(self, node: str) -> str | None:
-        current = self.log._position(node)
-        if current.is_behind(self.before) or (current.is_other_log(self.before) and self._has_other_grown()):
-            self.before = _Position({})
-            return self.other
-        self.other = random.choice(self.log.nodes)
-        self.before = self.log._position(self.other)
-        return None
-
-    def _has_other_grown(self) -> bool:
-        """A partitioned node cannot report a mismatch, but only the log with an active master grows."""
-        now = self.log._position(self.other)
-        return not now.has_mismatch and now.log_id == self.before.log_id and now.end > self.before.end
 
 
 # --- _threads.py ---
@@ -1283,11 +1339,11 @@ class _Gate:
 
     def __init__(self) -> None:
         self.changed = threading.Condition()
-        self.active: set[_Worker] = set()  # The workers that may hold a message.
-        self.owner: _Worker | None = None  # The worker that runs alone, or waits to.
+        self.active: set[object] = set()  # The workers that may hold a message.
+        self.owner: object = None  # The worker that runs alone, or waits to.
         self.give_up_at = 0.0
 
-    def enter(self, worker: _Worker, timeout: float) -> bool:
+    def enter(self, worker: object, timeout: float) -> bool:
         """Returns whether the worker may pull, after waiting for at most `timeout` seconds."""
         with self.changed:
             if self.owner is worker and time.monotonic() > self.give_up_at:
@@ -1297,26 +1353,26 @@ class _Gate:
                 self.active.add(worker)
             return may_pull
 
-    def claim(self, worker: _Worker, timeout: float) -> bool:
+    def claim(self, worker: object, timeout: float) -> bool:
         """Returns whether the worker is alone now. Otherwise the others stop pulling, for at most `timeout` seconds."""
         with self.changed:
             if self.owner is None:
                 self.owner, self.give_up_at = worker, time.monotonic() + timeout
             return self._is_alone(worker)
 
-    def leave(self, worker: _Worker) -> None:
+    def leave(self, worker: object) -> None:
         with self.changed:
             if worker in self.active:
                 self.active.remove(worker)
                 self.changed.notify_all()
 
-    def reopen(self, worker: _Worker) -> None:
+    def reopen(self, worker: object) -> None:
         with self.changed:
             if self.owner is worker:
                 self.owner = None
                 self.changed.notify_all()
 
-    def _is_alone(self, worker: _Worker) -> bool:
+    def _is_alone(self, worker: object) -> bool:
         return self.owner is worker and self.active <= {worker}
 
 
@@ -1331,10 +1387,14 @@ def _find_gate(name: str) -> _Gate:
 # --- _worker.py ---
 
 
+class _WorkerClient(_Cluster, _Appender, Protocol):
+    """The part of `Log` that a worker uses."""
+
+
 class _Worker:
     """One call of `consume`. It holds at most one message, so it has no prefetched message to lose in a crash."""
 
-    def __init__(self, log: Log, name: str, runner: _Runner, stop: threading.Event) -> None:
+    def __init__(self, log: _WorkerClient, name: str, runner: _Runner, stop: threading.Event) -> None:
         self.log = log
         self.name = name
         self.runner = runner
@@ -1897,7 +1957,7 @@ class Log:
         attempts = _Attempts(self, first_wait_s=_first_wait_s(query))
         for node in attempts:
             process = os.getpid()
-            idle_s = _choose_setting(TAIL_IDLE_S, SILENCE_S, _DEFAULT_TAIL_IDLE_S)
+            idle_s = _get_tail_idle_s()
             headers = {"Accept": "text/event-stream", "Last-Event-ID": after}
             target = _extend_ages(path, attempts.elapsed_s)
             try:
@@ -2018,7 +2078,7 @@ class Log:
     ) -> ConsumerInfo:
         """Delivers the messages from the seq `from_`, or from `since` on, again, and returns the consumer's status.
 
-        With `key`, such as "order:17", only that key of `orderBy` is replayed. Earlier unfinished messages keep their
+        With `key`, such as "order:17", only that order key is replayed. Earlier unfinished messages keep their
         state. Workers keep running, and append no second result unless `newKeys` changes the idempotency keys.
         """
         fields = _omit_none({**_format_target(from_, since, "replay"), "key": key, "newKeys": newKeys or None})
@@ -2051,7 +2111,7 @@ class Log:
     ) -> list[PendingMessage]:
         """Lists the unfinished messages that a consumer has taken from the log, in log order.
 
-        `state="dead"` lists the dead letters. With `key`, the list includes the messages that are blocked behind it.
+        `state="dead"` lists the dead letters. With an order key in `key`, the list includes its blocked messages.
         """
         route = _path(
             urlencode(_omit_none({"state": state, "key": key, "from": from_, "limit": limit})), tags, "pending"
@@ -2235,26 +2295,8 @@ def _run_program() -> None:
 
 # --- __init__.py ---
 
-# A star import replaces only these names of a program. Do not add any: existing programs may use them for other things.
-_REPLACING_NAMES = """
-    Cancelled ConflictError Log Page PermanentError Snooze main
-    ELSEWHERE JSON NDJSON SETTLE_S SILENCE_S TAIL_IDLE_S TLS_HINTS WAIT_S WRONG_NODE
-    Any BytesIO Callable HTTPConnection HTTPError HTTPException HTTPResponse HTTPSConnection Iterator
-    annotations atexit contextmanager json os quote random re ssl suppress sys threading time urlsplit uuid warnings
-"""
-# Earlier versions imported these names, so a star import provided them.
-_FORMER_IMPORTS = {"Request": "urllib.request", "Sequence": "collections.abc", "urlopen": "urllib.request"}
-
 if not TYPE_CHECKING:  # Type checkers would accept every misspelled name.
-
-    def __getattr__(name: str) -> object:
-        """Computes `__all__` for each importer: one has its own `datetime`, and another relies on this module's."""
-        if name == "__all__":
-            taken = sys._getframe(1).f_globals.keys() - _REPLACING_NAMES.split()
-            return [one for one in (*globals(), *_FORMER_IMPORTS) if not one.startswith("_") and one not in taken]
-        if name in _FORMER_IMPORTS:
-            return getattr(importlib.import_module(_FORMER_IMPORTS[name]), name)
-        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+    __getattr__ = _create_module_getattr(globals())
 
 
 if __name__ == "__main__":

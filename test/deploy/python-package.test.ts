@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { bundle } from '../../tools/python/bundle.mjs';
@@ -202,6 +202,21 @@ describe('the Python sources', () => {
     assert(textOf('examples/log.py') === bundle(), 'examples/log.py is stale; run npm run python');
   });
 
+  it('have no import cycle, even under TYPE_CHECKING or in a function', () => {
+    const checked = new Set<string>();
+    function visit(module: string, importers: readonly string[]): void {
+      const chain = [...importers, module];
+      assert(!importers.includes(module), `import cycle: ${chain.join(' > ')}`);
+      if (checked.has(module)) return;
+      const imports = textOf(`${PACKAGE}/${module}.py`).matchAll(/\bfrom \.(\w*) import (\w*)/g);
+      for (const [, from, name] of imports) {
+        visit(from || (MODULES.includes(`${name}.py`) ? `${name}` : '__init__'), chain);
+      }
+      checked.add(module);
+    }
+    for (const file of MODULES) visit(basename(file, '.py'), []);
+  });
+
   it('export the same names as the single file', { skip }, async (t) => {
     const program = `${IMPORT_PACKAGE}
 single, package = {"datetime": "own"}, {"datetime": "own"}
@@ -209,6 +224,16 @@ exec("from log import *", single)
 exec("from replicated_log import *", package)
 print(single.keys() ^ package.keys(), package["datetime"])`;
     assert.equal(await python(t, [], program).succeeded(), 'set() own\n');
+  });
+
+  it('apply an assignment to either name of a setting', { skip }, async (t) => {
+    const program = `${IMPORT_PACKAGE}
+from replicated_log._compatibility import _get_tail_idle_s, _get_wrong_node_statuses
+replicated_log.SILENCE_S, replicated_log.ELSEWHERE = 1, (429,)
+print(_get_tail_idle_s(), *_get_wrong_node_statuses())
+replicated_log.TAIL_IDLE_S, replicated_log.WRONG_NODE = 2, (404,)
+print(_get_tail_idle_s(), *_get_wrong_node_statuses())`;
+    assert.equal(await python(t, [], program).succeeded(), '1 429\n2 404\n');
   });
 
   it('attribute a warning and a nack to the program', { skip }, async (t) => {
