@@ -1,32 +1,33 @@
-/** Runs the example of docs/build/workers.md twice, as a development server does at a hot reload. */
+/** Runs the example of docs/build/jobs.md twice, as a development server does at a hot reload. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { ConsumeOptions, Handler } from '../../src/client.ts';
+import { EventLog, event } from '../../src/events.ts';
 import { clientOf } from '../client/support.ts';
 import { startMaster } from '../support/nodes/local.ts';
 import { waitFor } from '../support/wait.ts';
 import { textOf } from './pages.ts';
 
 const [, EXAMPLE = ''] =
-  /## Hot reloads\n.*?```ts\n(.*?)```/s.exec(textOf('docs/build/workers.md')) ?? [];
+  /## Hot reloads\n.*?```ts\n(.*?)```/s.exec(textOf('docs/build/jobs.md')) ?? [];
 
-it('only the new handler gets messages after a hot reload', async (t) => {
+it('only the new handler gets jobs after a hot reload', async (t) => {
   const log = clientOf([await startMaster(t, [])], { signal: t.signal });
-  const global: { mailWorker?: AbortController } = {};
+  const events = new EventLog(log, { sent: event(() => ['to:hooks']) });
+  const global: { hooksWorker?: AbortController } = {};
   const handled: string[] = [];
   const workers: Promise<void>[] = [];
-  const consume = (name: string, options: ConsumeOptions, handler: Handler) => {
-    workers.push(log.consume(name, options, handler));
+  const work = (...args: Parameters<typeof events.work>) => {
+    workers.push(events.work(...args));
     return Promise.resolve();
   };
   for (const version of ['old', 'new']) {
-    const handler = () => void handled.push(version);
-    new Function('globalThis', 'log', 'handler', EXAMPLE)(global, { consume }, handler);
+    const handlers = { sent: () => void handled.push(version) };
+    new Function('globalThis', 'events', 'handlers', EXAMPLE)(global, { work }, handlers);
     if (version === 'new') await workers[0];
-    await log.append(['a', 'b'], { tags: ['mail'] });
+    await events.append([{ type: 'sent' }, { type: 'sent' }]);
     await waitFor(`the ${version} handler`, () => handled.length === 2 * workers.length);
   }
-  global.mailWorker?.abort();
+  global.hooksWorker?.abort();
   await workers[1];
   assert.deepEqual(handled, ['old', 'old', 'new', 'new']);
 });
