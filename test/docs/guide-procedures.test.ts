@@ -270,12 +270,14 @@ describe('a replay that retention overtakes', { concurrency: 2 }, () => {
     await deploy({}, async (job) => !job.startsWith('skipped'))();
 
     const [pause, replay, resume] = listCommands(readSection('How do I replay after a bug?'));
-    await run(pause);
     let finishJob: (() => void) | undefined;
     const drain = deploy(settings, async () => {
       if (!finishJob) await new Promise<void>((resolve) => (finishJob = resolve));
       return true;
     });
+    if (settings.holdRetention)
+      await waitFor('the hold', async () => (await client.consumer(CONSUMER)).holdRetention);
+    await run(pause);
     await run(replay);
     await run(resume);
     await waitFor('the first replayed job', () => finishJob);
