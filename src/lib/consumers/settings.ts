@@ -70,7 +70,7 @@ export const SETTINGS = {
     isFixed: true,
     ifOmitted: 'default',
     feature: 'consumers',
-    help: 'A prefix. The first tag of a message with that prefix is its **key**. One message per key is in flight at a time, in log order. Messages without such a tag have no order.',
+    help: 'A prefix. The first tag of a message with that prefix is its **order key**. One message per order key is in flight at a time, in log order. Messages without such a tag have no order.',
   },
   ackTimeoutMs: {
     kind: 'integer',
@@ -141,7 +141,7 @@ export const SETTINGS = {
     isFixed: false,
     ifOmitted: 'keep',
     feature: 'rates',
-    help: 'The rate limit of each key; 0 for none. It needs `orderBy`.',
+    help: 'The rate limit of each order key; 0 for none. It needs `orderBy`.',
   },
 } as const satisfies Record<string, SettingRule>;
 
