@@ -55,7 +55,7 @@ paths:
       description: |
         Responds once `w` nodes, including the master, have stored the message. The request blocks without a timeout
         unless `Prefer` sets one. If the client disconnects, the message stays in the log. Node's `fetch` times out
-        after 300 s, so set a shorter wait and retry with the same `Idempotency-Key`, or use the typed client
+        after 300 s, so set a shorter wait and retry with the same `Idempotency-Key`, or use the JavaScript client
         (`src/client.ts`).
 
         With `MEMBERS`, every member and read replica forwards the append to the master under an idempotency key, and
@@ -1343,6 +1343,11 @@ paths:
             Node-Time:
               description: The node's clock, in ms since 1970. An event stream does not have it.
               schema: { type: integer }
+            Log-Mismatch:
+              description: >-
+                `node` if the cluster has a different log than this node; `members` if the members have different logs
+                and none has a quorum. Otherwise absent, as in an event stream and in versions up to 0.5.0.
+              schema: { type: string, examples: [node, members] }
             Vary: { $ref: '#/components/headers/VaryAlways' }
             X-Accel-Buffering: { $ref: '#/components/headers/NoBuffering' }
           content:
@@ -4731,6 +4736,9 @@ components:
           $ref: '#/components/schemas/Features'
         reason:
           description: For a request that does not fit the consumer, the same as `detail`
+          type: string
+        invalidTime:
+          description: For a reset or replay whose time is invalid or has no time zone, the name of that field, `since`
           type: string
         limit:
           description: For a `delayMs` that retention would overtake, the value of `RETAIN_MS`

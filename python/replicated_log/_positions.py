@@ -12,13 +12,16 @@ if TYPE_CHECKING:
 
 
 class _Position:
-    """The end of a node's log, from its `/health`."""
+    """The end of a node's log, from the body and the `Log-Mismatch` header of its `/health`."""
 
-    def __init__(self, health: _Json) -> None:
+    def __init__(self, health: _Json, mismatch: str | None = None) -> None:
         self.log_id: str | None = health.get("logId")
         self.end: tuple[int, int] = health.get("epoch", 0), health.get("length", 0)
         # The node reports that the cluster has a different log, as after a restore.
-        self.has_mismatch = str((health.get("stale") or health).get("reason")).startswith("log-mismatch")
+        # A stale candidate that reports `members` has only lost an election, and may have the right log.
+        self.has_mismatch = mismatch == "node" or (mismatch == "members" and "stale" not in health)
+        if mismatch is None:  # Fallback for nodes of 0.5.0, which report a mismatch only in this wording.
+            self.has_mismatch = str((health.get("stale") or health).get("reason")).startswith("log-mismatch")
 
     def is_other_log(self, other: _Position) -> bool:
         return bool(self.log_id and other.log_id and self.log_id != other.log_id)

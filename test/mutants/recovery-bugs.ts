@@ -112,7 +112,7 @@ export const RECOVERY_BUGS: Bugs = {
       ],
     },
     'a candidate sends its prepare after an insufficient poll': {
-      text: `if (verdict.rule === null) this.#retryLater(this.#addDifferentLogs(verdict.reason));
+      text: `if (verdict.rule === null) this.#retryWithoutQuorum(verdict.reason);
     else if (this.#newestTableSource()`,
       replacement: 'if (this.#newestTableSource()',
       breaks: ['takeover-safety'],

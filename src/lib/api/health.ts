@@ -21,7 +21,7 @@ export function healthRoutes(port: NodePort, nodeId: string, onTimeMs: number | 
     route('GET', '/health', 'open', [...JSON_ONLY, 'text/event-stream'], (context) => {
       parseQuery(context.query, []);
       if (context.mediaType === 'text/event-stream') feed.subscribe(context);
-      else sendJson(context.res, 200, JSON.stringify(health()), ['Node-Time', String(Date.now())]);
+      else sendJson(context.res, 200, JSON.stringify(health()), buildHeaders(port));
     }),
     route('GET', '/livez', 'open', JSON_ONLY, (context) => {
       parseQuery(context.query, []);
@@ -65,6 +65,12 @@ function requireReady(port: NodePort, asMaster: boolean): void {
   // Without any master the nodes stay ready, so that reads continue during an outage.
   const stale = port.staleness();
   if (stale?.isRejected) throw new HttpProblem('not-ready', stale.reason);
+}
+
+/** These are not in the body, because the openapi.yaml of 70c6cdc and 80aa89c forbids additional fields. */
+function buildHeaders({ core: { mismatchKind } }: NodePort): string[] {
+  const mismatch = mismatchKind === null ? [] : ['Log-Mismatch', mismatchKind];
+  return ['Node-Time', String(Date.now()), ...mismatch];
 }
 
 /** The body of `GET /health`. */

@@ -3,7 +3,6 @@
  * appends.
  */
 import type { DamagedRange, Health, MasterHealth, ReaderHealth } from '../../client.ts';
-import { LOG_MISMATCH } from '../core/log-mismatch.ts';
 
 type AnyHealth = Health | ReaderHealth;
 
@@ -103,13 +102,20 @@ function buildRow(
   return { node: id, role, status, epoch: null, length, lag, url };
 }
 
+/** Whether the node's `reason` is about different logs. */
+function hasMismatchReason({ logMismatch, reason }: AnyHealth): boolean {
+  if (reason === undefined) return false;
+  // Fallback for nodes of 0.5.0, which report a mismatch only in this wording.
+  return logMismatch !== undefined || reason.includes('log-mismatch: ');
+}
+
 function summarizeWithoutMaster(
   responses: readonly NodeResponse[],
   secondary?: AnyHealth | null,
 ): string {
   if (secondary?.master)
     return `appends are possible: ${secondary.nodeId} forwards them to ${secondary.master.id}`;
-  const member = responses.find(({ health }) => health?.reason?.includes(LOG_MISMATCH))?.health;
+  const member = responses.find(({ health }) => health && hasMismatchReason(health))?.health;
   const cause = member ? `; ${member.nodeId} reports: ${member.reason}` : '';
   return `no appends: no master responds${cause}`;
 }
@@ -117,7 +123,7 @@ function summarizeWithoutMaster(
 function summarizeMaster(master: MasterHealth): string {
   const { status, reason, quorum } = master;
   if (status === 'recovering') return `no appends yet${reason === undefined ? '' : `: ${reason}`}`;
-  if (status === 'read-only' && reason?.startsWith(LOG_MISMATCH)) return `no appends: ${reason}`;
+  if (status === 'read-only' && hasMismatchReason(master)) return `no appends: ${reason}`;
   if (master.diskFull) return 'no appends: the disk of the master is full';
   const { available, nodes, required } = quorum;
   const counts = `${available} of ${nodes} nodes are available, ${required} are needed`;

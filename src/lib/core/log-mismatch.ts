@@ -9,8 +9,14 @@ import type { LogEvent } from './rejection.ts';
 const ADVICE =
   "If the cluster's log is the right one, stop this node, move its DATA_DIR away if it has one, and start it empty";
 
-/** Begins each reason that is about different logs. */
-export const LOG_MISMATCH = 'log-mismatch: ';
+/** Begins each reason that is about different logs. Do not reword it: the clients of 0.5.0 match it. */
+const LOG_MISMATCH = 'log-mismatch: ';
+
+/**
+ * `node`: the cluster has a different log than this node. `members`: the members have different logs, and
+ * no log has a quorum.
+ */
+export type MismatchKind = 'node' | 'members';
 
 /** Names the log of each member that has one, if they differ; otherwise returns null. */
 export function describeDifferentLogs(

@@ -40,7 +40,7 @@ import { unlessDamaged } from './log/cold-log.ts';
 import { hasTags } from './log/messages.ts';
 import { Replica } from './log/replica.ts';
 import { allowedLagBytes, LogLimit } from './log-limit.ts';
-import { describeDifferentLogs, LogMismatch } from './log-mismatch.ts';
+import { describeDifferentLogs, LogMismatch, type MismatchKind } from './log-mismatch.ts';
 import type {
   CLUSTER_STATUSES,
   ElectedMember,
@@ -198,6 +198,13 @@ export class Master extends Role {
     if (!this.#isQuorumMissing()) return null;
     const others = this.#cluster.members.map(({ id, reportedLogId: logId }) => ({ id, logId }));
     return describeDifferentLogs([{ id: this.config.nodeId, logId: this.logId }, ...others]);
+  }
+
+  /** Which kind of log mismatch `recoveryReason`, `logMismatch` or `differentLogs` reports; null if none. */
+  get mismatchKind(): MismatchKind | null {
+    if (this.leadership === null) return this.#recovery.hasDifferentLogs ? 'members' : null;
+    if (this.logMismatch !== null) return 'node';
+    return this.differentLogs === null ? null : 'members';
   }
 
   /** The log id that this master announces as the cluster's; null during recovery or a mismatch. */

@@ -24,7 +24,7 @@ import { FEATURES, lacksFeature } from './features.ts';
 import { FollowedMaster } from './followed-master.ts';
 import { Applier } from './log/apply.ts';
 import { Replica } from './log/replica.ts';
-import { LOG_MISMATCH, LogMismatch } from './log-mismatch.ts';
+import { LogMismatch, type MismatchKind } from './log-mismatch.ts';
 import { Master } from './master.ts';
 import { MasterContact } from './master-contact.ts';
 import type { Member, MemberList } from './member-list.ts';
@@ -176,8 +176,14 @@ export class Node extends Role {
       length: this.secondary.length,
       isDiskReplaced: this.#membership?.isListed === true && !this.isComplete,
     });
-    const { lastFailure } = this.stats;
-    return reason !== null && lastFailure?.includes(LOG_MISMATCH) ? lastFailure : reason;
+    return reason !== null && this.stats.hasDifferentLogs ? this.stats.lastFailure : reason;
+  }
+
+  /** Which kind of log mismatch this node reports; null if none. */
+  get mismatchKind(): MismatchKind | null {
+    if (this.activeMaster !== null) return this.activeMaster.mismatchKind;
+    if (this.#mismatch.reason !== null) return 'node';
+    return this.stats.hasDifferentLogs ? 'members' : null;
   }
 
   /**
@@ -450,7 +456,7 @@ export class Node extends Role {
     const { epoch, writer } = prepare;
     const before = this.#timer?.masterAt(this.#now);
     this.#recordMasterContact({ id, bootId, epoch, writer });
-    this.stats.lastFailure = null;
+    this.stats.clearFailure();
     this.#handover?.sawMaster(this.#masterInfo(id, epoch));
     if (before?.id !== id || before.epoch !== epoch) {
       const fields = { master: id, epoch };
@@ -552,7 +558,7 @@ export class Node extends Role {
     const fencingBallot = { epoch: master.fencedBy as number, writer: '' };
     if (compareBallots(fencingBallot, this.replica.ballot) > 0) this.replica.promise(fencingBallot);
     if (wasMaster) this.stats.recordStepDown(reason, this.epoch);
-    else this.stats.recordLostElection(reason, this.epoch);
+    else this.stats.recordLostElection(reason, this.epoch, master.mismatchKind !== null);
     this.#endCampaign(reason);
   }
 

@@ -47,6 +47,15 @@ describe('log.py after a restore', { skip, concurrency: 2 }, () => {
     });
   }
 
+  it('takes a mismatch from the Log-Mismatch header, whatever the wording', async (t) => {
+    const program = `
+from log import _Position
+for health in {"reason": "any"}, {"stale": {"reason": "any"}}:
+    print(*(_Position(health, header).has_mismatch for header in ("node", "members", None)))`;
+    const output = await python(t, [], program).succeeded();
+    assert.equal(output, 'True True False\nTrue False False\n');
+  });
+
   it('keeps a tail at the restored log, although the old log is longer', async (t) => {
     const nodes = [RESTORED, SURVIVOR, OLD].map((health) => startNode(t, health));
     assert.deepEqual(await follow(t, ...nodes), ['restored']);

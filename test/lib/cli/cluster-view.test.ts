@@ -74,6 +74,26 @@ describe('the cluster view', () => {
     assert.deepEqual([status, summary], ['no-master', 'no appends: no master responds']);
   });
 
+  for (const [name, report, isShown] of [
+    ['has logMismatch', { logMismatch: 'members', reason: 'any wording' }, true],
+    ['has the wording of 0.5.0', { reason: 'log-mismatch: a has the log M' }, true],
+    ['reports another cause', { reason: 'any wording' }, false],
+    ['has logMismatch but no reason', { logMismatch: 'node' }, false],
+  ] as const) {
+    it(`${isShown ? 'shows the' : 'shows no'} reason of a node that ${name}`, () => {
+      const summaryOf = (health: Health) => buildClusterView([{ url: M, health }]).summary;
+      const reason = isShown ? report.reason : null;
+      assert.equal(
+        summaryOf(master([], { status: 'read-only', ...report })),
+        `no appends: ${reason ?? '3 of 3 nodes are available, 2 are needed'}`,
+      );
+      assert.equal(
+        summaryOf({ ...secondary('b'), ...report }),
+        `no appends: no master responds${reason ? `; b reports: ${reason}` : ''}`,
+      );
+    });
+  }
+
   it('names the forwarding member if no URL leads to the master, as behind a load balancer', () => {
     const master = { id: 'a', url: M, epoch: 1 };
     const { status, summary } = buildClusterView([

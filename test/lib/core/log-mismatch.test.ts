@@ -24,7 +24,9 @@ describe('A node that a master of a different log polls', () => {
     harness.prepareFrom('c', 2);
     assert.deepEqual(node.staleness(0, null), { reason, isRejected: true });
     assert.equal(node.noMasterReason(0), reason);
+    assert.equal(node.mismatchKind, 'node');
     harness.heartbeat(3);
+    assert.equal(node.mismatchKind, null);
     assert.equal(node.staleness(0, null), null);
   });
 
@@ -64,6 +66,17 @@ describe('A candidate whose peers have different logs', () => {
       /^log-mismatch: b has the log L, a has the log M, c has the log N\. .*--log-id$/,
     );
     assert.equal(node.notReadyReason, node.noMasterReason(now));
+    assert.equal(node.mismatchKind, 'members');
+  });
+
+  it('stops reporting the mismatch once it follows a master', () => {
+    assert.equal(campaign().reply('c', 0, { logId: 'N' }).heartbeat(3).node.mismatchKind, null);
+  });
+
+  it('stops reporting the mismatch once a campaign fails for another reason', () => {
+    const harness = campaign().reply('c', 0, { logId: 'N' }).tick(60_000);
+    for (const peer of [0, 1]) harness.master.heartbeatMissed(peer, 'refused', true, harness.now);
+    assert.equal(harness.is('secondary').node.mismatchKind, null);
   });
 
   it('first names the missing members if one is down', () => {
@@ -73,6 +86,7 @@ describe('A candidate whose peers have different logs', () => {
       String(node.noMasterReason(now)),
       /missing: a and c; log-mismatch: b has the log L, a has the log M\./,
     );
+    assert.equal(node.mismatchKind, 'members');
   });
 });
 
@@ -86,7 +100,9 @@ describe('A master', () => {
     assert.deepEqual(respond('a', 'M'), ['L', 0]);
     assert.deepEqual(respond('c', 'N'), ['L', 0]);
     assert.deepEqual(respond('c', 'M'), [null, 1]);
+    assert.equal(harness.node.mismatchKind, 'node');
     assert.deepEqual(respond('c', 'L'), ['L', 0]);
+    assert.equal(harness.node.mismatchKind, null);
   });
 
   it('names the different logs only while it has no quorum, also in its rejection', () => {
@@ -98,6 +114,7 @@ describe('A master', () => {
     for (const round of range(1, 4)) harness.round(round * 1000, {});
     const note = master.differentLogs;
     assert.match(String(note), /s1 has the log M/);
+    assert.equal(master.mismatchKind, 'members');
     assert.deepEqual(master.writeRejection(), { ...master.writeRejection(), note });
   });
 

@@ -318,6 +318,7 @@ export async function replaceSurvivor(node: Member): Promise<void> {
     const report = await health(node);
     return body.detail === reason && (report.stale ?? report).reason === reason;
   });
+  assert.equal((await request(`${node.url}/health`)).headers.get('log-mismatch'), 'node');
   await node.kill();
   node.wipe();
   await node.start();

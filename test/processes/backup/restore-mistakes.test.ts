@@ -61,6 +61,8 @@ for (const [kind, ids] of Object.entries({ 'a fixed': FIXED, 'an elected': ELECT
     const logs = ids.map((id) => `${id} has the log of-${id}`).join(', ');
     const explanation = new RegExp(`${logs}\\. .*--log-id`);
     await waitFor('the reason', async () => explanation.test((await health(first)).reason ?? ''));
+    const client = new ReplicatedLogClient({ nodes: [first.url], signal: t.signal });
+    assert.equal((await client.health(first.url)).logMismatch, 'members');
     assert.match((await request(`${first.url}/readyz`)).body.detail, explanation);
     assert.match(
       (await append(first, { message: 'x' }, { prefer: 'wait=1' })).body.detail,

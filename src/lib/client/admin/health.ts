@@ -33,8 +33,17 @@ export interface MemberHealth {
   readonly reason?: string;
 }
 
+/** Fields that any node can report. */
+interface NodeHealth extends MemberHealth {
+  /**
+   * Present if the cluster has a different log than this node (`node`), or if the members have different
+   * logs and none has a quorum (`members`). Nodes up to 0.5.0 omit it.
+   */
+  readonly logMismatch?: 'node' | 'members';
+}
+
 /** The health of a master. */
-export interface MasterHealth extends MemberHealth {
+export interface MasterHealth extends NodeHealth {
   readonly role: 'master';
   readonly status: 'ok' | 'degraded' | 'read-only' | 'recovering';
   readonly nodeId: string;
@@ -86,7 +95,7 @@ export interface MasterHealth extends MemberHealth {
 }
 
 /** Fields of all roles except the master. */
-interface FollowerHealth extends MemberHealth {
+interface FollowerHealth extends NodeHealth {
   readonly nodeId: string;
   /** Identifies the node's incarnation. */
   readonly bootId: string;
@@ -141,15 +150,17 @@ export interface ReaderHealth extends FollowerHealth {
 export type Health = MasterHealth | SecondaryHealth | CandidateHealth;
 
 /**
- * Validates the body of `GET /health` and fills in its role.
+ * Validates the body of `GET /health` and fills in its role and the `Log-Mismatch` header.
  * @throws TypeError if the body is invalid
  */
 // biome-ignore lint/suspicious/noExplicitAny: unvalidated JSON
-export function readHealth(body: any): Health {
+export function readHealth(body: any, response?: Response): Health {
   if (typeof body?.status !== 'string' || !Number.isSafeInteger(body.length)) {
     throw new TypeError("the response is not a node's health report");
   }
-  return { role: Array.isArray(body.secondaries) ? 'master' : 'secondary', ...body };
+  const role = Array.isArray(body.secondaries) ? 'master' : 'secondary';
+  const logMismatch = response?.headers.get('log-mismatch');
+  return { role, ...body, ...(logMismatch && { logMismatch }) };
 }
 
 /** Whether the node belongs to a cluster that elects its master. */

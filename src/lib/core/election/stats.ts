@@ -14,6 +14,8 @@ export class ElectionStats {
    * master.
    */
   lastFailure: string | null = null;
+  /** Whether different logs are a cause of `lastFailure`. */
+  hasDifferentLogs = false;
   readonly #logEvent: (event: LogEvent) => void;
   #withoutMasterMs = 0;
   #sampledAt = 0;
@@ -23,18 +25,24 @@ export class ElectionStats {
     this.#logEvent = logEvent;
   }
 
+  clearFailure(): void {
+    this.lastFailure = null;
+    this.hasDifferentLogs = false;
+  }
+
   recordElected(epoch: number): void {
     this.elections.won += 1;
-    this.lastFailure = null;
+    this.clearFailure();
     this.#logEvent({ level: 'info', event: 'elected', fields: { epoch } });
   }
 
   /** A node may campaign several times a second, so a repeated reason is logged at debug level. */
-  recordLostElection(reason: string, epoch: number): void {
+  recordLostElection(reason: string, epoch: number, hasDifferentLogs = false): void {
     const isRepeated = this.lastFailure !== null && haveSameWords(reason, this.lastFailure);
     const level = isRepeated ? 'debug' : 'warn';
     this.elections.lost += 1;
     this.lastFailure = reason;
+    this.hasDifferentLogs = hasDifferentLogs;
     this.#logEvent({ level, event: 'not-elected', fields: { reason, epoch } });
   }
 

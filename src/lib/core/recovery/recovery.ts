@@ -89,6 +89,8 @@ export class Recovery {
   readonly #candidate: Candidate;
   /** Why the last attempt failed, human-readable; null if none has failed. */
   failure: string | null = null;
+  /** Whether different logs are a cause of `failure`. */
+  hasDifferentLogs = false;
   /** When the next attempt starts, in ms; Infinity while one is in progress. */
   attemptAt = 0;
   #attempts = 0;
@@ -324,17 +326,18 @@ export class Recovery {
       this.#retryLater(
         `${this.#config.handedOverBy} does not respond, or has cancelled the leadership transfer`,
       );
-    else if (verdict.rule === null) this.#retryLater(this.#addDifferentLogs(verdict.reason));
+    else if (verdict.rule === null) this.#retryWithoutQuorum(verdict.reason);
     else if (this.#newestTableSource() !== null || !this.#yieldForHeld())
       this.#beginPrepare(logId ?? knownLogId ?? this.#config.newLogId);
   }
 
   /** A verdict counts a member with a different log as missing, although it has responded. */
-  #addDifferentLogs(reason: string): string {
+  #retryWithoutQuorum(reason: string): void {
     const members = this.#members(this.#responses);
     const logs = describeDifferentLogs(members);
-    if (logs === null) return reason;
-    return members.every(({ isComplete }) => isComplete) ? logs : `${reason}; ${logs}`;
+    if (logs === null) this.#retryLater(reason);
+    else if (members.every(({ isComplete }) => isComplete)) this.#retryLater(logs, true);
+    else this.#retryLater(`${reason}; ${logs}`, true);
   }
 
   /**
@@ -596,18 +599,19 @@ export class Recovery {
     return this.#candidate.peers[secondary]?.id as string;
   }
 
-  #retryLater(cause: string): void {
+  #retryLater(cause: string, hasDifferentLogs = false): void {
     this.#phase = 'waiting';
     this.#fetch += 1;
-    this.#planRetry(cause);
+    this.#planRetry(cause, hasDifferentLogs);
   }
 
-  #planRetry(cause: string): void {
+  #planRetry(cause: string, hasDifferentLogs = false): void {
     const problems = [...this.#problems].map(([index, text]) => `${this.#peerId(index)}: ${text}`);
     const reason = problems.length === 0 ? cause : `${cause} (${problems.join('; ')})`;
     this.attemptAt = this.#now + this.#retryDelayMs;
     const level = reason === this.failure ? 'debug' : 'warn';
     this.failure = reason;
+    this.hasDifferentLogs = hasDifferentLogs;
     if (!this.#voters.isElection) {
       const fields = {
         reason,
