@@ -47,7 +47,10 @@ describe('the web UI with a token that lacks a right', { skip }, () => {
     const nack = [{ id: messages[0].id, error: 'bounced' }];
     await assertStatus('200 ok', post(`${url}/pull`, { max: 0, nack }, AUTH));
     const view = { url: `${master.url}/#consumer=mailer` };
-    const page = await open(t, view, { mode: 'ok', tolerated: /40[03].*consumers\/-\/retry/ });
+    const page = await open(t, view, {
+      mode: 'ok',
+      tolerated: /40[03].*consumers\/-\/(retry|pull)/,
+    });
     const findEnabled = async () => {
       const names = ['Pause', 'Replay…', 'Reset…', 'Retry message 1', 'Discard message 1'];
       const states = await Promise.all(names.map((name) => page.button(name).isEnabled()));

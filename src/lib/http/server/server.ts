@@ -363,6 +363,7 @@ function isGrantedToLesserToken(
   if (!mayAppend && (readToken === null || !hasBearerToken(req, readToken))) return false;
   if (method === 'GET' || (mayAppend && grantedTo === 'append')) return true;
   const needed = grantedTo === 'append' ? 'APPEND_TOKEN or API_TOKEN' : 'API_TOKEN';
+  // The web UI of 0.4.0 and 0.5.0 matches "got APPEND_TOKEN".
   const detail = `this request needs ${needed}; got ${mayAppend ? 'APPEND_TOKEN' : 'READ_TOKEN'}`;
   throw new HttpProblem('forbidden', detail);
 }

@@ -12,12 +12,15 @@ export class ResponseError extends Error {
   /**
    * @param {number} status
    * @param {string} text
-   * @param {boolean} [wasAppended] whether the message is in the log despite the error
+   * @param {{appended?: boolean, invalidTime?: string}} [problem] the body of the response
    */
-  constructor(status, text, wasAppended = false) {
+  constructor(status, text, { appended = false, invalidTime } = {}) {
     super(text);
     this.status = status;
-    this.wasAppended = wasAppended;
+    /** Whether the message is in the log despite the error. */
+    this.wasAppended = appended;
+    /** The name of the parameter that is not a valid time, if any. */
+    this.invalidTime = invalidTime;
   }
 }
 
@@ -113,9 +116,9 @@ export async function callApi(path, options = {}) {
   const problem = await response.json().catch(() => ({}));
   // A late 401 for an older token must not invalidate the token entered since.
   if (response.status === 401 && token === apiToken) setToken(null, WRONG_TOKEN);
-  const { title = `HTTP ${response.status}`, detail = '', appended = false } = problem;
+  const { title = `HTTP ${response.status}`, detail = '' } = problem;
   const message = detail === '' ? title : `${title}: ${detail}`;
-  throw new ResponseError(response.status, message, appended);
+  throw new ResponseError(response.status, message, problem);
 }
 
 /** Yields the lines of a response body, one array per chunk. @param {Response} response */

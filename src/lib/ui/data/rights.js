@@ -1,6 +1,6 @@
 /**
  * Which changes of a consumer the token permits. No route reports that, but a node checks the token
- * before the request. So the web UI sends one request that no node can carry out, and reads the 403.
+ * before the request. So the web UI sends requests that no node can carry out, and looks for a 403.
  */
 
 import { callApi, isAuthorized, ResponseError, tokenListeners } from './api.js';
@@ -11,8 +11,14 @@ import { needsToken } from './setup.js';
 /** @typedef {'READ_TOKEN' | 'APPEND_TOKEN' | 'API_TOKEN'} TokenKind */
 /** Why a control is disabled, and whether another token would help. @typedef {{text: string, isToken?: boolean}} Obstacle */
 
-/** It needs `API_TOKEN`, and no consumer can have this name. */
-const RIGHTS_PROBE_PATH = '/consumers/-/retry';
+/**
+ * A request that needs each token, strongest first. No consumer can have this name.
+ * @type {[TokenKind, string][]}
+ */
+const RIGHTS_PROBES = [
+  ['API_TOKEN', '/consumers/-/retry'],
+  ['APPEND_TOKEN', '/consumers/-/pull'],
+];
 const RIGHTS_TIMEOUT_MS = 5000;
 
 /** What is known about the current token. A new token gets a new object, which a late response cannot change. */
@@ -32,12 +38,20 @@ export async function probeRights() {
   const rights = tokenRights;
   if (rights.kind !== null || rights.isProbing || !isAuthorized()) return;
   rights.isProbing = true;
-  const request = { method: 'POST', body: {}, signal: AbortSignal.timeout(RIGHTS_TIMEOUT_MS) };
-  const error = await callApi(RIGHTS_PROBE_PATH, request).catch((thrown) => thrown);
+  rights.kind = await probeTokenKind();
   rights.isProbing = false;
-  if (!(error instanceof ResponseError) || error.status === 401 || error.status >= 500) return;
-  if (error.status !== 403) rights.kind = 'API_TOKEN';
-  else rights.kind = error.message.includes('got APPEND_TOKEN') ? 'APPEND_TOKEN' : 'READ_TOKEN';
+}
+
+/** Resolves with null if a response is inconclusive. @returns {Promise<TokenKind | null>} */
+async function probeTokenKind() {
+  const request = { method: 'POST', body: {}, signal: AbortSignal.timeout(RIGHTS_TIMEOUT_MS) };
+  for (const [kind, path] of RIGHTS_PROBES) {
+    const error = await callApi(path, request).catch((thrown) => thrown);
+    if (!(error instanceof ResponseError) || error.status === 401 || error.status >= 500)
+      return null;
+    if (error.status !== 403) return kind;
+  }
+  return 'READ_TOKEN';
 }
 
 /**

@@ -183,7 +183,7 @@ export class PositionDialog {
         .describe(this.#name, result, target)
         .filter(Boolean);
       this.#show(result, `${headline}\n${details.join(' ')}`, result.dropped ? 'bad' : '');
-    } else if (result instanceof ResponseError && result.message.includes("'since' must"))
+    } else if (result instanceof ResponseError && result.invalidTime === 'since')
       this.#show(null, `This is not a valid time. ${TIME_HINT}`, 'bad');
     else this.#show(null, `Cannot count the messages: ${result.message}`, 'bad');
   }
