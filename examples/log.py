@@ -773,13 +773,16 @@ def _create_conflict(url: str, kind: str, title: str, detail: str, **fields: str
 
 
 class _Position:
-    """The end of a node's log, from its `/health`."""
+    """The end of a node's log, from the body and the `Log-Mismatch` header of its `/health`."""
 
-    def __init__(self, health: _Json) -> None:
+    def __init__(self, health: _Json, mismatch: str | None = None) -> None:
         self.log_id: str | None = health.get("logId")
         self.end: tuple[int, int] = health.get("epoch", 0), health.get("length", 0)
         # The node reports that the cluster has a different log, as after a restore.
-        self.has_mismatch = str((health.get("stale") or health).get("reason")).startswith("log-mismatch")
+        # A stale candidate that reports `members` has only lost an election, and may have the right log.
+        self.has_mismatch = mismatch == "node" or (mismatch == "members" and "stale" not in health)
+        if mismatch is None:  # Fallback for nodes of 0.5.0, which report a mismatch only in this wording.
+            self.has_mismatch = str((health.get("stale") or health).get("reason")).startswith("log-mismatch")
 
     def is_other_log(self, other: _Position) -> bool:
         return bool(self.log_id and other.log_id and self.log_id != other.log_id)
@@ -791,10 +794,18 @@ class _Position:
         return self.has_mismatch if self.is_other_log(other) else self.end < other.end
 
 
+class _PositionSource(Protocol):
+    """The part of `Log` that reads the positions of the nodes."""
+
+    nodes: list[str]
+
+    def _position(self, node: str) -> _Position: ...
+
+
 class _StaleNodeCheck:
     """Compares the node of a tail with a random node's position at the previous check, which allows for a short lag."""
 
-    def __init__(self, log: Log) -> None:
+    def __init__(self, log: _PositionSource) -> None:
         self.log = log
         self.other = ""
         self.before = _Position({})
@@ -2184,7 +2195,7 @@ class Log:
     def _fetch_position(self, node: str, timeout_s: float) -> _Position | None:
         try:
             with self._open(node, "/health", {}, None, timeout_s) as response:
-                return _Position(_parsed(response.read(), dict))
+                return _Position(_parsed(response.read(), dict), response.headers.get("Log-Mismatch"))
         except (OSError, HTTPException):
             return None
 

@@ -426,7 +426,7 @@ class Log:
     def _fetch_position(self, node: str, timeout_s: float) -> _Position | None:
         try:
             with self._open(node, "/health", {}, None, timeout_s) as response:
-                return _Position(_parsed(response.read(), dict))
+                return _Position(_parsed(response.read(), dict), response.headers.get("Log-Mismatch"))
         except (OSError, HTTPException):
             return None
 

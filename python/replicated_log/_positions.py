@@ -3,12 +3,9 @@
 from __future__ import annotations
 
 import random
-from typing import TYPE_CHECKING
+from typing import Protocol
 
 from ._types import _Json
-
-if TYPE_CHECKING:
-    from ._client import Log
 
 
 class _Position:
@@ -33,10 +30,18 @@ class _Position:
         return self.has_mismatch if self.is_other_log(other) else self.end < other.end
 
 
+class _PositionSource(Protocol):
+    """The part of `Log` that reads the positions of the nodes."""
+
+    nodes: list[str]
+
+    def _position(self, node: str) -> _Position: ...
+
+
 class _StaleNodeCheck:
     """Compares the node of a tail with a random node's position at the previous check, which allows for a short lag."""
 
-    def __init__(self, log: Log) -> None:
+    def __init__(self, log: _PositionSource) -> None:
         self.log = log
         self.other = ""
         self.before = _Position({})

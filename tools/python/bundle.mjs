@@ -23,8 +23,7 @@ const LINE_LENGTH_MAX = 120;
 
 const DOCSTRING = /^""".*?"""\n/s;
 const IMPORT = /^(?:from (\S+) )?import (\([^)]*\)|.*)\n/gm;
-/** Imports that would form a cycle at run time, and directives on the order of imports. */
-const PACKAGE_ONLY = /^if TYPE_CHECKING:\n(?: {4}from \..*\n)+|^# isort:.*\n/gm;
+const ISORT_DIRECTIVE = /^# isort:.*\n/gm;
 const DEFINITION = /(?<=^(?:def|class) )\w+|^\w+(?=(?:: .+)? = )/gm;
 
 /** @typedef {{ from: string | undefined, names: string[] }} Import */
@@ -63,7 +62,7 @@ function readModules(name, seen) {
     names: names.replace(/#.*/g, '').match(/[\w.]+( as \w+)?/g) ?? [],
   }));
   const dependencies = imports.flatMap(({ from }) => from?.match(/(?<=^\.)\w+/) ?? []);
-  const code = text.replace(IMPORT, '').replace(PACKAGE_ONLY, '').trim();
+  const code = text.replace(IMPORT, '').replace(ISORT_DIRECTIVE, '').trim();
   return [...dependencies.flatMap((other) => readModules(other, seen)), { name, imports, code }];
 }
 
