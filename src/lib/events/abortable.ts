@@ -1,4 +1,4 @@
-/** Waits that reject with the reason of a signal when it aborts. */
+/** Waits that reject with the reason of a signal when it aborts. The client's `CancelScope` is not public. */
 
 /** A signal gets one listener for all its waits, because Node warns about more than ten. */
 const rejectsBySignal = new WeakMap<AbortSignal, Set<(reason: unknown) => void>>();

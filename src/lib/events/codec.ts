@@ -48,14 +48,15 @@ export class Codec {
    * matched only because one of its own tags is the name of one of `types`.
    * @param isRetried leaves an exception of the schema as it is, because it may be temporary.
    *   Otherwise it makes the message invalid
+   * @param json the result of `parseJson` for the message, if the caller has it
    */
   decode(
     entry: Entry & { event?: unknown },
     types?: readonly string[],
-    { isRetried = false } = {},
+    { isRetried = false, json }: { isRetried?: boolean; json?: unknown } = {},
   ): Awaitable<boolean> {
     const { seq, tags = [] } = entry;
-    const stored = parseEvent(entry);
+    const stored = parseEvent(entry, json);
     const { type } = stored;
     if (types === undefined || types.includes(type) || !this.has(type))
       return this.setEvent(entry, stored, isRetried);
@@ -145,10 +146,9 @@ export function toDecision(encoded: Encoded) {
 }
 
 /** @throws InvalidEventError if the message is no event of any type, defined or not */
-export function parseEvent({ message, seq }: Entry): AnyEvent {
-  const stored = parseJson(message);
-  if (stored === undefined) throw new InvalidEventError('is not JSON', { seq });
-  return requireEvent(stored, seq);
+export function parseEvent({ message, seq }: Entry, json: unknown = parseJson(message)): AnyEvent {
+  if (json === undefined) throw new InvalidEventError('is not JSON', { seq });
+  return requireEvent(json, seq);
 }
 
 function requireEvent(value: unknown, seq: number | undefined): AnyEvent {

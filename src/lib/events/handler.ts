@@ -2,7 +2,7 @@
 
 import type { ConsumeOptions, Delivery, HandlerContext } from '../../client.ts';
 import { chain } from './awaitable.ts';
-import { type AnyEvent, type Codec, type Encoded, toDecision } from './codec.ts';
+import { type AnyEvent, type Codec, type Encoded, parseJson, toDecision } from './codec.ts';
 import { InvalidEventError } from './invalid-event.ts';
 import { toLists } from './options.ts';
 import { type Input, RepeatGuard } from './repeat-guard.ts';
@@ -34,8 +34,8 @@ export function wrapHandler(parts: Parts, handler: AnyHandler): AnyHandler {
       return rejectResult(error);
     }
   };
-  const run = (entry: Delivery, context?: HandlerContext, span?: Span) =>
-    chain(codec.decode(entry, types, { isRetried: true }), (isSelected) => {
+  const run = (entry: Delivery, context?: HandlerContext, span?: Span, json?: unknown) =>
+    chain(codec.decode(entry, types, { isRetried: true, json }), (isSelected) => {
       if (!isSelected) return undefined;
       const { seq, message, tags = [], event } = entry as Delivery & { event: AnyEvent };
       const input = { seq, message, tags, event, type: event.type };
@@ -64,19 +64,21 @@ export function toTracedDecision(encoded: Encoded, tracing: Tracing | undefined,
   return toDecision(setTraceFields(encoded, producer?.fields ?? null));
 }
 
+/** @param run with tracing, it also gets the span and the parsed message */
 export function traceHandler(
   { tracing, consumer }: Parts,
-  run: (entry: Delivery, context?: HandlerContext, span?: Span) => unknown,
+  run: (entry: Delivery, context?: HandlerContext, span?: Span, json?: unknown) => unknown,
 ): AnyHandler {
   if (tracing === undefined) return run;
   return async (entry, context) => {
-    const span = tracing.startConsumer(consumer, entry);
+    const json = parseJson(entry.message);
+    const span = tracing.startConsumer(consumer, entry.seq, json ?? {});
     // A handler that has timed out may never return.
     context?.signal.addEventListener('abort', () => {
       if (context.signal.reason?.name === 'TimeoutError') span.fail(context.signal.reason);
     });
     try {
-      return await span.run(() => run(entry, context, span));
+      return await span.run(() => run(entry, context, span, json));
     } catch (error) {
       span.fail(error);
       throw error;

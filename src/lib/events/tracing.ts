@@ -3,8 +3,8 @@
  * application's propagators are not used, because they may write another format, or baggage that
  * could never be deleted from the log.
  */
-import { type Delivery, PermanentError, Snooze } from '../../client.ts';
-import { type Codec, type Encoded, parseJson } from './codec.ts';
+import { PermanentError, Snooze } from '../../client.ts';
+import type { Codec, Encoded } from './codec.ts';
 import type { TraceFields } from './trace-fields.ts';
 
 const SYSTEM = 'replicated-log';
@@ -76,8 +76,7 @@ export class Tracing {
     return this.#api.context.with(this.#api.ROOT_CONTEXT, work);
   }
 
-  startConsumer(consumer: string, { message, seq }: Delivery): Span {
-    const stored = parseJson(message) ?? {};
+  startConsumer(consumer: string, seq: number, stored: Record<string, unknown>): Span {
     const destination = this.#codec.has(stored.type) ? stored.type : undefined;
     const attributes = {
       'messaging.consumer.group.name': consumer,
@@ -166,9 +165,10 @@ export class Span {
   }
 }
 
+/** Follows the causes as the worker's `findOutcome` does, which is not public. */
 function isSnooze(error: unknown, depth = 0): boolean {
   if (!error || error instanceof PermanentError || depth > CAUSES_MAX) return false;
-  // The name identifies the Snooze of another copy of this package.
+  // `instanceof` does not recognize the Snooze of a copy of this package up to 0.5.0.
   const { name, cause } = error as Error;
   return error instanceof Snooze || name === 'Snooze' || isSnooze(cause, depth + 1);
 }

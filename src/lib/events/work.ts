@@ -80,8 +80,8 @@ export function dispatchJobs(parts: Parts, given: object): AnyHandler {
   const hangs = handlerTimeoutMs === undefined ? new HangWatch(ackTimeoutMs, warn) : null;
   const shared = { codec, tracing, hangs, hasTimeout: Number.isFinite(handlerTimeoutMs) };
 
-  return traceHandler(parts, (entry, context, span) => {
-    const stored = parseEvent(entry);
+  return traceHandler(parts, (entry, context, span, json) => {
+    const stored = parseEvent(entry, json);
     const { type } = stored;
     const handler = handlers.get(type);
     if (handler !== undefined)
