@@ -1,5 +1,5 @@
 /**
- * The TypeScript client: `append`, `read`, `readAll`, `get`, `tail`, `tailBatches`, `decide`, `consume` and `health`,
+ * The JavaScript client: `append`, `read`, `readAll`, `get`, `tail`, `tailBatches`, `decide`, `consume` and `health`,
  * plus the admin calls for consumers, `trim`, `handOver`, `members`, `addMember` and `removeMember`. It discovers the master
  * among its nodes and sends every append with an idempotency key, so retries never duplicate a
  * message. Reads and tails fail over to another node.
@@ -61,7 +61,6 @@ import {
   type TailOptions,
   type TrimOptions,
   type WaitOptions,
-  type WithTimeStrings,
   type Written,
 } from './lib/client/options.ts';
 import type { ReadAttempt } from './lib/client/read/hedge.ts';
@@ -76,6 +75,14 @@ import { snapshotReadOptions, snapshotTailOptions } from './lib/client/read/snap
 import { followEntries } from './lib/client/read/tail.ts';
 import { collectBatches } from './lib/client/read/tail-batches.ts';
 import {
+  type AnyUse,
+  type Call,
+  isArrayCallback,
+  type Widened,
+  type WithTimeStrings,
+  type WithTimes,
+} from './lib/client/released-programs.ts';
+import {
   type Entry,
   type HeldEntry,
   type LogReset,
@@ -89,7 +96,6 @@ import { retryUntilAcked } from './lib/client/routing/master-retry.ts';
 import { NodePool, urlOfNode } from './lib/client/routing/node-pool.ts';
 import type { TagFilter } from './lib/client/tags.ts';
 import { Transport } from './lib/client/transport.ts';
-import type { AnyUse, Call, Widened, WithTimes } from './lib/client/widened.ts';
 import { READ_WAIT_MS, TAIL_COMMENT_MS } from './lib/wire/limits.ts';
 
 // Users also construct these types in their tests, so any new field must be optional.
@@ -157,7 +163,6 @@ export type {
   TailOptions,
   TrimOptions,
   WaitOptions,
-  WithTimeStrings,
 } from './lib/client/options.ts';
 export type { TagFilter, Tags, Unless } from './lib/client/tags.ts';
 export type {
@@ -169,6 +174,7 @@ export type {
   Retry,
   TailBatch,
   TailEntry,
+  WithTimeStrings,
   WriteConcern,
 };
 
@@ -471,8 +477,8 @@ export class ReplicatedLogClient {
    * @throws ProblemError `no-such-consumer`
    */
   async retryDeadLetters(name: string, options: RetryDeadOptions = {}): Promise<number> {
-    // biome-ignore lint/complexity/noArguments: `names.map(retry)` passes an index, which is no seq, and the array
-    const named = Array.isArray(arguments[2]) ? null : pickSeqs('retryDeadLetters', options);
+    // biome-ignore lint/complexity/noArguments: a third parameter would change the signature
+    const named = isArrayCallback(arguments) ? null : pickSeqs('retryDeadLetters', options);
     const given: RetryDeadOptions = named === null ? options : { seqs: named };
     return this.#call('retryDeadLetters', given, (scope) =>
       this.#consumers.retryDead(scope, name, given),

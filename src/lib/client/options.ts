@@ -156,14 +156,6 @@ export interface ReadOptions extends CallOptions, ConcernOptions {
   readonly waitMs?: number | undefined;
 }
 
-/**
- * Options whose `since` and `until` may also be strings: an age such as `1h`, or an RFC 3339 time with a zone.
- * It is a separate type because programs read those fields of `ReadOptions` and `TailOptions` as Dates.
- */
-export type WithTimeStrings<Options, Time = string> = {
-  [Name in keyof Options]: Name extends 'since' | 'until' ? Options[Name] | Time : Options[Name];
-};
-
 export interface EntryOptions extends CallOptions, ConcernOptions {
   /**
    * How long nodes may wait to confirm a linearizable read, in ms (rounded up to seconds); default

@@ -1,5 +1,6 @@
 /** One run of a handler for one delivery, from its start until its settlement is in the outbox. */
 import type { CancelScope } from '../cancel-scope.ts';
+import { takesContext } from '../released-programs.ts';
 import { type AsyncContext, captureContext, runInCopy } from './async-context.ts';
 import { readProperty } from './error-text.ts';
 import { findOutcome, isHandlerError, replaceClass } from './handler-errors.ts';
@@ -108,8 +109,7 @@ export class HandlerRun {
     const { handler, handlerTimeoutMs, onStart } = this.#host;
     try {
       onStart?.(this.#preferences);
-      // The handler of an older program may have an optional second parameter for another purpose.
-      if (handlerTimeoutMs === undefined) return (handler as Handler)(this.#entry);
+      if (!takesContext(handlerTimeoutMs)) return (handler as Handler)(this.#entry);
       return handler(this.#entry, new LazyContext(() => this.#getController()));
     } catch (error) {
       return Promise.reject(error);

@@ -8,6 +8,7 @@ import { newKey } from '../append/idempotency-key.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { isRetryable, ProblemError } from '../errors.ts';
 import { readFromAny } from '../read/read-failover.ts';
+import { createNonFiniteError } from '../released-programs.ts';
 import {
   CallRetries,
   computePollMs,
@@ -106,10 +107,8 @@ export class ConsumerRequests {
     const settings = copySettings(options);
     for (const [setting, value] of Object.entries(settings)) {
       // JSON would turn NaN or Infinity into null, which selects the default.
-      if (typeof value !== 'number' || Number.isFinite(value)) continue;
-      // Released programs may expect a RangeError for the older settings.
-      const isRate = setting === 'maxPerMinute' || setting === 'maxPerKeyPerMinute';
-      throw new (isRate ? TypeError : RangeError)(`${setting} must be an integer; got ${value}`);
+      if (typeof value === 'number' && !Number.isFinite(value))
+        throw createNonFiniteError(setting, value);
     }
     const path = consumerPath(name);
     return sendSettings(settings, (body) =>

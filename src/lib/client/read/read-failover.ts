@@ -13,6 +13,7 @@ import {
   ProblemError,
 } from '../errors.ts';
 import type { Range, ReadConcern } from '../options.ts';
+import type { PageLogId } from '../released-programs.ts';
 import { type Entry, readEntry } from '../responses.ts';
 import { preferWait } from '../routing/master-retry.ts';
 import type { NodePool } from '../routing/node-pool.ts';
@@ -37,12 +38,8 @@ export interface Page {
   readonly committed: number;
   /** The epoch of the newest master that the node's log comes from. */
   readonly epoch: number;
-  /**
-   * The log id, a string; null if the node has no log yet. It is typed `any` for compatibility:
-   * some programs assign it to `string | null`, and others construct a page without it.
-   */
-  // biome-ignore lint/suspicious/noExplicitAny: no narrower type suits both
-  readonly logId?: any;
+  /** The log id, a string; null if the node has no log yet. */
+  readonly logId?: PageLogId;
   /**
    * Where the page ends: it has all matches from its beginning up to here. Pass it as `after` to
    * `tail`, or in the `unless` of an append. Missing if the node is of an older version.

@@ -3,7 +3,8 @@
  * Fields are read by name: a spread would drop getters and inherited defaults.
  */
 import { parseTime } from '../../http/parse-time.ts';
-import type { ReadOptions, TailOptions, WithTimeStrings } from '../options.ts';
+import type { ReadOptions, TailOptions } from '../options.ts';
+import type { WithTimeStrings } from '../released-programs.ts';
 import type { TagFilter } from '../tags.ts';
 
 /** A copy that later changes to `options` or its Date and filter do not affect. */
