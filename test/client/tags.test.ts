@@ -1,4 +1,4 @@
-/** Tags, filters, `unless` and `decide` in the typed client, against real nodes and fake ones. */
+/** Tags, filters, `unless` and `decide` in the JavaScript client, against real nodes and fake ones. */
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';

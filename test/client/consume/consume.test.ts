@@ -1,4 +1,4 @@
-/** `consume` and the other consumer calls of the typed client, against real nodes. */
+/** `consume` and the other consumer calls of the JavaScript client, against real nodes. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';

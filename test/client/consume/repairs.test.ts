@@ -1,4 +1,4 @@
-/** Pending messages, replays and new filters with the typed client, and what its workers do meanwhile. */
+/** Pending messages, replays and new filters with the JavaScript client, and what its workers do meanwhile. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { missingHistory } from '../../releases/history.ts';

@@ -1,4 +1,4 @@
-/** Pausing, resuming and resetting a consumer with the typed client, and what its workers do meanwhile. */
+/** Pausing, resuming and resetting a consumer with the JavaScript client, and what its workers do meanwhile. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { describe, it, type TestContext } from 'node:test';

@@ -1,4 +1,4 @@
-/** What the TypeScript client, the Python client and the command each provide to run `scenarios.ts`. */
+/** What the JavaScript client, the Python client and the command each provide to run `scenarios.ts`. */
 import type { TestContext } from 'node:test';
 import type { CommandRun } from '../../support/command.ts';
 

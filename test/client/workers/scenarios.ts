@@ -1,4 +1,4 @@
-/** The behaviour that the workers of the TypeScript client, the Python client and the command share. */
+/** The behaviour that the workers of the JavaScript client, the Python client and the command share. */
 import assert from 'node:assert/strict';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';

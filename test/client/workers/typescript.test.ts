@@ -1,4 +1,4 @@
-/** Runs the shared scenarios with `consume` of the TypeScript client. */
+/** Runs the shared scenarios with `consume` of the JavaScript client. */
 import { fileURLToPath } from 'node:url';
 import { CommandRun } from '../../support/command.ts';
 import { commandOf } from '../../support/runtime.ts';
