@@ -9,28 +9,47 @@ import { append, assertStatus, messages, post, setFaults } from '../../support/h
 import { startCluster, startRecovered } from '../../support/nodes/local.ts';
 import { range } from '../../support/range.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
-import { type Fault, startLossyProxy } from '../lossy-proxy.ts';
+import { type Fault, type ProxyRules, startLossyProxy } from '../lossy-proxy.ts';
 import { clientOf, disableStreamBackoff, QUICK } from '../support.ts';
 
 const TEXTS = range(1, 20).map(String);
 
+/** Each line of a bulk request has its own `Prefer`. The client writes whole lines. */
+function removeLongWaits(): TransformStream<Uint8Array, Uint8Array> {
+  return new TransformStream({
+    transform(chunk, output) {
+      const lines = Buffer.from(chunk).toString();
+      output.enqueue(Buffer.from(lines.replace(/"prefer":"wait=[1-9][^"]*",?/g, '')));
+    },
+  });
+}
+
 describe('an append does not wait for the write concern of another', () => {
-  const proxies = {
+  const cases: Record<string, Omit<ProxyRules, 'target'> & { outlastsPoll?: boolean }> = {
     'that streams': {},
     'that buffers': { buffers: true },
     'that buffers and allows only /messages': { buffers: true, blocksBulk: true },
+    'that buffers, while a secondary fails for longer than one poll': {
+      buffers: true,
+      outlastsPoll: true,
+    },
   };
-  for (const [kind, rules] of Object.entries(proxies)) {
+  for (const [kind, { outlastsPoll, ...rules }] of Object.entries(cases)) {
     it(`behind a proxy ${kind}`, async (t) => {
       const { master, s1 } = await startCluster(t, { count: 1 });
       await setFaults(s1, { errorRate: 1 });
       const proxy = await startLossyProxy(t, { target: () => master.url, ...rules });
       // The master's wait never ends, so a client that needs the response to a blocked request hangs.
+      // A wait that ended would also cause a poll, whose receipt is a duplicate.
       const { fetch } = globalThis;
       t.mock.method(globalThis, 'fetch', (url: string, init: RequestInit) => {
         const headers = { ...(init.headers as Record<string, string>) };
         if (/^wait=[1-9]/.test(headers.prefer ?? '')) delete headers.prefer;
-        return fetch(url, { ...init, headers });
+        const body =
+          init.body instanceof ReadableStream
+            ? init.body.pipeThrough(removeLongWaits())
+            : init.body;
+        return fetch(url, { ...init, headers, body } as RequestInit);
       });
       const client = clientOf([proxy], {
         signal: AbortSignal.timeout(DEADLINE_MS),
@@ -42,6 +61,11 @@ describe('an append does not wait for the write concern of another', () => {
       await waitFor('the batches', async () => (await messages(master)).length === 41);
       blocked.push(client.append('same moment', { w: 2 }));
       assert.equal((await client.append('quick', { w: 1 })).status, 'acknowledged');
+      if (outlastsPoll) {
+        // As long as the client's first poll, and begun later.
+        const init = { headers: { prefer: 'wait=2' } };
+        assert.equal((await fetch(`${master.url}/messages/1?w=2`, init)).status, 202);
+      }
       await setFaults(s1, { errorRate: 0 });
       for (const { status, isDuplicate } of await Promise.all(blocked))
         assert.deepEqual([status, isDuplicate], ['acknowledged', false]);
