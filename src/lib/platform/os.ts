@@ -20,3 +20,6 @@ export function readBootId(path = '/proc/sys/kernel/random/boot_id'): string | n
     return null;
   }
 }
+
+/** Whether a program can open its stdin as `/dev/stdin`. */
+export const HAS_DEV_STDIN = !IS_WINDOWS;

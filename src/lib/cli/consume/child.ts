@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { closeSync, constants, openSync, unlinkSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { HAS_JOB_CONTROL } from '../../platform/os.ts';
+import { HAS_DEV_STDIN, HAS_JOB_CONTROL } from '../../platform/os.ts';
 
 /** Starts a program with `input` on its stdin. The child emits `error` if it cannot be started. */
 export function startChild(
@@ -15,7 +15,7 @@ export function startChild(
   const [program, ...args] = line as [string, ...string[]];
   const bytes = Buffer.from(input);
   // A container with a read-only file system can still write to /dev/shm.
-  const file = HAS_JOB_CONTROL
+  const file = HAS_DEV_STDIN
     ? (createInput(tmpdir(), bytes) ?? createInput('/dev/shm', bytes))
     : null;
   try {
