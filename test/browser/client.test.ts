@@ -1,4 +1,4 @@
-/** The TypeScript client in a web app whose server proxies requests to the nodes. */
+/** The JavaScript client in a web app whose server proxies requests to the nodes. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';

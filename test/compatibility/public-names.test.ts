@@ -1,6 +1,6 @@
 /**
  * The names that a program finds at run time still exist: those of `examples/log.py` with their
- * signatures, and the exports of the typed client with their members. `types.test.ts` sees only
+ * signatures, and the exports of the JavaScript client with their members. `types.test.ts` sees only
  * declarations.
  */
 import assert from 'node:assert/strict';
@@ -57,7 +57,7 @@ function listExports(module: typeof client): Map<string, string> {
 
 describe('the public names', { skip: missingHistory }, () => {
   for (const release of missingHistory ? [] : RELEASES) {
-    it(`of the typed client include those of ${release}`, async (t) => {
+    it(`of the JavaScript client include those of ${release}`, async (t) => {
       const folder = releasedFolder(t, release, 'src');
       const outfile = join(folder, 'client.mjs');
       const entryPoints = [join(folder, 'src/client.ts')];

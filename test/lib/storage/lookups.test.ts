@@ -118,7 +118,7 @@ describe('a key in sealed segments', () => {
     });
   }
 
-  it('of the typed client needs no row, even if requests overtake each other', async (t) => {
+  it('of the JavaScript client needs no row, even if requests overtake each other', async (t) => {
     const { run } = newLog(t, { segmentBytes: 30_000 });
     await run(({ replica, storage }) => {
       // Swaps neighbours within the first segment.

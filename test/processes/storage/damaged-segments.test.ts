@@ -182,7 +182,7 @@ describe('a damaged segment without a good copy', () => {
   });
 });
 
-describe('the typed client', () => {
+describe('the JavaScript client', () => {
   it('fails over from a node with a damaged range', async (t) => {
     const { cluster, texts, segments } = await killedCluster(t, 's1', 's2');
     damageEntry(segments.s1, SEQ);

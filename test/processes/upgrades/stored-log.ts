@@ -23,7 +23,7 @@ const APPENDS: readonly (readonly [texts: string[], key?: string])[] = [
 ];
 /** A batch that fills a small segment, so that the node seals it. */
 const FILLER = range(1, 8).map(() => 'x'.repeat(SMALL_SEGMENT_BYTES / 8));
-/** Keys like those of the typed client, and enough for an index to store them as a range. */
+/** Keys like those of the JavaScript client, and enough for an index to store them as a range. */
 const COUNTED_KEYS = range(1, 40).map(
   (n) => `0badcafe-0000-4000-8000-0000${n.toString(16).padStart(8, '0')}`,
 );

@@ -10,7 +10,7 @@
  * rehash.
  *
  * A run can also be a range: up to 16 single appends at consecutive seqs whose keys are UUIDs that
- * count up in their last digit, as the typed client's do. A range stores only its first key. A UUID
+ * count up in their last digit, as the JavaScript client's do. A range stores only its first key. A UUID
  * is hashed without its last digit, so one lookup finds every run that could contain it, and covers
  * a whole range of new keys. There is no state per client: keys in any order are exact, and cost
  * one run each at worst.

@@ -1,5 +1,5 @@
 /**
- * Summarizes the idempotency keys of a segment for its index. The typed client's keys are a prefix
+ * Summarizes the idempotency keys of a segment for its index. The JavaScript client's keys are a prefix
  * and a counter, so one range of counters per prefix describes them. A range has no gaps, so a new
  * key is never inside it. Any other key is reduced to a fingerprint of 44 bits. Ranges and
  * fingerprints only select the blocks that may have a key; the keys in those blocks are then
