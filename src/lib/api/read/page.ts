@@ -147,7 +147,7 @@ export async function sendPage(
 async function sendList(res: ServerResponse, log: Log, range: SeqRange): Promise<void> {
   const { from, to } = range;
   const writer = new ResponseWriter(res, log);
-  if (writer.endIfSmall(LIST_START_BYTES, range, LIST_END_BYTES)) return;
+  if (writer.endIfSmall(LIST_START_BYTES, from, to, LIST_END_BYTES)) return;
   const encoder = new ListEncoder(writer, to);
   const bytesMax = Math.min(READ_CHUNK_BYTES, responseAllowance());
   // One chunk that is in memory needs no pause, and goes out in one write with its brackets.

@@ -22,7 +22,6 @@ import { Reservation } from '../../http/server/reservation.ts';
 import { BlockLease } from './block-lease.ts';
 import { COPIED_CHUNK_BYTES } from './limits.ts';
 import { hasReadTime, yieldToOthers } from './read-queue.ts';
-import type { SeqRange } from './scan.ts';
 
 /** A message that is sent in pieces. */
 interface LargeMessage {
@@ -149,10 +148,10 @@ export class ResponseWriter {
   }
 
   /**
-   * Sends `head`, the messages of a range and `tail` as the whole body, with a single copy. Returns false, and
+   * Sends `head`, the messages `from` to `to` and `tail` as the whole body, with a single copy. Returns false, and
    * sends nothing, unless the range has messages that are in memory and exempt from the budget.
    */
-  endIfSmall(head: Uint8Array, { from, to }: SeqRange, tail: Uint8Array): boolean {
+  endIfSmall(head: Uint8Array, from: number, to: number, tail: Uint8Array): boolean {
     const { log } = this;
     if (from > to || from <= log.coldLength || log.sliceBytes(from, to) > JOINED_BYTES_MAX)
       return false;
