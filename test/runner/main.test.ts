@@ -42,9 +42,14 @@ describe('the test runner', { skip }, () => {
     assert.deepEqual(await runScript(t, 'throw exit'), { code: 1, summary, unused: '' });
   });
 
-  it('exits with 1, and without a rerun, if a file hangs in an endless loop', async (t) => {
-    const summary = `hung: ${FIXTURE} has reported nothing for 5 s`;
-    const outcome = await runScript(t, 'loop pass', { TEST_SILENT_SECONDS: '5' });
-    assert.deepEqual(outcome, { code: 1, summary, unused: 'pass' });
-  });
+  for (const [word, how] of Object.entries({
+    loop: 'in an endless loop',
+    print: 'and keeps printing',
+  })) {
+    it(`exits with 1, and without a rerun, if a file hangs ${how}`, async (t) => {
+      const summary = `hung: no test of ${FIXTURE} has ended for 5 s`;
+      const outcome = await runScript(t, `${word} pass`, { TEST_SECONDS_MAX: '5' });
+      assert.deepEqual(outcome, { code: 1, summary, unused: 'pass' });
+    });
+  }
 });

@@ -9,7 +9,7 @@ import { createInterface } from 'node:readline';
 import { pathToFileURL } from 'node:url';
 import { compiledPath, FileQueue } from './queue.ts';
 import { createResult, type FileResult, type Report } from './reporter.ts';
-import { silentSecondsMax } from './selection.ts';
+import { testSecondsMax } from './selection.ts';
 
 /** More lanes than cores, because tests spend much of their time waiting. */
 const LANES = availableParallelism() + 2;
@@ -68,8 +68,7 @@ async function runLane(queue: FileQueue, onResult: (result: FileResult) => void)
   const watchdog = startWatchdog(() => queue.readRunning(child.pid as number));
   for await (const line of createInterface({ input: child.stdout })) {
     const report: Report = JSON.parse(line);
-    watchdog.reset();
-    if ('ended' in report) watchdog.lastTest = report.ended;
+    if ('ended' in report) watchdog.recordEnd(report.ended);
     else if ('output' in report) process.stdout.write(report.output);
     else if ('laneFailure' in report) failures.push(report.laneFailure);
     else {
@@ -84,25 +83,26 @@ async function runLane(queue: FileQueue, onResult: (result: FileResult) => void)
 }
 
 /**
- * Ends the whole run if a lane reports nothing for too long; `endTogether` then kills its processes. A timer in the
- * lane would not fire during an endless loop, and a rerun would double the wait.
+ * Ends the whole run if no test of a lane ends for too long; `endTogether` then kills its processes. Output is not
+ * progress, because a hung test may log its retries. A timer in the lane would not fire during an endless loop, and a
+ * rerun would double the wait.
  */
 function startWatchdog(readFile: () => string) {
-  let silentSeconds = 0;
+  let lastTest = 'none';
+  let seconds = 0;
   const timer = setInterval(() => {
-    silentSeconds += 1;
+    seconds += 1;
     const file = readFile();
-    if (file === '' || silentSeconds < silentSecondsMax(file)) return;
-    console.log(`\nthe last test that ended: ${watchdog.lastTest}`);
-    console.log(`\nhung: ${file} has reported nothing for ${silentSecondsMax(file)} s`);
+    if (file === '' || seconds < testSecondsMax(file)) return;
+    console.log(`\nthe last test that ended: ${lastTest}`);
+    console.log(`\nhung: no test of ${file} has ended for ${testSecondsMax(file)} s`);
     process.exit(1);
   }, 1000);
-  const watchdog = {
-    lastTest: 'none',
-    reset: () => {
-      silentSeconds = 0;
+  return {
+    recordEnd(title: string) {
+      lastTest = title;
+      seconds = 0;
     },
     stop: () => clearInterval(timer),
   };
-  return watchdog;
 }

@@ -176,12 +176,12 @@ export function mayRerun(file: string): boolean {
 }
 
 /**
- * A file counts as hung if no test ends and nothing is printed for this long. Outside CI, single tests take many
+ * A file counts as hung if no test ends for this long. Outside CI, single tests take many
  * minutes, and one runs all tests of a release.
  */
-export function silentSecondsMax(file: string): number {
-  const { TEST_SILENT_SECONDS, TEST_ALL, ALL_RELEASES, PLATFORMS } = process.env;
-  if (TEST_SILENT_SECONDS) return Number(TEST_SILENT_SECONDS);
+export function testSecondsMax(file: string): number {
+  const { TEST_SECONDS_MAX, TEST_ALL, ALL_RELEASES, PLATFORMS } = process.env;
+  if (TEST_SECONDS_MAX) return Number(TEST_SECONDS_MAX);
   if (isListed(file, RELEASES)) return 75 * 60;
   const isInCi = (['--quick', '--simulations', '--gate'] as const).some((part) =>
     PARTS[part](file),
