@@ -165,7 +165,7 @@ class JobRun {
   }
 }
 
-/** Not a private field, which a getter cannot read through a Proxy or a derived object. */
+/** Not a private field, which a getter cannot read through a Proxy or a derived object. Writable, or a Proxy could not wrap its value. */
 const CONTEXT = Symbol('context');
 
 /** The argument of a handler: the fields of its delivery, `emit` and `signal`. */
@@ -177,11 +177,11 @@ class Job {
       return this[CONTEXT].signal;
     },
   };
-  readonly [CONTEXT]: HandlerContext;
+  declare readonly [CONTEXT]: HandlerContext;
   readonly emit: (events: unknown) => void;
 
   constructor(entry: Delivery, context: HandlerContext, emit: Job['emit']) {
-    this[CONTEXT] = context;
+    Object.defineProperty(this, CONTEXT, { value: context, writable: true });
     this.emit = emit;
     Object.assign(this, entry);
     Object.defineProperty(this, 'signal', Job.#SIGNAL);

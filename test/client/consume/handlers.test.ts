@@ -117,6 +117,15 @@ describe('handlerTimeoutMs', () => {
     assert.deepEqual([errors, signals.size], [[], 1]);
   });
 
+  it('passes a context whose spread has only the signal', async (t) => {
+    let keys: PropertyKey[] = [];
+    const { node } = await start(t, UNLIMITED, (_, context) => {
+      keys = Reflect.ownKeys({ ...context });
+    });
+    await waitFor('an ack', () => node.sent('ack').length > 0);
+    assert.deepEqual(keys, ['signal']);
+  });
+
   it('must be a number above 0', async (t) => {
     for (const handlerTimeoutMs of [0, -1, Number.NaN, '5' as never])
       await assert.rejects((await start(t, { handlerTimeoutMs }, () => {})).ended, RangeError);

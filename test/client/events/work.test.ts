@@ -76,6 +76,18 @@ it('passes a job whose signal can be read through a Proxy or a derived object', 
   assert.deepEqual([await listDead(), signals.size], [[], 1]);
 });
 
+it('passes a job whose spread has no internal field', async (t) => {
+  const { events, work } = await setUpWork(t);
+  await events.append(PAID);
+  let symbols: symbol[] | undefined;
+  await work({
+    paid(job) {
+      symbols = Object.getOwnPropertySymbols({ ...job });
+    },
+  });
+  assert.deepEqual(symbols, []);
+});
+
 it('takes over the consumer of consume', async (t) => {
   const { log, events } = await setUpWork(t);
   const seqs: number[] = [];

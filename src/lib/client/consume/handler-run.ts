@@ -256,7 +256,7 @@ export class HandlerRun {
   }
 }
 
-/** Not a private field, which a getter cannot read through a Proxy or a derived object. */
+/** Not a private field, which a getter cannot read through a Proxy or a derived object. Writable, or a Proxy could not wrap its value. */
 const GET_CONTROLLER = Symbol('getController');
 
 /** A getter in an object literal would cost more than a fast handler. This one is an own property too, which a spread copies. */
@@ -269,10 +269,10 @@ class LazyContext implements HandlerContext {
     },
   };
   declare readonly signal: AbortSignal;
-  readonly [GET_CONTROLLER]: () => AbortController;
+  declare readonly [GET_CONTROLLER]: () => AbortController;
 
   constructor(getController: () => AbortController) {
-    this[GET_CONTROLLER] = getController;
+    Object.defineProperty(this, GET_CONTROLLER, { value: getController, writable: true });
     Object.defineProperty(this, 'signal', LazyContext.#SIGNAL);
   }
 }
