@@ -92,8 +92,10 @@ function describeNarrowing(
   if (before !== null && copyFilter(before).every(isCovered)) return null;
   const notice = new LossNotice(call, 'change');
   notice.add(`the consumer has been getting ${describeMatches(before)}`);
+  const needsSeveralTags = copyFilter(after).some((tags) => tags.length > 1);
+  const hint = needsSeveralTags ? '; to match either tag, repeat --tags' : '';
   notice.warn(
-    `it will get only ${describeMatches(after)}, and may drop other unfinished messages; to match either tag, repeat --tags`,
+    `it will get only ${describeMatches(after)}, and may drop other unfinished messages${hint}`,
   );
   return notice;
 }

@@ -112,7 +112,7 @@ async function printCount({ call, name, seqs }: ActionCall, verb: string, count:
   await printResult(call, { name, [verb]: count }, `${noun} ${verb}: ${count}`);
   const missed = new Set(seqs).size - count;
   const hint = call.has('delayed')
-    ? 'only dead, retrying and snoozed messages can be'
+    ? `only dead, retrying and snoozed messages can be ${verb}`
     : 'retrying and snoozed messages need --delayed';
   if (missed > 0 && !call.isJson) note(`not ${verb}: ${missed} of the given seqs; ${hint}`);
   else if (count === 0 && (call.has('tags') || call.has('key')) && !call.isJson) note(hint);

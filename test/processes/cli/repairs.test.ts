@@ -47,6 +47,21 @@ describe('the command', { concurrency: 2 }, () => {
     assert.equal(await listStates(client), '2 dead, 3 ready, 5 ready');
   });
 
+  it('explains why it does not retry a blocked message', async (t) => {
+    const { run } = await start(t);
+    const { errors } = await run('consumers retry jobs 5 --delayed').ended;
+    assert.match(
+      errors,
+      /not retried: 1 .* only dead, retrying and snoozed messages can be retried\n/,
+    );
+  });
+
+  it('does not advise repeating --tags if each alternative has one tag', async (t) => {
+    const { run } = await start(t);
+    const { errors } = await run('consumers filter jobs --tags paid --tags refund').ended;
+    assert.match(errors, /may drop other unfinished messages\n/);
+  });
+
   it('replays one key and replaces the filter, and keeps the other messages', async (t) => {
     const { client, output } = await start(t);
     assert.equal(
