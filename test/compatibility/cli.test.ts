@@ -59,6 +59,11 @@ async function run(
   return started.ended;
 }
 
+/** `health` exits with 0 if only a secondary's response is late, and reports no epoch for it. */
+function mayHaveTimedOut({ code, output }: Ended): boolean {
+  return code !== 0 || output.includes('"epoch":null');
+}
+
 /** Runs all calls against a new cluster, and returns the exit code and output of each. */
 async function runAll(t: TestContext, program: readonly string[]): Promise<string[][]> {
   // On a busy machine, the default heartbeat timeout could mark a secondary as down.
@@ -73,7 +78,7 @@ async function runAll(t: TestContext, program: readonly string[]): Promise<strin
     do {
       ended = await run(t, program, call, { REPLICATED_LOG_NODES });
       tries -= 1;
-    } while (ended.code !== 0 && tries > 0);
+    } while (mayHaveTimedOut(ended) && tries > 0);
     results.push([`exit code ${ended.code}`, ...parsedOutput(ended.output)]);
   }
   return results;
