@@ -13,18 +13,14 @@ import { newBackupPath } from '../processes/backup/support.ts';
 import { runCommand } from '../support/command.ts';
 import { startCluster } from '../support/nodes/local.ts';
 import { waitFor } from '../support/wait.ts';
-import { textOf } from './pages.ts';
+import { readSection } from './pages.ts';
 
+const GUIDE = 'docs/build/guide.md';
 /** The order that the guide's commands name. */
 const ORDER = { order: 'o1' };
 
 function findText(text: string, pattern: RegExp): string {
   return pattern.exec(text)?.[1] ?? assert.fail(`the guide has no match of ${pattern}`);
-}
-
-function readSection(heading: string, page = 'docs/build/guide.md'): string {
-  const sections = textOf(page).split(/^#+ /m);
-  return sections.find((text) => text.startsWith(heading)) ?? assert.fail(`no section ${heading}`);
 }
 
 /** The arguments of each `replicated-log` command that begins a line or a code span. */
@@ -81,7 +77,7 @@ async function startWithBug(t: TestContext) {
   await waitFor('the order', async () => (await readResults()).includes(order[2] as string));
   await application.work();
 
-  const section = readSection('How do I replay after a bug?');
+  const section = readSection(GUIDE, 'How do I replay after a bug?');
   /** Returns the jobs that had a result before the replay, and the number of runs until then. */
   const repair = async (flags?: RegExp) => {
     const [pause = '', replay = '', ...rest] = listCommands(section);
@@ -103,7 +99,7 @@ describe('every job is accounted for', { concurrency: 2 }, () => {
     const { application, run, assertOlderJobsKept } = await start(t);
     const type = 'order-refunded';
     let hasNewFilter = false;
-    const section = readSection('Change the filter', 'docs/reference/consumers.md');
+    const section = readSection('docs/reference/consumers.md', 'Change the filter');
     for (const step of section.match(/^\d\. .*/gm) ?? []) {
       for (const command of listCommands(step)) await application.withBacklog(() => run(command));
       if (step.includes('Deploy')) await application.deploy({ types: [...TYPES, type] });
@@ -139,7 +135,7 @@ describe('every job is accounted for', { concurrency: 2 }, () => {
           return `${pending.map((job) => job.state)}` === `${state},blocked,blocked`;
         });
 
-        const section = readSection('Why is an order stuck?');
+        const section = readSection(GUIDE, 'Why is an order stuck?');
         const [list = '', retry = ''] = listCommands(section);
         assert.match(await run(list), new RegExp(`${state}.*mailbox full.*blocked.*blocked`, 's'));
         const discard = retry.replace(/^\w+ \w+/, findText(section, /`(.+)` with the same flags/));
@@ -219,7 +215,7 @@ describe('every job is accounted for', { concurrency: 2 }, () => {
     const { members, reader } = application;
     const paths: Record<string, string> = { DIR: newBackupPath(t) };
     for (const { id, directory } of members) paths[`data/restored/${id}`] = directory;
-    const commands = listCommands(readSection('How do I back up and restore?'));
+    const commands = listCommands(readSection(GUIDE, 'How do I back up and restore?'));
     // `backup` is both a command and the guide's directory.
     const [backUp = '', verify = '', restore = ''] = commands.map((text) =>
       text.replace(' backup', ' DIR'),
@@ -269,7 +265,9 @@ describe('a replay that retention overtakes', { concurrency: 2 }, () => {
     await client.append(JOBS, { tags: ['job'] });
     await deploy({}, async (job) => !job.startsWith('skipped'))();
 
-    const [pause, replay, resume] = listCommands(readSection('How do I replay after a bug?'));
+    const [pause, replay, resume] = listCommands(
+      readSection(GUIDE, 'How do I replay after a bug?'),
+    );
     let finishJob: (() => void) | undefined;
     const drain = deploy(settings, async () => {
       if (!finishJob) await new Promise<void>((resolve) => (finishJob = resolve));
@@ -298,7 +296,7 @@ describe('a replay that retention overtakes', { concurrency: 2 }, () => {
   });
 
   it("skips nothing with the guide's holdRetention, and adds the missing result", async (t) => {
-    const name = findText(readSection('How do I replay after a bug?'), /`(\w+): true`/);
+    const name = findText(readSection(GUIDE, 'How do I replay after a bug?'), /`(\w+): true`/);
     const expected = { added: JOBS.slice(-1), skipped: 0 };
     assert.deepEqual(await replayUnderRetention(t, { [name]: true }), expected);
   });

@@ -7,7 +7,7 @@ import { type EventEntry, EventLog, event } from '../../src/events.ts';
 import { clientOf } from '../client/support.ts';
 import { startMaster } from '../support/nodes/local.ts';
 import { waitFor } from '../support/wait.ts';
-import { textOf } from './pages.ts';
+import { readSection } from './pages.ts';
 
 const AsyncFunction = (async () => {}).constructor as FunctionConstructor;
 const QUEUE = { tags: ['to:hooks'], orderBy: 'tenant:' };
@@ -19,8 +19,7 @@ const sent = (tenant: string, invoice = 'i1') =>
 
 /** Runs the excerpt under a heading with these variables, and returns the expression `result`. */
 function runExcerpt(heading: string, scope: object, result = '') {
-  const sections = textOf('docs/build/jobs.md').split('\n## ');
-  const section = sections.find((text) => text.startsWith(`${heading}\n`)) ?? '';
+  const section = readSection('docs/build/jobs.md', heading);
   const [, code] = /```ts\n(.*?)```/s.exec(section) ?? assert.fail(`no excerpt under ${heading}`);
   const run = new AsyncFunction(...Object.keys(scope), `${code}return ${result}`);
   return run(...Object.values(scope));

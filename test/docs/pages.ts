@@ -1,4 +1,5 @@
 /** Helpers that read the documentation's Markdown pages. */
+import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
@@ -23,6 +24,13 @@ export function anchorsOf(page: string): string[] {
       .replace(/[^\p{L}\p{N}_ -]/gu, '')
       .replaceAll(' ', '-'),
   );
+}
+
+/** The first heading that starts with this text, and the text up to the next heading of any level. */
+export function readSection(page: string, heading: string): string {
+  const sections = textOf(page).split(/^#+ /m);
+  const section = sections.find((text) => text.startsWith(heading));
+  return section ?? assert.fail(`${page} has no heading ${heading}`);
 }
 
 /** The cells of the table under a level-2 heading, without the header row. */

@@ -13,18 +13,16 @@ import { freePorts } from '../support/nodes/port.ts';
 import { programOf } from '../support/runtime.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import { examplesOf } from './examples.ts';
-import { textOf } from './pages.ts';
+import { readSection } from './pages.ts';
 
 const SECRET = 'sk-live-Zq7hunter2';
-const SECTIONS = textOf('docs/operate/remove-a-secret.md').split(/^#+ /m);
 const OPTIONS = { timeout: 3 * DEADLINE_MS };
 /** At this level the nodes log the most about each message. */
 const DEBUG = { LOG_LEVEL: 'debug' };
 
 /** The code blocks under the heading that starts with this text. */
 function listBlocks(heading: string): string[] {
-  const section = SECTIONS.find((text) => text.startsWith(heading));
-  assert(section, `the page has no heading ${heading}`);
+  const section = readSection('docs/operate/remove-a-secret.md', heading);
   return examplesOf(section).map(({ text }) => text);
 }
 
