@@ -1,5 +1,6 @@
 /** Runs `examples/sql/` from the tarball as docs/build/sql.md says, and expects the page's output. */
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import pg from 'pg';
@@ -10,6 +11,44 @@ import { textOf } from '../docs/pages.ts';
 import { CommandRun } from '../support/command.ts';
 import { newDirectory } from '../support/directory.ts';
 import { skipWithoutPostgres as skip, startPostgres } from '../support/postgres.ts';
+
+/** Prints the number of mails for 40 bookings, when the consumer's creation is slower than the relay and a trim. */
+const SLOW_FIRST_START = `
+import { setTimeout as sleep } from 'node:timers/promises';
+import { startLog } from 'replicated-log/testing';
+import { DAY_MS, openBookings } from './src/bookings.ts';
+
+const { fetch } = globalThis;
+globalThis.fetch = async (url, init) => {
+  if (init?.method === 'PUT') await sleep(3000);
+  return fetch(url, init);
+};
+const log = await startLog({ env: { RETAIN_MESSAGES: 10 } });
+const recipients = new Set();
+const bookings = await openBookings(log.client, async ({ to }) => void recipients.add(to));
+for (let i = 1; i <= 40; i++) await bookings.book('guest' + i, new Date(Date.now() + 7 * DAY_MS));
+const stop = new AbortController();
+const jobs = bookings.runJobs(stop.signal);
+while (!recipients.has('guest40')) await sleep(10);
+stop.abort();
+await jobs;
+await log.stop();
+console.log(recipients.size);
+process.exit();
+`;
+
+const STOP_WHILE_DOWN = `
+import { startLog } from 'replicated-log/testing';
+import { openBookings } from './src/bookings.ts';
+
+const log = await startLog();
+await log.nodes[0].kill();
+const bookings = await openBookings(log.client, async () => {});
+await bookings.runJobs(AbortSignal.timeout(100));
+await log.stop();
+console.log('stopped');
+process.exit();
+`;
 
 it('the SQL example, from an installed package', async (suite) => {
   const [example] = examplesOf(textOf('docs/build/sql.md'));
@@ -31,6 +70,19 @@ it('the SQL example, from an installed package', async (suite) => {
   });
 
   await suite.test("prints the page's output on PGlite", () => expectOutput({}));
+
+  const runProgram = (source: string) => {
+    writeFileSync(join(directory, 'program.mjs'), source);
+    return runIn(directory, 'node --import tsx program.mjs');
+  };
+
+  await suite.test('loses no job to retention at its first start', async () => {
+    assert.equal(await runProgram(SLOW_FIRST_START), '40\n');
+  });
+
+  await suite.test('stops without an error before it has reached the log', async () => {
+    assert.equal(await runProgram(STOP_WHILE_DOWN), 'stopped\n');
+  });
 
   await suite.test(
     'prints the same with DATABASE_URL, and leaves no table',

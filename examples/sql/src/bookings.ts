@@ -14,6 +14,7 @@ type Booking = { id: string; email: string; starts_at: Date };
 type SendMail = (mail: { to: string; text: string; key: string }) => Promise<void>;
 
 export async function openBookings(log: ReplicatedLogClient, sendMail: SendMail) {
+  // In production, use your migrations: this statement can fail if two copies start at once.
   await db.query(`CREATE TABLE IF NOT EXISTS example_bookings
     (id uuid PRIMARY KEY, email text NOT NULL, starts_at timestamptz NOT NULL)`);
 
@@ -81,16 +82,17 @@ export async function openBookings(log: ReplicatedLogClient, sendMail: SendMail)
     await sendMail({ to: 'owner@example.org', text, key: `report:${at}` });
   }
 
-  function runJobs(signal: AbortSignal) {
-    const worker = events.work(
-      'mails',
-      { tags: ['to:mails'], holdRetention: true, signal },
-      {
-        booked: ({ event }) => confirm(event.id),
-        'reminder-due': ({ event }) => remind(event.id),
-        'report-due': ({ event }) => report(event.at),
-      },
-    );
+  async function runJobs(signal: AbortSignal) {
+    const queue = { tags: ['to:mails'], holdRetention: true, maxAttempts: 36, signal };
+    // The hold must exist before the relay appends a job.
+    await log.createConsumer('mails', queue).catch((error) => {
+      if (!signal.aborted) throw error;
+    });
+    const worker = events.work('mails', queue, {
+      booked: ({ event }) => confirm(event.id),
+      'reminder-due': ({ event }) => remind(event.id),
+      'report-due': ({ event }) => report(event.at),
+    });
     return Promise.all([worker, outbox.relay({ signal })]);
   }
 
