@@ -9,8 +9,15 @@ export async function orEarlierFilter(tags: TagFilter, work: (tags: TagFilter) =
   try {
     await work(tags);
   } catch (error) {
-    if (!(error instanceof ProblemError) || error.fields.setting !== 'tags') throw error;
+    if (!isFilterConflict(error)) throw error;
     console.warn('The mailer lacks the filter to:mailer, so it gets no new type; see README.md.');
-    await work(EARLIER_FILTER);
+    await work(EARLIER_FILTER).catch((second) => {
+      // The second conflict would advise setting the earlier filter.
+      throw isFilterConflict(second) ? error : second;
+    });
   }
+}
+
+function isFilterConflict(error: unknown): boolean {
+  return error instanceof ProblemError && error.fields.setting === 'tags';
 }
