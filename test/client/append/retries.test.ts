@@ -3,9 +3,10 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { ProblemError, Retry } from '../../../src/client.ts';
 import { append, health, messages } from '../../support/http/client.ts';
-import { startDegraded } from '../../support/nodes/local.ts';
+import { startDegraded, startMaster } from '../../support/nodes/local.ts';
 import { range } from '../../support/range.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
+import { type Fault, startLossyProxy } from '../lossy-proxy.ts';
 import {
   accept,
   clientOf,
@@ -208,4 +209,16 @@ it('an overloaded append that did not ask to wait is retried only after Retry-Af
   await Promise.all([client.append('a', { w: 3, waitMs: 0 }), client.append('b', { w: 1 })]);
   const [first, second] = seen.map(({ at }) => at) as [number, number];
   assert(second - first >= 999, `${second - first} ms`);
+});
+
+it('the retries of one append do not open a bulk stream', async (t) => {
+  const master = await startMaster(t, []);
+  let failuresLeft = 0;
+  const fault = (): Fault => (failuresLeft-- > 0 ? 'reset' : null);
+  const proxy = await startLossyProxy(t, { target: () => master.url, fault });
+  const client = clientOf([proxy], { onRetry: () => {} });
+  await client.append('before the outage');
+  failuresLeft = 20;
+  await client.append('during the outage');
+  assert.deepEqual([...new Set(proxy.requests.map(({ path }) => path))], ['/messages']);
 });

@@ -128,6 +128,7 @@ export class BulkSender {
       const isCancelled = outer.isOver && !(error instanceof NoAnswerError);
       if (error instanceof FallbackError || isCancelled) throw error;
       const failure = toClientError(this.#options.url, error);
+      this.#opener.noteFailure();
       if (encoding === 'single') this.health.singleFailed();
       else if (this.health.bulkFailed()) throw new FallbackError(failure);
       throw failure;

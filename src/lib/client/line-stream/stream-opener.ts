@@ -21,7 +21,7 @@ export class StreamOpener {
   readonly #health: RouteHealth;
   /** `starting` until the timer that opens it fires. */
   #stream: BulkStream | 'starting' | null = null;
-  /** The plain requests since the last idle period or failed stream. */
+  /** The plain requests since the last idle period or failure. */
   #inARow = 0;
   #isClosed = false;
 
@@ -57,6 +57,11 @@ export class StreamOpener {
         health.streamClosed(hasFailed);
       });
     });
+  }
+
+  /** Call when a request got no response. The retries of an outage are not steady traffic. */
+  noteFailure(): void {
+    this.#inARow = 0;
   }
 
   /** Whether a stream would have closed during this pause. */
