@@ -228,6 +228,15 @@ export const REWORDINGS: readonly Rewording[] = [
     releases: ['f08605e8'],
     texts: { 'error.slice(0, 16)': "error.replace(/; at .*/, '').slice(0, 16)" },
   },
+  {
+    // It compares two current statuses, in which two added fields grow with time, as `lagMs` does.
+    file: 'test/processes/cli/consumer-controls.test.ts',
+    releases: ['c36a549a'],
+    texts: {
+      'lagMs: 0 }, { ...before, lagMs: 0 }':
+        'lagMs: 0, readyLagMs: 0, lastPullAgoMs: 0 }, { ...before, lagMs: 0, readyLagMs: 0, lastPullAgoMs: 0 }',
+    },
+  },
 ];
 
 /** Applies the rewordings to the source of a test file. Throws if one of them matches nothing. */
