@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
 import { EventLog, event } from '../../src/events.ts';
 import { clientOf } from '../client/support.ts';
-import { textOf } from '../docs/pages.ts';
+import { readSection } from '../docs/pages.ts';
 import { PLATFORMS } from '../platforms/platforms.ts';
 import { CommandRun } from '../support/command.ts';
 import { newDirectory } from '../support/directory.ts';
@@ -20,8 +20,9 @@ import { copyProject } from './tarball.ts';
 
 const OPEN = `import { DatabaseSync } from 'node:sqlite';
 const db = new DatabaseSync(import.meta.dirname + '/model.db');`;
-const [, EXAMPLE = ''] =
-  /With SQLite:\n\n```ts\n([^`]*)\}\n```/.exec(textOf('docs/build/events.md')) ?? [];
+const [, EXAMPLE] =
+  /```ts\n([^`]*)\}\n```/.exec(readSection('docs/build/events.md', 'Read models')) ??
+  assert.fail('the page has no read model');
 const MODEL = `${OPEN}
 import { ReplicatedLogClient } from 'replicated-log';
 import { EventLog, event } from 'replicated-log/events';
