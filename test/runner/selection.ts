@@ -36,7 +36,6 @@ const SLOW = [
   'test/lib/api/read/identical-reads.test.ts',
   'test/lib/http/server/server.test.ts',
   'test/lib/storage/io-errors.test.ts',
-  'test/lib/storage/model.test.ts',
   'test/lib/storage/power-failure.test.ts',
   'test/lib/storage/torn.test.ts',
   'test/lib/ui/curl.test.ts',
