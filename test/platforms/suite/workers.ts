@@ -57,9 +57,12 @@ check('`--handler-timeout` kills the child of a shell', async (t) => {
     process.platform === 'win32'
       ? ['cmd', '/c', 'node', 'hang.cjs']
       : ['sh', '-c', '"$0" hang.cjs; exit', process.execPath];
-  startCommand(t, ['consume', 'jobs', '--nodes', url, '--handler-timeout', '2', '--', ...shell]);
+  const args = ['consume', 'jobs', '--nodes', url, '--handler-timeout', '2', '--', ...shell];
+  const worker = startCommand(t, args);
   // On a slow machine an attempt can time out while its shell is still starting the child.
-  await waitFor('a child to exit', () => sockets.some((socket) => socket.destroyed));
+  await waitFor('a child to exit', () => sockets.some((socket) => socket.destroyed)).catch(
+    (error) => assert.fail(`${error.message}; the worker's output:\n${worker.output}`),
+  );
   await waitFor('the nack', async () => (await client.consumer('jobs')).inFlight === 0);
 });
 
