@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, before, type TestContext } from 'node:test';
+import { after, before, mock, type TestContext } from 'node:test';
 import pg from 'pg';
 import { ReplicatedLogClient } from '../../src/client.ts';
 import { type AddOptions, Outbox, type OutboxOptions, type Queryable } from '../../src/postgres.ts';
@@ -23,13 +23,15 @@ interface RelayParts {
   readonly log?: ReplicatedLogClient;
 }
 
+/** The warnings of all rigs, whose tests may overlap. */
+const warnings: string[] = [];
+
 export class OutboxRig {
   readonly pool: pg.Pool;
   readonly table: string;
   readonly outbox: Outbox;
   /** What the relays have passed to `onError`. */
   readonly errors: { error: Error; id: string | undefined }[] = [];
-  readonly warnings: string[] = [];
   /** Always calls the current `server`, as a client does whose cluster is replaced. */
   readonly log: ReplicatedLogClient;
   server: TestLog;
@@ -55,9 +57,8 @@ export class OutboxRig {
         return typeof value === 'function' ? value.bind(this.server.client) : value;
       },
     });
-    this.pool = new pg.Pool({ connectionString: url, ...options.pool });
+    this.pool = new pg.Pool({ connectionString: url, application_name: table, ...options.pool });
     this.outbox = new Outbox(this.pool, this.log, this.#options);
-    t.mock.method(process, 'emitWarning', (text: string) => this.warnings.push(text));
     t.after(async () => {
       for (const cleanup of this.#cleanups.reverse()) await cleanup();
       await this.pool.on('error', () => {}).end();
@@ -119,12 +120,24 @@ export class OutboxRig {
     return this.drain().finally(stop);
   }
 
+  /** The warnings about this outbox, in a suite that has called `sharePostgres`. */
+  get warnings(): string[] {
+    return warnings.filter((text) => text.includes(this.table));
+  }
+
   get relayTable(): string {
     return `${this.table}_relay`;
   }
 
   async countRows(where = 'true'): Promise<number> {
     return (await this.pool.query(`SELECT FROM ${this.table} WHERE ${where}`)).rows.length;
+  }
+
+  /** Counts the server processes of this rig's pool that wait for a lock. */
+  async countLockWaits(): Promise<number> {
+    const text =
+      "SELECT FROM pg_stat_activity WHERE application_name = $1 AND wait_event_type = 'Lock'";
+    return (await this.pool.query(text, [this.table])).rows.length;
   }
 
   /** Saves the wait for the lease of a frozen relay. */
@@ -186,12 +199,18 @@ export class OutboxRig {
   }
 }
 
-/** One server for the tests of the calling suite. */
+/** One server for the tests of the calling suite. Also collects the suite's warnings. */
 export function sharePostgres(): { readonly url: string } {
   let postgres: Postgres;
+  let restoreWarnings: () => void;
   before(async () => {
+    const emitWarning = mock.method(process, 'emitWarning', (text: string) =>
+      warnings.push(`${text}`),
+    );
+    restoreWarnings = () => emitWarning.mock.restore();
     postgres = await Postgres.create(tmpdir(), { fsync: 'off' });
   });
+  after(() => restoreWarnings());
   after(() => postgres.remove());
   return {
     get url() {

@@ -1,4 +1,4 @@
-/** The outbox's main uses, with a real Postgres. Faults and rare cases are in test/neighbours/outbox/. */
+/** The outbox's main uses, with a real Postgres. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { EventLog, event } from '../../../src/events.ts';

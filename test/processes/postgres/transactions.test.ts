@@ -6,7 +6,7 @@ import { skipWithoutPostgres } from '../../support/postgres.ts';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';
 
-describe('transactions with an outbox', { skip: skipWithoutPostgres }, () => {
+describe('transactions with an outbox', { skip: skipWithoutPostgres, concurrency: 4 }, () => {
   const postgres = sharePostgres();
 
   test('a transaction that commits late neither holds up later rows nor is skipped', async (t) => {
@@ -74,10 +74,7 @@ describe('transactions with an outbox', { skip: skipWithoutPostgres }, () => {
     await rig.outbox.cancel(tx, 'a');
     await rig.add('moved', { name: 'a' }, tx);
     const cancelled = rig.outbox.cancel(rig.pool, 'a');
-    await waitFor('its wait for the lock', async () => {
-      const { rows } = await rig.pool.query('SELECT FROM pg_locks WHERE NOT granted');
-      return rows.length > 0;
-    });
+    await waitFor('its wait for the lock', async () => (await rig.countLockWaits()) > 0);
     await tx.query('COMMIT');
     assert.deepEqual([await cancelled, await rig.relayAll(['other'])], [true, ['other']]);
   });
@@ -114,8 +111,7 @@ describe('transactions with an outbox', { skip: skipWithoutPostgres }, () => {
     const tx = await rig.begin();
     await rig.add('first', { name: 'a' }, tx);
     const second = rig.add('second', { name: 'a' });
-    const waiting = 'SELECT FROM pg_locks WHERE NOT granted';
-    await waitFor('the second add', async () => (await rig.pool.query(waiting)).rows.length > 0);
+    await waitFor('the second add', async () => (await rig.countLockWaits()) > 0);
     await tx.query('COMMIT');
     await second;
     assert.deepEqual(await rig.relayAll(), ['second']);

@@ -5,6 +5,7 @@ import pg from 'pg';
 import { ProblemError, type ReplicatedLogClient } from '../../../src/client.ts';
 import { Outbox, type Queryable } from '../../../src/postgres.ts';
 import { startProxy } from '../../support/http/http-proxy.ts';
+import { startDegraded } from '../../support/nodes/local.ts';
 import { OutboxRig, sharePostgres } from '../../support/outbox.ts';
 import {
   skipWithoutPgBouncer,
@@ -24,7 +25,7 @@ function waitForStatus(rig: OutboxRig, status: number) {
   );
 }
 
-describe('a relay', { skip: skipWithoutPostgres }, () => {
+describe('a relay', { skip: skipWithoutPostgres, concurrency: 4 }, () => {
   const postgres = sharePostgres();
 
   test('keeps and reports the rows that the log rejects, and appends the others in order', async (t) => {
@@ -136,6 +137,27 @@ describe('a relay', { skip: skipWithoutPostgres }, () => {
     assert.deepEqual(await rig.relayAll(), ['a']);
   });
 
+  test('records a row as sent once a majority has stored it', async (t) => {
+    const rig = await OutboxRig.start(t, postgres.url);
+    const { master } = await startDegraded(t);
+    const log = rig.connect([master.url]);
+    const append = t.mock.method(log, 'append');
+    await rig.add('a');
+    rig.startRelay({ log });
+    await waitFor('the record', async () => (await rig.countRows('seq = 1')) === 1);
+    const receipt = await append.mock.calls.at(-1)?.result;
+    assert.deepEqual([receipt?.w, receipt?.acked, receipt?.pending], [2, ['master', 's1'], ['s2']]);
+  });
+
+  test('repeats nothing that a dead relay has appended but not recorded', async (t) => {
+    const rig = await OutboxRig.start(t, postgres.url);
+    await rig.addEach(['a', 'b']);
+    await rig.freezeAppends(1).frozen;
+    await waitFor('the first append', async () => (await rig.read()).length === 1);
+    await rig.expireLease();
+    assert.deepEqual(await rig.relayAll(), ['a', 'b']);
+  });
+
   test('appends each row once and in order through a failover', async (t) => {
     const rig = await OutboxRig.start(t, postgres.url, { log: { nodes: 3 } });
     const messages = listMessages(3000);
@@ -221,7 +243,8 @@ describe('a relay', { skip: skipWithoutPostgres }, () => {
     rig.startRelay({ log: rig.connect([proxy.url]) });
     await waitFor('an append', () => proxy.requests.some(({ method }) => method === 'POST'));
     assert.deepEqual(await rig.relayAll(), ['a']);
-    assert.match(`${rig.errors[0]?.error}`, /a call to the log timed out/);
+    const { error } = await waitFor('the timeout', () => rig.errors[0]);
+    assert.match(error.message, /a call to the log timed out/);
   });
 
   test('keeps its lease while it is idle, and releases it when it stops', async (t) => {

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import pg from 'pg';
 import { Outbox, type Queryable } from '../../../src/postgres.ts';
+import { isInDepth } from '../../support/depth.ts';
 import { OutboxRig, sharePostgres } from '../../support/outbox.ts';
 import { skipWithoutPostgres } from '../../support/postgres.ts';
 import { range } from '../../support/range.ts';
@@ -15,7 +16,7 @@ interface Plan {
   readonly 'Shared Read Blocks': number;
 }
 
-describe('the tables of an outbox', { skip: skipWithoutPostgres }, () => {
+describe('the tables of an outbox', { skip: skipWithoutPostgres, concurrency: 2 }, () => {
   const postgres = sharePostgres();
 
   test('concurrent migrations succeed, and a later one changes nothing', async (t) => {
@@ -122,7 +123,7 @@ describe('the tables of an outbox', { skip: skipWithoutPostgres }, () => {
     assert((await rig.outbox.status()).oldestDueMs >= 3_600_000);
   });
 
-  for (const statistics of ['none', 'stale', 'fresh']) {
+  for (const statistics of isInDepth ? ['none', 'stale', 'fresh'] : ['stale']) {
     test(`no statement scans 200,000 scheduled or sent rows (statistics: ${statistics})`, async (t) => {
       const rig = await OutboxRig.start(t, postgres.url);
       await rig.pool.query(`ALTER TABLE ${rig.table} SET (autovacuum_enabled = false)`);

@@ -6,7 +6,7 @@ import { skipWithoutPostgres } from '../../support/postgres.ts';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';
 
-describe('an outbox at another log', { skip: skipWithoutPostgres }, () => {
+describe('an outbox at another log', { skip: skipWithoutPostgres, concurrency: 2 }, () => {
   const postgres = sharePostgres();
 
   test('an idle relay notices a restore, and appends what the backup lacks', async (t) => {
