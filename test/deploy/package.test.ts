@@ -34,7 +34,7 @@ const rejected = () => client.append('Hello', { w: 'most' });
 console.log(seq satisfies number, acked.length >= 2, typeof rejected);
 `;
 
-/** Module settings that are common in users' projects. */
+/** Module settings that are common in users' projects. The gate checks the last, besides an ES module. */
 const MODULES = [
   { module: 'nodenext' },
   { module: 'node16' },
@@ -154,7 +154,7 @@ describe('the package', () => {
     await suite.test('exports the client with types for every common module setting', async (t) => {
       fs.writeFileSync(join(folder, 'user.ts'), USER);
       fs.writeFileSync(join(folder, 'types.cts'), TYPES);
-      for (const options of MODULES) {
+      for (const options of isInDepth ? MODULES : MODULES.slice(-1)) {
         compile({ ...options, noEmit: true }, 'types.cts');
       }
       compile({ module: 'nodenext' }, 'user.ts');

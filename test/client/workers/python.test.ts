@@ -10,7 +10,7 @@ const COMMAND = [PYTHON, '-Bu', fileURLToPath(new URL('python-worker.py', import
 /** By default Python drops a repeated warning, which would hide a worker that warns more than once. */
 const ENV = { PYTHONPATH: EXAMPLES, PYTHONWARNINGS: 'always::RuntimeWarning' };
 
-describe('log.py', { skip, concurrency: 4 }, () => {
+describe('log.py', { skip }, () => {
   runScenarios({
     kind: 'python',
     start: (t, url, settings, notes) =>

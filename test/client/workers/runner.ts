@@ -10,7 +10,7 @@ import { RESULT_SCENARIOS } from './result-scenarios.ts';
 import { SCENARIOS } from './scenarios.ts';
 
 export function runScenarios(adapter: Adapter): void {
-  describe(`a ${adapter.kind} worker`, () => {
+  describe(`a ${adapter.kind} worker`, { concurrency: 3 }, () => {
     for (const scenario of [
       ...SCENARIOS,
       ...DELAY_SCENARIOS,

@@ -152,7 +152,7 @@ describe('a failing file-system call', () => {
       it(`loses nothing and hangs nothing if it fails ${how}, FSYNC=${fsync}`, async (t) => {
         seedHashKeys(t);
         // Odd strides rotate through the codes.
-        const gateStride = fsync === 'always' && !isLasting ? 5 : 29;
+        const gateStride = fsync === 'always' && !isLasting ? 13 : 29;
         const stride = isInDepth ? 1 : gateStride;
         const problems: string[] = [];
         let runs = 0;

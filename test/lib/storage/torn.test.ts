@@ -75,7 +75,7 @@ describe('a segment torn by a crash', () => {
   it('loads as a prefix wherever it ends, and accepts new writes', async (t) => {
     const whole = await sampleLog(newDirectory(t));
     const path = newDirectory(t);
-    for (let length = 0; length <= whole.length; length += isInDepth ? 1 : 17) {
+    for (let length = 0; length <= whole.length; length += isInDepth ? 1 : 37) {
       // A crash tears only what the checkpoint does not cover yet.
       fs.rmSync(`${path}/checkpoint.json`, { force: true });
       fs.writeFileSync(logPath(path), whole.subarray(0, length));
@@ -128,7 +128,7 @@ describe('a segment with one corrupted byte', () => {
   it('fails with exit code 65, or drops the last record, but never loads wrong data', async (t) => {
     const whole = await sampleLog(newDirectory(t));
     const lastLine = whole.lastIndexOf(0x0a, whole.length - 2) + 1;
-    for (let at = 0; at < whole.length; at += isInDepth ? 1 : 5) {
+    for (let at = 0; at < whole.length; at += isInDepth ? 1 : 11) {
       const byte = whole[at] as number;
       for (const other of [0x0a, 0x00, 0x20, byte ^ 1, byte ^ 0x20, byte ^ 0x80]) {
         if (other === byte) continue;
