@@ -1,6 +1,7 @@
 /**
- * The test files that CI runs after `make test`, in one queue. The lists contain path prefixes. If
- * CI exceeds its 12 minutes, move files to `RELEASE_ONLY`; `make release-check` runs all files.
+ * The test files that CI runs after `make test`, in one queue. The lists contain path prefixes.
+ * CI aims at 20 minutes, but coverage comes first. To save time, run a sample of a large table
+ * (`isInDepth`), or let tests that only wait overlap (`concurrency`).
  */
 
 interface GateGroup {
@@ -47,7 +48,7 @@ export const GATE: readonly GateGroup[] = [
   },
 ];
 
-/** Files in those folders that only the release check runs. */
+/** Files in those folders that only the release check runs. None may have the only test of a guarantee. */
 export const RELEASE_ONLY = [
   // Resource limits.
   'test/processes/http/endpoints-bytes.test.ts',
@@ -58,21 +59,14 @@ export const RELEASE_ONLY = [
   'test/processes/storage/large-log.test.ts',
   // Long scenarios of faults.
   'test/client/append/model.test.ts',
-  'test/client/events/schedule-faults.test.ts',
-  'test/client/events/schedule.test.ts',
   'test/client/routing/elections.test.ts',
   'test/client/tags-race.test.ts',
   'test/lib/runtime/disk/scrubber.test.ts',
   'test/lib/storage/lookups.test.ts',
-  'test/lib/storage/model.test.ts',
   'test/lib/storage/sealed-errors.test.ts',
   'test/lib/streams/replay.test.ts',
   'test/processes/backup/busy-restore.test.ts',
-  'test/processes/backup/crashes.test.ts',
   'test/processes/backup/procedures.test.ts',
-  'test/processes/backup/restore-command.test.ts',
-  'test/processes/backup/restore-mistakes.test.ts',
-  'test/processes/backup/restore.test.ts',
   'test/processes/cli/repairs.test.ts',
   'test/processes/consumers/replay.test.ts',
   'test/processes/consumers/trims.test.ts',
@@ -82,19 +76,13 @@ export const RELEASE_ONLY = [
   'test/processes/replication/reassigned-address.test.ts',
   'test/processes/replication/second-fixed-master.test.ts',
   'test/processes/storage/damaged-segments.test.ts',
-  'test/processes/storage/failing-disk.test.ts',
   'test/streams/compaction.test.ts',
   'test/streams/faults.test.ts',
   // A client opens these streams only while its requests are fast, which takes long on a busy machine.
   'test/client/append/bulk-stream.test.ts',
   'test/client/consume/pull-stream.test.ts',
   'test/client/ordinary-traffic.test.ts',
-  // The scenarios of the JavaScript worker and the platform suite cover the main cases of these.
-  'test/client/consume/rates.test.ts',
-  'test/client/python/consume.test.ts',
-  'test/client/workers/command.test.ts',
-  'test/client/workers/python.test.ts',
-  'test/processes/backup/command.test.ts',
+  // The outbox's tests and the platform suite cover its main cases.
   'test/processes/testing/start-log.test.ts',
   // Tests in the gate cover the same code in one process, or through another entry point.
   'test/processes/appends/bulk-appends.test.ts',
@@ -104,21 +92,17 @@ export const RELEASE_ONLY = [
   'test/processes/monitoring/logging.test.ts',
   'test/processes/reads/tags.test.ts',
   // Less common programs and environments of earlier releases.
-  'test/compatibility/cli.test.ts',
   'test/compatibility/dockerfile.test.ts',
   'test/compatibility/docs.test.ts',
   'test/compatibility/entry-points.test.ts',
   'test/compatibility/environments.test.ts',
   'test/compatibility/generated-clients.test.ts',
-  'test/compatibility/openapi.test.ts',
   'test/compatibility/programs/appends.test.ts',
   'test/compatibility/programs/limits.test.ts',
   'test/compatibility/programs/reads.test.ts',
   'test/compatibility/programs/rollout.test.ts',
-  'test/compatibility/settings.test.ts',
   'test/compatibility/telemetry.test.ts',
   'test/processes/consumers/delays-older-versions.test.ts',
-  'test/processes/consumers/rates.test.ts',
   'test/processes/upgrades/downgrade.test.ts',
   'test/processes/upgrades/tags-mixed-versions.test.ts',
   // Installations, terminals, examples and runbooks.
