@@ -22,7 +22,12 @@ import type {
 import { type Awaitable, mapInOrder } from './lib/events/awaitable.ts';
 import { Codec, toDecision } from './lib/events/codec.ts';
 import type { EventDefinitions, EventInput, EventOf } from './lib/events/definition.ts';
-import { type AnyHandler, toTracedDecision, wrapHandler } from './lib/events/handler.ts';
+import {
+  type AnyHandler,
+  type StatusSource,
+  toTracedDecision,
+  wrapHandler,
+} from './lib/events/handler.ts';
 import {
   type EventFilter,
   type EventReadOptions,
@@ -222,7 +227,7 @@ export class EventLog<Definitions extends EventDefinitions> {
   /**
    * Runs a worker of the consumer `name`. Returning acknowledges the event, after any returned
    * events have been appended exactly once. Throwing retries it. An invalid message or result
-   * makes a dead letter at once. A result that only repeats its input is ignored with a warning.
+   * makes a dead letter at once. The input itself, or a database's copy of it, is ignored with a warning.
    * The handler gets `{ signal }` only with `handlerTimeoutMs`.
    */
   async consume<
@@ -241,7 +246,7 @@ export class EventLog<Definitions extends EventDefinitions> {
   ): Promise<void> {
     requireArguments('consume', options, handler);
     const parts = this.#buildParts(name, options);
-    const wrapped = wrapHandler(parts, handler as AnyHandler);
+    const wrapped = wrapHandler(parts, handler as AnyHandler, this.#log as StatusSource);
     return this.#log.consume(name, parts.options, wrapped as Handler);
   }
 

@@ -1,6 +1,11 @@
 /** Turns a handler of events into a handler of messages, which runs in a consumer span. */
 
-import type { ConsumeOptions, Delivery, HandlerContext } from '../../client.ts';
+import type {
+  ConsumeOptions,
+  Delivery,
+  HandlerContext,
+  ReplicatedLogClient,
+} from '../../client.ts';
 import { chain } from './awaitable.ts';
 import { type AnyEvent, type Codec, type Encoded, parseJson, toDecision } from './codec.ts';
 import { InvalidEventError } from './invalid-event.ts';
@@ -9,6 +14,12 @@ import { type Input, RepeatGuard } from './repeat-guard.ts';
 import { setTraceFields } from './trace-fields.ts';
 import type { Span, Tracing } from './tracing.ts';
 import { emitWarning } from './warning.ts';
+
+/** How long a result waits for the consumer's status, which only a warning needs. */
+const STATUS_TIMEOUT_MS = 2000;
+
+/** Released programs pass wrappers of the client that lack `consumer`. */
+export type StatusSource = Partial<Pick<ReplicatedLogClient, 'consumer'>>;
 
 export type AnyHandler = (entry: Delivery, context?: HandlerContext) => unknown;
 
@@ -21,9 +32,11 @@ export interface Parts {
   readonly options: ConsumeOptions;
 }
 
-export function wrapHandler(parts: Parts, handler: AnyHandler): AnyHandler {
+export function wrapHandler(parts: Parts, handler: AnyHandler, log: StatusSource): AnyHandler {
   const { codec, tracing, types, options } = parts;
-  const guard = new RepeatGuard(codec, toLists(options.tags ?? []), chooseWarn(parts));
+  const guard = new RepeatGuard(codec, toLists(options.tags ?? []), chooseWarn(parts), () =>
+    hasDelay(parts, log),
+  );
   const encodeResult = async (value: unknown, input: Input, span: Span | undefined) => {
     if (value instanceof Error) throw value;
     try {
@@ -44,6 +57,17 @@ export function wrapHandler(parts: Parts, handler: AnyHandler): AnyHandler {
       );
     });
   return traceHandler(parts, run);
+}
+
+/** A consumer keeps its delay if a worker omits the option. False if its status is unavailable. */
+async function hasDelay({ consumer, options }: Parts, log: StatusSource): Promise<boolean> {
+  if (options.delayMs !== undefined) return options.delayMs > 0;
+  try {
+    const signal = AbortSignal.timeout(STATUS_TIMEOUT_MS);
+    return Boolean((await log.consumer?.(consumer, { signal }))?.delayMs);
+  } catch {
+    return false;
+  }
 }
 
 export function chooseWarn({ consumer, options }: Parts): (text: string) => void {

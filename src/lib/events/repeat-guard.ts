@@ -1,6 +1,10 @@
 /**
  * Keeps a worker from appending its own input for ever. `({ event }) => table.save(event)` would, because
- * database libraries return the saved object or a copy, with added fields such as an id.
+ * database libraries return the saved object or a copy, with added fields such as an id. A copy without
+ * such marks is a follow-up job, and is appended.
+ *
+ * This file is frozen: it can only guess a handler's intent, so another rule would break other released programs.
+ * New programs use `work`, whose results are explicit.
  */
 import type { Entry } from '../../client.ts';
 import type { AnyEvent, Codec, EncodedEvent } from './codec.ts';
@@ -20,17 +24,31 @@ export interface Input {
   readonly event: AnyEvent;
 }
 
+/** A `saved` input is ignored. An `exact-copy` is appended, but may be an accident. */
+type ResultKind = 'saved' | 'exact-copy' | 'new';
+
 export class RepeatGuard {
   readonly #codec: Codec;
   readonly #filter: readonly (readonly string[])[];
   readonly #warn: (text: string) => void;
+  readonly #hasDelay: () => Promise<boolean>;
   #hasWarned = false;
+  #hasSeenExactCopy = false;
 
-  /** @param filter the alternatives of the consumer's filter */
-  constructor(codec: Codec, filter: readonly (readonly string[])[], warn: (text: string) => void) {
+  /**
+   * @param filter the alternatives of the consumer's filter
+   * @param hasDelay whether the consumer has a delay; called at most once
+   */
+  constructor(
+    codec: Codec,
+    filter: readonly (readonly string[])[],
+    warn: (text: string) => void,
+    hasDelay: () => Promise<boolean>,
+  ) {
     this.#codec = codec;
     this.#filter = filter;
     this.#warn = warn;
+    this.#hasDelay = hasDelay;
   }
 
   /** Returns a handler's result without the repeats of its input; undefined if no event remains. */
@@ -40,29 +58,41 @@ export class RepeatGuard {
     // Decoding again costs only these handlers, where a copy in advance would cost all.
     const original = await this.#decode(input.seq, input.message);
     const kept: unknown[] = [];
-    for (const event of events)
-      if (!(await this.#isRepeat(event, original, input))) kept.push(event);
+    for (const event of events) {
+      const kind = await this.#classify(event, original, input);
+      if (kind === 'exact-copy') await this.#warnOfExactCopy(input);
+      if (kind !== 'saved') kept.push(event);
+    }
     if (kept.length === events.length) return result;
     this.#warnOnce(input);
     return kept.length === 0 ? undefined : kept;
   }
 
-  async #isRepeat(event: AnyEvent | undefined, original: AnyEvent, input: Input): Promise<boolean> {
-    if (event?.type !== input.type) return false;
+  async #classify(
+    event: AnyEvent | undefined,
+    original: AnyEvent,
+    input: Input,
+  ): Promise<ResultKind> {
+    if (event?.type !== input.type) return 'new';
     const encoded = await this.#encodeIfValid(event);
     // A schema may undo a conversion by the database, as of a decimal number to a string.
-    const isSame =
-      hasValues(event, original) ||
-      (encoded !== null && hasValues(await this.#decode(input.seq, encoded.message), original));
-    if (!isSame) return false;
+    const decoded = encoded && (await this.#decode(input.seq, encoded.message));
+    const copies = [event, decoded].filter((form) => hasValues(form, original));
+    if (copies.length === 0) return 'new';
     // An added id may fail a strict schema. That is the same accident, and needs no dead letter.
     const tags = encoded?.tags ?? this.#codec.listTags(original);
     // The input's own tags match even a filter that was replaced while the worker ran.
     const alternatives = [...this.#filter, input.tags];
-    if (!alternatives.some((all) => all.every((tag) => tags.includes(tag)))) return false;
-    if (encoded === null || event === input.event) return true;
+    if (!alternatives.some((all) => all.every((tag) => tags.includes(tag)))) return 'new';
+    if (event === input.event) return 'saved';
+    if (!hasDatabaseMarks(event, original, JSON.parse(input.message))) {
+      const isExact = encoded !== null && copies.some((copy) => hasValues(original, copy));
+      return isExact ? 'exact-copy' : 'new';
+    }
+    if (encoded === null) return 'saved';
     // A new event that adds a field of its schema has changed, as with the cursor of a second page.
-    return this.#codec.passesSchema(probeAdditions(JSON.parse(encoded.message), original));
+    const probed = probeAdditions(JSON.parse(encoded.message), original);
+    return (await this.#codec.passesSchema(probed)) ? 'saved' : 'new';
   }
 
   async #decode(seq: number, message: string): Promise<AnyEvent> {
@@ -78,6 +108,16 @@ export class RepeatGuard {
       if (error instanceof InvalidEventError) return null;
       throw error;
     }
+  }
+
+  async #warnOfExactCopy({ seq, type }: Input): Promise<void> {
+    if (this.#hasSeenExactCopy) return;
+    this.#hasSeenExactCopy = true;
+    // With a delay, this is a periodic job.
+    if (await this.#hasDelay()) return;
+    this.#warn(
+      `the handler of message ${seq} returned an exact copy of its '${type}' event, which is appended, so this consumer receives it again at once; return nothing unless the job should repeat`,
+    );
   }
 
   #warnOnce({ seq, type }: Input): void {
@@ -106,6 +146,32 @@ function hasValues(value: unknown, original: unknown): boolean {
     );
   }
   return Object.keys(original).every((key) => hasValues(value[key], original[key]));
+}
+
+/**
+ * Whether a copy of `original` has, at any depth, an added id, time or null, a converted value or another class.
+ * @param stored `original` before its schema has transformed it. A handler may return either form
+ */
+function hasDatabaseMarks(copy: unknown, original: unknown, stored: unknown): boolean {
+  if (!isObject(copy)) {
+    const json = original instanceof Date ? original.toJSON() : original;
+    return copy !== json && copy !== stored;
+  }
+  // Names, because another realm has its own `Object`, as under Jest.
+  const source = [original, stored]
+    .filter(isObject)
+    .find((form) => getClassName(form) === getClassName(copy));
+  if (source === undefined) return true;
+  return Object.entries(copy).some(([key, field]) => {
+    if (field === undefined) return false;
+    if (source[key] === undefined)
+      return field === null || field instanceof Date || GENERATED_FIELD.test(key);
+    return hasDatabaseMarks(field, source[key], isObject(stored) ? stored[key] : undefined);
+  });
+}
+
+function getClassName(value: object): string | undefined {
+  return Object.getPrototypeOf(value)?.constructor?.name;
 }
 
 /** Puts `PROBE` into the fields of a JSON value that `original` lacks. Null is a database's empty column. */

@@ -22,17 +22,25 @@ interface Case {
   readonly paid?: EventDefinition;
   /** The consumer's filter, and the tags that the input has besides those of its definition. */
   readonly tags?: string[];
+  /** The worker's option. */
+  readonly delayMs?: number;
+  /** The consumer's delay before the worker starts. */
+  readonly keptDelayMs?: number;
+  readonly deadLetters?: number;
 }
 
 /** Only the first two messages are handled, so that a worker without a guard ends too. */
-async function run(t: TestContext, { handle, paid = event(z.object(FIELDS)), tags }: Case) {
+async function run(t: TestContext, given: Case) {
+  const { handle, paid = event(z.object(FIELDS)), tags, delayMs, keptDelayMs } = given;
   const { log } = await setUp(t);
+  if (keptDelayMs) await log.createConsumer('jobs', { tags: ['paid'], delayMs: keptDelayMs });
   const events = new EventLog(log, { paid, mailed: event() });
   await events.append([PAID, PAID] as never, { tags });
   const warnings: string[] = [];
   const options = {
     types: ['paid'] as const,
     tags,
+    delayMs,
     onWarning: (text: string) => warnings.push(text),
   };
   await drain(log, (signal) =>
@@ -40,14 +48,20 @@ async function run(t: TestContext, { handle, paid = event(z.object(FIELDS)), tag
       seq <= 2 ? (handle(event as Paid) as never) : null,
     ),
   );
-  assert.deepEqual(await log.deadLetters('jobs'), []);
+  assert.equal((await log.deadLetters('jobs')).length, given.deadLetters ?? 0);
   return { appended: await listEvents(events.readAll({ from: 3 })), warnings };
 }
 
 const save = (row: object) => Object.assign(row, { id: 7, createdAt: new Date() });
 const saveCopy = (row: object) => save({ ...row });
+const copy = (paid: Paid) => ({ ...paid });
+class Row {}
 
 const IGNORED: Record<string, Case> = {
+  'its event, with a delay': { handle: (paid) => paid, delayMs: 1 },
+  'a copy of another class': { handle: (paid) => Object.assign(new Row(), paid) },
+  'a copy without a prototype': { handle: (paid) => Object.assign(Object.create(null), paid) },
+  'a copy with a further Date': { handle: (paid) => ({ ...paid, savedOn: new Date() }) },
   'its event': { handle: (paid) => paid },
   'its event with an id': { handle: save },
   'its event with a field of the schema': {
@@ -85,7 +99,37 @@ const IGNORED: Record<string, Case> = {
   },
 };
 
+const WITH_DATE = event(z.object({ ...FIELDS, at: z.coerce.date() }));
+const EXACT_COPIES: Record<string, Case> = {
+  'a plain copy': { handle: copy },
+  'a deep copy, without a schema': { handle: (paid) => structuredClone(paid), paid: event() },
+  'a copy with an undefined id': { handle: (paid) => ({ ...paid, id: undefined }) },
+  'a copy with a field that the schema strips': { handle: (paid) => ({ ...paid, version: 1 }) },
+  'a copy with the Date of its schema': { handle: copy, paid: WITH_DATE },
+  'a copy with that Date as it was appended': { handle: () => PAID, paid: WITH_DATE },
+  'a copy with that Date in JSON form': {
+    handle: (paid) => JSON.parse(JSON.stringify(paid)),
+    paid: WITH_DATE,
+  },
+  'a copy with an array for the Set of its schema': {
+    handle: () => PAID,
+    paid: event(z.object({ lines: FIELDS.lines.transform((lines) => new Set(lines)) })),
+  },
+};
+
 const APPENDED: Record<string, Case> = {
+  'a plain copy, with a delay': { handle: copy, delayMs: 1 },
+  'a copy with a first cursor, without a schema': {
+    handle: (paid) => ({ ...paid, cursor: 'a' }),
+    paid: event(),
+  },
+  'a copy with an opaque cursor': {
+    handle: (paid) => ({ ...paid, cursor: { id: 1 } }),
+    paid: event(z.object({ ...FIELDS, cursor: z.unknown().optional() })),
+  },
+  'a copy with a first cursor and a null': {
+    handle: (paid) => ({ ...paid, cursor: 'a', error: null }),
+  },
   'a changed copy': { handle: (paid) => ({ ...paid, order: 'o2' }) },
   'its event after changing it': { handle: (paid) => Object.assign(paid, { order: 'o2' }) },
   'its event after changing a nested value': {
@@ -128,6 +172,24 @@ describe('a worker', { concurrency: 4 }, () => {
       assert.deepEqual([appended.length, warnings], [2, []]);
     });
   }
+
+  for (const [name, given] of Object.entries(EXACT_COPIES)) {
+    it(`appends the result and warns once if its handler returns ${name}`, async (t) => {
+      const { appended, warnings } = await run(t, given);
+      assert.equal(appended.length, 2);
+      assert.match(warnings.join('\n'), /^the handler of message 1 returned an exact copy.*$/);
+    });
+  }
+
+  it('does not warn of a plain copy if the consumer already had a delay', async (t) => {
+    const { appended, warnings } = await run(t, { handle: copy, keptDelayMs: 1 });
+    assert.equal(appended.length, 2);
+    assert.doesNotMatch(warnings.join(), /copy/);
+  });
+
+  it('makes a dead letter if a copy has an invalid cursor', async (t) => {
+    await run(t, { handle: (paid) => ({ ...paid, cursor: 2 }), deadLetters: 2 });
+  });
 
   it('appends the other events of an array that has the input', async (t) => {
     const { appended } = await run(t, { handle: (paid) => [save(paid), MAILED] });
