@@ -164,6 +164,8 @@ export type {
   TrimOptions,
   WaitOptions,
 } from './lib/client/options.ts';
+// A program's declarations name these if it exports a bound method.
+export type { AnyUse, Call, Widened, WithTimes } from './lib/client/released-programs.ts';
 export type { TagFilter, Tags, Unless } from './lib/client/tags.ts';
 export type {
   Entry,

@@ -44,6 +44,7 @@ import { Writer } from './lib/events/writer.ts';
 export { type EventDefinition, event } from './lib/events/definition.ts';
 export { type EventIssue, InvalidEventError } from './lib/events/invalid-event.ts';
 export type {
+  Awaitable,
   EventDefinitions,
   EventFilter,
   EventInput,

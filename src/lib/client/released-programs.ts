@@ -2,6 +2,9 @@
  * Code that exists only so that programs written for earlier releases still compile and behave as before. New programs
  * need none of it. The `LENIENT` options in `option-names.ts` have the same purpose; `consume/older-nodes.ts` is for
  * older servers.
+ *
+ * `Widened` and the signatures that use it (`read`, `readAll`, `tail` and `consume`) are frozen: the releases contradict
+ * each other, so a change that suits one program breaks another. A new kind of argument gets a new method.
  */
 
 /**
