@@ -3,6 +3,8 @@
 - assign to a setting under its former name;
 - rely on the names that a star import provided, or did not replace;
 - override `append` in a subclass, and expect the results of handlers to pass through it.
+
+This code is frozen: it can only guess what an override means, so another rule would break other released programs.
 """
 
 from __future__ import annotations
@@ -68,6 +70,8 @@ def _create_module_getattr(namespace: Mapping[str, object]) -> Callable[[str], o
 
 # The thread that completes an override's `Future` may be blocked by the worker itself.
 _FUTURE_WAIT_S = 5
+# The usual names of `*args`. Others, such as `*tags`, may give the arguments another meaning.
+_GENERIC_VARIADIC = re.compile(r"_*(\w|\w*arg(s|v|uments)?|rest|pos|positionals?|params|extras?|more|others?)")
 
 
 class _Appender(Protocol):
@@ -151,7 +155,9 @@ class _ResultWriter:
             return False
         except Exception as error:
             repeated = _find_repeated_keyword(error)
-            if result.has_arrived or not (is_trial or repeated):
+            # A variadic override may have failed to encrypt, so its error must not cause a bypass.
+            may_bypass = is_trial and not result.arguments
+            if result.has_arrived or not (may_bypass or repeated):
                 raise
             if repeated != "w" or self.sets_w:
                 return False
@@ -181,8 +187,11 @@ def _wait_for_future(future: Future[object]) -> bool:
 def _names_key(arguments: Mapping[str, object], key: str) -> bool:
     """Whether the key is bound as in `Log.append`, or as in a generic wrapper such as `(*args, **kwargs)`."""
     names, values = list(arguments), list(arguments.values())
-    is_variadic = isinstance(values[0], tuple) and key in values[0]
-    return is_variadic or names[1] in ("key", "idempotency_key", "args")
+    if isinstance(values[0], tuple) and key in values[0]:
+        return True
+    if isinstance(values[1], tuple) and _GENERIC_VARIADIC.fullmatch(names[1]):
+        return True
+    return names[1] in ("key", "idempotency_key", "args")
 
 
 def _find_repeated_keyword(error: Exception) -> str | None:

@@ -20,6 +20,8 @@ const BYPASSED = [
   'def append(self, *args, **t): return asyncio.sleep(0)',
   'def append(self, topic, text, **t): return super().append(text, **{**t, "tags": [topic]})',
   'def append(self, kind, fields, **t): return super().append(json.dumps({**fields}), **t)',
+  'def append(self, m, *labels, **t): return super().append(m.upper(), tags=list(labels))',
+  'def append(self, m, a=None, **t): return super().append(m.upper(), **t)',
   'def append(self, m, *tags, **t): return super().append(m, **{"tags": list(tags), **t})',
   'def append(self, m, routing_key=None, **t): return super().append(m, **t)',
   'def append(self, m, key=None, **t): return super().append(m, key, tags=["app"], **t)',
@@ -51,9 +53,20 @@ for (const [behaviour, methods, stored, warning] of [
   ['bypasses an override that cannot take it', BYPASSED, ['b'], /^$/],
   [
     'is a failed attempt if its override raises',
-    ['def append(self, m, key=None, **t): raise TypeError("cannot encrypt")'],
+    ['key=None', '*args', '*a', '*rest', '*anything'].map(
+      (second) => `def append(self, m, ${second}, **t): raise TypeError("cannot encrypt")`,
+    ),
     [],
     /cannot encrypt/,
+  ],
+  [
+    'passes through an override that first appends an audit record',
+    ['*args', '*a', '*rest', '*extra_args'].map(
+      (rest) =>
+        `def append(self, m, ${rest}, **t): super().append("audit", w=2); return super().append(m.upper(), ${rest}, **t)`,
+    ),
+    ['audit', 'B', 'audit'],
+    /^$/,
   ],
 ] as const) {
   it(`a result ${behaviour}`, { skip }, async (t) => {
