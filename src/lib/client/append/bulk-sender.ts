@@ -97,6 +97,7 @@ export class BulkSender {
     isSingleOnly: boolean,
     needsPlacedNotice: boolean,
   ): Encoding {
+    this.#opener.closeIfFetchChanged();
     const { canBulk, bytesMax } = this.health;
     const isOversized = bytes > bytesMax;
     if (isSingleOnly || (count === 1 && (isOversized || !canBulk))) return 'single';

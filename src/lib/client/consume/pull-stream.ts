@@ -67,6 +67,7 @@ export class PullStream {
    * @throws NoAnswerError if the node is unresponsive; the reason why the scope ended
    */
   async send(scope: CancelScope, body: string, poll: LinePoll): Promise<AppendResult | null> {
+    this.#opener.closeIfFetchChanged();
     const stream = this.#opener.open;
     if (stream === null || this.lostPoll !== undefined) return null;
     scope.throwIfOver();

@@ -24,6 +24,7 @@ export class StreamOpener {
   /** The plain requests since the last idle period or failure. */
   #inARow = 0;
   #isClosed = false;
+  #globalFetch = globalThis.fetch;
 
   constructor(post: Post, options: StreamOptions, health: RouteHealth) {
     this.#post = post;
@@ -34,6 +35,18 @@ export class StreamOpener {
   /** The stream, if it takes lines. */
   get open(): BulkStream | null {
     return this.#stream instanceof BulkStream && this.#stream.isOpen ? this.#stream : null;
+  }
+
+  /**
+   * Call before choosing between a line and a request. Lines would bypass a test's stub of `fetch`, so
+   * the sender starts over with plain requests. Outstanding results still arrive.
+   */
+  closeIfFetchChanged(): void {
+    if (this.#globalFetch === globalThis.fetch) return;
+    this.#globalFetch = globalThis.fetch;
+    this.#inARow = 0;
+    if (this.#stream instanceof BulkStream) this.#stream.close(false);
+    this.#stream = null;
   }
 
   /**
@@ -49,7 +62,8 @@ export class StreamOpener {
     // Only a timer closes an idle stream. So a timer also opens it: if timers never fire, no stream
     // is left open.
     afterRealMs(0, () => {
-      if (this.#isClosed) return;
+      this.closeIfFetchChanged();
+      if (this.#isClosed || this.#stream !== 'starting') return;
       this.#stream = new BulkStream(this.#post, this.#options, proofMs, (hasFailed) => {
         this.#stream = null;
         // The next request replaces a spent stream, unless an idle period comes first.
