@@ -1,0 +1,80 @@
+/** Runs the code of the steps from and to 0.5.0 in docs/operate/upgrading.md. */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { it } from 'node:test';
+import { EventLog, event, InvalidEventError } from '../../../src/events.ts';
+import { pickSettings, type SettingName } from '../../../src/lib/consumers/settings.ts';
+import { listEvents, setUp } from '../../client/events/support.ts';
+import { clientOf } from '../../client/support.ts';
+import { readSection } from '../../docs/pages.ts';
+import { missingHistory } from '../../releases/history.ts';
+import { CommandRun } from '../../support/command.ts';
+import { startMembers } from '../../support/nodes/members.ts';
+import { OldRelease } from '../../support/nodes/old-release.ts';
+
+/** None is a default, so a command that resets a setting fails. */
+const SETTINGS = {
+  tags: ['job'],
+  from: 'end',
+  orderBy: 'key:',
+  ackTimeoutMs: 3_600_000,
+  maxAttempts: 7,
+  maxInFlight: 9,
+  holdRetention: true,
+  delayMs: 5,
+  retryMs: 6,
+  maxPerMinute: 2,
+  maxPerKeyPerMinute: 1,
+} as const satisfies Record<SettingName, unknown>;
+const lacksTools = ['curl', 'jq'].some((tool) => spawnSync(tool, ['--version']).status !== 0);
+const skip = missingHistory || (lacksTools && 'needs curl and jq');
+
+function readCode(heading: string): string {
+  const section = readSection('docs/operate/upgrading.md', heading);
+  return section.match(/```\w+\n([^`]+)```/)?.[1] ?? assert.fail(`${heading} has no code`);
+}
+
+it('the downgrade to 0.5.0 keeps the backlog and all settings but the rate limits', {
+  skip,
+}, async (t) => {
+  const release = await OldRelease.of(t, 'b3725a59');
+  const members = await startMembers(t, 1, { RETAIN_MESSAGES: '10' });
+  const master = await members.master();
+  const log = clientOf([master], { signal: t.signal });
+  await log.createConsumer('held', SETTINGS);
+  await log.createConsumer('plain', { maxPerMinute: 1 });
+  await log.append(Array(100).fill('job'), { tags: ['job'] });
+  await log.pauseConsumer('held');
+  await log.setConsumerFilter('held', [['job'], ['mail']]);
+  const listSettings = async () =>
+    (await log.consumers()).map((one) => pickSettings(one, () => true));
+  const expected = (await listSettings()).map((one) => ({
+    ...one,
+    maxPerMinute: 0,
+    maxPerKeyPerMinute: 0,
+  }));
+
+  for (const name of ['held', 'plain']) {
+    const env = { M: master.url, NAME: name };
+    await new CommandRun(t, ['sh', '-c', readCode('Downgrade to 0.5.0')], env).succeeded();
+  }
+  assert.deepEqual(await listSettings(), expected);
+
+  await master.stop();
+  await master.start({}, release);
+  assert.deepEqual(await listSettings(), expected);
+  const { backlog, paused } = await log.consumer('held');
+  assert.deepEqual({ backlog, paused }, { backlog: 100, paused: true });
+});
+
+it('reads and decide throw the exception of a schema once its cause is rethrown', async (t) => {
+  const code = `${readCode('A schema that throws')}; return { onInvalid, rethrowCause };`;
+  const { onInvalid, rethrowCause } = new Function('InvalidEventError', code)(InvalidEventError);
+  const outage = new Error('the lookup has timed out');
+  const schema = { '~standard': { validate: () => Promise.reject(outage) } };
+  const { log } = await setUp(t);
+  await log.append('{"type":"paid"}', { tags: ['paid'] });
+  const events = new EventLog(log, { paid: event(schema) });
+  await assert.rejects(listEvents(events.readAll({ onInvalid })), outage);
+  await assert.rejects(events.decide({ types: ['paid'] }, () => null).catch(rethrowCause), outage);
+});
