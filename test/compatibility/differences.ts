@@ -3,6 +3,7 @@
  * so any other failure of its tests, docs, types or openapi.yaml is a defect.
  */
 import type { Release } from '../releases/history.ts';
+import type { Rewording } from '../releases/rewordings.ts';
 
 /** A check in this folder, an example in a release's docs, or one of the release's own test files. */
 export type Check =
@@ -34,7 +35,12 @@ export interface ExpectedFailure {
 }
 
 export interface Difference {
-  readonly failures: readonly ExpectedFailure[];
+  readonly failures?: readonly ExpectedFailure[];
+  /**
+   * Edits that hide the difference from a release's test. A test stops at its first failure, so
+   * prefer a mask if other assertions follow.
+   */
+  readonly masks?: readonly Rewording[];
   /** Why the old behaviour could not be kept. */
   readonly why: string;
   /** A quote from CHANGELOG.md or an upgrade page; null if users cannot notice the change. */
@@ -185,10 +191,15 @@ export const DIFFERENCES: readonly Difference[] = [
     changelog: 'an image of its own',
   },
   {
-    failures: failuresOf('70c6cdc', 'test/client/answers.test.ts', {
-      'an append > refuses what cannot be sent, before it is sent':
-        'line 130: Missing expected exception (TypeError).',
-    }),
+    masks: [
+      {
+        file: 'test/client/answers.test.ts',
+        releases: ['70c6cdc'],
+        texts: {
+          "[[], ['127.0.0.1:8080'], ": '[[], ',
+        },
+      },
+    ],
     why: 'The client now accepts a token with a trailing newline, and a node address without http://.',
     changelog: null,
   },
@@ -209,10 +220,16 @@ export const DIFFERENCES: readonly Difference[] = [
     changelog: 'Append at any member',
   },
   {
-    failures: failuresOf('70c6cdc', 'test/processes/api.test.ts', {
-      'the client API of a master > wants the token of clients when there is one, but not from probes':
-        "line 233: strictEqual: expected 'Bearer', got 'Bearer realm=\"replicated-log\"'",
-    }),
+    masks: [
+      {
+        file: 'test/processes/api.test.ts',
+        releases: ['70c6cdc'],
+        texts: {
+          "'www-authenticate'), 'Bearer')":
+            "'www-authenticate'), 'Bearer realm=\"replicated-log\"')",
+        },
+      },
+    ],
     why: '`WWW-Authenticate` names the realm.',
     changelog: null,
   },
@@ -225,42 +242,51 @@ export const DIFFERENCES: readonly Difference[] = [
     changelog: 'exits with 69 after 5 s',
   },
   {
-    failures: [
-      ...failuresOf('70c6cdc', 'test/processes/disk.test.ts', {
-        'nodes with DATA_DIR > have all that was acknowledged after SIGKILL of all, FSYNC=always':
-          'line 42: strictEqual: expected 1, got 4',
-        'nodes with DATA_DIR > have all that was acknowledged after SIGKILL of all, FSYNC=never':
-          'line 42: strictEqual: expected 1, got 4',
-        'nodes with DATA_DIR > have everything on the disk when SIGTERM has ended them, and let the directory go':
-          "line 72: deepStrictEqual: expected [ 'log-000001-from-1.ndjson' ], got [ 'checkpoint.json', 'log-000001-from-1.ndjson', 'reserve' ]",
-        'nodes with DATA_DIR > keep what they cut off in a side file, and say so':
-          /line 109: deepStrictEqual: expected \[ 'discarded-1\.ndjson' \], got \[ 'checkpoint\.json', 'discarded-1\.ndjson', 'index-000001-from-1\.bin', 'owner-[0-9a-f]+', 'reserve' \]/,
-      }),
-      ...failuresOf('70c6cdc', 'test/processes/retention.test.ts', {
-        'RETAIN_MESSAGES > keeps so many on every node, and a node that comes late begins there':
-          'line 157: ==: expected true, got false',
-      }),
+    masks: [
+      {
+        file: 'test/support/disk-cluster.ts',
+        releases: ['70c6cdc'],
+        texts: {
+          "name.startsWith('lock')": '/^(lock|owner-|reserve$|checkpoint|scrub)/.test(name)',
+        },
+      },
+      {
+        file: 'test/processes/disk.test.ts',
+        releases: ['70c6cdc'],
+        texts: {
+          'fs.readdirSync(cluster.directory(id)),':
+            'fs.readdirSync(cluster.directory(id)).filter((name) => !/^(reserve$|checkpoint)/.test(name)),',
+        },
+      },
     ],
-    why: 'The data directory has more files: the owner lock, the reserved space and indexes.',
+    why: 'The data directory has more files: the owner lock, the reserved space and the checkpoint.',
     changelog: null,
   },
   {
-    failures: (['80aa89c', '6d1e352'] as const).flatMap((release) =>
-      failuresOf(release, 'test/processes/disk.test.ts', {
-        'nodes with DATA_DIR > keep what they cut off in a side file, and say so':
-          "line 90: deepStrictEqual: expected [ 'discarded-1.ndjson' ], got [ 'discarded-1.ndjson', 'index-000001-from-1.bin' ]",
-      }),
-    ),
+    masks: [
+      {
+        file: 'test/processes/disk.test.ts',
+        releases: ['70c6cdc', '80aa89c', '6d1e352'],
+        texts: {
+          'const side = cluster.files(id)':
+            "const side = cluster.files(id).filter((name) => !name.startsWith('index-'))",
+        },
+      },
+    ],
     why: 'Each sealed segment has an index file beside it.',
     changelog: null,
   },
   {
-    failures: (['70c6cdc', '80aa89c', '6d1e352'] as const).flatMap((release) =>
-      failuresOf(release, 'test/processes/metrics.test.ts', {
-        'GET /metrics > tells of a member what it is, whom it follows, and how often it was elected':
-          /line \d+: deepStrictEqual: expected \[ (.*), ('replicated_log_discarded_.*'replicated_log_read_only'), (.*'replicated_log_role'), (.*), ('replicated_log_start'.*) \], got \[ \1, 'replicated_log_block_reads_total', 'replicated_log_damaged_entries', \2, 'replicated_log_repaired_segments_total', \3, 'replicated_log_scrubbed_bytes_total', \4, 'replicated_log_stale', \5 \]/,
-      }),
-    ),
+    masks: [
+      {
+        file: 'test/processes/metrics.test.ts',
+        releases: ['70c6cdc', '80aa89c', '6d1e352'],
+        texts: {
+          'await namesAt(...members.list)':
+            '(await namesAt(...members.list)).filter((name) => all.includes(name))',
+        },
+      },
+    ],
     why: 'Members with a disk export five more metrics, and the test forbids any that it does not know.',
     changelog: 'Four storage metrics',
   },
@@ -354,10 +380,15 @@ export const DIFFERENCES: readonly Difference[] = [
     changelog: '`POST /appends` in lines',
   },
   {
-    failures: failuresOf('6d1e352', 'test/processes/conditions.test.ts', {
-      'a condition > that cannot be evaluated is refused':
-        'line 68: {"if-unmodified-since":"Thu, 01 Jan 1970 00:00:00 GMT"}\n+ actual - expected\n\n  [\n+   201,\n+   undefined\n-   412,\n-   \'/problems/precondition-failed\'\n  ]',
-    }),
+    masks: [
+      {
+        file: 'test/processes/conditions.test.ts',
+        releases: ['6d1e352'],
+        texts: {
+          "      { 'if-unmodified-since': PAST },": '',
+        },
+      },
+    ],
     why: 'RFC 9110 requires ignoring it for a resource without a date, and programs for 80aa89c rely on that.',
     changelog: '`If-Unmodified-Since`',
   },
@@ -388,18 +419,31 @@ export const DIFFERENCES: readonly Difference[] = [
     changelog: 'a handler calls `sys.exit`',
   },
   {
-    failures: failuresOf('c36a549a', 'test/client/unknown-options.test.ts', {
-      'unknown options > throw if they are misspelled, before any request is sent':
-        /line 76: rejects: expected TypeError: consume\(\) has no option 'handlerTimeout';[\s\S]*/,
-    }),
+    masks: [
+      {
+        file: 'test/client/unknown-options.test.ts',
+        releases: ['c36a549a'],
+        texts: {
+          "['consume', 'handlerTimeout', 'handlerTimeoutMs'],": '',
+          "['consume', 'delay_ms', 'delayMs'],": '',
+          "['createConsumer', 'retryMS', 'retryMs'],": '',
+        },
+      },
+    ],
     why: 'Programs for f08605e8 pass such fields of their own, and no working program relies on the error.',
     changelog: 'such as `handlerTimeout`, causes a warning',
   },
   {
-    failures: failuresOf('b3725a59', 'test/processes/cli/consumer-controls.test.ts', {
-      'the controls of a consumer in the command > exits with 64 for an invalid command line, and changes nothing':
-        'line 150: consumers retry jobs --key a\n\n1 !== 64\n',
-    }),
+    masks: [
+      {
+        file: 'test/processes/cli/consumer-controls.test.ts',
+        releases: ['b3725a59'],
+        texts: {
+          "['consumers retry jobs --key a', /--key applies only to consumers replay, pending/],":
+            '',
+        },
+      },
+    ],
     why: 'The flag is new, and no working program relies on its usage error.',
     changelog: '`consumers retry` has `--key`',
   },

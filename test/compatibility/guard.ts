@@ -14,7 +14,9 @@ export interface Broken {
 }
 
 export function expectedOf(release: string): ExpectedFailure[] {
-  return DIFFERENCES.flatMap(({ failures }) => failures).filter((one) => one.release === release);
+  return DIFFERENCES.flatMap(({ failures = [] }) => failures).filter(
+    (one) => one.release === release,
+  );
 }
 
 function matches(expected: ExpectedFailure, { what, how }: Broken): boolean {

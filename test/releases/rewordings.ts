@@ -1,8 +1,10 @@
 /**
  * Free text is not part of the compatibility promise, but the tests of a release quote it. These
  * replacements make them expect the current wording, as strictly as they expected the old one.
+ * The masks of `differences.ts` are applied in the same way.
  */
 import assert from 'node:assert/strict';
+import { DIFFERENCES } from '../compatibility/differences.ts';
 import type { Release } from './history.ts';
 
 export interface Rewording {
@@ -231,12 +233,13 @@ export const REWORDINGS: readonly Rewording[] = [
   {
     // It compares two current statuses, in which two added fields grow with time, as `lagMs` does.
     file: 'test/processes/cli/consumer-controls.test.ts',
-    releases: ['c36a549a'],
+    releases: ['c36a549a', 'b3725a59'],
     texts: {
       'lagMs: 0 }, { ...before, lagMs: 0 }':
         'lagMs: 0, readyLagMs: 0, lastPullAgoMs: 0 }, { ...before, lagMs: 0, readyLagMs: 0, lastPullAgoMs: 0 }',
     },
   },
+  ...DIFFERENCES.flatMap(({ masks = [] }) => masks),
 ];
 
 /** Applies the rewordings to the source of a test file. Throws if one of them matches nothing. */
@@ -251,7 +254,10 @@ export function reword(
   );
   let result = source;
   for (const [before, after] of applicable.flatMap(({ texts }) => Object.entries(texts))) {
-    assert(result.includes(before), `stale entry in rewordings.ts: ${release}, ${file}: ${before}`);
+    assert(
+      result.includes(before),
+      `stale entry in rewordings.ts or differences.ts: ${release}, ${file}: ${before}`,
+    );
     result = result.split(before).join(after);
   }
   return result;
