@@ -25,6 +25,7 @@ export const RELEASES = [
   'f08605e8',
   'c36a549a',
   'b3725a59',
+  '66931548',
 ] as const;
 
 export type Release = (typeof RELEASES)[number];
@@ -72,6 +73,7 @@ export const FORMATS = {
   'streams/1': '6efd741',
   'streams/2': '619f9a8',
   'streams/3': '54d685af',
+  'outbox tables 1': 'f212ee3e',
 } as const;
 
 export type Format = keyof typeof FORMATS;
@@ -130,13 +132,19 @@ export function extract(commit: string, paths: readonly string[], folder: string
   execFileSync('tar', ['-x', '-C', folder], { input: archive });
 }
 
+/** Extracts the sources of a commit once, and returns the folder that contains `src`. */
+export async function cacheSources(commit: string): Promise<string> {
+  const root = join(CACHE, commit);
+  await createOnce(root, (draft) => extract(commit, ['package.json', 'src'], draft));
+  return root;
+}
+
 /** The path of the bundle for a node or the command of a release. Each commit is built only once. */
 export async function releasedProgram(
   commit: string,
   entry: 'master' | 'secondary' | 'cli',
 ): Promise<string> {
-  const root = join(CACHE, commit);
-  await createOnce(root, (draft) => extract(commit, ['package.json', 'src'], draft));
+  const root = await cacheSources(commit);
   // A bundle contains the paths of its sources, so those must be in their final place first.
   await createOnce(join(root, 'whole'), (draft) => {
     // The oldest commits have no CLI.

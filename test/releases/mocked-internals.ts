@@ -1,3 +1,4 @@
-/** The classes whose methods the tests of a release mock. A mock must reach the current client. */
+/** The internals that the tests of a release mock or inspect. They must be those of the current client. */
 export { BulkStream } from '../../src/lib/client/line-stream/bulk-stream.ts';
+export { isProcessKeptAlive } from '../../src/lib/client/line-stream/process-alive.ts';
 export { RouteHealth } from '../../src/lib/client/line-stream/route-health.ts';

@@ -30,12 +30,15 @@ const OPENAPI = 'src/lib/api/openapi.json';
 /** Where a release compiles its tests to. */
 const COMPILED = 'node_modules/.cache/compiled';
 
-/** The files that mock a class of `mocked-internals.ts`, and the module that they import it from. */
-const MOCKS = {
-  'test/client/support.ts': /lib\/client\/[\w-]+\/route-health\.js/,
-  'test/client/pull-stream.test.ts': 'lib/client/append/bulk-stream.js',
-  'test/client/consume/pull-stream.test.ts': 'lib/client/line-stream/bulk-stream.js',
-};
+/** The files that use an export of `mocked-internals.ts`, and the module that they import it from. */
+const MOCKS = [
+  ['test/client/support.ts', /lib\/client\/[\w-]+\/route-health\.js/],
+  ['test/client/pull-stream.test.ts', 'lib/client/append/bulk-stream.js'],
+  ['test/client/consume/pull-stream.test.ts', 'lib/client/line-stream/bulk-stream.js'],
+  ['test/client/ordinary-traffic.test.ts', 'lib/client/line-stream/bulk-stream.js'],
+  ['test/client/ordinary-traffic-program.ts', 'lib/client/line-stream/process-alive.js'],
+  ['test/client/ordinary-traffic-program.ts', 'lib/client/line-stream/route-health.js'],
+] as const;
 /** In a release's test process, the expression for whether the subject is the nodes. */
 const IS_NODE_TEST = "process.argv[1].includes('/test/processes/')";
 
@@ -84,7 +87,7 @@ export async function createTree(
   await bundlePrograms(join(ROOT, 'test/releases'), ['lenient-assert'], out);
   if (contains(release, LAUNCHER_RELEASE)) {
     await bundleLocalNodes(path);
-    for (const [file, module] of Object.entries(MOCKS)) {
+    for (const [file, module] of MOCKS) {
       if (fs.existsSync(join(path, file)))
         replaceOnce(compiledPath(path, file), module, 'mocked-internals.js');
     }
@@ -108,11 +111,12 @@ async function replacePrograms(folder: string): Promise<void> {
   }
 }
 
-/** Bundles the current client, `EventLog` and `startLog` so that they share their classes. */
+/** Bundles the current client, `EventLog`, `Outbox` and `startLog` so that they share their classes. */
 async function bundleLibraries(outdir: string): Promise<void> {
   const sources = [
     'src/client.ts',
     'src/events.ts',
+    'src/postgres.ts',
     'src/testing.ts',
     'test/releases/mocked-internals.ts',
   ];

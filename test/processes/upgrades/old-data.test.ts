@@ -16,6 +16,7 @@ import {
   isAllReleases,
   isThorough,
   missingHistory,
+  NEWEST,
   RELEASES,
   supports,
 } from '../../releases/history.ts';
@@ -240,7 +241,7 @@ async function checkBackup(t: TestContext, commit: string): Promise<void> {
   const { path, log, consumers, length } = await writeBackup(t, commit);
   const verified = await runCommand(t, [], ['verify', path]).succeeded();
   assert.match(verified, new RegExp(`^ok: seq \\d+ to ${length}, `));
-  if (isThorough) await assertRestores(t, path, log, consumers);
+  if (isThorough || commit === NEWEST) await assertRestores(t, path, log, consumers);
 
   const cluster = await newDiskCluster(t, PATIENT).addAll(['master', 's1']);
   for (const { directory } of cluster.nodes) copyDirectory(path, directory);
@@ -281,7 +282,8 @@ const SCENARIOS = [
 function listWriters(scenario: Scenario): string[] {
   const formats = listFormats(scenario);
   const isForAll = isAllReleases || scenario === 'fixed';
-  const others = isForAll ? Object.values(FORMATS) : formats.map((format) => FORMATS[format]);
+  const written = isForAll ? SCENARIOS.flatMap(([each]) => listFormats(each)) : formats;
+  const others = written.map((format) => FORMATS[format]);
   const commits = new Set([...RELEASES, ...(isThorough ? others : [])]);
   const writers = [...commits].filter((commit) =>
     formats.some((format) => supports(commit, format)),

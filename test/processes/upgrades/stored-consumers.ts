@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { dropAddedFields } from '../../releases/added-fields.ts';
 import { supports } from '../../releases/history.ts';
 import { assertStatus, type HasUrl, request } from '../../support/http/client.ts';
-import { ConsumerAt, type Delivery } from '../../support/http/consumers.ts';
+import { ConsumerAt, type Delivery, LONG_POLL } from '../../support/http/consumers.ts';
 import { waitFor } from '../../support/wait.ts';
 
 const HOUR_MS = 3_600_000;
@@ -28,6 +28,7 @@ export interface StoredConsumers {
   readonly dead: Delivery;
   /** Whether the earlier version has stored when the nacked message is due. */
   readonly hasDueTime: boolean;
+  readonly hasRateLimits: boolean;
   /** A delivery from before a replay of its key, if the earlier version has replays. */
   readonly beforeReplay: Delivery | null;
 }
@@ -89,6 +90,13 @@ async function assertReplayResumes(master: HasUrl, beforeReplay: Delivery): Prom
   assert.equal((await repaired.get()).body.inFlight, 1);
 }
 
+/** Asserts that the stored rate limit holds back messages of different keys, which are all ready. */
+async function assertRateIsLimited(master: HasUrl): Promise<void> {
+  const limited = new ConsumerAt(master, 'limited');
+  const { messages, paced } = (await limited.pull({ max: 4 }, LONG_POLL)).body;
+  assert.deepEqual([messages.length, paced], [1, true]);
+}
+
 /** Leaves one message acknowledged, one in flight, one delayed and one dead. */
 export async function writeConsumers(master: HasUrl, commit: string): Promise<StoredConsumers> {
   const billing = await new ConsumerAt(master, 'billing').create(SETTINGS);
@@ -109,8 +117,9 @@ export async function writeConsumers(master: HasUrl, commit: string): Promise<St
   const beforeReplay = hasReplays ? await writeReplay(master) : null;
   if (supports(commit, 'replicated-log-consumers/2 with tagsAtPause'))
     await writePausedFilter(master);
-  if (supports(commit, 'replicated-log-consumers/3')) {
-    const limits = { orderBy: 'order:', maxPerMinute: 600, maxPerKeyPerMinute: 6 };
+  const hasRateLimits = supports(commit, 'replicated-log-consumers/3');
+  if (hasRateLimits) {
+    const limits = { orderBy: 'order:', maxPerMinute: 600, maxPerKeyPerMinute: 120 };
     await new ConsumerAt(master, 'limited').create(limits);
   }
   // Creating a consumer also saves the progress of the others.
@@ -118,7 +127,7 @@ export async function writeConsumers(master: HasUrl, commit: string): Promise<St
   const described = await describeConsumers(master);
   assert.equal(described.deadLetters.length, 1);
   const hasDueTime = supports(commit, 'replicated-log-consumers/1 with due');
-  return { described, inFlight, dead, hasDueTime, beforeReplay };
+  return { described, inFlight, dead, hasDueTime, hasRateLimits, beforeReplay };
 }
 
 export async function assertSameConsumers(node: HasUrl, { described }: StoredConsumers) {
@@ -140,6 +149,7 @@ export async function assertRestoredConsumers(
     consumer.inFlight = 0;
   }
   await assertSameConsumers(node, { ...stored, described });
+  if (stored.hasRateLimits) await assertRateIsLimited(node);
 }
 
 /** Asserts that an old delivery can be acknowledged, and that a dead letter keeps its key. */
@@ -161,4 +171,5 @@ export async function assertConsumersResume(master: HasUrl, stored: StoredConsum
   const retried = deliveries.find(({ seq }) => seq === dead.seq);
   assert.equal(retried?.idempotencyKey, dead.idempotencyKey);
   if (beforeReplay !== null) await assertReplayResumes(master, beforeReplay);
+  if (stored.hasRateLimits) await assertRateIsLimited(master);
 }

@@ -7,6 +7,9 @@ import { type Format, supports } from '../../releases/history.ts';
 /** The tests of `old-data.test.ts`. */
 export type Scenario = 'fixed' | 'elected' | 'rare' | 'backup' | 'restore';
 
+/** `old-outbox.test.ts` checks the formats that are stored in Postgres. */
+type FileFormat = Exclude<Format, `outbox tables ${number}`>;
+
 interface Signature {
   /** The test that writes the format. */
   readonly scenario: Scenario;
@@ -21,7 +24,7 @@ const LOG = /^log.*\.ndjson/;
 const INDEX = /^index-.*\.bin$/;
 const CONSUMERS = /^consumers\.json$/;
 
-const SIGNATURES: Readonly<Record<Format, Signature>> = {
+const SIGNATURES: Readonly<Record<FileFormat, Signature>> = {
   'replicated-log/1': { scenario: 'fixed', file: LOG, until: 'replicated-log/2' },
   'replicated-log/1 with complete records': {
     scenario: 'elected',
@@ -85,13 +88,13 @@ const SIGNATURES: Readonly<Record<Format, Signature>> = {
   'streams/3': { scenario: 'elected', file: LOG, text: '"message":"streams/3' },
 };
 
-export function listFormats(scenario: Scenario): Format[] {
-  const formats = Object.keys(SIGNATURES) as Format[];
+export function listFormats(scenario: Scenario): FileFormat[] {
+  const formats = Object.keys(SIGNATURES) as FileFormat[];
   return formats.filter((format) => SIGNATURES[format].scenario === scenario);
 }
 
 /** The paths of the files in a directory that have this format. */
-export function findFiles(directory: string, format: Format): string[] {
+export function findFiles(directory: string, format: FileFormat): string[] {
   const { file, text = format } = SIGNATURES[format];
   const names = readdirSync(directory).filter((name) => file.test(name));
   return names
