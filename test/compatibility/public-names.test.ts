@@ -1,6 +1,6 @@
 /**
  * The names that a program finds at run time still exist: those of `examples/log.py` with their
- * signatures, and the exports of the JavaScript client with their members. `types.test.ts` sees only
+ * signatures, and the exports of each entry point with their members. `types.test.ts` sees only
  * declarations.
  */
 import assert from 'node:assert/strict';
@@ -8,22 +8,19 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { pathToFileURL } from 'node:url';
-import { build } from 'esbuild';
 import * as client from '../../src/client.ts';
+import * as events from '../../src/events.ts';
+import * as postgres from '../../src/postgres.ts';
+import * as testing from '../../src/testing.ts';
 import { PYTHON, skip } from '../client/python/support.ts';
 import { ROOT, textOf } from '../docs/pages.ts';
-import {
-  missingHistory,
-  RELEASES,
-  releasedFolder,
-  releasedPaths,
-  releasedText,
-} from '../releases/history.ts';
+import { missingHistory, RELEASES, releasedPaths, releasedText } from '../releases/history.ts';
+import { importLibraries, type Libraries } from '../releases/libraries.ts';
 import { newDirectory } from '../support/directory.ts';
 import { assertCompatible, type Broken } from './guard.ts';
 
 const MODULE = 'examples/log.py';
+const LIBRARIES: Libraries = { client, events, postgres, testing };
 
 /** Finds what a program may use of the first Python source but not of the second. */
 function comparePython(t: TestContext, old: string, now: string): Broken[] {
@@ -37,7 +34,7 @@ function comparePython(t: TestContext, old: string, now: string): Broken[] {
 }
 
 /** The kind of each export, and of each static, inherited or own member of the classes. */
-function listExports(module: typeof client): Map<string, string> {
+function listExports(libraries: Libraries): Map<string, string> {
   const kinds = new Map<string, string>();
   const addMembers = (owner: string, object: object | null) => {
     if (object === null || object === Object.prototype || object === Function.prototype) return;
@@ -45,25 +42,28 @@ function listExports(module: typeof client): Map<string, string> {
     for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(object)))
       kinds.set(`${owner}.${name}`, typeof value === 'function' ? 'function' : 'property');
   };
-  for (const [name, value] of Object.entries(module)) {
-    kinds.set(name, typeof value);
-    if (typeof value !== 'function') continue;
-    addMembers(name, value);
-    addMembers(`${name}.prototype`, value.prototype ?? null);
+  for (const [entry, module] of Object.entries(libraries)) {
+    for (const [exported, value] of Object.entries(module)) {
+      const name = `${entry}: ${exported}`;
+      kinds.set(name, typeof value);
+      if (typeof value !== 'function') continue;
+      addMembers(name, value);
+      addMembers(`${name}.prototype`, value.prototype ?? null);
+    }
   }
-  addMembers('a client', new module.ReplicatedLogClient({ nodes: ['http://127.0.0.1:8080'] }));
+  const { client, events, postgres } = libraries;
+  const log = new client.ReplicatedLogClient({ nodes: ['http://127.0.0.1:8080'] });
+  addMembers('a client', log);
+  if (events) addMembers('an event log', new events.EventLog(log, { placed: events.event() }));
+  if (postgres) addMembers('an outbox', new postgres.Outbox({ query: () => assert.fail() }, log));
   return kinds;
 }
 
 describe('the public names', { skip: missingHistory }, () => {
   for (const release of missingHistory ? [] : RELEASES) {
-    it(`of the JavaScript client include those of ${release}`, async (t) => {
-      const folder = releasedFolder(t, release, 'src');
-      const outfile = join(folder, 'client.mjs');
-      const entryPoints = [join(folder, 'src/client.ts')];
-      await build({ entryPoints, outfile, bundle: true, platform: 'node', format: 'esm' });
-      const now = listExports(client);
-      const broken = [...listExports(await import(pathToFileURL(outfile).href))]
+    it(`of the JavaScript client include those of ${release}`, async () => {
+      const now = listExports(LIBRARIES);
+      const broken = [...listExports(await importLibraries(release))]
         .filter(([name, kind]) => now.get(name) !== kind)
         .map(([what]) => ({ what, how: now.has(what) ? `is a ${now.get(what)}` : 'missing' }));
       assertCompatible(release, 'exports', broken);
