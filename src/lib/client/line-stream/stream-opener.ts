@@ -44,6 +44,7 @@ export class StreamOpener {
   closeIfFetchChanged(): void {
     if (this.#globalFetch === globalThis.fetch) return;
     this.#globalFetch = globalThis.fetch;
+    if (this.#stream === null) return;
     this.#inARow = 0;
     if (this.#stream instanceof BulkStream) this.#stream.close(false);
     this.#stream = null;
