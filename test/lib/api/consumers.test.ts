@@ -538,10 +538,18 @@ describe('the consumers of a fixed master', () => {
       const samples = text.matchAll(/^replicated_log_consumer_(\w+)\{consumer="mailer"\} (.+)$/gm);
       return Object.fromEntries([...samples].map(([, name, value]) => [name, Number(value)]));
     };
-    await waitFor('a lag', async () => (await samplesOf(master)).lag_seconds > 0);
-    const { lag_seconds, ready_lag_seconds, last_pull_age_seconds, ...counts } =
-      await samplesOf(master);
-    assert.ok([lag_seconds, ready_lag_seconds, last_pull_age_seconds].every((age) => age >= 0));
+    const { lag_seconds, ready_lag_seconds, last_pull_age_seconds, ...counts } = await waitFor(
+      'the ages to grow',
+      async () => {
+        const samples = await samplesOf(master);
+        const ages = [
+          samples.lag_seconds,
+          samples.ready_lag_seconds,
+          samples.last_pull_age_seconds,
+        ];
+        return ages.every((age) => age > 0) && samples;
+      },
+    );
     const expected = { backlog_messages: 3, in_flight_messages: 2, dead_letters: 1 };
     const zeros = { delayed_messages: 0, acked_messages_total: 0, paused: 0 };
     const workers = { stopped: 0, retrying_messages: 0, rate_limited: 0 };

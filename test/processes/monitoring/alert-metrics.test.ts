@@ -1,0 +1,312 @@
+/**
+ * Each series that an alert uses has the right value in two different states of real nodes. The tests
+ * of the alert rules use invented samples, so they would not notice a constant metric.
+ */
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parse } from 'yaml';
+import { DEAD_MAX } from '../../../src/lib/consumers/limits.ts';
+import { textOf } from '../../docs/pages.ts';
+import { damageEntry, indexedSegments, SMALL_SEGMENTS } from '../../support/disk/segment-files.ts';
+import {
+  assertStatus,
+  frameOf,
+  mustAppend,
+  replicate,
+  request,
+  setFaults,
+} from '../../support/http/client.ts';
+import { ConsumerAt, idsOf, LONG_POLL } from '../../support/http/consumers.ts';
+import * as processes from '../../support/nodes/cluster.ts';
+import {
+  kill,
+  newDiskCluster,
+  startCluster,
+  startElected,
+  startRecovered,
+  startSecondary,
+} from '../../support/nodes/local.ts';
+import { SHORT_HEARTBEAT_TIMEOUT } from '../../support/nodes/timeouts.ts';
+import { waitFor } from '../../support/wait.ts';
+import { fill } from '../storage/large-log-support.ts';
+import { atLeast, MetricChecks } from './metric-checks.ts';
+
+const HOUR_MS = 3_600_000;
+/** An age in seconds. */
+const GROWN = atLeast(0.1);
+/** A node derives its start time from two clocks. */
+const CLOCK_ERROR_SECONDS = 0.2;
+/** The parts of a PromQL expression that contain names, but no selector. */
+const NOT_SELECTORS =
+  /\b(?:\w+ by|\w+ without|on|ignoring) *\([^)]*\)|\b(?:and|or|unless|offset|bool)\b|\w+ *\(/g;
+
+/** The selectors of all cases, including those that a name pattern skips. */
+const checkedSelectors = new Set<string>();
+
+/** Defines a test, which fails unless it checks each of these series in two states. */
+function defineCase<Name extends string>(
+  title: string,
+  selectors: Record<Name, string>,
+  run: (t: TestContext, metrics: MetricChecks<Name>) => Promise<void>,
+): void {
+  for (const selector of Object.values<string>(selectors)) checkedSelectors.add(selector);
+  it(title, async (t) => {
+    const metrics = new MetricChecks(selectors);
+    await run(t, metrics);
+    metrics.assertTwoStates();
+  });
+}
+
+function dropLabels(selector: string): string {
+  return selector.replace(/\{.*/, '');
+}
+
+/** The selectors in the rules, except for the series that Prometheus itself creates. */
+function listAlertSelectors(): string[] {
+  const groups: { rules: { expr: string; record?: string }[] }[] = parse(
+    textOf('deploy/prometheus-alerts.yml'),
+  ).groups;
+  const rules = groups.flatMap((group) => group.rules);
+  const ofPrometheus = ['up', ...rules.map(({ record }) => record)];
+  return rules
+    .flatMap(
+      ({ expr }) => expr.replaceAll(NOT_SELECTORS, ' ').match(/\b[a-z][\w:]*(?:\{.*?\})?/g) ?? [],
+    )
+    .filter((selector) => !ofPrometheus.includes(dropLabels(selector)));
+}
+
+describe('the metrics of the alerts', { concurrency: 4 }, () => {
+  defineCase(
+    'report a leadership transfer, a failed transfer and a lost master',
+    {
+      isMaster: 'replicated_log_info{role="master"}',
+      masterKnown: 'replicated_log_master_known',
+      won: 'replicated_log_elections_total{result="won"}',
+      done: 'replicated_log_handovers_total{result="done"}',
+      failed: 'replicated_log_handovers_total{result="failed"}',
+    },
+    async (t, metrics) => {
+      const [members, old, target, other] = await startElected(t);
+      const won = await metrics.readBaseline(target, 'won');
+      await metrics.expect(old, { isMaster: 1, done: 0 });
+      await metrics.expect(target, { isMaster: null, masterKnown: 1, failed: 0 });
+      await members.changeMaster(target);
+      await metrics.until(old, { isMaster: null, done: 1 });
+      await metrics.until(target, { isMaster: 1, won: won + 1 });
+
+      await members.waitUntilHealthy();
+      await Promise.all([old.kill(), other.kill()]);
+      await assertStatus('503 handover-failed', members.handOver(target));
+      await metrics.expect(target, { done: 0, failed: 1 });
+      await target.kill();
+      await other.start();
+      await metrics.expect(other, { masterKnown: 0 });
+    },
+  );
+
+  defineCase(
+    'report a damaged segment and its repair',
+    {
+      damaged: 'replicated_log_damaged_entries',
+      repaired: 'replicated_log_repaired_segments_total',
+    },
+    async (t, metrics) => {
+      const cluster = processes.newDiskCluster(t, SMALL_SEGMENTS);
+      const first = await cluster.start('s1');
+      const master = await cluster.startRecovered();
+      await fill(master, 600);
+      const [segment] = await indexedSegments(cluster.directory('s1'), 2);
+      assert(segment !== undefined);
+      await metrics.expect(first, { damaged: 0, repaired: 0 });
+      await kill(master, first);
+
+      damageEntry(segment, 100);
+      const s1 = await cluster.start('s1');
+      const { from, to } = await assertStatus('503 log-damaged', request(`${s1.url}/messages/100`));
+      await metrics.expect(s1, { damaged: to - from + 1, repaired: 0 });
+      await cluster.startRecovered();
+      await metrics.until(s1, { damaged: 0, repaired: 1 });
+    },
+  );
+
+  defineCase(
+    'report a secondary as stale once it has lost its master',
+    { stale: 'replicated_log_stale' },
+    async (t, metrics) => {
+      const { master, s1 } = await startCluster(t, { count: 1, master: SHORT_HEARTBEAT_TIMEOUT });
+      await metrics.until(s1, { stale: 0 });
+      await kill(master);
+      await metrics.until(s1, { stale: 1 });
+    },
+  );
+
+  defineCase(
+    'report the start time of a process, and a stall of its event loop',
+    {
+      startTime: 'process_start_time_seconds',
+      delay: 'nodejs_eventloop_delay_seconds{quantile="0.99"}',
+    },
+    async (t, metrics) => {
+      const start = async () => {
+        const before = Date.now() / 1000;
+        const node = await processes.startSecondary(t);
+        await metrics.expect(node, {
+          startTime: [before - CLOCK_ERROR_SECONDS, Date.now() / 1000],
+        });
+        return node;
+      };
+      const node = await start();
+      const stallSeconds = (await metrics.readBaseline(node, 'delay')) + 0.25;
+      // A single stall may be less than 1 % of the samples.
+      await waitFor('the delay to grow', async () => {
+        node.pause();
+        await sleep(stallSeconds * 1000 + 100);
+        node.resume();
+        return (await metrics.findMismatches(node, { delay: atLeast(stallSeconds) })).length === 0;
+      });
+      await start();
+    },
+  );
+
+  defineCase(
+    'report a recovery, the quorum and its loss',
+    {
+      recovering: 'replicated_log_status{status="recovering"}',
+      readOnly: 'replicated_log_read_only',
+      required: 'replicated_log_quorum_required',
+      available: 'replicated_log_quorum_available',
+      unhealthy: 'replicated_log_secondary_status{status="Unhealthy"}',
+    },
+    async (t, metrics) => {
+      await metrics.expect(await startRecovered(t, []), { required: 1, available: 1 });
+      const cluster = await newDiskCluster(t).addAll(['s1']);
+      const master = await cluster.start('master');
+      await metrics.expect(master, { recovering: 1 });
+      const s1 = await cluster.start('s1');
+      await metrics.until(master, {
+        recovering: 0,
+        readOnly: 0,
+        required: 2,
+        available: 2,
+        unhealthy: 0,
+      });
+      await kill(s1);
+      await metrics.until(master, {
+        recovering: 0,
+        readOnly: 1,
+        required: 2,
+        available: 1,
+        unhealthy: 1,
+      });
+    },
+  );
+
+  defineCase(
+    'report the lag of a secondary, and the append that waits for it',
+    {
+      lagEntries: 'replicated_log_secondary_lag_entries',
+      lag: 'replicated_log_secondary_lag_seconds',
+      wait: 'replicated_log_oldest_wait_seconds',
+    },
+    async (t, metrics) => {
+      const { master, s1 } = await startCluster(t, { count: 1 });
+      await setFaults(s1, { errorRate: 1 });
+      const appended = mustAppend(master, { messages: ['a', 'b'], w: 2 });
+      await metrics.until(master, { lagEntries: 2, lag: GROWN, wait: GROWN });
+      await setFaults(s1, { errorRate: 0 });
+      await appended;
+      await metrics.until(master, { lagEntries: 0, lag: 0, wait: 0 });
+    },
+  );
+
+  defineCase(
+    'count the entries that a newer epoch truncates',
+    { discarded: 'replicated_log_discarded_entries_total' },
+    async (t, metrics) => {
+      const node = await startSecondary(t);
+      await replicate(node, [frameOf(1, 'a', 'b', 'c')]);
+      await metrics.expect(node, { discarded: 0 });
+      await replicate(node, [
+        {
+          ...frameOf(2, 'x'),
+          epoch: 2,
+          epochs: [
+            [1, 1],
+            [2, 2],
+          ],
+        },
+      ]);
+      await metrics.expect(node, { discarded: 2 });
+    },
+  );
+
+  defineCase(
+    'report a pull age of 0 while a worker waits, which grows once it has stopped',
+    {
+      pullAge: 'replicated_log_consumer_last_pull_age_seconds',
+      readyLag: 'replicated_log_consumer_ready_lag_seconds',
+      lag: 'replicated_log_consumer_lag_seconds',
+    },
+    async (t, metrics) => {
+      const master = await startRecovered(t, []);
+      const mailer = await new ConsumerAt(master).create();
+      const pulled = mailer.take({}, LONG_POLL);
+      await metrics.until(master, { pullAge: 0, readyLag: 0, lag: 0 });
+      await mustAppend(master, { message: 'taken' });
+      await pulled;
+      await metrics.until(master, { readyLag: 0, lag: GROWN });
+      await mustAppend(master, { message: 'ready' });
+      await metrics.until(master, { readyLag: GROWN });
+      await metrics.expect(master, { pullAge: GROWN });
+    },
+  );
+
+  defineCase(
+    'count the messages of a consumer in each state, and report its pause',
+    {
+      backlog: 'replicated_log_consumer_backlog_messages',
+      inFlight: 'replicated_log_consumer_in_flight_messages',
+      delayed: 'replicated_log_consumer_delayed_messages',
+      skipped: 'replicated_log_consumer_skipped_messages_total',
+      paused: 'replicated_log_consumer_paused',
+    },
+    async (t, metrics) => {
+      const master = await startRecovered(t, []);
+      const mailer = await new ConsumerAt(master).create();
+      await metrics.expect(master, { backlog: 0, inFlight: 0, delayed: 0, skipped: 0, paused: 0 });
+      await mustAppend(master, { messages: Array(10).fill('job') });
+      await request(`${master.url}/messages?before=3`, { method: 'DELETE' });
+      const [id] = idsOf(await mailer.take({ max: 4 }));
+      await mailer.take({ snooze: [{ id, retryMs: HOUR_MS }], max: 0 });
+      await metrics.until(master, { backlog: 5, inFlight: 3, delayed: 1, skipped: 2, paused: 0 });
+      await assertStatus('200 ok', mailer.pause());
+      await metrics.expect(master, { paused: 1 });
+    },
+  );
+
+  defineCase(
+    'report a consumer as stopped at 10,000 dead letters',
+    { dead: 'replicated_log_consumer_dead_letters', stopped: 'replicated_log_consumer_stopped' },
+    async (t, metrics) => {
+      const master = await startRecovered(t, []);
+      const mailer = await new ConsumerAt(master).create({ maxAttempts: 1, maxInFlight: DEAD_MAX });
+      await mustAppend(master, { messages: Array(DEAD_MAX).fill('job') });
+      for (let dead = 0; dead < DEAD_MAX; ) {
+        await metrics.expect(master, { dead, stopped: 0 });
+        const nack = (await mailer.take({ max: DEAD_MAX / 2 })).map(({ id }) => ({ id }));
+        await mailer.take({ nack, max: 0 });
+        dead += nack.length;
+      }
+      await metrics.expect(master, { dead: DEAD_MAX, stopped: 1 });
+    },
+  );
+
+  it('each have a case in this file', () => {
+    const used = new Set(listAlertSelectors());
+    const covered = [...checkedSelectors].flatMap((selector) => [selector, dropLabels(selector)]);
+    const withoutCase = [...used].filter((selector) => !covered.includes(selector));
+    const withoutAlert = [...checkedSelectors].filter((selector) => !used.has(selector));
+    assert.deepEqual({ withoutCase, withoutAlert }, { withoutCase: [], withoutAlert: [] });
+  });
+});
