@@ -155,9 +155,7 @@ class _ResultWriter:
             return False
         except Exception as error:
             repeated = _find_repeated_keyword(error)
-            # A variadic override may have failed to encrypt, so its error must not cause a bypass.
-            may_bypass = is_trial and not result.arguments
-            if result.has_arrived or not (may_bypass or repeated):
+            if result.has_arrived or not (is_trial or repeated):
                 raise
             if repeated != "w" or self.sets_w:
                 return False

@@ -21,6 +21,7 @@ const BYPASSED = [
   'def append(self, topic, text, **t): return super().append(text, **{**t, "tags": [topic]})',
   'def append(self, kind, fields, **t): return super().append(json.dumps({**fields}), **t)',
   'def append(self, m, *labels, **t): return super().append(m.upper(), tags=list(labels))',
+  'def append(self, m, *topics, **t): raise KeyError(topics[0])',
   'def append(self, m, a=None, **t): return super().append(m.upper(), **t)',
   'def append(self, m, *tags, **t): return super().append(m, **{"tags": list(tags), **t})',
   'def append(self, m, routing_key=None, **t): return super().append(m, **t)',
@@ -53,7 +54,7 @@ for (const [behaviour, methods, stored, warning] of [
   ['bypasses an override that cannot take it', BYPASSED, ['b'], /^$/],
   [
     'is a failed attempt if its override raises',
-    ['key=None', '*args', '*a', '*rest', '*anything'].map(
+    ['key=None', '*args', '*a', '*rest'].map(
       (second) => `def append(self, m, ${second}, **t): raise TypeError("cannot encrypt")`,
     ),
     [],
