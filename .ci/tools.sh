@@ -44,6 +44,6 @@ install_runtimes() {
 # install_tools PROGRAM:PACKAGE...: the tools of the gate, and these from Debian.
 install_tools() {
   install_debian promtool:prometheus chromium-headless-shell:chromium-headless-shell zsh:zsh ps:procps \
-    '/usr/lib/postgresql/*/bin/initdb:postgresql' pgbouncer:pgbouncer "$@" &&
+    '/usr/lib/postgresql/*/bin/initdb:postgresql' pgbouncer:pgbouncer curl:curl jq:jq "$@" &&
     install_kustomize && install_python_tools && install_runtimes
 }
