@@ -80,7 +80,7 @@ worlds: node_modules ## model-check elections among three members, within bounds
 chaos: node_modules ## inject faults into real nodes, and check that nothing is lost: SECONDS=60 SEED=7 MODE=memory|disk WHERE=docker; ELECTIONS=1 enables failover
 	@npm run --silent chaos
 
-mutants: node_modules ## mutation testing: check that the simulator finds each bug planted in the core; ONLY=text filters by name
+mutants: node_modules ## mutation testing: check that the simulator or a test finds each planted bug; ONLY=text filters by name
 	@npm run --silent mutants
 
 bench: node_modules ## run the benchmarks, with a bare node:http server as the baseline: ONLY="throughput disk"; PEERS=1 adds BullMQ, pg-boss, Redis, etcd, NATS and Bun; RUNTIME=...

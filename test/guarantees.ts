@@ -7,7 +7,21 @@
 /** Maps a guarantee to `<file>: <test name>`. */
 type Proofs = Readonly<Record<string, string>>;
 
+export function parseProof(proof: string): [file: string, name: string] {
+  const [, file = '', name = ''] = /^([^:]+): (.+)$/.exec(proof) ?? [];
+  return [file, name];
+}
+
+/** Each of these also has a mutant in `test/mutants/`, which its test must kill. */
+export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
+  'docs/reference/jobs.md#work': {
+    'The results of a job are appended exactly once':
+      'test/client/events/work.test.ts: appends the results of a job once, although it runs twice',
+  },
+};
+
 export const GUARANTEES: Readonly<Record<string, Proofs>> = {
+  ...FEATURE_GUARANTEES,
   'docs/guarantees.md#the-promise': {
     'An acknowledged entry and its key survive a restart of the master':
       'test/processes/replication/recovery.test.ts: recovers every message and idempotency key, on another port, in the next epoch',

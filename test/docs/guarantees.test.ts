@@ -1,10 +1,11 @@
 /**
  * Checks that every documented guarantee names a test that exists and that CI runs. Likewise, each
- * invariant of the simulator has a planted bug, and `make mutants` shows that it finds that bug.
+ * guarantee of a feature and each invariant of the simulator has a planted bug, and `make mutants`
+ * shows that it finds that bug.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { GUARANTEES } from '../guarantees.ts';
+import { FEATURE_GUARANTEES, GUARANTEES, parseProof } from '../guarantees.ts';
 import { MUTANTS } from '../mutants/mutants.ts';
 import { selectFiles } from '../runner/selection.ts';
 import { INVARIANTS, type InvariantId } from '../simulator/checks/invariant-ids.ts';
@@ -38,11 +39,24 @@ describe('the guarantees', () => {
   it('each name exactly one test, in a file that CI runs', () => {
     const filesInCi = (['--quick', '--gate', '--simulations'] as const).flatMap(selectFiles);
     for (const proof of Object.values(GUARANTEES).flatMap((section) => Object.values(section))) {
-      const [, file = '', name = ''] = /^([^:]+): (.+)$/.exec(proof) ?? [];
+      const [file, name] = parseProof(proof);
       assert(filesInCi.includes(file), `CI does not run ${proof}`);
       const names = [...textOf(file).matchAll(TEST_CALL)].map(([, , found = '']) => found);
       assert.equal(names.filter((found) => isNamed(found, name)).length, 1, proof);
     }
+  });
+});
+
+describe('the guarantees of features', () => {
+  const names = Object.values(FEATURE_GUARANTEES).flatMap(Object.keys);
+
+  it('have unique names', () => {
+    assert.deepEqual(names, [...new Set(names)]);
+  });
+
+  it('each have a planted bug', () => {
+    const withoutBug = names.filter((name) => !MUTANTS.some(({ guarantee }) => guarantee === name));
+    assert.deepEqual(withoutBug, []);
   });
 });
 

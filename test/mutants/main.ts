@@ -1,12 +1,13 @@
 /**
- * `make mutants`: mutation testing. Plants one bug at a time in the core, and runs the mutant's unit
+ * `make mutants`: mutation testing. Plants one bug at a time in the sources, and runs the mutant's
  * test or its seed from `seeds.json`. If that seed is stale or missing, it searches for another.
  * Exits with 1 if a mutant survives, violates only unexpected invariants or no longer matches the
- * source, or if the unmodified core fails one of the same seeds and tests.
+ * source, or if the unmodified code fails one of the same seeds and tests.
  *   ONLY=backoff   only the mutants whose name contains this text
- *                  ONLY=elections selects clusters with elections, ONLY=small the model checker
+ *                  ONLY=elections selects clusters with elections, ONLY=small the model checker,
+ *                  and ONLY=features the mutants of `FEATURE_GUARANTEES`
  *   RECORD=1       writes the seeds that the searches find to `seeds.json`
- *   SECONDS=30     the time limit for one mutant, including its search
+ *   SECONDS=30     the time limit for the seeds of one mutant, including its search
  *   SEEDS=4000     the most seeds in one search
  *   WORKERS=1      the number of mutants that run at once; by default one per core
  */
@@ -14,7 +15,13 @@ import { availableParallelism } from 'node:os';
 import { WORLDS } from '../simulator/elections/small/worlds.ts';
 import { range } from '../support/range.ts';
 import { integerIn, isOn, stop } from '../support/settings.ts';
-import { classifyFailure, type Mutant, type Simulator, validateMutant } from './mutant.ts';
+import {
+  classifyFailure,
+  type Mutant,
+  type NamedTest,
+  type Simulator,
+  validateMutant,
+} from './mutant.ts';
 import { MUTANTS } from './mutants.ts';
 import { readSeeds, recordSeed } from './recorded-seeds.ts';
 import type { SeedResult } from './worker.ts';
@@ -30,17 +37,17 @@ const DETAIL_CHARS = 100;
 
 interface Outcome {
   readonly mutant: Mutant;
-  /** The seed or the unit test that failed; null if the mutant survived. */
+  /** The seed or the test that failed; null if the mutant survived. */
   readonly killedBy: number | 'test' | null;
   readonly detail: string;
 }
 
 async function testMutant(workspace: Workspace, mutant: Mutant): Promise<Outcome> {
-  workspace.plant(mutant);
   const { test } = mutant;
   try {
+    await workspace.plant(mutant);
     if (test === undefined) return await searchSeeds(workspace, mutant);
-    const killedBy = (await workspace.passes(test, TIMEOUT_MS)) ? null : 'test';
+    const killedBy = (await workspace.passes(test)) ? null : 'test';
     return { mutant, killedBy, detail: test.join(': ') };
   } catch (error) {
     return { mutant, killedBy: null, detail: (error as Error).message };
@@ -48,7 +55,8 @@ async function testMutant(workspace: Workspace, mutant: Mutant): Promise<Outcome
 }
 
 async function searchSeeds(workspace: Workspace, mutant: Mutant): Promise<Outcome> {
-  const { name, simulator, breaks, listSeeds } = mutant;
+  const { name, breaks, listSeeds } = mutant;
+  const simulator = mutant.simulator as Simulator;
   const all =
     listSeeds?.(SEEDS_MAX) ?? range(1, simulator === 'elections/small' ? WORLDS.length : SEEDS_MAX);
   const seeds = [...new Set([RECORDED_SEEDS[name] ?? (all[0] as number), ...all])];
@@ -65,16 +73,21 @@ async function searchSeeds(workspace: Workspace, mutant: Mutant): Promise<Outcom
   return { mutant, killedBy: null, detail };
 }
 
-/** A seed or a test that also fails on the unmodified core proves nothing. Returns such failures. */
+/** A seed or a test that also fails on the unmodified code proves nothing. Returns such failures. */
 async function checkUnmodified(outcomes: readonly Outcome[]): Promise<string[]> {
   const failures: string[] = [];
-  const simulators = new Set<Simulator>(outcomes.map(({ mutant }) => mutant.simulator));
+  const killed = outcomes.filter(({ killedBy }) => killedBy === 'test');
+  const tests = new Map(killed.map(({ mutant, detail }) => [detail, mutant.test as NamedTest]));
+  await runInWorkspaces([...tests], async (workspace, [title, test]) => {
+    try {
+      if (!(await workspace.passes(test))) failures.push(title);
+    } catch (error) {
+      failures.push((error as Error).message);
+    }
+  });
+  const simulators = new Set(outcomes.flatMap(({ mutant }) => mutant.simulator ?? []));
   await runInWorkspaces([...simulators], async (workspace, simulator) => {
     const own = outcomes.filter(({ mutant }) => mutant.simulator === simulator);
-    for (const { mutant, killedBy, detail } of own) {
-      if (mutant.test === undefined || killedBy === null) continue;
-      if (!(await workspace.passes(mutant.test, TIMEOUT_MS))) failures.push(detail);
-    }
     const killers = new Set(own.map(({ killedBy }) => killedBy));
     const seeds = [...killers].filter((killer) => typeof killer === 'number');
     if (seeds.length === 0) return;
@@ -113,7 +126,9 @@ function print({ mutant, killedBy, detail }: Outcome, ms: number): void {
 
 async function main(): Promise<number> {
   const { ONLY = '' } = process.env;
-  const mutants = MUTANTS.filter(({ name, simulator }) => `${simulator}: ${name}`.includes(ONLY));
+  const mutants = MUTANTS.filter(({ name, simulator = 'features' }) =>
+    `${simulator}: ${name}`.includes(ONLY),
+  );
   if (mutants.length === 0) stop(`no mutant has '${ONLY}' in its name; see test/mutants/`);
   const problems = mutants.map(validateMutant).filter((problem) => problem !== null);
   for (const problem of problems) console.log(problem);
@@ -128,7 +143,7 @@ async function main(): Promise<number> {
   });
   console.log();
   const failures = await checkUnmodified(outcomes);
-  for (const failure of failures) console.log(`the unmodified core fails: ${failure}`);
+  for (const failure of failures) console.log(`the unmodified code fails: ${failure}`);
   if (failures.length > 0) return 1;
 
   for (const { mutant, killedBy } of outcomes) {

@@ -1,5 +1,5 @@
 /**
- * A mutant: a snippet of the core, replaced with a plausible bug. Each mutant is planted in a
+ * A mutant: a snippet of the sources, replaced with a plausible bug. Each mutant is planted in a
  * copy of the sources, so the working tree is never modified. The snippet must occur exactly once,
  * so that a refactoring cannot silently disable a mutant.
  */
@@ -15,29 +15,43 @@ export type Failure = InvariantId | 'crash';
 /** The simulator of one kind of cluster, or the model checker, where a seed selects a small world. */
 export type Simulator = KindName | 'elections/small';
 
-/** A test file, relative to `test/lib`, and the name of one test in it. */
-export type UnitTest = readonly [file: string, name: string];
+/** A test file, and the name of one test in it. */
+export type NamedTest = readonly [file: string, name: string];
 
 /** A source snippet and its buggy replacement. */
-interface Bug {
+interface Edit {
   readonly text: string;
   /** If omitted, the snippet is deleted. */
   readonly replacement?: string;
+}
+
+interface Bug extends Edit {
   /** The expected failures in the simulator. No other failure counts as a kill. */
   readonly breaks: readonly Failure[];
   /** Runs instead of the simulator. For a bug that few seeds find, because seeds go stale. */
-  readonly test?: UnitTest | undefined;
+  readonly test?: NamedTest | undefined;
   /** If set, the model checker also tests the mutant, and expects these client-visible failures. */
   readonly breaksInSmallWorlds?: readonly Failure[];
 }
 
-/** Bugs by file (relative to `src/lib`), then by a one-sentence description. */
+/** Bugs by file (relative to `src/lib`), then by a one-sentence description. Their tests are relative to `test/lib`. */
 export type Bugs = Readonly<Record<string, Readonly<Record<string, Bug>>>>;
 
+interface FeatureBug extends Edit {
+  /** The guarantee in `FEATURE_GUARANTEES` that the bug breaks. Only the test of that guarantee runs. */
+  readonly guarantee: string;
+}
+
+/** Bugs by file (relative to the project), then by a one-sentence description. */
+export type FeatureBugs = Readonly<Record<string, Readonly<Record<string, FeatureBug>>>>;
+
+/** Its file and its test are relative to the project. */
 export interface Mutant extends Bug {
   readonly name: string;
   readonly file: string;
-  readonly simulator: Simulator;
+  /** A mutant has either a simulator, or a guarantee and its test. */
+  readonly simulator?: Simulator;
+  readonly guarantee?: string;
   /** Lists the seeds that can kill it, if it needs a workload or certain faults. */
   readonly listSeeds?: (count: number) => number[];
 }
@@ -68,7 +82,7 @@ export function mutateSource(mutant: Mutant): string {
 
 /** The source of the mutant's file, without the bug. */
 export function readSource({ file }: Mutant): string {
-  return readFileSync(join(ROOT, 'src/lib', file), 'utf8');
+  return readFileSync(join(ROOT, file), 'utf8');
 }
 
 /** The ranges where `text` occurs. Whitespace is ignored, because the formatter may change it. */

@@ -15,7 +15,7 @@ it('every mutant matches the source exactly once and has a unique name', () => {
   assert.equal(new Set(MUTANTS.map(({ name }) => name)).size, MUTANTS.length);
 });
 
-it('every mutant has either a unit test or a recorded seed', () => {
+it('every mutant has either a test or a recorded seed', () => {
   assert.deepEqual(Object.keys(readSeeds()).sort(), SIMULATED.map(({ name }) => name).sort());
 });
 

@@ -1,4 +1,5 @@
-/** All mutants, each with the simulator that must kill it. */
+/** All mutants, each with the simulator or the test that must kill it. */
+import { FEATURE_GUARANTEES, parseProof } from '../guarantees.ts';
 import {
   delaySeeds,
   rateSeeds,
@@ -15,7 +16,7 @@ import { DELAY_BUGS } from './delay-bugs.ts';
 import { ELECTION_BUGS } from './election-bugs.ts';
 import { MASTER_BUGS } from './master-bugs.ts';
 import { MEMBERSHIP_BUGS } from './membership-bugs.ts';
-import type { Bugs, Mutant } from './mutant.ts';
+import type { Bugs, FeatureBugs, Mutant } from './mutant.ts';
 import { PLACEMENT_BUGS } from './placement-bugs.ts';
 import { RATE_BUGS } from './rate-bugs.ts';
 import { RECOVERY_BUGS } from './recovery-bugs.ts';
@@ -24,6 +25,7 @@ import { CONSUMER_TRIM_BUGS, RETENTION_BUGS } from './retention-bugs.ts';
 import { SECONDARY_BUGS } from './secondary-bugs.ts';
 import { TAG_BUGS } from './tag-bugs.ts';
 import { TAIL_BUGS } from './tail-bugs.ts';
+import { WORK_BUGS } from './work-bugs.ts';
 
 export const MUTANTS: readonly Mutant[] = [
   ...mutantsFor(
@@ -43,7 +45,22 @@ export const MUTANTS: readonly Mutant[] = [
   ...withSeeds(delaySeeds, mutantsFor('elections', DELAY_BUGS)),
   ...withSeeds(replaySeeds, mutantsFor('elections', REPLAY_BUGS)),
   ...withSeeds(rateSeeds, mutantsFor('elections', RATE_BUGS)),
+  ...mutantsForFeature(WORK_BUGS),
 ];
+
+function mutantsForFeature(list: FeatureBugs): Mutant[] {
+  const proofs = new Map(
+    Object.values(FEATURE_GUARANTEES).flatMap((section) => Object.entries(section)),
+  );
+  return Object.entries(list).flatMap(([file, bugs]) =>
+    Object.entries(bugs).map(([name, bug]) => {
+      const proof = proofs.get(bug.guarantee);
+      if (proof === undefined)
+        throw new Error(`"${name}": FEATURE_GUARANTEES lacks "${bug.guarantee}"`);
+      return { ...bug, name, file, breaks: [], test: parseProof(proof) };
+    }),
+  );
+}
 
 function withSeeds(listSeeds: (count: number) => number[], mutants: readonly Mutant[]): Mutant[] {
   return mutants.map((mutant) => ({ ...mutant, listSeeds }));
@@ -53,7 +70,8 @@ function mutantsFor(simulator: KindName, ...lists: readonly Bugs[]): Mutant[] {
   const files = lists.flatMap((bugs) => Object.entries(bugs));
   return files.flatMap(([file, bugs]) =>
     Object.entries(bugs).flatMap(([name, bug]): Mutant[] => {
-      const mutant = { ...bug, name, file, simulator };
+      const test = bug.test && ([`test/lib/${bug.test[0]}`, bug.test[1]] as const);
+      const mutant = { ...bug, name, file: `src/lib/${file}`, simulator, test };
       const { breaksInSmallWorlds: breaks } = bug;
       if (breaks === undefined) return [mutant];
       const modelChecked = {

@@ -1,26 +1,38 @@
 /**
- * A temporary copy of the sources, with at most one mutant. Seeds and unit tests run as bundles in a
- * child process, because a mutant may loop forever.
+ * A temporary copy of the project, with at most one mutant. Seeds and tests run in a child process,
+ * because a mutant may loop forever.
  */
-import { execFile, fork } from 'node:child_process';
-import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { execFileSync, fork } from 'node:child_process';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { type BuildContext, type BuildOptions, context } from 'esbuild';
+import { type BuildContext, type BuildOptions, context, transform } from 'esbuild';
 import { options } from '../runner/bundle.mjs';
-import { type Mutant, mutateSource, readSource, type Simulator, type UnitTest } from './mutant.ts';
+import { type Mutant, mutateSource, type NamedTest, readSource, type Simulator } from './mutant.ts';
+import { runTest } from './run-test.ts';
 import type { SeedResult } from './worker.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const COPIED = [
-  'package.json',
-  'src',
-  'test/lib',
-  'test/mutants',
-  'test/simulator',
-  'test/support',
-];
+
+/** The files of the working tree that git does not ignore. */
+function listFiles(): string[] {
+  const args = ['ls-files', '-z', '--cached', '--others', '--exclude-standard'];
+  const paths = execFileSync('git', args, { cwd: ROOT, encoding: 'utf8' }).split('\0');
+  // git also lists deleted files, and `node_modules` if that is a link.
+  return paths.filter(
+    (path) => !['', 'node_modules'].includes(path) && existsSync(join(ROOT, path)),
+  );
+}
 
 export class Workspace {
   readonly #folder = mkdtempSync(join(tmpdir(), 'mutant-'));
@@ -30,22 +42,30 @@ export class Workspace {
   #planted: Mutant | null = null;
 
   constructor() {
-    for (const path of COPIED) {
+    for (const path of listFiles()) {
       // esbuild does not trust the cache of a file with a recent timestamp.
       cpSync(join(ROOT, path), join(this.#folder, path), {
         recursive: true,
         preserveTimestamps: true,
       });
     }
-    symlinkSync(join(ROOT, 'node_modules'), join(this.#folder, 'node_modules'));
+    // Tests build the package and earlier releases in `.cache`, so a shared one could keep a mutant.
+    const packages = readdirSync(join(ROOT, 'node_modules')).filter((name) => name !== '.cache');
+    mkdirSync(join(this.#folder, 'node_modules'));
+    for (const path of ['.git', ...packages.map((name) => `node_modules/${name}`)])
+      symlinkSync(join(ROOT, path), join(this.#folder, path));
   }
 
-  /** Replaces the previous mutant. */
-  plant(mutant: Mutant): void {
-    const lib = join(this.#folder, 'src/lib');
+  /**
+   * Replaces the previous mutant.
+   * @throws {Error} for a syntax error, with which any test that starts a process would fail
+   */
+  async plant(mutant: Mutant): Promise<void> {
+    const source = mutateSource(mutant);
+    await transform(source, { loader: 'ts' });
     const previous = this.#planted;
-    if (previous !== null) writeFileSync(join(lib, previous.file), readSource(previous));
-    writeFileSync(join(lib, mutant.file), mutateSource(mutant));
+    if (previous !== null) writeFileSync(join(this.#folder, previous.file), readSource(previous));
+    writeFileSync(join(this.#folder, mutant.file), source);
     this.#planted = mutant;
   }
 
@@ -83,25 +103,9 @@ export class Workspace {
     throw new Error(`the simulator exited with ${status} at seed ${seeds[results.length]}`);
   }
 
-  /**
-   * Runs one unit test, and returns whether it passes.
-   * @throws {Error} if the test does not exist, does not end, or hits an undefined name
-   */
-  async passes([file, name]: UnitTest, timeoutMs: number): Promise<boolean> {
-    const bundle = await this.#bundle(`test/lib/${file}`);
-    const pattern = `^${name.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}$`;
-    const args = ['--test-reporter=tap', `--test-name-pattern=${pattern}`, bundle];
-    const limits = { timeout: timeoutMs, killSignal: 'SIGKILL', maxBuffer: 2 ** 26 } as const;
-    const output = await new Promise<string>((resolve) => {
-      execFile(process.execPath, args, limits, (_, stdout) => resolve(stdout));
-    });
-    if (output.includes('ReferenceError')) throw new Error(`an undefined name in ${file}: ${name}`);
-    const escaped = name.replace(/[\\#]/g, '\\$&');
-    const results = [...output.matchAll(/^ *(ok|not ok) \d+ - (.*)$/gm)].filter(
-      ([, , found]) => found === escaped,
-    );
-    if (results.length === 0) throw new Error(`no result from ${file}: ${name}`);
-    return results.every(([, status]) => status === 'ok');
+  /** Runs one test, and returns whether it passes. Throws as `runTest` does. */
+  passes(test: NamedTest): Promise<boolean> {
+    return runTest(this.#folder, test);
   }
 
   async remove(): Promise<void> {
