@@ -60,7 +60,12 @@ export function startSchedule(
   /** Resolves after a whole pass that began after this call. A pass has one or two reads. */
   const settle = () => {
     const wanted = reads + 4;
-    return Promise.race([running, waitFor('a pass of the schedule', () => reads >= wanted)]);
+    // A wait that has lost the race would keep the process alive until its deadline.
+    let isOver = false;
+    const pass = waitFor('a pass of the schedule', () => isOver || reads >= wanted);
+    return Promise.race([running, pass]).finally(() => {
+      isOver = true;
+    });
   };
   return { stop, settle };
 }
