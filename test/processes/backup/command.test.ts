@@ -38,7 +38,7 @@ function trim({ url }: HasUrl, before: number) {
   return assertStatus('200 ok', request(`${url}/messages?before=${before}`, { method: 'DELETE' }));
 }
 
-describe('replicated-log backup', () => {
+describe('replicated-log backup', { concurrency: 2 }, () => {
   it('adds only what is new, and leaves sealed segments as they are', async (t) => {
     const { master } = await startCluster(t, { count: 0 });
     await appendBatches(master, 'a', 10);

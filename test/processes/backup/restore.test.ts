@@ -23,7 +23,8 @@ import {
 const FIXED = ['master', 's1', 's2'];
 const ELECTED = ['a', 'b', 'c'];
 
-describe('a backup', () => {
+// A restored cluster of members waits for an election timeout.
+describe('a backup', { concurrency: 3 }, () => {
   it('taken under load, during a failover, restores a fixed and an elected cluster', async (t) => {
     const members = await startMembers(t);
     const old = await members.master();
