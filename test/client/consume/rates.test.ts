@@ -8,12 +8,26 @@ import { OldRelease } from '../../support/nodes/old-release.ts';
 import { waitFor } from '../../support/wait.ts';
 import { python, skip } from '../python/support.ts';
 import { clientOf, validateResponses } from '../support.ts';
+import { startRecordingProxy } from '../workers/recording-proxy.ts';
 
 validateResponses();
 
 const LIMITS = ['maxPerMinute', 'maxPerKeyPerMinute'] as const;
 
 describe('a rate limit', () => {
+  it('keeps a worker from prefetching', async (t) => {
+    const master = await startRecovered(t, []);
+    await clientOf([master]).append(Array(20).fill('job'));
+    const proxy = await startRecordingProxy(t, master.url);
+    const stop = new AbortController();
+    // The messages have no order key, so this limit delays none of them.
+    const options = { orderBy: 'a:', maxPerKeyPerMinute: 1, signal: stop.signal };
+    await clientOf([proxy]).consume('jobs', options, ({ seq }) => {
+      if (seq === 20) stop.abort();
+    });
+    assert.deepEqual([...new Set(proxy.fetches.map(({ max }) => max))], [1]);
+  });
+
   it('that is invalid is rejected by name, and creates no consumer', async (t) => {
     const client = clientOf([await startRecovered(t, [])]);
     for (const name of LIMITS)

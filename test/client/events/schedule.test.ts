@@ -62,6 +62,17 @@ it('appends each tick once from eight copies', async (t) => {
   assert.deepEqual(await listTicks(log), listHours(1, 12));
 });
 
+it('appends a tick at majority', async (t) => {
+  const { log } = await setUpClock(t, timeAt('01:00'));
+  await appendTick(log, timeAt('00:00'));
+  const { mock } = t.mock.method(log, 'append');
+  await new EventLog(log, TICKS).schedule('s', { next: tickAt(timeAt('01:00')) }, buildTick);
+  assert.deepEqual(
+    mock.calls.map((call) => call.arguments[1]?.w),
+    ['majority'],
+  );
+});
+
 it('drops the earlier tick of a slow copy after another version has appended a later one', async (t) => {
   const { log, setClock } = await setUpClock(t);
   let finish: (() => void) | undefined;

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { it, type TestContext } from 'node:test';
 import * as openTelemetry from '@opentelemetry/api';
 import { z } from 'zod';
-import { type ConsumeOptions, Snooze } from '../../../src/client.ts';
+import { type ConsumeOptions, PermanentError, Snooze } from '../../../src/client.ts';
 import {
   EventLog,
   type EventLogOptions,
@@ -117,6 +117,43 @@ it('appends all emitted events as one batch, as they were at each call', async (
   const results = ['a', 'b', 'o1'].map((order) => ({ type: 'mailed', order }));
   assert.deepEqual(await listAll(), [PAID, ...results]);
   assert.equal(append.mock.callCount(), 1);
+});
+
+it('appends the results at majority', async (t) => {
+  const { log, events, work } = await setUpWork(t);
+  await events.append(PAID);
+  const { mock } = t.mock.method(log, 'append');
+  await work({ paid: ({ emit }) => emit(MAILED) });
+  assert.deepEqual(
+    mock.calls.map((call) => call.arguments[1]?.w),
+    ['majority'],
+  );
+});
+
+it('counts an attempt for an error but not for a Snooze, and stops at a PermanentError', async (t) => {
+  const { events, work, listDead } = await setUpWork(t);
+  await events.append(PAID);
+  const errors = [new Snooze(1), new Error('failed'), new PermanentError('gone')];
+  const attempts: number[] = [];
+  const paid = ({ attempt }: Job<Definitions>) => {
+    attempts.push(attempt);
+    throw errors.shift();
+  };
+  await work({ paid }, { maxAttempts: 5 });
+  assert.deepEqual(attempts, [1, 1, 2]);
+  assert.match((await listDead()).join(), /^2: gone/);
+});
+
+it('aborts the signal after handlerTimeoutMs', async (t) => {
+  const { events, work } = await setUpWork(t);
+  await events.append(PAID);
+  const signals: AbortSignal[] = [];
+  const paid = ({ signal }: Job<Definitions>) => new Promise(() => signals.push(signal));
+  await work({ paid }, { maxAttempts: 1, handlerTimeoutMs: 20 });
+  assert.deepEqual(
+    signals.map(({ reason }) => reason?.name),
+    ['TimeoutError'],
+  );
 });
 
 it('appends an emitted event that repeats its input', async (t) => {

@@ -33,9 +33,10 @@ describe('maxPerMinute', () => {
     consumerOf(5, { maxPerMinute: 60 }).delivers(1).ack(1).tick(3_600_000).delivers(2);
   });
 
-  it('limits retries too, and the wait costs no attempt', () => {
+  it('counts retries too, and the wait costs no attempt', () => {
     const harness = consumerOf(1, { maxPerMinute: 60 }).delivers(1).nack(1, 0).delivers();
     assert.equal(harness.tick(500).delivers().tick(1000).delivers(1).id(1).attempt, 2);
+    harness.nack(1, 0).delivers().tick(2000).delivers(1);
   });
 
   it('ignores jumps of the wall clock', () => {
@@ -79,7 +80,8 @@ describe('maxPerMinute', () => {
           assert.ok(countIn(from, to).length <= 1 + (maxPerMinute * (to - from + 50)) / 60_000);
       assert.ok(times.length >= (0.9 * maxPerMinute * harness.now) / 60_000);
     });
-    fc.assert(property, { seed: 91, numRuns: 15 });
+    // Shrinking a failure can take minutes.
+    fc.assert(property, { seed: 91, numRuns: 15, endOnFailure: true });
   });
 });
 

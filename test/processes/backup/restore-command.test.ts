@@ -7,6 +7,7 @@ import { prepareRestore, writeRestore } from '../../../src/lib/backup/restore.ts
 import { containsLog } from '../../../src/lib/storage/directory.ts';
 import { openStorage } from '../../../src/lib/storage/storage.ts';
 import { verifyDirectory } from '../../../src/lib/storage/verify/verify.ts';
+import { clientOf } from '../../client/support.ts';
 import { flipBit, indexPaths } from '../../lib/storage/sealed-support.ts';
 import { CommandRun, runCommand } from '../../support/command.ts';
 import { SMALL_SEGMENTS } from '../../support/disk/segment-files.ts';
@@ -71,6 +72,37 @@ describe('restore', () => {
       }
     });
   }
+
+  it('gives all directories of one run the same new log id, and each run another', async (t) => {
+    const { master, source } = await startSource(t, 1);
+    const { logId: old } = await health(master);
+    await master.stop();
+    const paths = [newBackupPath(t), newBackupPath(t), newBackupPath(t)];
+    const first = await restoreInProcess(source, paths.slice(0, 2));
+    const second = await restoreInProcess(source, paths.slice(2));
+    const stored = await Promise.all(
+      paths.map(async (path) => (await verifyDirectory(path)).logId),
+    );
+    assert.deepEqual(stored, [first.logId, first.logId, second.logId]);
+    assert.equal(new Set([old, ...stored]).size, 3);
+  });
+
+  it('makes a tail of the old log reset with other-log', async (t) => {
+    const { master, source } = await startSource(t, 1);
+    const { position: after } = await clientOf([master]).read();
+    await master.stop();
+    const path = newBackupPath(t);
+    await restoreInProcess(source, [path]);
+    const client = clientOf([(await restore(t, path, ['master'])).master], { signal: t.signal });
+    await client.append('next');
+    await assert.rejects(
+      async () => {
+        for await (const { seq } of client.tail({ after }))
+          assert.fail(`it continues at seq ${seq}`);
+      },
+      { name: 'LogResetError', reason: 'other-log' },
+    );
+  });
 
   it('expires the delivery ids of later resets and of another restore, and keeps the keys', async (t) => {
     const { master, consumer } = await startSource(t, 1);
