@@ -17,6 +17,130 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
   'docs/reference/jobs.md#work': {
     'The results of a job are appended exactly once':
       'test/client/events/work.test.ts: appends the results of a job once, although it runs twice',
+    'The results of a job are appended at `majority`':
+      'test/client/events/work.test.ts: appends the results at majority',
+    'All results of a job are one batch':
+      'test/client/events/work.test.ts: appends all emitted events as one batch, as they were at each call',
+    'The return value of a handler is ignored':
+      'test/client/events/work.test.ts: calls the handler of each type, and ignores what it returns',
+    'A job that throws is retried, and its results are dropped':
+      'test/client/events/work.test.ts: drops the emitted events of an attempt that throws',
+    'A `Snooze` costs no attempt, and a `PermanentError` makes a dead letter at once':
+      'test/client/events/work.test.ts: counts an attempt for an error but not for a Snooze, and stops at a PermanentError',
+    '`emit` throws after its handler has ended or timed out':
+      'test/client/events/work.test.ts: throws from emit after the handler has returned, thrown or timed out',
+    'An invalid result makes a dead letter, and no result is appended':
+      'test/client/events/work.test.ts: makes a dead letter at once of a job that emits an invalid event, and appends none of its results',
+    'The signal of a job aborts after `handlerTimeoutMs`':
+      'test/client/events/work.test.ts: aborts the signal after handlerTimeoutMs',
+    'A stopping worker aborts a slow job, which costs no attempt':
+      'test/client/events/work.test.ts: aborts the signal 5 s after a stop, and releases the job at no cost of an attempt',
+    'A type without a handler waits for another worker, in order, and costs no attempt':
+      "test/client/events/work.test.ts: keeps a key's order while a type waits for a worker that has its handler",
+    'A type without a handler fails after an hour':
+      'test/client/events/missing-handlers.test.ts: fails a type after an hour, even if each message is new, and warns once',
+    'A job that fails its schema is retried':
+      'test/client/events/work.test.ts: retries an event that fails its schema, synchronous or not',
+    'A message that is no event is a dead letter at once':
+      'test/client/events/work.test.ts: makes a dead letter at once of a message that is no event',
+  },
+  'docs/reference/jobs.md#schedule': {
+    'Each tick is appended once, however many copies run':
+      'test/client/events/schedule.test.ts: appends each tick once from eight copies',
+    'A tick is appended at `majority`':
+      'test/client/events/schedule.test.ts: appends a tick at majority',
+    'Tick times only increase, also while two versions run':
+      'test/client/events/schedule.test.ts: drops the earlier tick of a slow copy after another version has appended a later one',
+    'A new schedule begins after now, and appends no tick early':
+      'test/client/events/schedule.test.ts: begins after now, at a multiple of everyMs, and tags the event',
+    'After downtime only the newest missed tick is appended':
+      'test/client/events/schedule.test.ts: catches up after downtime with missed: undefined',
+    "With `missed: 'all'` each missed tick is appended, in order":
+      'test/client/events/schedule.test.ts: catches up after downtime with missed: all',
+    'A schedule outlasts an outage, and warns once':
+      'test/client/events/schedule-faults.test.ts: warns once during an outage, and then appends only the latest tick',
+    'A schedule outlasts a full log':
+      'test/client/events/schedule-faults.test.ts: warns about a full log, and appends the tick after a trim',
+    'A tick that retention has removed is not repeated':
+      'test/client/events/schedule-faults.test.ts: does not repeat a tick that another copy has appended, and that is trimmed, and warns',
+    "After a restore, a schedule continues from the backup's newest tick":
+      'test/client/events/schedule-faults.test.ts: appends the ticks again that a shorter restored log lacks',
+    'A tick that a restored log has is not repeated':
+      'test/client/events/schedule-faults.test.ts: does not repeat a tick that a restored log has before the seq that was read',
+  },
+  'docs/reference/consumers.md#rate-limits': {
+    'Deliveries stay within `maxPerMinute`, and a backlog uses 90 % of it':
+      'test/lib/consumers/rate-limits.test.ts: keeps the bound in every interval, and uses 90 % of the limit if pulls are at most 25 ms apart',
+    'A new consumer starts at once, and its deliveries are evenly spaced':
+      'test/lib/consumers/rate-limits.test.ts: delivers the first message at once, and the next ones an interval apart',
+    'Idle time is not saved up':
+      'test/lib/consumers/rate-limits.test.ts: does not save up idle time',
+    '`maxPerKeyPerMinute` limits each order key, while other keys continue':
+      'test/lib/consumers/rate-limits.test.ts: spaces the messages of one key in their order, while other keys continue',
+    'Messages without an order key have no limit per key':
+      'test/lib/consumers/rate-limits.test.ts: does not limit messages without a key',
+    'A retry counts toward a limit, and waiting costs no attempt':
+      'test/lib/consumers/rate-limits.test.ts: counts retries too, and the wait costs no attempt',
+    'A changed limit applies at once':
+      'test/lib/consumers/rate-limits.test.ts: applies a raised limit at once',
+    'A new master waits for one interval':
+      'test/lib/consumers/rate-limits.test.ts: makes a new master wait for one interval',
+    'A worker prefetches nothing from a consumer that has a limit':
+      'test/client/consume/rates.test.ts: keeps a worker from prefetching',
+  },
+  'docs/operate/backups.md#take-a-backup': {
+    'A backup has all acknowledged messages and their keys, also through a failover':
+      'test/processes/backup/restore.test.ts: taken under load, during a failover, restores a fixed and an elected cluster',
+    'A backup has the consumers, also of nodes without disks':
+      'test/processes/backup/restore.test.ts: of nodes without disks keeps a trimmed start, positions and a paused consumer',
+    'A backup has only committed messages, and warns unless a majority confirms its end':
+      'test/processes/backup/command.test.ts: copies only committed messages and warns, if no majority confirms the end',
+    'A backup prefers the master, and warns about consumers from another node':
+      'test/processes/backup/command.test.ts: warns if it copies consumers from another node than the master',
+    'A second backup fetches only what is new':
+      'test/processes/backup/command.test.ts: adds only what is new, and leaves sealed segments as they are',
+    'A backup keeps trimmed messages, unless `--trim` is given':
+      'test/processes/backup/command.test.ts: keeps messages that the cluster has trimmed, unless --trim is given',
+    'A killed run leaves the previous backup whole':
+      'test/processes/backup/crashes.test.ts: leaves the previous backup whole after kill, and the next run continues',
+    'A failed run leaves the previous backup whole':
+      'test/processes/backup/crashes.test.ts: leaves the previous backup whole after ENOSPC, and the next run continues',
+    '`verify` and the nodes reject an unfinished first backup':
+      'test/processes/backup/command.test.ts: leaves an interrupted first backup marked as unfinished, until a later run',
+    'A later backup does not change a copy with hard links':
+      'test/processes/backup/command.test.ts: leaves a copy that was made with hard links as it is',
+    'A backup that cannot be continued stays unchanged':
+      'test/processes/backup/restore.test.ts: is not continued from a cluster that an older backup has restored',
+  },
+  'docs/operate/backups.md#verify-a-backup': {
+    '`verify` checks every checksum':
+      'test/lib/storage/verify.test.ts: names a flipped, shortened or deleted file, unless a node opens the same log',
+    '`verify` finds a missing segment':
+      'test/lib/storage/verify.test.ts: finds a missing first, middle or newest segment without any index',
+    '`verify` changes nothing':
+      'test/lib/storage/verify.test.ts: reports the log of an intact directory, and changes no file',
+  },
+  'docs/operate/backups.md#restore': {
+    'A restored log has a new log id':
+      'test/processes/backup/restore-command.test.ts: gives all directories of one run the same new log id, and each run another',
+    'A restore keeps seqs, times and tags, and leaves the backup unchanged':
+      'test/processes/backup/restore-command.test.ts: keeps the entries and tags of a trimmed, torn log with FSYNC=always',
+    'A restore rejects a damaged backup, and a directory that is not empty':
+      'test/processes/backup/restore-command.test.ts: rejects a mistake with its exit code, and changes nothing',
+    'No node opens an unfinished restore, which can be run again':
+      'test/processes/backup/restore-command.test.ts: after kill leaves no partial log that a node opens, and can be run again',
+  },
+  'docs/operate/backups.md#the-application-after-a-restore': {
+    'Restored jobs keep their idempotency keys, and no earlier delivery id counts':
+      'test/processes/backup/restore-command.test.ts: expires the delivery ids of later resets and of another restore, and keeps the keys',
+    'Jobs that were in flight come again at once, which costs no attempt':
+      'test/lib/replication/backup-rules.test.ts: releases the deliveries in flight in a restore, without counting their attempt',
+    'Consumers deliver the new messages that take the seqs of lost messages':
+      'test/lib/replication/backup-rules.test.ts: moves a consumer back to the end of the log, also after a reset beyond it',
+    'The result of a job of the old log is rejected':
+      'test/client/consume/expired-results.test.ts: of another log are rejected through a member that forwards them',
+    'A tail of the old log is reset':
+      'test/processes/backup/restore-command.test.ts: makes a tail of the old log reset with other-log',
   },
 };
 

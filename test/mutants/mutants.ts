@@ -9,6 +9,7 @@ import {
 import { consumerFailoverSeeds } from '../simulator/faults/consumer-failovers.ts';
 import { consumerTrimSeeds } from '../simulator/faults/consumer-trims.ts';
 import type { KindName } from '../simulator/kinds.ts';
+import { BACKUP_BUGS } from './backup-bugs.ts';
 import { COLD_LOG_BUGS } from './cold-log-bugs.ts';
 import { COMPLETENESS_BUGS } from './completeness-bugs.ts';
 import { CONSUMER_BUGS, CONSUMER_FAILOVER_BUGS } from './consumer-bugs.ts';
@@ -19,9 +20,12 @@ import { MEMBERSHIP_BUGS } from './membership-bugs.ts';
 import type { Bugs, FeatureBugs, Mutant } from './mutant.ts';
 import { PLACEMENT_BUGS } from './placement-bugs.ts';
 import { RATE_BUGS } from './rate-bugs.ts';
+import { RATE_LIMIT_BUGS } from './rate-limit-bugs.ts';
 import { RECOVERY_BUGS } from './recovery-bugs.ts';
 import { REPLAY_BUGS } from './replay-bugs.ts';
+import { RESTORE_BUGS } from './restore-bugs.ts';
 import { CONSUMER_TRIM_BUGS, RETENTION_BUGS } from './retention-bugs.ts';
+import { SCHEDULE_BUGS } from './schedule-bugs.ts';
 import { SECONDARY_BUGS } from './secondary-bugs.ts';
 import { TAG_BUGS } from './tag-bugs.ts';
 import { TAIL_BUGS } from './tail-bugs.ts';
@@ -46,6 +50,10 @@ export const MUTANTS: readonly Mutant[] = [
   ...withSeeds(replaySeeds, mutantsFor('elections', REPLAY_BUGS)),
   ...withSeeds(rateSeeds, mutantsFor('elections', RATE_BUGS)),
   ...mutantsForFeature(WORK_BUGS),
+  ...mutantsForFeature(SCHEDULE_BUGS),
+  ...mutantsForFeature(RATE_LIMIT_BUGS),
+  ...mutantsForFeature(BACKUP_BUGS),
+  ...mutantsForFeature(RESTORE_BUGS),
 ];
 
 function mutantsForFeature(list: FeatureBugs): Mutant[] {

@@ -8,5 +8,80 @@ export const WORK_BUGS: FeatureBugs = {
       replacement: "unless, w: 'majority'",
       guarantee: 'The results of a job are appended exactly once',
     },
+    'work: results are appended at w=1': {
+      text: "w: 'majority'",
+      replacement: 'w: 1',
+      guarantee: 'The results of a job are appended at `majority`',
+    },
+  },
+  'src/lib/events/work.ts': {
+    'work: only the first emit counts': {
+      text: 'lists.flat()',
+      replacement: 'lists.slice(0, 1).flat()',
+      guarantee: 'All results of a job are one batch',
+    },
+    'work: a return value is a result': {
+      text: '() => this.#succeed(),',
+      replacement: '(returned) => this.#succeed() ?? returned,',
+      guarantee: 'The return value of a handler is ignored',
+    },
+    'work: a job that throws after an emit succeeds': {
+      text: 'return this.#fail(error);',
+      replacement: 'return this.#results.length > 0 ? this.#succeed() : this.#fail(error);',
+      guarantee: 'A job that throws is retried, and its results are dropped',
+    },
+    'work: emit accepts events after a timeout': {
+      text: '|| (this.#shared.hasTimeout && hasTimedOut(this.#context))',
+      guarantee: '`emit` throws after its handler has ended or timed out',
+    },
+    'work: an invalid result is dropped silently': {
+      text: '}, rejectResult);',
+      replacement: '}, () => undefined);',
+      guarantee: 'An invalid result makes a dead letter, and no result is appended',
+    },
+    'work: a type without a handler is acknowledged': {
+      text: 'throw missing.postpone(type, entry.seq);',
+      replacement: 'return void missing.postpone(type, entry.seq);',
+      guarantee:
+        'A type without a handler waits for another worker, in order, and costs no attempt',
+    },
+    'work: a job that fails its schema is dead at once': {
+      text: 'if (!(error instanceof InvalidEventError))',
+      guarantee: 'A job that fails its schema is retried',
+    },
+  },
+  'src/lib/client/consume/handler-run.ts': {
+    'work: a Snooze is a failure': {
+      text: "if (outcome.kind === 'snooze')",
+      replacement: 'if (false)',
+      guarantee: 'A `Snooze` costs no attempt, and a `PermanentError` makes a dead letter at once',
+    },
+    'work: a PermanentError is retried': {
+      text: "outcome.kind === 'permanent'",
+      replacement: 'false',
+      guarantee: 'A `Snooze` costs no attempt, and a `PermanentError` makes a dead letter at once',
+    },
+    'work: a timeout does not abort the signal': {
+      text: 'this.abort(error);',
+      guarantee: 'The signal of a job aborts after `handlerTimeoutMs`',
+    },
+    'work: a job that a stop has aborted fails': {
+      text: 'if (this.#isInterruption(error))',
+      replacement: 'if (false)',
+      guarantee: 'A stopping worker aborts a slow job, which costs no attempt',
+    },
+  },
+  'src/lib/events/missing-handlers.ts': {
+    'work: a type without a handler waits forever': {
+      text: 'if (now - record.since < POSTPONE_MS_MAX)',
+      guarantee: 'A type without a handler fails after an hour',
+    },
+  },
+  'src/lib/events/codec.ts': {
+    'work: a message that is not JSON is retried': {
+      text: "new InvalidEventError('is not JSON', { seq })",
+      replacement: "new Error('the event is not JSON')",
+      guarantee: 'A message that is no event is a dead letter at once',
+    },
   },
 };

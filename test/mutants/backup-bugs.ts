@@ -1,0 +1,99 @@
+/** Bugs that break the guarantees of `backup` and `verify`. */
+import type { FeatureBugs } from './mutant.ts';
+
+export const BACKUP_BUGS: FeatureBugs = {
+  'src/lib/backup/sources.ts': {
+    'backup: a response that ends early counts as whole': {
+      text: "throw new Error('the response has ended early');",
+      guarantee: 'A backup has all acknowledged messages and their keys, also through a failover',
+    },
+    'backup: no majority confirms the end': {
+      text: "mustConfirm ? 'linearizable' : 'majority'",
+      replacement: "'majority'",
+      guarantee:
+        'A backup has only committed messages, and warns unless a majority confirms its end',
+    },
+  },
+  'src/lib/backup/backup-directory.ts': {
+    'backup: idempotency keys are not copied': {
+      text: '{ epoch, writer }, keys)',
+      replacement: '{ epoch, writer }, [])',
+      guarantee: 'A backup has all acknowledged messages and their keys, also through a failover',
+    },
+    'backup: consumers are not copied': {
+      text: 'table === undefined || isOutdated',
+      replacement: 'true',
+      guarantee: 'A backup has the consumers, also of nodes without disks',
+    },
+    'backup: the consumers are saved before the entries': {
+      text: 'this.#require((!isNew',
+      replacement:
+        'if (!isNew) this.#saveTable(head.consumers as TableSnapshot, true); this.#require((!isNew',
+      guarantee: 'A killed run leaves the previous backup whole',
+    },
+    'backup: a full disk is ignored': {
+      text: 'if (!isWritten)',
+      replacement: 'if (false)',
+      guarantee: 'A failed run leaves the previous backup whole',
+    },
+  },
+  'src/lib/api/backup.ts': {
+    'backup: uncommitted messages are copied': {
+      text: 'writeFrames(res, core, from, committed)',
+      replacement: 'writeFrames(res, core, from, log.length)',
+      guarantee:
+        'A backup has only committed messages, and warns unless a majority confirms its end',
+    },
+  },
+  'src/lib/backup/backup.ts': {
+    'backup: any node counts as the master': {
+      text: "isFromMaster: health.role === 'master'",
+      replacement: 'isFromMaster: true',
+      guarantee: 'A backup prefers the master, and warns about consumers from another node',
+    },
+    'backup: each run starts over': {
+      text: 'this.#end = end; this.#isFirst = isBlank;',
+      replacement: 'this.#end = null; this.#isFirst = isBlank;',
+      guarantee: 'A second backup fetches only what is new',
+    },
+    'backup: trims are always followed': {
+      text: 'followsTrims ? clusterStart : 1',
+      replacement: 'clusterStart',
+      guarantee: 'A backup keeps trimmed messages, unless `--trim` is given',
+    },
+  },
+  'src/lib/storage/storage.ts': {
+    'backup: a first backup is not marked as unfinished': {
+      text: 'else if (directory.segments().length === 0) markUnfinishedBackup(directory);',
+      guarantee: '`verify` and the nodes reject an unfinished first backup',
+    },
+  },
+  'src/lib/storage/checkpoint.ts': {
+    'backup: a shared checkpoint is overwritten': {
+      text: 'disk.fstatSync(fd).nlink > 1',
+      replacement: 'false',
+      guarantee: 'A later backup does not change a copy with hard links',
+    },
+  },
+  'src/lib/replication/backup-rules.ts': {
+    'backup: a diverged log continues a backup': {
+      text: '&& ballotsCompatible(written, end)',
+      guarantee: 'A backup that cannot be continued stays unchanged',
+    },
+  },
+  'src/lib/storage/verify/verify.ts': {
+    'verify: indexes are not checked': {
+      text: 'checkIndexes(directory, findings, needed, checker.buffer);',
+      guarantee: '`verify` checks every checksum',
+    },
+    'verify: gaps are not checked': {
+      text: 'checkForGaps(directory, findings, replayed);',
+      guarantee: '`verify` finds a missing segment',
+    },
+    'verify: an outdated patch is removed': {
+      text: 'withoutRemoval(options.disk ?? DISK)',
+      replacement: 'options.disk ?? DISK',
+      guarantee: '`verify` changes nothing',
+    },
+  },
+};

@@ -1,0 +1,68 @@
+/** Bugs that break the guarantees of `events.schedule`. */
+import type { FeatureBugs } from './mutant.ts';
+
+export const SCHEDULE_BUGS: FeatureBugs = {
+  'src/lib/events/tick-log.ts': {
+    'schedule: a tick is unconditional': {
+      text: '{ tags, unless, w:',
+      replacement: '{ tags, w:',
+      guarantee: 'Each tick is appended once, however many copies run',
+    },
+    'schedule: a tick is appended at w=1': {
+      text: "w: 'majority'",
+      replacement: 'w: 1',
+      guarantee: 'A tick is appended at `majority`',
+    },
+    'schedule: a tick conflicts only with one of the same time': {
+      text: '{ tags: [this.#tag], after: position }',
+      replacement: '{ tags, after: position }',
+      guarantee: 'Tick times only increase, also while two versions run',
+    },
+    'schedule: the condition has a seq instead of a position': {
+      text: 'after: position',
+      replacement: 'after: Number.parseInt(position, 10)',
+      guarantee: 'A tick that a restored log has is not repeated',
+    },
+  },
+  'src/lib/events/schedule.ts': {
+    'schedule: a new schedule begins in the past': {
+      text: '#fallback = Date.now();',
+      replacement: '#fallback = 0;',
+      guarantee: 'A new schedule begins after now, and appends no tick early',
+    },
+    'schedule: a tick is appended an hour early': {
+      text: 'if (at > Date.now())',
+      replacement: 'if (at > Date.now() + 3_600_000)',
+      guarantee: 'A new schedule begins after now, and appends no tick early',
+    },
+    'schedule: all missed ticks are appended by default': {
+      text: "missed = 'latest',",
+      replacement: "missed = 'all',",
+      guarantee: 'After downtime only the newest missed tick is appended',
+    },
+    "schedule: missed: 'all' is ignored": {
+      text: "this.#appendsAll = missed === 'all';",
+      replacement: 'this.#appendsAll = false;',
+      guarantee: "With `missed: 'all'` each missed tick is appended, in order",
+    },
+    'schedule: an outage ends the schedule': {
+      text: 'return error instanceof NoAnswerError;',
+      replacement: 'return false;',
+      guarantee: 'A schedule outlasts an outage, and warns once',
+    },
+    'schedule: a full log ends the schedule': {
+      text: 'error.status >= 500',
+      replacement: 'error.status === 503',
+      guarantee: 'A schedule outlasts a full log',
+    },
+    'schedule: a trimmed tick counts as missed': {
+      text: 'this.#fallback = until;',
+      guarantee: 'A tick that retention has removed is not repeated',
+    },
+    'schedule: a remembered tick overrides the log': {
+      text: 'this.#next(state.time ?? this.#fallback)',
+      replacement: 'this.#next(Math.max(state.time ?? 0, this.#fallback))',
+      guarantee: "After a restore, a schedule continues from the backup's newest tick",
+    },
+  },
+};
