@@ -77,11 +77,16 @@ describe('maxPerMinute', () => {
       const countIn = (from: number, to: number) => times.filter((at) => at >= from && at <= to);
       for (const from of new Set(times))
         for (const to of new Set(countIn(from, harness.now)))
-          assert.ok(countIn(from, to).length <= 1 + (maxPerMinute * (to - from + 50)) / 60_000);
-      assert.ok(times.length >= (0.9 * maxPerMinute * harness.now) / 60_000);
+          assert.ok(
+            countIn(from, to).length <= 1 + (maxPerMinute * (to - from + 50)) / 60_000,
+            'above the limit',
+          );
+      assert.ok(
+        times.length >= (0.9 * maxPerMinute * harness.now) / 60_000,
+        'below 90 % of the limit',
+      );
     });
-    // Shrinking a failure can take minutes.
-    fc.assert(property, { seed: 91, numRuns: 15, endOnFailure: true });
+    fc.assert(property, { seed: 91, numRuns: 15 });
   });
 });
 
