@@ -88,6 +88,34 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     'A worker prefetches nothing from a consumer that has a limit':
       'test/client/consume/rates.test.ts: keeps a worker from prefetching',
   },
+  'docs/reference/postgres.md#guarantees': {
+    'Each committed row is appended exactly once':
+      'test/processes/postgres/relay.test.ts: repeats nothing that a dead relay has appended but not recorded',
+    'A row is appended at `majority`':
+      'test/processes/postgres/relay.test.ts: records a row as sent once a majority has stored it',
+    'A frozen relay repeats no trimmed row':
+      'test/processes/postgres/relay.test.ts: repeats nothing when it wakes up after a trim has removed its keys',
+    'A rolled-back row is never appended':
+      'test/processes/postgres/outbox.test.ts: appends the events of a commit with their tags, and none of a rollback',
+    'A row that was committed and due before another was added is appended first':
+      'test/processes/postgres/transactions.test.ts: an old transaction, a past runAt and a replacement all come after an earlier commit',
+    'A row waits for its `runAt`, and can be replaced or cancelled until then':
+      'test/processes/postgres/outbox.test.ts: moves and cancels a scheduled row by its name, until it is sent',
+    'A transaction that commits late is not skipped':
+      'test/processes/postgres/transactions.test.ts: a transaction that commits late neither holds up later rows nor is skipped',
+    'A row counts as sent once its append has begun':
+      'test/processes/postgres/transactions.test.ts: a claimed row is neither cancelled nor replaced, and no call waits for its relay',
+    'No transaction waits for the log':
+      'test/processes/postgres/transactions.test.ts: a row can be cancelled while the log is down',
+    'A crash of Postgres undoes no appended row':
+      'test/processes/postgres/relay.test.ts: appends no row that a crash of Postgres can undo, with synchronous_commit=off',
+    'A restore of the log loses no row':
+      'test/processes/postgres/restores.test.ts: an idle relay notices a restore, and appends what the backup lacks',
+    'A rejected row is kept and reported, and blocks no other':
+      'test/processes/postgres/relay.test.ts: keeps and reports the rows that the log rejects, and appends the others in order',
+    'A wrong token fails no row':
+      'test/processes/postgres/relay.test.ts: fails no row after a 403, and leaves the work to another relay',
+  },
   'docs/operate/backups.md#take-a-backup': {
     'A backup has all acknowledged messages and their keys, also through a failover':
       'test/processes/backup/restore.test.ts: taken under load, during a failover, restores a fixed and an elected cluster',
@@ -141,6 +169,10 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
       'test/client/consume/expired-results.test.ts: of another log are rejected through a member that forwards them',
     'A tail of the old log is reset':
       'test/processes/backup/restore-command.test.ts: makes a tail of the old log reset with other-log',
+  },
+  'docs/operate/monitoring.md#alerts-and-dashboard': {
+    'A metric shows that a consumer has no workers':
+      'test/processes/monitoring/alert-metrics.test.ts: report a pull age of 0 while a worker waits, which grows once it has stopped',
   },
 };
 

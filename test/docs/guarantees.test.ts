@@ -15,7 +15,7 @@ const PAGE = 'docs/guarantees.md';
 /** The sections of that page that promise nothing, or only link to other pages. */
 const WITHOUT_GUARANTEES = ['guarantees', 'other-features', 'what-is-not-promised'];
 /** Matches a call that defines a test, and captures the test's name. */
-const TEST_CALL = /^ *(?:it|browserTest|test)\(\s*(['"`])((?:(?!\1).)*)\1/gm;
+const TEST_CALL = /^ *(?:it|browserTest|defineCase|test)\(\s*(['"`])((?:(?!\1).)*)\1/gm;
 /** A template placeholder in a test name. */
 const VARIABLE = /\$\{[^}]*\}/;
 

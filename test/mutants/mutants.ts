@@ -17,7 +17,9 @@ import { DELAY_BUGS } from './delay-bugs.ts';
 import { ELECTION_BUGS } from './election-bugs.ts';
 import { MASTER_BUGS } from './master-bugs.ts';
 import { MEMBERSHIP_BUGS } from './membership-bugs.ts';
+import { METRIC_BUGS } from './metric-bugs.ts';
 import type { Bugs, FeatureBugs, Mutant } from './mutant.ts';
+import { OUTBOX_BUGS } from './outbox-bugs.ts';
 import { PLACEMENT_BUGS } from './placement-bugs.ts';
 import { RATE_BUGS } from './rate-bugs.ts';
 import { RATE_LIMIT_BUGS } from './rate-limit-bugs.ts';
@@ -54,6 +56,8 @@ export const MUTANTS: readonly Mutant[] = [
   ...mutantsForFeature(RATE_LIMIT_BUGS),
   ...mutantsForFeature(BACKUP_BUGS),
   ...mutantsForFeature(RESTORE_BUGS),
+  ...mutantsForFeature(OUTBOX_BUGS),
+  ...mutantsForFeature(METRIC_BUGS),
 ];
 
 function mutantsForFeature(list: FeatureBugs): Mutant[] {

@@ -1,0 +1,79 @@
+/** Bugs that break the guarantees of the outbox. */
+import type { FeatureBugs } from './mutant.ts';
+
+export const OUTBOX_BUGS: FeatureBugs = {
+  'src/lib/postgres/append-rows.ts': {
+    'outbox: the relay ignores its idempotency keys': {
+      text: 'content, { key: row.key,',
+      replacement: 'content, {',
+      guarantee: 'Each committed row is appended exactly once',
+    },
+    'outbox: the relay appends at w=1': {
+      text: "unless, w: 'majority'",
+      replacement: 'unless, w: 1',
+      guarantee: 'A row is appended at `majority`',
+    },
+    'outbox: a frozen relay is not fenced': {
+      text: 'tags, unless,',
+      replacement: 'tags,',
+      guarantee: 'A frozen relay repeats no trimmed row',
+    },
+    'outbox: any rejection fails a row': {
+      text: 'error.status === 413',
+      replacement: 'error.status >= 400',
+      guarantee: 'A wrong token fails no row',
+    },
+  },
+  'src/postgres.ts': {
+    'outbox: add ignores its transaction': {
+      text: '(tx, this.#tables, name ===',
+      replacement: '(this.#pool, this.#tables, name ===',
+      guarantee: 'A rolled-back row is never appended',
+    },
+    "outbox: a row has the time of its transaction's start": {
+      text: 'clock_timestamp()',
+      replacement: 'now()',
+      guarantee: 'A row that was committed and due before another was added is appended first',
+    },
+    'outbox: runAt is ignored': {
+      text: '$2::float8 / 1000',
+      replacement: '$2::float8 * 0',
+      guarantee: 'A row waits for its `runAt`, and can be replaced or cancelled until then',
+    },
+    'outbox: add waits for the log': {
+      text: 'const { name, runAt } = options;',
+      replacement:
+        'const { name, runAt } = options; await this.#log.read({ signal: AbortSignal.timeout(1000) });',
+      guarantee: 'No transaction waits for the log',
+    },
+  },
+  'src/lib/postgres/relay-store.ts': {
+    'outbox: a late commit gets a turn that is done': {
+      text: 'array_position((SELECT ids FROM batch), id)',
+      replacement: '2 * id - 3',
+      guarantee: 'A transaction that commits late is not skipped',
+    },
+    'outbox: a claimed row keeps its name': {
+      text: 'name = NULL,',
+      guarantee: 'A row counts as sent once its append has begun',
+    },
+    'outbox: a claim is not durable': {
+      text: "'off', 'on'",
+      replacement: "'off', 'off'",
+      guarantee: 'A crash of Postgres undoes no appended row',
+    },
+  },
+  'src/lib/postgres/log-change.ts': {
+    'outbox: nothing is sent again after a restore': {
+      text: 'earlierLogs, unrelatedTurn: turn, doneTurn: turn }',
+      replacement: 'earlierLogs, unrelatedTurn: turn, doneTurn: from.doneTurn }',
+      guarantee: 'A restore of the log loses no row',
+    },
+  },
+  'src/lib/postgres/relay.ts': {
+    'outbox: a failed row is not reported': {
+      text: 'rejections.push({ id, error: outcome.error });',
+      guarantee: 'A rejected row is kept and reported, and blocks no other',
+    },
+  },
+};
