@@ -5,11 +5,22 @@
 import { isDate } from 'node:util/types';
 import type { Decision, ReplicatedLogClient } from './client.ts';
 import { encodeBody, encodeName } from './lib/postgres/content.ts';
-import { type Queryable, query, requireQueryable, selectState } from './lib/postgres/database.ts';
+import {
+  buildStateQuery,
+  type Driver,
+  execute,
+  findSqlState,
+  parseState,
+  type Queryable,
+  requireDriver,
+  select,
+  UNDEFINED_TABLE,
+} from './lib/postgres/database.ts';
 import { Relay, type RelayOptions } from './lib/postgres/relay.ts';
+import { buildRepair } from './lib/postgres/repair.ts';
 import { buildMigration, nameTables, type Tables } from './lib/postgres/table.ts';
 
-export type { Queryable, RelayOptions };
+export type { Driver, Queryable, RelayOptions };
 
 const KEEP_MS = 7 * 24 * 60 * 60 * 1000;
 
@@ -40,20 +51,21 @@ export interface OutboxStatus {
 
 /** An outbox in one table. Each committed row is appended to the log exactly once, and a rolled-back row never. */
 export class Outbox {
-  /** The statement that `migrate` runs, for the application's own migrations. */
+  /** The statement with which `migrate` creates the tables, for the application's own migrations. */
   readonly sql: string;
-  readonly #pool: Queryable;
+  readonly #pool: Driver;
   readonly #log: ReplicatedLogClient;
   readonly #tables: Tables;
   readonly #keepMs: number;
+  readonly #relays = new Set<Relay>();
 
   /**
    * Opens no connection.
    * @param pool runs each statement as a transaction of its own, as a `Pool` of `pg` does
    * @throws TypeError for an invalid argument or an unknown option
    */
-  constructor(pool: Queryable, log: ReplicatedLogClient, options: OutboxOptions = {}) {
-    requireQueryable(pool, 'pool');
+  constructor(pool: Driver, log: ReplicatedLogClient, options: OutboxOptions = {}) {
+    requireDriver(pool, 'pool');
     if (typeof log?.append !== 'function' || typeof log.read !== 'function' || 'encode' in log)
       throw new TypeError('log must be a ReplicatedLogClient');
     requireOptions('Outbox', options, ['table', 'keepMs']);
@@ -68,34 +80,37 @@ export class Outbox {
   }
 
   /**
-   * Creates the tables unless they exist. Any number of processes may call it at once.
+   * Creates the schema and the tables unless they exist, and rebuilds the relay's row if it is missing or outdated.
+   * Any number of processes may call it at once.
    * @throws Error if the table has a newer format, or is not an outbox
    */
   async migrate(): Promise<void> {
-    await query(this.#pool, this.#tables, this.sql);
-    await selectState(this.#pool, this.#tables, '');
+    await execute(this.#pool, this.#tables, this.sql);
+    await execute(this.#pool, this.#tables, buildRepair(this.#tables));
+    await this.#selectState('').catch((error) => {
+      // A pooler may have sent this check of the format to a replica that lacks the new tables.
+      if (findSqlState(error) !== UNDEFINED_TABLE) throw error;
+    });
   }
 
   /**
    * Adds a message, or an atomic batch, as one row in the transaction `tx`. Never contacts the log.
    * @throws TypeError for an invalid argument, before any SQL, so that the transaction stays usable
    */
-  async add(tx: Queryable, content: Decision, options: AddOptions = {}): Promise<void> {
-    requireQueryable(tx, 'tx');
+  async add(tx: Driver, content: Decision, options: AddOptions = {}): Promise<void> {
+    requireDriver(tx, 'tx');
     requireOptions('add', options, ['name', 'runAt']);
     const { name, runAt } = options;
-    const values = [
-      encodeBody(content),
-      runAt === undefined ? 0 : toEpochMs(runAt),
-      name === undefined ? null : encodeName(name),
-    ];
+    const runAtMs = runAt === undefined ? 0 : toEpochMs(runAt);
+    const values = [encodeBody(content), runAtMs, name === undefined ? null : encodeName(name)];
     // Rows are sent by `run_at` and `id`. So neither a past `runAt`, an old transaction nor a replacement may
     // give a row an earlier place than now.
     const insert = `INSERT INTO ${this.#tables.rows} (body, run_at, name)
       VALUES ($1, greatest(to_timestamp($2::float8 / 1000), clock_timestamp()), $3)`;
     const replace = `ON CONFLICT (name) WHERE name IS NOT NULL DO UPDATE
       SET id = excluded.id, key = excluded.key, body = excluded.body, run_at = excluded.run_at`;
-    await query(tx, this.#tables, name === undefined ? insert : `${insert} ${replace}`, values);
+    await execute(tx, this.#tables, name === undefined ? insert : `${insert} ${replace}`, values);
+    if (runAtMs <= Date.now()) for (const relay of this.#relays) relay.expectCommit();
   }
 
   /**
@@ -103,12 +118,12 @@ export class Outbox {
    * @returns false if there is none, as when its append has begun
    * @throws TypeError for an invalid argument, before any SQL
    */
-  async cancel(tx: Queryable, name: string): Promise<boolean> {
-    requireQueryable(tx, 'tx');
-    const text = `DELETE FROM ${this.#tables.rows} WHERE name = $1 RETURNING true AS deleted`;
+  async cancel(tx: Driver, name: string): Promise<boolean> {
+    requireDriver(tx, 'tx');
+    const text = `WITH result AS (DELETE FROM ${this.#tables.rows} WHERE name = $1 RETURNING true AS deleted)
+      SELECT * FROM result`;
     const deleteRow = async () => {
-      const deleted = await query(tx, this.#tables, text, [encodeName(name)]);
-      if (!Array.isArray(deleted)) throw new TypeError('tx.query must resolve with { rows }');
+      const deleted = await select(tx, this.#tables, text, [encodeName(name)]);
       return deleted.length > 0;
     };
     // A statement that has waited for another transaction's `cancel` does not see the row of its later `add`.
@@ -127,11 +142,14 @@ export class Outbox {
       throw new TypeError('signal must be an AbortSignal');
     if (onError !== undefined && typeof onError !== 'function')
       throw new TypeError('onError must be a function');
-    return new Relay(this.#pool, this.#log, this.#tables, this.#keepMs, { signal, onError }).run();
+    const relay = new Relay(this.#pool, this.#log, this.#tables, this.#keepMs, { signal, onError });
+    this.#relays.add(relay);
+    await relay.run();
+    this.#relays.delete(relay);
   }
 
   /** Counts the rows that are not sent. Never contacts the log. */
-  status(): Promise<OutboxStatus> {
+  async status(): Promise<OutboxStatus> {
     const from = `FROM ${this.#tables.rows} counted WHERE`;
     const due = `${from} waiting AND run_at <= now()`;
     // With only one bound, the planner would expect a third of the table.
@@ -142,7 +160,16 @@ export class Outbox {
       'scheduled', (SELECT count(*) ${from} waiting AND run_at > now()),
       'failed', (SELECT count(*) FILTER (WHERE NOT waiting) ${from} error IS NOT NULL),
       'oldestDueMs', ceil(extract(epoch FROM now() - ${oldest}) * 1000)`;
-    return selectState(this.#pool, this.#tables, fields);
+    const status = await this.#selectState<OutboxStatus>(fields);
+    if (status !== null) return status;
+    const advice = 'call migrate(), or check that row-level security does not hide it';
+    throw new Error(`${this.#tables.relay} has no row; ${advice}`);
+  }
+
+  /** A plain SELECT, so that it also works on a replica and for a role that may only read. */
+  async #selectState<State>(fields: string): Promise<State | null> {
+    const text = buildStateQuery(this.#tables, fields);
+    return parseState(this.#tables, await select(this.#pool, this.#tables, text));
   }
 }
 

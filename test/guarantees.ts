@@ -116,6 +116,22 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     'A wrong token fails no row':
       'test/processes/postgres/relay.test.ts: fails no row after a 403, and leaves the work to another relay',
   },
+  'docs/reference/postgres.md#relay': {
+    'A relay works behind a pooler with a stale replica':
+      'test/processes/postgres/replicas.test.ts: appends the rows that the replica lacks, and sends them again after a restore',
+    'A relay never reads from a replica':
+      'test/processes/postgres/replicas.test.ts: on the replica itself, migrate and status work, and a relay reports its first poll',
+    'A relay piles up no server processes':
+      'test/processes/postgres/pool.test.ts: with a query_timeout leaves one waiting server process after LOCK outbox',
+    'A relay outlasts emptied tables':
+      'test/processes/postgres/repair.test.ts: is rebuilt by a running relay, without a warning, after all tables are emptied',
+    'A data-only dump loses and repeats no row':
+      'test/processes/postgres/repair.test.ts: is rebuilt by migrate after a data-only dump, which repeats no trimmed row',
+    'Only an appended row is recorded as sent':
+      'test/processes/postgres/repair.test.ts: takes no late receipt for a new row that has the turn of a truncated one',
+    'An `add` wakes its relay':
+      "test/processes/postgres/wake.test.ts: takes an idle holder's lease for its own row, outside the async context of the add",
+  },
   'docs/operate/backups.md#take-a-backup': {
     'A backup has all acknowledged messages and their keys, also through a failover':
       'test/processes/backup/restore.test.ts: taken under load, during a failover, restores a fixed and an elected cluster',

@@ -46,6 +46,11 @@ export const OUTBOX_BUGS: FeatureBugs = {
         'const { name, runAt } = options; await this.#log.read({ signal: AbortSignal.timeout(1000) });',
       guarantee: 'No transaction waits for the log',
     },
+    'outbox: add wakes no relay': {
+      text: 'relay.expectCommit();',
+      replacement: '{}',
+      guarantee: 'An `add` wakes its relay',
+    },
   },
   'src/lib/postgres/relay-store.ts': {
     'outbox: a late commit gets a turn that is done': {
@@ -62,6 +67,11 @@ export const OUTBOX_BUGS: FeatureBugs = {
       replacement: "'off', 'off'",
       guarantee: 'A crash of Postgres undoes no appended row',
     },
+    'outbox: a receipt counts for any row with its turn': {
+      text: 'key::text IS NOT DISTINCT FROM $6',
+      replacement: '$6::text IS NOT NULL',
+      guarantee: 'Only an appended row is recorded as sent',
+    },
   },
   'src/lib/postgres/log-change.ts': {
     'outbox: nothing is sent again after a restore': {
@@ -74,6 +84,33 @@ export const OUTBOX_BUGS: FeatureBugs = {
     'outbox: a failed row is not reported': {
       text: 'rejections.push({ id, error: outcome.error });',
       guarantee: 'A rejected row is kept and reported, and blocks no other',
+    },
+    'outbox: a relay does not rebuild its row': {
+      text: 'await this.#store.repair();',
+      guarantee: 'A relay outlasts emptied tables',
+    },
+  },
+  'src/lib/postgres/relay-database.ts': {
+    "outbox: a pooler may send the relay's reads to a replica": {
+      text: '"no.rows") FOR SHARE',
+      replacement: '"no.rows")',
+      guarantee: 'A relay works behind a pooler with a stale replica',
+    },
+    "outbox: a replica accepts the relay's reads": {
+      text: 'WHERE false FOR SHARE',
+      replacement: 'WHERE false',
+      guarantee: 'A relay never reads from a replica',
+    },
+    'outbox: each retry waits for a locked table': {
+      text: 'this.#hasFailed = true;',
+      guarantee: 'A relay piles up no server processes',
+    },
+  },
+  'src/lib/postgres/repair.ts': {
+    'outbox: a rebuild skips the claimed rows': {
+      text: 'WHERE seq IS NULL AND',
+      replacement: 'WHERE false AND',
+      guarantee: 'A data-only dump loses and repeats no row',
     },
   },
 };

@@ -21,6 +21,8 @@ interface RigOptions extends OutboxOptions {
 interface RelayParts {
   readonly pool?: Queryable;
   readonly log?: ReplicatedLogClient;
+  /** Replaces both. Its `add` wakes the relay. */
+  readonly outbox?: Outbox;
 }
 
 /** The warnings of all rigs, whose tests may overlap. */
@@ -67,9 +69,13 @@ export class OutboxRig {
   }
 
   /** Starts a relay, and returns a function that stops it. */
-  startRelay({ pool = this.pool, log = this.log }: RelayParts = {}): () => Promise<void> {
+  startRelay({
+    pool = this.pool,
+    log = this.log,
+    outbox = new Outbox(pool, log, this.#options),
+  }: RelayParts = {}): () => Promise<void> {
     const controller = new AbortController();
-    const ended = new Outbox(pool, log, this.#options).relay({
+    const ended = outbox.relay({
       signal: controller.signal,
       onError: (error, row) => this.errors.push({ error, id: row?.id }),
     });
@@ -79,6 +85,14 @@ export class OutboxRig {
     };
     this.#cleanups.push(stop);
     return stop;
+  }
+
+  /** Another pool with the settings of the rig's own, and these. */
+  openPool(config: pg.PoolConfig): pg.Pool {
+    const pool = new pg.Pool({ ...this.pool.options, ...config }).on('error', () => {});
+    // Last, because it waits for statements that an open transaction may block.
+    this.#cleanups.unshift(() => pool.end());
+    return pool;
   }
 
   /** A connection with an open transaction. */
@@ -108,7 +122,7 @@ export class OutboxRig {
     const { logId } = await this.log.read({ last: 0, readConcern: 'linearizable' });
     await waitFor('the relay', async () => {
       const { rows } = await this.pool.query(`SELECT log_id FROM ${this.relayTable}`);
-      return rows[0].log_id === logId && (await this.outbox.status()).due === 0;
+      return rows[0]?.log_id === logId && (await this.outbox.status()).due === 0;
     });
     return this.read();
   }

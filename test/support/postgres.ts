@@ -1,9 +1,11 @@
 /** A real Postgres and a real PgBouncer on free loopback ports. Neither outlives this process. */
+import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { freePort } from './nodes/port.ts';
-import { isInstalled, ServerDirectory } from './server-directory.ts';
+import { isInstalled, PATH, ServerDirectory } from './server-directory.ts';
 
 /** The `skip` option of a test that needs Postgres. */
 export const skipWithoutPostgres =
@@ -21,7 +23,9 @@ interface Owner {
 /** Commits still survive `crash`, because the OS keeps running. */
 const TEST_SETTINGS = { fsync: 'off' };
 
-function formatUrl(port: number): string {
+const REPLICA_OPTIONS = ['--write-recovery-conf', '--checkpoint=fast', '--no-sync'];
+
+export function formatUrl(port: number): string {
   return `postgres://postgres@127.0.0.1:${port}/postgres`;
 }
 
@@ -30,15 +34,25 @@ export class Postgres {
   readonly #directory: ServerDirectory;
   readonly #flags: readonly string[];
 
-  /** An empty server, whose files are in a new directory in `parent`. */
+  /** An empty server, or a streaming replica of `primaryUrl`, whose files are in a new directory in `parent`. */
   static async create(
     parent: string,
     settings: Readonly<Record<string, string>> = {},
+    primaryUrl?: string,
   ): Promise<Postgres> {
     const postgres = new Postgres(await freePort(), new ServerDirectory(parent, 'QUIT'), settings);
     const options = ['--encoding=UTF8', '--username=postgres', '--auth=trust', '--no-sync'];
     try {
-      await postgres.#directory.run('initdb', ['-D', 'data', ...options]);
+      if (primaryUrl === undefined)
+        await postgres.#directory.run('initdb', ['-D', 'data', ...options]);
+      else
+        await postgres.#directory.run('pg_basebackup', [
+          '-D',
+          'data',
+          '-d',
+          primaryUrl,
+          ...REPLICA_OPTIONS,
+        ]);
       await postgres.start();
     } catch (error) {
       await postgres.remove();
@@ -101,6 +115,29 @@ export async function startPostgres(
   const postgres = await Postgres.create(tmpdir(), { ...TEST_SETTINGS, ...settings });
   owner.after(() => postgres.remove());
   return postgres;
+}
+
+/** Starts a replica that applies each later commit after `lag`, such as `50ms`. */
+export async function startReplica(
+  owner: Owner,
+  primaryUrl: string,
+  lag: string,
+): Promise<Postgres> {
+  const settings = { ...TEST_SETTINGS, recovery_min_apply_delay: lag };
+  const replica = await Postgres.create(tmpdir(), settings, primaryUrl);
+  owner.after(() => replica.remove());
+  return replica;
+}
+
+/** Runs a client such as `pg_dump`, and returns its output. */
+export async function runTool(
+  program: string,
+  args: readonly string[],
+  input?: string,
+): Promise<string> {
+  const running = promisify(execFile)(program, args, { env: { PATH } });
+  running.child.stdin?.end(input);
+  return (await running).stdout;
 }
 
 /** Starts PgBouncer in transaction pooling, with `settings` as in pgbouncer.ini. */

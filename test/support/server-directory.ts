@@ -30,7 +30,7 @@ export function listServerDirectories(): string[] {
   return ['/usr/sbin', ...versions.map((version) => `${postgres}/${version}/bin`)];
 }
 
-const PATH = [process.env.PATH, ...listServerDirectories()].join(delimiter);
+export const PATH = [process.env.PATH, ...listServerDirectories()].join(delimiter);
 
 export function isInstalled(program: string): boolean {
   return PATH.split(delimiter).some((directory) => existsSync(join(directory, program)));

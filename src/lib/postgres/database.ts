@@ -10,52 +10,99 @@ export interface Queryable {
   query(text: string, values: any[]): PromiseLike<{ readonly rows: readonly unknown[] }>;
 }
 
-/** Advice for the SQLSTATEs `undefined_table` and `undefined_column`. */
-const ADVICE = new Map([
-  ['42P01', 'does not exist; call migrate(), or run outbox.sql'],
-  ['42703', `does not have format ${FORMAT}; upgrade replicated-log, or check the option table`],
+/** A `Queryable`, or a driver whose `query` resolves with the array of rows itself, as TypeORM's does. */
+export interface Driver {
+  // biome-ignore lint/suspicious/noExplicitAny: with a union, a subclass or fake of Outbox could not read `rows`
+  query(text: string, values: any[]): PromiseLike<any>;
+}
+
+export type Values = readonly (string | number | null)[];
+
+/** The result of `buildStateQuery`. */
+export type StateRow = Record<'format' | 'state', string>;
+
+export const UNDEFINED_TABLE = '42P01';
+const UNDEFINED_SCHEMA = '3F000';
+const UNDEFINED_COLUMN = '42703';
+const MISSING = 'does not exist; call migrate(), or run outbox.sql';
+const ADVICE = new Map<unknown, string>([
+  [UNDEFINED_TABLE, MISSING],
+  [UNDEFINED_SCHEMA, MISSING],
+  [
+    UNDEFINED_COLUMN,
+    `does not have format ${FORMAT}; upgrade replicated-log, or check the option table`,
+  ],
 ]);
 
 /** @throws TypeError if the value has no `query` */
-export function requireQueryable(value: Queryable, name: string): void {
+export function requireDriver(value: Driver, name: string): void {
   if (typeof value?.query !== 'function')
     throw new TypeError(`${name} must have a method query(text, values), as in pg`);
 }
 
-/** @throws the driver's error; one with advice if the tables are missing or differ */
-export async function query<Row>(
-  db: Queryable,
+/**
+ * Resolves with the driver's result, whatever its form.
+ * @throws the driver's error; one with advice if the tables are missing or differ
+ */
+export async function execute(
+  db: Driver,
   tables: Tables,
   text: string,
-  values: readonly (string | number | null)[] = [],
-): Promise<readonly Row[]> {
+  values: Values = [],
+): Promise<unknown> {
   const strings = values.map((value) => (value === null ? null : String(value)));
   try {
-    return (await db.query(text, strings))?.rows as readonly Row[];
+    return await db.query(text, strings);
   } catch (cause) {
-    // Query builders wrap the driver's error.
-    const code = Object(cause).code ?? Object(cause).cause?.code;
+    const code = findSqlState(cause);
     const advice = ADVICE.get(code);
     if (advice === undefined) throw cause;
     throw Object.assign(new Error(`the outbox ${tables.rows} ${advice}`, { cause }), { code });
   }
 }
 
+/** The statement must end in a SELECT, because TypeORM resolves with `[rows, count]` for an UPDATE or a DELETE. */
+export async function select<Row>(
+  db: Driver,
+  tables: Tables,
+  text: string,
+  values?: Values,
+): Promise<readonly Row[]> {
+  return extractRows(await execute(db, tables, text, values)) as readonly Row[];
+}
+
+/** @throws TypeError unless the result is `{ rows }` or an array of rows */
+export function extractRows(result: unknown): readonly unknown[] {
+  const rows = Object(result).rows ?? result;
+  if (Array.isArray(rows) && rows.every(isRow)) return rows;
+  throw new TypeError(
+    'query(text, values) must resolve with { rows } or an array of rows, with an object for each row',
+  );
+}
+
+function isRow(value: unknown): boolean {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+export function findSqlState(error: unknown): unknown {
+  // Query builders wrap the driver's error.
+  return Object(error).code ?? Object(error).cause?.code;
+}
+
 /**
- * Selects fields with the row of the relay's table in scope, and checks the format in the same statement.
+ * Selects the format, and fields with the relay's row in scope.
  * @param fields the arguments of `json_build_object`
+ */
+export function buildStateQuery({ relay }: Tables, fields: string): string {
+  return `SELECT format::text, json_build_object(${fields})::text AS state FROM ${relay} relay`;
+}
+
+/**
+ * @returns null if the relay's row is missing
  * @throws Error if the outbox has another format
  */
-export async function selectState<State>(
-  db: Queryable,
-  tables: Tables,
-  fields: string,
-  values: readonly (string | number)[] = [],
-): Promise<State> {
-  const text = `SELECT format::text, json_build_object(${fields})::text AS state FROM ${tables.relay} relay`;
-  const [row] = await query<{ format: string; state: string }>(db, tables, text, values);
-  if (row === undefined)
-    throw new Error(`${tables.relay} has lost its row; drop both tables, and call migrate()`);
+export function parseState<State>(tables: Tables, [row]: readonly StateRow[]): State | null {
+  if (row === undefined) return null;
   if (Number(row.format) !== FORMAT) {
     const problem = `has format ${row.format}, but this version supports only ${FORMAT}`;
     throw new Error(`the outbox ${tables.rows} ${problem}; upgrade replicated-log`);

@@ -8,9 +8,11 @@ import { CancelScope } from '../client/cancel-scope.ts';
 import { DeadlineError } from '../client/errors.ts';
 import { emitWarning } from '../events/warning.ts';
 import { appendRows, hasRow, type Log } from './append-rows.ts';
+import { CommitWatch } from './commit-watch.ts';
 import { encodeText } from './content.ts';
-import type { Queryable } from './database.ts';
+import { type Driver, findSqlState } from './database.ts';
 import { findInheritedSeq, type LogState, planLogChange } from './log-change.ts';
+import { PollTimer } from './poll-timer.ts';
 import {
   BATCH_ROWS_MAX,
   LEASE_MS,
@@ -28,6 +30,8 @@ const LINGER_MS = 50;
 const STANDBY_MS = 500;
 /** Longer than `STANDBY_MS`, so that another relay gets the lease that a failing one has released. */
 const RETRY_MS = 1000;
+/** For this long after a failure, a relay takes no lease from an idle holder, which may be healthier. */
+const PREEMPTION_BACKOFF_MS = 60_000;
 /** How often an idle relay checks the log's id. */
 const LOG_CHECK_MS = 1000;
 const RENEWAL_MS = LEASE_MS / 3;
@@ -58,30 +62,38 @@ interface BatchResult {
 }
 
 export class Relay {
-  readonly #pool: Queryable;
+  readonly #pool: Driver;
   readonly #log: Log;
   readonly #name: string;
   readonly #options: RelayOptions;
   readonly #store: RelayStore;
   readonly #sizeLimit: SizeLimit;
+  readonly #watch = new CommitWatch();
+  readonly #timer = new PollTimer(this.#watch);
   /** Ends the calls in flight. */
   #scope = new CancelScope([]);
   #mayHoldLease = false;
+  #failedAt = Number.NEGATIVE_INFINITY;
   #logCheckedAt = Number.NEGATIVE_INFINITY;
   /** Kept through an outage of the database, which may outlast the keys in the log. */
   #unrecorded: BatchResult | null = null;
   #blocked: { readonly id: string; warnAt: number } | null = null;
   #warnedAt = Number.NEGATIVE_INFINITY;
 
-  constructor(pool: Queryable, log: Log, tables: Tables, keepMs: number, options: RelayOptions) {
+  constructor(pool: Driver, log: Log, tables: Tables, keepMs: number, options: RelayOptions) {
     this.#pool = pool;
     this.#log = log;
     this.#name = `the outbox ${tables.rows}`;
     this.#options = options;
     this.#sizeLimit = new SizeLimit(log);
-    const query: Queryable['query'] = (text, values) =>
+    const query: Driver['query'] = (text, values) =>
       this.#limit('the database', async () => pool.query(text, values));
     this.#store = new RelayStore({ query }, tables, randomUUID(), keepMs);
+  }
+
+  /** Polls sooner, because this process has added a due row. */
+  expectCommit(): void {
+    this.#timer.expectCommit();
   }
 
   /** Resolves after the signal has aborted or the pool is ended, and never rejects. */
@@ -92,11 +104,15 @@ export class Relay {
     const emitter = this.#pool as Partial<Pick<NodeJS.EventEmitter, 'on' | 'off'>>;
     const onPoolError = (error: unknown) => this.#report(error);
     emitter.on?.('error', onPoolError);
+    let pollAt = performance.now();
     // An ended pool of `pg` never recovers, and retries would keep the process alive.
     while (!running.isOver && Object(this.#pool).ending !== true) {
-      const pauseMs = await this.#runPass().catch((error) => this.#recover(error));
-      // Also without a pause, because an in-process database may never yield to the event loop.
-      await running.sleep(pauseMs).catch(() => {});
+      try {
+        pollAt = await this.#timer.wait(await this.#runPass(pollAt), running);
+      } catch (error) {
+        await running.sleep(await this.#recover(error)).catch(() => {});
+        pollAt = performance.now();
+      }
     }
     running.close();
     this.#scope.close();
@@ -111,17 +127,20 @@ export class Relay {
   /** Returns the pause after a failed pass, in ms. */
   async #recover(error: unknown): Promise<number> {
     if (this.#options.signal?.aborted) return 0;
-    if (Object(error).code === SERIALIZATION_FAILURE) return POLL_MS;
+    if (findSqlState(error) === SERIALIZATION_FAILURE) return POLL_MS;
+    this.#failedAt = performance.now();
     this.#report(error);
     await this.#releaseLease();
     return RETRY_MS;
   }
 
   /** Returns the pause before the next pass, in ms. */
-  async #runPass(): Promise<number> {
+  async #runPass(pollAt: number): Promise<number> {
     await this.#record();
-    const state = await this.#store.poll();
-    if (!state.isHolder && state.leaseMs > 0) return STANDBY_MS;
+    const state = await this.#poll();
+    this.#watch.recordPoll(pollAt, state.lastTurn);
+    const isStandby = !state.isHolder && state.leaseMs > 0;
+    if (isStandby && !this.#mayPreempt(state, pollAt)) return STANDBY_MS;
     const hasRows = state.dueId !== null || state.doneTurn < state.lastTurn;
     const needsClaim = hasRows || state.leaseMs < LEASE_MS - RENEWAL_MS;
     const isCheckDue = performance.now() - this.#logCheckedAt >= LOG_CHECK_MS;
@@ -133,11 +152,13 @@ export class Relay {
     if (this.#options.signal?.aborted) return 0;
     this.#mayHoldLease = true;
     if (log.logId !== state.logId || log.length < (state.doneSeq ?? 0)) {
+      if (isStandby) return STANDBY_MS;
       await this.#changeLog(state, log);
       return 0;
     }
-    const lastTurn = needsClaim ? await this.#store.claim(state) : state.lastTurn;
+    const lastTurn = needsClaim ? await this.#store.claim(state, isStandby) : state.lastTurn;
     if (lastTurn === null) return POLL_MS;
+    this.#watch.recordClaim(performance.now(), lastTurn);
     const hasBatch = lastTurn > state.doneTurn;
     this.#watchBlocked(hasBatch ? null : state.dueId);
     if (hasBatch) await this.#sendBatch(state, lastTurn, log);
@@ -145,6 +166,30 @@ export class Relay {
     if (!hasBatch) return POLL_MS;
     const isBehind = state.doneTurn < state.lastTurn || lastTurn - state.doneTurn >= BATCH_ROWS_MAX;
     return isBehind ? 0 : LINGER_MS;
+  }
+
+  /** Repairs the relay's row if it is missing or outdated. */
+  async #poll(): Promise<RelayState> {
+    const state = await this.#store.poll();
+    if (state?.isOutdated === false) return state;
+    await this.#store.repair();
+    const repaired = await this.#store.poll();
+    if (repaired?.isOutdated !== false)
+      throw new Error(
+        "the relay's row cannot be rebuilt; check that row-level security hides no rows from this role",
+      );
+    // A missing row is routine in a test suite.
+    if (state !== null)
+      emitWarning(
+        `${this.#name}: the relay's progress did not match the rows, and has been rebuilt`,
+      );
+    return repaired;
+  }
+
+  /** Whether to take the lease from its holder, which would find the due row only at its next poll. */
+  #mayPreempt({ dueId, doneTurn, lastTurn }: RelayState, now: number): boolean {
+    if (dueId === null || doneTurn < lastTurn) return false;
+    return this.#watch.isExpecting(now) && now - this.#failedAt >= PREEMPTION_BACKOFF_MS;
   }
 
   async #readLog(range: ReadOptions): Promise<LogState> {
@@ -165,7 +210,7 @@ export class Relay {
   }
 
   async #sendBatch(state: RelayState, lastTurn: number, log: LogState): Promise<void> {
-    const batch = await this.#store.loadBatch(state);
+    const batch = await this.#store.loadBatch(state, lastTurn);
     const rows = batch.filter((row) => (findInheritedSeq(row, state) ?? log.start) >= log.start);
     // The key of a row that is sent again lies at its old seq, so a trim beyond that must stop the batch.
     const from = Math.min(...rows.map((row) => findInheritedSeq(row, state) ?? Infinity));
@@ -199,8 +244,8 @@ export class Relay {
       }
     }
     const hasProgress = doneTurn > state.doneTurn;
-    if (hasProgress)
-      this.#unrecorded = { settlement: { from: state, doneTurn, seqs, errors }, rejections };
+    const settlement = { from: state, doneTurn, firstKey: batch[0]?.key ?? null, seqs, errors };
+    if (hasProgress) this.#unrecorded = { settlement, rejections };
     await this.#record();
 
     const interrupted = outcomes.find((outcome) => outcome.kind === 'interrupted');

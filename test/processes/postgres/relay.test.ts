@@ -84,17 +84,6 @@ describe('a relay', { skip: skipWithoutPostgres, concurrency: 4 }, () => {
     await Promise.all([pool.end(), relay]);
   });
 
-  test('keeps no connection for a statement that hangs if the pool has a query_timeout', async (t) => {
-    const rig = await OutboxRig.start(t, postgres.url);
-    const pool = new pg.Pool({ connectionString: postgres.url, max: 2, query_timeout: 200 });
-    await rig.begin(`; LOCK ${rig.table}`);
-    const stop = rig.startRelay({ pool });
-    await waitFor('more timeouts than connections', () => rig.errors.length > 2);
-    await stop();
-    await pool.end();
-    assert.match(`${rig.errors[2]?.error}`, /Query read timeout/);
-  });
-
   test('coalesces its rows once it knows that the log has no size limit', async (t) => {
     const rig = await OutboxRig.start(t, postgres.url);
     const append = t.mock.method(rig.server.client, 'append');

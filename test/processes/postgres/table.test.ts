@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import pg from 'pg';
+import { nameTables } from '../../../src/lib/postgres/table.ts';
 import { Outbox, type Queryable } from '../../../src/postgres.ts';
 import { isInDepth } from '../../support/depth.ts';
 import { OutboxRig, sharePostgres } from '../../support/outbox.ts';
@@ -28,6 +29,28 @@ describe('the tables of an outbox', { skip: skipWithoutPostgres, concurrency: 2 
       await rig.pool.query(outbox.sql);
       assert.equal((await outbox.status()).due, 1);
     }
+  });
+
+  test('concurrent migrations of two outboxes create their schema', async (t) => {
+    const rig = await OutboxRig.start(t, postgres.url);
+    for (const round of range(1, 5)) {
+      const tables = range(1, 8).map((index) => `schema_${round}.outbox_${index % 2}`);
+      await Promise.all(tables.map((table) => new Outbox(rig.pool, rig.log, { table }).migrate()));
+      const { rows } = await rig.pool.query(
+        `SELECT FROM pg_tables WHERE schemaname = 'schema_${round}'`,
+      );
+      assert.equal(rows.length, 4);
+    }
+  });
+
+  test('a migration needs no right to create a schema that exists', async (t) => {
+    const rig = await OutboxRig.start(t, postgres.url);
+    await rig.pool.query('CREATE ROLE app; CREATE SCHEMA own AUTHORIZATION app');
+    const outbox = new Outbox(rig.openPool({ options: '-c role=app' }), rig.log, {
+      table: 'own.outbox',
+    });
+    await outbox.migrate();
+    assert.equal((await outbox.status()).due, 0);
   });
 
   test('a migration recreates a dropped table', async (t) => {
@@ -60,10 +83,15 @@ describe('the tables of an outbox', { skip: skipWithoutPostgres, concurrency: 2 
       'batch',
       'progress',
       'sent',
+      'result',
+      'newest',
+      `new "'$q$.$q1$`,
     ];
     for (const table of tables) {
       const outbox = new Outbox(rig.pool, rig.log, { table });
       await outbox.migrate();
+      const { relay } = nameTables(table);
+      await rig.pool.query(`UPDATE ${relay} SET done_turn = 1`);
       await outbox.add(rig.pool, { message: table }, { name: 'a' });
       const controller = new AbortController();
       const ended = outbox.relay({ signal: controller.signal });
