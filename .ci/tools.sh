@@ -8,7 +8,7 @@ install_debian() {
   apt-get update -qq &&
     DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null || return
   # The tests start their own servers.
-  for service in prometheus nginx haproxy postgresql pgbouncer; do
+  for service in prometheus nginx haproxy postgresql pgbouncer pgpool2; do
     [[ " ${missing[*]} " = *" $service "* ]] || continue
     { systemctl disable --now "$service" || service "$service" stop; } >/dev/null 2>&1 || true
   done

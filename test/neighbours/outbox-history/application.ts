@@ -5,8 +5,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
 import { ReplicatedLogClient } from '../../../src/client.ts';
-import { Outbox } from '../../../src/postgres.ts';
+import { Outbox, type Queryable } from '../../../src/postgres.ts';
 import { Dice } from '../../lib/support.ts';
+import { splitReads } from '../../support/split-reads.ts';
 import { type Call, NAMES, NEVER_MS, NOW_MS, WRITER } from './record.ts';
 
 export interface Setup {
@@ -23,6 +24,7 @@ export type HoldPoint = 'request' | 'receipt';
 export type Command =
   | { readonly type: 'hold'; readonly point: HoldPoint }
   | { readonly type: 'release' | 'freeze' | 'pause' | 'write' }
+  | { readonly type: 'split-reads'; readonly replicaUrl: string }
   | { readonly type: 'add'; readonly message: string };
 
 export type Report =
@@ -67,7 +69,13 @@ class HoldingClient extends ReplicatedLogClient {
 
 const pool = new pg.Pool({ connectionString: databaseUrl, application_name: id, max: WRITERS + 2 });
 pool.on('error', () => {});
-const outbox = new Outbox(pool, new HoldingClient({ nodes, backoffMaxMs: 200, onRetry() {} }));
+let route: Queryable = pool;
+const pooler = {
+  query: (text: string, values: unknown[]) => route.query(text, values),
+  // For a planted bug.
+  connect: () => pool.connect(),
+};
+const outbox = new Outbox(pooler, new HoldingClient({ nodes, backoffMaxMs: 200, onRetry() {} }));
 let messageCount = 0;
 
 type Plan = Pick<Call, 'messages' | 'name'> & { readonly delayMs: number | null };
@@ -146,6 +154,12 @@ async function execute(command: Command): Promise<unknown> {
   switch (command.type) {
     case 'hold':
       holdPoint = command.point;
+      return;
+    case 'split-reads':
+      route = splitReads(
+        pool,
+        new pg.Pool({ connectionString: command.replicaUrl }).on('error', () => {}),
+      );
       return;
     case 'release':
       return release();

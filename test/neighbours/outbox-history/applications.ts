@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { type BuildOptions, build, type Plugin } from 'esbuild';
+import { releasedFolder } from '../../releases/history.ts';
 import { options } from '../../runner/bundle.mjs';
 import { newDirectory } from '../../support/directory.ts';
 import { inherited } from '../../support/runtime.ts';
@@ -18,9 +19,18 @@ const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 /** Replaces a snippet, which must occur exactly once, in a file of `src/`. */
 export type Edit = readonly [file: string, text: string, replacement: string];
 
-/** Bundles the application with an edited copy of the outbox. Returns the path of the bundle. */
-export async function buildApplication(t: TestContext, edits: readonly Edit[]): Promise<string> {
+/** Bundles the application with an edited copy of the outbox, or with that of a release. Returns the path of the bundle. */
+export async function buildApplication(
+  t: TestContext,
+  edits: readonly Edit[],
+  release?: string,
+): Promise<string> {
   const sources = new Map<string, string>();
+  if (release !== undefined) {
+    const folder = releasedFolder(t, release, 'package.json', 'src');
+    for (const entry of ['src/client.ts', 'src/postgres.ts'])
+      sources.set(join(ROOT, entry), `export * from ${JSON.stringify(join(folder, entry))};`);
+  }
   for (const [file, text, replacement] of edits) {
     const path = join(ROOT, 'src', file);
     const parts = (sources.get(path) ?? readFileSync(path, 'utf8')).split(text);
@@ -51,6 +61,7 @@ export async function buildApplication(t: TestContext, edits: readonly Edit[]): 
 
 export class Application {
   readonly id: string;
+  readonly bundle: string;
   readonly reports: Report[] = [];
   readonly #child: ChildProcess;
   readonly #exit: Promise<unknown>;
@@ -59,6 +70,7 @@ export class Application {
 
   constructor(t: TestContext, bundle: string, setup: Setup) {
     this.id = setup.id;
+    this.bundle = bundle;
     this.#child = fork(bundle, [JSON.stringify(setup)], {
       env: { ...inherited(), NODE_V8_COVERAGE: '' },
       execArgv: [],

@@ -20,6 +20,9 @@ export const freezeRelay =
 
 export const killMaster: Fault = (history) => history.killMaster();
 
+/** It lasts for the rest of the history. */
+export const staleSelects: Fault = (history) => history.splitReads();
+
 export const restartPostgres: Fault = ({ postgres }) => postgres.restart();
 
 export const crashPostgres: Fault = async ({ postgres }) => {

@@ -1,14 +1,17 @@
-/** The outbox's guarantees under all faults. `SEED=7` selects another history. */
+/** The outbox's guarantees under all faults. `SEED=7` selects one history instead of five. */
 import assert from 'node:assert/strict';
-import { it } from 'node:test';
+import { it, type TestContext } from 'node:test';
 import { Dice } from '../../lib/support.ts';
+import { missingHistory } from '../../releases/history.ts';
 import { skipWithoutPostgres as skip } from '../../support/postgres.ts';
+import { range } from '../../support/range.ts';
 import { integerIn } from '../../support/settings.ts';
 import { decideFates } from './checks.ts';
 import * as faults from './faults.ts';
-import { type Fault, History } from './history.ts';
+import { type Fault, History, type Outcome } from './history.ts';
 
-const seed = integerIn('SEED', 1);
+const firstSeed = integerIn('SEED', 1);
+const seeds = process.env.SEED === undefined ? range(1, 5) : [firstSeed];
 
 function planFaults(dice: Dice): Fault[] {
   const pickPoint = () => dice.pick(['request', 'receipt'] as const);
@@ -24,14 +27,26 @@ function planFaults(dice: Dice): Fault[] {
   return dice.list(all.length, () => all.splice(dice.integer(0, all.length - 1), 1)).flat();
 }
 
-it(`appends each committed row once and in order, and blocks no transaction (SEED=${seed})`, {
-  skip,
-}, async (t) => {
-  const { violations, calls, logs, applications } = await History.run(
+for (const seed of seeds) {
+  it(`appends each committed row once and in order, and blocks no transaction (SEED=${seed})`, {
+    skip,
+  }, async (t) => {
+    checkOutcome(
+      t,
+      await History.run(t, seed, [faults.staleSelects, ...planFaults(new Dice(seed))]),
+    );
+  });
+}
+
+// Without stale SELECTs, with which that relay skips rows.
+it('does the same beside a relay of 0.6.0', { skip: skip || missingHistory }, async (t) => {
+  checkOutcome(
     t,
-    seed,
-    planFaults(new Dice(seed)),
+    await History.run(t, firstSeed, planFaults(new Dice(firstSeed)), { release: '66931548' }),
   );
+});
+
+function checkOutcome(t: TestContext, { violations, calls, logs, applications }: Outcome): void {
   assert.deepEqual(violations.slice(0, 10), []);
 
   // Without these cases, the checks would pass too easily.
@@ -42,4 +57,4 @@ it(`appends each committed row once and in order, and blocks no transaction (SEE
   t.diagnostic(
     `${calls.length} calls; logs of ${logs.map(({ length }) => length).join(', ')} messages`,
   );
-});
+}

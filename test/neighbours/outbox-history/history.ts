@@ -5,14 +5,20 @@ import { type Entry, ReplicatedLogClient } from '../../../src/client.ts';
 import { Dice } from '../../lib/support.ts';
 import { backUp, newBackupPath, runRestore } from '../../processes/backup/support.ts';
 import { type Members, startElected } from '../../support/nodes/members.ts';
-import { type Postgres, startPostgres } from '../../support/postgres.ts';
+import { type Postgres, startPostgres, startReplica } from '../../support/postgres.ts';
 import { waitFor } from '../../support/wait.ts';
-import type { HoldPoint } from './application.ts';
+import type { Command, HoldPoint } from './application.ts';
 import { Application, buildApplication, type Edit } from './applications.ts';
 import { checkHistory, type Violation } from './checks.ts';
 import { type Call, CREATE_RECORD, NEVER_MS, NOW_MS, WRITER } from './record.ts';
 
 export type Fault = (history: History) => Promise<void>;
+
+interface Variant {
+  readonly edits?: readonly Edit[];
+  /** One of the two applications runs this commit. */
+  readonly release?: string;
+}
 
 export interface Outcome {
   readonly violations: readonly Violation[];
@@ -34,48 +40,42 @@ export class History {
   readonly postgres: Postgres;
   readonly #t: TestContext;
   readonly #cluster: Members;
-  readonly #bundle: string;
   readonly #pool: pg.Pool;
   /** All that have run; `#running` has the two current ones. */
   readonly #applications: Application[] = [];
   readonly #running = new Set<Application>();
   readonly #logs: Entry[][] = [];
   readonly #backups: string[] = [];
+  #splitReads: Command | null = null;
 
   /** The seed decides the calls and the faults, but not how the processes interleave. */
   static async run(
     t: TestContext,
     seed: number,
     faults: readonly Fault[],
-    edits: readonly Edit[] = [],
+    { edits = [], release }: Variant = {},
   ): Promise<Outcome> {
     const [postgres, [cluster], bundle] = await Promise.all([
       startPostgres(t),
       startElected(t),
       buildApplication(t, edits),
     ]);
-    return new History(t, seed, postgres, cluster, bundle).#run(faults);
+    const second = release === undefined ? bundle : await buildApplication(t, [], release);
+    return new History(t, seed, postgres, cluster).#run([bundle, second], faults);
   }
 
-  private constructor(
-    t: TestContext,
-    seed: number,
-    postgres: Postgres,
-    cluster: Members,
-    bundle: string,
-  ) {
+  private constructor(t: TestContext, seed: number, postgres: Postgres, cluster: Members) {
     this.#t = t;
     this.dice = new Dice(seed);
     this.postgres = postgres;
     this.#cluster = cluster;
-    this.#bundle = bundle;
     this.#pool = new pg.Pool({ connectionString: postgres.url }).on('error', () => {});
     t.after(() => this.#pool.end());
   }
 
-  async #run(faults: readonly Fault[]): Promise<Outcome> {
+  async #run(bundles: readonly string[], faults: readonly Fault[]): Promise<Outcome> {
     await this.#pool.query(CREATE_RECORD);
-    await Promise.all([this.#startApplication(), this.#startApplication()]);
+    await Promise.all(bundles.map((bundle) => this.#startApplication(bundle)));
     const applications = this.#applications;
     try {
       for (const fault of faults) {
@@ -124,7 +124,18 @@ export class History {
     application.assertRunning();
     this.#running.delete(application);
     await application.kill();
-    await this.#startApplication();
+    await this.#startApplication(application.bundle);
+  }
+
+  /** Sends the plain SELECTs of all relays, also of later ones, to a replica that lags. */
+  async splitReads(): Promise<void> {
+    const { url } = await startReplica(
+      this.#t,
+      this.postgres.url,
+      this.dice.pick(['50ms', '2s', '1h']),
+    );
+    this.#splitReads = { type: 'split-reads', replicaUrl: url };
+    for (const application of this.#running) application.send(this.#splitReads);
   }
 
   async killMaster(): Promise<void> {
@@ -159,8 +170,8 @@ export class History {
     await this.#cluster.master();
   }
 
-  async #startApplication(): Promise<void> {
-    const application = new Application(this.#t, this.#bundle, {
+  async #startApplication(bundle: string): Promise<void> {
+    const application = new Application(this.#t, bundle, {
       id: `app${this.#applications.length + 1}`,
       seed: this.dice.integer(1, 1e8),
       databaseUrl: this.postgres.url,
@@ -169,6 +180,7 @@ export class History {
     this.#applications.push(application);
     this.#running.add(application);
     await application.expect('started');
+    if (this.#splitReads !== null) application.send(this.#splitReads);
   }
 
   /** Waits until the writers have replaced or cancelled every name, and so also those of an append in progress. */

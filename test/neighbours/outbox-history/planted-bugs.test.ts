@@ -68,8 +68,8 @@ const BUGS: Record<Check, readonly Bug[]> = {
       edits: [
         [
           OUTBOX,
-          'await query(tx, this.#tables, name',
-          'await query(this.#pool, this.#tables, name',
+          'await execute(tx, this.#tables, name',
+          'await execute(this.#pool, this.#tables, name',
         ],
       ],
       faults: [keepWorking],
@@ -137,7 +137,7 @@ describe('the history of the outbox', { skip }, () => {
   for (const [check, bugs] of Object.entries(BUGS)) {
     for (const bug of bugs) {
       it(`reports '${check}' for ${bug.name}`, async (t) => {
-        const { violations } = await History.run(t, 1, bug.faults, bug.edits);
+        const { violations } = await History.run(t, 1, bug.faults, bug);
         const failed = violations.map((violation) => violation.check as string);
         assert(failed.includes(check), `the failed checks are: ${[...new Set(failed)]}`);
       });
