@@ -31,8 +31,8 @@ export const outbox: Scenario = {
   async run({ peers }) {
     if (!peers.has('postgres')) return { tables: [] };
     const connectionString = await startPostgres();
-    // One more connection is for the relay.
-    const pool = new pg.Pool({ connectionString, max: TRANSACTIONS + 1 });
+    // Two more connections are for the relays.
+    const pool = new pg.Pool({ connectionString, max: TRANSACTIONS + 2 });
     await createOrders(pool);
     const ours = await startOutbox(pool);
     const polling = await startPgBoss(connectionString, false);

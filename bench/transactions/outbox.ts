@@ -1,4 +1,4 @@
-/** Our outbox, with its relay and a typed worker, and one node with `FSYNC=always`. */
+/** Two copies of our outbox that add in turn, each with its relay; a typed worker; and one node with `FSYNC=always`. */
 import type { Pool } from 'pg';
 import { EventLog, event } from '../../src/events.ts';
 import { Outbox } from '../../src/postgres.ts';
@@ -16,16 +16,18 @@ export async function startOutbox(pool: Pool): Promise<TransactionalQueue> {
   const log = createClient(master.port);
   const tags = [`to:${QUEUE}`];
   const events = new EventLog(log, { job: event<typeof JOB>(() => tags) });
-  const outbox = new Outbox(pool, log);
-  await outbox.migrate();
+  const copies = [new Outbox(pool, log), new Outbox(pool, createClient(master.port))] as const;
+  await copies[0].migrate();
+  let adds = 0;
   return {
     name: 'replicated-log',
-    add: async (tx, job) => outbox.add(tx, await events.encode({ type: 'job', ...job })),
+    add: async (tx, job) =>
+      copies[adds++ % 2]?.add(tx, await events.encode({ type: 'job', ...job })),
     startWorker: (onMessage) =>
       runUntilStopped((signal) => {
         const options = { tags, concurrency: CONCURRENCY, signal };
         const worker = events.work(QUEUE, options, { job: async ({ seq }) => onMessage(seq) });
-        return Promise.all([worker, relayOrFail(outbox, signal)]);
+        return Promise.all([worker, ...copies.map((outbox) => relayOrFail(outbox, signal))]);
       }),
   };
 }
