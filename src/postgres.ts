@@ -20,6 +20,7 @@ import { Relay, type RelayOptions } from './lib/postgres/relay.ts';
 import { buildRepair } from './lib/postgres/repair.ts';
 import { buildMigration, nameTables, type Tables } from './lib/postgres/table.ts';
 
+export { fromDrizzle, fromKysely, fromPostgresJs, fromPrisma } from './lib/postgres/adapters.ts';
 export type { Driver, Queryable, RelayOptions };
 
 const KEEP_MS = 7 * 24 * 60 * 60 * 1000;

@@ -21,6 +21,11 @@ export type Values = readonly (string | number | null)[];
 /** The result of `buildStateQuery`. */
 export type StateRow = Record<'format' | 'state', string>;
 
+/** Lists the classes, because codes such as Prisma's P2010 and Node's EPIPE also have five characters. */
+const SQLSTATE = /^(\d[\dA-Z]|F0|HV|P0|XX)[\dA-Z]{3}$/;
+/** Ends a cycle of causes. */
+const CAUSES_MAX = 8;
+
 export const UNDEFINED_TABLE = '42P01';
 const UNDEFINED_SCHEMA = '3F000';
 const UNDEFINED_COLUMN = '42703';
@@ -34,10 +39,17 @@ const ADVICE = new Map<unknown, string>([
   ],
 ]);
 
-/** @throws TypeError if the value has no `query` */
+/** @throws TypeError if the value has no `query(text, values)` */
 export function requireDriver(value: Driver, name: string): void {
-  if (typeof value?.query !== 'function')
-    throw new TypeError(`${name} must have a method query(text, values), as in pg`);
+  if (typeof value?.query === 'function' && !isPrisma8(value)) return;
+  const advice = 'wrap another library in fromPrisma, fromDrizzle, fromKysely or fromPostgresJs';
+  throw new TypeError(`${name} must have a method query(text, values), as in pg; ${advice}`);
+}
+
+/** Prisma 8 has a method `query` too, but that takes a plan. */
+export function isPrisma8(value: unknown): boolean {
+  const { raw } = Object(value);
+  return typeof raw === 'object' && typeof raw?.sql === 'function';
 }
 
 /**
@@ -84,9 +96,21 @@ function isRow(value: unknown): boolean {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-export function findSqlState(error: unknown): unknown {
-  // Query builders wrap the driver's error.
-  return Object(error).code ?? Object(error).cause?.code;
+/** Undefined unless the error comes from Postgres. Prisma 7 has the SQLSTATE in `originalCode`, and Bun in `errno`. */
+export function findSqlState(error: unknown): string | undefined {
+  return listCauses(error)
+    .flatMap(({ code, originalCode, errno }) => [code, originalCode, errno])
+    .find((code): code is string => typeof code === 'string' && SQLSTATE.test(code));
+}
+
+/** The error and those that it wraps, from the outermost. Prisma wraps the driver's error in `meta`. */
+export function listCauses(error: unknown): Record<string, unknown>[] {
+  const causes = [];
+  for (let next = Object(error); next && causes.length < CAUSES_MAX; ) {
+    causes.push(next);
+    next = next.cause ?? next.meta?.driverAdapterError ?? next.meta;
+  }
+  return causes;
 }
 
 /**

@@ -1,0 +1,134 @@
+/**
+ * Adapts the clients and transactions of SQL libraries to `Queryable`, without importing them. The text reaches
+ * Postgres unchanged, because a `$1` may also be part of a table's name.
+ */
+import { randomUUID } from 'node:crypto';
+import { formatError } from '../client/consume/error-text.ts';
+import { extractRows, isPrisma8, listCauses, type Queryable } from './database.ts';
+
+// biome-ignore lint/suspicious/noExplicitAny: the type is a class or a brand that only its library can name
+type LibraryValue = any;
+
+interface Prisma7 {
+  $queryRawUnsafe(text: string, ...values: unknown[]): PromiseLike<unknown>;
+}
+
+interface Prisma8 {
+  readonly raw: { sql(strings: TemplateStringsArray): { affectedCount(): { build(): object } } };
+  query(plan: LibraryValue): PromiseLike<unknown>;
+}
+
+interface Drizzle {
+  readonly select: unknown;
+  execute(query: LibraryValue): PromiseLike<unknown>;
+}
+
+interface Kysely {
+  withoutPlugins(): { executeQuery(query: LibraryValue): PromiseLike<unknown> };
+}
+
+interface PostgresJs {
+  unsafe(text: string, values: LibraryValue[]): PromiseLike<unknown>;
+}
+
+/** The code or the message with which a pool rejects every statement once it is closed. */
+const CLOSED_POOL_ERRORS = new Set<unknown>([
+  'Cannot use a pool after calling end on the pool', // pg
+  'CONNECTION_ENDED', // postgres.js
+  'driver has already been destroyed', // Kysely
+  'Postgres client is closed', // Prisma 8, whose code also stands for a lost connection
+]);
+
+/**
+ * Adapts a Prisma client, or the `tx` of an interactive transaction.
+ * @throws TypeError for any other argument
+ */
+export function fromPrisma(prisma: Prisma7 | Prisma8): Queryable {
+  if (isPrisma8(prisma)) return fromPrisma8(prisma as Prisma8);
+  requireMethods(prisma, ['$queryRawUnsafe'], 'fromPrisma', 'Prisma');
+  return adapt((text, values) => (prisma as Prisma7).$queryRawUnsafe(text, ...values));
+}
+
+function fromPrisma8(prisma: Prisma8): Queryable {
+  return adapt((sql, params) => {
+    const template = Object.assign([sql], { raw: [sql] });
+    // This kind of plan declares no columns, so Prisma returns the rows as they are.
+    const plan = prisma.raw.sql(template).affectedCount().build();
+    return prisma.query({ ...plan, sql, params });
+  });
+}
+
+/**
+ * Adapts a Drizzle database or transaction.
+ * @throws TypeError for any other argument
+ */
+export function fromDrizzle(db: Drizzle): Queryable {
+  requireMethods(db, ['execute', 'select'], 'fromDrizzle', 'Drizzle');
+  return adapt(async (sql, params) => {
+    try {
+      return await db.execute({ getSQL: () => ({ toQuery: () => ({ sql, params }) }) });
+    } catch (error) {
+      // Drizzle's message has only the statement and its values. The application may test the class and the cause.
+      const { query, cause } = Object(error);
+      if (query === sql && cause) Object(error).message = formatError(cause, { hasFrame: false });
+      throw error;
+    }
+  });
+}
+
+/**
+ * Adapts a Kysely instance or transaction. Its plugins do not apply, because they may rewrite the rows.
+ * @throws TypeError for any other argument
+ */
+export function fromKysely(db: Kysely): Queryable {
+  requireMethods(db, ['withoutPlugins'], 'fromKysely', 'Kysely');
+  return adapt((sql, parameters) => {
+    const query = { kind: 'RawNode', sqlFragments: [sql], parameters: [] };
+    const queryId = { queryId: randomUUID() };
+    return db.withoutPlugins().executeQuery({ sql, parameters, query, queryId });
+  });
+}
+
+/**
+ * Adapts the `sql` of postgres.js or of Bun, or the one that its `begin` passes.
+ * @throws TypeError for any other argument
+ */
+export function fromPostgresJs(sql: PostgresJs): Queryable {
+  requireMethods(sql, ['unsafe'], 'fromPostgresJs', 'postgres.js or Bun.sql');
+  return adapt((text, values) => sql.unsafe(text, values));
+}
+
+function requireMethods(value: unknown, methods: string[], adapter: string, library: string): void {
+  const missing = methods.find((method) => typeof Object(value)[method] !== 'function');
+  if (missing === undefined) return;
+  const expected = `${adapter}() takes a client or a transaction of ${library}`;
+  throw new TypeError(`${expected}; its argument has no method ${missing}()`);
+}
+
+function adapt(run: (text: string, values: unknown[]) => PromiseLike<unknown>): Queryable {
+  const adapter = {
+    /** Stops a relay, as on a pool of `pg`. */
+    ending: false,
+    async query(text: string, values: unknown[]) {
+      try {
+        return { rows: extractRows(await run(text, values)).map(normalizeRow) };
+      } catch (error) {
+        adapter.ending = isClosedPoolError(error);
+        throw error;
+      }
+    },
+  };
+  return adapter;
+}
+
+function isClosedPoolError(error: unknown): boolean {
+  return listCauses(error).some(
+    ({ code, message }) => CLOSED_POOL_ERRORS.has(code) || CLOSED_POOL_ERRORS.has(message),
+  );
+}
+
+/** Undoes the transforms of postgres.js for case and for null. The outbox names each result column with one lowercase word. */
+function normalizeRow(row: unknown): object {
+  const columns = Object.entries(row as object);
+  return Object.fromEntries(columns.map(([name, value]) => [name.toLowerCase(), value ?? null]));
+}
