@@ -3,19 +3,26 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { textOf } from './pages.ts';
 
-const SOURCES = [
-  'examples/sql/src/bookings.ts',
-  'test/neighbours/orm-app/drizzle.ts',
-  'test/neighbours/orm-app/kysely.ts',
+const ORM_APP = 'test/neighbours/orm-app';
+/** The modules of orm-app/ that run each row of the table of libraries. */
+const MODULES = [
+  'pg',
+  'typeorm',
+  'prisma-7',
+  'prisma-8',
+  'drizzle-pg',
+  'kysely',
+  'postgres-js-4',
+  'bun-sql',
 ];
 
 const removeIndentation = (code: string) => code.replaceAll(/^ +/gm, '');
 
-it('finds each excerpt of docs/build/sql.md in the example or in an adapter', () => {
-  const sources = removeIndentation(SOURCES.map(textOf).join(''));
+it('finds each excerpt of docs/build/sql.md in the example', () => {
+  const source = removeIndentation(textOf('examples/sql/src/bookings.ts'));
   const excerpts = [...textOf('docs/build/sql.md').matchAll(/^```ts\n([\s\S]*?)^```$/gm)];
   assert(excerpts.length > 0);
-  for (const [, code = ''] of excerpts) assert(sources.includes(removeIndentation(code)), code);
+  for (const [, code = ''] of excerpts) assert(source.includes(removeIndentation(code)), code);
 });
 
 it('pins the packages that the example shares with this project to the same versions', () => {
@@ -24,4 +31,23 @@ it('pins the packages that the example shares with this project to the same vers
   assert.match(dependencies['replicated-log'], /^file:/);
   for (const [name, version] of Object.entries({ ...dependencies, ...devDependencies }))
     if (name in ours) assert.equal(version, ours[name], name);
+});
+
+it('lists only the calls and the versions of libraries that orm-app runs', () => {
+  const [, section = ''] = textOf('docs/build/sql.md').split('## Drivers and ORMs');
+  const [, ...rows] = section.match(/^\| .*/gm) ?? [];
+  const pins = textOf(`${ORM_APP}/package.json`) + textOf(`${ORM_APP}/drizzle-1/package.json`);
+  assert.equal(rows.length, MODULES.length);
+  for (const [index, row] of rows.entries()) {
+    const [, versions = '', ...calls] = row.split(' | ');
+    const source = textOf(`${ORM_APP}/${MODULES[index]}.ts`);
+    for (const [, code = ''] of calls.join().matchAll(/`(.+?)`/g))
+      assert(source.includes(code), code);
+    for (const version of versions.split(', '))
+      assert.match(pins, new RegExp(`["@]${version}[."]`));
+  }
+});
+
+it('has no registry URL in the lock file of orm-app', () => {
+  assert.doesNotMatch(textOf(`${ORM_APP}/package-lock.json`), /"resolved": "http/);
 });

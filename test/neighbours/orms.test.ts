@@ -1,106 +1,102 @@
-/** The adapters of docs/build/sql.md, in orm-app/, with the real libraries and a real Postgres. */
+/** The outbox with the real libraries of docs/build/sql.md, which orm-app/ installs and compiles, and a real Postgres. */
 import assert from 'node:assert/strict';
-import { cpSync } from 'node:fs';
+import { execFile } from 'node:child_process';
+import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
-import { pathToFileURL } from 'node:url';
+import { promisify } from 'node:util';
 import pg from 'pg';
 import { ReplicatedLogClient } from '../../src/client.ts';
-import { Outbox, type Queryable } from '../../src/postgres.ts';
-import { runIn } from '../deploy/shop.ts';
+import { Outbox } from '../../src/postgres.ts';
+import { NPM_ENV, runIn } from '../deploy/shop.ts';
 import { packedTarball } from '../deploy/tarball.ts';
 import { ROOT } from '../docs/pages.ts';
+import { PLATFORMS, type Platform } from '../platforms/platforms.ts';
 import { newDirectory } from '../support/directory.ts';
 import { startRecovered } from '../support/nodes/cluster.ts';
 import { skipWithoutPostgres as skip, startPostgres } from '../support/postgres.ts';
-import { waitFor } from '../support/wait.ts';
 
-/** It looks like a placeholder and like SQL, which an adapter must not interpret. */
-const MESSAGE = "it's $1; --";
-const PAST = new Date('2000-01-01');
-const FUTURE = new Date('3000-01-01');
+/** The modules of orm-app/ that run under Node. */
+const LIBRARIES = [
+  'pg',
+  'typeorm',
+  'prisma-7',
+  'prisma-7-extended',
+  'prisma-8',
+  'drizzle-pg',
+  'drizzle-postgres-js',
+  'drizzle-1/pg',
+  'drizzle-1/postgres-js',
+  'kysely',
+  'postgres-js-3',
+  'postgres-js-4',
+];
+const CASES_TIMEOUT_MS = 300_000;
+/** Prisma would check for updates, and download an engine that only its migrations need. */
+const PRISMA_OFFLINE = 'CHECKPOINT_DISABLE=1 PRISMA_SCHEMA_ENGINE_BINARY=/usr/bin/false';
+const DRIZZLE_SCHEMA = `import { integer, pgTable } from 'drizzle-orm/pg-core';
+export const orders = pgTable('orders', { id: integer(), total: integer() });`;
 
-it('the outbox in a transaction of', { skip }, async (suite) => {
+it('the outbox', { skip }, async (suite) => {
+  const node = await PLATFORMS['node-22']();
   const project = newDirectory(suite);
   cpSync(join(ROOT, 'test/neighbours/orm-app'), project, { recursive: true });
   await runIn(
     project,
     `npm ci --ignore-scripts
     npm install --no-save --ignore-scripts '${await packedTarball()}'
+    ${PRISMA_OFFLINE} node_modules/.bin/prisma generate
     '${ROOT}node_modules/.bin/tsc'`,
   );
-  const postgres = await startPostgres(suite);
-  const log = new ReplicatedLogClient({ nodes: [(await startRecovered(suite, [])).url] });
-  let tables = 0;
+  const { url } = await startRecovered(suite, []);
 
-  for (const library of ['drizzle', 'kysely']) {
-    const { transact } = await import(pathToFileURL(join(project, `${library}.js`)).href);
+  const runCases = async ({ command: [program = '', ...flags] }: Platform, library: string) => {
+    const args = [...flags, join(ROOT, 'test/neighbours/orm-cases.ts')];
+    const env = { ...NPM_ENV, LIBRARY: join(project, `${library}.js`), LOG_URL: url };
+    const run = promisify(execFile)(program, args, { env, timeout: CASES_TIMEOUT_MS });
+    const { stdout, stderr } = await run.catch((error) =>
+      assert.fail(error.message + error.stdout),
+    );
+    assert.match(stdout + stderr, / pass [1-9]| [1-9]\d* pass/);
+  };
 
-    const setUp = async (t: TestContext) => {
-      const pool = new pg.Pool({ connectionString: postgres.url });
-      t.after(() => pool.end());
-      const table = `outbox_${++tables}`;
-      const outbox = new Outbox(pool, log, { table });
-      await outbox.migrate();
-      const tags = [table];
-      const commit = (work: (tx: Queryable) => Promise<unknown>) => transact(pool, work);
-      const rollBack = (work: (tx: Queryable) => Promise<unknown>) =>
-        assert.rejects(
-          commit((tx) => work(tx).then(() => Promise.reject(new Error('roll back')))),
-          /^Error: roll back$/,
-        );
-      /** Relays all due rows, and returns their messages in the log. */
-      const relay = async () => {
-        const stop = new AbortController();
-        const relaying = outbox.relay({ signal: stop.signal });
-        const isDone = async () => (await outbox.status()).due === 0;
-        await waitFor('the relay', isDone).finally(() => stop.abort());
-        await relaying;
-        return (await log.read({ tags })).messages;
-      };
-      return { outbox, job: { message: MESSAGE, tags }, commit, rollBack, relay };
-    };
+  for (const library of LIBRARIES)
+    await suite.test(`passes the cases with ${library}`, () => runCases(node, library));
 
-    await suite.test(`${library}: a committed add is appended`, async (t) => {
-      const { outbox, job, commit, relay } = await setUp(t);
-      await commit((tx) => outbox.add(tx, job));
-      assert.deepEqual(await relay(), [MESSAGE]);
-    });
+  await suite.test('passes the cases with Bun.sql', async () =>
+    runCases(await PLATFORMS.bun(), 'bun-sql'),
+  );
 
-    await suite.test(`${library}: a committed batch is appended`, async (t) => {
-      const { outbox, job, commit, relay } = await setUp(t);
-      await commit((tx) => outbox.add(tx, { messages: ['a', 'b'], tags: job.tags }));
-      assert.deepEqual(await relay(), ['a', 'b']);
-    });
+  /** Runs the drizzle-kit of `folder` beside an outbox with one row, and returns the outbox's status after it. */
+  const push = async (t: TestContext, folder: string, table: string, settings = {}) => {
+    const postgres = await startPostgres(t);
+    const pool = new pg.Pool({ connectionString: postgres.url }).on('error', () => {});
+    t.after(() => pool.end());
+    const outbox = new Outbox(pool, new ReplicatedLogClient({ nodes: [url] }), { table });
+    await outbox.migrate();
+    await outbox.add(pool, { message: 'a' });
+    // Without this table, drizzle-kit would prompt whether the outbox has been renamed to it.
+    await pool.query('CREATE TABLE orders (id integer)');
+    const dbCredentials = { url: postgres.url };
+    const config = { dialect: 'postgresql', schema: 'schema.ts', dbCredentials, ...settings };
+    const directory = join(project, folder);
+    writeFileSync(join(directory, 'schema.ts'), DRIZZLE_SCHEMA);
+    writeFileSync(join(directory, 'drizzle.config.ts'), `export default ${JSON.stringify(config)}`);
+    await runIn(directory, `'${node.command[0]}' node_modules/.bin/drizzle-kit push --force`);
+    await assert.doesNotReject(pool.query('SELECT total FROM orders'), 'the push has not run');
+    return outbox.status();
+  };
 
-    await suite.test(`${library}: a rolled-back add is not appended`, async (t) => {
-      const { outbox, job, rollBack, relay } = await setUp(t);
-      await rollBack((tx) => outbox.add(tx, job));
-      assert.deepEqual(await relay(), []);
-    });
+  await suite.test('is dropped from public by a confirmed drizzle-kit push', async (t) => {
+    await assert.rejects(push(t, '.', 'outbox'), /the outbox "outbox" does not exist/);
+  });
 
-    await suite.test(`${library}: an add with the same name moves a row`, async (t) => {
-      const { outbox, job, commit, relay } = await setUp(t);
-      await commit((tx) => outbox.add(tx, job, { name: 'a', runAt: FUTURE }));
-      assert.deepEqual(await relay(), []);
-      await commit((tx) => outbox.add(tx, job, { name: 'a', runAt: PAST }));
-      assert.deepEqual(await relay(), [MESSAGE]);
-      assert.equal((await outbox.status()).scheduled, 0);
-    });
+  await suite.test('survives drizzle-kit push in its own schema', async (t) => {
+    assert.equal((await push(t, '.', 'jobs.outbox')).due, 1);
+  });
 
-    await suite.test(`${library}: a committed cancel returns true once`, async (t) => {
-      const { outbox, job, commit, relay } = await setUp(t);
-      await commit((tx) => outbox.add(tx, job, { name: 'a' }));
-      assert.equal(await commit((tx) => outbox.cancel(tx, 'a')), true);
-      assert.equal(await commit((tx) => outbox.cancel(tx, 'a')), false);
-      assert.deepEqual(await relay(), []);
-    });
-
-    await suite.test(`${library}: a rolled-back cancel keeps the row`, async (t) => {
-      const { outbox, job, commit, rollBack, relay } = await setUp(t);
-      await commit((tx) => outbox.add(tx, job, { name: 'a' }));
-      await rollBack((tx) => outbox.cancel(tx, 'a'));
-      assert.deepEqual(await relay(), [MESSAGE]);
-    });
-  }
+  await suite.test('also needs schemaFilter with drizzle-kit 1', async (t) => {
+    await assert.rejects(push(t, 'drizzle-1', 'jobs.outbox'), /Confirm data loss.*jobs\.outbox/);
+    assert.equal((await push(t, 'drizzle-1', 'jobs.outbox', { schemaFilter: ['public'] })).due, 1);
+  });
 });

@@ -85,15 +85,16 @@ it('the SQL example, from an installed package', async (suite) => {
   });
 
   await suite.test(
-    'prints the same with DATABASE_URL, and leaves no table',
+    'prints the same with DATABASE_URL, and leaves no table or schema',
     { skip },
     async (t) => {
       const postgres = await startPostgres(t, { log_statement: 'ddl' });
       await expectOutput({ DATABASE_URL: postgres.url });
       assert.match(postgres.log, /DROP TABLE example_bookings/);
       const pool = new pg.Pool({ connectionString: postgres.url });
-      const tables = pool.query("SELECT tablename FROM pg_tables WHERE schemaname = 'public'");
-      assert.deepEqual((await tables.finally(() => pool.end())).rows, []);
+      const names = pool.query(`SELECT tablename FROM pg_tables WHERE schemaname = 'public'
+        UNION SELECT nspname FROM pg_namespace WHERE nspname LIKE 'example%'`);
+      assert.deepEqual((await names.finally(() => pool.end())).rows, []);
     },
   );
 });

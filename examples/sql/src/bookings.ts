@@ -23,7 +23,8 @@ export async function openBookings(log: ReplicatedLogClient, sendMail: SendMail)
     'reminder-due': event<{ id: string }>(() => ['to:mails']),
     'report-due': event<{ at: string }>(() => ['to:mails']),
   });
-  const outbox = new Outbox(db, log, { table: 'example_outbox' });
+  // A schema of its own keeps the outbox away from tools that drop the tables they do not know.
+  const outbox = new Outbox(db, log, { table: 'example_jobs.outbox' });
   await outbox.migrate();
 
   async function book(email: string, startsAt: Date) {

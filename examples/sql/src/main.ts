@@ -45,6 +45,7 @@ await waitForMails(4);
 
 stop.abort();
 await Promise.all([jobs, reports]);
-await db.query('DROP TABLE example_bookings, example_outbox, example_outbox_relay');
+await db.query('DROP TABLE example_bookings, example_jobs.outbox, example_jobs.outbox_relay');
+await db.query('DROP SCHEMA example_jobs');
 await db.close();
 await log.stop();

@@ -1,12 +1,17 @@
-/** Passes a transaction of Kysely to the outbox. docs/build/sql.md quotes the adapter. */
-import { CompiledQuery, Kysely, PostgresDialect, type Transaction } from 'kysely';
-import type { Transact } from './transact.js';
+/** Kysely, with plugins that rewrite rows. */
+import { CamelCasePlugin, Kysely, ParseJSONResultsPlugin, PostgresDialect } from 'kysely';
+import { fromKysely } from 'replicated-log/postgres';
+import { type Open, openPool } from './library.js';
 
-const fromKysely = <Database>(tx: Transaction<Database>) => ({
-  query: (text: string, values: unknown[]) => tx.executeQuery(CompiledQuery.raw(text, values)),
-});
-
-export const transact: Transact = (pool, work) =>
-  new Kysely<{ orders: { id: number } }>({ dialect: new PostgresDialect({ pool }) })
-    .transaction()
-    .execute((tx) => work(fromKysely(tx)));
+export const open: Open = (url) => {
+  const db = new Kysely<{ orders: { id: number } }>({
+    dialect: new PostgresDialect({ pool: openPool(url) }),
+    plugins: [new CamelCasePlugin(), new ParseJSONResultsPlugin()],
+  });
+  return {
+    pool: fromKysely(db),
+    unwrapped: db,
+    transact: (work) => db.transaction().execute((tx) => work(fromKysely(tx))),
+    close: () => db.destroy(),
+  };
+};

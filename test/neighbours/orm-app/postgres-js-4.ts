@@ -1,0 +1,15 @@
+/** postgres.js 4, with transforms that change every column name and every null. */
+import postgres from 'postgres';
+import { fromPostgresJs } from 'replicated-log/postgres';
+import type { Open } from './library.js';
+
+export const open: Open = (url) => {
+  const value = { from: (parsed: unknown) => parsed ?? undefined };
+  const sql = postgres(url, { transform: { ...postgres.pascal, value } });
+  return {
+    pool: fromPostgresJs(sql),
+    unwrapped: sql,
+    transact: (work) => sql.begin((tx) => work(fromPostgresJs(tx))),
+    close: () => sql.end(),
+  };
+};

@@ -1,0 +1,15 @@
+/** Prisma 7. `prisma generate` writes its client. */
+import { PrismaPg } from '@prisma/adapter-pg';
+import { fromPrisma } from 'replicated-log/postgres';
+import type { Open } from './library.js';
+import { PrismaClient } from './prisma-client/client.js';
+
+export const open: Open = (url) => {
+  const prisma = new PrismaClient({ adapter: new PrismaPg({ connectionString: url }) });
+  return {
+    pool: fromPrisma(prisma),
+    unwrapped: prisma,
+    transact: (work) => prisma.$transaction((tx) => work(fromPrisma(tx))),
+    close: () => prisma.$disconnect(),
+  };
+};
