@@ -105,8 +105,7 @@ export class Relay {
     const onPoolError = (error: unknown) => this.#report(error);
     emitter.on?.('error', onPoolError);
     let pollAt = performance.now();
-    // An ended pool of `pg` never recovers, and retries would keep the process alive.
-    while (!running.isOver && Object(this.#pool).ending !== true) {
+    while (!running.isOver && !this.#isPoolEnded) {
       try {
         pollAt = await this.#timer.wait(await this.#runPass(pollAt), running);
       } catch (error) {
@@ -124,9 +123,14 @@ export class Relay {
     emitter.off?.('error', onPoolError);
   }
 
+  /** An ended pool never recovers, and retries would keep the process alive. `pg` and the adapters have this field. */
+  get #isPoolEnded(): boolean {
+    return Object(this.#pool).ending === true;
+  }
+
   /** Returns the pause after a failed pass, in ms. */
   async #recover(error: unknown): Promise<number> {
-    if (this.#options.signal?.aborted) return 0;
+    if (this.#options.signal?.aborted || this.#isPoolEnded) return 0;
     if (findSqlState(error) === SERIALIZATION_FAILURE) return POLL_MS;
     this.#failedAt = performance.now();
     this.#report(error);
