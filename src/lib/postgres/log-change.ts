@@ -72,5 +72,7 @@ export async function planLogChange(
  */
 export function findInheritedSeq({ sent }: Row, { logId, earlierLogs }: Progress): number | null {
   if (sent === null) return null;
-  return sent.logId === logId || sent.seq <= (earlierLogs[sent.logId] ?? 0) ? sent.seq : null;
+  // A rebuilt progress lacks the older logs. A row that still names one was skipped at an earlier restore.
+  const inheritedSeqMax = earlierLogs[sent.logId] ?? Number.POSITIVE_INFINITY;
+  return sent.logId === logId || sent.seq <= inheritedSeqMax ? sent.seq : null;
 }

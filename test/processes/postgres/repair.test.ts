@@ -22,10 +22,11 @@ describe("the relay's row", { skip: skipWithoutPostgres, concurrency: 2 }, () =>
   const postgres = sharePostgres();
 
   /** Dumps the tables, and drops them. Returns a function that loads the dump. */
-  async function dumpAndDrop(rig: OutboxRig, flag: string) {
-    const dump = await runTool('pg_dump', [flag, `--table=${rig.table}*`, postgres.url]);
+  async function dumpAndDrop(rig: OutboxRig, ...flags: string[]) {
+    const dump = await runTool('pg_dump', [...flags, `--table=${rig.table}*`, postgres.url]);
     await rig.pool.query(`DROP TABLE ${rig.table}, ${rig.relayTable}`);
-    return () => runTool('psql', ['-X', postgres.url], dump);
+    return (...options: string[]) =>
+      runTool('psql', ['-X', '--file=-', ...options, postgres.url], dump);
   }
 
   test('is rebuilt by a running relay, without a warning, after all tables are emptied', async (t) => {
@@ -95,6 +96,28 @@ describe("the relay's row", { skip: skipWithoutPostgres, concurrency: 2 }, () =>
     await rig.pool.query(`DELETE FROM ${rig.relayTable}`);
     await rig.restore(backup);
     assert.deepEqual(await rig.relayAll(['new']), ['a', 'lost', 'new']);
+  });
+
+  test('repeats no trimmed row of a log that it has forgotten', async (t) => {
+    const rig = await OutboxRig.start(t, postgres.url);
+    await rig.relayAll(['trimmed']);
+    await rig.log.trim(2);
+    const backup = await rig.backUp();
+    await rig.restore(backup);
+    await rig.relayAll(['lost']);
+    await rig.pool.query(`DELETE FROM ${rig.relayTable}`);
+    await rig.restore(backup);
+    assert.deepEqual(await rig.relayAll(), ['lost']);
+  });
+
+  test('need not be in a data-only dump, which then loads without an error', async (t) => {
+    const rig = await OutboxRig.start(t, postgres.url);
+    await rig.relayAll(['sent']);
+    await rig.add('waiting');
+    const load = await dumpAndDrop(rig, '--data-only', `--exclude-table-data=${rig.relayTable}`);
+    await rig.outbox.migrate();
+    await load('--single-transaction', '--set=ON_ERROR_STOP=1');
+    assert.deepEqual(await rig.relayAll(), ['sent', 'waiting']);
   });
 
   test('takes no late receipt for a new row that has the turn of a truncated one', async (t) => {
