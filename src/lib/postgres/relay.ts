@@ -167,6 +167,8 @@ export class Relay {
     this.#watchBlocked(hasBatch ? null : state.dueId);
     if (hasBatch) await this.#sendBatch(state, lastTurn, log);
     if (state.hasExpired) await this.#store.deleteExpired();
+    // Any outage is over, so the next one gets its own warning.
+    this.#warnedAt = Number.NEGATIVE_INFINITY;
     if (!hasBatch) return POLL_MS;
     const isBehind = state.doneTurn < state.lastTurn || lastTurn - state.doneTurn >= BATCH_ROWS_MAX;
     return isBehind ? 0 : LINGER_MS;
@@ -180,7 +182,7 @@ export class Relay {
     const repaired = await this.#store.poll();
     if (repaired?.isOutdated !== false)
       throw new Error(
-        "the relay's row cannot be rebuilt; check that row-level security hides no rows from this role",
+        "the relay's row does not match the outbox after a rebuild; a dump may still be loading, or row-level security may hide rows",
       );
     // A missing row is routine in a test suite.
     if (state !== null)

@@ -307,6 +307,26 @@ describe('a relay', { skip: skipWithoutPostgres, concurrency: 4 }, () => {
     assert.equal(await rig.countRows('waiting OR error IS NOT NULL OR seq = 1100'), 3);
   });
 
+  test('warns once for each outage', async (t) => {
+    const rig = await OutboxRig.start(t, postgres.url);
+    let failuresLeft = 0;
+    const query: Queryable['query'] = (text, values) =>
+      failuresLeft-- > 0 ? Promise.reject(new Error('down')) : rig.pool.query(text, values);
+    const controller = new AbortController();
+    t.after(() => controller.abort());
+    const ended = new Outbox({ query }, rig.log, { table: rig.table }).relay({
+      signal: controller.signal,
+    });
+    for (const outage of [1, 2]) {
+      failuresLeft = 3;
+      await rig.add('a');
+      await rig.drain();
+      assert.equal(rig.warnings.length, outage);
+    }
+    controller.abort();
+    await ended;
+  });
+
   test('continues after an onError that throws', async (t) => {
     const rig = await OutboxRig.start(t, postgres.url);
     await rig.addEach(['\ud800', 'a']);
