@@ -49,5 +49,5 @@ it('lists only the calls and the versions of libraries that orm-app runs', () =>
 });
 
 it('has no registry URL in the lock file of orm-app', () => {
-  assert.doesNotMatch(textOf(`${ORM_APP}/package-lock.json`), /"resolved": "http/);
+  assert.doesNotMatch(textOf(`${ORM_APP}/package-lock.json`), /"resolved": "\w+:\/\//);
 });

@@ -10,6 +10,7 @@ export const open: Open = (url) => {
     pool: fromPostgresJs(sql),
     unwrapped: sql,
     transact: (work) => sql.begin((tx) => work(fromPostgresJs(tx))),
-    close: () => sql.end(),
+    // It can otherwise wait for ever for a statement that a restart has interrupted.
+    close: () => sql.end({ timeout: 1 }),
   };
 };

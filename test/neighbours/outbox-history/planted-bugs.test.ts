@@ -55,10 +55,7 @@ const BUGS: Record<Check, readonly Bug[]> = {
   duplicate: [
     {
       name: 'a new key for each attempt',
-      edits: [
-        SHORT_LEASE,
-        [STORE, 'return { id, key, body,', 'return { id, key: crypto.randomUUID(), body,'],
-      ],
+      edits: [SHORT_LEASE, [APPEND, 'key: row.key,\n', 'key: crypto.randomUUID(),\n']],
       faults: [faults.killRelay('receipt')],
     },
   ],

@@ -9,6 +9,7 @@ export const open: Open = (url) => {
     pool: fromDrizzle(db),
     unwrapped: db,
     transact: (work) => db.transaction((tx) => work(fromDrizzle(tx))),
-    close: () => db.$client.end(),
+    // It can otherwise wait for ever for a statement that a restart has interrupted.
+    close: () => db.$client.end({ timeout: 1 }),
   };
 };
