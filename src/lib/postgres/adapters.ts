@@ -9,27 +9,28 @@ import { extractRows, isPrisma8, listCauses, type Queryable } from './database.t
 // biome-ignore lint/suspicious/noExplicitAny: the type is a class or a brand that only its library can name
 type LibraryValue = any;
 
-interface Prisma7 {
+// Aliases, because a program that emits declarations cannot name an interface that is not exported.
+type Prisma7 = {
   $queryRawUnsafe(text: string, ...values: unknown[]): PromiseLike<unknown>;
-}
+};
 
-interface Prisma8 {
+type Prisma8 = {
   readonly raw: { sql(strings: TemplateStringsArray): { affectedCount(): { build(): object } } };
   query(plan: LibraryValue): PromiseLike<unknown>;
-}
+};
 
-interface Drizzle {
+type Drizzle = {
   readonly select: unknown;
   execute(query: LibraryValue): PromiseLike<unknown>;
-}
+};
 
-interface Kysely {
+type Kysely = {
   withoutPlugins(): { executeQuery(query: LibraryValue): PromiseLike<unknown> };
-}
+};
 
-interface PostgresJs {
+type PostgresJs = {
   unsafe(text: string, values: LibraryValue[]): PromiseLike<unknown>;
-}
+};
 
 /** The code or the message with which a pool rejects every statement once it is closed. */
 const CLOSED_POOL_ERRORS = new Set<unknown>([
