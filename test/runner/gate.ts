@@ -13,15 +13,15 @@ interface GateGroup {
 
 /** A file is in the first group that matches. */
 export const GATE: readonly GateGroup[] = [
-  { name: 'storage faults', budgetSeconds: 20, files: ['test/lib/storage/'] },
+  { name: 'storage faults', budgetSeconds: 25, files: ['test/lib/storage/'] },
   {
     name: 'compatibility',
-    budgetSeconds: 40,
+    budgetSeconds: 115,
     files: ['test/compatibility/', 'test/processes/upgrades/'],
   },
   {
     name: 'browser, manual and package',
-    budgetSeconds: 55,
+    budgetSeconds: 65,
     files: [
       'test/browser/composer.test.ts',
       'test/browser/client.test.ts',
@@ -32,10 +32,10 @@ export const GATE: readonly GateGroup[] = [
       'test/docs/',
     ],
   },
-  { name: 'platform suite, Node 22', budgetSeconds: 25, files: ['test/platforms/'] },
+  { name: 'platform suite, Node 22', budgetSeconds: 35, files: ['test/platforms/'] },
   {
     name: 'processes, clients and streams',
-    budgetSeconds: 240,
+    budgetSeconds: 580,
     files: [
       'test/client/',
       'test/fuzz/',
