@@ -122,7 +122,17 @@ async function bundleLibraries(outdir: string): Promise<void> {
   ];
   const entryPoints = sources.map((source) => join(ROOT, source));
   const plugins = [besideSources];
-  await build({ ...options, entryPoints, entryNames: '[name]', splitting: true, outdir, plugins });
+  // The tests of schedules shorten a timer if its stack has the name of a certain source.
+  const sourceMaps = { sourcemap: 'inline', sourcesContent: false };
+  await build({
+    ...options,
+    ...sourceMaps,
+    entryPoints,
+    entryNames: '[name]',
+    splitting: true,
+    outdir,
+    plugins,
+  });
   await bundlePrograms(join(ROOT, 'src/lib/launcher/testing'), ['node-main'], outdir);
 }
 
