@@ -16,7 +16,7 @@ import { appendBatches, backUp, copyDirectory, newBackupPath, startBackup } from
 
 const NODE_OPTIONS = `--import=${new URL('faulty-disk.mjs', import.meta.url).href}`;
 /** How many points of a run each fault is tried at. The release check tries them all. */
-const POINTS = { kill: 12, ENOSPC: 3, EIO: 3 };
+const POINTS = { kill: 7, ENOSPC: 3, EIO: 3 };
 
 /** What a node would find in a copy of the directory. */
 async function open(t: TestContext, path: string) {
