@@ -15,7 +15,6 @@ import { newDirectory } from '../support/directory.ts';
 import { explainMissing, PLATFORMS, type Platform, parsePlatform } from './platforms.ts';
 
 const SUITE_MS_MAX = 600_000;
-const PROGRESS_MS = 60_000;
 const BUNDLE = 'platform.test.mjs';
 
 const wanted = process.env.PLATFORMS || 'node-22';
@@ -46,14 +45,7 @@ async function runSuite(project: string, platform: Platform) {
     timeout: SUITE_MS_MAX,
   });
   fs.closeSync(fd);
-  // The test runner takes a long silence for a hang.
-  let reportedBytes = 0;
-  const progress = setInterval(() => {
-    const { size } = fs.statSync(outputPath);
-    if (size > reportedBytes) console.log('the platform suite is still making progress');
-    reportedBytes = size;
-  }, PROGRESS_MS);
-  const [code] = await once(child, 'exit').finally(() => clearInterval(progress));
+  const [code] = await once(child, 'exit');
   return { code, output: fs.readFileSync(outputPath, 'utf8') };
 }
 

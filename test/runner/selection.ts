@@ -180,17 +180,14 @@ export function mayRerun(file: string): boolean {
 }
 
 /**
- * A file counts as hung if no test ends for this long. Outside CI, single tests take many
- * minutes, and one runs all tests of a release.
+ * A file counts as hung if no test ends for this long. That fails the run without a rerun, so the limit is far above
+ * the slowest test on a busy machine, and above the tests' own timeouts. One test runs all tests of a release.
  */
 export function testSecondsMax(file: string): number {
-  const { TEST_SECONDS_MAX, TEST_ALL, ALL_RELEASES, PLATFORMS } = process.env;
+  const { TEST_SECONDS_MAX } = process.env;
   if (TEST_SECONDS_MAX) return Number(TEST_SECONDS_MAX);
   if (isListed(file, RELEASES)) return 75 * 60;
-  const isInCi = (['--quick', '--simulations', '--gate'] as const).some((part) =>
-    PARTS[part](file),
-  );
-  return isInCi && !(TEST_ALL || ALL_RELEASES || PLATFORMS) ? 170 : 20 * 60;
+  return 20 * 60;
 }
 
 function isRegular(file: string): boolean {
