@@ -7,6 +7,7 @@ import type { Decision, ReplicatedLogClient } from './client.ts';
 import { encodeBody, encodeName } from './lib/postgres/content.ts';
 import {
   buildStateQuery,
+  countRows,
   type Driver,
   execute,
   findSqlState,
@@ -17,7 +18,7 @@ import {
   UNDEFINED_TABLE,
 } from './lib/postgres/database.ts';
 import { Relay, type RelayOptions } from './lib/postgres/relay.ts';
-import { buildRepair } from './lib/postgres/repair.ts';
+import { buildStartupRepair } from './lib/postgres/repair.ts';
 import { buildMigration, nameTables, type Tables } from './lib/postgres/table.ts';
 
 export { fromDrizzle, fromKysely, fromPostgresJs, fromPrisma } from './lib/postgres/adapters.ts';
@@ -87,7 +88,7 @@ export class Outbox {
    */
   async migrate(): Promise<void> {
     await execute(this.#pool, this.#tables, this.sql);
-    await execute(this.#pool, this.#tables, buildRepair(this.#tables));
+    await execute(this.#pool, this.#tables, buildStartupRepair(this.#tables));
     await this.#selectState('').catch((error) => {
       // A pooler may have sent this check of the format to a replica that lacks the new tables.
       if (findSqlState(error) !== UNDEFINED_TABLE) throw error;
@@ -124,8 +125,8 @@ export class Outbox {
     const text = `WITH result AS (DELETE FROM ${this.#tables.rows} WHERE name = $1 RETURNING true AS deleted)
       SELECT * FROM result`;
     const deleteRow = async () => {
-      const deleted = await select(tx, this.#tables, text, [encodeName(name)]);
-      return deleted.length > 0;
+      const deleted = await execute(tx, this.#tables, text, [encodeName(name)]);
+      return countRows(deleted) > 0;
     };
     // A statement that has waited for another transaction's `cancel` does not see the row of its later `add`.
     return (await deleteRow()) || deleteRow();

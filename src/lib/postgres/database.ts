@@ -92,6 +92,12 @@ export function extractRows(result: unknown): readonly unknown[] {
   );
 }
 
+/** Unlike `extractRows`, it accepts `{ rows }` with rows of any form. */
+export function countRows(result: unknown): number {
+  const { rows } = Object(result);
+  return (Array.isArray(rows) ? rows : extractRows(result)).length;
+}
+
 function isRow(value: unknown): boolean {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

@@ -17,10 +17,11 @@ const ACCEPTED: Record<string, Convert> = {
   "TypeORM's results in { rows }": (result) => ({ rows: asTypeOrm(result) }),
 };
 
+const toArrayRows: Convert = ({ rows }) => ({ rows: rows.map(Object.values) });
 const REJECTED: Record<string, Convert> = {
   'a count': ({ rowCount }) => rowCount,
   '[rows, metadata]': (result) => [result.rows, result],
-  'an array for each row': ({ rows }) => ({ rows: rows.map(Object.values) }),
+  'an array for each row': toArrayRows,
 };
 
 function convertResults(rig: OutboxRig, convert: Convert) {
@@ -116,6 +117,14 @@ describe("the application's pool", { skip: skipWithoutPostgres, concurrency: 4 }
     });
   }
 
+  test('may return an array for each row to cancel, which only counts them', async (t) => {
+    const rig = await OutboxRig.start(t, postgres.url);
+    const { pool, outbox } = convertResults(rig, toArrayRows);
+    await outbox.add(pool, { message: 'a' }, { name: 'a' });
+    assert.equal(await outbox.cancel(pool, 'a'), true);
+    assert.equal(await outbox.cancel(pool, 'a'), false);
+  });
+
   for (const [form, convert] of Object.entries(REJECTED)) {
     test(`causes a TypeError wherever ${form} is read`, async (t) => {
       const rig = await OutboxRig.start(t, postgres.url);
@@ -124,7 +133,7 @@ describe("the application's pool", { skip: skipWithoutPostgres, concurrency: 4 }
       await outbox.add(pool, { message: 'a' }, { name: 'a' });
       await assert.rejects(outbox.migrate(), expected);
       await assert.rejects(outbox.status(), expected);
-      await assert.rejects(outbox.cancel(pool, 'a'), expected);
+      if (convert !== toArrayRows) await assert.rejects(outbox.cancel(pool, 'a'), expected);
       rig.startRelay({ pool });
       assert.match(`${(await waitFor('an error', () => rig.errors[0])).error}`, expected);
     });

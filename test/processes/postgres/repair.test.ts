@@ -50,6 +50,29 @@ describe("the relay's row", { skip: skipWithoutPostgres, concurrency: 2 }, () =>
     assert.equal((await rig.outbox.status()).due, 1);
   });
 
+  for (const lock of ['LOCK outbox', 'REINDEX TABLE outbox']) {
+    test(`is left to a relay by migrate during ${lock}`, async (t) => {
+      const rig = await OutboxRig.start(t, postgres.url);
+      const tx = await rig.begin(`; ${lock.replace('outbox', rig.table)}`);
+      const pool = rig.openPool({ options: '-c statement_timeout=30s' });
+      await assert.doesNotReject(new Outbox(pool, rig.log, { table: rig.table }).migrate());
+      await tx.query('COMMIT');
+    });
+  }
+
+  for (const readable of ['outbox_relay', 'outbox, outbox_relay']) {
+    test(`is left as it is, like the transaction, by migrate for a role that may only read ${readable}`, async (t) => {
+      const rig = await OutboxRig.start(t, postgres.url);
+      const role = `${rig.table}_reader`;
+      const tx = await rig.begin(`; CREATE ROLE ${role};
+        GRANT SELECT ON ${readable.replaceAll('outbox', rig.table)} TO ${role};
+        SET LOCAL ROLE ${role}; SET LOCAL lock_timeout = '7s'`);
+      await new Outbox(tx, rig.log, { table: rig.table }).migrate();
+      assert.deepEqual((await tx.query('SHOW lock_timeout')).rows, [{ lock_timeout: '7s' }]);
+      await tx.query('ROLLBACK');
+    });
+  }
+
   for (const by of ['migrate', 'a running relay']) {
     test(`is rebuilt by ${by} after a data-only dump, which repeats no trimmed row`, async (t) => {
       const rig = await OutboxRig.start(t, postgres.url);
