@@ -633,3 +633,239 @@ tests:
               summary: "m:8080 is overloaded"
               description: "The p99 event loop delay of m:8080 is 500ms: heartbeats may be missed."
               runbook: docs/operate/runbooks.md#event-loop-delayed
+  - name: ReplicatedLogAlmostFull
+    interval: 1m
+    input_series:
+      - { series: 'replicated_log_size_bytes{instance="m:8080"}', values: "790 790 800 800 750" }
+      - { series: 'replicated_log_size_limit_bytes{instance="m:8080"}', values: "1000x4" }
+      # A node without a limit.
+      - { series: 'replicated_log_size_bytes{instance="s1:8081"}', values: "5000x4" }
+    alert_rule_test:
+      - { alertname: ReplicatedLogAlmostFull, eval_time: 2m30s, exp_alerts: [] }
+      - alertname: ReplicatedLogAlmostFull
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "instance": "m:8080"}
+            exp_annotations:
+              summary: "The log is nearing its size limit"
+              description: "The log of m:8080 has used 80% of its size limit. At the limit, appends get 507."
+              runbook: docs/operate/runbooks.md#log-almost-full
+      - { alertname: ReplicatedLogAlmostFull, eval_time: 4m, exp_alerts: [] }
+  - name: ReplicatedLogFull
+    interval: 1m
+    input_series:
+      # A trim makes room for a moment.
+      - { series: 'replicated_log_full{instance="m:8080"}', values: "0 1 0 1 0 0 0" }
+    alert_rule_test:
+      - { alertname: ReplicatedLogFull, eval_time: 30s, exp_alerts: [] }
+      - alertname: ReplicatedLogFull
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {"severity": "critical", "instance": "m:8080"}
+            exp_annotations:
+              summary: "The log is full"
+              description: "m:8080 is rejecting appends with 507. logFull in its /health has the cause."
+              runbook: docs/operate/runbooks.md#log-full
+      - alertname: ReplicatedLogFull
+        eval_time: 2m30s
+        exp_alerts:
+          - exp_labels: {"severity": "critical", "instance": "m:8080"}
+            exp_annotations:
+              summary: "The log is full"
+              description: "m:8080 is rejecting appends with 507. logFull in its /health has the cause."
+              runbook: docs/operate/runbooks.md#log-full
+      - { alertname: ReplicatedLogFull, eval_time: 5m30s, exp_alerts: [] }
+  - name: ReplicatedLogDiskFull
+    interval: 1m
+    input_series:
+      # A trim makes room for a moment.
+      - { series: 'replicated_log_disk_full{instance="m:8080"}', values: "0 1 0 1 0 0 0" }
+    alert_rule_test:
+      - { alertname: ReplicatedLogDiskFull, eval_time: 30s, exp_alerts: [] }
+      - alertname: ReplicatedLogDiskFull
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {"severity": "critical", "instance": "m:8080"}
+            exp_annotations:
+              summary: "The disk of m:8080 is full"
+              description: "m:8080 cannot store messages. A master rejects appends with 507, and a secondary acknowledges none."
+              runbook: docs/operate/runbooks.md#disk-full
+      - alertname: ReplicatedLogDiskFull
+        eval_time: 2m30s
+        exp_alerts:
+          - exp_labels: {"severity": "critical", "instance": "m:8080"}
+            exp_annotations:
+              summary: "The disk of m:8080 is full"
+              description: "m:8080 cannot store messages. A master rejects appends with 507, and a secondary acknowledges none."
+              runbook: docs/operate/runbooks.md#disk-full
+      - { alertname: ReplicatedLogDiskFull, eval_time: 5m30s, exp_alerts: [] }
+  - name: ReplicatedLogDiskAlmostFull
+    interval: 1m
+    input_series:
+      - { series: 'replicated_log_disk_free_bytes{instance="m:8080"}', values: "210 210 200 200 250" }
+      - { series: 'replicated_log_disk_size_bytes{instance="m:8080"}', values: "1000x4" }
+    alert_rule_test:
+      - { alertname: ReplicatedLogDiskAlmostFull, eval_time: 2m30s, exp_alerts: [] }
+      - alertname: ReplicatedLogDiskAlmostFull
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "instance": "m:8080"}
+            exp_annotations:
+              summary: "The disk of m:8080 is filling up"
+              description: "The file system of its DATA_DIR is 80% full."
+              runbook: docs/operate/runbooks.md#disk-almost-full
+      - { alertname: ReplicatedLogDiskAlmostFull, eval_time: 4m, exp_alerts: [] }
+  - name: ReplicatedLogCertificateExpiring
+    interval: 1m
+    input_series:
+      # Valid for 90 days, with 9 days left after a minute. It is renewed late.
+      - { series: 'replicated_log_certificate_start_timestamp_seconds{instance="m:8080"}', values: "-6998340x3 240" }
+      - { series: 'replicated_log_certificate_expiry_timestamp_seconds{instance="m:8080"}', values: "777660x3 7776240" }
+      # Renewed in time, with a sixth left.
+      - { series: 'replicated_log_certificate_start_timestamp_seconds{instance="s1:8081"}', values: "-6480000x3 240" }
+      - { series: 'replicated_log_certificate_expiry_timestamp_seconds{instance="s1:8081"}', values: "1296000x3 7776240" }
+    alert_rule_test:
+      - { alertname: ReplicatedLogCertificateExpiring, eval_time: 2m, exp_alerts: [] }
+      - alertname: ReplicatedLogCertificateExpiring
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "instance": "m:8080"}
+            exp_annotations:
+              summary: "The certificate of m:8080 has not been renewed"
+              description: "It is valid until 1970-01-10 00:01:00 +0000 UTC. After that, clients and other nodes cannot connect."
+              runbook: docs/operate/runbooks.md#certificate-expiring
+      - { alertname: ReplicatedLogCertificateExpiring, eval_time: 4m, exp_alerts: [] }
+  - name: ReplicatedLogCertificateExpiring with a 1-day certificate
+    interval: 1m
+    input_series:
+      # Valid for 1 day, with 2.4 hours left after a minute. It is renewed late.
+      - { series: 'replicated_log_certificate_start_timestamp_seconds{instance="m:8080"}', values: "-77700x3 240" }
+      - { series: 'replicated_log_certificate_expiry_timestamp_seconds{instance="m:8080"}', values: "8700x3 86640" }
+      # Renewed in time, with a sixth left.
+      - { series: 'replicated_log_certificate_start_timestamp_seconds{instance="s1:8081"}', values: "-72000x3 240" }
+      - { series: 'replicated_log_certificate_expiry_timestamp_seconds{instance="s1:8081"}', values: "14400x3 86640" }
+    alert_rule_test:
+      - { alertname: ReplicatedLogCertificateExpiring, eval_time: 2m, exp_alerts: [] }
+      - alertname: ReplicatedLogCertificateExpiring
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "instance": "m:8080"}
+            exp_annotations:
+              summary: "The certificate of m:8080 has not been renewed"
+              description: "It is valid until 1970-01-01 02:25:00 +0000 UTC. After that, clients and other nodes cannot connect."
+              runbook: docs/operate/runbooks.md#certificate-expiring
+      - { alertname: ReplicatedLogCertificateExpiring, eval_time: 4m, exp_alerts: [] }
+  - name: ReplicatedLogCertificateExpiring with a 6-day certificate
+    interval: 1m
+    input_series:
+      # Valid for 6 days, with 14.4 hours left after a minute. It is renewed late.
+      - { series: 'replicated_log_certificate_start_timestamp_seconds{instance="m:8080"}', values: "-466500x3 240" }
+      - { series: 'replicated_log_certificate_expiry_timestamp_seconds{instance="m:8080"}', values: "51900x3 518640" }
+      # Renewed in time, with a sixth left.
+      - { series: 'replicated_log_certificate_start_timestamp_seconds{instance="s1:8081"}', values: "-432000x3 240" }
+      - { series: 'replicated_log_certificate_expiry_timestamp_seconds{instance="s1:8081"}', values: "86400x3 518640" }
+    alert_rule_test:
+      - { alertname: ReplicatedLogCertificateExpiring, eval_time: 2m, exp_alerts: [] }
+      - alertname: ReplicatedLogCertificateExpiring
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "instance": "m:8080"}
+            exp_annotations:
+              summary: "The certificate of m:8080 has not been renewed"
+              description: "It is valid until 1970-01-01 14:25:00 +0000 UTC. After that, clients and other nodes cannot connect."
+              runbook: docs/operate/runbooks.md#certificate-expiring
+      - { alertname: ReplicatedLogCertificateExpiring, eval_time: 4m, exp_alerts: [] }
+  - name: ReplicatedLogCertificateExpiring with a 365-day certificate
+    interval: 1m
+    input_series:
+      # Valid for 365 days, with 14 days left after a minute. It is renewed late.
+      - { series: 'replicated_log_certificate_start_timestamp_seconds{instance="m:8080"}', values: "-30326340x3 240" }
+      - { series: 'replicated_log_certificate_expiry_timestamp_seconds{instance="m:8080"}', values: "1209660x3 31536240" }
+      # Renewed in time, with 20 days left.
+      - { series: 'replicated_log_certificate_start_timestamp_seconds{instance="s1:8081"}', values: "-29808000x3 240" }
+      - { series: 'replicated_log_certificate_expiry_timestamp_seconds{instance="s1:8081"}', values: "1728000x3 31536240" }
+    alert_rule_test:
+      - { alertname: ReplicatedLogCertificateExpiring, eval_time: 2m, exp_alerts: [] }
+      - alertname: ReplicatedLogCertificateExpiring
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "instance": "m:8080"}
+            exp_annotations:
+              summary: "The certificate of m:8080 has not been renewed"
+              description: "It is valid until 1970-01-15 00:01:00 +0000 UTC. After that, clients and other nodes cannot connect."
+              runbook: docs/operate/runbooks.md#certificate-expiring
+      - { alertname: ReplicatedLogCertificateExpiring, eval_time: 4m, exp_alerts: [] }
+  - name: ReplicatedLogCertificateExpiring after the expiry
+    interval: 1m
+    input_series:
+      - { series: 'replicated_log_certificate_start_timestamp_seconds{instance="m:8080"}', values: "-86400x3" }
+      - { series: 'replicated_log_certificate_expiry_timestamp_seconds{instance="m:8080"}', values: "0x3" }
+    alert_rule_test:
+      - alertname: ReplicatedLogCertificateExpiring
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "instance": "m:8080"}
+            exp_annotations:
+              summary: "The certificate of m:8080 has not been renewed"
+              description: "It is valid until 1970-01-01 00:00:00 +0000 UTC. After that, clients and other nodes cannot connect."
+              runbook: docs/operate/runbooks.md#certificate-expiring
+  - name: ReplicatedLogConsumerWillSkip
+    interval: 1m
+    input_series:
+      - { series: 'replicated_log_consumer_retention_used_ratio{instance="a:8080",consumer="mailer"}', values: "0.49 0.49 0.5 0.5 stale" }
+      - { series: 'replicated_log_consumer_holds_retention{instance="a:8080",consumer="mailer"}', values: "0x3 stale" }
+      # The alert continues after a failover.
+      - { series: 'replicated_log_consumer_retention_used_ratio{instance="b:8080",consumer="mailer"}', values: "_x4 0.9 0" }
+      - { series: 'replicated_log_consumer_holds_retention{instance="b:8080",consumer="mailer"}', values: "_x4 0 0" }
+      # This consumer has ReplicatedLogConsumerHoldsLog instead.
+      - { series: 'replicated_log_consumer_retention_used_ratio{instance="a:8080",consumer="billing"}', values: "0.9x3 stale" }
+      - { series: 'replicated_log_consumer_holds_retention{instance="a:8080",consumer="billing"}', values: "1x3 stale" }
+    alert_rule_test:
+      - { alertname: ReplicatedLogConsumerWillSkip, eval_time: 2m30s, exp_alerts: [] }
+      - alertname: ReplicatedLogConsumerWillSkip
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "consumer": "mailer"}
+            exp_annotations:
+              summary: "Consumer mailer is going to lose a message"
+              description: "Its oldest unfinished message has used 50% of the retention. At 100% it will be dropped."
+              runbook: docs/operate/runbooks.md#consumer-will-skip
+      - alertname: ReplicatedLogConsumerWillSkip
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "consumer": "mailer"}
+            exp_annotations:
+              summary: "Consumer mailer is going to lose a message"
+              description: "Its oldest unfinished message has used 90% of the retention. At 100% it will be dropped."
+              runbook: docs/operate/runbooks.md#consumer-will-skip
+      - { alertname: ReplicatedLogConsumerWillSkip, eval_time: 5m, exp_alerts: [] }
+  - name: ReplicatedLogConsumerHoldsLog
+    interval: 1m
+    input_series:
+      - { series: 'replicated_log_consumer_retention_used_ratio{instance="a:8080",consumer="mailer"}', values: "0.49 0.49 0.5 0.5 stale" }
+      - { series: 'replicated_log_consumer_holds_retention{instance="a:8080",consumer="mailer"}', values: "1x3 stale" }
+      # The alert continues after a failover.
+      - { series: 'replicated_log_consumer_retention_used_ratio{instance="b:8080",consumer="mailer"}', values: "_x4 2.5 0" }
+      - { series: 'replicated_log_consumer_holds_retention{instance="b:8080",consumer="mailer"}', values: "_x4 1 1" }
+      # This consumer has ReplicatedLogConsumerWillSkip instead.
+      - { series: 'replicated_log_consumer_retention_used_ratio{instance="a:8080",consumer="billing"}', values: "0.9x3 stale" }
+      - { series: 'replicated_log_consumer_holds_retention{instance="a:8080",consumer="billing"}', values: "0x3 stale" }
+    alert_rule_test:
+      - { alertname: ReplicatedLogConsumerHoldsLog, eval_time: 2m30s, exp_alerts: [] }
+      - alertname: ReplicatedLogConsumerHoldsLog
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "consumer": "mailer"}
+            exp_annotations:
+              summary: "Consumer mailer may fill the log"
+              description: "Its oldest unfinished message has used 50% of the retention. From 100% on it holds the log, which grows until appends get 507."
+              runbook: docs/operate/runbooks.md#consumer-holds-the-log
+      - alertname: ReplicatedLogConsumerHoldsLog
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "consumer": "mailer"}
+            exp_annotations:
+              summary: "Consumer mailer may fill the log"
+              description: "Its oldest unfinished message has used 250% of the retention. From 100% on it holds the log, which grows until appends get 507."
+              runbook: docs/operate/runbooks.md#consumer-holds-the-log
+      - { alertname: ReplicatedLogConsumerHoldsLog, eval_time: 5m, exp_alerts: [] }

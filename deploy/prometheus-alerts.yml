@@ -170,6 +170,52 @@ groups:
           summary: "{{ $labels.instance }} has repaired a damaged segment"
           description: "No entry is lost, but the disk of {{ $labels.instance }} may be failing."
           runbook: docs/operate/runbooks.md#segment-repaired
+      - alert: ReplicatedLogAlmostFull
+        expr: replicated_log_size_bytes / replicated_log_size_limit_bytes >= 0.8
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The log is nearing its size limit"
+          description: "The log of {{ $labels.instance }} has used {{ $value | humanizePercentage }} of its size limit. At the limit, appends get 507."
+          runbook: docs/operate/runbooks.md#log-almost-full
+      - alert: ReplicatedLogFull
+        # Each trim makes room for a moment, which would restart a `for`. The range bridges those moments.
+        expr: max_over_time(replicated_log_full[2m]) == 1
+        for: 0s
+        labels: { severity: critical }
+        annotations:
+          summary: "The log is full"
+          description: "{{ $labels.instance }} is rejecting appends with 507. logFull in its /health has the cause."
+          runbook: docs/operate/runbooks.md#log-full
+      - alert: ReplicatedLogDiskAlmostFull
+        expr: 1 - replicated_log_disk_free_bytes / replicated_log_disk_size_bytes >= 0.8
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is filling up"
+          description: "The file system of its DATA_DIR is {{ $value | humanizePercentage }} full."
+          runbook: docs/operate/runbooks.md#disk-almost-full
+      - alert: ReplicatedLogDiskFull
+        expr: max_over_time(replicated_log_disk_full[2m]) == 1
+        for: 0s
+        labels: { severity: critical }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is full"
+          description: "{{ $labels.instance }} cannot store messages. A master rejects appends with 507, and a secondary acknowledges none."
+          runbook: docs/operate/runbooks.md#disk-full
+      - alert: ReplicatedLogCertificateExpiring
+        # The last tenth of the validity, but at most 14 days. A fixed period would always match a short-lived certificate.
+        expr: |
+          replicated_log_certificate_expiry_timestamp_seconds < time() + clamp_max(
+            (replicated_log_certificate_expiry_timestamp_seconds - replicated_log_certificate_start_timestamp_seconds) / 10,
+            14 * 86400
+          )
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} has not been renewed"
+          description: "It is valid until {{ $value | humanizeTimestamp }}. After that, clients and other nodes cannot connect."
+          runbook: docs/operate/runbooks.md#certificate-expiring
       # Only the master exports the metrics of consumers. Dropping `instance` keeps an alert active across a failover.
       - alert: ReplicatedLogConsumerNoWorkers
         # Workers that are all busy do not pull either, but have messages in flight. The ready lag is 0 during a pause.
@@ -227,6 +273,28 @@ groups:
           summary: "Consumer {{ $labels.consumer }} has dead letters"
           description: "{{ $value }} of its messages failed in every attempt, and are not delivered until they are retried."
           runbook: docs/operate/runbooks.md#dead-letters
+      - alert: ReplicatedLogConsumerWillSkip
+        expr: |
+          max by (job, consumer) (
+            replicated_log_consumer_retention_used_ratio and replicated_log_consumer_holds_retention == 0
+          ) >= 0.5
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "Consumer {{ $labels.consumer }} is going to lose a message"
+          description: "Its oldest unfinished message has used {{ $value | humanizePercentage }} of the retention. At 100% it will be dropped."
+          runbook: docs/operate/runbooks.md#consumer-will-skip
+      - alert: ReplicatedLogConsumerHoldsLog
+        expr: |
+          max by (job, consumer) (
+            replicated_log_consumer_retention_used_ratio and replicated_log_consumer_holds_retention == 1
+          ) >= 0.5
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "Consumer {{ $labels.consumer }} may fill the log"
+          description: "Its oldest unfinished message has used {{ $value | humanizePercentage }} of the retention. From 100% on it holds the log, which grows until appends get 507."
+          runbook: docs/operate/runbooks.md#consumer-holds-the-log
       - alert: ReplicatedLogConsumerSkipped
         # The count is replicated, so a new master continues it and `increase` per instance would miss a step. The first
         # part subtracts the last count from before the 15 minutes, or 0 for a new consumer. The other two match a consumer
