@@ -1343,6 +1343,18 @@ paths:
             Node-Time:
               description: The node's clock, in ms since 1970. An event stream does not have it.
               schema: { type: integer }
+            Log-Size:
+              description: The size of this node's log in bytes, as `MAX_LOG_BYTES` counts it. An event stream has no sizes.
+              schema: { type: integer }
+            Log-Size-Limit:
+              description: The size beyond which appends get 507. Only from a master with a limit.
+              schema: { type: integer }
+            Disk-Free:
+              description: The bytes available on the file system of `DATA_DIR`, if that is set.
+              schema: { type: integer }
+            Disk-Size:
+              description: The size of that file system in bytes.
+              schema: { type: integer }
             Log-Mismatch:
               description: >-
                 `node` if the cluster has a different log than this node; `members` if the members have different logs
@@ -3718,6 +3730,18 @@ components:
             Only from the master: how long the oldest message that a worker could take has waited for one; 0 if there is none,
             as during a pause. Dead, delayed, blocked and in-flight messages do not count, nor does a wait for a key's rate.
           $ref: '#/components/schemas/Count'
+        oldestUnfinishedMs:
+          description: >-
+            The time since the append of the oldest unfinished message, which may be dead, snoozed or blocked; 0 if there
+            is none. An older node omits it.
+          $ref: '#/components/schemas/Count'
+        retentionUsed:
+          description: >-
+            Only from the master: the share of the retention that the oldest unfinished message has used, under the nearest
+            limit. From 1 on it is dropped, or with `holdRetention` holds the log. 0 if there is none, without retention,
+            or while it only waits within `delayMs`.
+          type: number
+          minimum: 0
         lastPullAgoMs:
           description: >-
             Only from the master: the time since a worker last pulled, or since this master started the consumer; 0 while a
@@ -4231,7 +4255,7 @@ components:
         [status, nodeId, epoch, logId, start, length, committed, complete, quorum, waiting, secondaries, discarded]
       properties:
         status:
-          description: '`degraded` if a secondary is not Healthy, or the disk of the master is full'
+          description: '`degraded` if a secondary is not Healthy, or the log or the disk of the master is full'
           type: string
           enum: [ok, degraded, read-only, recovering]
         nodeId: { $ref: '#/components/schemas/Name' }
@@ -4294,6 +4318,15 @@ components:
           $ref: '#/components/schemas/Count'
         damaged: { $ref: '#/components/schemas/DamagedRanges' }
         diskFull: { $ref: '#/components/schemas/DiskFull' }
+        logFull:
+          description: Present while appends get 507, because the log has reached its size limit
+          type: object
+          required: [cause, advice]
+          properties:
+            cause: { $ref: '#/components/schemas/FullLogCause' }
+            heldBy: { $ref: '#/components/schemas/FullLogHolders' }
+            lagging: { $ref: '#/components/schemas/FullLogSecondaries' }
+            advice: { type: string, minLength: 1 }
         fenced:
           description: Present if a newer master exists; the status then stays `read-only`
           type: object
@@ -4435,6 +4468,18 @@ components:
         diskFull: { $ref: '#/components/schemas/DiskFull' }
     Features:
       description: The features of the node's version, such as `delays`. Versions up to 0.4.0 omit this.
+      type: array
+      items: { $ref: '#/components/schemas/Name' }
+    FullLogCause:
+      description: Why retention has not made room within the size limit. The 507 of a full disk has no cause.
+      type: string
+      examples: [no-retention, retention, hold, secondary, burst]
+    FullLogHolders:
+      description: With the cause `hold`, the consumers that stop the trim, furthest behind first
+      type: array
+      items: { $ref: '#/components/schemas/ConsumerName' }
+    FullLogSecondaries:
+      description: With the cause `secondary`, the secondaries that still need the messages
       type: array
       items: { $ref: '#/components/schemas/Name' }
     DiskFull:
@@ -5383,3 +5428,6 @@ components:
         status: { const: 507 }
         limit: { $ref: '#/components/schemas/Count' }
         used: { $ref: '#/components/schemas/Count' }
+        cause: { $ref: '#/components/schemas/FullLogCause' }
+        heldBy: { $ref: '#/components/schemas/FullLogHolders' }
+        lagging: { $ref: '#/components/schemas/FullLogSecondaries' }

@@ -10,7 +10,7 @@ import { type RequestContext, sendJson } from '../http/server/request-context.ts
 import { JSON_ONLY, type Route, route } from '../http/server/server.ts';
 import { HealthFeed } from './health-events.ts';
 import { confirmLeadership, mayHaveElectedMaster } from './leadership-check.ts';
-import type { NodePort } from './ports.ts';
+import type { DiskSpace, NodePort } from './ports.ts';
 
 /** `GET /health`, `GET /livez` and `GET /readyz`. */
 export function healthRoutes(port: NodePort, nodeId: string, onTimeMs: number | null): Route[] {
@@ -18,10 +18,11 @@ export function healthRoutes(port: NodePort, nodeId: string, onTimeMs: number | 
   const feed = new HealthFeed(port, health, onTimeMs ?? undefined);
   const ok = ({ res }: RequestContext) => sendJson(res, 200, '{"status":"ok"}');
   return [
-    route('GET', '/health', 'open', [...JSON_ONLY, 'text/event-stream'], (context) => {
+    route('GET', '/health', 'open', [...JSON_ONLY, 'text/event-stream'], async (context) => {
       parseQuery(context.query, []);
-      if (context.mediaType === 'text/event-stream') feed.subscribe(context);
-      else sendJson(context.res, 200, JSON.stringify(health()), buildHeaders(port));
+      if (context.mediaType === 'text/event-stream') return feed.subscribe(context);
+      const disk = port.diskGauge && (await port.diskGauge.read());
+      sendJson(context.res, 200, JSON.stringify(health()), buildHeaders(port, disk));
     }),
     route('GET', '/livez', 'open', JSON_ONLY, (context) => {
       parseQuery(context.query, []);
@@ -68,9 +69,15 @@ function requireReady(port: NodePort, asMaster: boolean): void {
 }
 
 /** These are not in the body, because the openapi.yaml of 70c6cdc and 80aa89c forbids additional fields. */
-function buildHeaders({ core: { mismatchKind } }: NodePort): string[] {
-  const mismatch = mismatchKind === null ? [] : ['Log-Mismatch', mismatchKind];
-  return ['Node-Time', String(Date.now()), ...mismatch];
+function buildHeaders({ core }: NodePort, disk: DiskSpace | null): string[] {
+  return Object.entries({
+    'Node-Time': Date.now(),
+    'Log-Mismatch': core.mismatchKind,
+    'Log-Size': core.sizeBytes,
+    'Log-Size-Limit': core.activeMaster?.sizeLimitBytes,
+    'Disk-Free': disk?.freeBytes,
+    'Disk-Size': disk?.sizeBytes,
+  }).flatMap(([name, value = null]) => (value === null ? [] : [name, String(value)]));
 }
 
 /** The body of `GET /health`. */
@@ -90,7 +97,7 @@ function buildHealth(port: NodePort, nodeId: string): object {
   const master = core.activeMaster;
   if (master !== null) {
     const boot = members === null ? {} : { bootId: core.bootId };
-    const status = isDiskFull && master.status() === 'ok' ? 'degraded' : master.status();
+    const status = master.status(isDiskFull);
     const identity = { status, nodeId, ...boot, ...elected };
     return { ...identity, ...log, ...masterPart(master, port.now()), discarded };
   }
@@ -111,6 +118,7 @@ const DISKS_LOST =
 function masterPart(master: Master, now: number): object {
   const { recoveryReason, fencedBy, waiting } = master;
   const readers = master.readers(now);
+  const logFull = master.explainFullLog(now);
   const reason =
     recoveryReason ??
     master.logMismatch ??
@@ -124,6 +132,7 @@ function masterPart(master: Master, now: number): object {
     ...(readers.length === 0 ? {} : { readers }),
     ...(fencedBy === null ? {} : { fenced: { byEpoch: fencedBy || null } }),
     ...limitsPart(master),
+    ...(logFull && { logFull }),
   };
 }
 

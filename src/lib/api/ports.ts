@@ -21,6 +21,12 @@ import type { ConsumerViews } from './consumers/views.ts';
 /** A read-only view of a node's log. */
 export type LogView = Pick<Role, 'log' | 'logId' | 'logEpoch' | 'length' | 'committed'>;
 
+/** The file system of `DATA_DIR`. */
+export interface DiskSpace {
+  readonly freeBytes: number;
+  readonly sizeBytes: number;
+}
+
 /**
  * The node as the routes see it. A route may call the core directly, but must call `after` or
  * `tick` after changing its state.
@@ -59,6 +65,8 @@ export interface NodePort extends ReplicationPort, PlacementHost<Origin> {
   logEvent(event: LogEvent): void;
   /** Null on a master, and on a node that is in contact with one. */
   staleness(): Staleness | null;
+  /** Null without a disk. `read` does not wait for a hanging disk, and never rejects. */
+  readonly diskGauge: { read(): Promise<DiskSpace | null> } | null;
   /** The body of `GET /metrics`. */
   metrics(): Promise<string>;
   readonly consumerViews: ConsumerViews;

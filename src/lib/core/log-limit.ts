@@ -1,12 +1,12 @@
 /**
- * The size limit of the master's log: rejects the appends that do not fit, and logs why the log is
- * full. A limit that was derived from the node's memory gives way to retention while memory is
+ * The size limit of the master's log: rejects the appends that do not fit, and reports why the log
+ * is full. A limit that was derived from the node's memory gives way to retention while memory is
  * left, because a log that is full before retention trims it may stay full.
  */
 import type { Replica } from './log/replica.ts';
 import { estimateUncountedBytes } from './log/uncounted-memory.ts';
 import type { LogEvent, Rejection } from './rejection.ts';
-import type { FullLogCause, Retention } from './retention.ts';
+import { type FullLogCause, type Retention, TRIM_INTERVAL_MS } from './retention.ts';
 
 export interface LogLimits {
   /** Size limit for the log and its keys, in bytes; 0 for no limit. */
@@ -22,6 +22,11 @@ export interface LogLimits {
   readonly overflowBytesMax?: number;
 }
 
+/** Why the log is full, and how to make room. */
+export type FullLog = FullLogCause & { readonly advice: string };
+
+/** The counted size of an empty message. */
+export const MESSAGE_BYTES_MIN = 7;
 /** The share of a derived limit by which a consumer or a secondary may always delay retention. */
 export const RETENTION_LAG_SHARE = 1 / 4;
 /** The minimum interval between two `log-full` events, in ms. */
@@ -32,11 +37,15 @@ const GROWTH_FACTOR = 1.125;
 const RESULT_MEMORY_BYTES = 16 * 2 ** 20;
 /** The log's memory is estimated again when the log has grown by this share of `logMemoryBytesMax`. */
 const ESTIMATE_STEP_SHARE = 1 / 1024;
+/** An append is oversized if it exceeds this share of the limit, and twice the last accepted append. */
+const OVERSIZED_SHARE = 1 / 16;
 
 const REMEDIES: Record<FullLogCause['cause'], string> = {
   'no-retention': 'trim the log, or set RETAIN_BYTES, RETAIN_MESSAGES or RETAIN_MS',
   retention: 'lower RETAIN_BYTES, RETAIN_MESSAGES or RETAIN_MS, or trim the log',
-  hold: 'run the workers of the consumers in heldBy, or end their holdRetention',
+  hold:
+    'finish the oldest messages of the consumers in heldBy (run their workers, and retry or discard ' +
+    'dead and snoozed messages), or end their holdRetention',
   secondary: 'restore the secondaries in lagging, or append with a higher w',
   burst: 'retry after the next trim',
 };
@@ -57,6 +66,11 @@ export class LogLimit {
   #reportedBytes = 0;
   /** The last estimate of the uncounted memory, with the log's start and size at that time. */
   #estimate = { start: 0, bytes: 0, uncountedBytes: 0 };
+  /** The size of the last append that was within the limit. */
+  #acceptedBytes = 0;
+  /** The room below which the log is full; null until an append has shown it. */
+  #neededBytes: number | null = null;
+  #explained: { readonly cause: FullLogCause; readonly until: number } | null = null;
 
   constructor(
     limits: LogLimits,
@@ -74,24 +88,55 @@ export class LogLimit {
 
   /** Returns the rejection for an append of `addedBytes`, or null if it fits. */
   check(addedBytes: number, key: string | null, now: number): Rejection | null {
-    const { logBytesMax, isLogLimitDerived, overflowBytesMax = 0 } = this.#limits;
+    const { logBytesMax, overflowBytesMax = 0 } = this.#limits;
     const used = this.#replica.bytes;
     const needed = used + addedBytes;
-    const allowed = Math.max(logBytesMax, isLogLimitDerived ? this.#retention.requiredBytes : 0);
-    const capacity = this.#estimateCapacity(used);
-    const base = Math.min(allowed, capacity);
+    const base = this.bytesMax;
     if (needed <= base) {
+      this.#acceptedBytes = addedBytes;
+      this.#neededBytes = MESSAGE_BYTES_MIN;
+      this.#explained = null;
       if (needed > logBytesMax) this.#logGrowth(needed);
       return null;
     }
     // After this rejection, the appends of a bulk request are checked one by one.
     const isResult = key !== null && this.#isResultKey(key);
     const limit = isResult
-      ? Math.min(base + overflowBytesMax, capacity + RESULT_MEMORY_BYTES)
+      ? Math.min(base + overflowBytesMax, this.#estimateCapacity(used) + RESULT_MEMORY_BYTES)
       : base;
     if (needed <= limit) return null;
-    this.#logFull(used, limit, isResult, now);
-    return { kind: 'rejected', problem: 'log-full', limit, used };
+    const ordinaryBytesMax = Math.max(OVERSIZED_SHARE * base, 2 * this.#acceptedBytes);
+    if (addedBytes <= Math.min(base, ordinaryBytesMax)) this.#neededBytes = addedBytes;
+    const cause = this.#findCause(now);
+    const remedy = addedBytes > limit ? 'send a smaller append' : REMEDIES[cause.cause];
+    const advice = this.#advise(remedy, isResult);
+    this.#logFull({ used, limit, ...cause, advice: `appends get 507: ${advice}` }, now);
+    return { kind: 'rejected', problem: 'log-full', limit, used, ...cause, note: advice };
+  }
+
+  /** The size beyond which appends are rejected now, in bytes; Infinity without a limit. */
+  get bytesMax(): number {
+    if (!this.isSet) return Number.POSITIVE_INFINITY;
+    const { logBytesMax, isLogLimitDerived } = this.#limits;
+    const allowed = Math.max(logBytesMax, isLogLimitDerived ? this.#retention.requiredBytes : 0);
+    return Math.min(allowed, this.#estimateCapacity(this.#replica.bytes));
+  }
+
+  /**
+   * Whether the last append was rejected and still would be, or no append can fit. Oversized appends
+   * do not count. A new master has seen no append, and assumes one of average size.
+   */
+  get isFull(): boolean {
+    const { bytesMax } = this;
+    const { bytes, log } = this.#replica;
+    const averageBytes = bytes / Math.max(1, log.length + 1 - log.start);
+    const neededBytes = this.#neededBytes ?? Math.min(averageBytes, OVERSIZED_SHARE * bytesMax);
+    return bytes + neededBytes > bytesMax;
+  }
+
+  explain(now: number): FullLog {
+    const cause = this.#findCause(now);
+    return { ...cause, advice: this.#advise(REMEDIES[cause.cause], false) };
   }
 
   get isSet(): boolean {
@@ -109,16 +154,28 @@ export class LogLimit {
     return Math.max(1, logMemoryBytesMax - this.#estimate.uncountedBytes);
   }
 
-  #logFull(used: number, limit: number, isResult: boolean, now: number): void {
-    if (now < this.#quietUntil) return;
-    this.#quietUntil = now + FULL_LOG_INTERVAL_MS;
-    const cause = this.#retention.explainFullLog(now);
+  /** Cached, because it visits every consumer, and each append of a bulk request needs it. */
+  #findCause(now: number): FullLogCause {
+    if (this.#explained === null || now >= this.#explained.until)
+      this.#explained = {
+        cause: this.#retention.explainFullLog(now),
+        until: now + TRIM_INTERVAL_MS,
+      };
+    return this.#explained.cause;
+  }
+
+  #advise(remedy: string, isResult: boolean): string {
     const setting = isResult ? 'MAX_OVERFLOW_BYTES' : 'MAX_LOG_BYTES';
     const raise = this.#limits.isLogLimitDerived
       ? `raise the memory limit, from which ${setting} is derived, or set DATA_DIR`
       : `raise ${setting}`;
-    const advice = `appends get 507: ${REMEDIES[cause.cause]}; or ${raise}`;
-    this.#logEvent({ level: 'warn', event: 'log-full', fields: { used, limit, ...cause, advice } });
+    return `${remedy}; or ${raise}`;
+  }
+
+  #logFull(fields: LogEvent['fields'], now: number): void {
+    if (now < this.#quietUntil) return;
+    this.#quietUntil = now + FULL_LOG_INTERVAL_MS;
+    this.#logEvent({ level: 'warn', event: 'log-full', fields });
   }
 
   /** Beyond the derived limit, the log takes the memory that is set aside for concurrent requests. */

@@ -39,7 +39,7 @@ import { Applier } from './log/apply.ts';
 import { unlessDamaged } from './log/cold-log.ts';
 import { hasTags } from './log/messages.ts';
 import { Replica } from './log/replica.ts';
-import { allowedLagBytes, LogLimit } from './log-limit.ts';
+import { allowedLagBytes, type FullLog, LogLimit } from './log-limit.ts';
 import { describeDifferentLogs, LogMismatch, type MismatchKind } from './log-mismatch.ts';
 import type {
   CLUSTER_STATUSES,
@@ -81,6 +81,7 @@ export class Master extends Role {
   readonly #stallDetector = new StallDetector();
   readonly #leadershipChecks: LeadershipChecks;
   readonly #retention: Retention;
+  readonly #logLimit: LogLimit;
   readonly #recovery: Recovery;
   readonly #mismatch = new LogMismatch((event) => this.#effects.logEvent(event));
   /** This field and `#changes` are null for a fixed master. */
@@ -138,14 +139,14 @@ export class Master extends Role {
     const { trimGate } = this.service;
     const lagBytes = allowedLagBytes(config);
     this.#retention = new Retention(retention, replica, trimGate, member === null, lagBytes);
-    const logLimit = new LogLimit(
+    this.#logLimit = new LogLimit(
       config,
       replica,
       this.#retention,
       (key) => this.service.isResultKey(key),
       (event) => effects.logEvent(event),
     );
-    this.#appends = new Appends(config, replica, this.#tracker, logLimit);
+    this.#appends = new Appends(config, replica, this.#tracker, this.#logLimit);
     this.#recovery = new Recovery(config, {
       replica,
       applier,
@@ -231,10 +232,26 @@ export class Master extends Role {
     return this.#cluster.quorum();
   }
 
-  status(): (typeof CLUSTER_STATUSES)[number] {
+  /** The size beyond which appends get 507, in bytes; null without a limit. */
+  get sizeLimitBytes(): number | null {
+    return this.#logLimit.isSet ? this.#logLimit.bytesMax : null;
+  }
+
+  get isLogFull(): boolean {
+    return this.#checkReady() === null && this.#logLimit.isFull;
+  }
+
+  /** Null unless the log is full. */
+  explainFullLog(now: number): FullLog | null {
+    return this.isLogFull ? this.#logLimit.explain(now) : null;
+  }
+
+  /** @param isDiskFull comes from the caller, because finding it out takes I/O */
+  status(isDiskFull = false): (typeof CLUSTER_STATUSES)[number] {
     if (this.fencedBy !== null) return 'read-only';
     if (this.leadership === null) return 'recovering';
     if (this.#isQuorumMissing()) return 'read-only';
+    if (isDiskFull || this.isLogFull) return 'degraded';
     return this.#cluster.members.every((peer) => peer.status === 'Healthy') ? 'ok' : 'degraded';
   }
 

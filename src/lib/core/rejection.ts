@@ -5,6 +5,7 @@
 import type { Feature } from './features.ts';
 import type { DamagedError } from './log/cold-log.ts';
 import type { Frame } from './protocol.ts';
+import type { FullLogCause } from './retention.ts';
 
 /**
  * Why an append, a read or a frame was rejected. A rejected request has changed nothing, unless
@@ -57,7 +58,13 @@ export type Rejection = { readonly kind: 'rejected' } & (
   | { readonly problem: 'too-few-members'; readonly required: number; readonly available: number }
   | { readonly problem: 'shutting-down' }
   | { readonly problem: 'overloaded'; readonly limit: number; readonly appended?: true }
-  | { readonly problem: 'log-full'; readonly limit: number; readonly used: number }
+  | ({
+      readonly problem: 'log-full';
+      readonly limit: number;
+      readonly used: number;
+      /** How to make room, human-readable. */
+      readonly note: string;
+    } & FullLogCause)
   | { readonly problem: 'disk-full' }
   | { readonly problem: 'log-damaged'; readonly from: number; readonly to: number }
   | { readonly problem: 'stale-epoch'; readonly epoch: number }

@@ -79,4 +79,9 @@ export abstract class Role {
   isDiskFull(): boolean {
     return this.replica.isDiskFull();
   }
+
+  /** The size of the log and its keys, as the size limit counts it. */
+  get sizeBytes(): number {
+    return this.replica.bytes;
+  }
 }

@@ -250,11 +250,7 @@ function describeRejection(rejection: Rejection): string {
     case 'overloaded':
       return `the limit of ${rejection.limit} is reached; try again later`;
     case 'log-full':
-      return (
-        `the log uses ${rejection.used} of at most ${rejection.limit} bytes, and this append does not fit. ` +
-        'Trim the log, set RETAIN_BYTES, RETAIN_MESSAGES or RETAIN_MS to retain less, or raise MAX_LOG_BYTES. ' +
-        "If MAX_LOG_BYTES is not set, the limit comes from the container's memory limit: raise that, or set DATA_DIR"
-      );
+      return `the log uses ${rejection.used} of at most ${rejection.limit} bytes, and this append does not fit: ${rejection.note}`;
     case 'stale-epoch':
       return `this node has seen epoch ${rejection.epoch}`;
     case 'log-mismatch':

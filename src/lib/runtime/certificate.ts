@@ -21,6 +21,12 @@ interface CertificateFiles {
   readonly certificate: Certificate;
 }
 
+/** When a certificate is valid, in ms since 1970. */
+export interface Validity {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
 /** A file's contents, or the error code if it cannot be read. */
 type Content = Buffer | string;
 
@@ -127,6 +133,12 @@ export function watchCertificate(
   logCertificate(logger, certificate);
   setInterval(poll, POLL_INTERVAL_MS, false).unref();
   return poll;
+}
+
+/** The validity of the node's own certificate, which is the first of the chain. */
+export function readValidity({ cert }: Certificate): Validity {
+  const { validFrom, validTo } = new X509Certificate(cert);
+  return { fromMs: Date.parse(validFrom), toMs: Date.parse(validTo) };
 }
 
 function logCertificate(logger: Logger, { cert }: Certificate): void {

@@ -50,6 +50,8 @@ import { ReplicationStream } from '../replication/stream-client.ts';
 import type { CallerIdentity } from '../replication/stream-route.ts';
 import { fetchTable } from '../replication/table-route.ts';
 import { encodeFrame } from '../wire/frame.ts';
+import type { Validity } from './certificate.ts';
+import type { DiskGauge } from './disk/disk-gauge.ts';
 import type { Scrubber } from './disk/scrubber.ts';
 import { identifyFixedMaster } from './fixed-master-identity.ts';
 import { AppendLogger } from './logging/append-logging.ts';
@@ -112,6 +114,11 @@ export class NodeDriver implements NodePort, NodeEffects {
   port = 0;
   /** Null without a disk. */
   scrubber: Scrubber | null = null;
+  diskGauge: DiskGauge | null = null;
+  /** Whether the disk was full at the last scrape to which it responded. */
+  #wasDiskFull = false;
+  /** The validity of the certificate in use; null without TLS. */
+  validity: Validity | null = null;
   /** The number of incoming replication streams that have ended. */
   streamsEnded = 0;
   /** Why the master rejected this node's last announcement; null if it did not. */
@@ -242,16 +249,20 @@ export class NodeDriver implements NodePort, NodeEffects {
   }
 
   async metrics(): Promise<string> {
+    const space = this.diskGauge && (await this.diskGauge.read());
+    // A full disk is probed with a synchronous write, which a hanging disk would block.
+    if (!this.diskGauge?.isMeasuring) this.#wasDiskFull = this.core.isDiskFull();
     const master = this.core.activeMaster;
     const isLeading = master !== null && master.leadership !== null && master.fencedBy === null;
     const consumers = isLeading ? await this.consumerViews.list() : [];
     const { nodeId } = this.#config.core;
     const delay = this.#delay;
     const counts = this.#counts;
-    const { core: node, scrubber } = this;
+    const { core: node, scrubber, validity } = this;
+    const disk = { scrubber, space, isDiskFull: this.#wasDiskFull };
     const isStale = this.staleness() !== null;
     return (
-      renderMetrics({ nodeId, node, delay, counts, scrubber, isStale, now: this.now() }) +
+      renderMetrics({ nodeId, node, delay, counts, ...disk, validity, isStale, now: this.now() }) +
       renderConsumerMetrics(consumers)
     );
   }

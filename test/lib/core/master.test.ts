@@ -25,7 +25,15 @@ describe('Master: waiting for an existing entry', () => {
 });
 
 describe('Master: a rejected append', () => {
-  const full = (limit: number) => ({ problem: 'log-full', limit, used: 37 });
+  const note =
+    'trim the log, or set RETAIN_BYTES, RETAIN_MESSAGES or RETAIN_MS; or raise MAX_LOG_BYTES';
+  const full = (limit: number) => ({
+    problem: 'log-full',
+    limit,
+    used: 37,
+    cause: 'no-retention',
+    note,
+  });
   /** Room for one more letter, but for only part of its key. */
   const tight = 37 + 8 + 28;
   const reused = { problem: 'idempotency-key-reused', seq: 1 };

@@ -48,9 +48,9 @@ describe('problemOf', () => {
     [{ problem: 'shutting-down' }, 503, /no longer accepts appends/],
     [{ problem: 'overloaded', limit: 9 }, 503, /limit of 9/],
     [
-      { problem: 'log-full', limit: 9, used: 8 },
+      { problem: 'log-full', limit: 9, used: 8, cause: 'hold', heldBy: ['c'], note: 'trim it' },
       507,
-      /8 of at most 9 bytes.*RETAIN_BYTES.*MAX_LOG_BYTES.*memory limit.*DATA_DIR/,
+      /8 of at most 9 bytes.*: trim it$/,
     ],
     [{ problem: 'stale-epoch', epoch: 4 }, 409, /has seen epoch 4/],
     [{ problem: 'log-mismatch', logId: 'M' }, 409, /stores the log M/],
@@ -62,7 +62,7 @@ describe('problemOf', () => {
   for (const [rejection, status, detail] of table) {
     it(`maps ${JSON.stringify(rejection)} to ${status}, with its fields in the body`, () => {
       const problem = toHttpProblem({ kind: 'rejected', ...rejection } as Rejection);
-      const { problem: name, ...fields } = rejection;
+      const { problem: name, note: _, ...fields } = { note: null, ...rejection };
       const { title, detail: text, requestId, ...rest } = JSON.parse(problem.body('r1'));
       assert.equal(requestId, 'r1');
       assert.deepEqual(rest, { type: `/problems/${name}`, status, ...fields });

@@ -33,6 +33,24 @@ export interface MemberHealth {
   readonly reason?: string;
 }
 
+/** The size of a node's log, and the room for it. */
+export interface Room {
+  /** The size of the log, as `MAX_LOG_BYTES` counts it. */
+  readonly sizeBytes: number;
+  /** The size beyond which appends get 507. Only from a master with a limit. */
+  readonly sizeLimitBytes?: number;
+  /** This field and `diskSizeBytes` describe the file system of `DATA_DIR`, if that is set. */
+  readonly diskFreeBytes?: number;
+  readonly diskSizeBytes?: number;
+}
+
+const ROOM_HEADERS: Record<keyof Room, string> = {
+  sizeBytes: 'log-size',
+  sizeLimitBytes: 'log-size-limit',
+  diskFreeBytes: 'disk-free',
+  diskSizeBytes: 'disk-size',
+};
+
 /** Fields that any node can report. */
 interface NodeHealth extends MemberHealth {
   /**
@@ -40,6 +58,8 @@ interface NodeHealth extends MemberHealth {
    * logs and none has a quorum (`members`). Nodes up to 0.5.0 omit it.
    */
   readonly logMismatch?: 'node' | 'members';
+  /** Older nodes omit it. */
+  readonly room?: Room;
 }
 
 /** The health of a master. */
@@ -83,6 +103,16 @@ export interface MasterHealth extends NodeHealth {
   readonly damaged?: readonly DamagedRange[];
   /** Present while this node cannot store entries, because its disk is full. */
   readonly diskFull?: true;
+  /** Present while appends get 507, because the log has reached its size limit. */
+  readonly logFull?: {
+    readonly cause: 'no-retention' | 'retention' | 'hold' | 'secondary' | 'burst';
+    /** With `hold`: the consumers that stop the trim. */
+    readonly heldBy?: readonly string[];
+    /** With `secondary`: the secondaries that still need the messages. */
+    readonly lagging?: readonly string[];
+    /** How to make room, human-readable. */
+    readonly advice: string;
+  };
   /** Present if a newer master exists. This master has then stepped down permanently. */
   readonly fenced?: { readonly byEpoch: number | null };
   /** `MAX_LOG_BYTES` and the `RETAIN_*` settings, as far as they are set. */
@@ -150,7 +180,7 @@ export interface ReaderHealth extends FollowerHealth {
 export type Health = MasterHealth | SecondaryHealth | CandidateHealth;
 
 /**
- * Validates the body of `GET /health` and fills in its role and the `Log-Mismatch` header.
+ * Validates the body of `GET /health` and fills in its role and the fields that come as headers.
  * @throws TypeError if the body is invalid
  */
 // biome-ignore lint/suspicious/noExplicitAny: unvalidated JSON
@@ -160,7 +190,12 @@ export function readHealth(body: any, response?: Response): Health {
   }
   const role = Array.isArray(body.secondaries) ? 'master' : 'secondary';
   const logMismatch = response?.headers.get('log-mismatch');
-  return { role, ...body, ...(logMismatch && { logMismatch }) };
+  const sizes = Object.entries(ROOM_HEADERS).flatMap(([field, header]) => {
+    const text = response?.headers.get(header);
+    return text ? [[field, Number(text)]] : [];
+  });
+  const room = sizes.length === 0 ? {} : { room: Object.fromEntries(sizes) };
+  return { role, ...body, ...(logMismatch && { logMismatch }), ...room };
 }
 
 /** Whether the node belongs to a cluster that elects its master. */

@@ -1,10 +1,7 @@
 /** Reconciles `MAX_LOG_BYTES` with the retention settings. */
-import { RETENTION_LAG_SHARE } from '../../core/log-limit.ts';
+import { MESSAGE_BYTES_MIN, RETENTION_LAG_SHARE } from '../../core/log-limit.ts';
 import { KEEP_ALL, type RetentionLimits } from '../../core/retention.ts';
 import { estimateMemory, logBytesWithin, logMemoryWithin } from '../process/memory-limit.ts';
-
-/** The counted size of an empty message. */
-const MESSAGE_BYTES_MIN = 7;
 
 /**
  * The default of `MAX_LOG_BYTES` under a memory limit, in bytes. Only `RETAIN_BYTES` alone has a size

@@ -1,5 +1,6 @@
 /** The Prometheus metrics of a node: the name, help text and sample source of each. */
 import { readFileSync } from 'node:fs';
+import type { DiskSpace } from '../../api/ports.ts';
 import { unlessDamaged } from '../../core/log/cold-log.ts';
 import type { Master } from '../../core/master.ts';
 import { CLUSTER_STATUSES } from '../../core/master-ports.ts';
@@ -8,6 +9,7 @@ import { ROLES } from '../../core/node-ports.ts';
 import { STATUSES } from '../../core/replication/failure-detector.ts';
 import type { SecondaryHealth } from '../../core/replication/secondary-health.ts';
 import { formatMetric, type Sample } from '../../wire/exposition.ts';
+import type { Validity } from '../certificate.ts';
 import type { Scrubber } from '../disk/scrubber.ts';
 import { CONSUMER_METRIC_NAMES } from './consumer-metrics.ts';
 import { type LoopDelay, RESOLUTION_MS } from './loop-delay.ts';
@@ -26,6 +28,9 @@ export interface NodeView {
   readonly delay: LoopDelay;
   readonly counts: MasterCounts;
   readonly scrubber: Scrubber | null;
+  readonly space: DiskSpace | null;
+  readonly isDiskFull: boolean;
+  readonly validity: Validity | null;
   readonly isStale: boolean;
   readonly now: number;
 }
@@ -63,6 +68,10 @@ const NODE_METRICS: Metrics<NodeView> = {
     'Seq of the first message retained on this node.',
     ({ node }) => node.log.start,
   ],
+  replicated_log_size_bytes: [
+    'Size of the retained messages with their tags and keys, as MAX_LOG_BYTES counts it.',
+    ({ node }) => node.sizeBytes,
+  ],
   replicated_log_trimmed_messages_total: [
     'Messages trimmed since the process started.',
     ({ node }) => node.trimmed.messages,
@@ -96,6 +105,18 @@ const NODE_METRICS: Metrics<NodeView> = {
 };
 
 const DISK_METRICS: Metrics<NodeView & { readonly scrubber: Scrubber }> = {
+  replicated_log_disk_free_bytes: [
+    'Space available to this node on the file system of DATA_DIR.',
+    ({ space }) => space?.freeBytes ?? [],
+  ],
+  replicated_log_disk_size_bytes: [
+    'Size of the file system of DATA_DIR.',
+    ({ space }) => space?.sizeBytes ?? [],
+  ],
+  replicated_log_disk_full: [
+    '1 if this node cannot store entries, because its disk is full.',
+    ({ isDiskFull }) => Number(isDiskFull),
+  ],
   replicated_log_damaged_entries: [
     'Entries that are damaged on disk and cannot be read until they are repaired.',
     ({ node: { log } }) =>
@@ -115,7 +136,26 @@ const DISK_METRICS: Metrics<NodeView & { readonly scrubber: Scrubber }> = {
   ],
 };
 
+const CERTIFICATE_METRICS: Metrics<Validity> = {
+  replicated_log_certificate_start_timestamp_seconds: [
+    'Start of the validity of the TLS certificate in use, in seconds since the Unix epoch.',
+    ({ fromMs }) => fromMs / 1000,
+  ],
+  replicated_log_certificate_expiry_timestamp_seconds: [
+    'Expiry of the TLS certificate in use, in seconds since the Unix epoch.',
+    ({ toMs }) => toMs / 1000,
+  ],
+};
+
 const MASTER_METRICS: Metrics<MasterView> = {
+  replicated_log_size_limit_bytes: [
+    'Size beyond which appends get 507; absent without a limit.',
+    ({ master }) => master.sizeLimitBytes ?? [],
+  ],
+  replicated_log_full: [
+    '1 if appends get 507, because the log has reached its size limit.',
+    ({ master }) => Number(master.isLogFull),
+  ],
   replicated_log_appended_messages_total: [
     'Messages appended since the process started.',
     ({ counts }) => counts.messages,
@@ -143,7 +183,7 @@ const MASTER_METRICS: Metrics<MasterView> = {
   ],
   replicated_log_status: [
     'Status reported by GET /health: 1 for the current status, 0 for the others.',
-    ({ master }) => stateSet('status', CLUSTER_STATUSES, master.status()),
+    ({ master, isDiskFull }) => stateSet('status', CLUSTER_STATUSES, master.status(isDiskFull)),
   ],
   replicated_log_quorum_required: [
     'Number of available nodes required to accept appends.',
@@ -274,24 +314,26 @@ function perSecondary(value: (health: SecondaryHealth, view: MasterView) => numb
 }
 
 /**
- * All metric names: those of any master or secondary, and those that need elections, a disk or
+ * All metric names: those of any master or secondary, and those that need elections, a disk, TLS or
  * consumers.
  */
 export const METRIC_NAMES = {
   all: [NODE_METRICS, MASTER_METRICS, SECONDARY_METRICS].flatMap(Object.keys),
   ofMembers: Object.keys(MEMBER_METRICS),
   ofDisks: Object.keys(DISK_METRICS),
+  ofCertificates: Object.keys(CERTIFICATE_METRICS),
   ofConsumers: CONSUMER_METRIC_NAMES,
 };
 
 /** The body of `GET /metrics`. */
 export function renderMetrics(view: NodeView): string {
-  const { scrubber } = view;
+  const { scrubber, validity } = view;
   const { activeMaster: master, members } = view.node;
   const secondaries = master?.secondaries(view.now) ?? [];
   return [
     render(NODE_METRICS, view),
     scrubber === null ? '' : render(DISK_METRICS, { ...view, scrubber }),
+    validity === null ? '' : render(CERTIFICATE_METRICS, validity),
     master === null ? '' : render(MASTER_METRICS, { ...view, master, secondaries }),
     master === null || members !== null ? render(SECONDARY_METRICS, view) : '',
     members === null ? '' : render(MEMBER_METRICS, view),

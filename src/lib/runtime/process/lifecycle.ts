@@ -12,8 +12,9 @@ import {
   useCertificate,
 } from '../../http/server/server.ts';
 import { isSystemError } from '../../storage/disk.ts';
-import { watchCertificate } from '../certificate.ts';
+import { readValidity, watchCertificate } from '../certificate.ts';
 import { EXIT_CONFIG, type NodeConfig } from '../config/config.ts';
+import { DiskGauge } from '../disk/disk-gauge.ts';
 import { type NodeStorage, openStorageOrExit } from '../disk/node-storage.ts';
 import { Scrubber } from '../disk/scrubber.ts';
 import type { NodeDriver } from '../driver.ts';
@@ -69,6 +70,8 @@ export async function startNode(
   const { core, stopping } = driver;
   const scrubbing = { core, clusterToken: config.clusterToken, sources, logger, stopping };
   driver.scrubber = storage.repairer && new Scrubber(storage.repairer, scrubbing);
+  driver.diskGauge = config.dataDir === null ? null : new DiskGauge(config.dataDir);
+  driver.validity = config.tls && readValidity(config.tls.certificate);
   const node = createServer({
     ...config,
     ...limitConnections(core, config.dataDir !== null, logger),
@@ -78,7 +81,11 @@ export async function startNode(
     certificate: config.tls?.certificate ?? null,
   });
   const reloadCertificate =
-    config.tls && watchCertificate(config.tls, logger, (pair) => useCertificate(node.server, pair));
+    config.tls &&
+    watchCertificate(config.tls, logger, (pair) => {
+      useCertificate(node.server, pair);
+      driver.validity = readValidity(pair);
+    });
   shutDownOnSignals(node, logger, driver, storage, () => reloadCertificate?.(true));
   listen(node, config, logger, facts, (port) => {
     markStarted();
