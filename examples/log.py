@@ -193,10 +193,12 @@ class ConsumerInfo(_ConsumerFields, total=False):
     filterChanges: int  # Absent if the filter was never replaced.
     maxPerMinute: int  # The limits are absent if the node is of an older version.
     maxPerKeyPerMinute: int
-    readyLagMs: int  # This field and the next three are only in the status from the master.
+    oldestUnfinishedMs: int  # Absent if the node is of an older version.
+    readyLagMs: int  # This field and the next four are only in the status from the master.
     lastPullAgoMs: int
     retrying: int
     rateLimited: bool
+    retentionUsed: float
 
 
 class ResetPreview(_FromSeq):
@@ -1767,7 +1769,11 @@ class _Worker:
         """Warns about the skipped messages, the stop and the expired ack in the response to a pull."""
         had_stopped, self.has_reported_stop = self.has_reported_stop, "stopped" in response
         if response.get("skipped"):
-            self._warn(f"retention removed {response['skipped']} unprocessed messages")
+            self._warn(
+                f"retention removed {response['skipped']} unprocessed messages; "
+                "holdRetention prevents that, but with it "
+                "one stuck message stops retention, and then appends"
+            )
         if response.get("stopped") and not had_stopped:
             self._warn(response["stopped"])
         if response.get("warning"):

@@ -157,10 +157,12 @@ class ConsumerInfo(_ConsumerFields, total=False):
     filterChanges: int  # Absent if the filter was never replaced.
     maxPerMinute: int  # The limits are absent if the node is of an older version.
     maxPerKeyPerMinute: int
-    readyLagMs: int  # This field and the next three are only in the status from the master.
+    oldestUnfinishedMs: int  # Absent if the node is of an older version.
+    readyLagMs: int  # This field and the next four are only in the status from the master.
     lastPullAgoMs: int
     retrying: int
     rateLimited: bool
+    retentionUsed: float
 
 
 class ResetPreview(_FromSeq):

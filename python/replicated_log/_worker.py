@@ -408,7 +408,11 @@ class _Worker:
         """Warns about the skipped messages, the stop and the expired ack in the response to a pull."""
         had_stopped, self.has_reported_stop = self.has_reported_stop, "stopped" in response
         if response.get("skipped"):
-            self._warn(f"retention removed {response['skipped']} unprocessed messages")
+            self._warn(
+                f"retention removed {response['skipped']} unprocessed messages; "
+                "holdRetention prevents that, but with it "
+                "one stuck message stops retention, and then appends"
+            )
         if response.get("stopped") and not had_stopped:
             self._warn(response["stopped"])
         if response.get("warning"):

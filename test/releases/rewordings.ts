@@ -18,6 +18,11 @@ export interface Rewording {
   readonly texts: Readonly<Record<string, string>>;
 }
 
+const PRICE_OF_HOLD = {
+  'holdRetention prevents that':
+    'holdRetention prevents that, but with it one stuck message stops retention, and then appends',
+};
+
 export const REWORDINGS: readonly Rewording[] = [
   {
     // The list of bookkeeping files in a data directory, which the tests skip, is no promise either.
@@ -231,13 +236,28 @@ export const REWORDINGS: readonly Rewording[] = [
     texts: { 'error.slice(0, 16)': "error.replace(/; at .*/, '').slice(0, 16)" },
   },
   {
-    // It compares two current statuses, in which two added fields grow with time, as `lagMs` does.
+    // It compares two current statuses, in which added fields grow with time, as `lagMs` does.
     file: 'test/processes/cli/consumer-controls.test.ts',
     releases: ['c36a549a', 'b3725a59'],
     texts: {
       'lagMs: 0 }, { ...before, lagMs: 0 }':
-        'lagMs: 0, readyLagMs: 0, lastPullAgoMs: 0 }, { ...before, lagMs: 0, readyLagMs: 0, lastPullAgoMs: 0 }',
+        'lagMs: 0, readyLagMs: 0, lastPullAgoMs: 0, oldestUnfinishedMs: 0 }, { ...before, lagMs: 0, readyLagMs: 0, lastPullAgoMs: 0, oldestUnfinishedMs: 0 }',
     },
+  },
+  {
+    file: 'test/processes/cli/consumer-controls.test.ts',
+    releases: ['66931548'],
+    texts: { 'lastPullAgoMs: 0 }': 'lastPullAgoMs: 0, oldestUnfinishedMs: 0 }' },
+  },
+  {
+    file: 'test/client/consume-requests.test.ts',
+    releases: ['f08605e8', 'c36a549a'],
+    texts: PRICE_OF_HOLD,
+  },
+  {
+    file: 'test/client/consume/requests.test.ts',
+    releases: ['b3725a59', '66931548'],
+    texts: PRICE_OF_HOLD,
   },
   ...DIFFERENCES.flatMap(({ masks = [] }) => masks),
 ];

@@ -5,6 +5,7 @@
  * `consumer.ts` for one consumer.
  */
 
+import type { AgeIndex } from '../core/log/age-index.ts';
 import { unlessDamaged } from '../core/log/cold-log.ts';
 import { sharedLength } from '../core/log/epochs.ts';
 import type { Master } from '../core/master.ts';
@@ -127,6 +128,11 @@ export class Coordinator implements MasterService, ConsumerHost {
     this.#background.add(consumer);
     this.#consumers.set(state.name, consumer);
     consumer.dropBefore(this.#replica.trimmedStart);
+  }
+
+  /** The ages by which this master trims. */
+  get ages(): AgeIndex {
+    return this.#replica.ages;
   }
 
   get(name: string): Consumer | undefined {

@@ -49,11 +49,18 @@ describe('PUT /consumers/{name}', () => {
     const { master } = await startCluster(t);
     const mailer = new ConsumerAt(master);
     const limits = { ackTimeoutMs: 30_000, maxAttempts: 5, maxInFlight: 1000 };
-    const counts = { backlog: 0, inFlight: 0, dead: 0, skipped: 0, lagMs: 0 };
+    const counts = {
+      backlog: 0,
+      inFlight: 0,
+      dead: 0,
+      skipped: 0,
+      lagMs: 0,
+      oldestUnfinishedMs: 0,
+    };
     const fixed = { name: 'mailer', tags: null, from: null, orderBy: null };
     const delays = { delayMs: 0, retryMs: 1000, delayed: 0, acked: 0, paused: false };
     const rates = { maxPerMinute: 0, maxPerKeyPerMinute: 0, rateLimited: false };
-    const workers = { readyLagMs: 0, retrying: 0, ...rates };
+    const workers = { readyLagMs: 0, retrying: 0, retentionUsed: 0, ...rates };
     const described = {
       ...fixed,
       ...limits,
@@ -121,7 +128,7 @@ describe('a bad request to a consumer', () => {
     const [id] = idsOf(await mailer.take());
     const describeAll = async () =>
       JSON.stringify((await request(`${master.url}/consumers`)).body).replace(
-        /"(lag|readyLag|lastPullAgo)Ms":\d+/g,
+        /"(lag|readyLag|lastPullAgo|oldestUnfinished)Ms":\d+/g,
         '',
       );
     const before = await describeAll();
@@ -529,6 +536,17 @@ describe('the consumers of a fixed master', () => {
       await assertStatus('503 recovering', response);
   });
 
+  it('report the share of RETAIN_MS that an unfinished message has used', async (t) => {
+    const retainMs = 3_600_000;
+    const master = await startMaster(t, [], { RETAIN_MS: String(retainMs) });
+    const mailer = await new ConsumerAt(master).create();
+    const startedAt = performance.now();
+    await mustAppend(master, { message: 'm1' });
+    const readUsedMs = async () => (await mailer.get()).body.retentionUsed * retainMs;
+    await waitFor('the share to grow', async () => (await readUsedMs()) >= 50);
+    assert((await readUsedMs()) <= performance.now() - startedAt);
+  });
+
   it('have metrics at the master only', async (t) => {
     const { master, s1, mailer } = await start(t, { maxAttempts: 1 }, 7);
     await trim(master, 2, LONG_POLL);
@@ -553,7 +571,16 @@ describe('the consumers of a fixed master', () => {
     const expected = { backlog_messages: 3, in_flight_messages: 2, dead_letters: 1 };
     const zeros = { delayed_messages: 0, acked_messages_total: 0, paused: 0 };
     const workers = { stopped: 0, retrying_messages: 0, rate_limited: 0 };
-    assert.deepEqual(counts, { ...expected, ...zeros, ...workers, skipped_messages_total: 1 });
+    const { oldest_unfinished_seconds, ...exact } = counts;
+    assert(oldest_unfinished_seconds >= lag_seconds);
+    const retention = { retention_used_ratio: 0, holds_retention: 0 };
+    assert.deepEqual(exact, {
+      ...expected,
+      ...zeros,
+      ...workers,
+      ...retention,
+      skipped_messages_total: 1,
+    });
     await new ConsumerAt(s1).until({ dead: 1 });
     assert.deepEqual(await samplesOf(s1), {});
   });

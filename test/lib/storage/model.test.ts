@@ -358,6 +358,8 @@ class Comparison {
   #compareRange(from: number, size: number): void {
     const to = this.#dice.integer(from, this.#twin.log.length);
     this.#compareEntry(from);
+    if (!this.#isDamaged)
+      this.#same(`countBytesFrom ${from}`, ({ log }) => log.countBytesFrom(from));
     const alternative = () =>
       this.#dice.list(this.#dice.integer(1, 2), () => this.#dice.pick(TAGS));
     const alternatives = this.#dice.list(this.#dice.integer(1, 2), alternative);

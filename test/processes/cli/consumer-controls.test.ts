@@ -150,7 +150,7 @@ describe('the controls of a consumer in the command', { concurrency: 2 }, () => 
       assert.equal(code, 64, line);
       assert.match(errors, error);
     }
-    const ages = { lagMs: 0, readyLagMs: 0, lastPullAgoMs: 0 };
+    const ages = { lagMs: 0, readyLagMs: 0, lastPullAgoMs: 0, oldestUnfinishedMs: 0 };
     assert.deepEqual({ ...(await client.consumer('jobs')), ...ages }, { ...before, ...ages });
   });
 });

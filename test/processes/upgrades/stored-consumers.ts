@@ -19,7 +19,15 @@ const SETTINGS = {
   holdRetention: true,
 };
 
-const UNSTORED = ['lagMs', 'readyLagMs', 'lastPullAgoMs', 'retrying', 'rateLimited'];
+const UNSTORED = [
+  'lagMs',
+  'readyLagMs',
+  'lastPullAgoMs',
+  'retrying',
+  'rateLimited',
+  'oldestUnfinishedMs',
+  'retentionUsed',
+];
 
 export interface StoredConsumers {
   /** The result of `describeConsumers` at the earlier version. */

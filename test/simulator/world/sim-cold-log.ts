@@ -159,6 +159,12 @@ export class SimColdLog implements ColdLog {
     return Math.max(this.#start, block.first);
   }
 
+  countBytesFrom(seq: number): number {
+    return this.#blocks
+      .filter(({ last }) => last >= seq)
+      .reduce((sum, block) => sum + sizeFrom(block, Math.max(seq, block.first)), 0);
+  }
+
   blockBeyond(bytes: number, overhead: number): { seq: number; rest: number } {
     let seq = this.#start;
     let rest = bytes;

@@ -6,6 +6,7 @@ import { getCoordinator } from '../../consumers/coordinator.ts';
 import { DelayedCount } from '../../consumers/delayed-count.ts';
 import { checkOrderKey } from '../../consumers/key-filter.ts';
 import type { Metered, MeteredLog } from '../../consumers/metered-log.ts';
+import { beginMeasuringOldest, findOldestUnfinished } from '../../consumers/oldest-unfinished.ts';
 import { beginListing, type Pending, type PendingQuery } from '../../consumers/pending.ts';
 import {
   beginFilterPreview,
@@ -26,8 +27,10 @@ import {
 import { explainStop } from '../../consumers/warnings.ts';
 import { readWorkerStatus, type WorkerStatus } from '../../consumers/worker-status.ts';
 import { FEATURES } from '../../core/features.ts';
+import { AgeIndex } from '../../core/log/age-index.ts';
 import { unlessDamaged } from '../../core/log/cold-log.ts';
 import type { Node } from '../../core/node.ts';
+import { KEEP_ALL } from '../../core/retention.ts';
 import type { TagFilter } from '../../core/tags/tags.ts';
 import { toHttpProblem } from '../../http/problems.ts';
 import type { HeaderList, RequestContext } from '../../http/server/request-context.ts';
@@ -107,15 +110,17 @@ export class ConsumerViews {
    */
   async describe(state: ConsumerState, deadline: number | null = null, allOpen?: number) {
     const { name, settings, acked, paused = false, filterChanges } = state;
-    const { oldestTime, delayed, ...counts } = await this.#count(state, deadline);
+    const { oldestTime, oldestSeq, delayed, ...counts } = await this.#count(state, deadline);
     const lagMs = oldestTime === 0 ? 0 : Math.max(0, Date.now() - oldestTime);
     // One alternative is shown in the short form, as it is usually written.
     const tags = settings.tags?.length === 1 ? settings.tags[0] : settings.tags;
     allOpen ??= getTable(this.#core).openCount;
     const stopped = explainStop(counts.dead, state.open.size, allOpen);
+    const oldest = await this.#describeOldest(state, oldestSeq);
     const workers = await this.#describeWorkers(state);
     const optional = {
       ...workers,
+      ...oldest,
       ...(filterChanges && { filterChanges }),
       ...(stopped && { stopped }),
     };
@@ -128,6 +133,17 @@ export class ConsumerViews {
     const coordinator = master?.fencedBy === null ? getCoordinator(master) : undefined;
     const consumer = coordinator?.get(state.name);
     return coordinator && consumer?.state === state ? { coordinator, consumer } : undefined;
+  }
+
+  /** Only the master reports `retentionUsed`, because its limits and its ages decide the trims. */
+  async #describeOldest(state: ConsumerState, seq: number) {
+    const own = this.#findOwn(state);
+    const limits = this.#core.activeMaster?.config.retention ?? KEEP_ALL;
+    const ages = own?.coordinator.ages ?? new AgeIndex();
+    const request = { limits, ages, now: performance.now(), time: Date.now() };
+    const measure = beginMeasuringOldest(seq, state.settings, request);
+    const { oldestUnfinishedMs, retentionUsed } = await this.turns.run(measure);
+    return { oldestUnfinishedMs, ...(own && { retentionUsed }) };
   }
 
   /** Empty on any node but the master. */
@@ -148,7 +164,7 @@ export class ConsumerViews {
   async #count(
     state: ConsumerState,
     deadline: number | null,
-  ): Promise<ConsumerCounts & { readonly delayed: number }> {
+  ): Promise<ConsumerCounts & { readonly delayed: number; readonly oldestSeq: number }> {
     const core = this.#core;
     const { committed } = core;
     const early = await this.turns.run((log) => DelayedCount.moveTo(state, Date.now(), log));
@@ -163,7 +179,7 @@ export class ConsumerViews {
       if (consumer === own?.consumer) own.coordinator.saveIfAlone();
       const counts = readCounts(consumer, core.committed, log);
       const delayed = Math.min(early.read(consumer.filter, core.committed, log), counts.backlog);
-      return { ...counts, delayed };
+      return { ...counts, delayed, oldestSeq: findOldestUnfinished(consumer, core.committed) };
     });
   }
 

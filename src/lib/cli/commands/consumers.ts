@@ -18,6 +18,7 @@ import { formatDuration } from '../duration.ts';
 import { EXIT, note, UsageError } from '../errors.ts';
 import { YES } from '../loss-notice.ts';
 import { printList } from '../output.ts';
+import { describeRetentionRisk } from '../retention-risk.ts';
 import { table } from '../table.ts';
 import { formatFilter } from '../tags.ts';
 
@@ -164,8 +165,11 @@ async function list(call: Call, client: ReplicatedLogClient): Promise<void> {
   const usesDelays = all.some(({ delayMs, delayed, paused }) => delayMs || delayed || paused);
   const fields = [...COLUMNS, ...(usesDelays ? DELAY_COLUMNS : [])];
   await printList(call, all, table(all.map(formatRow), fields));
-  for (const { name, stopped } of call.isJson ? [] : all)
-    if (stopped !== undefined) note(`consumer ${name} has stopped: ${stopped}`);
+  for (const info of call.isJson ? [] : all) {
+    if (info.stopped !== undefined) note(`consumer ${info.name} has stopped: ${info.stopped}`);
+    const risk = describeRetentionRisk(info);
+    if (risk !== undefined) note(risk);
+  }
 }
 
 function formatRow(info: ConsumerInfo) {

@@ -137,8 +137,13 @@ export interface ConsumerInfo {
   /** How long the oldest unfinished message has been due, in ms. */
   readonly lagMs: number;
   /**
+   * The time since the oldest unfinished message, which may be dead or snoozed, was appended, in ms; 0 if there is
+   * none. Missing if the status is from an older version.
+   */
+  readonly oldestUnfinishedMs?: number;
+  /**
    * How long the oldest message that a worker could take has waited for one, in ms; 0 if there is none. This field
-   * and the next three are missing if the status is not from the master, or is from an older version.
+   * and the next four are missing if the status is not from the master, or is from an older version.
    */
   readonly readyLagMs?: number;
   /** The time since a worker last pulled, or since this master started the consumer, in ms; 0 while a long poll waits. */
@@ -147,6 +152,11 @@ export interface ConsumerInfo {
   readonly retrying?: number;
   /** Whether a message waits for one of the rate limits. */
   readonly rateLimited?: boolean;
+  /**
+   * The share of the retention that the oldest unfinished message has used, apart from its wait within `delayMs`. At
+   * 1 it is dropped, or holds the log if the consumer has `holdRetention`. Alert from 0.5.
+   */
+  readonly retentionUsed?: number;
   /** How often `setConsumerFilter` has replaced the filter; missing before the first time. */
   readonly filterChanges?: number;
   /** The limit that has stopped the consumer; missing while it runs. */

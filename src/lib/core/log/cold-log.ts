@@ -53,6 +53,11 @@ export interface ColdLog {
   describeBlock(seq: number): BlockInfo;
   /** The bytes of the texts and commas at `from..to`. Loads at most two blocks. */
   countTextBytes(from: number, to: number): number;
+  /**
+   * The bytes of the texts, commas and tags from `seq` on. Loads its block, unless it is the first entry
+   * there. A damaged block counts in full.
+   */
+  countBytesFrom(seq: number): number;
   /** As `Log.newestTimeAt`. In a damaged block, the newest timestamp of the whole block. */
   newestTimeAt(seq: number): number;
   /** The first retained seq of the first block that has a timestamp at or after `time`. */

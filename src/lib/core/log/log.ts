@@ -134,6 +134,20 @@ export class Log {
     return textBytes + this.tagBytes + END_BYTES * (this.#length + 1 - this.#start);
   }
 
+  /** The part of `bytes` from `seq` (`start..length + 1`) on. Never throws a `DamagedError`. */
+  countBytesFrom(seq: number): number {
+    const overhead = END_BYTES * (this.#length + 1 - seq);
+    if (seq <= this.coldLength)
+      return (
+        (this.cold as ColdLog).countBytesFrom(seq) + this.#textBytes + this.#tagBytes + overhead
+      );
+    return (
+      this.#textBytesInMemory(seq, this.#length) +
+      this.tagBytesInMemory(seq, this.#length) +
+      overhead
+    );
+  }
+
   /** The part of `bytes` that is due to tags; 0 if no retained message has any. */
   get tagBytes(): number {
     return this.#tagBytes + (this.cold === null ? 0 : this.cold.tagBytes);

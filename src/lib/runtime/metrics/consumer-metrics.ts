@@ -56,6 +56,18 @@ const CONSUMER_METRICS: Readonly<
     '1 while a rate limit holds back a message of a consumer, otherwise 0.',
     ({ rateLimited }) => (rateLimited === undefined ? undefined : Number(rateLimited)),
   ],
+  replicated_log_consumer_oldest_unfinished_seconds: [
+    'Time since the oldest unfinished message of a consumer, which may be dead or snoozed, was appended.',
+    ({ oldestUnfinishedMs }) => oldestUnfinishedMs / 1000,
+  ],
+  replicated_log_consumer_retention_used_ratio: [
+    'Share of the retention that the oldest unfinished message of a consumer has used. At 1 it is dropped, or holds the log.',
+    ({ retentionUsed }) => retentionUsed,
+  ],
+  replicated_log_consumer_holds_retention: [
+    '1 if a consumer has holdRetention, otherwise 0.',
+    ({ holdRetention }) => Number(holdRetention),
+  ],
 };
 
 function toSeconds(ms: number | undefined): number | undefined {

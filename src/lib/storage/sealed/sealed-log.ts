@@ -262,6 +262,16 @@ export class SealedLog implements ColdLog, DamageListener {
     return bytes;
   }
 
+  countBytesFrom(seq: number): number {
+    const [first, block] = this.#locate(seq);
+    const before = this.#orEstimate(
+      () => this.#textBefore(first, seq) + this.#tagsBefore(first, seq),
+      first.at(block, COLUMN.textBefore) + first.at(block, COLUMN.tagsBefore),
+    );
+    const segments = this.#segments.slice(this.#findSegmentIndex(seq));
+    return segments.reduce((sum, { textBytes, tagBytes }) => sum + textBytes + tagBytes, -before);
+  }
+
   /** The bytes of the segment's trimmed texts. A damaged block counts as retained. */
   #trimmedText(segment: SealedSegment): number {
     return this.#orEstimate(

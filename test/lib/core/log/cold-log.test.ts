@@ -48,6 +48,7 @@ function readAll({ log, keys }: Replica, allKeys: readonly string[], now: number
     times: seqs.map((seq) => [log.timeAt(seq), log.newestTimeAt(seq)]),
     since: range(1, now + 1).map((time) => log.firstSince(time)),
     sizes: seqs.map((seq) => [log.sliceBytes(start, seq), log.sliceBytes(seq + 1, length)]),
+    tails: range(start, length + 1).map((seq) => log.countBytesFrom(seq)),
     pages: seqs.map((seq) => log.pageEnd(seq, length, 18)),
     starts: range(0, seqs.length + 1).map((count) => log.startKeeping(7 * count)),
     runs: seqs.map((seq) => [Math.max(start, keys.runStart(seq)), keys.runEnd(seq)]),
