@@ -57,6 +57,7 @@ describe("the workers' status", () => {
     assert.match(metrics, /^replicated_log_consumer_ready_lag_seconds\{consumer="\w+"\} \d+\.\d/m);
     const [copy] = (await request(`${s1.url}/consumers`)).body.consumers;
     assert.deepEqual([copy.orderBy, copy.readyLagMs], ['tenant:', undefined]);
+    assert.deepEqual([copy.oldestUnfinishedMs > 0, copy.retentionUsed], [true, undefined]);
   });
 });
 
