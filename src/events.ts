@@ -38,7 +38,7 @@ import {
 import { decodeBatches, decodeEntries, startRead } from './lib/events/reader.ts';
 import { runSchedule, type ScheduleOptions } from './lib/events/schedule.ts';
 import { type OpenTelemetry, Tracing } from './lib/events/tracing.ts';
-import { checkWorkOptions, dispatchJobs } from './lib/events/work.ts';
+import { checkWorkOptions, dispatchJobs, WAITS_FOR_ROOM } from './lib/events/work.ts';
 import { Writer } from './lib/events/writer.ts';
 
 export { type EventDefinition, event } from './lib/events/definition.ts';
@@ -207,8 +207,9 @@ export class EventLog<Definitions extends EventDefinitions> {
    *   newer code can take it. After an hour of that, its messages fail as usual.
    * - An event that fails its schema is a failed attempt.
    * - A message that is no event is a dead letter at once.
+   * - While the log or the disk is full, the worker keeps each result and retries its append, with a warning.
    * @throws TypeError for an invalid option or handler, before any request
-   * @throws the errors of the client's `consume`
+   * @throws the errors of the client's `consume`, except `log-full`
    */
   async work<Type extends TypeOf<Definitions> = TypeOf<Definitions>>(
     name: string,
@@ -222,7 +223,8 @@ export class EventLog<Definitions extends EventDefinitions> {
     // Only with a timeout does the client pass a signal. Infinity also aborts it in a slow stop, so
     // that a deploy releases the message at no cost of an attempt.
     const { handlerTimeoutMs = Number.POSITIVE_INFINITY } = options;
-    return this.#log.consume(name, { ...parts.options, handlerTimeoutMs }, handler);
+    const workerOptions = { ...parts.options, handlerTimeoutMs, [WAITS_FOR_ROOM]: true };
+    return this.#log.consume(name, workerOptions, handler);
   }
 
   /**

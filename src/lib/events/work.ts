@@ -42,6 +42,9 @@ const OPTION_KINDS: Record<keyof ConsumeOptions, 'callback' | 'number' | 'other'
 /** The default of `ackTimeoutMs`, after which the client too suspects a hang, in ms. */
 const HANG_MS = 30_000;
 
+/** The client's internal option with which a worker retries after a 507. This bundle cannot import it. */
+export const WAITS_FOR_ROOM = Symbol.for('replicated-log.waitsForRoom');
+
 type JobHandler = (job: Job) => unknown;
 
 /**

@@ -3,6 +3,7 @@ import type { CancelScope } from '../cancel-scope.ts';
 import { takesContext } from '../released-programs.ts';
 import { type AsyncContext, captureContext, runInCopy } from './async-context.ts';
 import { readProperty } from './error-text.ts';
+import { isLogFull, measureResult, retryWhileFull } from './full-log.ts';
 import { findOutcome, isHandlerError, replaceClass } from './handler-errors.ts';
 import type { Outbox } from './outbox.ts';
 import type { Fetched } from './queue.ts';
@@ -43,6 +44,8 @@ export interface HandlerHost {
   readonly handler: AbortableHandler;
   readonly handlerTimeoutMs: number | undefined;
   readonly onStart: OnStart | undefined;
+  /** Whether a result that gets 507 is retried. Otherwise it stops the worker. */
+  readonly waitsForRoom: boolean;
   /** The async context of the call of `consume`. */
   readonly context: AsyncContext;
   readonly log: ResultLog;
@@ -50,6 +53,8 @@ export interface HandlerHost {
   readonly reports: Reports;
   /** Ends with the client's signal. */
   readonly scope: CancelScope;
+  /** Ends when the worker begins to stop, for any reason. */
+  readonly running: CancelScope;
   /** The signal that stops the worker. */
   readonly signal: AbortSignal | undefined;
   /** Stops the worker, which then rejects with this error. */
@@ -194,31 +199,45 @@ export class HandlerRun {
     (isDone ? outbox.ack : outbox.release).push(this.id);
   }
 
-  /** Returns false if the result is dropped, or if no result can be appended, which stops the worker. */
+  /** Returns false if the result is dropped, or if it cannot be appended and the worker stops. */
   async #append(result: Result, info: ConsumerInfo): Promise<boolean> {
-    const { log, reports, scope } = this.#host;
+    const { reports, waitsForRoom } = this.#host;
     this.phase = 'appending';
     const unknownFields = listUnknownFields(result);
     const isAccidental = unknownFields.length > 0 && !isRetaggedInput(result, this.#input);
     if (isAccidental) this.#report(() => reports.unknownFields(this.#entry, unknownFields));
     try {
       if (!(isAccidental && repeatsInput(result, this.#input, info.tags)))
-        await appendResult(
-          log,
-          result,
-          this.#input.idempotencyKey,
-          this.#preferences,
-          scope.signal,
-        );
+        await this.#sendResult(result);
     } catch (error) {
       // The handler has succeeded, and another attempt would only repeat its side effects.
       if (isAccidental && isInvalidResult(error)) return true;
+      if (waitsForRoom && isLogFull(error)) return false;
       if (isInputExpired(error)) this.#report(() => reports.dropped(error, this.#entry));
       else if (isFatal(error)) this.#host.fail(error);
       else throw error;
       return false;
     }
     return true;
+  }
+
+  /** A result that waits for room keeps its slot, which bounds memory, and `check` extends its delivery. */
+  #sendResult(result: Result): Promise<void> {
+    const { log, reports, running, scope, waitsForRoom } = this.#host;
+    const key = this.#input.idempotencyKey;
+    const send = () => appendResult(log, result, key, this.#preferences, scope.signal);
+    if (!waitsForRoom) return send();
+    let bytes: number | undefined;
+    return retryWhileFull(running, send, (error) => {
+      bytes ??= measureResult(result, key);
+      // A full disk reports no limit.
+      const { limit } = error.fields;
+      if (typeof limit === 'number' && bytes > limit)
+        throw new RangeError(
+          `the handler has finished, but its result of ${bytes} bytes exceeds the log's limit of ${limit}; emit less, or raise MAX_LOG_BYTES`,
+        );
+      this.#report(() => reports.resultWaits(this.#entry, error));
+    });
   }
 
   /** Whether the handler has thrown because a signal asked it to stop. */

@@ -31,6 +31,7 @@ export class Reports {
   readonly #warn: (text: string) => void;
   readonly #warnSlow: (text: string) => void;
   readonly #warnLimit: (text: string) => void;
+  readonly #warnFull: (text: string) => void;
   #isStopped = false;
   #hasWarnedOfFields = false;
   #hasWarnedOfWork = false;
@@ -53,6 +54,7 @@ export class Reports {
     };
     this.#warn = onWarning ?? warn;
     this.#warnLimit = throttled(this.#warn, LIMIT_WARNING_INTERVAL_MS);
+    this.#warnFull = throttled(this.#warn, LIMIT_WARNING_INTERVAL_MS);
     this.#warnSlow = throttled(this.#warn);
   }
 
@@ -102,6 +104,16 @@ export class Reports {
     this.#warn(
       `the retryMs of the error of message ${seq} is ignored: it must be a number of ms; got ${got}`,
     );
+  }
+
+  resultWaits({ seq }: Delivery, error: Error): void {
+    this.#warnFull(
+      `the result of message ${seq} waits for room in the log, and its handler runs again if this worker stops first: ${error.message}`,
+    );
+  }
+
+  joinWaits(error: Error): void {
+    this.#warnFull(`this worker waits until the master can store its settings: ${error.message}`);
   }
 
   slowHandler({ seq }: Delivery, runMs: number): void {

@@ -26,6 +26,7 @@ import { copyFilter } from '../tags.ts';
 import { captureContext } from './async-context.ts';
 import { Fetch } from './fetch.ts';
 import { FilterWatch } from './filter-watch.ts';
+import { retryWhileFull, WAITS_FOR_ROOM } from './full-log.ts';
 import { type HandlerHost, HandlerRun, ON_START, type OnStart } from './handler-run.ts';
 import { Outbox } from './outbox.ts';
 import { NO_SETTLEMENT, type Pulled, type Settlement } from './pull.ts';
@@ -64,7 +65,7 @@ export async function consume(
   log: ResultLog,
   scope: CancelScope,
   name: string,
-  options: ConsumeOptions & { readonly [ON_START]?: OnStart },
+  options: ConsumeOptions & { readonly [ON_START]?: OnStart; readonly [WAITS_FOR_ROOM]?: boolean },
   handler: AbortableHandler,
 ): Promise<void> {
   if (typeof handler !== 'function')
@@ -84,12 +85,17 @@ export async function consume(
     handler,
     handlerTimeoutMs,
     onStart: options[ON_START],
+    waitsForRoom: options[WAITS_FOR_ROOM] === true,
     context: captureContext(),
   };
   const running = new CancelScope([scope, signal]);
   noteLongCall(running);
   try {
-    const info = await requests.join(running, name, options).catch((error) => {
+    const join = () => requests.join(running, name, options);
+    const joining = calls.waitsForRoom
+      ? retryWhileFull(running, join, (error) => reports.joinWaits(error))
+      : join();
+    const info = await joining.catch((error) => {
       if (!running.isOver) throw error;
     });
     if (info === undefined || running.isOver) return scope.throwIfOver();
@@ -98,8 +104,8 @@ export async function consume(
     for (const setting of ['maxPerMinute', 'maxPerKeyPerMinute'] as const)
       if (info[setting] && !options[setting]) reports.rateLimitKept(setting, info[setting]);
     if (info.paused) reports.joinedPaused();
-    const parts = { requests, log, reports, concurrency, scope, signal };
-    await new Worker({ ...parts, ...calls }, running, info).run();
+    const parts = { requests, log, reports, concurrency, scope, running, signal };
+    await new Worker({ ...parts, ...calls }, info).run();
   } finally {
     running.close();
   }
@@ -156,11 +162,11 @@ class Worker {
   #failure: { readonly error: unknown } | null = null;
   #onEnd = () => {};
 
-  constructor(parts: Parts, running: CancelScope, info: ConsumerInfo) {
+  constructor(parts: Parts, info: ConsumerInfo) {
     this.#parts = parts;
     this.#host = { ...parts, outbox: this.#outbox, fail: (error) => this.#fail(error) };
     this.#scope = parts.scope;
-    this.#running = running;
+    this.#running = parts.running;
     this.#refreshScope = new CancelScope([parts.scope]);
     this.#info = info;
   }
