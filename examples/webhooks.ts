@@ -1,19 +1,21 @@
-/** A webhook sender: each endpoint gets its webhooks in order, and a slow one delays no other. */
+/** A webhook sender: each endpoint gets its webhooks in order, and a failing one delays no other. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { PermanentError, ReplicatedLogClient, Snooze } from 'replicated-log';
+import { ReplicatedLogClient } from 'replicated-log';
 import { EventLog, event } from 'replicated-log/events';
+
+const DAY_MS = 24 * 60 * 60 * 1000;
+
+type Webhook = { endpoint: string; body: string };
 
 const { NODES, API_TOKEN } = process.env;
 const nodes = (NODES || '8080,8081,8082').split(',');
 const log = new ReplicatedLogClient({ nodes, token: API_TOKEN || undefined });
 const events = new EventLog(log, {
-  webhook: event<{ endpoint: string; body: string }>((e) => [
-    'to:webhooks',
-    `endpoint:${e.endpoint}`,
-  ]),
+  webhook: event<Webhook>((e) => ['to:webhooks', `endpoint:${e.endpoint}`]),
+  'webhook-failed': event<Webhook & { error: string }>((e) => [`endpoint:${e.endpoint}`]),
 });
 
 function runSender(findUrl: (endpoint: string) => string, signal: AbortSignal): Promise<void> {
@@ -21,31 +23,39 @@ function runSender(findUrl: (endpoint: string) => string, signal: AbortSignal): 
     tags: ['to:webhooks'],
     orderBy: 'endpoint:',
     concurrency: 20,
-    handlerTimeoutMs: 10_000,
-    // The wait doubles from a second up to an hour, so the last attempt comes after about a day.
-    retryMs: 1000,
-    maxAttempts: 36,
+    handlerTimeoutMs: 30_000,
+    // The handler gives up first, even if it is retried each second.
+    maxAttempts: 100_000,
     signal,
   };
   return events.work('webhooks', options, {
-    webhook: async ({ event, idempotencyKey, signal }) => {
-      const response = await fetch(findUrl(event.endpoint), {
-        method: 'POST',
-        // A webhook may be sent twice, so the receiver needs an id to drop the repeat.
-        headers: { 'webhook-id': idempotencyKey },
-        body: event.body,
-        redirect: 'manual',
-        signal,
-      });
-      await response.body?.cancel();
-      if (response.ok) return;
-      const waitMs = parseRetryAfter(response.headers.get('retry-after') ?? '');
-      // A snooze counts no attempt. The endpoint's later webhooks wait behind it.
-      if (waitMs !== null) throw new Snooze(waitMs);
-      if (response.status === 410) throw new PermanentError('the endpoint is gone');
-      throw new Error(`the endpoint returned ${response.status}`);
+    webhook: async ({ event, time, idempotencyKey, emit }) => {
+      try {
+        await post(findUrl(event.endpoint), event.body, idempotencyKey);
+      } catch (error) {
+        if (!time || Date.now() - Date.parse(time) < DAY_MS) throw error;
+        // Returning finishes the job. A dead letter would block the endpoint's later webhooks.
+        emit({ ...event, type: 'webhook-failed', error: String(error) });
+      }
     },
   });
+}
+
+async function post(url: string, body: string, id: string): Promise<void> {
+  const response = await fetch(url, {
+    method: 'POST',
+    // A webhook may be sent twice, so the receiver needs an id to drop the repeat.
+    headers: { 'webhook-id': id },
+    body,
+    redirect: 'manual',
+    // Shorter than handlerTimeoutMs, after which the handler could no longer emit.
+    signal: AbortSignal.timeout(10_000),
+  });
+  await response.body?.cancel();
+  if (response.ok) return;
+  // Without retryMs, the wait doubles from a second up to an hour.
+  const retryMs = parseRetryAfter(response.headers.get('retry-after') ?? '');
+  throw Object.assign(new Error(`the endpoint returned ${response.status}`), { retryMs });
 }
 
 /** Parses seconds or a date. The receiver chooses the value, so it is kept between a second and an hour. */
@@ -78,7 +88,7 @@ await firstRequest;
 // Inspect one endpoint.
 const listPending = () => log.pendingMessages('webhooks', { key: 'endpoint:ann' });
 let pending = await listPending();
-while (pending[0]?.state !== 'snoozed') pending = await sleep(50).then(listPending);
+while (pending[0]?.state !== 'retrying') pending = await sleep(50).then(listPending);
 console.log(`pending for ann: ${pending.map(({ state }) => state).join(', ')}`);
 isAnnBusy = false;
 await waitUntilIdle();

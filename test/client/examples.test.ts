@@ -8,8 +8,6 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { type ConsumerInfo, ReplicatedLogClient } from '../../src/client.ts';
-import { consumerOf } from '../lib/consumers/consumer-harness.ts';
 import { CommandRun } from '../support/command.ts';
 import { messages } from '../support/http/client.ts';
 import {
@@ -54,16 +52,6 @@ async function linesOf(example: CommandRun): Promise<string[]> {
   return (await example.succeeded()).trimEnd().split('\n');
 }
 
-/** Fails one message under these settings, on a virtual clock, until it is a dead letter. */
-function measureRetryHours({ maxAttempts, retryMs = 0 }: ConsumerInfo): number {
-  const harness = consumerOf(1, { maxAttempts, retryMs });
-  while (harness.counts().dead === 0) {
-    if (harness.pull().length > 0) harness.nack(1);
-    else harness.tick(harness.now + 1000);
-  }
-  return harness.now / 3_600_000;
-}
-
 const CHECKS: Record<string, (t: TestContext, cluster: Cluster<RunningNode>) => Promise<void>> = {
   'read-your-writes.ts': async (t, cluster) => {
     const lines = await linesOf(start(t, 'read-your-writes.ts', cluster));
@@ -83,8 +71,6 @@ const CHECKS: Record<string, (t: TestContext, cluster: Cluster<RunningNode>) => 
       lines.filter((line) => line.includes('received')),
       ['/bob received created', ...ann, ...ann],
     );
-    const log = new ReplicatedLogClient({ nodes: [master.url], signal: t.signal });
-    assert.equal(Math.round(measureRetryHours(await log.consumer('webhooks'))), 24);
   },
 
   'survive-restart.ts': async (t, cluster) => {

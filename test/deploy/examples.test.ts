@@ -14,7 +14,7 @@ import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import { checkShop, NPM_ENV, runIn } from './shop.ts';
 import { copyProject } from './tarball.ts';
 
-const WEBHOOKS_OF_ANN = `pending for ann: snoozed, blocked
+const WEBHOOKS_OF_ANN = `pending for ann: retrying, blocked
 /ann received created
 /ann received paid
 replaying ann

@@ -5,6 +5,7 @@ import { Cron } from 'croner';
 import { z } from 'zod';
 import { type EventEntry, EventLog, event } from '../../src/events.ts';
 import { clientOf } from '../client/support.ts';
+import { consumerOf } from '../lib/consumers/consumer-harness.ts';
 import { startMaster } from '../support/nodes/local.ts';
 import { waitFor } from '../support/wait.ts';
 import { readSection } from './pages.ts';
@@ -54,6 +55,17 @@ describe('docs/build/jobs.md', { concurrency: true }, () => {
     stop.abort();
     await running;
     assert.deepEqual(posted, ['other i1', 'acme paid', 'acme i1']);
+  });
+
+  it('retries for about a day with the maxAttempts that it names', () => {
+    const section = readSection('docs/build/jobs.md', 'Results and failures');
+    const maxAttempts = Number(/`maxAttempts: (\d+)`/.exec(section)?.[1] ?? 1);
+    const harness = consumerOf(1, { maxAttempts, retryMs: 1000 });
+    while (harness.counts().dead === 0) {
+      if (harness.pull().length > 0) harness.nack(1);
+      else harness.tick(harness.now + 10_000);
+    }
+    assert.equal(Math.round(harness.now / 3_600_000), 24);
   });
 
   it('bills only the newest missed night, once for two copies', async (t) => {

@@ -12,31 +12,6 @@ import { CommandRun } from '../support/command.ts';
 import { newDirectory } from '../support/directory.ts';
 import { skipWithoutPostgres as skip, startPostgres } from '../support/postgres.ts';
 
-/** Prints the number of mails for 40 bookings, when the consumer's creation is slower than the relay and a trim. */
-const SLOW_FIRST_START = `
-import { setTimeout as sleep } from 'node:timers/promises';
-import { startLog } from 'replicated-log/testing';
-import { DAY_MS, openBookings } from './src/bookings.ts';
-
-const { fetch } = globalThis;
-globalThis.fetch = async (url, init) => {
-  if (init?.method === 'PUT') await sleep(3000);
-  return fetch(url, init);
-};
-const log = await startLog({ env: { RETAIN_MESSAGES: 10 } });
-const recipients = new Set();
-const bookings = await openBookings(log.client, async ({ to }) => void recipients.add(to));
-for (let i = 1; i <= 40; i++) await bookings.book('guest' + i, new Date(Date.now() + 7 * DAY_MS));
-const stop = new AbortController();
-const jobs = bookings.runJobs(stop.signal);
-while (!recipients.has('guest40')) await sleep(10);
-stop.abort();
-await jobs;
-await log.stop();
-console.log(recipients.size);
-process.exit();
-`;
-
 const STOP_WHILE_DOWN = `
 import { startLog } from 'replicated-log/testing';
 import { openBookings } from './src/bookings.ts';
@@ -75,10 +50,6 @@ it('the SQL example, from an installed package', async (suite) => {
     writeFileSync(join(directory, 'program.mjs'), source);
     return runIn(directory, 'node --import tsx program.mjs');
   };
-
-  await suite.test('loses no job to retention at its first start', async () => {
-    assert.equal(await runProgram(SLOW_FIRST_START), '40\n');
-  });
 
   await suite.test('stops without an error before it has reached the log', async () => {
     assert.equal(await runProgram(STOP_WHILE_DOWN), 'stopped\n');

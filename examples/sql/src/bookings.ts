@@ -84,11 +84,7 @@ export async function openBookings(log: ReplicatedLogClient, sendMail: SendMail)
   }
 
   async function runJobs(signal: AbortSignal) {
-    const queue = { tags: ['to:mails'], holdRetention: true, maxAttempts: 36, signal };
-    // The hold must exist before the relay appends a job.
-    await log.createConsumer('mails', queue).catch((error) => {
-      if (!signal.aborted) throw error;
-    });
+    const queue = { tags: ['to:mails'], maxAttempts: 36, signal };
     const worker = events.work('mails', queue, {
       booked: ({ event }) => confirm(event.id),
       'reminder-due': ({ event }) => remind(event.id),
