@@ -51,6 +51,20 @@ describe('the alerts', () => {
     }
   });
 
+  it('warn of the size limit before the disk in the Kubernetes manifests', () => {
+    const readNumber = (file: string, pattern: RegExp) =>
+      Number(pattern.exec(textOf(`deploy/kubernetes/${file}`))?.[1]);
+    for (const [node, volume] of [
+      ['master.yaml', 'disk/kustomization.yaml'],
+      ['failover/node.yaml', 'failover/node.yaml'],
+    ] as const) {
+      const logBytes = readNumber(node, /MAX_LOG_BYTES, value: "(\d+)"/);
+      const volumeBytes = readNumber(volume, /storage: (\d+)Gi/) * 2 ** 30;
+      // The factor allows for record headers, indexes and partly trimmed segments.
+      assert(2 * logBytes < 0.8 * volumeBytes, node);
+    }
+  });
+
   it('each have a summary, a description and an existing runbook', () => {
     const headings = textOf('docs/operate/runbooks.md').match(/^#+ .*/gm) ?? [];
     const anchors = headings.map((line) => line.replace(/^#+ /, '').toLowerCase());

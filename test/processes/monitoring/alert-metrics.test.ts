@@ -3,13 +3,18 @@
  * of the alert rules use invented samples, so they would not notice a constant metric.
  */
 import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parse } from 'yaml';
 import { DEAD_MAX } from '../../../src/lib/consumers/limits.ts';
 import { textOf } from '../../docs/pages.ts';
 import { damageEntry, indexedSegments, SMALL_SEGMENTS } from '../../support/disk/segment-files.ts';
+import { newTmpfs, withoutTmpfs } from '../../support/disk/tmpfs.ts';
+import { Authority } from '../../support/http/certificates.ts';
 import {
+  append,
   assertStatus,
   frameOf,
   mustAppend,
@@ -27,11 +32,13 @@ import {
   startRecovered,
   startSecondary,
 } from '../../support/nodes/local.ts';
+import { SMALL_DISK } from '../../support/nodes/node-process.ts';
 import { SHORT_HEARTBEAT_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { waitFor } from '../../support/wait.ts';
 import { fill } from '../storage/large-log-support.ts';
 import { atLeast, MetricChecks } from './metric-checks.ts';
 
+const MIB = 2 ** 20;
 const HOUR_MS = 3_600_000;
 /** An age in seconds. */
 const GROWN = atLeast(0.1);
@@ -49,9 +56,10 @@ function defineCase<Name extends string>(
   title: string,
   selectors: Record<Name, string>,
   run: (t: TestContext, metrics: MetricChecks<Name>) => Promise<void>,
+  skip: string | false = false,
 ): void {
   for (const selector of Object.values<string>(selectors)) checkedSelectors.add(selector);
-  it(title, async (t) => {
+  it(title, { skip }, async (t) => {
     const metrics = new MetricChecks(selectors);
     await run(t, metrics);
     metrics.assertTwoStates();
@@ -299,6 +307,90 @@ describe('the metrics of the alerts', { concurrency: 4 }, () => {
         dead += nack.length;
       }
       await metrics.expect(master, { dead: DEAD_MAX, stopped: 1 });
+    },
+  );
+
+  defineCase(
+    'report the size of the log and its limit, and a full log until a trim',
+    {
+      size: 'replicated_log_size_bytes',
+      limit: 'replicated_log_size_limit_bytes',
+      full: 'replicated_log_full',
+    },
+    async (t, metrics) => {
+      const larger = await startRecovered(t, [], { MAX_LOG_BYTES: MIB });
+      await metrics.expect(larger, { size: 0, limit: MIB });
+      const master = await startRecovered(t, [], { MAX_LOG_BYTES: 10_000 });
+      const message = 'x'.repeat(100);
+      await mustAppend(master, { messages: Array(93).fill(message) });
+      await assertStatus('507 log-full', append(master, { message }));
+      await metrics.expect(master, { size: 93 * 107, limit: 10_000, full: 1 });
+      await request(`${master.url}/messages?before=93`, { method: 'DELETE' });
+      await metrics.until(master, { size: 107, full: 0 });
+    },
+  );
+
+  defineCase(
+    'report the size of the disk, and the space that other files leave',
+    { size: 'replicated_log_disk_size_bytes', free: 'replicated_log_disk_free_bytes' },
+    async (t, metrics) => {
+      for (const size of [4 * MIB, 8 * MIB]) {
+        const disk = newTmpfs(t, size);
+        const node = await startSecondary(t, { DATA_DIR: `${disk}/data` });
+        await metrics.until(node, { size, free: [size - 1.5 * MIB, size] });
+        writeFileSync(`${disk}/other`, Buffer.alloc(2 * MIB));
+        await metrics.until(node, { size, free: [size - 3.5 * MIB, size - 2 * MIB] });
+      }
+    },
+    withoutTmpfs,
+  );
+
+  defineCase('report a full disk', { full: 'replicated_log_disk_full' }, async (t, metrics) => {
+    const master = await processes.newDiskCluster(t).startRecovered({}, SMALL_DISK);
+    await metrics.expect(master, { full: 0 });
+    const body = { message: 'x'.repeat(20_000) };
+    await waitFor('a 507', async () => (await append(master, body)).status === 507);
+    await metrics.expect(master, { full: 1 });
+  });
+
+  defineCase(
+    'report the validity of the certificate',
+    {
+      start: 'replicated_log_certificate_start_timestamp_seconds',
+      expiry: 'replicated_log_certificate_expiry_timestamp_seconds',
+    },
+    async (t, metrics) => {
+      const authority = new Authority(t);
+      const ca = readFileSync(authority.file);
+      for (const days of [1, 90]) {
+        const { certFile, keyFile } = authority.issue(`for-${days}`, 'IP:127.0.0.1', days);
+        const { validFrom, validTo } = new X509Certificate(readFileSync(certFile));
+        const start = Date.parse(validFrom) / 1000;
+        const expiry = Date.parse(validTo) / 1000;
+        const tls = { TLS_CERT_FILE: certFile, TLS_KEY_FILE: keyFile };
+        const { port } = await processes.startSecondary(t, tls);
+        await metrics.expect({ url: `https://127.0.0.1:${port}`, ca }, { start, expiry });
+        // The next certificate needs a later start, and openssl may read a coarser clock.
+        await waitFor('the next second', () => Date.now() / 1000 > start + 1.1);
+      }
+    },
+  );
+
+  defineCase(
+    'report the retention that an unfinished message has used, and a hold',
+    {
+      used: 'replicated_log_consumer_retention_used_ratio',
+      holds: 'replicated_log_consumer_holds_retention',
+    },
+    async (t, metrics) => {
+      const master = await startRecovered(t, [], { RETAIN_MESSAGES: 100 });
+      const mailer = await new ConsumerAt(master).create();
+      await metrics.expect(master, { used: 0, holds: 0 });
+      await mustAppend(master, { messages: Array(60).fill('job') });
+      await metrics.until(master, { used: [0.59, 0.6], holds: 0 });
+      await mailer.create({ holdRetention: true });
+      await mustAppend(master, { messages: Array(90).fill('job') });
+      await metrics.until(master, { used: [1.49, 1.5], holds: 1 });
     },
   );
 

@@ -1,5 +1,8 @@
 /** Checks the metrics of real nodes, and records whether a constant value could pass those checks. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { get } from 'node:https';
+import { text } from 'node:stream/consumers';
 import { type HasUrl, request } from '../../support/http/client.ts';
 import { waitFor } from '../../support/wait.ts';
 
@@ -8,6 +11,15 @@ type Range = readonly [min: number, max: number];
 
 export function atLeast(min: number): Range {
   return [min, Number.POSITIVE_INFINITY];
+}
+
+/** A node, with the certificate of its CA if this process does not trust that. */
+type Target = HasUrl & { readonly ca?: Buffer };
+
+async function scrape({ url, ca }: Target): Promise<string> {
+  if (ca === undefined) return (await request(`${url}/metrics`)).body;
+  const [response] = await once(get(`${url}/metrics`, { ca, agent: false }), 'response');
+  return text(response);
 }
 
 /** The value of the one series that a selector such as `name{label="value"}` matches; NaN if there is none. */
@@ -34,27 +46,27 @@ export class MetricChecks<Name extends string> {
   }
 
   /** Reads a value that a later check is relative to. */
-  async readBaseline(node: HasUrl, name: Name): Promise<number> {
-    const value = selectValue((await request(`${node.url}/metrics`)).body, this.#selectors[name]);
+  async readBaseline(node: Target, name: Name): Promise<number> {
+    const value = selectValue(await scrape(node), this.#selectors[name]);
     assert(value >= 0, `${this.#selectors[name]} is ${value}`);
     this.#passed.push([name, [value, value]]);
     return value;
   }
 
   /** Asserts that the next scrape has these values. */
-  async expect(node: HasUrl, expected: Expected<Name>): Promise<void> {
+  async expect(node: Target, expected: Expected<Name>): Promise<void> {
     assert.deepEqual(await this.findMismatches(node, expected), []);
   }
 
   /** Waits until one scrape has all these values. */
-  async until(node: HasUrl, expected: Expected<Name>): Promise<void> {
+  async until(node: Target, expected: Expected<Name>): Promise<void> {
     const matches = async () => (await this.findMismatches(node, expected)).length === 0;
     // The assertion names the series that differ.
     await waitFor('the metrics', matches).catch(() => this.expect(node, expected));
   }
 
-  async findMismatches(node: HasUrl, expected: Expected<Name>): Promise<string[]> {
-    const page = (await request(`${node.url}/metrics`)).body;
+  async findMismatches(node: Target, expected: Expected<Name>): Promise<string[]> {
+    const page = await scrape(node);
     const ranges = Object.entries(expected).map(
       ([name, value]) =>
         [name, typeof value === 'number' ? [value, value] : value] as [Name, Range | null],
