@@ -56,6 +56,13 @@ export function firstList(members: readonly Member[]): MemberList {
   return { logId: null, ...NO_BALLOT, version: 0, members: listed };
 }
 
+/**
+ * For a single node whose initial list also names new nodes. Those can vote only after a master has
+ * sent them the log, so no master is ever elected.
+ */
+export const RAN_ALONE_ADVICE =
+  'If this was a single node, and no other node has ever had its log, nothing is lost: stop it, delete the file `members` in its DATA_DIR, and start it with only itself in MEMBERS. Then start the others with the same MEMBERS and with JOIN, and run `replicated-log members add NAME` for each';
+
 /** Whether every slot still has its initial disk. */
 export function hasFirstDisks({ members }: MemberList): boolean {
   return members.every(({ id, disk }) => disk === firstDisk(id));

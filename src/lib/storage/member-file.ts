@@ -10,6 +10,7 @@ import {
   type MemberList,
   type MemberStore,
   parseMemberList,
+  RAN_ALONE_ADVICE,
 } from '../core/member-list.ts';
 import { type Directory, MEMBERS_NAME } from './directory.ts';
 import { CorruptFileError, EXIT_OTHER_MEMBERS, StorageError, tryWrite } from './disk.ts';
@@ -97,7 +98,9 @@ export function assertNoMembership(directory: Directory): void {
   const path = directory.pathOf(first === null ? LIST_NAME : MEMBERS_NAME);
   const unset = first === null ? 'neither JOIN nor MEMBERS is set' : 'MEMBERS is not set';
   const message = `${unset}, but the log in DATA_DIR belongs to a cluster of ${stored}, see ${path}`;
-  throw new StorageError(EXIT_OTHER_MEMBERS, message);
+  // Once a master has written a list, other nodes may have messages that this one lacks.
+  const advice = members.length === 0 ? `. ${RAN_ALONE_ADVICE}` : '';
+  throw new StorageError(EXIT_OTHER_MEMBERS, message + advice);
 }
 
 /**

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import { CLUSTER_STATUSES } from '../../../src/lib/core/master-ports.ts';
-import type { MemberList } from '../../../src/lib/core/member-list.ts';
+import { type MemberList, RAN_ALONE_ADVICE } from '../../../src/lib/core/member-list.ts';
 import type { NodeConfig } from '../../../src/lib/core/node-ports.ts';
 import { ROLES } from '../../../src/lib/core/node-ports.ts';
 import { epochsOf, frameOf, replyOf, requestOf } from './fixtures.ts';
@@ -27,7 +27,7 @@ describe('Node: a member without a master', () => {
 
   it('loses without a quorum, reports the reason and polls again', () => {
     const harness = campaigning().miss('a').miss('c', true).is('secondary');
-    const reason = '1 of 2 required complete members have responded; missing: a and c';
+    const reason = `1 of 2 required complete members have responded; missing: a and c. ${RAN_ALONE_ADVICE}`;
     assert.equal(harness.node.stats.lastFailure, reason);
     const rejection = { kind: 'rejected', problem: 'no-master', reason };
     assert.deepEqual(harness.node.writeRejection(3000), rejection);

@@ -4,7 +4,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import type { Replica } from '../../../src/lib/core/log/replica.ts';
-import type { MemberList } from '../../../src/lib/core/member-list.ts';
+import { type MemberList, RAN_ALONE_ADVICE } from '../../../src/lib/core/member-list.ts';
 import { newDirectory } from '../../support/directory.ts';
 import { append, diskWith, failing, open, openError, using } from './support.ts';
 
@@ -38,7 +38,7 @@ describe('the member list', () => {
     const { exitCode, message } = await openError(path, { members: null });
     assert.equal(exitCode, 78);
     const detail = `the log in DATA_DIR belongs to a cluster of ${LIST}, see ${membersPath(path)}`;
-    assert.equal(message, `MEMBERS is not set, but ${detail}`);
+    assert.equal(message, `MEMBERS is not set, but ${detail}. ${RAN_ALONE_ADVICE}`);
     await using(path, { members: LIST }, ({ replica }) => assert.equal(replica.log.length, 1));
   });
 

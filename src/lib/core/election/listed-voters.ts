@@ -4,7 +4,7 @@
  * (`member-changes.ts`).
  */
 
-import { isVoter } from '../member-list.ts';
+import { isVoter, RAN_ALONE_ADVICE } from '../member-list.ts';
 import type { HeartbeatResponse, Prepare } from '../protocol.ts';
 import {
   mayBeElected,
@@ -48,7 +48,17 @@ export class ListedVoters implements Voters {
   }
 
   verdict(polled: readonly PolledMember[], logId: string | null): Verdict {
-    return this.isElection ? mayBeElected(polled, logId) : mayForceTakeOver(polled);
+    if (!this.isElection) return mayForceTakeOver(polled);
+    const verdict = mayBeElected(polled, logId);
+    if (verdict.rule !== null || !this.#mayHaveRunAlone(polled)) return verdict;
+    return { rule: null, reason: `${verdict.reason}. ${RAN_ALONE_ADVICE}` };
+  }
+
+  /** Whether only this node is known to have a log, and no elected master has written a list. */
+  #mayHaveRunAlone(polled: readonly PolledMember[]): boolean {
+    const { id, list } = this.#membership;
+    const withLog = polled.filter(({ logId }) => logId !== null);
+    return list.logId === null && withLog.length === 1 && withLog[0]?.id === id;
   }
 
   /**
