@@ -32,8 +32,8 @@ const NOT_RUNNABLE: readonly [RegExp, string][] = [
   [/^prom/, 'test/deploy/monitoring.test.ts runs it where Prometheus is installed'],
   [/\/\/(?!127\.0\.0\.1|localhost)\w|(?<![\d.])(?!127\.)(?:\d+\.){3}\d/, 'it names other machines'],
   [
-    /^sudo |^replicated-log append World\nreplicated-log read$/,
-    'it needs three machines; test/docs/three-machines.test.ts covers it',
+    /^sudo |^replicated-log append World\nreplicated-log read$|^systemctl |\/etc\/replicated-log\.env/,
+    'it needs systemd; test/docs/production.test.ts covers it',
   ],
   [
     /\bsecret\.txt\b|\(SEQ \+ 1\)|\{DATA_DIR:\?\}/,

@@ -24,9 +24,14 @@ export class CommandRun {
   readonly ended: Promise<Ended>;
 
   /** @param line the program and its arguments */
-  constructor(t: TestContext, line: readonly string[], env: NodeJS.ProcessEnv) {
+  constructor(
+    t: TestContext,
+    line: readonly string[],
+    env: NodeJS.ProcessEnv,
+    timeoutMs = RUN_MS_MAX,
+  ) {
     const [program, ...args] = line as [string, ...string[]];
-    this.child = spawn(program, args, { env: { ...inherited(), ...env }, timeout: RUN_MS_MAX });
+    this.child = spawn(program, args, { env: { ...inherited(), ...env }, timeout: timeoutMs });
     this.child.stdin?.on('error', () => {}); // It may exit before it has read all input.
     this.child.stdout?.on('data', (chunk) => {
       this.output += chunk;
