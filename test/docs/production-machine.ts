@@ -6,11 +6,12 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { withEnvFile } from '../../tools/cluster/env-file.mjs';
 import { packedTarball } from '../deploy/tarball.ts';
-import { CommandRun } from '../support/command.ts';
+import { CommandRun, type Ended } from '../support/command.ts';
 import { freePorts } from '../support/nodes/port.ts';
-import { waitFor } from '../support/wait.ts';
+import { DEADLINE_MS } from '../support/wait.ts';
 import { examplesOf } from './examples.ts';
 import { textOf } from './pages.ts';
 
@@ -30,6 +31,8 @@ export class Machine {
   readonly id: string;
   readonly url: string;
   readonly root: string;
+  /** Further variables of the node, which commands do not get. */
+  serviceEnv: NodeJS.ProcessEnv = {};
   readonly #t: TestContext;
   readonly #firstPort: number;
   readonly #env: NodeJS.ProcessEnv;
@@ -100,7 +103,7 @@ export class Machine {
 
   start(): CommandRun {
     const [, command] = /^ExecStart=(.*)$/m.exec(findBlock('[Service]')) ?? [];
-    this.#service = this.run(`exec ${command}`, this.settings);
+    this.#service = this.run(`exec ${command}`, { ...this.settings, ...this.serviceEnv });
     return this.#service;
   }
 
@@ -109,11 +112,19 @@ export class Machine {
     await this.#service?.ended;
   }
 
-  /** Repeats the page's `health` until its output matches. */
-  waitForHealth(pattern = /^ok: appends are possible/m): Promise<RegExpExecArray> {
-    return waitFor(`health to print ${pattern}`, async () =>
-      pattern.exec((await this.run(findBlock('replicated-log health')).ended).output),
-    );
+  /** Repeats commands until `isDone`. Unlike `waitFor`, it never overlaps these costly processes. */
+  async runUntil(commands: string, isDone: (ended: Ended) => boolean): Promise<void> {
+    const deadlineMs = performance.now() + 3 * DEADLINE_MS;
+    for (;;) {
+      await sleep(1000, null, { signal: this.#t.signal });
+      const ended = await this.run(commands).ended;
+      if (isDone(ended)) return;
+      assert(performance.now() < deadlineMs, `${commands}\n${ended.output}${ended.errors}`);
+    }
+  }
+
+  waitForHealth(pattern = /^ok: appends are possible/m): Promise<void> {
+    return this.runUntil(findBlock('replicated-log health'), ({ output }) => pattern.test(output));
   }
 
   #localize(text: string): string {
@@ -131,8 +142,7 @@ export async function growToThree(a: Machine, b: Machine, c: Machine): Promise<v
     machine.start();
   }
   await a.waitForHealth(/^[bc] +reader .*\n[bc] +reader /m);
-  await waitFor('b and c to be members', async () => {
-    const { code, errors } = await a.run(findBlock('members add')).ended;
+  await a.runUntil(findBlock('members add'), ({ code, errors }) => {
     assert(code === 0 || code === 75, errors);
     return code === 0;
   });
