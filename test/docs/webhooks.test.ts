@@ -76,7 +76,7 @@ describe('the webhook example', { concurrency: true }, () => {
   it('contains the excerpt of the manual', () => {
     const section = readSection('docs/build/jobs.md', 'Example: webhooks');
     const [, code = ''] = /```ts\n(.*?)```/s.exec(section) ?? assert.fail('no excerpt');
-    assert(SOURCE.replaceAll(/^ {2}/gm, '').includes(code));
+    assert(SOURCE.replaceAll(/^ {6}/gm, '').includes(code));
   });
 
   for (const [error, fail] of Object.entries(FAILURES))

@@ -118,8 +118,9 @@ describe('work with a full log', { concurrency: true }, () => {
     const failPadded = async (length: number) => {
       await (await emitPadded(length)).stop();
       const [dead] = await log.deadLetters('jobs');
+      assert(dead, reports.at(-1));
       await log.retryDeadLetters('jobs');
-      return Number(/result of (\d+) bytes exceeds/.exec(dead?.error ?? '')?.[1]);
+      return Number(/result of (\d+) bytes exceeds/.exec(dead.error ?? '')?.[1]);
     };
     const overhead = (await failPadded(LIMIT_BYTES)) - LIMIT_BYTES;
     assert.equal(await failPadded(LIMIT_BYTES - overhead + 1), LIMIT_BYTES + 1);
