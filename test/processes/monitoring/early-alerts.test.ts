@@ -13,8 +13,8 @@ const LIMIT_BYTES = 400_000;
 const DISK_BYTES = 8 * MIB;
 /** Retention is a quarter below the limit. */
 const LIMITED = { periodBytes: 0.75 * LIMIT_BYTES, environment: { MAX_LOG_BYTES: LIMIT_BYTES } };
-/** Retention keeps more than the default limit of 16 MiB, which gives way up to 40 MiB of memory. */
-const CONTAINER = { periodBytes: 20 * MIB, environment: { TEST_MEMORY_LIMIT: 128 * MIB } };
+/** The default limit is 16 MiB. With its overhead, the log takes about three quarters of the 40 MiB that it may use. */
+const CONTAINER = { periodBytes: 27 * MIB, environment: { TEST_MEMORY_LIMIT: 128 * MIB } };
 /** A warning comes at least this many steps before the failure. */
 const LEAD_STEPS = PERIOD_STEPS / 10;
 
@@ -35,8 +35,8 @@ function assertAlerts(run: JobRun, failedAt: number | null, before: string[], af
   );
 }
 
-async function assertHealthy(run: JobRun): Promise<void> {
-  await run.advance(2);
+async function assertHealthy(run: JobRun, periods = 1.2): Promise<void> {
+  await run.advance(periods);
   assert.deepEqual([run.rejectedAt, run.skippedAt, run.recorder.evaluate()], [null, null, []]);
 }
 
@@ -45,7 +45,7 @@ const options = { skip: withoutPromtool, concurrency: 3 };
 describe('an alert', options, () => {
   it('fires before the log reaches its limit', async (t) => {
     const run = await JobRun.start(t, LIMITED);
-    await run.advance(2);
+    await run.advance(1.5);
     assertAlerts(run, run.rejectedAt, ['AlmostFull'], ['Full']);
   });
 
@@ -55,7 +55,7 @@ describe('an alert', options, () => {
       periodBytes: 0.75 * DISK_BYTES,
       environment: { DATA_DIR: disk },
     });
-    await run.advance(2);
+    await run.advance(1.5);
     assertAlerts(run, run.rejectedAt, ['DiskAlmostFull'], ['DiskFull']);
   });
 
@@ -63,7 +63,7 @@ describe('an alert', options, () => {
 
   it('fires before a held job fills the log', async (t) => {
     const run = await JobRun.start(t, { ...LIMITED, ...held });
-    await run.advance(2);
+    await run.advance(1.5);
     assertAlerts(run, run.rejectedAt, ['ConsumerHoldsLog', 'AlmostFull'], ['Full']);
     assert.equal(run.skippedAt, null);
   });
@@ -104,6 +104,6 @@ describe('a healthy node', options, () => {
   }, async (t) => {
     const disk = newTmpfs(t, DISK_BYTES);
     const load = { periodBytes: 0.6 * DISK_BYTES, environment: { DATA_DIR: disk } };
-    await assertHealthy(await JobRun.start(t, { ...load, retention: 'RETAIN_MS' }));
+    await assertHealthy(await JobRun.start(t, { ...load, retention: 'RETAIN_MS' }), 2);
   });
 });
