@@ -63,13 +63,15 @@ rolling_update() {
 state_of() { docker service ps --filter desired-state=running --format '{{.CurrentState}}' "${stack}_$1" 2>/dev/null || true; }
 
 # Blocks until the master reports that all nodes are healthy and complete (have caught up). The check runs as a job on
-# the stack's network, the only place from which the nodes are reachable on every swarm.
+# the stack's network, the only place from which the nodes are reachable on every swarm. A master with a full log or
+# disk is `degraded`, which must not block the update that makes room.
 wait_until_caught_up() {
   docker service rm "${stack}_ready" >/dev/null 2>&1 || true
   docker service create --quiet --name "${stack}_ready" --mode replicated-job --no-healthcheck --network "${stack}_nodes" \
     --no-resolve-image --with-registry-auth "$(say "$settings" | sed -n '/^ *image: /{s///p;q;}')" --input-type=module -e '
     const getHealth = (url) => fetch(`${url}/health`).then((response) => response.json()).catch(() => ({}));
-    const isCaughtUp = ({ status, secondaries }) => status === "ok" && secondaries?.every(({ complete }) => complete);
+    const isCaughtUp = ({ status, secondaries }) => ["ok", "degraded"].includes(status) &&
+      secondaries?.every((secondary) => secondary.status === "Healthy" && secondary.complete);
     const urls = process.argv.slice(1);
     while (!(await Promise.all(urls.map(getHealth))).some(isCaughtUp)) await new Promise((resolve) => setTimeout(resolve, 500));' \
     $urls >/dev/null

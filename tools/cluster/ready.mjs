@@ -34,11 +34,13 @@ async function healthOf({ name, url }) {
     .catch(() => ({}));
 }
 
-/** Whether the master is writable, and all secondaries that were started are Healthy. */
+/** Whether the master has a quorum, and all started secondaries are Healthy. Its log may be full. */
 function isMasterReady({ status, secondaries }) {
-  if (OMITTED.length === 0) return status === 'ok';
   const started = secondaries.filter(({ id }) => !OMITTED.includes(id));
-  return status === 'degraded' && started.every((secondary) => secondary.status === 'Healthy');
+  return (
+    ['ok', 'degraded'].includes(status) &&
+    started.every((secondary) => secondary.status === 'Healthy')
+  );
 }
 
 /** Returns the master's health if the cluster is ready, or else the reason why it is not. */
@@ -50,7 +52,7 @@ async function checkReady() {
   if (master && isMasterReady(master) && areMembersComplete && joined >= readers.length) {
     if (!streams) return { master };
     const { status, detail = 'the streams gateway is not responding' } = await healthOf(streams);
-    return status === 'ok' ? { master } : { reason: detail };
+    return ['ok', 'degraded'].includes(status) ? { master } : { reason: detail };
   }
   const reason = master?.reason ?? all.find((health) => health.reason)?.reason;
   return { reason: reason ?? `${joined} of ${readers.length} read replicas have joined` };
@@ -63,6 +65,8 @@ for (;;) {
   if (master !== undefined) {
     if (streams && master.length === 0) await markLog();
     printSummary(master, streams !== undefined || (await hasGatewayMessages(master)));
+    if (master.logFull) console.error(`The log is full: ${master.logFull.advice}.`);
+    if (master.diskFull) console.error('The disk is full: free space, or trim the log.');
     for (const name of OMITTED)
       console.log(`${name} is not running. To start it: make start NODE=${name}`);
     break;

@@ -26,16 +26,19 @@ export interface NodeRow {
   /** Present while the node reports damage. */
   readonly damaged?: readonly DamagedRange[];
   readonly diskFull?: true;
+  readonly room?: Health['room'];
   /** Present while the node reports that its reads may be out of date. */
   readonly stale?: { readonly reason: string };
 }
 
-export interface ClusterView {
+/** `room`, `limits` and `logFull` are those of the master. */
+export interface ClusterView extends Pick<MasterHealth, 'room' | 'limits' | 'logFull'> {
   /**
    * The master's status. If no URL leads to the master, as behind a load balancer: whether a
    * responding member knows of one.
    */
   readonly status: MasterHealth['status'] | 'known-master' | 'no-master';
+  readonly acceptsAppends: boolean;
   /** The status as a sentence. */
   readonly summary: string;
   readonly nodes: readonly NodeRow[];
@@ -43,8 +46,14 @@ export interface ClusterView {
 
 type Secondary = MasterHealth['secondaries'][number];
 
-/** Merges the responses of the client's nodes. */
-export function buildClusterView(responses: readonly NodeResponse[]): ClusterView {
+/**
+ * Merges the responses of the client's nodes.
+ * @param unlisted the health of a master that is not among them
+ */
+export function buildClusterView(
+  responses: readonly NodeResponse[],
+  unlisted?: MasterHealth,
+): ClusterView {
   const master = findMaster(responses);
   const unmatched = new Set([...(master?.secondaries ?? []), ...(master?.readers ?? [])]);
   const nodes = responses.map(({ url, health }) => {
@@ -55,18 +64,56 @@ export function buildClusterView(responses: readonly NodeResponse[]): ClusterVie
   const others = [...unmatched].map((peer) =>
     buildRow({ url: peer.url, health: null }, peer, master),
   );
-  const secondary = responses
-    .map(({ health }) => health)
-    .find((health) => health?.role === 'secondary' && health.master);
+  const secondary = findFollower(responses);
+  const status = master?.status ?? (secondary ? 'known-master' : 'no-master');
+  const isLeading = ['ok', 'degraded', 'known-master'].includes(status);
+  const known = master ?? unlisted;
+  const noRoom = isLeading && known ? explainNoRoom(known, nodes) : null;
+  const summary = master ? summarizeMaster(master) : summarizeWithoutMaster(responses, secondary);
+  const { room, limits, logFull } = known ?? {};
   return {
-    status: master?.status ?? (secondary ? 'known-master' : 'no-master'),
-    summary: master ? summarizeMaster(master) : summarizeWithoutMaster(responses, secondary),
+    status,
+    acceptsAppends: isLeading && noRoom === null,
+    summary: noRoom === null ? summary : `no appends: ${noRoom}`,
     nodes: [...nodes, ...others],
+    ...(room && { room }),
+    ...(limits && { limits }),
+    ...(logFull && { logFull }),
   };
 }
 
+/** A secondary that knows of a master. */
+export function findFollower(responses: readonly NodeResponse[]): AnyHealth | undefined {
+  return (
+    responses.find(({ health }) => health?.role === 'secondary' && health.master)?.health ??
+    undefined
+  );
+}
+
+/** Null unless a full log or full disks stop appends. */
+function explainNoRoom(
+  { diskFull, logFull, secondaries, quorum }: MasterHealth,
+  rows: readonly NodeRow[],
+): string | null {
+  if (diskFull) return 'the disk of the master is full';
+  if (logFull) {
+    const { heldBy, lagging, advice } = logFull;
+    const names = heldBy ?? lagging;
+    const list = names ? ` (${heldBy ? 'heldBy' : 'lagging'}: ${names.join(', ')})` : '';
+    return `the log is full${list}: ${advice}`;
+  }
+  // A secondary with a full disk counts as available, but acknowledges nothing.
+  const full = secondaries.filter(
+    ({ id, status }) =>
+      status !== 'Unhealthy' && rows.some((row) => row.node === id && row.diskFull),
+  );
+  const usable = quorum.available - full.length;
+  if (full.length === 0 || usable >= quorum.required) return null;
+  return `${usable} of ${quorum.nodes} nodes are available and have disk space, ${quorum.required} are needed`;
+}
+
 /** The master with the highest epoch among those that are not fenced. */
-function findMaster(responses: readonly NodeResponse[]): MasterHealth | undefined {
+export function findMaster(responses: readonly NodeResponse[]): MasterHealth | undefined {
   const masters = responses
     .map(({ health }) => health)
     .filter((health) => health?.role === 'master' && health.fenced === undefined);
@@ -80,7 +127,7 @@ function buildRow(
   master?: MasterHealth,
 ): NodeRow {
   if (health !== null) {
-    const { nodeId, role, epoch, length, damaged, diskFull } = health;
+    const { nodeId, role, epoch, length, damaged, diskFull, room } = health;
     // Computed from the lengths in this table, because the master's own figure was sampled at
     // another time.
     const isReplica = health === master || tracked !== undefined;
@@ -93,7 +140,17 @@ function buildRow(
       ...(diskFull && { diskFull }),
       ...(stale && { stale }),
     };
-    return { node: nodeId, role, status, epoch, length, lag, url, ...warnings };
+    return {
+      node: nodeId,
+      role,
+      status,
+      epoch,
+      length,
+      lag,
+      url,
+      ...warnings,
+      ...(room && { room }),
+    };
   }
   const { id = null, status = 'no answer' } = tracked ?? {};
   const role = tracked ? (master?.readers?.includes(tracked) ? 'reader' : 'secondary') : null;
@@ -115,7 +172,8 @@ function summarizeWithoutMaster(
 ): string {
   if (secondary?.master)
     return `appends are possible: ${secondary.nodeId} forwards them to ${secondary.master.id}`;
-  const member = responses.find(({ health }) => health && hasMismatchReason(health))?.health;
+  const reporting = responses.flatMap(({ health }) => (health?.reason ? [health] : []));
+  const member = reporting.find(hasMismatchReason) ?? reporting[0];
   const cause = member ? `; ${member.nodeId} reports: ${member.reason}` : '';
   return `no appends: no master responds${cause}`;
 }
@@ -124,7 +182,6 @@ function summarizeMaster(master: MasterHealth): string {
   const { status, reason, quorum } = master;
   if (status === 'recovering') return `no appends yet${reason === undefined ? '' : `: ${reason}`}`;
   if (status === 'read-only' && hasMismatchReason(master)) return `no appends: ${reason}`;
-  if (master.diskFull) return 'no appends: the disk of the master is full';
   const { available, nodes, required } = quorum;
   const counts = `${available} of ${nodes} nodes are available, ${required} are needed`;
   return status === 'read-only' ? `no appends: ${counts}` : `appends are possible: ${counts}`;

@@ -14,7 +14,7 @@ import { programName } from './program-name.ts';
 
 const DEFAULT_NODES = ['8080', '8081', '8082'];
 /** The timeout of a health request, in ms. */
-const HEALTH_TIMEOUT_MS = 1000;
+export const HEALTH_TIMEOUT_MS = 1000;
 
 /** The `--nodes` option. */
 export const NODES: Options = {

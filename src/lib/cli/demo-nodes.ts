@@ -5,6 +5,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ReplicatedLogClient } from '../../client.ts';
+import { areAllNodesUp } from '../launcher/cluster-health.ts';
 import { Launcher, nameNodes } from '../launcher/launcher.ts';
 import type { ClusterNode } from '../launcher/node.ts';
 import { ServerProcess } from '../launcher/server-process.ts';
@@ -49,11 +50,14 @@ export class DemoNodes {
   }
 
   /**
-   * Resolves when the master reports `ok`. If startup is slow, prints the nodes' logs to show why.
+   * Resolves when the master reports all nodes up. If startup is slow, prints the nodes' logs to show why.
    */
   async ready(): Promise<void> {
     const client = new ReplicatedLogClient({ nodes: this.urls.slice(0, 1) });
-    const isOk = async () => (await client.health().catch(() => null))?.status === 'ok';
+    const isOk = async () => {
+      const health = await client.health().catch(() => null);
+      return health?.role === 'master' && areAllNodesUp(health);
+    };
     const slow = setTimeout(() => {
       note('the nodes are not ready yet; their logs follow:');
       this.#log.begin(NAMES);

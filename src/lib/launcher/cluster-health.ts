@@ -12,16 +12,24 @@ export function findAgreedMaster(reports: readonly Health[]): MasterHealth | nul
   return isWritable && isFollowed ? master : null;
 }
 
+/** A full log or disk makes a master `degraded` too, but no wait for its nodes would end that. */
+export function areAllNodesUp({ status, logFull, diskFull, secondaries }: MasterHealth): boolean {
+  if (status !== 'degraded' || !(logFull || diskFull)) return status === 'ok';
+  return secondaries.every((secondary) => secondary.status === 'Healthy');
+}
+
 /** Whether all secondaries of a fixed master are Healthy and have all acknowledged entries. */
-export function isFixedClusterHealthy({ status, secondaries }: MasterHealth): boolean {
-  return status === 'ok' && secondaries.every(({ complete }) => complete);
+export function isFixedClusterHealthy(master: MasterHealth): boolean {
+  return areAllNodesUp(master) && master.secondaries.every(({ complete }) => complete);
 }
 
 /** Whether all members follow one master, are Healthy, and have all acknowledged entries. */
 export function isElectedClusterHealthy(reports: readonly Health[], members: number): boolean {
+  const master = findAgreedMaster(reports);
   return (
     reports.length === members &&
-    findAgreedMaster(reports)?.status === 'ok' &&
+    master !== null &&
+    areAllNodesUp(master) &&
     reports.every(({ complete }) => complete)
   );
 }

@@ -80,7 +80,7 @@ describe('the cluster view', () => {
     ['reports another cause', { reason: 'any wording' }, false],
     ['has logMismatch but no reason', { logMismatch: 'node' }, false],
   ] as const) {
-    it(`${isShown ? 'shows the' : 'shows no'} reason of a node that ${name}`, () => {
+    it(`${isShown ? 'shows the' : 'shows no'} reason of a read-only master that ${name}, and any reason without a master`, () => {
       const summaryOf = (health: Health) => buildClusterView([{ url: M, health }]).summary;
       const reason = isShown ? report.reason : null;
       assert.equal(
@@ -89,10 +89,21 @@ describe('the cluster view', () => {
       );
       assert.equal(
         summaryOf({ ...secondary('b'), ...report }),
-        `no appends: no master responds${reason ? `; b reports: ${reason}` : ''}`,
+        `no appends: no master responds${'reason' in report ? `; b reports: ${report.reason}` : ''}`,
       );
     });
   }
+
+  it('reports no appends once full disks leave no majority', () => {
+    const viewWith = (...full: string[]) =>
+      buildClusterView([
+        { url: M, health: master([tracked('s1'), tracked('s2')]) },
+        ...full.map((id) => ({ url: id, health: { ...secondary(id), diskFull: true as const } })),
+      ]);
+    assert.equal(viewWith('s1').acceptsAppends, true);
+    assert.equal(viewWith('s1', 's2').acceptsAppends, false);
+    assert.match(viewWith('s1', 's2').summary, /^no appends: 1 of 3 nodes .* disk space/);
+  });
 
   it('names the forwarding member if no URL leads to the master, as behind a load balancer', () => {
     const master = { id: 'a', url: M, epoch: 1 };

@@ -173,3 +173,57 @@ describe('the event `log-full`', () => {
     assert.deepEqual(counts, [1, 1, 2]);
   });
 });
+
+describe('the state of a full log', () => {
+  const stateOf = ({ master, now }: MasterHarness) => [
+    master.status(),
+    master.explainFullLog(now)?.cause,
+  ];
+  /** Eight messages leave room for a smaller one. */
+  const start = (retention = {}) =>
+    new MasterHarness({
+      names: [],
+      logBytesMax: 880,
+      retention: { ...KEEP_ALL, ...retention },
+    }).allUp();
+
+  it('outlasts a pause of the producers, and ends with a trim', () => {
+    const harness = start({ ms: 3_600_000 });
+    fill(harness);
+    assert.deepEqual(stateOf(harness.tick(1000).tick(1_800_000)), ['degraded', 'retention']);
+    assert.equal(harness.master.writeRejection(), null);
+    assert.deepEqual(stateOf(harness.tick(7_200_000)), ['ok', undefined]);
+  });
+
+  it('ends when an append fits', () => {
+    const harness = start();
+    fill(harness);
+    assert.deepEqual(stateOf(harness.append('x')), ['ok', undefined]);
+  });
+
+  it('neither begins nor ends with an oversized append', () => {
+    const harness = start();
+    for (let i = 0; i < 7; i += 1) harness.append(MESSAGE);
+    assert.match(harness.tryAppend('x'.repeat(300)), /log-full.*trim the log/);
+    assert.match(harness.tryAppend('x'.repeat(900)), /log-full.*send a smaller append/);
+    assert.deepEqual(stateOf(harness), ['ok', undefined]);
+    fill(harness);
+    assert.deepEqual(stateOf(harness.append('x'.repeat(900))), ['degraded', 'no-retention']);
+  });
+
+  it('follows the cause without an append', () => {
+    const harness = start({ ms: 60_000 });
+    hold(harness);
+    fill(harness);
+    assert.deepEqual(stateOf(harness.tick(1000)), ['degraded', 'retention']);
+    assert.deepEqual(stateOf(harness.tick(200_000)), ['degraded', 'hold']);
+  });
+
+  it('has the memory as its limit, if a derived limit gives way to retention', () => {
+    const limits = { logBytesMax: 800, isLogLimitDerived: true, logMemoryBytesMax: 5000 };
+    const limitWith = (messages: number) =>
+      new MasterHarness({ names: [], ...limits, retention: { ...KEEP_ALL, messages } }).master
+        .sizeLimitBytes;
+    assert.deepEqual([limitWith(0), limitWith(20)], [800, 5000]);
+  });
+});

@@ -11,6 +11,8 @@ function report(nodeId: string, role: string, fields: object = {}): Health {
 }
 
 const master = report('a', 'master');
+const fullMaster = (status: string) =>
+  report('a', 'master', { status: 'degraded', logFull: {}, secondaries: [{ status }] });
 const secondary = report('b', 'secondary');
 
 describe('a cluster of two members', () => {
@@ -26,6 +28,13 @@ describe('a cluster of two members', () => {
     [
       'with a degraded master',
       [report('a', 'master', { status: 'degraded' }), secondary],
+      true,
+      false,
+    ],
+    ['with a full log', [fullMaster('Healthy'), secondary], true, true],
+    [
+      'with a full log and a Suspected secondary',
+      [fullMaster('Suspected'), secondary],
       true,
       false,
     ],

@@ -2,6 +2,7 @@
  * Nodes with TLS: certificate verification, certificate reload, and non-TLS traffic on their ports.
  */
 import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
 import { copyFileSync, readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
@@ -102,8 +103,17 @@ describe('a node with TLS_CERT_FILE', () => {
       return socket.getPeerCertificate().subject.CN;
     };
     assert.equal(await nameOf(), 'node');
+    const assertMetricsOf = async (pem: Buffer) => {
+      const { validFrom, validTo } = new X509Certificate(pem);
+      const scrape = open(t, node.port, authority).send(
+        'GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n',
+      );
+      await scrape.until(`certificate_expiry_timestamp_seconds ${Date.parse(validTo) / 1000}\n`);
+      assert(scrape.received.includes(`start_timestamp_seconds ${Date.parse(validFrom) / 1000}\n`));
+    };
+    const original = readFileSync(certFile);
 
-    const second = authority.issue('second');
+    const second = authority.issue('second', undefined, 5);
     copyFileSync(second.certFile, certFile);
     node.signal('SIGHUP');
     const rejected = await waitFor('an error', () => node.events('certificate-refused')[0]);
@@ -112,9 +122,11 @@ describe('a node with TLS_CERT_FILE', () => {
       /^TLS_KEY_FILE must contain the key of the first certificate/,
     );
     assert.equal(await nameOf(), 'node');
+    await assertMetricsOf(original);
     copyFileSync(second.keyFile, keyFile);
     node.signal('SIGHUP');
     await waitFor('the second certificate', async () => (await nameOf()) === 'second');
+    await assertMetricsOf(readFileSync(certFile));
 
     const third = authority.issue('third');
     copyFileSync(third.certFile, certFile);

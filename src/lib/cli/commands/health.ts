@@ -2,11 +2,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { escapeControls, printableJson } from '../../runtime/logging/printable.ts';
 import { exitOnBrokenPipe } from '../broken-pipe.ts';
-import { fetchAllHealth, NODES, suggestDemo } from '../cluster.ts';
-import { buildClusterView, type ClusterView, type NodeRow } from '../cluster-view.ts';
+import { NODES, suggestDemo, TOKEN_NOTE } from '../cluster.ts';
+import { type ClusterReport, fetchReport } from '../cluster-report.ts';
+import type { NodeRow } from '../cluster-view.ts';
 import type { Call, Command } from '../command.ts';
 import { EXIT } from '../errors.ts';
 import { Output, printResult } from '../output.ts';
+import { formatRoom } from '../room-lines.ts';
 import { table } from '../table.ts';
 
 /** The pause between polls with `--watch`, in ms. */
@@ -21,25 +23,27 @@ export const health: Command = {
     ...NODES,
   },
   notes: `STATUS of a secondary or read replica is its status according to the master. LAG is how many messages it is behind.
-The exit code is 0 if the cluster accepts appends, otherwise 69.`,
+A warning names each consumer whose oldest unfinished message has used half of the retention. ${TOKEN_NOTE}
+The exit code is 0 if the cluster accepts appends, otherwise 69. A restart does not help a full log or disk, so use /livez as a liveness probe.`,
 
   async run(call) {
     exitOnBrokenPipe();
     if (call.has('watch')) return watch(call);
-    const responses = await fetchAllHealth(call);
-    const view = buildClusterView(responses);
-    await printResult(call, view, formatView(view));
+    const { responses, report } = await fetchReport(call);
+    await printResult(call, report, formatReport(report));
     suggestDemo(call, { silent: responses.filter(({ health }) => health === null) });
-    return ['ok', 'degraded', 'known-master'].includes(view.status) ? EXIT.done : EXIT.unavailable;
+    return report.acceptsAppends ? EXIT.done : EXIT.unavailable;
   },
 };
 
 async function watch(call: Call): Promise<never> {
   const output = new Output();
   for (let previous = ''; ; await sleep(POLL_MS)) {
-    const view = buildClusterView(await fetchAllHealth(call));
-    const text = call.isJson ? printableJson(view) : escapeControls(formatView(view));
-    if (text !== previous) await output.line(call.isJson ? text : eraseSequence(previous) + text);
+    const { report } = await fetchReport(call);
+    // The text has rounded sizes, so that not every write to the disk counts as a change.
+    const text = escapeControls(formatReport(report));
+    if (text !== previous)
+      await output.line(call.isJson ? printableJson(report) : eraseSequence(previous) + text);
     previous = text;
   }
 }
@@ -52,13 +56,16 @@ function eraseSequence(previous: string): string {
   return `\x1b[${rows.reduce((sum, count) => sum + count)}A\x1b[J`;
 }
 
-function formatView({ status, summary, nodes }: ClusterView): string {
+function formatReport(report: ClusterReport): string {
+  const { status, summary, nodes, warnings } = report;
   const rows = table(nodes, ['node', 'role', 'status', 'epoch', 'length', 'lag', 'url']);
   return [
     rows,
+    ...formatRoom(report),
     ...nodes.flatMap(damageLines),
     ...nodes.flatMap(diskLines),
     ...nodes.flatMap(staleLines),
+    ...warnings.map((warning) => `warning: ${warning}`),
     `${status}: ${summary}`,
   ].join('\n');
 }

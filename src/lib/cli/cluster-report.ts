@@ -1,0 +1,67 @@
+/** Collects what `health` prints: the nodes' health, and the consumers that retention threatens. */
+import { type MasterHealth, ProblemError } from '../../client.ts';
+import { createClient, fetchAllHealth, HEALTH_TIMEOUT_MS } from './cluster.ts';
+import {
+  buildClusterView,
+  type ClusterView,
+  findFollower,
+  findMaster,
+  type NodeResponse,
+} from './cluster-view.ts';
+import type { Call } from './command.ts';
+import { describeRetentionRisk } from './retention-risk.ts';
+
+/** How long the command waits for the list of consumers, in ms. */
+const CONSUMERS_TIMEOUT_MS = 3000;
+
+export interface ClusterReport extends ClusterView {
+  /** The consumers that have used half of the retention, and the checks that were not possible. */
+  readonly warnings: readonly string[];
+}
+
+export async function fetchReport(
+  call: Call,
+): Promise<{ responses: NodeResponse[]; report: ClusterReport }> {
+  const responses = await fetchAllHealth(call);
+  const master = findMaster(responses);
+  const source = master ?? findFollower(responses);
+  const entry = responses.find(({ health }) => health === source);
+  const unlisted = entry && !master ? await fetchMasterOf(call, entry) : undefined;
+  const view = buildClusterView(responses, unlisted);
+  const { retainMs, retainBytes, retainMessages } = view.limits ?? {};
+  const isUnknown = entry !== undefined && !master && !unlisted;
+  const warnings = isUnknown ? ["the master's room is not checked: add its URL to --nodes"] : [];
+  if (entry && (isUnknown || retainMs || retainBytes || retainMessages))
+    warnings.push(...(await checkConsumers(call, entry.url)));
+  return { responses, report: { ...view, warnings } };
+}
+
+/**
+ * Only the master knows whether the log is full. The address that members use for it may lead to
+ * another server from here, so the request has no token.
+ */
+async function fetchMasterOf(
+  call: Call,
+  { health: follower }: NodeResponse,
+): Promise<MasterHealth | undefined> {
+  const client = createClient(call, { token: '', timeoutMs: HEALTH_TIMEOUT_MS });
+  const health = await client.health(follower?.master?.url).catch(() => null);
+  return health?.role === 'master' && health.logId === follower?.logId ? health : undefined;
+}
+
+async function checkConsumers(call: Call, url: string): Promise<string[]> {
+  const signal = AbortSignal.timeout(CONSUMERS_TIMEOUT_MS);
+  const notChecked = (reason: string) => [`consumers are not checked: ${reason}`];
+  try {
+    const consumers = await createClient(call, { nodes: [url] }, () => {}).consumers({ signal });
+    if (consumers.some(({ retentionUsed }) => retentionUsed === undefined))
+      return notChecked(`${url} runs an older version, or is not the master`);
+    return consumers.flatMap((consumer) => describeRetentionRisk(consumer) ?? []);
+  } catch (error) {
+    const status = error instanceof ProblemError ? error.status : null;
+    // A version without this route has no consumers.
+    if (status === 404) return [];
+    if (status === 401 || status === 403) return notChecked("set API_TOKEN to the nodes' token");
+    return notChecked(signal.aborted ? `no response from ${url}` : (error as Error).message);
+  }
+}
