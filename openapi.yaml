@@ -1353,7 +1353,7 @@ paths:
               description: The bytes available on the file system of `DATA_DIR`, if that is set.
               schema: { type: integer }
             Disk-Size:
-              description: The size of that file system in bytes.
+              description: The size of that file system in bytes, without its reserved blocks.
               schema: { type: integer }
             Log-Mismatch:
               description: >-

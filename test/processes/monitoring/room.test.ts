@@ -55,8 +55,8 @@ describe('a full log', () => {
       'disk_free_bytes',
       'disk_full',
     );
-    assert.deepEqual([size, isFull], [blocks * bsize, 0]);
-    assert(Number(free) > 0 && Number(free) < Number(size));
+    assert.equal(isFull, 0);
+    assert(Number(free) > 0 && Number(free) < Number(size) && Number(size) <= blocks * bsize);
 
     assert.equal((await fill(node)).cause, 'retention');
     assert.deepEqual(await state(), [2000, 2048, 1, 0]);

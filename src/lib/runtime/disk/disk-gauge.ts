@@ -5,7 +5,7 @@ import type { DiskSpace } from '../../api/ports.ts';
 /** How long requests wait for a measurement, from its start, in ms. */
 export const MEASURE_TIMEOUT_MS = 100;
 
-type Measure = (path: string) => Promise<Record<'bavail' | 'blocks' | 'bsize', number>>;
+type Measure = (path: string) => Promise<Record<'bavail' | 'bfree' | 'blocks' | 'bsize', number>>;
 
 export class DiskGauge {
   readonly #path: string;
@@ -43,9 +43,11 @@ export class DiskGauge {
 
   async #measure(): Promise<DiskSpace | null> {
     try {
-      const { bavail, blocks, bsize } = await this.#statfs(this.#path);
+      const { bavail, bfree, blocks, bsize } = await this.#statfs(this.#path);
+      // Reserved blocks are left out, so that the used share is the one that `df` prints.
+      const usable = blocks - bfree + bavail;
       // A file system without a size reports 0 blocks, and is not full.
-      return blocks > 0 ? { freeBytes: bavail * bsize, sizeBytes: blocks * bsize } : null;
+      return usable > 0 ? { freeBytes: bavail * bsize, sizeBytes: usable * bsize } : null;
     } catch {
       return null;
     }

@@ -110,7 +110,7 @@ const DISK_METRICS: Metrics<NodeView & { readonly scrubber: Scrubber }> = {
     ({ space }) => space?.freeBytes ?? [],
   ],
   replicated_log_disk_size_bytes: [
-    'Size of the file system of DATA_DIR.',
+    'Size of the file system of DATA_DIR, without its reserved blocks.',
     ({ space }) => space?.sizeBytes ?? [],
   ],
   replicated_log_disk_full: [

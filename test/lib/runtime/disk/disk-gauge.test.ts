@@ -3,10 +3,11 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { DiskGauge } from '../../../../src/lib/runtime/disk/disk-gauge.ts';
 
-const stats = (bavail: number, blocks = 10) => Promise.resolve({ bavail, blocks, bsize: 100 });
+const stats = (bavail: number, blocks = 12, reserved = 2) =>
+  Promise.resolve({ bavail, bfree: bavail + reserved, blocks, bsize: 100 });
 
 describe('DiskGauge', () => {
-  it('returns the current space, from the first read on', async () => {
+  it('returns the current space without reserved blocks, from the first read on', async () => {
     let free = 7;
     const gauge = new DiskGauge('data', () => stats(free));
     assert.deepEqual(await gauge.read(), { freeBytes: 700, sizeBytes: 1000 });
@@ -31,7 +32,7 @@ describe('DiskGauge', () => {
   });
 
   it('returns null after an error, and for a file system without a size', async () => {
-    for (const measure of [() => Promise.reject(new Error('EIO')), () => stats(0, 0)])
+    for (const measure of [() => Promise.reject(new Error('EIO')), () => stats(0, 0, 0)])
       assert.equal(await new DiskGauge('data', measure).read(), null);
   });
 });
