@@ -74,18 +74,6 @@ describe('work with a full log', { concurrency: true }, () => {
     assert.match(reports.join('\n'), /^the result of message 2 waits for room.*MAX_LOG_BYTES.*$/);
   });
 
-  for (const options of [{}, { handlerTimeoutMs: 1000 }, { holdRetention: true }])
-    it(`reports no timeout or hang while a result waits, with ${JSON.stringify(options)}`, async (t) => {
-      const rig = await startFull(t, 1, { MAX_OVERFLOW_BYTES: 1 });
-      const { stop } = await rig.work({ ...options, ackTimeoutMs: 3000, concurrency: 2 });
-      const until = performance.now() + 4000;
-      await waitFor('more than the ack timeout', () => performance.now() > until);
-      await rig.makeRoom();
-      await rig.waitForResults(1);
-      await stop();
-      assert.deepEqual([rig.runs, rig.reports.slice(1)], [['2.1'], []]);
-    });
-
   it('keeps no more results than its concurrency', async (t) => {
     const { log, work, makeRoom, waitForResults, runs } = await startFull(t, 5);
     const append = t.mock.method(log, 'append');
@@ -163,4 +151,19 @@ describe('work with a full log', { concurrency: true }, () => {
     const worker = events.consume('jobs', { types: ['job'] }, () => DONE);
     await assert.rejects(worker, { status: 507 });
   });
+});
+
+// These run afterwards, because the start of many nodes in this process would delay the extensions.
+describe('work while a result waits', { concurrency: true }, () => {
+  for (const options of [{}, { handlerTimeoutMs: 1000 }, { holdRetention: true }])
+    it(`reports no timeout or hang, with ${JSON.stringify(options)}`, async (t) => {
+      const rig = await startFull(t, 1, { MAX_OVERFLOW_BYTES: 1 });
+      const { stop } = await rig.work({ ...options, ackTimeoutMs: 6000, concurrency: 2 });
+      const until = performance.now() + 7000;
+      await waitFor('more than the ack timeout', () => performance.now() > until);
+      await rig.makeRoom();
+      await rig.waitForResults(1);
+      await stop();
+      assert.deepEqual([rig.runs, rig.reports.slice(1)], [['2.1'], []]);
+    });
 });
