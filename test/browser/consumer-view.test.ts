@@ -206,7 +206,13 @@ describe("a consumer's view", { skip, concurrency: 2 }, () => {
   browserTest('shows the badges of an older node in the list, and no pause', async (t) => {
     const { page, status } = await openMailer(t, 1);
     const { readyLagMs, lastPullAgoMs, retrying, rateLimited, ...older } = await status();
-    const idle = { ...older, inFlight: 0, lagMs: 0 };
+    const idle = {
+      ...older,
+      inFlight: 0,
+      lagMs: 0,
+      oldestUnfinishedMs: undefined,
+      retentionUsed: undefined,
+    };
     const late = { backlog: 9, lagMs: 47 * 60_000 };
     const facts = {
       'stopped, bad; 10,000 dead letters, bad': {
@@ -224,7 +230,8 @@ describe("a consumer's view", { skip, concurrency: 2 }, () => {
     const headers = { [MOCKED]: 'true' };
     await page.route('**/consumers', (route) => route.fulfill({ headers, json: { consumers } }));
     await page.until('[data-consumer="c0"]', /Stopped at 10,000 dead letters.*or discarded/);
-    await page.until('[data-consumer="c1"]', '47 min');
+    await page.until('[data-consumer="c1"]', 'Lag47 min');
+    await page.until('#consumer-figures', 'Oldest unfinished–');
     const badges = `[...document.querySelectorAll('#consumer-list .consumer-badges')].map(({ children }) =>
       [...children].map(({ textContent, dataset }) => textContent + ', ' + dataset.tone).join('; '))`;
     assert.deepEqual(await page.evaluate(badges), Object.keys(facts));

@@ -30,7 +30,7 @@ describe('consumers in the web UI', { skip }, () => {
     const [first, second] = await pull({ max: 3 });
     await pull({ max: 0, nack: [first, second].map(({ id }) => ({ id, error: ERROR })) });
     const item = '[data-consumer="mailer"]';
-    await page.until(item, /Backlog3In flight1Lag[\d.]+ \w+Dead2/);
+    await page.until(item, /Backlog3In flight1Oldest[\d.]+ \w+Dead2/);
     await page.until(item, 'Tagged paid, ordered by "order:"');
     await page.until('#consumer-alert', 'mailer has 2 dead letters');
     await page.button('2 dead letters of mailer').click();
@@ -40,7 +40,7 @@ describe('consumers in the web UI', { skip }, () => {
 
     await page.button('Retry message 2').click();
     await page.until('#panel', 'Retried 1 message.');
-    await page.until(item, /Backlog4In flight1Lag.*Dead1/);
+    await page.until(item, /Backlog4In flight1Oldest.*Dead1/);
     await page.button('Retry message 2').waitFor({ state: 'detached' });
     await page.button('Retry message 1').waitFor();
     assert.equal((await pull({ max: 1 }))[0].seq, 2);

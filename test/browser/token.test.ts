@@ -87,16 +87,18 @@ describe('the token in the web UI', { skip, concurrency: 2 }, () => {
     const master = await startRecovered(t, [], TOKENS);
     const page = await open(t, master, NODE_DOWN);
     await enterToken(page, TOKENS.API_TOKEN);
-    // The second tab takes the stream, and the first tab's next poll stalls.
+    // The second tab takes the stream, and the first tab's polls stall until the restart.
     let isStalled = false;
+    let isRestarted = false;
     await page.route('**/health', async (route) => {
-      if (isStalled) await route.fallback();
+      if (isRestarted) await route.fallback();
       isStalled = true;
     });
     await open(t, master, { ...NODE_DOWN, sameBrowserAs: page });
     await waitFor('the first tab to poll', () => isStalled);
     await master.stop('SIGKILL');
     const seen = await startStranger(t, master.port, { status: 'ok' });
+    isRestarted = true;
     await page.submit('secret');
     await page.getByText('Nothing was appended. The request was not sent').waitFor();
     assert.deepEqual(seen.withToken, []);

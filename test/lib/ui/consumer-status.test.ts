@@ -7,7 +7,9 @@ import { openPage } from './page.ts';
 type Figures = Partial<ConsumerStatus>;
 type Case = [what: string, figures: Figures, labels: string[]];
 
-const { describeRates, listBadges } = await openPage({})('views/consumers/consumer-status.js');
+const { describeRates, describeWarnings, listBadges } = await openPage({})(
+  'views/consumers/consumer-status.js',
+);
 
 const HOUR_MS = 3_600_000;
 const IDLE = { backlog: 0, inFlight: 0, dead: 0, lagMs: 0 };
@@ -41,6 +43,10 @@ describe("the badges from a master's status", () => {
     ['if one key is limited, and the others lack workers', { ...abandoned, rateLimited: true }, ['no workers']],
     ['if one key is limited, and the workers are slow', { ...ready, rateLimited: true, maxPerMinute: 0 }, ['behind', 'rate limited']],
     ['if a limited consumer is paused', { ...LATE, rateLimited: true, paused: true }, ['paused']],
+    ['just below half of the retention', { backlog: 55, retentionUsed: 0.499 }, ['waiting']],
+    ['at half of the retention', { dead: 1, retentionUsed: 0.5 }, ['will drop a message', '1 dead letter']],
+    ['before a hold begins', { retentionUsed: 0.99, holdRetention: true }, ['will hold the log']],
+    ['during a hold', { retentionUsed: 1, holdRetention: true }, ['holds the log']],
   ]);
 });
 
@@ -50,6 +56,18 @@ describe('the badges from a status without a ready lag', () => {
     ['for the lag of a dead letter', { dead: 1, lagMs: HOUR_MS }, ['1 dead letter']],
     ['for a new backlog with a limit', { backlog: 9, maxPerMinute: 60 }, ['waiting']],
   ]);
+});
+
+describe('the warning about retention', () => {
+  const table: [figures: Figures, expected: RegExp][] = [
+    [{ retentionUsed: 0.999 }, /used 99% .* dropped at 100%/],
+    [{ retentionUsed: 2 }, /used 200% .* dropped by the next trim/],
+    [{ retentionUsed: 0.57, holdRetention: true }, /used 57% .* will hold the log/],
+  ];
+  for (const [figures, expected] of table)
+    it(`matches ${expected}`, () => {
+      assert.match(describeWarnings({ skipped: 0, ...figures } as ConsumerStatus), expected);
+    });
 });
 
 describe('the description of rate limits', () => {

@@ -65,6 +65,16 @@ describe('the event list', () => {
     );
   });
 
+  for (const cluster of ['fixed', 'elected'] as const)
+    it(`reports the full disk of the ${cluster} master once, and its end`, async () => {
+      const { hear: reportHealth } = await open(cluster);
+      const full = { ...master('degraded'), diskFull: true };
+      reportHealth(master('ok'));
+      assert.deepEqual(reportHealth(full), ['The disk is full · writes unavailable.']);
+      assert.deepEqual(reportHealth(full), []);
+      assert.deepEqual(reportHealth(master('ok')), ['Writes are available again.']);
+    });
+
   it('reports a master outage once, then its recovery', async () => {
     const { hear: reportHealth, lose: disconnect } = await open('fixed');
     reportHealth(master('ok', secondary('s1', 'Healthy')));

@@ -27,6 +27,8 @@ interface Modules {
   'views/consumers/consumer-status.js': typeof import('../../../src/lib/ui/views/consumers/consumer-status.js');
   'views/curl.js': typeof import('../../../src/lib/ui/views/curl.js');
   'views/cluster/history.js': typeof import('../../../src/lib/ui/views/cluster/history.js');
+  'views/cluster/cluster-status.js': typeof import('../../../src/lib/ui/views/cluster/cluster-status.js');
+  'views/cluster/storage-status.js': typeof import('../../../src/lib/ui/views/cluster/storage-status.js');
   'data/setup.js': typeof import('../../../src/lib/ui/data/setup.js');
 }
 

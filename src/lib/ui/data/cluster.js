@@ -270,6 +270,11 @@ export function isMaster() {
 
 /** Whether the endpoint is a master that accepts appends, according to its last report. */
 export function isWritable() {
+  return isReadyMaster() && !health?.logFull && !health?.diskFull;
+}
+
+/** A master with a full log or disk is still ready: it serves the consumers that may hold its log. */
+function isReadyMaster() {
   const isReady = health?.status === 'ok' || health?.status === 'degraded';
   return isConnected && isMaster() && isReady && health?.fenced === undefined;
 }
@@ -287,9 +292,9 @@ export function mayAppend() {
   return isConnected && (isMaster() || hasElections());
 }
 
-/** Whether the endpoint is a writable master, or forwards requests to an elected master. */
+/** Whether the endpoint is a ready master, or forwards requests to an elected master. */
 export function reachesMaster() {
-  if (isMaster()) return isWritable();
+  if (isMaster()) return isReadyMaster();
   return isConnected && hasElections() && Boolean(health?.master);
 }
 

@@ -85,12 +85,16 @@ export interface ConsumerStatus {
   /** 0 is no limit. */
   maxPerMinute?: number;
   maxPerKeyPerMinute?: number;
+  /** The time since the append of the oldest unfinished message; 0 if there is none. */
+  oldestUnfinishedMs?: number;
   /** Only a master sends this field and the following ones. */
   readyLagMs?: number;
   lastPullAgoMs?: number;
   retrying?: number;
   /** Whether a message waits for one of the two limits. */
   rateLimited?: boolean;
+  /** The share of the retention that the oldest unfinished message has used; may exceed 1. */
+  retentionUsed?: number;
 }
 
 /** The body of `GET /consumers/{name}/reset-preview`, or of `replay-preview`, which has no `dropped`. */

@@ -51,6 +51,33 @@ export function duration(ms) {
   return `${Math.round(ms / 86_400_000)} d`;
 }
 
+/** @type {[string, number][]} */
+const DURATION_UNITS = [
+  ['d', 86_400_000],
+  ['h', 3_600_000],
+  ['min', 60_000],
+  ['s', 1000],
+];
+
+/** Formats a setting without rounding it: `45 d`, `60 h` @param {number} ms */
+export function formatExactDuration(ms) {
+  const [unit, unitMs] = DURATION_UNITS.find(([, size]) => ms % size === 0) ?? ['ms', 1];
+  return `${number(ms / unitMs)} ${unit}`;
+}
+
+const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB'];
+
+/** Formats a size as the command does: `512 B`, `1.5 MiB` @param {number} bytes */
+export function formatBytes(bytes) {
+  const power = Math.floor(Math.log2(Math.max(1, bytes)) / 10);
+  return `${number(Number((bytes / 1024 ** power).toFixed(1)))} ${BYTE_UNITS[power]}`;
+}
+
+/** Rounds down, so that `100%` means that the limit is reached. @param {number} share */
+export function formatPercent(share) {
+  return `${number(Math.floor(Number((100 * share).toFixed(6))))}%`;
+}
+
 /** Formats an upper bound on an age. @param {number} ms */
 export function within(ms) {
   return ms <= 3000 ? 'just now' : `less than ${Math.ceil(ms / 1000)} s ago`;

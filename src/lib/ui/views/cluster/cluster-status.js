@@ -9,7 +9,6 @@ import {
   health,
   isConnected,
   isMaster,
-  isWritable,
   knownQuorum,
   listPeers,
   nodeViews,
@@ -17,11 +16,14 @@ import {
 import { masterUrl } from '../../data/setup.js';
 import { byId, setData, setText } from '../dom.js';
 import { counted, duration, explainError, listed, number } from '../format.js';
+import { explainFullMaster } from './storage-status.js';
 
 const MODE_ICONS = {
   ok: '✓',
   degraded: '!',
   'read-only': '✕',
+  full: '✕',
+  'replica-full': '!',
   recovering: '↻',
   fenced: '⊘',
   'no-contact': '?',
@@ -114,11 +116,9 @@ function nonMasterStatus({ role, master, reason, nodeId, logId, stale }) {
   return { mode: 'secondary', summary, detail };
 }
 
-/** @returns {ClusterStatus} */
-export function clusterStatus() {
-  if (health === null || !isConnected) return disconnectedStatus();
-  if (!isMaster()) return nonMasterStatus(health);
-  const { quorum, secondaries, fenced, nodeId } = health;
+/** The status of a master, apart from its storage. @param {Health} now @returns {ClusterStatus} */
+function masterStatus(now) {
+  const { quorum, secondaries, fenced, nodeId, reason } = now;
   const are = `${number(quorum.available)} ${quorum.available === 1 ? 'is' : 'are'}`;
   const down = describeNodes(secondaries, 'Unhealthy', 'is down', 'are down');
   if (fenced !== undefined) {
@@ -126,9 +126,9 @@ export function clusterStatus() {
     const detail = `A newer master was started${by}. Node ${nodeId} rejects all writes.`;
     return { mode: 'fenced', summary: `Node ${nodeId} is no longer the master`, detail };
   }
-  switch (health.status) {
+  switch (now.status) {
     case 'ok': {
-      const peers = listPeers(health).map(({ id }) => id);
+      const peers = listPeers(now).map(({ id }) => id);
       const name = nodeId === 'master' ? 'the master' : `the master, ${nodeId}`;
       const detail =
         peers.length === 0
@@ -145,7 +145,7 @@ export function clusterStatus() {
       return { mode: 'degraded', summary, detail };
     }
     case 'recovering': {
-      const waits = health.reason === undefined ? '' : ` Blocked: ${explainError(health.reason)}.`;
+      const waits = reason === undefined ? '' : ` Blocked: ${explainError(reason)}.`;
       const detail = `It recovers the log from the other nodes before it accepts appends.${waits}`;
       return { mode: 'recovering', summary: `Node ${nodeId} is recovering`, detail };
     }
@@ -154,6 +154,40 @@ export function clusterStatus() {
       return { mode: 'read-only', summary: `${down || 'No quorum'} · writes unavailable`, detail };
     }
   }
+}
+
+/** The replicas that cannot store messages, as far as the endpoint knows. @param {Health} now */
+function listFullReplicas(now) {
+  if (!isMaster()) return now.diskFull ? [now.nodeId] : [];
+  // A replica has no size limit, so this problem type means a full disk.
+  return listPeers(now)
+    .filter(({ status, lastError }) => status !== 'Unhealthy' && lastError?.includes('log-full'))
+    .map(({ id }) => id);
+}
+
+/** Null unless a log or a disk is full. @param {Health} now @returns {ClusterStatus | null} */
+function fullStatus(now) {
+  if (isMaster() && (now.diskFull || now.logFull)) {
+    const summary = `The ${now.diskFull ? 'disk' : 'log'} is full · writes unavailable`;
+    return { mode: 'full', summary, detail: explainFullMaster(now) };
+  }
+  const ids = listFullReplicas(now);
+  if (ids.length === 0) return null;
+  const detail = `Replication to ${listed(ids)} has stopped, and appends that depend on it wait. Free disk space, or trim the log.`;
+  return { mode: 'replica-full', summary: `The disk is full on ${listed(ids)}`, detail };
+}
+
+/** @returns {ClusterStatus} */
+export function clusterStatus() {
+  if (health === null || !isConnected) return disconnectedStatus();
+  const status = isMaster() ? masterStatus(health) : nonMasterStatus(health);
+  const full = fullStatus(health);
+  if (full === null) return status;
+  // Room alone would not end any other mode, so that mode stays the headline.
+  if (!['ok', 'degraded', 'secondary'].includes(status.mode))
+    return { ...status, detail: `${status.detail} ${full.detail}` };
+  const down = describeNodes(health.secondaries, 'Unhealthy', 'is down.', 'are down.');
+  return { ...full, detail: `${full.detail} ${down}`.trim() };
 }
 
 /** @param {Health} now */
@@ -169,7 +203,8 @@ export function showClusterStatus() {
   setText(byId('mode-word'), summary);
   const isRecent =
     performance.now() - (failover?.at ?? Number.NEGATIVE_INFINITY) < FAILOVER_NOTICE_MS;
-  const notice = failover !== null && isRecent && isWritable() ? failoverText(failover) : '';
+  const isRoutine = mode === 'ok' || mode === 'degraded';
+  const notice = failover !== null && isRecent && isRoutine ? failoverText(failover) : '';
   setText(byId('mode-why'), notice || detail);
   setData(byId('mode-why'), 'news', String(notice !== ''));
   setData(document.body, 'contact', isConnected ? 'live' : 'none');

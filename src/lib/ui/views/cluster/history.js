@@ -85,6 +85,16 @@ export function reportChanges() {
   }
   if (hasElections()) reportMasterChange(before, lastSnapshot);
   else reportWritability(before, lastSnapshot, health);
+  reportFullStorage(before, lastSnapshot);
+}
+
+/** @param {ClusterSnapshot} before @param {ClusterSnapshot} now */
+function reportFullStorage(before, { mode, isWritable }) {
+  if (mode === before.mode) return;
+  // `reportWritability` does this for a fixed master.
+  if (before.mode === 'full' && isWritable && hasElections())
+    addEvent('Writes are available again.');
+  if (mode === 'full' || mode === 'replica-full') addEvent(`${clusterStatus().summary}.`);
 }
 
 /**

@@ -39,7 +39,8 @@ class ConsumerItem {
   #warning = element('p', { class: 'note', 'data-kind': 'bad' });
   #backlog = element('dd', '');
   #inFlight = element('dd', '');
-  #lag = element('dd', '');
+  #ageLabel = element('span', '');
+  #age = element('dd', '');
   #dead = element('button', { class: 'link', type: 'button' });
 
   /** @param {string} name */
@@ -49,12 +50,12 @@ class ConsumerItem {
       const letters = new PendingList(name, byId('panel-title'));
       openPanel(`Dead letters of ${name}`, [letters.root], () => letters.refresh());
     });
-    const figures = Object.entries({
-      Backlog: this.#backlog,
-      'In flight': this.#inFlight,
-      Lag: this.#lag,
-      Dead: element('dd', '', this.#dead),
-    }).map(([label, value]) => element('div', '', element('dt', 'muted', label), value));
+    const figures = [
+      ['Backlog', this.#backlog],
+      ['In flight', this.#inFlight],
+      [this.#ageLabel, this.#age],
+      ['Dead', element('dd', '', this.#dead)],
+    ].map(([label, value]) => element('div', '', element('dt', 'muted', label), value));
     const parts = [
       this.#selection,
       this.#rates,
@@ -68,14 +69,16 @@ class ConsumerItem {
 
   /** @param {ConsumerStatus} consumer */
   update(consumer) {
-    const { name, backlog, inFlight, lagMs, dead, delayed = 0 } = consumer;
+    const { name, backlog, inFlight, lagMs, oldestUnfinishedMs, dead, delayed = 0 } = consumer;
     this.#link.ariaCurrent = name === parseConsumerName(location.hash.slice(1)) ? 'page' : null;
     this.#badges.replaceChildren(...createBadges(consumer));
     setText(this.#selection, describeSelection(consumer));
     setText(this.#rates, describeRates(consumer));
     setText(this.#backlog, formatCount(backlog));
     setText(this.#inFlight, number(inFlight));
-    setText(this.#lag, formatLag(lagMs));
+    // The lag omits snoozed and blocked messages, but an older node reports nothing else.
+    setText(this.#ageLabel, oldestUnfinishedMs === undefined ? 'Lag' : 'Oldest');
+    setText(this.#age, formatLag(oldestUnfinishedMs ?? lagMs));
     setText(this.#dead, number(dead));
     setData(this.#dead, 'kind', dead > 0 ? 'bad' : '');
     this.#dead.setAttribute('aria-label', `${counted(dead, 'dead letter')} of ${name}`);

@@ -2,7 +2,7 @@
 
 /** @import { ConsumerStatus } from '../../data/responses.d.ts' */
 import { element } from '../dom.js';
-import { counted, duration, number, shortened } from '../format.js';
+import { counted, duration, formatPercent, number, shortened } from '../format.js';
 
 /** Nodes count a backlog, and the messages of a reset, up to this number. */
 const COUNT_MAX = 100_000;
@@ -12,6 +12,8 @@ const DEAD_MAX = 10_000;
 const BEHIND_MS = 10_000;
 /** A worker pulls again within this time, also after a failover. */
 const NO_PULL_MS = 10_000;
+/** A consumer is marked when a message has used this share of the retention, as in the supplied alerts. */
+const RETENTION_RISK_SHARE = 0.5;
 
 /** @typedef {{label: string, tone: 'bad' | 'warn' | 'busy' | 'good'}} Badge */
 
@@ -31,12 +33,33 @@ function isBehind({ readyLagMs, lagMs, backlog, inFlight, rateLimited, maxPerMin
   return readyLagMs >= BEHIND_MS && !(rateLimited && maxPerMinute);
 }
 
+/**
+ * What retention does to the oldest unfinished message; null while that is far off.
+ * @param {ConsumerStatus} consumer
+ */
+export function findRetentionRisk({ retentionUsed = 0, holdRetention }) {
+  if (retentionUsed < RETENTION_RISK_SHARE) return null;
+  // Another consumer's hold can keep the message beyond the retention.
+  const when = retentionUsed < 1 ? 'at 100%' : 'by the next trim';
+  if (!holdRetention)
+    return {
+      label: 'will drop a message',
+      outcome: `Unless it is finished, it will be dropped ${when}.`,
+    };
+  const growth = 'which grows until the message is finished or appends are rejected.';
+  return retentionUsed < 1
+    ? { label: 'will hold the log', outcome: `From 100% it will hold the log, ${growth}` }
+    : { label: 'holds the log', outcome: `It holds the log, ${growth}` };
+}
+
 /** The badges that apply, worst first. There is at least one. @param {ConsumerStatus} consumer @returns {Badge[]} */
 export function listBadges(consumer) {
   const { stopped, dead, paused, retrying = 0, rateLimited, inFlight, backlog } = consumer;
   const hasNoWorkers = lacksWorkers(consumer);
+  const risk = findRetentionRisk(consumer);
   /** @type {Badge[]} */
   const badges = [];
+  if (risk !== null) badges.push({ label: risk.label, tone: 'bad' });
   if (stopped !== undefined) badges.push({ label: 'stopped', tone: 'bad' });
   if (hasNoWorkers) badges.push({ label: 'no workers', tone: 'bad' });
   if (dead > 0) badges.push({ label: counted(dead, 'dead letter'), tone: 'bad' });
@@ -91,10 +114,14 @@ function describeStop(reason, dead) {
 }
 
 /** Empty if there is nothing to warn about. @param {ConsumerStatus} consumer */
-export function describeWarnings({ stopped, dead, skipped }) {
+export function describeWarnings(consumer) {
+  const { stopped, dead, skipped, retentionUsed = 0 } = consumer;
+  const risk = findRetentionRisk(consumer);
+  const used = `The oldest unfinished message has used ${formatPercent(retentionUsed)} of the retention.`;
   const warnings = [
+    risk === null ? '' : `${used} ${risk.outcome}`,
     stopped === undefined ? '' : describeStop(stopped, dead),
     skipped === 0 ? '' : `Retention has skipped ${counted(skipped, 'message')}.`,
   ];
-  return warnings.join(' ').trim();
+  return warnings.filter(Boolean).join(' ');
 }

@@ -19,7 +19,7 @@ import { findObstacle, findReplayObstacle } from '../../data/rights.js';
 import { createChart } from '../chart.js';
 import { byId, element, inputById, setChildren, setData, setText } from '../dom.js';
 import { disableFor, reportOutcome, showObstacle } from '../forbidden.js';
-import { duration, number, shortened } from '../format.js';
+import { duration, formatPercent, number, shortened } from '../format.js';
 import { closePanel } from '../panel.js';
 import { onFragment, parseConsumerName } from '../url-fragment.js';
 import {
@@ -102,7 +102,9 @@ function formatIfReported(value, format) {
 /** @param {ConsumerStatus} consumer */
 function listFigures(consumer) {
   const { backlog, delayed, retrying, inFlight, dead, acked } = consumer;
-  const { lagMs, readyLagMs, lastPullAgoMs } = consumer;
+  const { lagMs, readyLagMs, lastPullAgoMs, oldestUnfinishedMs, retentionUsed = 0 } = consumer;
+  const ageNote =
+    retentionUsed < 0.01 ? 'since its append' : `${formatPercent(retentionUsed)} of the retention`;
   /** @param {number} ms */
   const formatAge = (ms) => (ms < 1000 ? 'now' : duration(ms));
   return [
@@ -112,7 +114,8 @@ function listFigures(consumer) {
     ['In flight', number(inFlight), 'at a worker'],
     ['Dead', number(dead), 'no attempts left'],
     ['Acknowledged', formatIfReported(acked, number), 'since creation'],
-    ['Lag', formatLag(lagMs), 'oldest unfinished'],
+    ['Oldest unfinished', formatIfReported(oldestUnfinishedMs, formatLag), ageNote],
+    ['Lag', formatLag(lagMs), 'without snoozes'],
     ['Ready lag', formatIfReported(readyLagMs, formatLag), 'oldest deliverable'],
     ['Last pull', formatIfReported(lastPullAgoMs, formatAge), 'by any worker'],
   ];

@@ -157,6 +157,7 @@ async function submitForm() {
     showFormNote('bad', `Nothing was appended. ${message}`);
     offerOtherToken(byId('composer-note'), error);
     if (status === 503) rejectedInMode = clusterStatus().mode;
+    if (status === 507 && !isWritable()) rejectedInMode = 'full';
     if (input.value === '') input.value = text;
     // The user can now see the conflicting messages, so expect the new length.
     if (status === 412) expectLength();
