@@ -189,6 +189,20 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
   'docs/operate/monitoring.md#alerts-and-dashboard': {
     'A metric shows that a consumer has no workers':
       'test/processes/monitoring/alert-metrics.test.ts: report a pull age of 0 while a worker waits, which grows once it has stopped',
+    'An alert fires before retention drops a job':
+      'test/processes/monitoring/early-alerts.test.ts: fires before RETAIN_MS drops a stuck job',
+    'A snoozed job counts as unfinished':
+      'test/lib/consumers/oldest-unfinished.test.ts: counts from its append if it is snoozed',
+    'A wait within `delayMs` raises no alert':
+      'test/lib/consumers/oldest-unfinished.test.ts: counts only what delayMs leaves of the limit in ms',
+    'An alert fires before the log is full':
+      'test/processes/monitoring/early-alerts.test.ts: fires before the log reaches its limit',
+    'A metric shows the free space of the disk':
+      'test/lib/runtime/disk/disk-gauge.test.ts: returns the current space without reserved blocks, from the first read on',
+    'A full log is reported until it has room':
+      'test/lib/core/full-log.test.ts: outlasts a pause of the producers, and ends with a trim',
+    'An oversized append does not make the log full':
+      'test/lib/core/full-log.test.ts: neither begins nor ends with an oversized append',
   },
 };
 

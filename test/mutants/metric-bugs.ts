@@ -9,4 +9,47 @@ export const METRIC_BUGS: FeatureBugs = {
       guarantee: 'A metric shows that a consumer has no workers',
     },
   },
+  'src/lib/consumers/oldest-unfinished.ts': {
+    'metrics: the least used retention limit counts': {
+      text: 'Math.max(...shares)',
+      replacement: 'Math.min(...shares)',
+      guarantee: 'An alert fires before retention drops a job',
+    },
+    'metrics: a delivered message counts as finished': {
+      text: 'floor < state.next || ',
+      replacement: '',
+      guarantee: 'A snoozed job counts as unfinished',
+    },
+    'metrics: a delay uses up the retention': {
+      text: 'return sinceDue / leftWhenDue',
+      replacement: 'return used / limit',
+      guarantee: 'A wait within `delayMs` raises no alert',
+    },
+  },
+  'src/lib/core/role.ts': {
+    'metrics: the size is always 0': {
+      text: 'return this.replica.bytes;',
+      replacement: 'return 0;',
+      guarantee: 'An alert fires before the log is full',
+    },
+  },
+  'src/lib/runtime/disk/disk-gauge.ts': {
+    'metrics: the disk is always empty': {
+      text: 'freeBytes: bavail * bsize',
+      replacement: 'freeBytes: blocks * bsize',
+      guarantee: 'A metric shows the free space of the disk',
+    },
+  },
+  'src/lib/core/log-limit.ts': {
+    'metrics: a log is full only beyond its limit': {
+      text: 'return bytes + neededBytes > bytesMax;',
+      replacement: 'return bytes > bytesMax;',
+      guarantee: 'A full log is reported until it has room',
+    },
+    'metrics: any rejected append makes the log full': {
+      text: 'addedBytes <= Math.min(base, ordinaryBytesMax)',
+      replacement: 'true',
+      guarantee: 'An oversized append does not make the log full',
+    },
+  },
 };

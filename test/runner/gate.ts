@@ -116,7 +116,6 @@ export const RELEASE_ONLY = [
   'test/deploy/kubernetes-backup.test.ts',
   'test/deploy/kubernetes-rules.test.ts',
   'test/deploy/kubernetes-update.test.ts',
-  'test/deploy/monitoring.test.ts',
   'test/deploy/read-model.test.ts',
   'test/deploy/repair.test.ts',
   'test/deploy/saved-pid.test.ts',
