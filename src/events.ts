@@ -19,6 +19,7 @@ import type {
   TailOptions,
   WithTimeStrings,
 } from './client.ts';
+import { WAITS_FOR_ROOM, WARNS_OF_HANG } from './lib/client/consume/work-options.ts';
 import { type Awaitable, mapInOrder } from './lib/events/awaitable.ts';
 import { Codec, toDecision } from './lib/events/codec.ts';
 import type { EventDefinitions, EventInput, EventOf } from './lib/events/definition.ts';
@@ -38,7 +39,7 @@ import {
 import { decodeBatches, decodeEntries, startRead } from './lib/events/reader.ts';
 import { runSchedule, type ScheduleOptions } from './lib/events/schedule.ts';
 import { type OpenTelemetry, Tracing } from './lib/events/tracing.ts';
-import { checkWorkOptions, dispatchJobs, WAITS_FOR_ROOM } from './lib/events/work.ts';
+import { checkWorkOptions, dispatchJobs } from './lib/events/work.ts';
 import { Writer } from './lib/events/writer.ts';
 
 export { type EventDefinition, event } from './lib/events/definition.ts';
@@ -220,10 +221,13 @@ export class EventLog<Definitions extends EventDefinitions> {
     const parts = this.#buildParts(name, options);
     checkWorkOptions(parts.options);
     const handler = dispatchJobs(parts, handlers) as Handler;
-    // Only with a timeout does the client pass a signal. Infinity also aborts it in a slow stop, so
-    // that a deploy releases the message at no cost of an attempt.
-    const { handlerTimeoutMs = Number.POSITIVE_INFINITY } = options;
-    const workerOptions = { ...parts.options, handlerTimeoutMs, [WAITS_FOR_ROOM]: true };
+    const workerOptions = {
+      ...parts.options,
+      // A public option asks for the signal, because older clients and fakes know no internal one.
+      handlerTimeoutMs: options.handlerTimeoutMs ?? Number.POSITIVE_INFINITY,
+      [WARNS_OF_HANG]: options.handlerTimeoutMs === undefined,
+      [WAITS_FOR_ROOM]: true,
+    };
     return this.#log.consume(name, workerOptions, handler);
   }
 

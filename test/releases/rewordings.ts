@@ -259,6 +259,12 @@ export const REWORDINGS: readonly Rewording[] = [
     releases: ['b3725a59', '66931548'],
     texts: PRICE_OF_HOLD,
   },
+  {
+    // It recognizes the timers of a schedule by the source files in their stack.
+    file: 'test/client/events/schedule-support.ts',
+    releases: ['66931548'],
+    texts: { '/events.abortable/': '/cancel-scope.*\\n.*events.schedule/' },
+  },
   ...DIFFERENCES.flatMap(({ masks = [] }) => masks),
 ];
 

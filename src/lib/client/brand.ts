@@ -3,7 +3,7 @@
  * copies if it loads both module formats, or if a framework bundles each entry point separately.
  */
 
-/** On a prototype, the name of its class. All versions, and typed events, must keep this symbol and its values. */
+/** On a prototype, the name of its class. All versions must keep this symbol and its values. */
 const BRAND = Symbol.for('replicated-log.error-class');
 
 type ErrorClass = abstract new (...args: never[]) => Error;

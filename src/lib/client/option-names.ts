@@ -161,6 +161,10 @@ const OPTIONS = {
 /** A method of the client, or its constructor. */
 export type Method = keyof typeof OPTIONS;
 
+export function listOptionNames(method: Method): string[] {
+  return [...OPTIONS[method].keys()].sort();
+}
+
 const RESET_EFFECT =
   "a reset moves the position for all of the consumer's messages, and previewConsumerReset() only counts them";
 const REPLAY_EFFECT =
@@ -210,7 +214,7 @@ function checkUnknown(method: Method, options: Record<string, unknown>, name: st
     throw new TypeError(`${method}() has no option '${name}': ${EFFECTS[method]}`);
   if (cached !== undefined || names.size >= WARNINGS_MAX) return;
   warned.set(method, names.set(name, meant));
-  const known = [...OPTIONS[method].keys()].sort().join(', ');
+  const known = listOptionNames(method).join(', ');
   const hint =
     missing === null ? suggestDelay(method, name) : `did you mean '${missing}'? If not, `;
   emitWarning(`${method}() ignores the unknown option '${name}'; ${hint}its options are ${known}`);

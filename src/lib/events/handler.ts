@@ -6,6 +6,7 @@ import type {
   HandlerContext,
   ReplicatedLogClient,
 } from '../../client.ts';
+import { emitWarning } from '../client/stall-warning.ts';
 import { chain } from './awaitable.ts';
 import { type AnyEvent, type Codec, type Encoded, parseJson, toDecision } from './codec.ts';
 import { InvalidEventError } from './invalid-event.ts';
@@ -13,7 +14,6 @@ import { toLists } from './options.ts';
 import { type Input, RepeatGuard } from './repeat-guard.ts';
 import { setTraceFields } from './trace-fields.ts';
 import type { Span, Tracing } from './tracing.ts';
-import { emitWarning } from './warning.ts';
 
 /** How long a result waits for the consumer's status, which only a warning needs. */
 const STATUS_TIMEOUT_MS = 2000;

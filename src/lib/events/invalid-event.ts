@@ -1,5 +1,6 @@
 /** The error for an event or a stored message that does not fit the definitions. */
 import { PermanentError } from '../../client.ts';
+import { brandErrors } from '../client/brand.ts';
 import type { SchemaIssue } from './definition.ts';
 
 /** The most paths that a message lists. */
@@ -49,10 +50,7 @@ export class InvalidEventError extends PermanentError {
   }
 }
 
-// With this brand, the `instanceof` inherited from PermanentError recognizes the errors of other bundles.
-Object.defineProperty(InvalidEventError.prototype, Symbol.for('replicated-log.error-class'), {
-  value: 'InvalidEventError',
-});
+brandErrors({ InvalidEventError });
 
 function normalizeIssue({ message, path = [] }: SchemaIssue): EventIssue {
   return {

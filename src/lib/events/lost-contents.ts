@@ -1,7 +1,8 @@
 /** Warns about objects in an event whose contents JSON omits, such as a Set, a Map or an Error. */
+
+import { emitWarning } from '../client/stall-warning.ts';
 import type { EventDefinition } from './definition.ts';
 import { formatPath } from './invalid-event.ts';
-import { emitWarning } from './warning.ts';
 
 /** The most warnings for one definition. The keys of a record can make any number of paths. */
 const WARNINGS_MAX = 20;

@@ -9,14 +9,14 @@ import {
   ProblemError,
   TrimmedError,
 } from '../../client.ts';
-import { raceSignal, sleep } from './abortable.ts';
+import { CancelScope } from '../client/cancel-scope.ts';
+import { emitWarning } from '../client/stall-warning.ts';
 import type { Codec, EncodedEvent } from './codec.ts';
 import { toTracedDecision } from './handler.ts';
 import { requireFunction, requireSignal } from './options.ts';
 import { type TickClient, TickLog, type TickState } from './tick-log.ts';
 import { buildNextTick, findLatestTick, type NextTick } from './tick-times.ts';
 import type { Tracing } from './tracing.ts';
-import { emitWarning } from './warning.ts';
 
 /** Timers ignore a suspended machine and changes of the clock, so a wait reads the clock at this interval, in ms. */
 const CLOCK_CHECK_MS = 1000;
@@ -59,21 +59,23 @@ export async function runSchedule(
   build: Build,
 ): Promise<void> {
   const schedule = new Schedule(parts, name, options ?? {}, build);
-  const { signal } = options;
+  const { scope } = schedule;
   try {
-    if (!signal?.aborted) await raceSignal(schedule.run(), signal);
+    if (!scope.isOver) await scope.within(schedule.run());
   } catch (error) {
-    if (!signal?.aborted) throw error;
+    if (!scope.isOver) throw error;
+  } finally {
+    scope.close();
   }
 }
 
 class Schedule {
+  readonly scope: CancelScope;
   readonly #parts: Parts;
   readonly #ticks: TickLog;
   readonly #next: NextTick;
   readonly #build: Build;
   readonly #appendsAll: boolean;
-  readonly #signal: AbortSignal | undefined;
   readonly #warn: (text: string) => void;
   /** Without a retained tick, the next is the first after this time: the start, or the newest known tick. */
   #fallback = Date.now();
@@ -98,7 +100,7 @@ class Schedule {
     this.#parts = parts;
     this.#build = build;
     this.#appendsAll = missed === 'all';
-    this.#signal = signal;
+    this.scope = new CancelScope([signal]);
     this.#warn = onWarning ?? ((text) => emitWarning(`schedule ${name}: ${text}`));
   }
 
@@ -110,8 +112,7 @@ class Schedule {
       if (at === null) return;
       if (at > Date.now()) await this.#wait(at);
       else if (this.#appendsAll) await this.#append(at, state);
-      else
-        await this.#append(await findLatestTick(this.#next, at, Date.now(), this.#signal), state);
+      else await this.#append(await findLatestTick(this.#next, at, Date.now(), this.scope), state);
     }
   }
 
@@ -152,7 +153,7 @@ class Schedule {
     this.#resetFailures();
     const until = at - Date.now() > 2 * LAST_READ_MS ? at - LAST_READ_MS : at;
     for (let checks = 0; checks < CHECKS_MAX && Date.now() < until; checks += 1)
-      await sleep(Math.min(until - Date.now(), CLOCK_CHECK_MS), this.#signal);
+      await this.scope.sleep(Math.min(until - Date.now(), CLOCK_CHECK_MS));
   }
 
   async #append(at: number, state: TickState): Promise<void> {
@@ -185,7 +186,7 @@ class Schedule {
     const isConflict = [ConflictError, TrimmedError, LogResetError].some(
       (type) => error instanceof type,
     );
-    if (this.#signal?.aborted || !(isConflict || isTemporary(error))) throw error;
+    if (this.scope.isOver || !(isConflict || isTemporary(error))) throw error;
     this.#failures += 1;
     if (!this.#hasWarned && (!isConflict || this.#failures >= CONFLICTS_MAX)) {
       this.#hasWarned = true;
@@ -194,7 +195,7 @@ class Schedule {
       );
     }
     const limitMs = Math.min(BACKOFF_BASE_MS * 2 ** this.#failures, BACKOFF_MS_MAX);
-    await sleep(limitMs * (0.5 + Math.random() / 2), this.#signal);
+    await this.scope.sleep(limitMs * (0.5 + Math.random() / 2));
     return undefined;
   }
 

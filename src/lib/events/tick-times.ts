@@ -1,5 +1,5 @@
 /** The times of a schedule's ticks, in ms since 1970. */
-import { sleep } from './abortable.ts';
+import type { CancelScope } from '../client/cancel-scope.ts';
 import { formatValue } from './options.ts';
 
 /** A search visits this many missed ticks one by one, which also suits a `next` that only adds an interval. */
@@ -42,7 +42,7 @@ export async function findLatestTick(
   next: NextTick,
   due: number,
   now: number,
-  signal: AbortSignal | undefined,
+  scope: CancelScope,
 ): Promise<number> {
   let latest = due;
   let upperBound = now;
@@ -53,7 +53,7 @@ export async function findLatestTick(
     if (tick !== null && tick <= now) latest = tick;
     else upperBound = probe;
     if (performance.now() - yieldedAt < SLICE_MS) continue;
-    await sleep(0, signal);
+    await scope.sleep(0);
     yieldedAt = performance.now();
   }
   return latest;

@@ -3,14 +3,12 @@
  * application's propagators are not used, because they may write another format, or baggage that
  * could never be deleted from the log.
  */
-import { PermanentError, Snooze } from '../../client.ts';
+import { findOutcome } from '../client/consume/handler-errors.ts';
 import type { Codec, Encoded } from './codec.ts';
 import type { TraceFields } from './trace-fields.ts';
 
 const SYSTEM = 'replicated-log';
 const TRACEPARENT = /^(?!ff)[\da-f]{2}-([\da-f]{32})-([\da-f]{16})-([\da-f]{2})(?:-|$)/;
-/** A worker looks as far down a chain of causes for a Snooze. */
-const CAUSES_MAX = 10;
 
 /** The part of the module `@opentelemetry/api` that is used here. */
 export interface OpenTelemetry {
@@ -155,7 +153,7 @@ export class Span {
   }
 
   fail(error: unknown): void {
-    if (this.#span.isRecording() && !isSnooze(error)) {
+    if (this.#span.isRecording() && findOutcome(error).kind !== 'snooze') {
       const { name = '_OTHER', message = '' } = (error ?? {}) as Partial<Error>;
       this.#span.setAttribute('error.type', name);
       this.#span.setStatus({ code: this.#api.SpanStatusCode.ERROR, message });
@@ -163,12 +161,4 @@ export class Span {
     }
     this.end();
   }
-}
-
-/** Follows the causes as the worker's `findOutcome` does, which is not public. */
-function isSnooze(error: unknown, depth = 0): boolean {
-  if (!error || error instanceof PermanentError || depth > CAUSES_MAX) return false;
-  // `instanceof` does not recognize the Snooze of a copy of this package up to 0.5.0.
-  const { name, cause } = error as Error;
-  return error instanceof Snooze || name === 'Snooze' || isSnooze(cause, depth + 1);
 }

@@ -1,5 +1,7 @@
 /** Turns the handlers of `work`, one for each event type, into one handler of messages. */
 import type { ConsumeOptions, Delivery, HandlerContext } from '../../client.ts';
+import { addLazySignal } from '../client/consume/lazy-signal.ts';
+import { listOptionNames } from '../client/option-names.ts';
 import { type Awaitable, chain, isPromise } from './awaitable.ts';
 import { type AnyEvent, type Codec, type Encoded, isMatchedByOwnTag, parseEvent } from './codec.ts';
 import {
@@ -10,42 +12,12 @@ import {
   toTracedDecision,
   traceHandler,
 } from './handler.ts';
-import { HangWatch } from './hang-watch.ts';
 import { InvalidEventError } from './invalid-event.ts';
 import { MissingHandlers } from './missing-handlers.ts';
 import { formatValue, requireFunction, requireSignal } from './options.ts';
 import type { Span } from './tracing.ts';
 
-/** The compiler checks that these are exactly the options of `consume`. */
-const OPTION_KINDS: Record<keyof ConsumeOptions, 'callback' | 'number' | 'other'> = {
-  ackTimeoutMs: 'number',
-  concurrency: 'other',
-  delayMs: 'number',
-  from: 'number',
-  handlerTimeoutMs: 'other',
-  holdRetention: 'other',
-  maxAttempts: 'number',
-  maxInFlight: 'number',
-  maxPerKeyPerMinute: 'number',
-  maxPerMinute: 'number',
-  onError: 'callback',
-  onExpired: 'callback',
-  onSkipped: 'callback',
-  onStopped: 'callback',
-  onWarning: 'callback',
-  orderBy: 'other',
-  retryMs: 'number',
-  signal: 'other',
-  tags: 'other',
-};
-
-/** The default of `ackTimeoutMs`, after which the client too suspects a hang, in ms. */
-const HANG_MS = 30_000;
-
-/** The client's internal option with which a worker retries after a 507. This bundle cannot import it. */
-export const WAITS_FOR_ROOM = Symbol.for('replicated-log.waitsForRoom');
-
-type JobHandler = (job: Job) => unknown;
+type JobHandler = (job: Delivery) => unknown;
 
 /**
  * The master checks the settings' ranges. The client would only warn about most unknown options, such as a
@@ -60,15 +32,13 @@ export function checkWorkOptions(options: ConsumeOptions): void {
       `handlerTimeoutMs must be a number above 0; got ${formatValue(handlerTimeoutMs)}`,
     );
   requireSignal(signal);
+  const known = [...listOptionNames('consume'), 'types'];
   for (const [name, value] of Object.entries(options)) {
-    if (value === undefined) continue;
-    if (!Object.hasOwn(OPTION_KINDS, name)) {
-      const known = [...Object.keys(OPTION_KINDS), 'types'].join(', ');
-      throw new TypeError(`work() has no option '${name}'; its options are ${known}`);
-    }
-    const kind = OPTION_KINDS[name as keyof ConsumeOptions];
-    if (kind === 'callback') requireFunction(value, name);
-    else if (kind === 'number' && typeof value === 'number' && !Number.isFinite(value))
+    if (value === undefined || name === 'handlerTimeoutMs') continue;
+    if (!known.includes(name))
+      throw new TypeError(`work() has no option '${name}'; its options are ${known.join(', ')}`);
+    if (/^on[A-Z]/.test(name)) requireFunction(value, name);
+    else if (typeof value === 'number' && !Number.isFinite(value))
       throw new TypeError(`${name} must be an integer; got ${value}`);
   }
 }
@@ -77,11 +47,10 @@ export function checkWorkOptions(options: ConsumeOptions): void {
 export function dispatchJobs(parts: Parts, given: object): AnyHandler {
   const { codec, tracing, types } = parts;
   const handlers = copyHandlers(parts, given);
-  const { handlerTimeoutMs, ackTimeoutMs = HANG_MS } = parts.options;
+  const { handlerTimeoutMs } = parts.options;
   const warn = chooseWarn(parts);
   const missing = new MissingHandlers(warn, parts.options.maxPerMinute);
-  const hangs = handlerTimeoutMs === undefined ? new HangWatch(ackTimeoutMs, warn) : null;
-  const shared = { codec, tracing, hangs, hasTimeout: Number.isFinite(handlerTimeoutMs) };
+  const shared = { codec, tracing, hasTimeout: Number.isFinite(handlerTimeoutMs) };
 
   return traceHandler(parts, (entry, context, span, json) => {
     const stored = parseEvent(entry, json);
@@ -100,7 +69,6 @@ export function dispatchJobs(parts: Parts, given: object): AnyHandler {
 
 /** What the jobs of one worker share. */
 interface Shared extends Pick<Parts, 'codec' | 'tracing'> {
-  readonly hangs: HangWatch | null;
   readonly hasTimeout: boolean;
 }
 
@@ -111,7 +79,7 @@ class JobRun {
   readonly #context: HandlerContext;
   readonly #span: Span | undefined;
   readonly #results: Awaitable<Encoded>[] = [];
-  hasEnded = false;
+  #hasEnded = false;
 
   constructor(shared: Shared, entry: Delivery, context: HandlerContext, span: Span | undefined) {
     this.#shared = shared;
@@ -120,17 +88,13 @@ class JobRun {
     this.#span = span;
   }
 
-  get seq(): number {
-    return this.#entry.seq;
-  }
-
   /** Returns the batch that the client must append, if there is one. */
   start(handler: JobHandler, receiver: object): unknown {
     try {
-      const job = new Job(this.#entry, this.#context, (events) => this.#emit(events));
+      const emit = (events: unknown) => this.#emit(events);
+      const job = addLazySignal(Object.assign({ emit }, this.#entry), () => this.#context.signal);
       const value = handler.call(receiver, job);
       if (!isPromise(value)) return this.#succeed();
-      this.#shared.hangs?.add(this);
       return Promise.resolve(value).then(
         () => this.#succeed(),
         (error) => this.#fail(error),
@@ -141,9 +105,9 @@ class JobRun {
   }
 
   #emit(events: unknown): void {
-    if (this.hasEnded || (this.#shared.hasTimeout && hasTimedOut(this.#context)))
+    if (this.#hasEnded || (this.#shared.hasTimeout && hasTimedOut(this.#context)))
       throw new Error(
-        `emit() was called after the handler of message ${this.seq} had ended or timed out, so nothing is appended; await the code that calls it`,
+        `emit() was called after the handler of message ${this.#entry.seq} had ended or timed out, so nothing is appended; await the code that calls it`,
       );
     const encoding = this.#shared.codec.encode(events);
     // Nothing awaits an asynchronous schema until the handler has succeeded.
@@ -152,7 +116,7 @@ class JobRun {
   }
 
   #succeed(): unknown {
-    this.hasEnded = true;
+    this.#hasEnded = true;
     if (this.#results.length === 0) return undefined;
     return Promise.all(this.#results).then((lists) => {
       const batch = lists.flat();
@@ -163,31 +127,8 @@ class JobRun {
   }
 
   #fail(error: unknown): never {
-    this.hasEnded = true;
+    this.#hasEnded = true;
     throw error;
-  }
-}
-
-/** Not a private field, which a getter cannot read through a Proxy or a derived object. Writable, or a Proxy could not wrap its value. */
-const CONTEXT = Symbol('context');
-
-/** The argument of a handler: the fields of its delivery, `emit` and `signal`. */
-class Job {
-  /** A getter, because a signal costs more than a fast handler. It is an own property, so that a spread copies it. */
-  static readonly #SIGNAL = {
-    enumerable: true,
-    get(this: Job) {
-      return this[CONTEXT].signal;
-    },
-  };
-  declare readonly [CONTEXT]: HandlerContext;
-  readonly emit: (events: unknown) => void;
-
-  constructor(entry: Delivery, context: HandlerContext, emit: Job['emit']) {
-    Object.defineProperty(this, CONTEXT, { value: context, writable: true });
-    this.emit = emit;
-    Object.assign(this, entry);
-    Object.defineProperty(this, 'signal', Job.#SIGNAL);
   }
 }
 

@@ -1,6 +1,6 @@
 /** Appends encoded events: in call order, in a producer span, and without the trace defeating an idempotency key. */
 import type { AppendOptions, ProblemError, Receipt, ReplicatedLogClient } from '../../client.ts';
-import { raceSignal } from './abortable.ts';
+import { CancelScope } from '../client/cancel-scope.ts';
 import { type Awaitable, isPromise } from './awaitable.ts';
 import { type Encoded, toDecision } from './codec.ts';
 import { addTags } from './options.ts';
@@ -23,7 +23,8 @@ export class Writer {
   append(encoding: Awaitable<Encoded>, options: AppendOptions): Promise<Receipt> {
     if (this.#queue === null && !isPromise(encoding)) return this.#appendNow(encoding, options);
     const copy = { ...options, ...structuredClone({ tags: options.tags, unless: options.unless }) };
-    const ready = raceSignal(Promise.all([encoding, this.#queue]), options.signal);
+    const scope = new CancelScope([options.signal ?? undefined]);
+    const ready = scope.within(Promise.all([encoding, this.#queue])).finally(() => scope.close());
     const receipt = ready.then(([encoded]) => this.#appendNow(encoded, copy));
     const queue = Promise.allSettled([ready, this.#queue]).then(() => {
       if (this.#queue === queue) this.#queue = null;

@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto';
 import { ConflictError, type ReadOptions } from '../../client.ts';
 import { CancelScope } from '../client/cancel-scope.ts';
 import { DeadlineError } from '../client/errors.ts';
-import { emitWarning } from '../events/warning.ts';
+import { emitWarning } from '../client/stall-warning.ts';
 import { appendRows, hasRow, type Log } from './append-rows.ts';
 import { CommitWatch } from './commit-watch.ts';
 import { encodeText } from './content.ts';

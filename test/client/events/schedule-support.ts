@@ -24,7 +24,7 @@ export function stopClock(t: TestContext, start: string): (time: string) => void
   let now = Date.parse(start);
   t.mock.method(Date, 'now', () => now);
   const { setTimeout } = globalThis;
-  const isSchedule = () => /events.abortable/.test(new Error().stack ?? '');
+  const isSchedule = () => /cancel-scope.*\n.*events.schedule/.test(new Error().stack ?? '');
   t.mock.method(globalThis, 'setTimeout', (work: () => void, ms: number, ...args: []) =>
     setTimeout(work, ms > 2 && ms <= 2000 && isSchedule() ? 2 : ms, ...args),
   );

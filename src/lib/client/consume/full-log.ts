@@ -8,9 +8,6 @@ import { ProblemError } from '../errors.ts';
 import { copyTags } from '../tags.ts';
 import type { Result } from './types.ts';
 
-/** The internal option that `work` sets. It is registered, because `replicated-log/events` is another bundle. */
-export const WAITS_FOR_ROOM = Symbol.for('replicated-log.waitsForRoom');
-
 const RETRY_BASE_MS = 100;
 const RETRY_MS_MAX = 5000;
 /** What a message counts toward the log's limit beyond its JSON text. */

@@ -5,6 +5,7 @@ import { type AsyncContext, captureContext, runInCopy } from './async-context.ts
 import { readProperty } from './error-text.ts';
 import { isLogFull, measureResult, retryWhileFull } from './full-log.ts';
 import { findOutcome, isHandlerError, replaceClass } from './handler-errors.ts';
+import { addLazySignal } from './lazy-signal.ts';
 import type { Outbox } from './outbox.ts';
 import type { Fetched } from './queue.ts';
 import type { Reports } from './reports.ts';
@@ -21,14 +22,7 @@ import {
   type ResultLog,
   repeatsInput,
 } from './result.ts';
-import type {
-  AbortableHandler,
-  ConsumerInfo,
-  Delivery,
-  Handler,
-  HandlerContext,
-  Result,
-} from './types.ts';
+import type { AbortableHandler, ConsumerInfo, Delivery, Handler, Result } from './types.ts';
 
 /** If handlers have no time limit, a stopping worker aborts the signals of its handlers after this long, in ms. */
 const STOP_GRACE_MS = 5000;
@@ -46,6 +40,8 @@ export interface HandlerHost {
   readonly onStart: OnStart | undefined;
   /** Whether a result that gets 507 is retried. Otherwise it stops the worker. */
   readonly waitsForRoom: boolean;
+  /** Whether a handler without a time limit gets a warning when it outlasts the ack timeout. */
+  readonly warnsOfHang: boolean;
   /** The async context of the call of `consume`. */
   readonly context: AsyncContext;
   readonly log: ResultLog;
@@ -115,7 +111,10 @@ export class HandlerRun {
     try {
       onStart?.(this.#preferences);
       if (!takesContext(handlerTimeoutMs)) return (handler as Handler)(this.#entry);
-      return handler(this.#entry, new LazyContext(() => this.#getController()));
+      return handler(
+        this.#entry,
+        addLazySignal({}, () => this.#getController().signal),
+      );
     } catch (error) {
       return Promise.reject(error);
     }
@@ -150,11 +149,11 @@ export class HandlerRun {
    * @param stoppingMs how long the worker has been stopping; 0 while it runs
    */
   check(now: number, { ackTimeoutMs }: ConsumerInfo, stoppingMs: number): void {
-    const { handlerTimeoutMs, outbox, reports, signal } = this.#host;
+    const { handlerTimeoutMs, outbox, reports, signal, warnsOfHang } = this.#host;
     const runMs = now - this.startedAt;
     if (this.phase === 'handling' && !Number.isFinite(handlerTimeoutMs)) {
       const blocksStop = stoppingMs >= STOP_GRACE_MS;
-      const isSlow = handlerTimeoutMs === undefined && runMs >= ackTimeoutMs;
+      const isSlow = warnsOfHang && runMs >= ackTimeoutMs;
       if (!this.#hasWarned && (isSlow || blocksStop)) {
         this.#hasWarned = true;
         this.#report(() => reports.slowHandler(this.#entry, runMs));
@@ -272,27 +271,6 @@ export class HandlerRun {
     } catch (error) {
       this.#host.fail(error);
     }
-  }
-}
-
-/** Not a private field, which a getter cannot read through a Proxy or a derived object. Writable, or a Proxy could not wrap its value. */
-const GET_CONTROLLER = Symbol('getController');
-
-/** A getter in an object literal would cost more than a fast handler. This one is an own property too, which a spread copies. */
-class LazyContext implements HandlerContext {
-  static readonly #SIGNAL = {
-    enumerable: true,
-    configurable: true,
-    get(this: LazyContext) {
-      return this[GET_CONTROLLER]().signal;
-    },
-  };
-  declare readonly signal: AbortSignal;
-  declare readonly [GET_CONTROLLER]: () => AbortController;
-
-  constructor(getController: () => AbortController) {
-    Object.defineProperty(this, GET_CONTROLLER, { value: getController, writable: true });
-    Object.defineProperty(this, 'signal', LazyContext.#SIGNAL);
   }
 }
 

@@ -26,7 +26,7 @@ import { copyFilter } from '../tags.ts';
 import { captureContext } from './async-context.ts';
 import { Fetch } from './fetch.ts';
 import { FilterWatch } from './filter-watch.ts';
-import { retryWhileFull, WAITS_FOR_ROOM } from './full-log.ts';
+import { retryWhileFull } from './full-log.ts';
 import { type HandlerHost, HandlerRun, ON_START, type OnStart } from './handler-run.ts';
 import { Outbox } from './outbox.ts';
 import { NO_SETTLEMENT, type Pulled, type Settlement } from './pull.ts';
@@ -35,6 +35,7 @@ import { Reports } from './reports.ts';
 import type { ConsumerRequests, StreamHolder } from './requests.ts';
 import { buildPreferences, isGenerator, type ResultLog } from './result.ts';
 import type { AbortableHandler, ConsumeOptions, ConsumerInfo, Delivery } from './types.ts';
+import { WAITS_FOR_ROOM, WARNS_OF_HANG, type WorkOptions } from './work-options.ts';
 
 /** A worker prefetches as many messages as it finishes in this time, in ms. */
 const PREFETCH_MS = 100;
@@ -65,7 +66,7 @@ export async function consume(
   log: ResultLog,
   scope: CancelScope,
   name: string,
-  options: ConsumeOptions & { readonly [ON_START]?: OnStart; readonly [WAITS_FOR_ROOM]?: boolean },
+  options: ConsumeOptions & WorkOptions & { readonly [ON_START]?: OnStart },
   handler: AbortableHandler,
 ): Promise<void> {
   if (typeof handler !== 'function')
@@ -86,6 +87,7 @@ export async function consume(
     handlerTimeoutMs,
     onStart: options[ON_START],
     waitsForRoom: options[WAITS_FOR_ROOM] === true,
+    warnsOfHang: options[WARNS_OF_HANG] ?? handlerTimeoutMs === undefined,
     context: captureContext(),
   };
   const running = new CancelScope([scope, signal]);
