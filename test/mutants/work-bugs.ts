@@ -73,7 +73,7 @@ export const WORK_BUGS: FeatureBugs = {
   },
   'src/lib/events/missing-handlers.ts': {
     'work: a type without a handler waits forever': {
-      text: 'if (now - record.since < POSTPONE_MS_MAX)',
+      text: 'if (!fails)',
       guarantee: 'A type without a handler fails after an hour',
     },
   },

@@ -49,7 +49,7 @@ export function dispatchJobs(parts: Parts, given: object): AnyHandler {
   const handlers = copyHandlers(parts, given);
   const { handlerTimeoutMs } = parts.options;
   const warn = chooseWarn(parts);
-  const missing = new MissingHandlers(warn, parts.options.maxPerMinute);
+  const missing = new MissingHandlers(warn, parts.options);
   const shared = { codec, tracing, hasTimeout: Number.isFinite(handlerTimeoutMs) };
 
   return traceHandler(parts, (entry, context, span, json) => {
@@ -63,7 +63,7 @@ export function dispatchJobs(parts: Parts, given: object): AnyHandler {
     // No worker with this filter can have a handler for it.
     if (types && !types.includes(type) && isMatchedByOwnTag(type, entry.tags ?? [], types))
       return undefined;
-    throw missing.postpone(type, entry.seq);
+    throw missing.postpone(type, entry);
   });
 }
 
