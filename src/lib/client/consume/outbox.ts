@@ -35,10 +35,13 @@ export class Outbox {
 
   /** Removes and returns as many settlements as one pull may carry. */
   take(): Settlement {
+    const ack = this.ack.splice(0, IN_FLIGHT_MAX);
+    // The master applies acks first, and would list the id of the extension as expired, like a late ack.
+    if (this.extend.size > 0) for (const id of ack) this.extend.delete(id);
     const extend = [...this.extend].slice(0, IN_FLIGHT_MAX);
     this.extend.clear();
     return {
-      ack: this.ack.splice(0, IN_FLIGHT_MAX),
+      ack,
       nack: this.#nack.splice(0, NACKS_MAX),
       extend,
       release: this.release.splice(0, IN_FLIGHT_MAX),
