@@ -88,6 +88,20 @@ describe('maxPerMinute', () => {
     });
     fc.assert(property, { seed: 91, numRuns: 15 });
   });
+
+  it('gives a distant worker 1 + limit / 2,000 messages per round trip', () => {
+    for (const [maxPerMinute, roundTripMs, perPull] of [
+      [1500, 80, 1],
+      [3000, 80, 2],
+      [6000, 80, 4],
+      [6000, 200, 4],
+      [60_000, 80, 31],
+    ] as const) {
+      const harness = consumerOf(400, { maxPerMinute });
+      const counts = range(1, 10).map((trip) => harness.tick(trip * roundTripMs).pull().length);
+      assert.deepEqual(counts, Array(10).fill(perPull), `${maxPerMinute} a minute`);
+    }
+  });
 });
 
 describe('maxPerKeyPerMinute', () => {
