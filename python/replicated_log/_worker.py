@@ -67,6 +67,7 @@ class _Worker:
         self.renewed_at = 0.0  # The current delivery's ack timeout began no earlier than this wall-clock time.
         self.was_replaced = False  # Whether an extension has found it expired before its ack timeout.
         self.log_id: str | None = None  # The log that the current delivery comes from.
+        self.master_log_id: str | None = None  # The log of the master's last response.
         self.max_attempts = 0
         self.warned_at: dict[str, float] = {}  # By the kind of recurring warning.
         self.has_reported_stop = False
@@ -399,10 +400,21 @@ class _Worker:
         response: _Json = self.log._request(attempts, path, JSON if body else {}, body, method)[1]
         if response.get("messages"):
             self.log_id = attempts.log_id
+        if method != "GET" and attempts.log_id:  # A node that still has the old log may serve a GET.
+            self._note_log_id(attempts.log_id)
         if "ackTimeoutMs" in response:
             self.ack_timeout_s = response["ackTimeoutMs"] / 1000
             self.max_attempts = response.get("maxAttempts", 1)
         return response
+
+    def _note_log_id(self, log_id: str) -> None:
+        previous, self.master_log_id = self.master_log_id, log_id
+        if previous not in (None, log_id):
+            with suppress(Warning):  # Under `-W error`, a restore would end the worker.
+                self._warn(
+                    "the log was replaced, as by a restore, so the consumer may have lost newer settings, "
+                    "such as a rate limit or a hold on retention; restart this worker to apply its settings again"
+                )
 
     def _report(self, response: _Json, sent: _Json) -> None:
         """Warns about the skipped messages, the stop and the expired ack in the response to a pull."""

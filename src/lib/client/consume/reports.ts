@@ -1,4 +1,5 @@
 /** Passes a worker's events to the program's callbacks, or turns them into warnings. */
+import { warnOnRejection } from '../callbacks.ts';
 import { emitWarning } from '../stall-warning.ts';
 import { formatError } from './error-text.ts';
 import type { Pulled, Settlement } from './pull.ts';
@@ -32,6 +33,7 @@ export class Reports {
   readonly #warnSlow: (text: string) => void;
   readonly #warnLimit: (text: string) => void;
   readonly #warnFull: (text: string) => void;
+  #logId: string | null = null;
   #isStopped = false;
   #hasWarnedOfFields = false;
   #hasWarnedOfWork = false;
@@ -39,7 +41,11 @@ export class Reports {
   #hasWarnedOfRetryMs = false;
 
   constructor(name: string, options: ConsumeOptions) {
-    const { onError, onSkipped, onStopped, onExpired, onWarning } = options;
+    const onError = warnOnRejection(`consumer ${name}: onError`, options.onError);
+    const onSkipped = warnOnRejection(`consumer ${name}: onSkipped`, options.onSkipped);
+    const onStopped = warnOnRejection(`consumer ${name}: onStopped`, options.onStopped);
+    const onExpired = warnOnRejection(`consumer ${name}: onExpired`, options.onExpired);
+    const onWarning = warnOnRejection(`consumer ${name}: onWarning`, options.onWarning);
     const warn = (text: string) => emitWarning(`consumer ${name}: ${text}`);
     const warnFailed = throttled(warn);
     const warnExpired = throttled(warn);
@@ -80,6 +86,16 @@ export class Reports {
     const messages = tags === null ? 'all messages' : `the matches of ${JSON.stringify(tags)}`;
     this.#warn(
       `its filter was replaced, so this worker now gets ${messages}; update its tags before it starts again`,
+    );
+  }
+
+  /** Warns if a response of the master has another `Log-Id` than the one before. */
+  noteLogId(logId: string | null): void {
+    const previous = this.#logId;
+    this.#logId = logId ?? previous;
+    if (previous === null || previous === this.#logId) return;
+    this.#warn(
+      'the log was replaced, as by a restore, so the consumer may have lost newer settings, such as a rate limit or a hold on retention; restart this worker to apply its settings again',
     );
   }
 
@@ -139,11 +155,12 @@ export class Reports {
     this.#warn(`message ${seq} is acknowledged, but its handler returned ${description}`);
   }
 
-  /** Reports the skipped messages, the stop and the expired acks in the response to a pull. */
+  /** Reports a new log, the skipped messages, the stop and the expired acks in the response to a pull. */
   pulled(pulled: Pulled, { ack }: Settlement): void {
     const { expired, superseded = [], skipped, stopped, warning } = pulled;
     const wasStopped = this.#isStopped;
     this.#isStopped = stopped !== undefined;
+    this.noteLogId(pulled.logId);
     if (skipped) this.#skipped(skipped);
     if (stopped !== undefined && !wasStopped) this.#stopped(stopped);
     if (warning !== undefined) this.#warnLimit(warning);

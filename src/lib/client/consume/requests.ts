@@ -73,6 +73,12 @@ export interface StreamHolder {
   stream: PullStream | null;
 }
 
+/** The response to a consumer's PUT, with its `Log-Id`. */
+interface Joined {
+  readonly info: ConsumerInfo;
+  readonly logId: string | null;
+}
+
 interface PullOptions {
   /** The name of a pull that takes messages. */
   readonly pollId?: string | undefined;
@@ -104,6 +110,10 @@ export class ConsumerRequests {
   }
 
   create(scope: CancelScope, call: string, name: string, options: Settings) {
+    return this.#put(scope, call, name, options).then(({ info }) => info);
+  }
+
+  #put(scope: CancelScope, call: string, name: string, options: Settings): Promise<Joined> {
     const settings = copySettings(options);
     for (const [setting, value] of Object.entries(settings)) {
       // JSON would turn NaN or Infinity into null, which selects the default.
@@ -112,15 +122,15 @@ export class ConsumerRequests {
     }
     const path = consumerPath(name);
     return sendSettings(settings, (body) =>
-      this.#sendToMaster(scope, call, withBody('PUT', path, body), readInfo),
+      this.#sendToMaster(scope, call, withBody('PUT', path, body), readJoined),
     );
   }
 
   /** As `create`, but an existing consumer keeps its `holdRetention` if the options omit it. */
-  async join(scope: CancelScope, name: string, options: ConsumerOptions): Promise<ConsumerInfo> {
+  async join(scope: CancelScope, name: string, options: ConsumerOptions): Promise<Joined> {
     const settings = copySettings(options);
     const create = (holdRetention: boolean | 'keep') =>
-      this.create(scope, 'consume', name, { ...settings, holdRetention });
+      this.#put(scope, 'consume', name, { ...settings, holdRetention });
     const wanted = options.holdRetention ?? 'keep';
     try {
       return await create(wanted);
@@ -496,6 +506,10 @@ function required(isValid: boolean, value: Json): Json {
 /** Does not compile if the public status lacks a setting. */
 function readInfo(body: Json): ConsumerInfo & Pick<ConsumerInfo, SettingName> {
   return addStatusDefaults(required(body?.ackTimeoutMs > 0 && body.maxInFlight > 0, body));
+}
+
+function readJoined(body: Json, { headers }: Response): Joined {
+  return { info: readInfo(body), logId: headers.get('log-id') };
 }
 
 function readResponse(_: Json, response: Response): Response {

@@ -97,10 +97,12 @@ export async function consume(
     const joining = calls.waitsForRoom
       ? retryWhileFull(running, join, (error) => reports.joinWaits(error))
       : join();
-    const info = await joining.catch((error) => {
+    const joined = await joining.catch((error) => {
       if (!running.isOver) throw error;
     });
-    if (info === undefined || running.isOver) return scope.throwIfOver();
+    if (joined === undefined || running.isOver) return scope.throwIfOver();
+    const { info, logId } = joined;
+    reports.noteLogId(logId);
     if (info.holdRetention && !holdRetention) reports.holdKept();
     if (info.delayMs && !delayMs) reports.delayKept(info.delayMs);
     for (const setting of ['maxPerMinute', 'maxPerKeyPerMinute'] as const)
