@@ -119,6 +119,19 @@ it('appends all emitted events as one batch, as they were at each call', async (
   assert.equal(append.mock.callCount(), 1);
 });
 
+it('appends a single emitted event as itself, with its tags, and not as a batch', async (t) => {
+  const { log, events, work } = await setUpWork(t);
+  await events.append(PAID);
+  const { mock } = t.mock.method(log, 'append');
+  const result = { ...PLACED, order: 'o2' };
+  await work({ paid: ({ emit }) => emit(result) });
+  assert.deepEqual(
+    mock.calls.map((call) => call.arguments[0]),
+    [JSON.stringify(result)],
+  );
+  assert.deepEqual((await log.get(2)).tags, ['placed', 'order:o2']);
+});
+
 it('appends the results at majority', async (t) => {
   const { log, events, work } = await setUpWork(t);
   await events.append(PAID);

@@ -111,6 +111,12 @@ export function isInputExpired(error: unknown): error is ProblemError {
   return error instanceof ProblemError && error.problem === 'input-expired';
 }
 
+/** Single appends are coalesced, whereas each batch costs the node a request of its own. */
+function unwrapSingle(messages: string | readonly string[]): string | readonly string[] {
+  const isSingle = Array.isArray(messages) && messages.length === 1;
+  return isSingle && typeof messages[0] === 'string' ? messages[0] : messages;
+}
+
 /**
  * Resolves when this result, or that of an earlier attempt, is committed.
  * @param preferences name the result's input; null if its pull had no `Log-Id`
@@ -123,7 +129,7 @@ export async function appendResult(
   preferences: string | null,
   signal: AbortSignal,
 ): Promise<void> {
-  const messages = parseMessages(result, 'a result');
+  const messages = unwrapSingle(parseMessages(result, 'a result'));
   if (Array.isArray(messages) && messages.length === 0) return;
   const unless = result.unless ?? undefined;
   const mark = preferences === null ? null : { preferences, nodes: log.nodes };
