@@ -17,6 +17,7 @@ import {
 import { trimLog } from './lib/client/admin/trim.ts';
 import { SendQueue } from './lib/client/append/send-queue.ts';
 import type { Retry } from './lib/client/backoff.ts';
+import { warnOnRejection } from './lib/client/callbacks.ts';
 import { CancelScope } from './lib/client/cancel-scope.ts';
 import {
   type MessageList,
@@ -212,7 +213,8 @@ export class ReplicatedLogClient {
     checkOptionNames('ReplicatedLogClient', options);
     const { nodes, token, signal } = options;
     const { timeoutMs = 5000, backoffBaseMs = 50, backoffMaxMs = 2000 } = options;
-    const { tailCheckMs = TAIL_COMMENT_MS, onRetry } = options;
+    const { tailCheckMs = TAIL_COMMENT_MS } = options;
+    const onRetry = warnOnRejection('onRetry', options.onRetry);
     if (!(timeoutMs > 0)) throw new RangeError(`timeoutMs must be above 0; got ${timeoutMs}`);
     const retryOptions = { backoffBaseMs, backoffMaxMs, onRetry };
     const timeouts = { timeoutMs, hasExplicitTimeout: options.timeoutMs !== undefined };

@@ -80,6 +80,7 @@ export interface TailOptions extends CallOptions {
   /**
    * Called when yielded entries are no longer in the log, or the next entry has been trimmed. The
    * tail then resumes at `reset.from`. Without this callback, the tail throws a LogResetError.
+   * A returned promise is not awaited, so catch that error instead if the repair is asynchronous.
    */
   readonly onReset?: ((reset: LogReset) => void) | undefined;
 }

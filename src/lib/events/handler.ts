@@ -6,6 +6,7 @@ import type {
   HandlerContext,
   ReplicatedLogClient,
 } from '../../client.ts';
+import { warnOnRejection } from '../client/callbacks.ts';
 import { emitWarning } from '../client/stall-warning.ts';
 import { chain } from './awaitable.ts';
 import { type AnyEvent, type Codec, type Encoded, parseJson, toDecision } from './codec.ts';
@@ -71,7 +72,8 @@ async function hasDelay({ consumer, options }: Parts, log: StatusSource): Promis
 }
 
 export function chooseWarn({ consumer, options }: Parts): (text: string) => void {
-  return options.onWarning ?? ((text) => emitWarning(`consumer ${consumer}: ${text}`));
+  const onWarning = warnOnRejection(`consumer ${consumer}: onWarning`, options.onWarning);
+  return onWarning ?? ((text) => emitWarning(`consumer ${consumer}: ${text}`));
 }
 
 /** An operator must know that a retry of this dead letter repeats the handler's side effects. */

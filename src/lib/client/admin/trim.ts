@@ -1,4 +1,5 @@
 /** Trims the log, and reports the consumers that the trim waits for. */
+import { warnOnRejection } from '../callbacks.ts';
 import type { CancelScope } from '../cancel-scope.ts';
 import type { TrimOptions } from '../options.ts';
 import { pickAckStatus } from '../responses.ts';
@@ -24,7 +25,7 @@ export async function trimLog(
   nodes: NodePool,
   scope: CancelScope,
   before: number,
-  { logId = null, onHeld = warnAboutHold }: TrimOptions,
+  { logId = null, onHeld }: TrimOptions,
 ): Promise<number> {
   const request = {
     call: 'trim',
@@ -36,11 +37,12 @@ export async function trimLog(
     const holders = Array.isArray(heldBy) ? heldBy.map(String) : [];
     return { start, holders, status: pickAckStatus(status) };
   };
+  const reportHold = warnOnRejection('onHeld', onHeld) ?? warnAboutHold;
   const reported = new Set<string>();
   const report = ({ holders }: ReturnType<typeof read>) => {
     if (holders.every((name) => reported.has(name))) return;
     for (const name of holders) reported.add(name);
-    onHeld(holders);
+    reportHold(holders);
   };
   const waitMs = Number.POSITIVE_INFINITY;
   return (await retryUntilAcked(transport, nodes, scope, request, read, waitMs, report)).start;

@@ -3,9 +3,11 @@
  * because the caller may reuse them. A program may have a million pending appends, so the class
  * uses fields instead of closures to save memory.
  */
+
 import type { AsyncResource } from 'node:async_hooks';
 import { BATCH_MESSAGES_MAX } from '../../wire/limits.ts';
 import { ASYNC_HOOKS } from '../builtins.ts';
+import { warnOnRejection } from '../callbacks.ts';
 import { listenTo } from '../cancel-scope.ts';
 import { type AppendOptions, requireKey, requireMessages, requireWaitMs } from '../options.ts';
 import type { Receipt, WriteConcern } from '../responses.ts';
@@ -132,7 +134,7 @@ export class PendingAppend {
     this.tick = owner.currentTick();
     this.#owner = owner;
     this.#signal = signal;
-    this.#onSent = onSent;
+    this.#onSent = warnOnRejection('onSent', onSent);
     const needsContext = onSent !== undefined || owner.needsContext;
     this.#context =
       needsContext && ASYNC_HOOKS

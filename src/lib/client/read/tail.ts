@@ -4,7 +4,9 @@
  * so the node can verify that it has the same entry. The tail backs off after all nodes have failed
  * in turn.
  */
+
 import { TAIL_COMMENT_MS } from '../../wire/limits.ts';
+import { warnOnRejection } from '../callbacks.ts';
 import type { CancelScope } from '../cancel-scope.ts';
 import { isBadRequest, isRetryable, LogResetError, NoAnswerError } from '../errors.ts';
 import { noteLongCall } from '../line-stream/process-alive.ts';
@@ -54,7 +56,8 @@ export async function* followEntries(
   // A node sends a keep-alive comment at least every TAIL_COMMENT_MS. This allows for one late
   // comment.
   const idleTimeoutMs = 2 * TAIL_COMMENT_MS + transport.timeoutMs;
-  const { readConcern = 'local', onReset } = options;
+  const { readConcern = 'local' } = options;
+  const onReset = warnOnRejection('onReset', options.onReset);
   const query = new URLSearchParams(readConcern === 'local' ? {} : { readConcern });
   // `Last-Event-ID` overrides all three once there is an id. The node checks that at most one of
   // them is given.
