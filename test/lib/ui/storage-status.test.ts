@@ -23,6 +23,7 @@ describe('the storage rows', () => {
     ['show an empty log without a limit', {}, { logBytes: 0 }, ['Log | 0 B, no limit', keepsAll]],
     ['do not mark a log below four fifths', {}, { logBytes: 799, limitBytes: 1000 }, ['Log | 799 B of 1,000 B | 201 B left', keepsAll]],
     ['mark a log at four fifths', {}, { logBytes: 800, limitBytes: 1000 }, ['Log | 800 B of 1,000 B | 80% full · 200 B left | warn', keepsAll]],
+    ['show a full log in the unit of its limit', fullLog('hold'), { logBytes: GIB - 50, limitBytes: GIB }, ['Log | 1 GiB of 1 GiB | full | bad', keepsAll]],
     ['show a log beyond its limit', fullLog('hold'), { logBytes: 1_254_000, limitBytes: 2 ** 20 }, ['Log | 1.2 MiB of 1 MiB | full | bad', keepsAll]],
     ['mark a disk at four fifths', {}, { diskFreeBytes: 2 * GIB, diskBytes: 10 * GIB }, ['Disk | 8 GiB of 10 GiB | 80% full · 2 GiB left | warn']],
     ['show a disk without a free byte', { diskFull: true }, { diskFreeBytes: 0, diskBytes: GIB }, ['Disk | 1 GiB of 1 GiB | full | bad']],

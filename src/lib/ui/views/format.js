@@ -67,9 +67,10 @@ export function formatExactDuration(ms) {
 
 const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB'];
 
-/** Formats a size as the command does: `512 B`, `1.5 MiB` @param {number} bytes */
+/** Formats a size in the command's units: `512 B`, `1.5 MiB` @param {number} bytes */
 export function formatBytes(bytes) {
-  const power = Math.floor(Math.log2(Math.max(1, bytes)) / 10);
+  // A full log is just below its limit, and must not read `1,024 KiB of 1 MiB`.
+  const power = Math.floor(Math.log2(Math.max(1, 1.01 * bytes)) / 10);
   return `${number(Number((bytes / 1024 ** power).toFixed(1)))} ${BYTE_UNITS[power]}`;
 }
 
