@@ -5,6 +5,7 @@ import type { Adapter } from './adapter.ts';
 import { DELAY_SCENARIOS } from './delay-scenarios.ts';
 import { Fixture } from './fixture.ts';
 import { RATE_SCENARIOS } from './rate-scenarios.ts';
+import { REPORT_SCENARIOS } from './report-scenarios.ts';
 import { RESET_SCENARIOS } from './reset-scenarios.ts';
 import { RESULT_SCENARIOS } from './result-scenarios.ts';
 import { SCENARIOS } from './scenarios.ts';
@@ -15,6 +16,7 @@ export function runScenarios(adapter: Adapter): void {
       ...SCENARIOS,
       ...DELAY_SCENARIOS,
       ...RATE_SCENARIOS,
+      ...REPORT_SCENARIOS,
       ...RESET_SCENARIOS,
       ...RESULT_SCENARIOS,
     ]) {

@@ -1,0 +1,82 @@
+/** Every kind of worker warns after a restore, and not after a timely ack. */
+import assert from 'node:assert/strict';
+import { backUp, newBackupPath, runRestore } from '../../processes/backup/support.ts';
+import { startProxy } from '../../support/http/http-proxy.ts';
+import { kill, startMaster } from '../../support/nodes/local.ts';
+import { waitFor } from '../../support/wait.ts';
+import { gate } from '../consume/support.ts';
+import { fakeNode, json } from '../support.ts';
+import { type Fixture, JOB_TAG, JOBS } from './fixture.ts';
+import { countMatches, type Scenario } from './scenarios.ts';
+
+const COMMON = { settings: { tags: [JOB_TAG] }, messages: ['late-result'] } as const;
+const REPLACED = /the log was replaced, as by a restore.*restart this worker/;
+
+/** Holds extensions back until the first ack. It reports a short ack timeout, which the master does not have. */
+function startSlowExtensionProxy({ t, url: target }: Fixture) {
+  const acked = gate();
+  return fakeNode(t, async (res, { method, url, headers, body }) => {
+    const { ack = [], extend = [] } = JSON.parse(body || '{}');
+    if (extend.length > 0 && ack.length === 0) await acked.opened;
+    const prefer = ack.length > 0 ? '' : String(headers.prefer ?? '');
+    try {
+      const response = await fetch(target + url, {
+        method,
+        headers: { 'content-type': 'application/json', prefer },
+        body: body || null,
+        signal: t.signal,
+      });
+      const content = (await response.json()) as { ackTimeoutMs?: number };
+      if (content.ackTimeoutMs) content.ackTimeoutMs = 600;
+      json(res, response.status, content);
+    } catch {
+      res.destroy();
+    }
+    if (ack.length > 0) acked.open();
+  });
+}
+
+export const REPORT_SCENARIOS: readonly Scenario[] = [
+  {
+    ...COMMON,
+    name: 'does not report a timely ack as late while an extension is due',
+    async run(f) {
+      const worker = f.start({}, (await startSlowExtensionProxy(f)).url);
+      await waitFor('the time of three extensions', () => /may hang/.test(worker.errors));
+      f.allowResults();
+      await f.waitForStatus({ acked: 1 });
+      assert.doesNotMatch(await f.stop(worker), /processed twice/);
+    },
+  },
+  {
+    ...COMMON,
+    name: 'warns once after a restore, busy or idle, and a restart applies its settings again',
+    async run(f) {
+      const [backup, DATA_DIR] = [newBackupPath(f.t), newBackupPath(f.t)];
+      const newer = { maxPerMinute: 6000, holdRetention: true };
+      await f.client.createConsumer(JOBS, COMMON.settings);
+      // The restored consumer delivers nothing, so that the idle worker stays idle.
+      await f.client.pauseConsumer(JOBS);
+      await backUp(f.t, [f], backup);
+      await runRestore(f.t, backup, DATA_DIR);
+      await f.client.resumeConsumer(JOBS);
+      const busy = f.start(newer);
+      await waitFor('the delivery', () => f.started.length === 1);
+      const proxy = await startProxy(f.t, f);
+      const idle = f.start(newer, proxy.url);
+      await waitFor('a pull', () => proxy.requests.some(({ url }) => url?.endsWith('/pull')));
+      assert.doesNotMatch(busy.errors + idle.errors, REPLACED);
+
+      await kill(f.master);
+      await startMaster(f.t, [], { PORT: new URL(f.url).port, DATA_DIR });
+      f.allowResults();
+      for (const worker of [busy, idle]) {
+        await waitFor('the warning', () => REPLACED.test(worker.errors));
+        assert.equal(countMatches(await f.stop(worker), REPLACED), 1);
+      }
+      await f.waitForStatus({ maxPerMinute: 0, holdRetention: false });
+      f.start(newer);
+      await f.waitForStatus(newer);
+    },
+  },
+];
