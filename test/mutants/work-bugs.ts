@@ -40,8 +40,8 @@ export const WORK_BUGS: FeatureBugs = {
       guarantee: 'An invalid result makes a dead letter, and no result is appended',
     },
     'work: a type without a handler is acknowledged': {
-      text: 'throw missing.postpone(type, entry.seq);',
-      replacement: 'return void missing.postpone(type, entry.seq);',
+      text: 'throw missing.postpone(type, entry);',
+      replacement: 'return void missing.postpone(type, entry);',
       guarantee:
         'A type without a handler waits for another worker, in order, and costs no attempt',
     },
