@@ -4,8 +4,8 @@ import type { FeatureBugs } from './mutant.ts';
 export const SCHEDULE_BUGS: FeatureBugs = {
   'src/lib/events/tick-log.ts': {
     'schedule: a tick is unconditional': {
-      text: '{ tags, unless, w:',
-      replacement: '{ tags, w:',
+      text: "{ tags, unless, w: 'majority', key,",
+      replacement: "{ tags, w: 'majority',",
       guarantee: 'Each tick is appended once, however many copies run',
     },
     'schedule: a tick is appended at w=1': {
@@ -60,8 +60,8 @@ export const SCHEDULE_BUGS: FeatureBugs = {
       guarantee: 'A tick that retention has removed is not repeated',
     },
     'schedule: a remembered tick overrides the log': {
-      text: 'this.#next(state.time ?? this.#fallback)',
-      replacement: 'this.#next(Math.max(state.time ?? 0, this.#fallback))',
+      text: 'time === null ? this.#fallback : this.#ticks.newestTime',
+      replacement: 'Math.max(time ?? 0, this.#fallback)',
       guarantee: "After a restore, a schedule continues from the backup's newest tick",
     },
   },

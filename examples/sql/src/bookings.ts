@@ -93,9 +93,11 @@ export async function openBookings(log: ReplicatedLogClient, sendMail: SendMail)
     return Promise.all([worker, outbox.relay({ signal })]);
   }
 
-  function scheduleReports(signal: AbortSignal, pattern = '0 3 * * *') {
-    const cron = new Cron(pattern, { timezone: 'Europe/Kyiv' });
-    return events.schedule('report', { next: (after) => cron.nextRun(after), signal }, (at) => ({
+  function scheduleReports(signal: AbortSignal) {
+    const cron = new Cron('0 3 * * *', { timezone: 'Europe/Kyiv' });
+    const next = (after: Date) => cron.nextRun(after);
+    const since = new Date('2026-01-01T12:00Z'); // When this schedule was first deployed.
+    return events.schedule('report', { next, since, signal }, (at) => ({
       type: 'report-due',
       at: at.toISOString(),
     }));

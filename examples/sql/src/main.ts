@@ -39,8 +39,8 @@ await bookings.move(ann, new Date(Date.now() + DAY_MS + 500));
 await waitForMails(3);
 await printReminders();
 
-console.log('The nightly report runs, here every second');
-const reports = bookings.scheduleReports(stop.signal, '* * * * * *');
+console.log('The report of last night was missed, so it runs now');
+const reports = bookings.scheduleReports(stop.signal);
 await waitForMails(4);
 
 stop.abort();

@@ -14,8 +14,17 @@ import { emitWarning } from '../client/stall-warning.ts';
 import type { Codec, EncodedEvent } from './codec.ts';
 import { toTracedDecision } from './handler.ts';
 import { requireFunction, requireSignal } from './options.ts';
+import { ScheduleWarnings } from './schedule-warnings.ts';
 import { type TickClient, TickLog, type TickState } from './tick-log.ts';
-import { buildNextTick, findLatestTick, type NextTick } from './tick-times.ts';
+import {
+  CLOCK_SKEW_MS_MAX,
+  computeSkewMs,
+  fetchLimits,
+  type HealthClient,
+  isExpired,
+  type RetentionLimits,
+} from './tick-retention.ts';
+import { buildNextTick, findLatestTick, type NextTick, parseSince } from './tick-times.ts';
 import type { Tracing } from './tracing.ts';
 
 /** Timers ignore a suspended machine and changes of the clock, so a wait reads the clock at this interval, in ms. */
@@ -36,16 +45,21 @@ export interface ScheduleOptions {
   readonly everyMs?: number | undefined;
   /** Instead of `everyMs`: returns the first tick after any given time, or null to end the schedule. */
   readonly next?: ((after: Date) => Date | null) | undefined;
+  /**
+   * A fixed time, such as that of the first deploy. Only later ticks are appended, and a missed tick is
+   * noticed even if the log retains no earlier tick. By default, the schedule then begins after now.
+   */
+  readonly since?: Date | undefined;
   /** After downtime, `latest` (the default) appends only the newest missed tick, and `all` each, in order. */
   readonly missed?: 'latest' | 'all' | undefined;
   /** Stops the schedule, and the call resolves. */
   readonly signal?: AbortSignal | undefined;
-  /** Called once for each outage or full log, which the schedule outlasts, and for skipped ticks; default a `ReplicatedLogWarning`. */
+  /** Called once for each outage or full log, which the schedule outlasts, and when ticks are skipped or at risk; default a `ReplicatedLogWarning`. */
   readonly onWarning?: ((text: string) => void) | undefined;
 }
 
 interface Parts {
-  readonly log: TickClient;
+  readonly log: TickClient & HealthClient;
   readonly codec: Codec;
   readonly tracing: Tracing | undefined;
 }
@@ -77,21 +91,28 @@ class Schedule {
   readonly #build: Build;
   readonly #appendsAll: boolean;
   readonly #warn: (text: string) => void;
-  /** Without a retained tick, the next is the first after this time: the start, or the newest known tick. */
+  readonly #warnings: ScheduleWarnings;
+  readonly #timing: Pick<ScheduleOptions, 'everyMs' | 'next'>;
+  readonly #since: number | null;
+  #limitsRequest: Promise<void> | undefined;
+  #limits: RetentionLimits = {};
+  /** Without a retained tick, the next is the first after this time: `since` or the start, or the newest known tick. */
   #fallback = Date.now();
   #lastRead: TickState | null = null;
   #failures = 0;
   #hasWarned = false;
 
   constructor(parts: Parts, name: string, options: ScheduleOptions, build: Build) {
-    const { everyMs, next, missed = 'latest', signal, onWarning, ...others } = options;
+    const { everyMs, next, since, missed = 'latest', signal, onWarning, ...others } = options;
     const [unknown] = Object.keys(others);
     if (unknown !== undefined)
       throw new TypeError(
-        `schedule() has no option '${unknown}'; its options are everyMs, missed, next, onWarning, signal`,
+        `schedule() has no option '${unknown}'; its options are everyMs, missed, next, onWarning, signal, since`,
       );
     this.#ticks = new TickLog(parts.log, name, signal);
     this.#next = buildNextTick(everyMs, next);
+    this.#timing = { everyMs, next };
+    this.#since = parseSince(since);
     if (missed !== 'latest' && missed !== 'all')
       throw new TypeError(`missed must be 'latest' or 'all'; got '${missed}'`);
     requireSignal(signal);
@@ -102,18 +123,28 @@ class Schedule {
     this.#appendsAll = missed === 'all';
     this.scope = new CancelScope([signal]);
     this.#warn = onWarning ?? ((text) => emitWarning(`schedule ${name}: ${text}`));
+    this.#warnings = new ScheduleWarnings(this.#warn);
   }
 
   async run(): Promise<void> {
+    this.#warnings.checkParameter(this.#timing.next);
     for (;;) {
       const state = await this.#read();
       if (state === undefined) continue;
-      const at = this.#next(state.time ?? this.#fallback);
+      const after = this.#findResumeTime(state);
+      const at = this.#next(after);
       if (at === null) return;
-      if (at > Date.now()) await this.#wait(at);
+      this.#warnings.checkPlan(after, at);
+      if (at > Date.now()) await this.#wait(at, this.#timing.everyMs ?? at - after);
       else if (this.#appendsAll) await this.#append(at, state);
       else await this.#append(await findLatestTick(this.#next, at, Date.now(), this.scope), state);
     }
+  }
+
+  /** The next tick is the first after this time. */
+  #findResumeTime({ time }: TickState): number {
+    const newest = time === null ? this.#fallback : this.#ticks.newestTime;
+    return Math.max(newest, this.#since ?? newest);
   }
 
   /** Resolves with undefined after a temporary failure. */
@@ -123,12 +154,19 @@ class Schedule {
     if (state === undefined) return undefined;
     // A copy that keeps losing to another is not failing.
     if (state.time !== (this.#lastRead?.time ?? null)) this.#resetFailures();
-    if (state.time !== null) this.#noteTick(state.time);
-    else {
+    // A restored log may lack the ticks that this copy remembers.
+    const isNewLog = this.#lastRead === null || this.#lastRead.logId !== state.logId;
+    if (isNewLog && this.#since !== null) this.#fallback = this.#since;
+    if (state.time !== null) {
+      this.#noteTick(state.time);
+      this.#warnings.checkNewestTick(state.time);
+    }
+    if (state.time === null || this.#since !== null) {
       // It is read even if no tick is due, because one may be when the response arrives.
       const trimmedTime = await this.#ticks.findTrimmedTime(this.#lastRead).catch(backOff);
       if (trimmedTime === undefined) return undefined;
-      this.#skipUnknownTicks(Math.min(trimmedTime, Date.now()));
+      if (this.#since === null) this.#skipUnknownTicks(Math.min(trimmedTime, Date.now()));
+      else await this.#skipUnknownTicksSince(state, trimmedTime);
     }
     this.#lastRead = state;
     return state;
@@ -143,17 +181,45 @@ class Schedule {
     const first = this.#next(this.#fallback);
     if (first === null || first > until) return;
     this.#fallback = until;
-    const [from, to] = [first, until].map((time) => new Date(time).toISOString());
-    this.#warn(
-      `the ticks from ${from} to ${to} are skipped, because the log has been trimmed beyond them, and another copy may have appended them; keep messages for longer`,
-    );
+    this.#warnings.reportSkipped(first, until);
   }
 
-  async #wait(at: number): Promise<void> {
+  /** With `since`, each start meets trimmed ticks, so this allows for clock skew, and warns selectively. */
+  async #skipUnknownTicksSince(state: TickState, trimmedTime: number): Promise<void> {
+    const now = Date.now();
+    const first = this.#next(this.#findResumeTime(state));
+    if (first === null || first > Math.min(trimmedTime + CLOCK_SKEW_MS_MAX, now)) return;
+    await this.#loadLimits();
+    // A retained tick that was appended on time leaves no doubt, and needs no allowance. A late
+    // tick may really be a result that copies the tags, and has outlived newer ticks.
+    const hasTick = state.time !== null;
+    const until = Math.min(trimmedTime + (hasTick ? 0 : computeSkewMs(this.#limits)), now);
+    if (first > until) return;
+    // Resuming after a tick, instead of `until`, keeps the phase of a `next` that only adds an interval.
+    const last = await findLatestTick(this.#next, first, until, this.scope);
+    this.#noteTick(last);
+    this.#ticks.advanceTo(last);
+    const isOrdinaryStart =
+      this.#lastRead === null && !hasTick && isExpired(last, trimmedTime, this.#limits);
+    if (!isOrdinaryStart) this.#warnings.reportSkipped(first, last);
+  }
+
+  #loadLimits(): Promise<void> {
+    this.#limitsRequest ??= fetchLimits(this.#parts.log, this.scope.signal).then((limits) => {
+      this.#limits = limits;
+    });
+    return this.#limitsRequest;
+  }
+
+  async #wait(at: number, intervalMs: number): Promise<void> {
     this.#resetFailures();
+    // The limits only serve a warning here, so no tick waits for them.
+    if (this.#since === null) void this.#loadLimits();
     const until = at - Date.now() > 2 * LAST_READ_MS ? at - LAST_READ_MS : at;
-    for (let checks = 0; checks < CHECKS_MAX && Date.now() < until; checks += 1)
+    for (let checks = 0; checks < CHECKS_MAX && Date.now() < until; checks += 1) {
       await this.scope.sleep(Math.min(until - Date.now(), CLOCK_CHECK_MS));
+      if (this.#since === null) this.#warnings.checkInterval(intervalMs, this.#limits);
+    }
   }
 
   async #append(at: number, state: TickState): Promise<void> {
@@ -162,12 +228,14 @@ class Schedule {
     // Each tick begins a trace, instead of joining the one in which its schedule was started.
     const { message, tags } = await (tracing === undefined ? encode() : tracing.runInRoot(encode));
     try {
-      await this.#ticks.append(message, tags, state);
+      await this.#ticks.append(at, message, tags, state);
       this.#noteTick(at);
       this.#resetFailures();
     } catch (error) {
-      // The winner's tick may be trimmed before the next pass reads it.
-      if (error instanceof ConflictError && error.reason === 'match') this.#noteTick(at);
+      // The winner's tick may be trimmed before the next pass reads it. With `since`, that pass
+      // allows for it, and so loses no tick to a match that is only a result.
+      const isMatch = error instanceof ConflictError && error.reason === 'match';
+      if (isMatch && this.#since === null) this.#noteTick(at);
       await this.#backOff(error);
     }
   }

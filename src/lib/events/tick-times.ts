@@ -23,10 +23,23 @@ export function buildNextTick(everyMs: unknown, next: unknown): NextTick {
   return (after) => (Math.floor(after / everyMs) + 1) * everyMs;
 }
 
+/** @throws TypeError unless the option is absent or a valid Date */
+export function parseSince(since: Date | undefined): number | null {
+  if (since === undefined) return null;
+  const time = readTime(since);
+  if (Number.isNaN(time))
+    throw new TypeError(`since must be a valid Date; got ${formatValue(since)}`);
+  return time;
+}
+
+/** NaN for anything but a valid Date. `instanceof` is false for a Date of another realm, as under Jest. */
+function readTime(date: Date): number {
+  return typeof date?.getTime === 'function' ? date.getTime() : Number.NaN;
+}
+
 function checkTick(tick: Date | null, after: number): number | null {
   if (tick === null) return null;
-  // `instanceof` is false for a Date of another realm, as under Jest.
-  const time = typeof tick?.getTime === 'function' ? tick.getTime() : Number.NaN;
+  const time = readTime(tick);
   if (Number.isNaN(time))
     throw new TypeError(`next must return a valid Date, or null to end; got ${String(tick)}`);
   if (time > after) return time;

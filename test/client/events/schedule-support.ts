@@ -10,7 +10,9 @@ export const TICKS = { due: event<{ at: string; own?: string[] }>((e) => e.own ?
 export const HOUR_MS = 3_600_000;
 export const HOURLY = { everyMs: HOUR_MS };
 
-type Client = ConstructorParameters<typeof EventLog>[0] & Pick<ReplicatedLogClient, 'read'>;
+type Client = ConstructorParameters<typeof EventLog>[0] &
+  Pick<ReplicatedLogClient, 'read'> &
+  Partial<Pick<ReplicatedLogClient, 'health' | 'nodes'>>;
 
 /** A time on a day long ago, such as `02:00`. */
 export const timeAt = (time: string) => `2020-01-01T${time}:00.000Z`;
@@ -83,7 +85,7 @@ export function replaceMethods(log: Client, methods: Partial<Client>): Client {
     'tailBatches',
   ] as const;
   const own = Object.fromEntries(names.map((name) => [name, log[name].bind(log)]));
-  return { ...own, ...methods } as Client;
+  return { ...own, health: log.health?.bind(log), nodes: log.nodes, ...methods } as Client;
 }
 
 /** A node, and a clock at 00:30. */

@@ -93,7 +93,7 @@ it('drops the earlier tick of a slow copy after another version has appended a l
 
 it('appends no tick twice when the clock is set back', async (t) => {
   const { log, setClock } = await setUpClock(t);
-  const schedule = startSchedule(t, log, HOURLY);
+  const schedule = startSchedule(t, log, { ...HOURLY, onWarning() {} });
   for (const time of ['02:00', '00:30', '02:00']) {
     setClock(timeAt(time));
     await waitForTick(log, timeAt('02:00'));
@@ -240,7 +240,10 @@ it('rejects for a bad result or an error of next or build, and appends nothing',
   ];
   const events = new EventLog(log, TICKS);
   for (const [options, build, error] of cases)
-    await assert.rejects(events.schedule('s', options, build as never), error);
+    await assert.rejects(
+      events.schedule('s', { ...options, onWarning() {} }, build as never),
+      error,
+    );
   assert.deepEqual(await listTicks(log), [timeAt('00:00')]);
 });
 
@@ -258,6 +261,8 @@ it('rejects a bad argument with a TypeError that names it, before any request', 
     await reject('s', { everyMs }, buildTick, /^everyMs must/);
   for (const options of [undefined, {}, { ...HOURLY, next: tickAt() }])
     await reject('s', options, buildTick, /either everyMs or next/);
+  for (const since of ['2020-01-01', 0, null, new Date(Number.NaN)])
+    await reject('s', { ...HOURLY, since }, buildTick, /^since must be a valid Date/);
   await reject('s', { next: '0 3 * * *' }, buildTick, /^next must/);
   await reject('s', { ...HOURLY, missed: 'none' }, buildTick, /^missed must/);
   await reject('s', { ...HOURLY, mised: 'all' }, buildTick, /no option 'mised'/);
