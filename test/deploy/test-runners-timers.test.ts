@@ -1,0 +1,41 @@
+/** Runs the advice of docs/build/testing.md on Vitest's fake timers, on Node versions whose `fetch` needs `setImmediate`. */
+import assert from 'node:assert/strict';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { it } from 'node:test';
+import { ROOT, readSection } from '../docs/pages.ts';
+import { PLATFORMS, type PlatformName } from '../platforms/platforms.ts';
+import { CommandRun } from '../support/command.ts';
+import { newDirectory } from '../support/directory.ts';
+import { DEADLINE_MS } from '../support/wait.ts';
+import { copyProject } from './tarball.ts';
+
+/** The gate uses only pinned versions. */
+const VERSIONS: PlatformName[] = process.env.TEST_ALL ? ['node-22', 'node-26'] : ['node-22'];
+
+const quote = (heading: string, pattern: RegExp) =>
+  pattern.exec(readSection('docs/build/testing.md', heading))?.[1] ?? assert.fail(heading);
+
+const SPEC = `${quote("Run a schedule's tick", /```ts\n(.*?)```/s)}
+test('appends', async () => {
+  ${quote('Use fake timers', /`(vi\.useFakeTimers.*?)`/)};
+  const server = await startLog();
+  onTestFinished(server.stop);
+  for (const seq of [1, 2, 3]) expect((await server.client.append('Hello')).seq).toBe(seq);
+});
+`;
+
+for (const version of VERSIONS) {
+  it(`appends, and runs a schedule's tick, under Vitest's fake timers on ${version}`, async (t) => {
+    const project = await copyProject(newDirectory(t));
+    const vitest = join(ROOT, 'node_modules/vitest');
+    fs.symlinkSync(vitest, join(project, 'node_modules/vitest'));
+    fs.writeFileSync(join(project, 'timers.spec.ts'), SPEC);
+    const [node = ''] = (await PLATFORMS[version]()).command;
+    const options = ['--root', project, '--testTimeout', String(DEADLINE_MS)];
+    const command = [node, join(vitest, 'vitest.mjs'), 'run', ...options];
+    const { code, output, errors } = await new CommandRun(t, command, { NO_COLOR: '1' }).ended;
+    assert.equal(code, 0, output + errors);
+    assert.match(output, /2 passed/);
+  });
+}
