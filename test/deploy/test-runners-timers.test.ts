@@ -6,12 +6,13 @@ import { it } from 'node:test';
 import { ROOT, readSection } from '../docs/pages.ts';
 import { PLATFORMS, type PlatformName } from '../platforms/platforms.ts';
 import { CommandRun } from '../support/command.ts';
+import { isInDepth } from '../support/depth.ts';
 import { newDirectory } from '../support/directory.ts';
 import { DEADLINE_MS } from '../support/wait.ts';
 import { copyProject } from './tarball.ts';
 
 /** The gate uses only pinned versions. */
-const VERSIONS: PlatformName[] = process.env.TEST_ALL ? ['node-22', 'node-26'] : ['node-22'];
+const VERSIONS: PlatformName[] = isInDepth ? ['node-22', 'node-26'] : ['node-22'];
 
 const quote = (heading: string, pattern: RegExp) =>
   pattern.exec(readSection('docs/build/testing.md', heading))?.[1] ?? assert.fail(heading);

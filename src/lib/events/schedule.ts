@@ -9,6 +9,7 @@ import {
   ProblemError,
   TrimmedError,
 } from '../../client.ts';
+import { warnOnRejection } from '../client/callbacks.ts';
 import { CancelScope } from '../client/cancel-scope.ts';
 import { emitWarning } from '../client/stall-warning.ts';
 import type { Codec, EncodedEvent } from './codec.ts';
@@ -122,7 +123,9 @@ class Schedule {
     this.#build = build;
     this.#appendsAll = missed === 'all';
     this.scope = new CancelScope([signal]);
-    this.#warn = onWarning ?? ((text) => emitWarning(`schedule ${name}: ${text}`));
+    this.#warn =
+      warnOnRejection(`schedule ${name}: onWarning`, onWarning) ??
+      ((text) => emitWarning(`schedule ${name}: ${text}`));
     this.#warnings = new ScheduleWarnings(this.#warn);
   }
 
