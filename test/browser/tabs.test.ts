@@ -25,7 +25,8 @@ describe('seven tabs of the web UI', { skip }, () => {
     'all append and stay live, also after the streaming tab is closed or frozen',
     async (t) => {
       const { master, startSecond } = await startDegraded(t);
-      const pages = await openTabs(t, master);
+      // On a busy machine a tab searches for another master, also at the secondary that is down.
+      const pages = await openTabs(t, master, /ERR_CONNECTION_REFUSED .*\/health/);
       // Each tab has a waiting append, and a further append still succeeds.
       for (const page of pages) await page.compose('waiting', 'all', 'waiting');
       await pages[0].compose('passes', 'majority', 'acked');
