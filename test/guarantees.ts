@@ -38,7 +38,7 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     'A type without a handler waits for another worker, in order, and costs no attempt':
       "test/client/events/work.test.ts: keeps a key's order while a type waits for a worker that has its handler",
     'A type without a handler fails after an hour':
-      'test/client/events/missing-handlers.test.ts: fails a type after an hour, even if each message is new, and warns once',
+      'test/client/events/missing-handlers.test.ts: fails a job that it has postponed for an hour, and warns once',
     'A job that fails its schema is retried':
       'test/client/events/work.test.ts: retries an event that fails its schema, synchronous or not',
     'A message that is no event is a dead letter at once':

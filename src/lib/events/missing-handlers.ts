@@ -8,79 +8,53 @@ const RATE_SHARE = 0.1;
 const SNOOZE_MS_MAX = 60_000;
 /** After a job has been postponed for this long, it fails, in ms. */
 const POSTPONE_MS_MAX = 60 * 60 * 1000;
-/**
- * The time between two deliveries of a job counts only up to this, in ms. The consumer may have been paused, or
- * the job finished and replayed.
- */
-const GAP_MS_MAX = 15 * 60 * 1000;
 /** A consumer has at most this many snoozed messages, so older records are of finished jobs. */
 const WAITS_MAX = 30_000;
 /** Further types share one warning. */
 const TYPES_MAX = 1000;
 
-type Job = Pick<Delivery, 'seq' | 'attempt' | 'tags' | 'time'>;
-type Options = Pick<ConsumeOptions, 'delayMs' | 'maxPerMinute' | 'orderBy'>;
-
 /** The state of a job after its last delivery to this worker. */
 interface Wait {
-  readonly seq: number;
-  readonly deliveredAt: number;
-  readonly waitedMs: number;
+  /** When this worker first postponed the job. Its age would also include a delay or a backlog. */
+  readonly since: number;
   readonly nextAttempt: number;
 }
 
 export class MissingHandlers {
-  /** By order key, or else by seq, in the order of the deliveries. */
-  readonly #waits = new Map<string | number, Wait>();
+  /** By seq, in the order of the deliveries. */
+  readonly #waits = new Map<number, Wait>();
   readonly #warnedTypes = new Set<string | null>();
   readonly #warn: (text: string) => void;
-  readonly #options: Options;
   /** The time between the returns of two postponed messages, in ms. */
   readonly #spacingMs: number;
   #lastReturnAt = 0;
 
-  constructor(warn: (text: string) => void, options: Options = {}) {
-    const { maxPerMinute = 0 } = options;
+  constructor(warn: (text: string) => void, { maxPerMinute = 0 }: ConsumeOptions = {}) {
     this.#warn = warn;
-    this.#options = options;
     this.#spacingMs = maxPerMinute > 0 ? 60_000 / maxPerMinute / RATE_SHARE : 0;
   }
 
   /** Returns the error that a job of this type must throw: a Snooze, or an ordinary failure. */
-  postpone(type: string, job: Job): Error {
+  postpone(type: string, { seq, attempt }: Pick<Delivery, 'seq' | 'attempt'>): Error {
     const now = Date.now();
     const name = type.slice(0, TYPE_LENGTH_MAX);
     this.#warnOnce(type, name);
-    const { orderBy } = this.#options;
-    const key = (orderBy && job.tags?.find((tag) => tag.startsWith(orderBy))) || job.seq;
-    const waitedMs = this.#computeWaitedMs(job, this.#waits.get(key), now);
-    const fails = waitedMs >= POSTPONE_MS_MAX;
-    const nextAttempt = job.attempt + (fails ? 1 : 0);
-    this.#record(key, { seq: job.seq, deliveredAt: now, waitedMs, nextAttempt });
+    const last = this.#waits.get(seq);
+    // A dead letter that is retried begins its attempts again, and gets a new hour.
+    const since = last === undefined || attempt < last.nextAttempt ? now : last.since;
+    const fails = now - since >= POSTPONE_MS_MAX;
+    this.#record(seq, { since, nextAttempt: attempt + (fails ? 1 : 0) });
     if (!fails) return new Snooze(this.#chooseSnoozeMs(now));
     return new Error(
       `this worker has no handler for '${name}', and the job has waited for an hour; add a handler, or an empty one to skip it`,
     );
   }
 
-  /** How long the job has waited for a handler. Its age would also include a delay, a backlog or a replay. */
-  #computeWaitedMs({ seq, attempt, time }: Job, last: Wait | undefined, now: number): number {
-    if (last === undefined || seq < last.seq) return 0;
-    const gapMs = Math.max(0, now - last.deliveredAt);
-    const waitedMs = last.waitedMs + Math.min(gapMs, GAP_MS_MAX);
-    // A dead letter that is retried begins its attempts again, and gets a new hour.
-    if (seq === last.seq) return attempt < last.nextAttempt ? 0 : waitedMs;
-    // The wait behind a job that has just failed counts too, or each job would block its order key for an hour.
-    const followsFailure = waitedMs >= POSTPONE_MS_MAX && gapMs <= GAP_MS_MAX;
-    if (!followsFailure || !time) return 0;
-    return Math.max(0, now - Date.parse(time) - (this.#options.delayMs ?? 0));
-  }
-
-  #record(key: string | number, wait: Wait): void {
+  #record(seq: number, wait: Wait): void {
     const waits = this.#waits;
-    waits.delete(key);
-    waits.set(key, wait);
-    if (waits.size > WAITS_MAX) waits.delete(waits.keys().next().value as string | number);
+    waits.delete(seq);
+    waits.set(seq, wait);
+    if (waits.size > WAITS_MAX) waits.delete(waits.keys().next().value as number);
   }
 
   #warnOnce(type: string, name: string): void {
