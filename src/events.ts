@@ -205,7 +205,7 @@ export class EventLog<Definitions extends EventDefinitions> {
    * acknowledges the event, after the events passed to `emit` have been appended. Throwing retries it.
    *
    * - A type without a handler is snoozed for 2 s at a time, with one warning, so that a worker with
-   *   newer code can take it. After an hour of that, its messages fail as usual.
+   *   newer code can take it. A job that has waited for an hour fails as usual.
    * - An event that fails its schema is a failed attempt.
    * - A message that is no event is a dead letter at once.
    * - While the log or the disk is full, the worker keeps each result and retries its append, with a warning.
