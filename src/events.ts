@@ -266,8 +266,8 @@ export class EventLog<Definitions extends EventDefinitions> {
    * Appends the event `build(at)` once for each tick, at `majority`, however many copies of the
    * application run this schedule. The event also gets the tags `schedule:NAME` and `at:TIME`.
    *
-   * The newest tick in the log is the only state. Without one, the schedule begins after now, so
-   * retention must be longer than the interval for missed ticks to be noticed.
+   * The newest tick in the log is the only state. Set `since`, so that a missed tick is noticed even
+   * if the log retains no earlier tick.
    *
    * Retries without limit through outages and a full log, with one warning for each. Resolves when
    * `signal` aborts, or `next` returns null.
