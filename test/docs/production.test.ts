@@ -70,35 +70,38 @@ describe('docs/operate/production.md', { concurrency: 2 }, () => {
     a.start();
     await a.waitForHealth();
     await a.call('append Hello');
-    await a.stop();
 
-    for (const machine of machines) machine.set(`NODE_ID=${machine.id}\n${findBlock(',c=http')}`);
-    const others = [b.start(), c.start()];
-    await waitFor('b and c', () => others.every(({ output }) => output.includes('"listening"')));
-    const node = a.start();
-    const [line] = await waitFor('a lost election', () => /"not-elected".*\n/.exec(node.output));
-    assert.match(line, WAY_OUT);
-    await a.stop();
+    for (const machine of [b, c]) {
+      machine.set(findBlock(',c=http'));
+      machine.start();
+    }
+    // In the second round, b and c may have copied the log as read replicas.
+    for (const settings of [withoutMembers, `NODE_ID=a\n${onlyItself}`]) {
+      await a.stop();
+      a.set(`NODE_ID=a\n${findBlock(',c=http')}`);
+      a.start();
+      await a.waitForHealth(WAY_OUT);
+      await a.stop();
 
-    a.set(withoutMembers);
-    const { code, errors } = await a.start().ended;
-    assert.equal(code, 78);
-    const [, file = ''] = WAY_OUT.exec(errors) ?? assert.fail(errors);
-    fs.rmSync(join(a.dataDir, file));
-    a.start();
-    await a.waitForHealth(/appends are possible: 1 of 1/);
+      a.set(withoutMembers);
+      const { code, errors } = await a.start().ended;
+      assert.equal(code, 78);
+      const [, file = ''] = WAY_OUT.exec(errors) ?? assert.fail(errors);
+      fs.rmSync(join(a.dataDir, file));
+      a.set(settings);
+      a.start();
+      await a.waitForHealth(/appends are possible: 1 of 1/);
+    }
     await a.call('append World');
-    await a.stop();
-
-    for (const machine of machines) machine.set(`NODE_ID=${machine.id}\n${onlyItself}`);
-    a.start();
-    await a.waitForHealth(/appends are possible: 1 of 1/);
-    await Promise.all([b.stop(), c.stop()]);
+    for (const machine of [b, c]) {
+      await machine.stop();
+      machine.set(onlyItself);
+    }
     await growToThree(a, b, c);
     await a.call('append --w all Again');
     assert.equal(await c.call(`read --nodes ${c.url}`), 'Hello\nWorld\nAgain\n');
 
-    // The log is shared now, so the same advice would fork it.
+    // A master has been elected now, so the same advice could fork the log.
     await Promise.all(machines.map((machine) => machine.stop('SIGKILL')));
     const member = a.start();
     await waitFor('a lost election', () => /"not-elected".*\n/.test(member.output));

@@ -61,7 +61,7 @@ export function firstList(members: readonly Member[]): MemberList {
  * sent them the log, so no master is ever elected.
  */
 export const RAN_ALONE_ADVICE =
-  'If this was a single node, and no other node has ever had its log, nothing is lost: stop it, delete the file `members` in its DATA_DIR, and start it with only itself in MEMBERS. Then start the others with the same MEMBERS and with JOIN, and run `replicated-log members add NAME` for each';
+  'If this node was a master without secondaries until it got MEMBERS, and no master has been elected since, nothing is lost: stop it, delete the file `members` in its DATA_DIR, and start it with only itself in MEMBERS. Then start the others with the same MEMBERS and with JOIN, and run `replicated-log members add NAME` for each';
 
 /** Whether every slot still has its initial disk. */
 export function hasFirstDisks({ members }: MemberList): boolean {

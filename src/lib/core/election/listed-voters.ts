@@ -54,11 +54,11 @@ export class ListedVoters implements Voters {
     return { rule: null, reason: `${verdict.reason}. ${RAN_ALONE_ADVICE}` };
   }
 
-  /** Whether only this node is known to have a log, and no elected master has written a list. */
+  /** Whether only this node is known to be complete, and no elected master has written a list. */
   #mayHaveRunAlone(polled: readonly PolledMember[]): boolean {
     const { id, list } = this.#membership;
-    const withLog = polled.filter(({ logId }) => logId !== null);
-    return list.logId === null && withLog.length === 1 && withLog[0]?.id === id;
+    const complete = polled.filter(({ isComplete, logId }) => isComplete && logId !== null);
+    return list.logId === null && complete.length === 1 && complete[0]?.id === id;
   }
 
   /**
