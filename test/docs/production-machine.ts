@@ -9,7 +9,7 @@ import type { TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { withEnvFile } from '../../tools/cluster/env-file.mjs';
 import { packedTarball } from '../deploy/tarball.ts';
-import { CommandRun, type Ended } from '../support/command.ts';
+import { CommandRun } from '../support/command.ts';
 import { freePorts } from '../support/nodes/port.ts';
 import { DEADLINE_MS } from '../support/wait.ts';
 import { examplesOf } from './examples.ts';
@@ -112,19 +112,24 @@ export class Machine {
     await this.#service?.ended;
   }
 
-  /** Repeats commands until `isDone`. Unlike `waitFor`, it never overlaps these costly processes. */
-  async runUntil(commands: string, isDone: (ended: Ended) => boolean): Promise<void> {
-    const deadlineMs = performance.now() + 3 * DEADLINE_MS;
-    for (;;) {
-      await sleep(1000, null, { signal: this.#t.signal });
-      const ended = await this.run(commands).ended;
-      if (isDone(ended)) return;
-      assert(performance.now() < deadlineMs, `${commands}\n${ended.output}${ended.errors}`);
+  /** Returns the output. Repeats commands that time out (69) or are pending (75), as on a stalled machine. */
+  async complete(commands: string): Promise<string> {
+    for (let attempt = 1; ; attempt += 1) {
+      const run = this.run(commands);
+      const { code } = await run.ended;
+      if (attempt === 5 || (code !== 69 && code !== 75)) return run.succeeded();
     }
   }
 
-  waitForHealth(pattern = /^ok: appends are possible/m): Promise<void> {
-    return this.runUntil(findBlock('replicated-log health'), ({ output }) => pattern.test(output));
+  /** Repeats the page's `health`. Unlike `waitFor`, it never overlaps these costly processes. */
+  async waitForHealth(pattern = /^ok: appends are possible/m): Promise<void> {
+    const deadlineMs = performance.now() + 3 * DEADLINE_MS;
+    for (;;) {
+      await sleep(1000, null, { signal: this.#t.signal });
+      const { output, errors } = await this.run(findBlock('replicated-log health')).ended;
+      if (pattern.test(output)) return;
+      assert(performance.now() < deadlineMs, `expected ${pattern}:\n${output}${errors}`);
+    }
   }
 
   #localize(text: string): string {
@@ -142,10 +147,7 @@ export async function growToThree(a: Machine, b: Machine, c: Machine): Promise<v
     machine.start();
   }
   await a.waitForHealth(/^[bc] +reader .*\n[bc] +reader /m);
-  await a.runUntil(findBlock('members add'), ({ code, errors }) => {
-    assert(code === 0 || code === 75, errors);
-    return code === 0;
-  });
+  await a.complete(findBlock('members add'));
   for (const machine of [a, b, c]) machine.set(findBlock(',c=http'));
   await a.waitForHealth(/^ok: appends are possible: 3 of 3/m);
 }

@@ -165,7 +165,7 @@ it('runs for twelve retention periods, while an endpoint fails and the node grow
   }
 
   async function backUp() {
-    assert.equal(await a.run(findBlock('#!/bin/sh')).succeeded(), '');
+    assert.equal(await a.complete(findBlock('#!/bin/sh')), '');
     recordSize(join(a.root, 'mnt/backup/replicated-log'));
   }
 
@@ -211,7 +211,7 @@ it('runs for twelve retention periods, while an endpoint fails and the node grow
     monitored = machines;
     const worker = await deploy();
     await untilPeriod(PERIODS);
-    assert.match(await a.run(findBlock('replicated-log consumers')).succeeded(), /^deliveries /m);
+    assert.match(await a.complete(findBlock('replicated-log consumers')), /^deliveries /m);
     isProducing = false;
     const invoices: Invoice[] = JSON.parse(await producer.succeeded());
     const ids = invoices.filter(({ tenant }) => tenant !== FAILING).map(({ id }) => id);
