@@ -10,12 +10,13 @@ import {
 } from './cluster-view.ts';
 import type { Call } from './command.ts';
 import { describeRetentionRisk } from './retention-risk.ts';
+import { listRoomWarnings } from './room-lines.ts';
 
 /** How long the command waits for the list of consumers, in ms. */
 const CONSUMERS_TIMEOUT_MS = 3000;
 
 export interface ClusterReport extends ClusterView {
-  /** The consumers that have used half of the retention, and the checks that were not possible. */
+  /** Room that is almost used up, the consumers that have used half of the retention, and the checks that were not possible. */
   readonly warnings: readonly string[];
 }
 
@@ -30,7 +31,8 @@ export async function fetchReport(
   const view = buildClusterView(responses, unlisted);
   const { retainMs, retainBytes, retainMessages } = view.limits ?? {};
   const isUnknown = entry !== undefined && !master && !unlisted;
-  const warnings = isUnknown ? ["the master's room is not checked: add its URL to --nodes"] : [];
+  const warnings = listRoomWarnings(view);
+  if (isUnknown) warnings.push("the master's room is not checked: add its URL to --nodes");
   if (entry && (isUnknown || retainMs || retainBytes || retainMessages))
     warnings.push(...(await checkConsumers(call, entry.url)));
   return { responses, report: { ...view, warnings } };

@@ -9,6 +9,6 @@ export function describeRetentionRisk(info: ConsumerInfo): string | undefined {
   if (retentionUsed < RETENTION_USED_MIN) return undefined;
   const outcome = holdRetention
     ? 'from 100% it holds the log, which can fill up and stop appends'
-    : 'at 100% it will be dropped';
+    : 'from 100% it will be dropped at the next trim';
   return `consumer ${name} has an unfinished message that has used ${Math.floor(retentionUsed * 100)}% of the retention; ${outcome}. Check its workers, and: replicated-log consumers pending ${name}`;
 }

@@ -3,6 +3,8 @@ import type { ClusterView, NodeRow } from './cluster-view.ts';
 import { formatDuration } from './duration.ts';
 
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
+/** As in the alert rules. */
+const ALMOST_FULL_SHARE = 0.8;
 
 export function formatRoom({ room, limits = {}, nodes }: ClusterView): string[] {
   const disks = nodes.flatMap(formatDisk);
@@ -23,6 +25,19 @@ export function formatRoom({ room, limits = {}, nodes }: ClusterView): string[] 
     `log: ${formatBytes(sizeBytes)}${left}; retention: ${retention.join(' or ') || 'none'}`,
     ...disks,
   ];
+}
+
+/** A warning for each size limit and disk that is almost used up. */
+export function listRoomWarnings({ room, nodes }: ClusterView): string[] {
+  const warn = (subject: string, usedBytes = 0, sizeBytes = Number.POSITIVE_INFINITY) =>
+    usedBytes >= ALMOST_FULL_SHARE * sizeBytes
+      ? [`${subject} is ${Math.floor((100 * usedBytes) / sizeBytes)}% full`]
+      : [];
+  const disks = nodes.flatMap((row) => {
+    const { diskFreeBytes: free = 0, diskSizeBytes: size } = row.room ?? {};
+    return size === undefined ? [] : warn(`the disk of ${row.node}`, size - free, size);
+  });
+  return [...warn('the log', room?.sizeBytes, room?.sizeLimitBytes), ...disks];
 }
 
 function formatDisk({ node, room }: NodeRow): string[] {

@@ -45,10 +45,13 @@ const REMEDIES: Record<FullLogCause['cause'], string> = {
   retention: 'lower RETAIN_BYTES, RETAIN_MESSAGES or RETAIN_MS, or trim the log',
   hold:
     'finish the oldest messages of the consumers in heldBy (run their workers, and retry or discard ' +
-    'dead and snoozed messages), or end their holdRetention',
+    'dead, retrying and snoozed messages), or end their holdRetention',
   secondary: 'restore the secondaries in lagging, or append with a higher w',
   burst: 'retry after the next trim',
 };
+/** Workers cannot append results to a full log, so even healthy consumers fall behind. */
+const BACKLOG_ADVICE =
+  'If consumers have a backlog, raise the limit first and let them catch up, because a trim drops the unfinished messages of those without a hold';
 
 /** By how many bytes retention may lag before a derived limit applies; Infinity for any other limit. */
 export function allowedLagBytes({ logBytesMax, isLogLimitDerived }: LogLimits): number {
@@ -169,7 +172,7 @@ export class LogLimit {
     const raise = this.#limits.isLogLimitDerived
       ? `raise the memory limit, from which ${setting} is derived, or set DATA_DIR`
       : `raise ${setting}`;
-    return `${remedy}; or ${raise}`;
+    return `${remedy}; or ${raise}. ${BACKLOG_ADVICE}`;
   }
 
   #logFull(fields: LogEvent['fields'], now: number): void {

@@ -66,6 +66,7 @@ describe('a full log', () => {
     assert.deepEqual([status, logFull.cause], ['degraded', 'retention']);
     const { code, output } = await runHealth(t, node, /^degraded: no appends: the log is full/m);
     assert.equal(code, 69);
+    assert.match(output, /^warning: the log is 97% full$/m);
     assert.match(
       output,
       /^log: 2 KiB of 2 KiB, 48 B left; retention: 30d\ndisk: master has .+ free$/m,
