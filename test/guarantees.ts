@@ -43,6 +43,20 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
       'test/client/events/work.test.ts: retries an event that fails its schema, synchronous or not',
     'A message that is no event is a dead letter at once':
       'test/client/events/work.test.ts: makes a dead letter at once of a message that is no event',
+    'A result waits for room in a full log, and its handler runs once':
+      'test/client/events/full-log.test.ts: keeps a result until there is room, and runs its handler once',
+    'A result that can never fit is a failed attempt':
+      'test/client/events/full-log.test.ts: fails the attempt of a result that is one byte too large for an empty log',
+    'An abort ends the wait for room':
+      'test/client/events/full-log.test.ts: resolves at an abort, and releases the job at no cost of an attempt',
+    'Each job without a handler gets its own hour':
+      'test/client/events/missing-handlers.test.ts: fails no job of a long canary deploy, however old the job is',
+    'A timely ack is not reported as late':
+      'test/client/consume/reports.test.ts: sends no extension with the ack of the same delivery',
+    'A worker warns after a restore':
+      'test/client/consume/reports.test.ts: warns once if its first pull has another log id than its start',
+    'An async callback that rejects causes only a warning':
+      'test/client/callbacks.test.ts: warns and continues if the promise of a callback rejects',
   },
   'docs/reference/jobs.md#schedule': {
     'Each tick is appended once, however many copies run':

@@ -70,11 +70,26 @@ export const WORK_BUGS: FeatureBugs = {
       replacement: 'if (false)',
       guarantee: 'A stopping worker aborts a slow job, which costs no attempt',
     },
+    'work: an oversized result waits forever': {
+      text: 'bytes > limit',
+      replacement: 'false',
+      guarantee: 'A result that can never fit is a failed attempt',
+    },
+    'work: an abort rejects with the 507': {
+      text: 'if (waitsForRoom && isLogFull(error))',
+      replacement: 'if (false)',
+      guarantee: 'An abort ends the wait for room',
+    },
   },
   'src/lib/events/missing-handlers.ts': {
     'work: a type without a handler waits forever': {
       text: 'if (!fails)',
       guarantee: 'A type without a handler fails after an hour',
+    },
+    'work: all jobs without a handler share one hour': {
+      text: 'this.#waits.get(seq)',
+      replacement: 'this.#waits.values().next().value',
+      guarantee: 'Each job without a handler gets its own hour',
     },
   },
   'src/lib/events/codec.ts': {
@@ -82,6 +97,34 @@ export const WORK_BUGS: FeatureBugs = {
       text: "new InvalidEventError('is not JSON', { seq })",
       replacement: "new Error('the event is not JSON')",
       guarantee: 'A message that is no event is a dead letter at once',
+    },
+  },
+  'src/events.ts': {
+    'work: a 507 ends the worker': {
+      text: '[WAITS_FOR_ROOM]: true',
+      replacement: '[WAITS_FOR_ROOM]: false',
+      guarantee: 'A result waits for room in a full log, and its handler runs once',
+    },
+  },
+  'src/lib/client/consume/outbox.ts': {
+    'work: an acknowledged delivery is extended': {
+      text: 'this.extend.delete(id)',
+      replacement: 'void id',
+      guarantee: 'A timely ack is not reported as late',
+    },
+  },
+  'src/lib/client/consume/worker.ts': {
+    'work: the log id of the start is ignored': {
+      text: 'reports.noteLogId(logId);',
+      replacement: '',
+      guarantee: 'A worker warns after a restore',
+    },
+  },
+  'src/lib/client/callbacks.ts': {
+    "work: a callback's rejection is unhandled": {
+      text: 'observeRejection(callback(...args), warn)',
+      replacement: 'callback(...args)',
+      guarantee: 'An async callback that rejects causes only a warning',
     },
   },
 };

@@ -28,6 +28,7 @@ export const GATE: readonly GateGroup[] = [
       'test/browser/consumers.test.ts',
       'test/browser/events.test.ts',
       'test/browser/self-check.test.ts',
+      'test/browser/storage.test.ts',
       'test/deploy/',
       'test/docs/',
     ],
