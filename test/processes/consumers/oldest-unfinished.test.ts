@@ -34,7 +34,10 @@ it('reports a snoozed job in a sealed segment before it is dropped, also after a
   await fill(1);
   await indexedSegments(second.directory);
   await members.changeMaster(second);
-  assert.match(await readWarnings(), /mailer .* 50% of the retention; at 100% it will be dropped/);
+  assert.match(
+    await readWarnings(),
+    /mailer .* 50% of the retention; from 100% it will be dropped/,
+  );
 
   await Promise.all(members.nodes.map((member) => member.kill()));
   await Promise.all(members.nodes.map((member) => member.start()));
