@@ -81,6 +81,16 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
       'test/client/events/schedule-faults.test.ts: appends the ticks again that a shorter restored log lacks',
     'A tick that a restored log has is not repeated':
       'test/client/events/schedule-faults.test.ts: does not repeat a tick that a restored log has before the seq that was read',
+    'With `since`, a downtime below half the retention misses no tick':
+      'test/client/events/schedule-seeds.test.ts: appends each tick once in a log with traffic, after downtimes below half the retention',
+    'With `since`, clocks that differ repeat no trimmed tick':
+      'test/client/events/schedule-since.test.ts: does not repeat a trimmed tick from a clock that was ahead',
+    'Skipping a tick that is younger than the retention causes a warning':
+      'test/client/events/schedule-seeds.test.ts: appends each tick once in a quiet log, or warns that it is skipped',
+    'No tick at or before `since` is appended':
+      'test/client/events/schedule-since.test.ts: waits for a future since, although the log has an older tick',
+    "A late result with a tick's tags repeats no tick":
+      "test/client/events/schedule-mistakes.test.ts: repeats no tick after late results that copy a tick's tags",
   },
   'docs/reference/consumers.md#rate-limits': {
     'Deliveries stay within `maxPerMinute`, and a backlog uses 90 % of it':

@@ -196,7 +196,8 @@ class Schedule {
     // A retained tick that was appended on time leaves no doubt, and needs no allowance. A late
     // tick may really be a result that copies the tags, and has outlived newer ticks.
     const hasTick = state.time !== null;
-    const until = Math.min(trimmedTime + (hasTick ? 0 : computeSkewMs(this.#limits)), now);
+    const skewMs = hasTick ? 0 : computeSkewMs(trimmedTime, this.#limits);
+    const until = Math.min(trimmedTime + skewMs, now);
     if (first > until) return;
     // Resuming after a tick, instead of `until`, keeps the phase of a `next` that only adds an interval.
     const last = await findLatestTick(this.#next, first, until, this.scope);

@@ -26,9 +26,14 @@ export async function fetchLimits(
   }
 }
 
-/** The tolerance shortens the downtime that a schedule outlasts, so a short retention gets less. */
-export function computeSkewMs({ retainMs = Number.POSITIVE_INFINITY }: RetentionLimits): number {
-  return Math.min(CLOCK_SKEW_MS_MAX, retainMs / 4);
+/**
+ * The tolerance shortens the downtime that a schedule outlasts, so a short retention gets less.
+ * @param oldestTime the time of the oldest retained message, whose age is what a count or a size keeps
+ */
+export function computeSkewMs(oldestTime: number, limits: RetentionLimits): number {
+  const { retainMs = Number.POSITIVE_INFINITY, retainMessages, retainBytes } = limits;
+  const keptMs = retainMessages || retainBytes ? Math.max(0, Date.now() - oldestTime) : retainMs;
+  return Math.min(CLOCK_SKEW_MS_MAX, retainMs / 4, keptMs / 4);
 }
 
 /**

@@ -59,6 +59,16 @@ it('gives no warning at a start if a count limit explains the trim', async (t) =
   assert.deepEqual([await waitForTick(log, timeAt('05:00')), warnings], [[timeAt('05:00')], []]);
 });
 
+for (const limit of ['RETAIN_MESSAGES', 'RETAIN_BYTES'])
+  it(`appends a missed tick if ${limit} keeps less than two minutes`, async (t) => {
+    const { log, setClock, startAt, trimUntil, warnings } = await setUp(t, { [limit]: 5000 });
+    await trimUntil('2020-01-01T04:59:30Z');
+    await startAt('05:00').settle();
+    setClock(timeAt('06:00'));
+    const ticks = await waitForTick(log, timeAt('06:00'));
+    assert.deepEqual([ticks, warnings], [[timeAt('05:00'), timeAt('06:00')], []]);
+  });
+
 it('waits for a future since, although the log has an older tick', async (t) => {
   const { log, setClock, startAt, warnings } = await setUp(t);
   await appendTick(log, timeAt('00:00'));
