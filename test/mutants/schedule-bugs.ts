@@ -23,7 +23,7 @@ export const SCHEDULE_BUGS: FeatureBugs = {
       replacement: 'after: Number.parseInt(position, 10)',
       guarantee: 'A tick that a restored log has is not repeated',
     },
-    'schedules: a tick has a random key': {
+    'schedule: a tick has a random key': {
       text: "'majority', key,",
       replacement: "'majority',",
       guarantee: "A late result with a tick's tags repeats no tick",
@@ -69,22 +69,22 @@ export const SCHEDULE_BUGS: FeatureBugs = {
       replacement: 'Math.max(time ?? 0, this.#fallback)',
       guarantee: "After a restore, a schedule continues from the backup's newest tick",
     },
-    'schedules: since is no fallback': {
+    'schedule: since is no fallback': {
       text: 'this.#fallback = this.#since;',
       replacement: ';',
       guarantee: 'With `since`, a downtime below half the retention misses no tick',
     },
-    'schedules: all clocks agree': {
+    'schedule: all clocks agree': {
       text: 'trimmedTime + skewMs',
       replacement: 'trimmedTime',
       guarantee: 'With `since`, clocks that differ repeat no trimmed tick',
     },
-    'schedules: since skips silently': {
+    'schedule: since skips silently': {
       text: 'if (!isOrdinaryStart)',
       replacement: 'if (false)',
       guarantee: 'Skipping a tick that is younger than the retention causes a warning',
     },
-    'schedules: a retained tick overrides since': {
+    'schedule: a retained tick overrides since': {
       text: 'this.#since ?? newest',
       replacement: 'newest',
       guarantee: 'No tick at or before `since` is appended',

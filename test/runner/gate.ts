@@ -127,7 +127,6 @@ export const RELEASE_ONLY = [
   'test/docs/guide-procedures.test.ts',
   'test/docs/jobs.test.ts',
   'test/docs/remove-a-secret.test.ts',
-  'test/docs/three-machines.test.ts',
   'test/processes/cli/consume-surroundings.test.ts',
   'test/processes/cli/demo.test.ts',
   'test/processes/cli/terminal.test.ts',
