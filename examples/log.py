@@ -1784,7 +1784,7 @@ class _Worker:
             self._warn(
                 f"retention removed {response['skipped']} unprocessed messages; "
                 "holdRetention prevents that, but with it "
-                "one stuck message stops retention, and then appends"
+                "one stuck message can fill the log and stop appends"
             )
         if response.get("stopped") and not had_stopped:
             self._warn(response["stopped"])

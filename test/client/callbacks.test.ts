@@ -133,6 +133,14 @@ it('warns about one callback at most every 10 s', async (t) => {
   assert.deepEqual(counts, [1, 1, 2]);
 });
 
+it('includes the error, text or count that the callback was given', async (t) => {
+  const warnings = recordWarnings(t);
+  for (const report of [new Error('job failed'), 'log is full', 4, { message: 'private' }])
+    await warnOnRejection<[unknown]>('callback', reject)?.(report);
+  const originals = warnings.map((text) => text.split('it was called with: ')[1]);
+  assert.deepEqual(originals, ['job failed', 'log is full', '4', undefined]);
+});
+
 it('warns about a promise of another realm', async (t) => {
   const warnings = recordWarnings(t);
   await warnOnRejection('onError', runInNewContext('async () => { throw "broken callback" }'))?.();

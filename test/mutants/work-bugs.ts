@@ -122,7 +122,7 @@ export const WORK_BUGS: FeatureBugs = {
   },
   'src/lib/client/callbacks.ts': {
     "work: a callback's rejection is unhandled": {
-      text: 'observeRejection(callback(...args), warn)',
+      text: 'observeRejection(callback(...args), (error) => warn(error, args[0]))',
       replacement: 'callback(...args)',
       guarantee: 'An async callback that rejects causes only a warning',
     },

@@ -20,7 +20,7 @@ export interface Rewording {
 
 const PRICE_OF_HOLD = {
   'holdRetention prevents that':
-    'holdRetention prevents that, but with it one stuck message stops retention, and then appends',
+    'holdRetention prevents that, but with it one stuck message can fill the log and stop appends',
 };
 
 export const REWORDINGS: readonly Rewording[] = [

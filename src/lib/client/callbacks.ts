@@ -16,14 +16,20 @@ export function warnOnRejection<Args extends unknown[]>(
 ): ((...args: Args) => void) | undefined {
   if (typeof callback !== 'function') return callback;
   let nextAt = 0;
-  const warn = (error: unknown) => {
+  const warn = (error: unknown, report: unknown) => {
     if (performance.now() < nextAt) return;
     nextAt = performance.now() + WARNING_INTERVAL_MS;
+    // The callback may have been the only record of the problem.
+    const hasText =
+      typeof report === 'string' || typeof report === 'number' || report instanceof Error;
+    const original = hasText
+      ? `; it was called with: ${formatError(report, { hasFrame: false })}`
+      : '';
     emitWarning(
-      `${name} returned a promise that rejected, which is ignored: ${formatError(error, { hasFrame: true })}`,
+      `${name} returned a promise that rejected, which is ignored: ${formatError(error, { hasFrame: true })}${original}`,
     );
   };
-  return (...args) => observeRejection(callback(...args), warn);
+  return (...args) => observeRejection(callback(...args), (error) => warn(error, args[0]));
 }
 
 /** Does not call the value's own `then`, which would start a lazy query of a database library. */

@@ -56,7 +56,7 @@ export class Warnings {
     const ageMs = Math.max(0, now - this.#ages.estimateTime(seq));
     if (ageMs + retryMs < retainMs) return;
     const reason =
-      'retention will remove the message before its snooze ends; raise RETAIN_MS, or set holdRetention, with which one stuck message stops retention, and then appends';
+      'retention will remove the message before its snooze ends; raise RETAIN_MS, or set holdRetention, with which one stuck message can fill the log and stop appends';
     this.#warn(consumer, 'snooze-exceeds-retention', { seq, retryMs, retainMs, reason }, now);
   }
 

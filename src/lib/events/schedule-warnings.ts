@@ -58,7 +58,7 @@ export class ScheduleWarnings {
 
   reportSkipped(from: number, to: number): void {
     this.#warn(
-      `the ticks from ${formatTime(from)} to ${formatTime(to)} are skipped, because the log has been trimmed beyond them, and another copy may have appended them; check that their jobs have run, and keep messages for longer`,
+      `the ticks from ${formatTime(from)} to ${formatTime(to)} are skipped, because the log has been trimmed beyond them, and another copy may have appended them; check the jobs of the ticks in the last downtime or outage, and keep messages for longer`,
     );
   }
 }

@@ -224,7 +224,7 @@ function describeRejection(rejection: Rejection): string {
     case 'too-many-consumers':
       return `the limit of ${rejection.limit} consumers is reached; delete one first`;
     case 'delay-exceeds-retention':
-      return `'delayMs' is above RETAIN_MS (${rejection.limit}), so retention would remove the messages before they are due; set 'holdRetention', or lower 'delayMs'. With a hold, one stuck message stops retention, and then appends`;
+      return `'delayMs' is above RETAIN_MS (${rejection.limit}), so retention would remove the messages before they are due; set 'holdRetention', or lower 'delayMs'. With a hold, one stuck message can fill the log and stop appends`;
     case 'reset-beyond-end':
       return `'from' is beyond the end of the log, whose length is ${rejection.length}; use "end" for new messages only, or 'since' for a time`;
     case 'reset-key-reused':

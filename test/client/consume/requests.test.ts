@@ -108,7 +108,7 @@ describe('a worker', () => {
         .slice(0, 4),
       [
         'attempt 1 of message 2 failed: no luck',
-        'retention removed 4 of its messages before they were processed; holdRetention prevents that, but with it one stuck message stops retention, and then appends',
+        'retention removed 4 of its messages before they were processed; holdRetention prevents that, but with it one stuck message can fill the log and stop appends',
         'too many',
         '1 of its messages were acknowledged after the ack timeout, and may be processed twice',
       ],

@@ -13,7 +13,7 @@ const LIMIT_WARNING_INTERVAL_MS = 60_000;
 const FIELDS_SHOWN_MAX = 5;
 
 export const skippedText = (count: number) =>
-  `retention removed ${count} of its messages before they were processed; holdRetention prevents that, but with it one stuck message stops retention, and then appends`;
+  `retention removed ${count} of its messages before they were processed; holdRetention prevents that, but with it one stuck message can fill the log and stop appends`;
 
 /** The master reports both causes alike. */
 export const expiredText = (count: number, isOrdered: boolean) =>
