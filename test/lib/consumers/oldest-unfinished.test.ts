@@ -18,10 +18,10 @@ const ENTRY_BYTES = consumerOf(['other']).replica.log.bytes;
 const LIMITS = { ms: 10 * STEP_MS, messages: 10, bytes: 10 * ENTRY_BYTES };
 
 function measure(harness: ConsumerHarness, limits: Partial<RetentionLimits> = LIMITS) {
-  const { consumer, replica, now, time } = harness;
+  const { consumer, coordinator, replica, now, time } = harness;
   harness.counts();
   const seq = findOldestUnfinished(consumer, replica.committed);
-  const request = { limits: { ...KEEP_ALL, ...limits }, ages: replica.ages, now, time };
+  const request = { limits: { ...KEEP_ALL, ...limits }, ages: coordinator.ages, now, time };
   return harness.run(beginMeasuringOldest(seq, consumer.state.settings, request));
 }
 
@@ -94,6 +94,18 @@ describe('retentionUsed', () => {
     const harness = advance(withJob(), 4);
     harness.wallOffset += 60_000;
     assert.deepEqual(measure(harness), { oldestUnfinishedMs: 64_000, retentionUsed: 0.4 });
+  });
+
+  it('counts a message without a time as due, with no age', () => {
+    const harness = new ConsumerHarness().put({ ...JOBS, delayMs: 60_000 });
+    harness.wallOffset = -(harness.now + STEP_MS);
+    advance(advance(harness, 1, 'job'), 4);
+    assert.deepEqual(measure(harness), { oldestUnfinishedMs: 0, retentionUsed: 0.4 });
+  });
+
+  it('counts from the append if a delay without a hold has exceeded the limit', () => {
+    const harness = advance(withJob({ delayMs: 11_000 }), 12);
+    assert.equal(measure(harness).retentionUsed, 1.2);
   });
 
   it('is reported if both of its blocks are damaged', () => {

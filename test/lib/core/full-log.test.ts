@@ -219,6 +219,11 @@ describe('the state of a full log', () => {
     assert.deepEqual(stateOf(harness.tick(200_000)), ['degraded', 'hold']);
   });
 
+  it('has a size, but no limit by default', () => {
+    const { master } = new MasterHarness({ names: [] }).allUp().append([...'ab']);
+    assert.deepEqual([master.sizeBytes, master.sizeLimitBytes], [16, null]);
+  });
+
   it('has the memory as its limit, if a derived limit gives way to retention', () => {
     const limits = { logBytesMax: 800, isLogLimitDerived: true, logMemoryBytesMax: 5000 };
     const limitWith = (messages: number) =>
