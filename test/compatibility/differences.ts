@@ -280,27 +280,22 @@ export const DIFFERENCES: readonly Difference[] = [
     masks: [
       {
         file: 'test/processes/metrics.test.ts',
-        releases: ['70c6cdc', '80aa89c', '6d1e352'],
-        texts: {
-          'await namesAt(...members.list)':
-            '(await namesAt(...members.list)).filter((name) => all.includes(name))',
-        },
+        releases: ['70c6cdc'],
+        texts: keepKnownMetrics('METRIC_NAMES.has'),
+      },
+      {
+        file: 'test/processes/metrics.test.ts',
+        releases: ['80aa89c', '6d1e352', 'f08605e8'],
+        texts: keepKnownMetrics('METRIC_NAMES.all.includes'),
+      },
+      {
+        file: 'test/processes/monitoring/metrics.test.ts',
+        releases: ['c36a549a', 'b3725a59', '66931548'],
+        texts: keepKnownMetrics('METRIC_NAMES.all.includes'),
       },
     ],
-    why: 'Members with a disk export five more metrics, and the test forbids any that it does not know.',
-    changelog: 'Four storage metrics',
-  },
-  {
-    failures: (['70c6cdc', '80aa89c', '6d1e352'] as const).flatMap((release) =>
-      failuresOf(release, 'test/processes/metrics.test.ts', {
-        [release === '70c6cdc'
-          ? 'GET /metrics > has the names that alerts and dashboard may use, and no other'
-          : 'GET /metrics > has every metric']:
-          /line \d+: deepStrictEqual: expected \[ (.*), ('replicated_log_start'.*) \], got \[ \1, 'replicated_log_stale', \2 \]/,
-      }),
-    ),
-    why: 'Secondaries export one more metric, and the test forbids any that it does not know.',
-    changelog: '`replicated_log_stale`',
+    why: 'Nodes export more metrics, and the tests forbid any that they do not know.',
+    changelog: "panels for the log's size",
   },
   {
     failures: failuresOf('70c6cdc', 'test/processes/elections-disks.test.ts', {
@@ -448,3 +443,12 @@ export const DIFFERENCES: readonly Difference[] = [
     changelog: '`consumers retry` has `--key`',
   },
 ];
+
+/** Each metric of the release must still be exported. */
+function keepKnownMetrics(isKnown: string): Record<string, string> {
+  return {
+    'await namesAt(master, ...secondaries)': `(await namesAt(master, ...secondaries)).filter((name) => ${isKnown}(name))`,
+    'await namesAt(...members': '(await namesAt(...members',
+    '), all);': ')).filter((name) => all.includes(name)), all);',
+  };
+}
