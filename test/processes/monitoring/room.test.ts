@@ -90,7 +90,7 @@ describe('a full log', () => {
     const bulk = await Promise.all(Array.from({ length: 20 }, rejected));
     for (const { cause, heldBy } of [single, ...bulk, (await health(master)).logFull])
       assert.deepEqual([cause, heldBy], ['hold', ['mail']]);
-    assert.match(single.detail, /dead and snoozed/);
+    assert.match(single.detail, /dead, retrying and snoozed/);
     await runHealth(t, master, /^warning: consumer mail .* holds the log/m);
     const { code } = await runHealth(t, other, /no appends: the log is full \(heldBy: mail\)/);
     assert.equal(code, 69);
