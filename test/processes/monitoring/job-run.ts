@@ -75,6 +75,7 @@ export class JobRun {
       appendFileSync(this.#clockFile, Buffer.alloc(STEP_HOURS));
       await this.#appendJobs();
       await this.#work();
+      await this.#runRetention();
       await this.#waitForTrim();
       if ((await this.#consumer.get()).body.skipped > 0) this.skippedAt ??= this.recorder.count;
       await this.recorder.scrape(this.#master);
@@ -100,14 +101,23 @@ export class JobRun {
     }
   }
 
+  /**
+   * A trim of nothing runs a retention pass. The node's timers do not follow its clocks, so a fast step could
+   * otherwise end without a sample of its jobs' age.
+   */
+  async #runRetention(): Promise<void> {
+    const { status } = await request(`${this.#master.url}/messages?before=1`, { method: 'DELETE' });
+    assert.equal(status, 200);
+  }
+
   /** Retention may be one step behind, because it samples the ages of messages. */
   async #waitForTrim(): Promise<void> {
     const { retention, holdRetention, hasStuckJob } = this.#options;
     const seq = this.#length - PERIOD_JOBS - STEP_JOBS;
     if (seq < 1 || retention === undefined || (holdRetention && hasStuckJob)) return;
-    await waitFor(
-      `seq ${seq} to be trimmed`,
-      async () => (await request(`${this.#master.url}/messages/${seq}`)).status === 410,
-    );
+    await waitFor(`seq ${seq} to be trimmed`, async () => {
+      await this.#runRetention();
+      return (await request(`${this.#master.url}/messages/${seq}`)).status === 410;
+    });
   }
 }

@@ -6,7 +6,6 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 
 const HOUR_MS = 3_600_000;
-const WAKE_MS_MAX = 100;
 const { TEST_CLOCK_FILE, TEST_MEMORY_LIMIT = 'max' } = process.env;
 
 const clockFile = fs.openSync(TEST_CLOCK_FILE);
@@ -14,15 +13,6 @@ for (const clock of [performance, Date]) {
   const readTime = clock.now.bind(clock);
   clock.now = () => readTime() + fs.fstatSync(clockFile).size * HOUR_MS;
 }
-
-// Timers do not follow these jumps, so the core could sleep for a real minute with a trim overdue.
-// `WakeTimer` may fire early.
-globalThis.setTimeout = new Proxy(setTimeout, {
-  apply(setTimer, _, [callback, delayMs, ...rest]) {
-    const isWakeTimer = String(callback).includes('onWake');
-    return setTimer(callback, isWakeTimer ? Math.min(delayMs, WAKE_MS_MAX) : delayMs, ...rest);
-  },
-});
 
 const files = { '/proc/self/cgroup': '0::/\n', '/sys/fs/cgroup/memory.max': TEST_MEMORY_LIMIT };
 const { readFileSync } = fs;
