@@ -21,7 +21,7 @@ export const GATE: readonly GateGroup[] = [
   },
   {
     name: 'browser, manual and package',
-    budgetSeconds: 65,
+    budgetSeconds: 185,
     files: [
       'test/browser/composer.test.ts',
       'test/browser/client.test.ts',

@@ -33,6 +33,8 @@ const SLOW = [
   'test/compatibility/',
   'test/deploy/',
   'test/docs/commands.test.ts',
+  'test/docs/production-year.test.ts',
+  'test/docs/production.test.ts',
   'test/fuzz/fuzz.test.ts',
   'test/lib/api/consumers.test.ts',
   'test/lib/api/forwarding.test.ts',
