@@ -1,5 +1,5 @@
 # The HTTP API of all node roles. `npm run openapi` generates the JSON that nodes serve from this file. The tests
-# validate every response they receive against it (docs/internals/tests.md).
+# validate every response they receive against it (test/README.md).
 openapi: 3.1.1
 info:
   title: Replicated log

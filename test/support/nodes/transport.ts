@@ -1,7 +1,7 @@
 /**
  * Selects http or https for test nodes. If `TEST_TLS` names a folder with tls.crt (for loopback),
  * tls.key and ca.crt, all nodes use https, so any test of real nodes can run over TLS. The test
- * process must trust ca.crt from its start (`NODE_EXTRA_CA_CERTS`); docs/internals/tests.md has the
+ * process must trust ca.crt from its start (`NODE_EXTRA_CA_CERTS`); test/README.md has the
  * commands.
  */
 import { readFileSync } from 'node:fs';
