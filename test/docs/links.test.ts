@@ -1,6 +1,7 @@
 /** Checks that every link in the documentation points to an existing file and heading. */
 
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { describe, it } from 'node:test';
@@ -13,6 +14,7 @@ const INDEX = 'docs/README.md';
 const MOVED = ['docs/operations.md', 'docs/protocol.md', 'docs/streams.md'];
 /** A repository path in a code span. Patterns with `*` or `<...>` do not match. */
 const NAMED_FILE = /`((?:src|test|deploy|tools|python|bench|examples)\/[\w./-]+\.\w+)`/g;
+const COMMENT = /^\s*(\/?\*|\/\/|#)/;
 
 const withoutCode = (text: string) =>
   text
@@ -24,6 +26,22 @@ const withoutCode = (text: string) =>
 function linksOf(page: string): string[] {
   const links = [...withoutCode(textOf(page)).matchAll(/(?:\]\(|<img src=")([^)"\s]+)[)"]/g)];
   return links.map(([, link = '']) => link).filter((link) => !/^[a-z]+:/.test(link));
+}
+
+/** The lines of the product that name a page, in the working tree or in these commits. */
+function findLinesWithLinks(...commits: string[]): string[] {
+  const paths = ['src', 'python', 'openapi.yaml', 'deploy/*.sh', 'deploy/*.json'];
+  const args = ['grep', '-ahE', 'docs/.*\\.md', ...commits, '--', ...paths];
+  return execFileSync('git', args, { cwd: ROOT, encoding: 'utf8', maxBuffer: 2 ** 28 }).split('\n');
+}
+
+function assertPagesExist(lines: string[]): void {
+  const links = [...lines.join('\n').matchAll(/(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g)];
+  assert(links.length > 0);
+  for (const [link, page = '', anchor] of links) {
+    assert(existsSync(join(ROOT, page)), link);
+    assert(anchor === undefined || anchorsOf(page).includes(anchor), link);
+  }
 }
 
 describe('the documentation', () => {
@@ -50,6 +68,14 @@ describe('the documentation', () => {
   it('lists every page of the manual in its index', () => {
     const listed = [INDEX, ...MOVED, ...linksOf(INDEX).map((link) => join('docs', link))];
     for (const page of PAGES) assert(!page.startsWith('docs/') || listed.includes(page), page);
+  });
+
+  it('has each page and heading that the sources name', { skip: missingHistory }, () => {
+    assertPagesExist(findLinesWithLinks());
+  });
+
+  it('has each page and heading that a released message names', { skip: missingHistory }, () => {
+    assertPagesExist(findLinesWithLinks(...RELEASES).filter((line) => !COMMENT.test(line)));
   });
 
   it('leads from the alerts of every release to their runbooks', { skip: missingHistory }, () => {
