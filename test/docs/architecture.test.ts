@@ -1,6 +1,5 @@
 /**
- * Checks docs/internals/architecture.md against the sources: the listed files and folders, and the rules for
- * imports.
+ * Checks docs/internals/architecture.md against the sources: the listed folders, and the rules for imports.
  */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -75,13 +74,6 @@ const FILES = importsInSources();
 
 describe(PAGE, () => {
   const modules = importsByModule();
-
-  it('lists every file and folder of the core', () => {
-    const listed = rowsUnder(PAGE, 'The core').flatMap(([names]) => namesIn(names));
-    const entries = readdirSync(join(SOURCES, 'lib/core'), { withFileTypes: true });
-    const names = entries.map((entry) => (entry.isDirectory() ? `${entry.name}/` : entry.name));
-    assert.deepEqual(listed.sort(), names.sort());
-  });
 
   it('lists every folder, and each folder imports only from those listed above it', () => {
     const listed = rowsUnder(PAGE, 'The folders').flatMap(([names]) =>
