@@ -1,6 +1,6 @@
 /**
  * `make bench-report`: prints all tables of the given result files (default: the newest) and draws
- * their chart to `docs/images/benchmark.svg`. If the first is a whole run, it also updates the manual.
+ * their chart to `docs/images/benchmark.svg`. If the first is a whole run, it also updates `PAGES`.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

@@ -1,6 +1,6 @@
 /**
  * Appends as in production: three nodes that sync every write to disk, beside Redis and NATS that do
- * the same. `docs/internals/benchmark.md` describes the method.
+ * the same. `bench/README.md` describes the method.
  */
 import { temporaryDirectory } from '../measure/cleanup.ts';
 import { startCluster } from '../measure/cluster.ts';

@@ -1,6 +1,6 @@
 /**
  * How costs grow with a log on disk: the same operations on two logs, one ten times as long as the
- * other. `docs/internals/benchmark.md` describes the method.
+ * other. `bench/README.md` describes the method.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OrdinaryLog } from '../growth/ordinary-log.ts';

@@ -1,6 +1,6 @@
 /**
  * A log on disk that is much larger than a node's cache: start, memory, appends, cold reads and
- * catch-up, compared with NATS JetStream. `docs/internals/benchmark.md` describes the method.
+ * catch-up, compared with NATS JetStream. `bench/README.md` describes the method.
  */
 import { JetStreamLog } from '../large-log/jetstream.ts';
 import { buildPackage, MasterLog, onDisk } from '../large-log/master.ts';

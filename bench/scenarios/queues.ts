@@ -2,10 +2,8 @@
 import { drain } from '../consumers/queue.ts';
 import { interleave } from '../measure/rounds.ts';
 import { computeRatios, median } from '../measure/statistics.ts';
-import { startBullMq } from '../queues/bullmq.ts';
 import type { JobQueue } from '../queues/job-queue.ts';
-import { startPgBoss } from '../queues/pg-boss.ts';
-import { startLogQueue } from '../queues/replicated-log.ts';
+import { listColumns, startSystems } from '../queues/systems.ts';
 import type { Cell } from '../report/table.ts';
 import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
@@ -28,9 +26,7 @@ export const queues: Scenario = {
   name: 'queues',
   shows: '100-byte jobs on one server that syncs each enqueue to disk',
   async run({ peers }) {
-    const systems = [await startLogQueue()];
-    if (peers.has('redis')) systems.push(await startBullMq());
-    if (peers.has('postgres')) systems.push(await startPgBoss());
+    const systems = await startSystems(peers);
     const rows: Cell[][] = [];
     for (const [name, measure] of Object.entries(ROWS)) {
       const rates = await interleave(systems, ROUNDS, async (queue, isWarmUp) => {
@@ -41,9 +37,7 @@ export const queues: Scenario = {
       const ratios = theirs.map((peer) => computeRatios(ours, peer));
       rows.push([name, median(ours), ...theirs.map(median), ...ratios]);
     }
-    const names = systems.map(({ name }) => name);
-    const columns = ['jobs/s', ...names, ...names.slice(1).map((name) => `to ${name}`)];
-    return { tables: [{ title: queues.shows, columns, rows }] };
+    return { tables: [{ title: queues.shows, columns: listColumns('jobs/s', systems), rows }] };
   },
 };
 

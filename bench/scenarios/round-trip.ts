@@ -1,6 +1,6 @@
 /**
  * One message at a time, from its append to its handler, and from a backlog on one key, beside Redis.
- * `docs/internals/benchmark.md` describes the method.
+ * `bench/README.md` describes the method.
  */
 import { type OneKeyQueue, startOneKeyLog, startOneKeyRedis } from '../consumers/one-key.ts';
 import { draining, type Workers } from '../consumers/queue.ts';

@@ -1,6 +1,6 @@
 /**
  * Tags: filtered reads and conditional appends.
- * `docs/internals/benchmark.md` describes the method.
+ * `bench/README.md` describes the method.
  */
 import { requireDiskSpace } from '../large-log/plan.ts';
 import { numberText } from '../report/table.ts';

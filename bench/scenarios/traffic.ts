@@ -4,10 +4,8 @@ import { Latencies } from '../load/latencies.ts';
 import { generateArrivals, type JobTimes, runOpenLoop } from '../load/open-loop.ts';
 import { interleave } from '../measure/rounds.ts';
 import { computeRatios } from '../measure/statistics.ts';
-import { startBullMq } from '../queues/bullmq.ts';
 import type { JobQueue } from '../queues/job-queue.ts';
-import { startPgBoss } from '../queues/pg-boss.ts';
-import { startLogQueue } from '../queues/replicated-log.ts';
+import { listColumns, startSystems } from '../queues/systems.ts';
 import type { Cell } from '../report/table.ts';
 import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
@@ -34,15 +32,11 @@ export const traffic: Scenario = {
   name: 'traffic',
   shows: '100-byte jobs that arrive at random times, on one server that syncs each enqueue to disk',
   async run({ peers }) {
-    const systems = [await startLogQueue()];
-    if (peers.has('redis')) systems.push(await startBullMq());
-    if (peers.has('postgres')) systems.push(await startPgBoss({ notifies: true }));
+    const systems = await startSystems(peers, { pgBossNotifies: true });
     for (const queue of systems) await measureSlice(queue, WARM_UP, seededRandom(1));
     const rows: Cell[][] = [];
     for (const load of LOADS) rows.push(...(await compareLatencies(systems, load)));
-    const names = systems.map(({ name }) => name);
-    const columns = ['ms', ...names, ...names.slice(1).map((name) => `to ${name}`)];
-    return { tables: [{ title: traffic.shows, columns, rows }] };
+    return { tables: [{ title: traffic.shows, columns: listColumns('ms', systems), rows }] };
   },
 };
 

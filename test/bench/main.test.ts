@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import test from 'node:test';
-import { listScenarios } from '../../bench/report/pages.ts';
+import { listScenarios, RESULT_PAGES } from '../../bench/report/pages.ts';
 import { ROOT, textOf } from '../docs/pages.ts';
 import { commandOf } from '../support/runtime.ts';
 
@@ -18,12 +18,9 @@ test('a removed scenario is skipped with a note, and the exit code is 0', () => 
   assert.equal(status, 0);
 });
 
-test('an unknown scenario exits with 1, and lists the scenarios that the manual shows', () => {
+test('an unknown scenario exits with 1, and lists the scenarios that the pages show, once each', () => {
   const { status, stdout } = runOnly('unknown');
   const listed = stdout.match(/(?<=^ {2})\S+/gm) ?? [];
-  assert.deepEqual(
-    listed.toSorted(),
-    listScenarios(textOf('docs/internals/benchmark.md')).toSorted(),
-  );
+  assert.deepEqual(listed.toSorted(), RESULT_PAGES.map(textOf).flatMap(listScenarios).toSorted());
   assert.equal(status, 1);
 });
