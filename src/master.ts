@@ -1,5 +1,12 @@
 /**
  * Entry point of a master. With `MEMBERS`, it runs a member of a cluster that elects its master.
+ *
+ * The master's rules are in `lib/core/`:
+ * - `master.ts`: the append, its place in the total order, and the quorum;
+ * - `concerns/write-concern.ts`: the wait for `w` nodes;
+ * - `replication/peer.ts`: retries, catch-up and heartbeats, for one secondary.
+ *
+ * docs/internals/reading-path.md follows one message through them.
  */
 import { requireNode } from './lib/runtime/process/node-version.ts';
 

@@ -1,5 +1,12 @@
 /**
  * Entry point of a secondary. With `MEMBERS`, it runs a member of a cluster that elects its master.
+ *
+ * The secondary's rules are in `lib/core/`:
+ * - `secondary.ts`: receiving and acknowledging messages;
+ * - `log/apply.ts`: de-duplication and total order;
+ * - `faults.ts`: injected delays and errors.
+ *
+ * docs/internals/reading-path.md follows one message through them.
  */
 import { requireNode } from './lib/runtime/process/node-version.ts';
 

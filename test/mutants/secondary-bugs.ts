@@ -150,8 +150,9 @@ export const SECONDARY_BUGS: Bugs = {
       breaks: ['ack-matches-log', 'total-order'],
     },
     'an out-of-order frame is applied at once': {
-      text: 'if (known < 0) this.#buffer(frame);',
-      replacement: 'if (known < -1000) this.#buffer(frame);',
+      text: 'this.#holdBackFrame(frame);',
+      replacement: `if (frame.from <= nextSeq + 1000) return this.#appendFrame(frame, nextSeq - frame.from);
+      this.#holdBackFrame(frame);`,
       breaks: ['no-livelock'],
       test: [
         'core/log/apply.test.ts',
@@ -173,7 +174,7 @@ export const SECONDARY_BUGS: Bugs = {
       ],
     },
     'a duplicate frame is stored twice': {
-      text: 'const local = sliceMessages(frame.messages, known);',
+      text: 'const local = sliceMessages(frame.messages, skipped);',
       replacement: 'const local = sliceMessages(frame.messages, 0);',
       breaks: ['ack-matches-log', 'total-order'],
     },

@@ -33,7 +33,7 @@ export class ReplicationStream {
   /** Opens a stream to the secondary at `url`. */
   constructor(url: string, token: string | null, { onAck, onTaken, onFailed }: StreamHandlers) {
     this.#body = new FrameBody(() => this.#isClosed || onTaken());
-    this.#run(url, token, onAck).catch((error: unknown) => {
+    this.#replicate(url, token, onAck).catch((error: unknown) => {
       if (this.#isClosed) return;
       this.abort();
       const problem = error instanceof PeerRejection ? error.problem : null;
@@ -64,8 +64,8 @@ export class ReplicationStream {
     this.#abort.abort();
   }
 
-  /** Reports acks; rejects when the stream ends for any reason. */
-  async #run(url: string, token: string | null, onAck: (ack: Ack) => void): Promise<never> {
+  /** Sends the request, and reports its acks; rejects when the stream ends for any reason. */
+  async #replicate(url: string, token: string | null, onAck: (ack: Ack) => void): Promise<never> {
     const { signal } = this.#abort;
     const response = await callPeer(`${url}/replicate`, token, signal, {
       method: 'POST',

@@ -241,13 +241,8 @@ export class Applier {
       const { length } = this.#replica.log;
       this.#masterEpochs = epochs.slice(Math.max(0, countStarts(epochs, length + 1) - 1));
     }
-    const known = this.#replica.log.length + 1 - frame.from;
-    this.#duplicates += Math.max(0, Math.min(known, frame.messages.ends.length));
-    if (known < 0) this.#buffer(frame);
-    else if (known < frame.messages.ends.length) {
-      const rejection = this.#appendFrame(frame, known);
-      if (rejection !== null) return rejection;
-    }
+    const rejection = this.#appendInOrder(frame);
+    if (rejection !== null) return rejection;
     if (!this.#beginEpoch()) {
       // Without the epoch start marker, the log does not count as compared.
       this.#masterEpochs = null;
@@ -258,6 +253,24 @@ export class Applier {
     this.#catchUpLength ??= Math.max(committed, completeFrom ?? 0);
     this.#recordMasterState(bootId, completeFrom, committed, start);
     return null;
+  }
+
+  /** Total order: a frame that would leave a gap in the log is held back until the gap closes. */
+  #appendInOrder(frame: Frame): Rejection | null {
+    const nextSeq = this.#replica.log.length + 1;
+    if (frame.from > nextSeq) {
+      this.#holdBackFrame(frame);
+      return null;
+    }
+    return this.#deduplicateAndAppend(frame, nextSeq);
+  }
+
+  /** De-duplication: the messages before `nextSeq` are already in the log, and are skipped. */
+  #deduplicateAndAppend(frame: Frame, nextSeq: number): Rejection | null {
+    const count = frame.messages.ends.length;
+    const duplicates = Math.min(nextSeq - frame.from, count);
+    this.#duplicates += duplicates;
+    return duplicates < count ? this.#appendFrame(frame, duplicates) : null;
   }
 
   /**
@@ -430,7 +443,7 @@ export class Applier {
     return true;
   }
 
-  #buffer(frame: Frame): void {
+  #holdBackFrame(frame: Frame): void {
     const keys = new Map(frame.keys);
     const { messages, from } = frame;
     this.#holdBack.put(
@@ -447,14 +460,14 @@ export class Applier {
   }
 
   /**
-   * Appends the frame's messages from index `known` on, together with the buffered messages that
+   * Appends the frame's messages after the first `skipped`, together with the buffered messages that
    * follow them, and begins an epoch that starts directly after. Atomic: if the disk is full,
    * nothing changes.
    */
-  #appendFrame(frame: Frame, known: number): Rejection | null {
-    const first = frame.from + known;
+  #appendFrame(frame: Frame, skipped: number): Rejection | null {
+    const first = frame.from + skipped;
     const buffered = this.#bufferedFrom(frame.from + frame.messages.ends.length);
-    const local = sliceMessages(frame.messages, known);
+    const local = sliceMessages(frame.messages, skipped);
     const messages =
       buffered.length === 0
         ? local

@@ -42,6 +42,11 @@ import type { SecondaryHealth } from './secondary-health.ts';
  */
 type HeartbeatParams = Pick<HeartbeatRequest, 'prepare' | 'handover' | 'isBootstrap'>;
 
+/** Whether the master has had no contact with this process of the secondary before. */
+function isNewProcess(change: ProgressChange): boolean {
+  return change === 'first-contact' || change === 'new-incarnation';
+}
+
 export class Peer {
   readonly id: string;
   readonly progress: Progress;
@@ -300,7 +305,7 @@ export class Peer {
    */
   fail(reason: string, now: number, random: number, isRestarted = false): void {
     this.#abort();
-    this.#failed(reason, now, this.#retry.delayMs(random));
+    this.#scheduleRetry(reason, now, this.#retry.delayMs(random));
     // A handshake with the new incarnation must come first.
     if (isRestarted) this.heartbeats.expedite(now);
   }
@@ -336,7 +341,7 @@ export class Peer {
     return Math.min(from, this.progress.acked + 1);
   }
 
-  #failed(reason: string, now: number, delayMs: number): void {
+  #scheduleRetry(reason: string, now: number, delayMs: number): void {
     const from = this.#retryFrom ?? this.progress.acked + 1;
     this.#retry.failed(reason, now, delayMs, { from, to: this.#replica.log.length });
     // A heartbeat shows whether the node is down or only the ack was lost, and replaces a lost ack.
@@ -368,34 +373,38 @@ export class Peer {
     this.#bufferedCount = response.held ?? null;
     const change = this.#recordResponse(response, isLogMatched(response, leadership), atSend);
     if (change === 'new-incarnation') this.#logRestart();
-    const isNew = change === 'first-contact' || change === 'new-incarnation';
     // The handshake was only a poll. Send a prepare now, so that the member learns which node is
     // the master.
-    if (isNew && !this.#context.voters.isFixed) this.heartbeats.expedite(now);
+    if (isNewProcess(change) && !this.#context.voters.isFixed) this.heartbeats.expedite(now);
     const isArriving = this.progress.received(response.receivedBytes ?? 0);
     if (isArriving) this.advanced(now);
     // A new incarnation or a shorter log cannot continue the old stream, and a stream to a node
     // that was unreachable may hang until it times out. Open a new one instead.
     const isStale = change === 'lowered' || change === 'new-incarnation';
     if (isStale || (!isArriving && this.#stream?.mayHang(statusBefore))) this.#abort();
+    this.#scheduleCatchUp(statusBefore, change, now);
+    this.heartbeats.confirm(atSend);
+    this.pump(now);
+  }
+
+  /** Catch-up: lets the next `pump` send a returning secondary what it has missed, without a backoff. */
+  #scheduleCatchUp(statusBefore: Status, change: ProgressChange, now: number): void {
     // Reset the backoff if the node is reachable again, or has entries that seemed lost. A new
     // incarnation of a node that stayed Healthy gets one immediate attempt, but keeps its backoff.
     if (statusBefore !== 'Healthy' || change === 'raised') this.#retry.reset();
     else if (change === 'new-incarnation') this.#retry.retryAt = now;
     if (this.#retry.failures === 0) this.#retry.lastError = null;
-    const isBack = statusBefore !== 'Healthy' || isNew;
+    const isBack = statusBefore !== 'Healthy' || isNewProcess(change);
     if (isBack && this.#isBehind) {
       this.#log({ level: 'info', event: 'catching-up', fields: this.#missingFields });
     }
-    this.heartbeats.confirm(atSend);
-    this.pump(now);
   }
 
   /** Handles a missing or invalid heartbeat response. */
   heartbeatMissed(reason: string, now: number): void {
     const handshakeBackoffMs = this.#handshakeBackoffMs;
     this.#handshakeBackoffMs = null;
-    if (handshakeBackoffMs !== null) this.#failed(reason, now, handshakeBackoffMs);
+    if (handshakeBackoffMs !== null) this.#scheduleRetry(reason, now, handshakeBackoffMs);
     if (!this.heartbeats.missed(now)) return;
     this.#detector.missed();
     this.#bufferedCount = null;
@@ -437,7 +446,7 @@ export class Peer {
   ): ProgressChange {
     const change = this.progress.updateLength(bootId, length, isLogMatched, atSend);
     // Any offer of leadership was meant for the previous incarnation.
-    if (change === 'first-contact' || change === 'new-incarnation') this.handoverOffer = undefined;
+    if (isNewProcess(change)) this.handoverOffer = undefined;
     return change;
   }
 
