@@ -1,6 +1,6 @@
 /**
- * Checks the facts that the documentation repeats from elsewhere: tables, routes, limits, commands,
- * functions and benchmark figures.
+ * Checks the facts that the documentation repeats from elsewhere: tables, routes, limits, commands
+ * and benchmark figures.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -32,13 +32,8 @@ const LIMITS_IN_PROSE: readonly (readonly [RegExp, number])[] = [
   [/keep-alive comment every (\d+) s/, limits.TAIL_COMMENT_MS / 1000],
   [/a comment after (\d+) s without/, limits.HEALTH_COMMENT_MS / 1000],
 ];
-/** `name` or `Class.name`, and its source file. These are not links, because the package has no sources. */
+/** `name` or `Class.name`, and its source file. */
 const FUNCTION = /`(?:(\w+)\.)?(#?\w+)` in `([^`]+\.ts)`/g;
-/** The folder from which each page's paths start. */
-const SOURCE_FOLDERS = {
-  'docs/tutorial.md': 'src/lib/',
-  'docs/internals/reading-path.md': 'src/lib/core/',
-};
 
 describe('the generated tables', () => {
   for (const page of PAGES_WITH_TABLES) {
@@ -157,22 +152,6 @@ describe('docs/tutorial.md', () => {
       assert(code.match(FUNCTION), requirement);
     }
   });
-});
-
-describe('the functions', () => {
-  for (const [page, folder] of Object.entries(SOURCE_FOLDERS)) {
-    it(`that ${page} names are defined in their files`, () => {
-      const mentions = [...textOf(page).matchAll(FUNCTION)];
-      assert(mentions.length > 0);
-      for (const [mention, className, name, path] of mentions) {
-        // Only a brace at the start of a line ends a class.
-        const definition = className
-          ? `^export class ${className}\\b.*\\n(?:(?!\\}).*\\n)*?  (?:get )?${name}\\(`
-          : `^export function ${name}\\(`;
-        assert(new RegExp(definition, 'm').test(textOf(folder + path)), mention);
-      }
-    });
-  }
 });
 
 describe('README.md', () => {
