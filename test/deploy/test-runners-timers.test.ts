@@ -1,4 +1,4 @@
-/** Runs the advice of docs/build/testing.md on Vitest's fake timers, on Node versions whose `fetch` needs `setImmediate`. */
+/** Runs the advice of docs/build/testing.md on Vitest's fake timers, on newer Node versions. */
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
