@@ -80,8 +80,8 @@ export const CONSUMER_BUGS: Bugs = {
 export const CONSUMER_FAILOVER_BUGS: Bugs = {
   'consumers/consumer.ts': {
     'pulls: a new master forgets the delay of a nack': {
-      text: '#schedule = new Schedule(state, now);',
-      replacement: `#schedule = new Schedule(state, now);
+      text: '#dueTimes = new DueTimes(state, now);',
+      replacement: `#dueTimes = new DueTimes(state, now);
         for (const message of state.open.values()) message.dueAt = 0;`,
       breaks: ['retry-delay-holds'],
     },

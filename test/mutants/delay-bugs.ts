@@ -2,7 +2,7 @@
 import type { Bugs } from './mutant.ts';
 
 export const DELAY_BUGS: Bugs = {
-  'consumers/schedule.ts': {
+  'consumers/due-times.ts': {
     'delays: a message is due 100 ms early': {
       text: 'entryTime + this.#state.settings.delayMs',
       replacement: 'entryTime + this.#state.settings.delayMs - 100',

@@ -55,7 +55,7 @@ export const RATE_BUGS: Bugs = {
       breaks: ['ready-lag-is-exact'],
     },
     'status: an overdue retry does not count as ready': {
-      text: 'return time - (this.#schedule.queue.get(message) || Number.POSITIVE_INFINITY);',
+      text: 'return time - (this.#dueTimes.queue.get(message) || Number.POSITIVE_INFINITY);',
       replacement: 'return -1;',
       breaks: ['ready-lag-is-exact'],
     },

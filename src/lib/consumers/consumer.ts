@@ -2,7 +2,7 @@
  * One consumer on the master: which messages a pull gets, and what acks, nacks and timeouts do. It
  * changes the replicated state in place, and records the changed seqs for the next version of the
  * table. Ack deadlines are not replicated, so a new master restarts them. `now` is the core's monotonic
- * clock, and `time` is the wall clock in ms since 1970; see `schedule.ts`.
+ * clock, and `time` is the wall clock in ms since 1970; see `due-times.ts`.
  *
  * A method that takes a `MeteredLog` may throw `Paused` or a `DamagedError`. Each message is then either
  * handled completely or not at all, and the next call continues.
@@ -12,13 +12,13 @@ import { DamagedError } from '../core/log/cold-log.ts';
 import { TagFilter } from '../core/tags/tags.ts';
 import { Cursor } from './cursor.ts';
 import type { Delivery, DeliveryId, Settled, Settlement, Snooze } from './delivery.ts';
+import { DueTimes } from './due-times.ts';
 import { BACKLOG_MAX, DEAD_MAX, ERROR_LENGTH_MAX, OPEN_MAX } from './limits.ts';
 import type { MeteredLog } from './metered-log.ts';
 import { NO_SUCCESSOR, OrderKeys } from './order-keys.ts';
 import { PullActivity } from './pull-activity.ts';
 import { RateLimits } from './rate-limits.ts';
 import { ReadyQueue } from './ready-queue.ts';
-import { Schedule } from './schedule.ts';
 import { computeRetryDelay, type SortedFilter } from './settings.ts';
 import {
   type ConsumerState,
@@ -80,7 +80,7 @@ export class Consumer {
    * The ack deadlines. All messages have the same timeout, so insertion order is deadline order.
    */
   readonly #inFlight = new Map<OpenMessage, number>();
-  readonly #schedule: Schedule;
+  readonly #dueTimes: DueTimes;
   /** The delayed messages that have an error. */
   readonly #retryErrors = new Set<OpenMessage>();
   /**
@@ -106,7 +106,7 @@ export class Consumer {
     this.#cursor = new Cursor(state, () => host.changed(this));
     this.#orderKeys = this.#createOrderKeys();
     this.#host = host;
-    this.#schedule = new Schedule(state, now);
+    this.#dueTimes = new DueTimes(state, now);
     for (const message of [...state.open.values()].sort((a, b) => a.seq - b.seq)) {
       host.addOpen(1);
       if (message.error !== '') this.#countError(message);
@@ -148,7 +148,7 @@ export class Consumer {
    * waits for an earlier match to be due.
    */
   get isBlocked(): boolean {
-    return !this.#mayDeliver || !this.mayOpen || this.#schedule.holdsNextMatch;
+    return !this.#mayDeliver || !this.mayOpen || this.#dueTimes.holdsNextMatch;
   }
 
   get #mayDeliver(): boolean {
@@ -278,12 +278,12 @@ export class Consumer {
 
   /** Whether `take` has anything to deliver or to search. */
   hasWork(committed: number): boolean {
-    const { hasFired } = this.#schedule;
+    const { hasFired } = this.#dueTimes;
     return this.#mayDeliver && (this.#ready.size > 0 || this.#hasNew(committed) || hasFired);
   }
 
   #hasNew(committed: number): boolean {
-    return this.mayOpen && !this.#schedule.holdsNextMatch && this.state.next <= committed;
+    return this.mayOpen && !this.#dueTimes.holdsNextMatch && this.state.next <= committed;
   }
 
   /**
@@ -300,7 +300,7 @@ export class Consumer {
     hasOthers = false,
   ): void {
     this.expire(now);
-    if (this.#schedule.advance(now, time, (message, at) => this.#move(message, READY, at)))
+    if (this.#dueTimes.advance(now, time, (message, at) => this.#move(message, READY, at)))
       this.wake();
     log.countVisits(this.rates.prune(now));
     try {
@@ -327,7 +327,7 @@ export class Consumer {
       const message = opensNew ? undefined : this.#ready.pick(log);
       if (message === undefined) {
         const next = this.#cursor.seek(committed, log);
-        if (next === undefined || !this.#schedule.admitMatch(next, time, log)) continue;
+        if (next === undefined || !this.#dueTimes.admitMatch(next, time, log)) continue;
         this.#passMatch(next, log);
         this.activity.recordPass(now);
         continue;
@@ -336,7 +336,7 @@ export class Consumer {
       const timedOut = this.#timedOut.has(message);
       if (timedOut && !isFirst) return;
       log.access(seq);
-      if (!this.#schedule.admitReady(message, time, log)) {
+      if (!this.#dueTimes.admitReady(message, time, log)) {
         this.#ready.delete(message);
         continue;
       }
@@ -417,8 +417,8 @@ export class Consumer {
 
   /** Call after `delayMs` has changed. */
   reschedule(now: number): void {
-    this.#schedule.forgetNextMatch();
-    for (const message of this.#schedule.queue.list())
+    this.#dueTimes.forgetNextMatch();
+    for (const message of this.#dueTimes.queue.list())
       if (message.status === READY) this.#move(message, READY, now);
   }
 
@@ -446,7 +446,7 @@ export class Consumer {
     this.#host.changed(this);
     this.changedSeqs.clear();
     this.moves += 1;
-    this.#schedule.forgetNextMatch();
+    this.#dueTimes.forgetNextMatch();
     this.#cursor = new Cursor(state, () => this.#host.changed(this));
     this.#orderKeys = this.#createOrderKeys();
     this.wake();
@@ -477,7 +477,7 @@ export class Consumer {
     }
     this.#ready.release(now);
     const hasSlot = this.rates.endWaitIfDue(now);
-    const hasFired = this.#schedule.fire(now);
+    const hasFired = this.#dueTimes.fire(now);
     this.#scheduleTick();
     if (hasSlot || hasFired || this.#ready.size + this.#dead > before) this.wake();
   }
@@ -513,7 +513,7 @@ export class Consumer {
     const since = this.#ready.findSince(message);
     if (since !== undefined) return Math.max(0, now - since);
     // A due time of 0 is unknown until the first pull.
-    return time - (this.#schedule.queue.get(message) || Number.POSITIVE_INFINITY);
+    return time - (this.#dueTimes.queue.get(message) || Number.POSITIVE_INFINITY);
   }
 
   /** The earliest time for a delivery of the open message at `seq`, by its key's rate. */
@@ -526,7 +526,7 @@ export class Consumer {
    * waits for its key, on the monotonic clock. The latter is Infinity while the key has an open message.
    */
   describeMatch(seq: number, log: MeteredLog): { dueAt: number; keyWaitEnd: number } {
-    const dueAt = this.#schedule.readDueTime(seq, log);
+    const dueAt = this.#dueTimes.readDueTime(seq, log);
     const key = this.#orderKeys?.readTag(seq, log);
     if (key === undefined) return { dueAt, keyWaitEnd: Number.NEGATIVE_INFINITY };
     if (this.findOpenSeq(key, log) !== undefined)
@@ -626,7 +626,7 @@ export class Consumer {
     if (isRestarted) {
       state.waiting = 0;
       this.moves += 1;
-      this.#schedule.forgetNextMatch();
+      this.#dueTimes.forgetNextMatch();
       this.#orderKeys = this.#createOrderKeys();
     }
     this.wake();
@@ -689,12 +689,12 @@ export class Consumer {
   }
 
   #setTimer(now: number, time: number): void {
-    this.#schedule.setTimer(now, time);
+    this.#dueTimes.setTimer(now, time);
     this.#scheduleTick();
   }
 
   #scheduleTick(): void {
-    const at = Math.min(this.#schedule.timerAt, this.rates.timerAt, this.#ready.timerAt);
+    const at = Math.min(this.#dueTimes.timerAt, this.rates.timerAt, this.#ready.timerAt);
     this.#host.scheduleTick(at);
   }
 
@@ -741,7 +741,7 @@ export class Consumer {
   #leave(message: OpenMessage): void {
     this.#host.changed(this);
     this.changedSeqs.add(message.seq);
-    this.#schedule.queue.delete(message);
+    this.#dueTimes.queue.delete(message);
     if (message.status === READY) this.#ready.delete(message);
     else if (message.status === IN_FLIGHT) this.#inFlight.delete(message);
     else if (message.status === DEAD) this.#dead -= 1;
@@ -755,7 +755,7 @@ export class Consumer {
       const deadline = now + this.state.settings.ackTimeoutMs;
       this.#inFlight.set(message, deadline);
       this.#host.scheduleTick(deadline);
-    } else this.#schedule.queue.set(message, message.dueAt);
+    } else this.#dueTimes.queue.set(message, message.dueAt);
   }
 }
 

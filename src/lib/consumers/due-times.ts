@@ -18,7 +18,7 @@ export const TIMER_MIN_MS = 10;
 /** The timer fires at least this often, in ms, because the wall clock may jump. */
 export const TIMER_MAX_MS = 10_000;
 
-export class Schedule {
+export class DueTimes {
   /** The delayed messages, and the ready ones that a raised `delayMs` holds back. */
   readonly queue = new DueQueue<OpenMessage>(({ seq }) => seq);
   readonly #state: ConsumerState;
