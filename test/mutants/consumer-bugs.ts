@@ -19,11 +19,6 @@ export const CONSUMER_BUGS: Bugs = {
       replacement: 'if (successor !== undefined) void successor;',
       breaks: ['matches-are-delivered', 'keys-in-order', 'backlog-is-exact'],
     },
-    'consumers: a trimmed open message is not counted as skipped': {
-      text: 'state.skipped += 1 + this.#finish(',
-      replacement: 'state.skipped += this.#finish(',
-      breaks: ['matches-are-delivered', 'keys-in-order'],
-    },
     'consumers: a timed-out message is delivered with others': {
       text: 'if (timedOut || !wantsMore) return; isFirst = false;',
       replacement: 'if (!wantsMore) return;',
@@ -36,9 +31,17 @@ export const CONSUMER_BUGS: Bugs = {
     },
     'consumers: a failed message without a key is dropped': {
       text: 'if (isPermanent ||',
-      replacement: 'if (this.#orderKeys === null) this.#close(message); else if (isPermanent ||',
+      replacement:
+        'if (this.matches.orderKeys === null) this.#close(message); else if (isPermanent ||',
       breaks: ['matches-are-delivered'],
       test: ['consumers/access.test.ts', 'succeeds when a majority has its change'],
+    },
+  },
+  'consumers/retention.ts': {
+    'consumers: a trimmed open message is not counted as skipped': {
+      text: 'state.skipped += 1 + this.#host.finish(',
+      replacement: 'state.skipped += this.#host.finish(',
+      breaks: ['matches-are-delivered', 'keys-in-order'],
     },
   },
   'consumers/order-keys.ts': {

@@ -88,9 +88,11 @@ export const DELAY_BUGS: Bugs = {
       replacement: '!this.isStopped',
       breaks: ['pause-holds'],
     },
+  },
+  'consumers/matches.ts': {
     'delays: a reset keeps the keys of the forgotten messages blocked': {
-      text: 'this.#orderKeys = this.#createOrderKeys(); this.wake();',
-      replacement: 'this.wake();',
+      text: 'this.#onChange); this.#finishMove();',
+      replacement: 'this.#onChange); this.moves += 1; this.#dueTimes.forgetNextMatch();',
       breaks: ['backlog-is-exact', 'matches-are-delivered', 'keys-in-order'],
       test: [
         'consumers/reset.test.ts',
@@ -98,7 +100,7 @@ export const DELAY_BUGS: Bugs = {
       ],
     },
     'delays: a reset keeps the matches that were found at the old position': {
-      text: 'this.#cursor = new Cursor(state, () => this.#host.changed(this));',
+      text: 'this.cursor = new Cursor(this.#state, this.#onChange);',
       breaks: ['reset-is-exact', 'matches-are-delivered', 'keys-in-order', 'backlog-is-exact'],
     },
   },

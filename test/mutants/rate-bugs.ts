@@ -49,18 +49,18 @@ export const RATE_BUGS: Bugs = {
       breaks: ['polls-wake'],
       test: ['consumers/rate-limits.test.ts', 'applies a raised limit to the keys that wait'],
     },
+  },
+  'consumers/ready-lag.ts': {
     'status: a blocked message counts as ready': {
-      text: 'keyWaitEnd: Number.POSITIVE_INFINITY',
-      replacement: 'keyWaitEnd: Number.NEGATIVE_INFINITY',
+      text: 'return Number.POSITIVE_INFINITY',
+      replacement: 'return Number.NEGATIVE_INFINITY',
       breaks: ['ready-lag-is-exact'],
     },
     'status: an overdue retry does not count as ready': {
-      text: 'return time - (this.#dueTimes.queue.get(message) || Number.POSITIVE_INFINITY);',
+      text: 'return time - (this.#parts.dueTimes.queue.get(message) || Number.POSITIVE_INFINITY);',
       replacement: 'return -1;',
       breaks: ['ready-lag-is-exact'],
     },
-  },
-  'consumers/worker-status.ts': {
     "status: a wait for a key's rate counts as lag": {
       text: 'Math.min(waitMs, sinceSlotMs)',
       replacement: 'waitMs',
@@ -68,8 +68,8 @@ export const RATE_BUGS: Bugs = {
       test: ['consumers/worker-status.test.ts', "is 0 during a wait for the key's rate"],
     },
     'status: the lag grows during a pause': {
-      text: '!state.paused && !consumer.isStopped',
-      replacement: '!consumer.isStopped',
+      text: '!state.paused && !isStopped',
+      replacement: '!isStopped',
       breaks: ['ready-lag-is-exact'],
     },
   },

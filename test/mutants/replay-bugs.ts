@@ -113,19 +113,21 @@ export const REPLAY_BUGS: Bugs = {
     },
   },
   'consumers/consumer.ts': {
+    'replays: the retry of a delayed message restarts its attempts': {
+      text: 'if (message?.status !== DELAYED) continue;',
+      replacement: 'if (message?.status !== DELAYED) continue; message.attempts = 0;',
+      breaks: ['retry-is-exact'],
+    },
+  },
+  'consumers/retention.ts': {
     'replays: retention moves a paused holder past the matches of its earlier filter': {
-      text: 'if (state.tagsAtPause === undefined) this.#cursor.seek',
-      replacement: 'this.#cursor.seek',
+      text: 'if (state.tagsAtPause === undefined) cursor.seek',
+      replacement: 'cursor.seek',
       breaks: ['correction-loses-nothing'],
       test: [
         'consumers/paused-filter.test.ts',
         'keeps the backlog after several mistakes and a restart',
       ],
-    },
-    'replays: the retry of a delayed message restarts its attempts': {
-      text: 'if (message?.status !== DELAYED) continue;',
-      replacement: 'if (message?.status !== DELAYED) continue; message.attempts = 0;',
-      breaks: ['retry-is-exact'],
     },
   },
   'core/result-input.ts': {

@@ -37,7 +37,7 @@ export class BackgroundWork {
   }
 
   add(consumer: Consumer): void {
-    if (consumer.needsCounting) this.#counted.add(consumer);
+    if (consumer.matches.needsCounting) this.#counted.add(consumer);
     this.changed(consumer);
   }
 
@@ -75,7 +75,7 @@ export class BackgroundWork {
     if (this.#skipping.size + this.#counting.size === 0) return false;
     this.#skip();
     // After damage, the next count tries again.
-    this.#work(this.#counting, (consumer) => consumer.count(committed, this.#log));
+    this.#work(this.#counting, (consumer) => consumer.matches.count(committed, this.#log));
     return true;
   }
 
@@ -98,12 +98,12 @@ export class BackgroundWork {
     const start = (consumer: Consumer) => this.#skipsBefore.get(consumer) as number;
     this.#work(
       this.#skipping,
-      (consumer) => consumer.skipBefore(start(consumer), this.#log),
+      (consumer) => consumer.retention.skipBefore(start(consumer), this.#log),
       (consumer, { to, isTransient }) => {
         // The consumer must not block this trim: it is the only remedy if no node can repair the
         // damage.
         if (!isTransient && to < start(consumer) && !consumer.state.settings.holdRetention)
-          consumer.dropBefore(to + 1);
+          consumer.retention.dropBefore(to + 1);
       },
     );
   }

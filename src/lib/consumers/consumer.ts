@@ -9,23 +9,23 @@
  */
 
 import { DamagedError } from '../core/log/cold-log.ts';
-import { TagFilter } from '../core/tags/tags.ts';
-import { Cursor } from './cursor.ts';
 import type { Delivery, DeliveryId, Settled, Settlement, Snooze } from './delivery.ts';
 import { DueTimes } from './due-times.ts';
-import { BACKLOG_MAX, DEAD_MAX, ERROR_LENGTH_MAX, OPEN_MAX } from './limits.ts';
+import { DEAD_MAX, ERROR_LENGTH_MAX, OPEN_MAX } from './limits.ts';
+import { Matches } from './matches.ts';
 import type { MeteredLog } from './metered-log.ts';
-import { NO_SUCCESSOR, OrderKeys } from './order-keys.ts';
+import { NO_SUCCESSOR } from './order-keys.ts';
 import { PullActivity } from './pull-activity.ts';
 import { RateLimits } from './rate-limits.ts';
+import { ReadyLag } from './ready-lag.ts';
 import { ReadyQueue } from './ready-queue.ts';
-import { computeRetryDelay, type SortedFilter } from './settings.ts';
+import { ConsumerRetention } from './retention.ts';
+import { computeRetryDelay } from './settings.ts';
 import {
   type ConsumerState,
   createOpenMessage,
   DEAD,
   DELAYED,
-  findFloor,
   findRound,
   IN_FLIGHT,
   type OpenMessage,
@@ -65,13 +65,11 @@ export class Consumer {
   readonly listeners = new Map<() => void, number>();
   /** The functions that end the named long polls. */
   readonly polls = new Map<string, () => void>();
-  /** Counts the changes after which the consumer's messages must be searched again. */
-  moves = 0;
+  readonly matches: Matches;
   readonly activity: PullActivity;
   readonly rates: RateLimits;
-  /** No message has waited for a worker since before this time: that of the creation, a resume or a replay. */
-  lagRestartedAt: number;
-  #cursor: Cursor;
+  readonly readyLag: ReadyLag;
+  readonly retention: ConsumerRetention;
   readonly #host: ConsumerHost;
   readonly #ready = new ReadyQueue();
   /** The `now` of the last `expire`, from which a newly opened message counts as ready. */
@@ -93,20 +91,29 @@ export class Consumer {
   #dead = 0;
   /** The open messages that have a pending ack. They do not time out. */
   readonly #acked = new Set<OpenMessage>();
-  /** Null without `orderBy`. */
-  #orderKeys: OrderKeys | null = null;
 
   /** @param isNew false if another master may have run the consumer */
   constructor(state: ConsumerState, host: ConsumerHost, now: number, isNew = false) {
     this.state = state;
     this.activity = new PullActivity(now);
     this.rates = new RateLimits(state, isNew ? Number.NEGATIVE_INFINITY : now);
-    this.lagRestartedAt = isNew ? now : Number.NEGATIVE_INFINITY;
     this.#now = now;
-    this.#cursor = new Cursor(state, () => host.changed(this));
-    this.#orderKeys = this.#createOrderKeys();
     this.#host = host;
     this.#dueTimes = new DueTimes(state, now);
+    const changed = () => host.changed(this);
+    this.matches = new Matches(state, this.#dueTimes, changed);
+    this.readyLag = new ReadyLag(this, {
+      ready: this.#ready,
+      dueTimes: this.#dueTimes,
+      passMatch: (seq, log) => this.#passMatch(seq, log),
+    });
+    if (isNew) this.readyLag.restart(now);
+    this.retention = new ConsumerRetention(state, this.matches, {
+      changed,
+      finish: (message, start, log) => this.#finish(message, start, log),
+      close: (message) => this.#close(message),
+      wake: () => this.wake(),
+    });
     for (const message of [...state.open.values()].sort((a, b) => a.seq - b.seq)) {
       host.addOpen(1);
       if (message.error !== '') this.#countError(message);
@@ -116,26 +123,12 @@ export class Consumer {
     }
   }
 
-  #createOrderKeys(): OrderKeys | null {
-    const { orderBy } = this.state.settings;
-    return orderBy === null
-      ? null
-      : new OrderKeys(this.state, orderBy, this.filter, this.#orderKeys);
+  get inFlight(): number {
+    return this.#inFlight.size;
   }
 
-  /** The seq of this key's open message, if any. Requires `orderBy`. */
-  findOpenSeq(key: string, log: MeteredLog): number | undefined {
-    return (this.#orderKeys as OrderKeys).findOpenSeq(key, log);
-  }
-
-  /** Null if every message matches. */
-  get filter(): TagFilter | null {
-    return this.#cursor.filter;
-  }
-
-  /** The first match that the consumer has not passed, if it has counted any. */
-  get nextMatch(): number {
-    return this.#cursor.nextMatch;
+  get dead(): number {
+    return this.#dead;
   }
 
   /** Whether it has stopped because of too many dead letters. */
@@ -222,12 +215,12 @@ export class Consumer {
     // After a crash of a majority, the table may be older than the delivery.
     const isAhead = id.seq >= this.state.next;
     if (isAhead) expired.push(id);
-    if (isAhead || this.#orderKeys !== null) pendingAcks.push(id);
+    if (isAhead || this.matches.orderKeys !== null) pendingAcks.push(id);
     if (message === undefined) return;
     // A delayed message is discarded by the id of its next delivery; see `pending.ts`.
     const awaited = message.serial + (message.status === DELAYED ? 1 : 0);
     if (message.status === READY || id.serial !== awaited) expired.push(id);
-    if (this.#orderKeys !== null) this.#acked.add(message);
+    if (this.matches.orderKeys !== null) this.#acked.add(message);
     else {
       this.#close(message);
       this.state.acked += 1;
@@ -252,7 +245,7 @@ export class Consumer {
           continue;
         }
         while (state.next <= id.seq && id.seq <= committed && this.mayOpen && !state.paused) {
-          const seq = this.#cursor.seek(id.seq, log);
+          const seq = this.matches.cursor.seek(id.seq, log);
           if (seq !== undefined) this.#passMatch(seq, log);
           // Only afterwards, so that every turn makes progress.
           log.spend(1);
@@ -264,7 +257,7 @@ export class Consumer {
           continue;
         }
         // It is replayed, or must follow an earlier message of its key that is delivered again.
-        const isRepeated = message !== undefined || this.#orderKeys?.isWaiting(id.seq, log);
+        const isRepeated = message !== undefined || this.matches.orderKeys?.isWaiting(id.seq, log);
         if (isRepeated && !expired.includes(id)) expired.push(id);
       }
     } catch (error) {
@@ -326,10 +319,10 @@ export class Consumer {
       const opensNew = this.#mustOpenNew && this.#hasNew(committed);
       const message = opensNew ? undefined : this.#ready.pick(log);
       if (message === undefined) {
-        const next = this.#cursor.seek(committed, log);
+        const next = this.matches.cursor.seek(committed, log);
         if (next === undefined || !this.#dueTimes.admitMatch(next, time, log)) continue;
         this.#passMatch(next, log);
-        this.activity.recordPass(now);
+        this.readyLag.recordPass(now);
         continue;
       }
       const { seq } = message;
@@ -340,7 +333,7 @@ export class Consumer {
         this.#ready.delete(message);
         continue;
       }
-      const key = this.#limitedKeys?.readTag(seq, log);
+      const key = this.matches.limitedKeys?.readTag(seq, log);
       const keySlot = this.rates.findKeySlot(key);
       if (keySlot > now) {
         this.#ready.hold(message, keySlot);
@@ -381,7 +374,7 @@ export class Consumer {
       const message = this.state.open.get(seq);
       if (message?.status !== DELAYED) continue;
       message.snoozedUntil = Math.min(message.snoozedUntil, Math.ceil(time));
-      const overdueMs = Math.max(0, this.measureWait(message, now, time));
+      const overdueMs = Math.max(0, this.readyLag.measureWait(message, now, time));
       this.#move(message, READY, now - overdueMs);
       count += 1;
     }
@@ -397,17 +390,6 @@ export class Consumer {
       this.changedSeqs.add(message.seq);
       this.#clearError(message);
     }
-  }
-
-  /**
-   * Returns the number of skipped matches that no pull has reported yet, and marks them as
-   * reported.
-   */
-  reportSkipped(): number {
-    const count = this.state.skipped - this.state.reported;
-    if (count > 0) this.#host.changed(this);
-    this.state.reported = this.state.skipped;
-    return count;
   }
 
   /** Call after the ack timeout has changed. */
@@ -445,10 +427,7 @@ export class Consumer {
     this.#host.addOpen(state.open.size - previous.size);
     this.#host.changed(this);
     this.changedSeqs.clear();
-    this.moves += 1;
-    this.#dueTimes.forgetNextMatch();
-    this.#cursor = new Cursor(state, () => this.#host.changed(this));
-    this.#orderKeys = this.#createOrderKeys();
+    this.matches.restart();
     this.wake();
   }
 
@@ -482,167 +461,12 @@ export class Consumer {
     if (hasSlot || hasFired || this.#ready.size + this.#dead > before) this.wake();
   }
 
-  // --- counts ----------------------------------------------------------------------------------
-
-  get inFlight(): number {
-    return this.#inFlight.size;
-  }
-
-  get dead(): number {
-    return this.#dead;
-  }
-
-  /** The messages that wait for an open message of their key, as far as they are counted. */
-  get waiting(): number {
-    return this.#orderKeys?.waiting ?? 0;
-  }
-
-  /** Whether `count` may have anything to do, now or after an append. */
-  get needsCounting(): boolean {
-    return this.filter !== null || (this.#orderKeys !== null && this.state.waiting === null);
-  }
-
-  /** Counts the part of the backlog up to `committed` that is not counted yet. */
-  count(committed: number, log: MeteredLog): void {
-    this.#cursor.count(committed, log);
-    if (this.#orderKeys?.count(log)) this.#host.changed(this);
-  }
-
-  /** How long an open message has been due, in ms, whatever its key's rate. Negative if it is not. */
-  measureWait(message: OpenMessage, now: number, time: number): number {
-    const since = this.#ready.findSince(message);
-    if (since !== undefined) return Math.max(0, now - since);
-    // A due time of 0 is unknown until the first pull.
-    return time - (this.#dueTimes.queue.get(message) || Number.POSITIVE_INFINITY);
-  }
-
-  /** The earliest time for a delivery of the open message at `seq`, by its key's rate. */
-  findKeySlot(seq: number): number {
-    return this.rates.findKeySlot(this.#limitedKeys?.findKey(seq));
-  }
-
-  /**
-   * When a match that the consumer has not passed is due by `delayMs`, on the wall clock, and until when it
-   * waits for its key, on the monotonic clock. The latter is Infinity while the key has an open message.
-   */
-  describeMatch(seq: number, log: MeteredLog): { dueAt: number; keyWaitEnd: number } {
-    const dueAt = this.#dueTimes.readDueTime(seq, log);
-    const key = this.#orderKeys?.readTag(seq, log);
-    if (key === undefined) return { dueAt, keyWaitEnd: Number.NEGATIVE_INFINITY };
-    if (this.findOpenSeq(key, log) !== undefined)
-      return { dueAt, keyWaitEnd: Number.POSITIVE_INFINITY };
-    return { dueAt, keyWaitEnd: this.activity.findKeyWaitEnd(key, this.rates.findKeySlot(key)) };
-  }
-
-  /**
-   * The next match that does not wait for its key now, if the consumer may open it. Passes those that do, as
-   * a pull would, so that no later request examines them again.
-   */
-  seekUnblocked(committed: number, now: number, time: number, log: MeteredLog): number | undefined {
-    this.expire(now);
-    this.#limitedKeys?.readAllKeys(log);
-    while (this.mayOpen) {
-      const seq = this.#cursor.seek(committed, log);
-      if (seq === undefined) break;
-      const { dueAt, keyWaitEnd } = this.describeMatch(seq, log);
-      if (dueAt > time && this.state.settings.delayMs > 0) break;
-      if (keyWaitEnd <= now) return seq;
-      this.#passMatch(seq, log);
-      // Only a pull sets the timer for the key's rate.
-      if (this.state.open.has(seq)) this.wake();
-    }
-    return undefined;
-  }
-
-  // --- retention -------------------------------------------------------------------------------
-
-  /** The first seq that the consumer still needs. */
-  get floor(): number {
-    return findFloor(this.state);
-  }
-
-  /**
-   * Advances the consumer to `start`, because retention is about to trim the messages before it.
-   * Unfinished matches among them count as skipped. With `holdRetention` nothing is skipped, and the
-   * consumer stops at the first match. It stays where it is while a new filter waits for the resume.
-   */
-  skipBefore(start: number, log: MeteredLog): void {
-    const { state } = this;
-    if (state.settings.holdRetention) {
-      if (state.tagsAtPause === undefined) this.#cursor.seek(start - 1, log);
-      return;
-    }
-    try {
-      // This loop also visits the successors that it opens, so the keys advance side by side.
-      for (const message of state.open.values()) {
-        if (message.seq < start) state.skipped += 1 + this.#finish(message, start, log);
-      }
-      if (state.tagsAtPause !== undefined) this.#skipEitherFilter(state.tagsAtPause, start, log);
-      if (this.filter === null && state.next < start) {
-        state.skipped += start - state.next;
-        this.#cursor.jumpTo(start);
-      }
-      while ((this.#cursor.seek(start - 1, log) ?? start) < start) {
-        log.spend(1);
-        this.#cursor.pass();
-        state.skipped += 1;
-      }
-    } finally {
-      log.countVisits(state.open.size);
-      if (state.skipped > state.reported) this.wake();
-    }
-  }
-
-  /** Counts the matches of the filter at the pause too, so that a wrong filter hides no loss. */
-  #skipEitherFilter(earlier: SortedFilter | null, start: number, log: MeteredLog): void {
-    const { state } = this;
-    const { tags } = state.settings;
-    const filter = earlier && tags && new TagFilter([...earlier, ...tags]);
-    while (state.next < start) {
-      const [seqs, searchedTo] =
-        filter === null
-          ? [null, start - 1]
-          : log.search(filter, state.next, start - 1, BACKLOG_MAX);
-      state.skipped += seqs?.length ?? start - state.next;
-      this.#cursor.jumpTo(searchedTo + 1);
-    }
-  }
-
-  /**
-   * Drops the messages before `start`, which can no longer be read. The open ones count as skipped,
-   * and so do all that were not examined yet, whether they match or not.
-   *
-   * With `orderBy`, later messages may be waiting for a dropped open message. Its key can no longer
-   * be read, so the consumer closes all open messages and restarts at `start` to find them again.
-   */
-  dropBefore(start: number): void {
-    const { state } = this;
-    const lost = [...state.open.values()].filter(({ seq }) => seq < start);
-    if (lost.length === 0 && state.next >= start) return;
-    const isRestarted = lost.length > 0 && state.settings.orderBy !== null;
-    state.skipped += lost.length + Math.max(0, start - state.next);
-    for (const message of isRestarted ? [...state.open.values()] : lost) this.#close(message);
-    this.#cursor.jumpTo(isRestarted ? start : Math.max(start, state.next));
-    if (isRestarted) {
-      state.waiting = 0;
-      this.moves += 1;
-      this.#dueTimes.forgetNextMatch();
-      this.#orderKeys = this.#createOrderKeys();
-    }
-    this.wake();
-  }
-
   // --- internals -------------------------------------------------------------------------------
-
-  /** The keys, if they have a rate limit. */
-  get #limitedKeys(): OrderKeys | null {
-    return this.state.settings.maxPerKeyPerMinute > 0 ? this.#orderKeys : null;
-  }
 
   /** Advances past the next match, at `seq`, and opens it. If its key has an open message, it waits instead. */
   #passMatch(seq: number, log: MeteredLog): void {
-    const mayOpen = this.#orderKeys?.admit(seq, log) ?? true;
-    this.#cursor.pass();
+    const mayOpen = this.matches.orderKeys?.admit(seq, log) ?? true;
+    this.matches.cursor.pass();
     if (!mayOpen) return;
     this.#open(seq);
     this.#mustOpenNew = false;
@@ -661,12 +485,12 @@ export class Consumer {
    * messages before `start` it has skipped.
    */
   #finish(message: OpenMessage, start: number, log: MeteredLog): number {
-    const key = this.#orderKeys?.findKey(message.seq);
+    const key = this.matches.orderKeys?.findKey(message.seq);
     const { successor, skipped } =
-      this.#orderKeys?.release(message.seq, start, log) ?? NO_SUCCESSOR;
+      this.matches.orderKeys?.release(message.seq, start, log) ?? NO_SUCCESSOR;
     this.#close(message);
     if (successor !== undefined) this.#open(successor);
-    else if (key !== undefined) this.activity.recordFreedKey(key, this.#now);
+    else if (key !== undefined) this.readyLag.recordFreedKey(key, this.#now);
     log.countVisits(1 + skipped);
     return skipped;
   }

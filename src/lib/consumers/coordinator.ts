@@ -38,7 +38,7 @@ import {
   type SortedFilter,
   type TableFeature,
 } from './settings.ts';
-import { type ConsumerState, DEAD, listNeededFeatures } from './state.ts';
+import { type ConsumerState, DEAD, findFloor, listNeededFeatures } from './state.ts';
 import { encodeDefinition } from './stored-definition.ts';
 import { newState } from './table.ts';
 import { TableFeed } from './table-feed.ts';
@@ -127,7 +127,7 @@ export class Coordinator implements MasterService, ConsumerHost {
     const consumer = new Consumer(state, this, now, isNew);
     this.#background.add(consumer);
     this.#consumers.set(state.name, consumer);
-    consumer.dropBefore(this.#replica.trimmedStart);
+    consumer.retention.dropBefore(this.#replica.trimmedStart);
   }
 
   /** The ages by which this master trims. */
@@ -191,7 +191,7 @@ export class Coordinator implements MasterService, ConsumerHost {
     if (rejection !== null) return rejection;
     if (settings.ackTimeoutMs !== before.ackTimeoutMs) consumer.restartTimeouts(now);
     if (settings.delayMs !== before.delayMs) consumer.reschedule(now);
-    if (settings.delayMs < before.delayMs) consumer.lagRestartedAt = now;
+    if (settings.delayMs < before.delayMs) consumer.readyLag.restart(now);
     if ('maxPerMinute' in fields.to || 'maxPerKeyPerMinute' in fields.to)
       consumer.applyRateLimits(now);
     consumer.wake();
@@ -219,7 +219,7 @@ export class Coordinator implements MasterService, ConsumerHost {
       return this.#checkSupported(state, ['delays']) ?? this.#confirmUnchanged(consumer);
     const rejection = this.#redefine(consumer, { paused, tagsAtPause: undefined });
     if (rejection !== null) return rejection;
-    consumer.lagRestartedAt = now;
+    consumer.readyLag.restart(now);
     consumer.wake();
     this.#logDefinition(isPaused ? 'consumer-paused' : 'consumer-resumed', state.name, {});
     return null;
@@ -234,7 +234,7 @@ export class Coordinator implements MasterService, ConsumerHost {
     const next = unlessDamaged(() => resolveTarget(request.target, this.#replica), damageRejection);
     if (typeof next !== 'number') return next;
     const { open } = state;
-    const previous = consumer.floor;
+    const previous = findFloor(state);
     const rejection = this.#move(consumer, buildReset(state, request, next), now);
     if (rejection !== null) return rejection;
     const dropped = [...open.values()].filter(({ seq, status }) => seq < next && status === DEAD);
@@ -306,7 +306,7 @@ export class Coordinator implements MasterService, ConsumerHost {
     const epochKeysFrom = state.epochKeysFrom ?? this.#findFirstUndelivered(state);
     const rejection = this.#redefine(consumer, { ...fields, epochKeysFrom });
     if (rejection !== null) return rejection;
-    if (state.next < next) consumer.lagRestartedAt = now;
+    if (state.next < next) consumer.readyLag.restart(now);
     this.#restart(consumer, open, now);
     return null;
   }

@@ -6,6 +6,7 @@ import type { RetentionLimits } from '../core/retention.ts';
 import type { Consumer } from './consumer.ts';
 import type { Metered, MeteredLog } from './metered-log.ts';
 import type { ConsumerSettings } from './settings.ts';
+import { findFloor } from './state.ts';
 
 export interface OldestStatus {
   /** The time since its append; 0 if there is none. */
@@ -28,10 +29,9 @@ type Usage = RetentionLimits;
 const UNITS = ['messages', 'bytes', 'ms'] as const;
 
 /** Returns its seq, or Infinity. Without `completeCount`, it may miss a match that the consumer has not passed. */
-export function findOldestUnfinished(
-  { state, filter, nextMatch, floor }: Consumer,
-  committed: number,
-): number {
+export function findOldestUnfinished({ state, matches }: Consumer, committed: number): number {
+  const { filter, nextMatch } = matches.cursor;
+  const floor = findFloor(state);
   // Until a new filter is resumed, retention treats the messages that it excludes as unfinished too.
   const isAtFloor = floor < state.next || filter === null || state.tagsAtPause !== undefined;
   if (isAtFloor) return floor <= committed ? floor : Number.POSITIVE_INFINITY;

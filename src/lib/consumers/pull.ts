@@ -156,8 +156,8 @@ export class Pull {
   }
 
   get #awaitedEntry(): PullWait['entry'] {
-    const { state, filter, isBlocked } = this.#consumer;
-    return isBlocked ? null : (filter ?? state.next);
+    const { state, matches, isBlocked } = this.#consumer;
+    return isBlocked ? null : (matches.filter ?? state.next);
   }
 
   /**
@@ -187,7 +187,7 @@ export class Pull {
   confirm(now: number, onEnd: (outcome: PullReport | Rejection) => void): void {
     const consumer = this.#consumer;
     consumer.activity.end(this, now);
-    if (this.#isActive) this.#skipped = consumer.reportSkipped();
+    if (this.#isActive) this.#skipped = consumer.retention.reportSkipped();
     const limit = this.#isActive ? this.#coordinator.checkStop(consumer, now) : undefined;
     const warning = limit === undefined || consumer.isStopped ? null : { warning: limit };
     const paced = hasRateLimit(consumer.state.settings) ? { isPaced: true as const } : null;
@@ -238,14 +238,14 @@ export class Pull {
     const consumer = this.#consumer;
     const taken = this.#taken;
     // After a reset or a replay, the response could have the same message twice.
-    const isReset = taken.length > 0 && this.#moves !== consumer.moves;
+    const isReset = taken.length > 0 && this.#moves !== consumer.matches.moves;
     if (isReset || now > this.#collectUntil) return;
     const collectMs = COLLECT_SHARE_MAX * consumer.state.settings.ackTimeoutMs;
     const deliver = (delivery: Delivery) => {
       const hasRoom = this.#response.add(delivery);
       if (taken.push(delivery) === 1) {
         this.#collectUntil = now + collectMs;
-        this.#moves = consumer.moves;
+        this.#moves = consumer.matches.moves;
         this.#coordinator.unsent.add(this);
       }
       return hasRoom && taken.length < this.#max;

@@ -84,7 +84,7 @@ export class ReplayPlan {
         "the log has not reached the consumer's 'from', so only a replay without 'key' is possible",
       );
     if (state.next > committed + 1) return { kind: 'rejected', problem: 'not-replicated' };
-    const openSeq = consumer.findOpenSeq(orderKey, log);
+    const openSeq = consumer.matches.findOpenSeq(orderKey, log);
     const last = openSeq ?? state.next - 1;
     const matches = this.#continueSearch(consumer, orderKey).find(from, last, log);
     const [first] = matches;
@@ -104,7 +104,7 @@ export class ReplayPlan {
   }
 
   /** Only a new filter starts it again. If a trim did, a search could never end under steady retention. */
-  #continueSearch({ state, filter }: Consumer, key: string): MatchList {
+  #continueSearch({ state, matches: { filter } }: Consumer, key: string): MatchList {
     const basis = JSON.stringify([state.id, state.settings.tags]);
     if (this.#search?.basis !== basis) {
       const keyFilter = new KeyFilter(key, state.settings.orderBy as string, filter);

@@ -48,8 +48,8 @@ export function completeCount(
 ): void {
   unlessDamaged(
     () => {
-      consumer.count(committed, log);
-      delayed?.complete(consumer.filter, committed, log);
+      consumer.matches.count(committed, log);
+      delayed?.complete(consumer.matches.filter, committed, log);
     },
     (damage) => {
       if (damage.isTransient) throw damage;
@@ -60,10 +60,10 @@ export function completeCount(
 /** The counts so far. Reads at most one block. Without `completeCount`, `backlog` is a lower bound. */
 export function readCounts(consumer: Consumer, committed: number, log: MeteredLog): ConsumerCounts {
   const { open, skipped } = consumer.state;
-  const { inFlight, dead, waiting, nextMatch } = consumer;
-  const first = Math.max(nextMatch, log.log.start);
-  const ahead =
-    consumer.filter === null ? Math.max(0, committed + 1 - first) : consumer.state.ahead;
+  const { inFlight, dead } = consumer;
+  const { cursor, filter, waiting } = consumer.matches;
+  const first = Math.max(cursor.nextMatch, log.log.start);
+  const ahead = filter === null ? Math.max(0, committed + 1 - first) : consumer.state.ahead;
   const oldestTime = findOldestDueTime(consumer.state, ahead > 0 ? first : 0, log);
   log.countVisits(open.size);
   const backlog = Math.min(open.size - inFlight - dead + waiting + ahead, BACKLOG_MAX);

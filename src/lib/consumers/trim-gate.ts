@@ -16,6 +16,7 @@ import { NO_VERSION } from '../core/side-table.ts';
 import type { BackgroundWork } from './background-work.ts';
 import type { Consumer } from './consumer.ts';
 import type { ConsumerReplica } from './replica.ts';
+import { findFloor } from './state.ts';
 import type { TableFeed } from './table-feed.ts';
 
 /** Every node writes a checkpoint synchronously, so they are this far apart, in ms. */
@@ -103,7 +104,7 @@ export class TrimGate implements TrimPermission {
   #listBehind(start: number, holdsRetention: boolean): Consumer[] {
     return [...this.#consumers.values()]
       .filter(({ state }) => state.settings.holdRetention === holdsRetention)
-      .map((consumer) => [consumer, consumer.floor] as const)
+      .map((consumer) => [consumer, findFloor(consumer.state)] as const)
       .filter(([, floor]) => floor < start)
       .sort(([, a], [, b]) => a - b)
       .map(([consumer]) => consumer);

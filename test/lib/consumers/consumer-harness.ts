@@ -374,7 +374,7 @@ export class ConsumerHarness {
     const count = this.run((log) => DelayedCount.moveTo(consumer.state, this.time, log));
     return this.run((log) => {
       completeCount(counted, replica.committed, log, count);
-      return count.read(consumer.filter, replica.committed, log);
+      return count.read(consumer.matches.filter, replica.committed, log);
     });
   }
 

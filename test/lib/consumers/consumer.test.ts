@@ -37,7 +37,7 @@ describe('a consumer', () => {
     const harness = consumerOf(['a', 'a,b', '', 'c', 'b'], { tags: [['a', 'b'], ['c']] });
     harness.has({ backlog: 2 }).delivers(2, 4).append(['b', 'a']).delivers();
     assert.equal(harness.consumer.state.next, 8);
-    assert.deepEqual(harness.consumer.filter?.alternatives, [['a', 'b'], ['c']]);
+    assert.deepEqual(harness.consumer.matches.filter?.alternatives, [['a', 'b'], ['c']]);
   });
 
   it('begins at a seq, at a future seq, or after the end of the log', () => {

@@ -222,8 +222,8 @@ describe('retention', () => {
     const harness = consumerOf(['x', 'x', '', 'x', '', 'x'], { tags: [['x']] });
     harness.pull(1);
     assert.ok(harness.wakes(() => assert.equal(harness.trim(5), 5)));
-    assert.equal(harness.consumer.reportSkipped(), 3);
-    assert.equal(harness.takeOver().consumer.reportSkipped(), 0);
+    assert.equal(harness.consumer.retention.reportSkipped(), 3);
+    assert.equal(harness.takeOver().consumer.retention.reportSkipped(), 0);
     assert.equal(harness.trim(5), 5);
     harness.has({ skipped: 3, inFlight: 0 }).delivers(6);
   });

@@ -276,7 +276,7 @@ class Comparison {
     const { consumer, replica } = this.#harness;
     const log = new MeteredLog(replica.log);
     log.beginTurn(this.#dice.pick([1, 150]));
-    consumer.count(replica.committed, log);
+    consumer.matches.count(replica.committed, log);
   }
 
   get #committed(): Match[] {

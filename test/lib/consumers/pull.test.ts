@@ -120,7 +120,7 @@ describe('a pull', () => {
 
   it('costs no attempt if it is undone, and leaves its skipped messages to the next pull', () => {
     const harness = consuming(3);
-    getConsumer(harness).dropBefore(2);
+    getConsumer(harness).retention.dropBefore(2);
     for (let round = 0; round < 2; round += 1) {
       const pull = harness.begin();
       pull.step();
@@ -164,7 +164,7 @@ describe('a long poll', () => {
     const filtered = consuming(2, { tags: [['x']] });
     assert.deepEqual(filtered.begin({}, LONG).step(), {
       ...LONG,
-      entry: getConsumer(filtered).filter,
+      entry: getConsumer(filtered).matches.filter,
     });
     const harness = consuming(2, { maxInFlight: 1 });
     const ack = harness.take();
@@ -183,7 +183,7 @@ describe('a long poll', () => {
       null,
     );
     assert.equal(harness.begin({}, { deadline: harness.now }).step(), null);
-    getConsumer(harness).dropBefore(2);
+    getConsumer(harness).retention.dropBefore(2);
     assert.equal(harness.begin({}, LONG).step(), null);
   });
 

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { getCoordinator } from '../../../src/lib/consumers/coordinator.ts';
 import { SLACK_MS } from '../../../src/lib/consumers/rate-limits.ts';
-import { SEARCH_TURNS_MAX } from '../../../src/lib/consumers/worker-status.ts';
+import { SEARCH_TURNS_MAX } from '../../../src/lib/consumers/ready-lag.ts';
 import { SimColdLog } from '../../simulator/world/sim-cold-log.ts';
 import { ConsumerHarness, consumerOf, repeat } from './consumer-harness.ts';
 import { consuming, type RequestHarness } from './request-harness.ts';

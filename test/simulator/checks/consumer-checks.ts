@@ -63,7 +63,7 @@ interface ConfirmedAck {
 interface Tracked {
   /** False once it has delivered a message that the durability guarantee did not cover. */
   isCovered: boolean;
-  /** Whether it may have begun again at the log start; see `Consumer.dropBefore`. */
+  /** Whether it may have begun again at the log start; see `ConsumerRetention.dropBefore`. */
   isRestarted: boolean;
   /** The jobs whose ack has reached any master. */
   readonly acked: Set<string>;

@@ -178,7 +178,10 @@ export class ConsumerViews {
       else if (performance.now() < deadline) unlessDamaged(count, () => {});
       if (consumer === own?.consumer) own.coordinator.saveIfAlone();
       const counts = readCounts(consumer, core.committed, log);
-      const delayed = Math.min(early.read(consumer.filter, core.committed, log), counts.backlog);
+      const delayed = Math.min(
+        early.read(consumer.matches.filter, core.committed, log),
+        counts.backlog,
+      );
       return { ...counts, delayed, oldestSeq: findOldestUnfinished(consumer, core.committed) };
     });
   }
