@@ -131,14 +131,15 @@ class ConsumerApi {
   }
 
   list(context: RequestContext): Promise<void> {
-    return this.#read(context, () => this.#views.forRead(context.res).sendList(context));
+    const turns = this.#views.turns.forRead(context.res);
+    return this.#read(context, () => this.#views.sendList(turns, context));
   }
 
   describe(context: RequestContext): Promise<void> {
     const name = consumerName(context);
     return this.#read(context, async () => {
-      const views = this.#views.forRead(context.res);
-      await respondCounted(context, 200, views.describe(this.#requireState(name)));
+      const turns = this.#views.turns.forRead(context.res);
+      await respondCounted(context, 200, this.#views.describe(turns, this.#requireState(name)));
     });
   }
 
@@ -146,8 +147,9 @@ class ConsumerApi {
     const name = consumerName(context);
     const query = parsePendingQuery(context.query, route);
     const hasSearch = query.filter !== null || query.orderKey !== null;
-    const views = this.#views.forRead(context.res, hasSearch ? name : undefined);
-    const serve = () => views.sendPending(this.#requireState(name), query, route, context);
+    const turns = this.#views.turns.forRead(context.res, hasSearch ? name : undefined);
+    const serve = () =>
+      this.#views.sendPending(turns, this.#requireState(name), query, route, context);
     const needsOfDead = query.filter === null ? CONSUMERS : REPLAY_FIELDS;
     return this.#read(context, serve, route === 'dead' ? needsOfDead : REPLAY);
   }
@@ -159,7 +161,11 @@ class ConsumerApi {
         const { state, isCreated } = await this.#run(
           putConsumer({ name, settings, id: generateId() }),
         );
-        await respondCounted(context, isCreated ? 201 : 200, this.#views.describe(state));
+        await respondCounted(
+          context,
+          isCreated ? 201 : 200,
+          this.#views.describe(this.#views.turns, state),
+        );
       };
       return { serve, needs: { ...CONSUMERS, fields: listSettingFeatures(body as SettingFields) } };
     });
@@ -234,9 +240,13 @@ class ConsumerApi {
   previewReset(context: RequestContext): Promise<void> {
     const name = consumerName(context);
     const target = parseResetQuery(context.query, context.calledAt);
-    const views = this.#views.forRead(context.res, name);
+    const turns = this.#views.turns.forRead(context.res, name);
     const serve = () =>
-      respondCounted(context, 200, views.previewReset(this.#requireState(name), target));
+      respondCounted(
+        context,
+        200,
+        this.#views.previewReset(turns, this.#requireState(name), target),
+      );
     return this.#read(context, serve, DELAYS);
   }
 
@@ -260,9 +270,13 @@ class ConsumerApi {
   previewReplay(context: RequestContext): Promise<void> {
     const name = consumerName(context);
     const request = parseReplayQuery(context.query, context.calledAt);
-    const views = this.#views.forRead(context.res, name);
+    const turns = this.#views.turns.forRead(context.res, name);
     const serve = () =>
-      respondCounted(context, 200, views.previewReplay(this.#requireState(name), request));
+      respondCounted(
+        context,
+        200,
+        this.#views.previewReplay(turns, this.#requireState(name), request),
+      );
     return this.#read(context, serve, REPLAY);
   }
 
@@ -277,9 +291,13 @@ class ConsumerApi {
     const name = consumerName(context);
     parseQuery(context.query, ['tags']);
     const filter = parseFilterQuery(context.query);
-    const views = this.#views.forRead(context.res, name);
+    const turns = this.#views.turns.forRead(context.res, name);
     const serve = () =>
-      respondCounted(context, 200, views.previewFilter(this.#requireState(name), filter));
+      respondCounted(
+        context,
+        200,
+        this.#views.previewFilter(turns, this.#requireState(name), filter),
+      );
     // No feature names this route, so the 404 of an older master is forwarded as it is.
     return this.#read(context, serve, {});
   }
@@ -306,7 +324,7 @@ class ConsumerApi {
   /** Responds with the consumer's status. */
   async #respondChanged(context: RequestContext, change: Promise<Changed>): Promise<void> {
     const { state } = await change;
-    await respondCounted(context, 200, this.#views.describe(state));
+    await respondCounted(context, 200, this.#views.describe(this.#views.turns, state));
   }
 
   async #read(context: RequestContext, read: Serve, needs = CONSUMERS): Promise<void> {

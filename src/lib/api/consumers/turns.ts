@@ -9,6 +9,9 @@ import { requireOpen } from '../../http/server/closed.ts';
 import { prefetch } from '../../replication/prefetch.ts';
 import { RequestQueues } from './request-queues.ts';
 
+/** Runs the steps of a request. */
+export type Turns = Pick<ConsumerTurns, 'run'>;
+
 export class ConsumerTurns {
   readonly #log: MeteredLog;
   /** The steps that wait for the next turn. A step that pauses again goes to the end. */
@@ -52,7 +55,7 @@ export class ConsumerTurns {
    * The turns of one read, whose steps stop when its client disconnects.
    * @param consumer if the read has a search of its own: the consumer whose other searching reads it waits for
    */
-  forRead(res: ServerResponse, consumer?: string): Pick<ConsumerTurns, 'run'> {
+  forRead(res: ServerResponse, consumer?: string): Turns {
     const run = <Result>(step: Metered<Result>) =>
       this.run((log) => {
         requireOpen(res);

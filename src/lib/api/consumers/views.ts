@@ -1,6 +1,5 @@
 /** Describes the consumers, on any node: their settings and counts, and their pending messages. */
 
-import type { ServerResponse } from 'node:http';
 import type { Consumer } from '../../consumers/consumer.ts';
 import { getCoordinator } from '../../consumers/coordinator.ts';
 import { DelayedCount } from '../../consumers/delayed-count.ts';
@@ -38,7 +37,7 @@ import { yieldToOthers } from '../read/read-queue.ts';
 import { ResponseWriter } from '../read/response-writer.ts';
 import { addPending } from './encoding.ts';
 import { ConsumerLeases } from './leases.ts';
-import { ConsumerTurns } from './turns.ts';
+import { ConsumerTurns, type Turns } from './turns.ts';
 
 /** How long a scrape waits for backlogs that are still being counted, in ms. */
 const SCRAPE_WAIT_MS = 1000;
@@ -59,34 +58,28 @@ type AddItem<Item> = (
 export type ConsumerView = Awaited<ReturnType<ConsumerViews['describe']>>;
 
 export class ConsumerViews {
-  readonly turns: Pick<ConsumerTurns, 'run'>;
+  /** A read passes `turns.forRead()` to the methods, so that it ends when its client disconnects. */
+  readonly turns: ConsumerTurns;
   readonly leases: ConsumerLeases;
   readonly #core: Node;
-  readonly #allTurns: ConsumerTurns;
 
-  constructor(core: Node, read?: { views: ConsumerViews; turns: ConsumerViews['turns'] }) {
+  constructor(core: Node) {
     this.#core = core;
-    this.#allTurns = read === undefined ? new ConsumerTurns(core.log) : read.views.#allTurns;
-    this.turns = read?.turns ?? this.#allTurns;
-    this.leases = read?.views.leases ?? new ConsumerLeases(core.log);
-  }
-
-  /** The views for one read; see `ConsumerTurns.forRead`. */
-  forRead(res: ServerResponse, consumer?: string): ConsumerViews {
-    const turns = this.#allTurns.forRead(res, consumer);
-    return new ConsumerViews(this.#core, { views: this, turns });
+    this.turns = new ConsumerTurns(core.log);
+    this.leases = new ConsumerLeases(core.log);
   }
 
   /** All consumers by name, for the metrics. A backlog that takes too long to count is a lower bound. */
   list(): Promise<ConsumerView[]> {
-    return this.#list(performance.now() + SCRAPE_WAIT_MS);
+    return this.#list(this.turns, performance.now() + SCRAPE_WAIT_MS);
   }
 
   /** Responds with all consumers by name, with their exact backlogs. */
-  async sendList(context: RequestContext): Promise<void> {
+  async sendList(turns: Turns, context: RequestContext): Promise<void> {
     const headers = [...context.logHeaders(), 'Node-Features', FEATURES.join()];
-    const views = await this.#list(null);
+    const views = await this.#list(turns, null);
     await this.#sendItems(
+      turns,
       context,
       headers,
       'consumers',
@@ -95,12 +88,12 @@ export class ConsumerViews {
     );
   }
 
-  async #list(deadline: number | null): Promise<ConsumerView[]> {
+  async #list(turns: Turns, deadline: number | null): Promise<ConsumerView[]> {
     const { consumers, openCount } = getTable(this.#core);
     const states = [...consumers.values()];
     const views: ConsumerView[] = [];
     for (const state of states.sort((a, b) => (a.name < b.name ? -1 : 1)))
-      views.push(await this.describe(state, deadline, openCount));
+      views.push(await this.describe(turns, state, deadline, openCount));
     return views;
   }
 
@@ -108,16 +101,21 @@ export class ConsumerViews {
    * @param deadline when to stop counting; null to wait for the exact backlog
    * @param allOpen the open messages of all consumers, which a list sums only once
    */
-  async describe(state: ConsumerState, deadline: number | null = null, allOpen?: number) {
+  async describe(
+    turns: Turns,
+    state: ConsumerState,
+    deadline: number | null = null,
+    allOpen?: number,
+  ) {
     const { name, settings, acked, paused = false, filterChanges } = state;
-    const { oldestTime, oldestSeq, delayed, ...counts } = await this.#count(state, deadline);
+    const { oldestTime, oldestSeq, delayed, ...counts } = await this.#count(turns, state, deadline);
     const lagMs = oldestTime === 0 ? 0 : Math.max(0, Date.now() - oldestTime);
     // One alternative is shown in the short form, as it is usually written.
     const tags = settings.tags?.length === 1 ? settings.tags[0] : settings.tags;
     allOpen ??= getTable(this.#core).openCount;
     const stopped = explainStop(counts.dead, state.open.size, allOpen);
-    const oldest = await this.#describeOldest(state, oldestSeq);
-    const workers = await this.#describeWorkers(state);
+    const oldest = await this.#describeOldest(turns, state, oldestSeq);
+    const workers = await this.#describeWorkers(turns, state);
     const optional = {
       ...workers,
       ...oldest,
@@ -136,20 +134,20 @@ export class ConsumerViews {
   }
 
   /** Only the master reports `retentionUsed`, because its limits and its ages decide the trims. */
-  async #describeOldest(state: ConsumerState, seq: number) {
+  async #describeOldest(turns: Turns, state: ConsumerState, seq: number) {
     const own = this.#findOwn(state);
     const limits = this.#core.activeMaster?.config.retention ?? KEEP_ALL;
     const ages = own?.coordinator.ages ?? new AgeIndex();
     const request = { limits, ages, now: performance.now(), time: Date.now() };
     const measure = beginMeasuringOldest(seq, state.settings, request);
-    const { oldestUnfinishedMs, retentionUsed } = await this.turns.run(measure);
+    const { oldestUnfinishedMs, retentionUsed } = await turns.run(measure);
     return { oldestUnfinishedMs, ...(own && { retentionUsed }) };
   }
 
   /** Empty on any node but the master. */
-  #describeWorkers(state: ConsumerState): Promise<Partial<WorkerStatus>> {
+  #describeWorkers(turns: Turns, state: ConsumerState): Promise<Partial<WorkerStatus>> {
     let turn = 0;
-    return this.turns.run((log) => {
+    return turns.run((log) => {
       const own = this.#findOwn(state);
       if (own === undefined) return {};
       const { committed } = this.#core;
@@ -162,14 +160,15 @@ export class ConsumerViews {
 
   /** On the master, all requests and its own background work advance the same count. */
   async #count(
+    turns: Turns,
     state: ConsumerState,
     deadline: number | null,
   ): Promise<ConsumerCounts & { readonly delayed: number; readonly oldestSeq: number }> {
     const core = this.#core;
     const { committed } = core;
-    const early = await this.turns.run((log) => DelayedCount.moveTo(state, Date.now(), log));
+    const early = await turns.run((log) => DelayedCount.moveTo(state, Date.now(), log));
     let copy: Consumer | undefined;
-    return this.turns.run((log) => {
+    return turns.run((log) => {
       const own = this.#findOwn(state);
       if (own === undefined) copy ??= copyConsumer(state, log);
       const consumer = copy ?? (own?.consumer as Consumer);
@@ -186,36 +185,45 @@ export class ConsumerViews {
     });
   }
 
-  async previewReset(state: ConsumerState, target: ResetTarget): Promise<ResetPreview> {
+  async previewReset(
+    turns: Turns,
+    state: ConsumerState,
+    target: ResetTarget,
+  ): Promise<ResetPreview> {
     const from = resolveTarget(target, this.#core);
     if (typeof from !== 'number') throw toHttpProblem(from);
-    return this.#preview(state, from);
+    return this.#preview(turns, state, from);
   }
 
-  #preview(state: ConsumerState, from: number): Promise<ResetPreview> {
-    return this.turns.run(beginPreview(state, from, this.#core.committed, startPreviewClock()));
+  #preview(turns: Turns, state: ConsumerState, from: number): Promise<ResetPreview> {
+    return turns.run(beginPreview(state, from, this.#core.committed, startPreviewClock()));
   }
 
-  previewFilter(state: ConsumerState, filter: TagFilter | null) {
+  previewFilter(turns: Turns, state: ConsumerState, filter: TagFilter | null) {
     const { committed } = this.#core;
-    return this.turns.run(beginFilterPreview(state, filter, committed, startPreviewClock()));
+    return turns.run(beginFilterPreview(state, filter, committed, startPreviewClock()));
   }
 
-  async previewReplay(state: ConsumerState, request: Pick<ReplayRequest, 'target' | 'orderKey'>) {
+  async previewReplay(
+    turns: Turns,
+    state: ConsumerState,
+    request: Pick<ReplayRequest, 'target' | 'orderKey'>,
+  ) {
     const from = resolveReplay(state, request, this.#core);
     if (typeof from !== 'number') throw toHttpProblem(from);
     if (from >= state.next) return { from, replayed: 0 };
     if (request.orderKey !== null)
       return {
         from,
-        replayed: await this.turns.run(beginKeyPreview(state, request.orderKey, from)),
+        replayed: await turns.run(beginKeyPreview(state, request.orderKey, from)),
       };
-    const { replayed } = await this.#preview(state, from);
+    const { replayed } = await this.#preview(turns, state, from);
     return { from, replayed };
   }
 
   /** Responds with pending messages in log order. */
   async sendPending(
+    turns: Turns,
     live: ConsumerState,
     query: PendingQuery,
     route: 'pending' | 'dead',
@@ -240,7 +248,7 @@ export class ConsumerViews {
       );
     };
     const listMore = beginListing(state, query, core.committed, Date.now());
-    await this.#sendItems(context, context.logHeaders(), 'messages', listMore, addItem);
+    await this.#sendItems(turns, context, context.logHeaders(), 'messages', listMore, addItem);
   }
 
   /**
@@ -249,6 +257,7 @@ export class ConsumerViews {
    * @param listMore returns the next items, and finally none
    */
   async #sendItems<Item>(
+    turns: Turns,
     { res }: RequestContext,
     headers: HeaderList,
     name: string,
@@ -270,7 +279,7 @@ export class ConsumerViews {
       }
     };
     for (;;) {
-      await this.turns.run(fillChunk);
+      await turns.run(fillChunk);
       if (res.destroyed) return;
       if (items.length === 0) break;
       if (!res.headersSent) res.writeHead(200, [...JSON_HEADERS, ...headers]);
@@ -282,7 +291,10 @@ export class ConsumerViews {
   }
 }
 
-/** Returns a function that reports whether the time of a preview is up. */
+/**
+ * Returns a function that reports whether the time of a preview is up. The wait in the queue counts, as it does
+ * for the client's timeout: a late preview should return bounds before its client disconnects.
+ */
 function startPreviewClock(): () => boolean {
   const deadline = performance.now() + PREVIEW_WAIT_MS;
   return () => performance.now() > deadline;
