@@ -1,6 +1,11 @@
 /** The text of a `consumer-differs` error, for the master and for a running worker. */
 
-import type { ConsumerSettings, SettingName, SortedFilter } from './settings.ts';
+import {
+  type ConsumerSettings,
+  findFixedDifference,
+  type SettingName,
+  type SortedFilter,
+} from './settings.ts';
 
 /** A longer filter is abbreviated, because clients read at most 64 KiB of an error. */
 export const FILTER_TEXT_LENGTH_MAX = 4000;
@@ -14,10 +19,17 @@ export function explainDifference(
   existing: ConsumerSettings,
   requested: ConsumerSettings,
 ): string {
-  if (setting === 'tags')
-    return `the consumer '${name}' gets ${describeMatches(existing.tags)}, but this request asks for ${describeMatches(requested.tags)}. ${STARTS_OVER}. If the request is right, change the filter and keep the progress with PUT /consumers/{name}/filter, setConsumerFilter() or: ${formatFilterCommand(name, requested.tags)}`;
-  const [has, wanted] = [existing, requested].map((one) => JSON.stringify(one[setting]));
-  return `the consumer '${name}' has ${has} as '${setting}', which cannot change to ${wanted}; delete it first, or use another name. ${STARTS_OVER}, with new idempotency keys`;
+  const describeValues = (fixed: SettingName) =>
+    `has ${JSON.stringify(existing[fixed])} as '${fixed}', which cannot change to ${JSON.stringify(requested[fixed])}`;
+  if (setting === 'tags') {
+    const other = findFixedDifference({ ...existing, tags: requested.tags }, requested);
+    const warning =
+      other === undefined
+        ? ''
+        : ` The consumer also ${describeValues(other)}, so a new filter alone does not make this request succeed.`;
+    return `the consumer '${name}' gets ${describeMatches(existing.tags)}, but this request asks for ${describeMatches(requested.tags)}.${warning} ${STARTS_OVER}. If the request is right, change the filter and keep the progress with PUT /consumers/{name}/filter, setConsumerFilter() or: ${formatFilterCommand(name, requested.tags)}`;
+  }
+  return `the consumer '${name}' ${describeValues(setting)}; delete it first, or use another name. ${STARTS_OVER}, with new idempotency keys`;
 }
 
 /** Spelled out, because a list of tags is easily mistaken for either tag. */

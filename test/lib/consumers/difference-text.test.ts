@@ -11,7 +11,7 @@ describe('consumer-differs', () => {
     const [existing, requested] = [[['a', 'b']], [['a'], ['b']]].map((tags) => ({ tags }));
     assert.match(
       explainDifference('c', 'tags', settingsOf(existing), settingsOf(requested)),
-      /'c' gets the messages tagged a and b, .* tagged a or b\. .*: replicated-log consumers filter c --tags a --tags b$/,
+      /'c' gets the messages tagged a and b, .* tagged a or b\. Unless .*: replicated-log consumers filter c --tags a --tags b$/,
     );
   });
 
@@ -19,6 +19,14 @@ describe('consumer-differs', () => {
     assert.match(
       explainDifference('c', 'from', settingsOf({ from: 'end' }), settingsOf()),
       /'c' has "end" as 'from', which cannot change to null/,
+    );
+  });
+
+  it('names orderBy if it differs as well as the filter', () => {
+    const requested = settingsOf({ tags: [['a']], orderBy: 'k:' });
+    assert.match(
+      explainDifference('c', 'tags', settingsOf(), requested),
+      /tagged a\. The consumer also has null as 'orderBy', which cannot change to "k:", .* --tags a$/,
     );
   });
 
