@@ -3,7 +3,7 @@
 openapi: 3.1.1
 info:
   title: Replicated log
-  version: 0.6.0
+  version: 0.7.0
   summary: A replicated append-only log. Each append chooses how many nodes must store it before it is acknowledged.
   license: { name: MIT, identifier: MIT }
   description: |
@@ -16,6 +16,7 @@ info:
       types; handle an unknown type by its status code.
     - `HEAD` is supported wherever `GET` is, with the same status and headers and no body.
     - An unknown path gets 404, and an unsupported method 405. Both are described under `x-otherwise`.
+    - The headers that a node adds to a forwarded request are under `x-forwarding`.
     - Unknown query parameters and body fields are rejected with 400 `bad-request`. Heartbeats, frames and read replica
       registrations are the exception: their unknown fields are ignored.
     - Errors are `application/problem+json` (RFC 9457), with the name of the problem in `type`. An append that gets 4xx,
@@ -933,7 +934,7 @@ paths:
       summary: List a consumer's pending messages
       description: |
         Returns the unfinished messages that the consumer has taken from the log, in log order. Acknowledging the `id` of a
-        retrying, snoozed or dead message discards it.
+        ready, retrying, snoozed or dead message discards it.
       security: [{}, { apiToken: [] }]
       parameters:
         - $ref: '#/components/parameters/From'
@@ -2348,6 +2349,7 @@ paths:
       - $ref: '#/components/parameters/RequestId'
       - $ref: '#/components/parameters/Prefer'
       - $ref: '#/components/parameters/AfterKey'
+      - $ref: '#/components/parameters/Traceparent'
     post:
       tags: [master]
       operationId: passAppends
@@ -2356,7 +2358,7 @@ paths:
         For clients and nodes with many concurrent appends. Each message is an independent append with its own
         idempotency key, and waits or is rejected as if it had been sent alone. The response streams a line as soon as a
         result is known: one line for a run of appends at consecutive positions, or one for each rejected append. With
-        `MEMBERS`, every member accepts bulk requests.
+        `MEMBERS`, every member accepts bulk requests. The response headers are sent once every message has its position.
       security: [{}, { apiToken: [] }]
       requestBody:
         required: true
@@ -2602,6 +2604,20 @@ paths:
         '400': { $ref: '#/components/responses/BadRequest' }
         default: { $ref: '#/components/responses/AnyRequest' }
 
+# Not parameters of the operations, so that generated clients do not offer them.
+x-forwarding:
+  parameters:
+    - name: Replicated-Log-Passed-On
+      in: header
+      description: Marks a forwarded request. A node that is not the master returns 421 instead of forwarding it again.
+      schema: { type: string }
+    - name: Replicated-Log-Held-Ms
+      in: header
+      description: |
+        How long ago the request first arrived, so that an age such as `1h` in a replay or a reset counts from then. Not
+        sent with appends.
+      schema: { type: integer, minimum: 0, maximum: 999999999 }
+
 x-otherwise:
   description: The responses to an unknown path or an unsupported method.
   responses:
@@ -2827,7 +2843,7 @@ components:
       schema: { $ref: '#/components/schemas/Preference' }
     LogLength:
       required: true
-      description: The seq of the last message that is visible on this node.
+      description: The seq of the last message that was visible on this node when the read began.
       schema: { $ref: '#/components/schemas/Count' }
     LogCommitted:
       description: |
@@ -3093,7 +3109,7 @@ components:
         application/problem+json:
           schema: { $ref: '#/components/schemas/ContentTooLargeProblem' }
     UnsupportedMediaType:
-      description: The body has an unsupported media type, is not UTF-8, or is compressed
+      description: The body has an unsupported media type, is neither UTF-8 nor UTF-16, or is compressed
       headers:
         Cache-Control: { $ref: '#/components/headers/Uncached' }
         Log-Committed: { $ref: '#/components/headers/LogCommitted' }
@@ -3716,36 +3732,43 @@ components:
         lagMs:
           description: >-
             The time since the oldest unfinished message, which may be a dead letter, became due; 0 if none is due. It
-            counts from the end of `delayMs` or of the last snooze, and a nack does not restart it.
+            counts from the end of `delayMs` or of the last snooze, and a nack does not restart it. It grows during a pause.
           $ref: '#/components/schemas/Count'
         delayed:
-          description: The part of `backlog` that waits for `delayMs`, a snooze or a retry, counted up to 100,000
+          description: >-
+            The part of `backlog` that waits for `delayMs`, a snooze or a retry, counted up to 100,000. A wait for the order
+            key does not count.
           $ref: '#/components/schemas/Count'
         acked:
-          description: Messages that were acknowledged since the consumer's creation; it may fall back after a crash
+          description: >-
+            Messages that were acknowledged since the consumer's creation, including replayed ones and discarded dead
+            letters; it may fall back after a crash
           $ref: '#/components/schemas/Count'
         paused: { type: boolean }
         readyLagMs:
           description: >-
             Only from the master: how long the oldest message that a worker could take has waited for one; 0 if there is none,
             as during a pause. Dead, delayed, blocked and in-flight messages do not count, nor does a wait for a key's rate.
+            A wait for `maxPerMinute` does. It restarts at a resume or a replay.
           $ref: '#/components/schemas/Count'
         oldestUnfinishedMs:
           description: >-
-            The time since the append of the oldest unfinished message, which may be dead, snoozed or blocked; 0 if there
-            is none. An older node omits it.
+            The time since the append of the oldest unfinished message, which may be dead, snoozed, blocked or not due;
+            0 if there is none. An older node omits it.
           $ref: '#/components/schemas/Count'
         retentionUsed:
           description: >-
             Only from the master: the share of the retention that the oldest unfinished message has used, under the nearest
             limit. From 1 on it is dropped, or with `holdRetention` holds the log. 0 if there is none, without retention,
-            or while it only waits within `delayMs`.
+            or while it only waits within `delayMs`. After that delay it is the share of the retention that was left: with 45
+            days and a delay of 35, 0.5 on day 40. If a held delay leaves nothing, it is the share of a whole retention
+            since the message became due.
           type: number
           minimum: 0
         lastPullAgoMs:
           description: >-
             Only from the master: the time since a worker last pulled, or since this master started the consumer; 0 while a
-            long poll waits
+            long poll waits. It also grows while all workers are busy with long handlers.
           $ref: '#/components/schemas/Count'
         retrying:
           description: 'Only from the master: the messages that have failed, and wait for their next attempt'
@@ -3872,11 +3895,13 @@ components:
         expired:
           description: >-
             The ids of this request that were not in flight, usually because their timeout had passed. Their ack still
-            counts, unless they are `superseded`; their nack or snooze does not.
+            counts, unless they are `superseded`; their nack, snooze, extension or release does not.
           type: array
           items: { $ref: '#/components/schemas/DeliveryId' }
         superseded:
-          description: The ids of `expired` that are from before a reset, or of a deleted consumer; absent if none
+          description: >-
+            The ids of `expired` that are from before a reset or a replay of all order keys, or of a deleted consumer;
+            absent if none
           type: array
           items: { $ref: '#/components/schemas/DeliveryId' }
         skipped:
@@ -3955,6 +3980,9 @@ components:
           type: array
           items: { $ref: '#/components/schemas/PendingMessage' }
     PendingState:
+      description: >-
+        A `ready` message waits for a pull, and has an `error` if its retry is overdue. A `retrying` one was nacked. A
+        `blocked` one waits for an earlier message of its order key, and is listed only with `key`.
       type: string
       enum: [ready, in-flight, retrying, snoozed, dead, blocked]
     ReplayRequest:
@@ -3966,7 +3994,9 @@ components:
           description: The first seq to deliver again, at most the log's length plus 1
           $ref: '#/components/schemas/Position'
         since:
-          description: A time as in `GET /messages`, such as `10m`, at most a minute ahead
+          description: >-
+            A time as in `GET /messages`, such as `10m`, at most a minute ahead. On a trimmed log, `1970-01-01T00:00:00Z`
+            replays all that is left.
           type: string
         key:
           description: Replays only this `orderBy` key, such as `order:17`; not with `newKeys`
@@ -4284,7 +4314,9 @@ components:
           description: Whether the node has lost nothing that it could have acknowledged; true once it has recovered
           type: boolean
         reason:
-          description: During recovery, the nodes that the master is waiting for, and why
+          description: >-
+            During recovery, the nodes that the master is waiting for, and why. Otherwise it reports different logs, lost
+            disks or failing connections.
           type: string
           minLength: 1
         quorum:
@@ -4596,11 +4628,107 @@ components:
         epochs:
           description: The newest epochs of the writer's log
           type: array
-          items: { type: object }
+          items:
+            type: object
+            properties:
+              epoch: { $ref: '#/components/schemas/EpochOrNone' }
+              writer: { type: string }
+              firstSeq: { $ref: '#/components/schemas/Position' }
         consumers:
           description: The settings, the position and the open messages of each consumer
           type: array
-          items: { type: object }
+          items: { $ref: '#/components/schemas/ConsumerRow' }
+    ConsumerRow:
+      description: An item of a frame's `changes` has only the fields from `name` to `waiting`
+      type: object
+      properties:
+        name: { $ref: '#/components/schemas/ConsumerName' }
+        next:
+          description: The first seq that has not been examined
+          $ref: '#/components/schemas/Position'
+        open:
+          description: 'Four numbers for each open message: seq, status (0 ready, 1 in flight, 2 delayed, 3 dead), attempts, delivery number'
+          type: array
+          items: { $ref: '#/components/schemas/Count' }
+        finished:
+          description: The seqs that are no longer open
+          type: array
+          items: { $ref: '#/components/schemas/Count' }
+        errors:
+          description: Pairs of a seq and its last error
+          type: array
+          items: { type: array, items: {} }
+        due:
+          description: The due time of each delayed message, in ms since 1970. Without it, a new master uses the default backoff.
+          type: array
+          items: { $ref: '#/components/schemas/Count' }
+        snoozed:
+          description: The end of each open message's last snooze
+          type: array
+          items: { $ref: '#/components/schemas/Count' }
+        acked: { $ref: '#/components/schemas/Count' }
+        skipped: { $ref: '#/components/schemas/Count' }
+        reported:
+          description: The part of `skipped` that pulls have reported
+          $ref: '#/components/schemas/Count'
+        countedTo: { $ref: '#/components/schemas/Count' }
+        ahead:
+          description: With a filter, the matches from `next` to `countedTo`. Without it, a new master counts again.
+          $ref: '#/components/schemas/Count'
+        waiting:
+          description: With `orderBy`, the messages behind the open ones. Without it, a new master counts again.
+          $ref: '#/components/schemas/Count'
+        id:
+          description: Random, so that it differs from that of a deleted consumer
+          type: string
+        generation:
+          description: Part of every delivery id
+          $ref: '#/components/schemas/Count'
+        settings:
+          description: The settings of the features that the consumer needs
+          type: object
+        epochKeysFrom:
+          description: The first seq whose idempotency key depends on the ballot of its entry
+          $ref: '#/components/schemas/Position'
+        paused: { const: true }
+        filterChanges: { $ref: '#/components/schemas/Count' }
+        tagsAtPause:
+          description: >-
+            The earlier filter, from a change during a pause until the resume. An ack then opens the order key's next
+            match of either filter, and retention counts the matches of both as skipped. Older versions ignore it.
+          anyOf:
+            - $ref: '#/components/schemas/Filter'
+            - { type: 'null' }
+        reset: { $ref: '#/components/schemas/ResetRecord' }
+    ResetRecord:
+      type: object
+      properties:
+        from:
+          description: The earliest seq to which a loss of entries can move the consumer back
+          $ref: '#/components/schemas/Position'
+        keySalt:
+          description: Part of each idempotency key since the last `newKeys`
+          type: string
+        earlierSalts:
+          description: For replays with `newKeys`, pairs of the target and the salt of the seqs before it
+          type: array
+          items: { type: array, items: {} }
+        requests:
+          description: The hashes of the last 16 resets and replays
+          type: array
+          items: { type: string }
+        round:
+          description: Incremented by a replay of one order key
+          $ref: '#/components/schemas/Count'
+        replayed:
+          description: The seqs whose deliveries have `replayed`. Older versions ignore it.
+          type: array
+          items:
+            type: object
+            properties:
+              from: { $ref: '#/components/schemas/Position' }
+              before: { $ref: '#/components/schemas/Position' }
+              orderKeyHash: { type: string }
     Ack:
       type: object
       required: [bootId, logId, epoch, length]
@@ -4653,6 +4781,11 @@ components:
         start:
           description: The seq of the sender's first retained entry; default 1
           $ref: '#/components/schemas/Position'
+        trimmedTime:
+          description: >-
+            The newest append time of the sender's trimmed entries, so that times do not decrease under the next master;
+            only with the epoch list
+          $ref: '#/components/schemas/Count'
         from:
           description: The seq of the first message
           $ref: '#/components/schemas/Position'
@@ -4681,8 +4814,9 @@ components:
           additionalProperties: { type: string }
         consumers:
           description: >-
-            JSON text with the master's consumer table, as `GET /replicate/consumers` returns it, or with its changes
-            from version `base` to version `count`. Such a frame has no messages.
+            JSON text with the master's consumer table, as `GET /replicate/consumers` returns it, or with its `changes`
+            from version `base` to version `count`. A node that reaches the version in its optional `checkpoint` saves
+            the table before it acknowledges. Such a frame has no messages.
           type: string
         traces:
           description: Trace contexts by seq; used only for logging
