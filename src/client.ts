@@ -684,8 +684,8 @@ export class ReplicatedLogClient {
    * Promotes the read replica `id` to a member. Resolves when a majority has stored the change, or
    * after `waitMs` with the status `pending`. Waits for the replica to catch up, and for a master
    * as `append` does.
-   * @throws ProblemError if the change is rejected, such as `no-such-reader`, or `reader-behind`
-   *   after `waitMs`; the membership is unchanged
+   * @throws ProblemError if the change is rejected, such as `no-such-reader`, `no-disk`,
+   *   `fixed-members`, or `reader-behind` or `change-under-way` after `waitMs`; the membership is unchanged
    */
   async addMember(id: string, options: ChangeOptions = {}): Promise<ChangedMembers> {
     return this.#changeMembers(id, true, options);
@@ -694,8 +694,8 @@ export class ReplicatedLogClient {
   /**
    * Demotes the member `id` to a read replica, which can then be stopped. Resolves as `addMember`
    * does. An unknown id is a no-op.
-   * @throws ProblemError if the member cannot be removed, such as `is-master`; the membership is
-   *   unchanged
+   * @throws ProblemError if the member cannot be removed, such as `is-master`, `too-few-members` or
+   *   `fixed-members`; the membership is unchanged
    */
   async removeMember(id: string, options: ChangeOptions = {}): Promise<ChangedMembers> {
     return this.#changeMembers(id, false, options);

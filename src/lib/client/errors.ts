@@ -69,7 +69,10 @@ export class ConflictError extends ProblemError {
   }
 }
 
-/** No node returned a valid response. `cause` is the last failure. */
+/**
+ * No node returned a valid response: a refused or reset connection, a timeout, a truncated body,
+ * HTML instead of JSON, or a different log. `cause` is the last failure.
+ */
 export class NoAnswerError extends Error {
   override readonly name = 'NoAnswerError';
   /**

@@ -2,6 +2,9 @@
  * The rows that map the hash of a key or a tag to a block. A row is two words: the 32-bit hash, and
  * a *shard* above the number of the block. A key's shard is 12 more bits of hash; a tag's is 0.
  * Sorted rows are ordered by their first word, and then by their second.
+ *
+ * A collision costs the load of one block. With 100 million keys, one new key in 170,000 collides;
+ * with as many distinct tags, 2 % of the absent tags do.
  */
 
 /** The number of words in a row. */
