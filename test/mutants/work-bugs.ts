@@ -106,7 +106,7 @@ export const WORK_BUGS: FeatureBugs = {
       guarantee: 'A result waits for room in a full log, and its handler runs once',
     },
   },
-  'src/lib/client/consume/outbox.ts': {
+  'src/lib/client/consume/pending-settlements.ts': {
     'work: an acknowledged delivery is extended': {
       text: 'this.extend.delete(id)',
       replacement: 'void id',

@@ -1,7 +1,7 @@
 /** What a worker reports about its acks and its log. `../workers/report-scenarios.ts` has real masters. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { Outbox } from '../../../src/lib/client/consume/outbox.ts';
+import { PendingSettlements } from '../../../src/lib/client/consume/pending-settlements.ts';
 import { PullStream } from '../../../src/lib/client/consume/pull-stream.ts';
 import { waitFor } from '../../support/wait.ts';
 import { fakeNode, json } from '../support.ts';
@@ -11,11 +11,11 @@ import { startWorker } from './support.ts';
 const EMPTY = { messages: [], expired: [] };
 
 it('sends no extension with the ack of the same delivery', () => {
-  const outbox = new Outbox();
-  outbox.extend.add('finished').add('running');
-  outbox.ack.push('finished');
-  const { ack, extend } = outbox.take();
-  assert.deepEqual([ack, extend, outbox.size], [['finished'], ['running'], 0]);
+  const settlements = new PendingSettlements();
+  settlements.extend.add('finished').add('running');
+  settlements.ack.push('finished');
+  const { ack, extend } = settlements.take();
+  assert.deepEqual([ack, extend, settlements.size], [['finished'], ['running'], 0]);
 });
 
 it('warns once if its first pull has another log id than its start', async (t) => {

@@ -4,7 +4,7 @@ import type { ServerResponse } from 'node:http';
 import { describe, it } from 'node:test';
 import { CONSUMER_BODY_BYTES_MAX } from '../../../src/lib/api/limits.ts';
 import { downgrade } from '../../../src/lib/client/consume/older-nodes.ts';
-import { Outbox } from '../../../src/lib/client/consume/outbox.ts';
+import { PendingSettlements } from '../../../src/lib/client/consume/pending-settlements.ts';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';
 import { accept, clientOf, fakeNode, type Handler, inTurn, json, rejectWith } from '../support.ts';
@@ -199,20 +199,20 @@ describe('the consumer calls', () => {
   });
 });
 
-describe('the outbox of a worker', () => {
+describe('the pending settlements of a worker', () => {
   it('splits a settlement that exceeds the limits of a pull', () => {
-    const outbox = new Outbox();
+    const settlements = new PendingSettlements();
     for (const seq of range(1, 10_001)) {
       const id = `${'c'.repeat(32)}.${10 ** 14 + seq}.${10 ** 14}`;
       const snooze = [{ id, retryMs: 10 ** 10 }];
-      outbox.restore({ ack: [id], nack: [], snooze, extend: [id], release: [id] });
-      outbox.nack(id, seq === 1 ? Object.create(null) : new Error('\0'.repeat(2000)));
+      settlements.restore({ ack: [id], nack: [], snooze, extend: [id], release: [id] });
+      settlements.nack(id, seq === 1 ? Object.create(null) : new Error('\0'.repeat(2000)));
     }
-    const settlement = outbox.take();
+    const settlement = settlements.take();
     assert.ok(JSON.stringify(settlement).length < CONSUMER_BODY_BYTES_MAX);
-    assert.deepEqual([settlement.ack.length, outbox.ack.length], [10_000, 1]);
+    assert.deepEqual([settlement.ack.length, settlements.ack.length], [10_000, 1]);
     assert.match(settlement.nack[0]?.error ?? '', /cannot be converted/);
-    assert.deepEqual([settlement.snooze?.length, outbox.snooze.length], [2500, 7501]);
+    assert.deepEqual([settlement.snooze?.length, settlements.snooze.length], [2500, 7501]);
     assert.ok(JSON.stringify(downgrade(settlement)).length < CONSUMER_BODY_BYTES_MAX);
   });
 });

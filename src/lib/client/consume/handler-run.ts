@@ -1,4 +1,4 @@
-/** One run of a handler for one delivery, from its start until its settlement is in the outbox. */
+/** One run of a handler for one delivery, from its start until its settlement is ready to send. */
 import type { CancelScope } from '../cancel-scope.ts';
 import { takesContext } from '../released-programs.ts';
 import { type AsyncContext, captureContext, runInCopy } from './async-context.ts';
@@ -6,7 +6,7 @@ import { readProperty } from './error-text.ts';
 import { isLogFull, measureResult, retryWhileFull } from './full-log.ts';
 import { findOutcome, isHandlerError, replaceClass } from './handler-errors.ts';
 import { addLazySignal } from './lazy-signal.ts';
-import type { Outbox } from './outbox.ts';
+import type { PendingSettlements } from './pending-settlements.ts';
 import type { Fetched } from './queue.ts';
 import type { Reports } from './reports.ts';
 import {
@@ -45,7 +45,7 @@ export interface HandlerHost {
   /** The async context of the call of `consume`. */
   readonly context: AsyncContext;
   readonly log: ResultLog;
-  readonly outbox: Outbox;
+  readonly settlements: PendingSettlements;
   readonly reports: Reports;
   /** Ends with the client's signal. */
   readonly scope: CancelScope;
@@ -126,21 +126,21 @@ export class HandlerRun {
    */
   settleValue(value: unknown, info: ConsumerInfo): Promise<void> | null {
     if (this.phase === 'abandoned') return null;
-    const { outbox, reports } = this.#host;
+    const { settlements, reports } = this.#host;
     // Otherwise the message would be acknowledged, and an error's `message` appended as a result.
     if (isHandlerError(value)) throw value;
     const ignored = describeIgnoredWork(value);
     if (ignored !== null) this.#report(() => reports.ignoredWork(this.#entry, ignored));
     if (isResult(value))
       return this.#context.runInAsyncScope(() => this.#appendAndSettle(value, info));
-    outbox.ack.push(this.id);
+    settlements.ack.push(this.id);
     return null;
   }
 
   /** Settles the delivery after an error of the handler, or of the append of its result. */
   settleError(error: unknown): void {
     if (this.phase === 'abandoned') return;
-    if (this.#isInterruption(error)) this.#host.outbox.release.push(this.id);
+    if (this.#isInterruption(error)) this.#host.settlements.release.push(this.id);
     else this.#settleThrown(replaceClass(error));
   }
 
@@ -149,7 +149,7 @@ export class HandlerRun {
    * @param stoppingMs how long the worker has been stopping; 0 while it runs
    */
   check(now: number, { ackTimeoutMs }: ConsumerInfo, stoppingMs: number): void {
-    const { handlerTimeoutMs, outbox, reports, signal, warnsOfHang } = this.#host;
+    const { handlerTimeoutMs, settlements, reports, signal, warnsOfHang } = this.#host;
     const runMs = now - this.startedAt;
     if (this.phase === 'handling' && !Number.isFinite(handlerTimeoutMs)) {
       const blocksStop = stoppingMs >= STOP_GRACE_MS;
@@ -172,7 +172,7 @@ export class HandlerRun {
     }
     if (now - this.#extendedAt < ackTimeoutMs / 3) return;
     this.#extendedAt = now;
-    outbox.extend.add(this.id);
+    settlements.extend.add(this.id);
   }
 
   /** Call when the master has reported the delivery as expired. */
@@ -194,8 +194,8 @@ export class HandlerRun {
 
   async #appendAndSettle(result: Result, info: ConsumerInfo): Promise<void> {
     const isDone = await this.#append(result, info);
-    const { outbox } = this.#host;
-    (isDone ? outbox.ack : outbox.release).push(this.id);
+    const { settlements } = this.#host;
+    (isDone ? settlements.ack : settlements.release).push(this.id);
   }
 
   /** Returns false if the result is dropped, or if it cannot be appended and the worker stops. */
@@ -251,13 +251,13 @@ export class HandlerRun {
   #settleThrown(error: unknown): void {
     const outcome = findOutcome(error);
     if (outcome.kind === 'snooze')
-      this.#host.outbox.snooze.push({ id: this.id, retryMs: outcome.ms });
+      this.#host.settlements.snooze.push({ id: this.id, retryMs: outcome.ms });
     else this.#nack(error, outcome.kind === 'permanent');
   }
 
   #nack(error: unknown, isPermanent = false): void {
-    const { outbox, reports } = this.#host;
-    outbox.nack(this.id, error, isPermanent);
+    const { settlements, reports } = this.#host;
+    settlements.nack(this.id, error, isPermanent);
     const retryMs = readProperty(error, 'retryMs') ?? 0;
     if (typeof retryMs !== 'number' || Number.isNaN(retryMs))
       this.#report(() => reports.ignoredRetryMs(this.#entry, retryMs));

@@ -28,7 +28,7 @@ import { Fetch } from './fetch.ts';
 import { FilterWatch } from './filter-watch.ts';
 import { retryWhileFull } from './full-log.ts';
 import { type HandlerHost, HandlerRun, ON_START, type OnStart } from './handler-run.ts';
-import { Outbox } from './outbox.ts';
+import { PendingSettlements } from './pending-settlements.ts';
 import { NO_SETTLEMENT, type Pulled, type Settlement } from './pull.ts';
 import { type Fetched, PrefetchQueue } from './queue.ts';
 import { Reports } from './reports.ts';
@@ -115,7 +115,7 @@ export async function consume(
   }
 }
 
-interface Parts extends Omit<HandlerHost, 'outbox' | 'fail'> {
+interface Parts extends Omit<HandlerHost, 'settlements' | 'fail'> {
   readonly requests: ConsumerRequests;
   readonly concurrency: number;
 }
@@ -130,7 +130,7 @@ class Worker {
   /** Ends with the worker, which does not wait for a refresh. */
   readonly #refreshScope: CancelScope;
   #info: ConsumerInfo;
-  readonly #outbox = new Outbox();
+  readonly #settlements = new PendingSettlements();
   readonly #queue = new PrefetchQueue();
   readonly #filterWatch = new FilterWatch();
   readonly #holder: StreamHolder = { stream: null };
@@ -168,7 +168,7 @@ class Worker {
 
   constructor(parts: Parts, info: ConsumerInfo) {
     this.#parts = parts;
-    this.#host = { ...parts, outbox: this.#outbox, fail: (error) => this.#fail(error) };
+    this.#host = { ...parts, settlements: this.#settlements, fail: (error) => this.#fail(error) };
     this.#scope = parts.scope;
     this.#running = parts.running;
     this.#refreshScope = new CancelScope([parts.scope]);
@@ -213,16 +213,16 @@ class Worker {
   /** Starts the handlers and requests that are due. */
   #advance(): void {
     if (this.#scope.isOver) return;
-    const outbox = this.#outbox;
+    const settlements = this.#settlements;
     this.#fillSlots();
     // Only messages that were requested before the worker knew of the limit have no slot.
     if (this.#isPaced && !this.#mustSettle) this.#releaseQueued();
     if (this.#running.isOver) this.#stopFetching();
     else if (this.#fetch === null) this.#fetchIfDue();
-    const isUrgent = this.#mustSettle || outbox.extend.size > 0;
+    const isUrgent = this.#mustSettle || settlements.extend.size > 0;
     const mayLinger =
       this.#queue.size > 0 && !isUrgent && performance.now() < this.#sentAt + LINGER_MS;
-    if (outbox.size > 0 && !this.#isSettling && !mayLinger) void this.#runSettle();
+    if (settlements.size > 0 && !this.#isSettling && !mayLinger) void this.#runSettle();
     const isIdle = this.#slots.size === 0 && this.#isSettled;
     if (this.#running.isOver && isIdle && this.#fetch === null) this.#onEnd();
     else if (this.#running.isOver || !isIdle) {
@@ -232,7 +232,7 @@ class Worker {
   }
 
   get #isSettled(): boolean {
-    return this.#outbox.size === 0 && !this.#isSettling;
+    return this.#settlements.size === 0 && !this.#isSettling;
   }
 
   #tick(): void {
@@ -267,7 +267,7 @@ class Worker {
   }
 
   #releaseQueued(): void {
-    while (this.#queue.size > 0) this.#outbox.release.push(this.#queue.shift().id);
+    while (this.#queue.size > 0) this.#settlements.release.push(this.#queue.shift().id);
   }
 
   /** Releases messages that have waited too long, and stops prefetching until a handler has finished. */
@@ -351,13 +351,14 @@ class Worker {
     const running = this.#slots.size;
     const room = runsAlone ? Number(running === 0) : this.#parts.concurrency - running;
     const kept = new Set(critical.slice(0, room));
-    const releasesBefore = this.#outbox.release.length;
+    const releasesBefore = this.#settlements.release.length;
     this.#releaseQueued();
-    for (const entry of fetched.messages) if (!kept.has(entry)) this.#outbox.release.push(entry.id);
+    for (const entry of fetched.messages)
+      if (!kept.has(entry)) this.#settlements.release.push(entry.id);
     this.#queue.add({ ...fetched, messages: [...kept] });
     this.#isCautious = true;
     // Until the master has the acks and releases, a crash would cost those messages an attempt too.
-    const hasReleased = this.#outbox.release.length > releasesBefore;
+    const hasReleased = this.#settlements.release.length > releasesBefore;
     const mayCrash = critical.some(({ timedOut }) => timedOut);
     this.#mustSettle = !this.#isSettled && (hasReleased || mayCrash);
     // A message that was released for lack of room is likely to come back in the next fetch. The
@@ -414,7 +415,7 @@ class Worker {
       this.#lastFetch = length >= max ? 'full' : length > 0 ? 'partial' : 'empty';
       await this.#receive(fetch, pulled, body);
     } catch (error) {
-      this.#outbox.restore(body);
+      this.#settlements.restore(body);
       if (!scope.isOver) this.#fail(error);
     }
     scope.close();
@@ -500,14 +501,14 @@ class Worker {
     }
     this.#isSettling = false;
     // Settlements that became due later are not awaited, because busy handlers keep adding more.
-    if (this.#isSettled || (isAwaited && this.#outbox.release.length === 0))
+    if (this.#isSettled || (isAwaited && this.#settlements.release.length === 0))
       this.#mustSettle = false;
     this.#schedule();
   }
 
   #takeSettlement(): Settlement {
     this.#sentAt = performance.now();
-    return this.#outbox.take();
+    return this.#settlements.take();
   }
 
   readonly #onDowngrade = () => {
@@ -526,7 +527,7 @@ class Worker {
     const prefixes = new Set(ids.map(parseIdPrefix));
     const isSuperseded = ({ id }: { readonly id: string }) => prefixes.has(parseIdPrefix(id));
     for (const { attempt } of this.#slots) if (isSuperseded(attempt)) attempt.expire(true);
-    for (const { id } of this.#queue.remove(isSuperseded)) this.#outbox.release.push(id);
+    for (const { id } of this.#queue.remove(isSuperseded)) this.#settlements.release.push(id);
   }
 
   #report(pulled: Pulled, sent: Settlement): void {

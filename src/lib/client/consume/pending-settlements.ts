@@ -11,7 +11,7 @@ const NACKS_MAX = 250;
 /** The most snoozes in one pull. They fit in the rest of its body, even if they must be sent as nacks. */
 const SNOOZES_MAX = 2500;
 
-export class Outbox {
+export class PendingSettlements {
   readonly ack: string[] = [];
   readonly release: string[] = [];
   readonly snooze: Snoozed[] = [];
