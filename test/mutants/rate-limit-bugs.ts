@@ -50,9 +50,9 @@ export const RATE_LIMIT_BUGS: FeatureBugs = {
       guarantee: 'A retry counts toward a limit, and waiting costs no attempt',
     },
   },
-  'src/lib/client/consume/worker.ts': {
+  'src/lib/client/consume/prefetch-policy.ts': {
     'rate limit: a worker prefetches': {
-      text: '!this.#isPaced &&',
+      text: '!isPaced &&',
       guarantee: 'A worker prefetches nothing from a consumer that has a limit',
     },
   },

@@ -7,16 +7,10 @@
  * so each pull carries as many messages and settlements as it can. Under steady traffic, the pulls
  * are lines of a pull stream.
  *
- * A crash costs an attempt of every message that the worker holds. A message is therefore called
- * critical if it may cause a crash (`timedOut`) or cannot afford one (its last attempt), and is never
- * held together with prefetched messages; see `#admit`.
- *
- * The master paces the deliveries of a consumer that has a rate limit. A message that waited in the
- * worker would start too close to the next one, so the worker then holds only what it can start.
+ * `prefetch-policy.ts` decides how many messages a fetch requests, and which of them the worker keeps.
  */
 
 import { describeMatches, formatFilterCommand } from '../../consumers/difference-text.ts';
-import { IN_FLIGHT_MAX } from '../../consumers/limits.ts';
 import { findFixedDifference } from '../../consumers/settings.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { NoAnswerError, ProblemError } from '../errors.ts';
@@ -29,20 +23,21 @@ import { FilterWatch } from './filter-watch.ts';
 import { retryWhileFull } from './full-log.ts';
 import { type HandlerHost, HandlerRun, ON_START, type OnStart } from './handler-run.ts';
 import { PendingSettlements } from './pending-settlements.ts';
+import {
+  type FetchPlan,
+  hasWaitedTooLong,
+  isCritical,
+  isTooLateToStart,
+  PrefetchPolicy,
+} from './prefetch-policy.ts';
 import { NO_SETTLEMENT, type Pulled, type Settlement } from './pull.ts';
 import { type Fetched, PrefetchQueue } from './queue.ts';
 import { Reports } from './reports.ts';
 import type { ConsumerRequests, StreamHolder } from './requests.ts';
 import { buildPreferences, isGenerator, type ResultLog } from './result.ts';
-import type { AbortableHandler, ConsumeOptions, ConsumerInfo, Delivery } from './types.ts';
+import type { AbortableHandler, ConsumeOptions, ConsumerInfo } from './types.ts';
 import { WAITS_FOR_ROOM, WARNS_OF_HANG, type WorkOptions } from './work-options.ts';
 
-/** A worker prefetches as many messages as it finishes in this time, in ms. */
-const PREFETCH_MS = 100;
-/** A pull prefetches at most this share of `maxInFlight`, which leaves messages for other workers. */
-const PREFETCH_SHARE = 1 / 4;
-/** Prefetched messages that have not started after this long are released, in ms. */
-const PREFETCH_AGE_MS_MAX = 1000;
 /** While prefetched messages remain, settlements wait this long for the next fetch, in ms. */
 const LINGER_MS = 20;
 /** Handlers that never wait for I/O are paused after this long, so that requests and timers run, in ms. */
@@ -51,8 +46,6 @@ const SLICE_MS = 20;
 const TICK_MS = 50;
 /** While a handler has run for this long, the ack timeout is read again at this interval, in ms. */
 const REFRESH_MS = 1000;
-/** A message is not started once this share of its ack timeout has passed. */
-const START_SHARE_MAX = 2 / 3;
 
 /** One unit of concurrency, and the attempt that occupies it. */
 interface Slot {
@@ -135,19 +128,12 @@ class Worker {
   readonly #filterWatch = new FilterWatch();
   readonly #holder: StreamHolder = { stream: null };
   readonly #slots = new Set<Slot>();
-  /** The moving average of the time that a message occupies a slot, in ms. */
-  #meanMs = Number.POSITIVE_INFINITY;
+  readonly #policy: PrefetchPolicy;
   #fetch: Fetch | null = null;
-  /** Whether the last fetch returned as many messages as it requested, fewer, or none. */
-  #lastFetch: 'full' | 'partial' | 'empty' = 'full';
-  /** Whether the worker may hold a critical message, or get one next. It then does not prefetch. */
-  #isCautious = false;
   /** Whether the consumer had a rate limit at the last response to a pull. */
   #isPaced = false;
   /** Whether handlers wait until the master has confirmed the settlements that are due. */
   #mustSettle = false;
-  /** Until this time, the worker fetches only when no handler is running. */
-  #aloneUntil = 0;
   #isSettling = false;
   /** The part of delivery ids that identifies the consumer; null before the first delivery. */
   #idPrefix: string | null = null;
@@ -169,6 +155,7 @@ class Worker {
   constructor(parts: Parts, info: ConsumerInfo) {
     this.#parts = parts;
     this.#host = { ...parts, settlements: this.#settlements, fail: (error) => this.#fail(error) };
+    this.#policy = new PrefetchPolicy(parts.concurrency);
     this.#scope = parts.scope;
     this.#running = parts.running;
     this.#refreshScope = new CancelScope([parts.scope]);
@@ -245,8 +232,7 @@ class Worker {
         void this.#refreshAckTimeout();
     }
     const waitedMs = now - (this.#queue.oldest?.receivedAt ?? now);
-    const isOld = waitedMs > Math.min(PREFETCH_AGE_MS_MAX, this.#info.ackTimeoutMs / 3);
-    if (isOld && !this.#mustSettle) this.#dropQueued();
+    if (hasWaitedTooLong(waitedMs, this.#info) && !this.#mustSettle) this.#dropQueued();
     if (this.#running.isOver) this.#checkStopping(now);
     this.#advance();
   }
@@ -273,7 +259,7 @@ class Worker {
   /** Releases messages that have waited too long, and stops prefetching until a handler has finished. */
   #dropQueued(): void {
     this.#releaseQueued();
-    this.#meanMs = Number.POSITIVE_INFINITY;
+    this.#policy.resetEstimate();
   }
 
   // --- handlers --------------------------------------------------------------------------------
@@ -292,13 +278,13 @@ class Worker {
     if (oldest === undefined || this.#mustSettle || this.#running.isOver) return null;
     // No timer runs while a handler blocks the event loop. Meanwhile these messages, and their
     // successors, may have gone to other workers.
-    if (now - oldest.deliveredAt > START_SHARE_MAX * this.#info.ackTimeoutMs) {
+    if (isTooLateToStart(now - oldest.deliveredAt, this.#info)) {
       this.#dropQueued();
       return null;
     }
     const entry = this.#queue.shift();
     const attempt = new HandlerRun(this.#host, entry, oldest, now);
-    return { attempt, isCritical: this.#isCritical(entry) };
+    return { attempt, isCritical: isCritical(entry, this.#info) };
   }
 
   /** Processes queued messages, one after another. */
@@ -314,9 +300,7 @@ class Worker {
       }
       if (attempt.phase === 'abandoned') return;
       const now = performance.now();
-      const tookMs = Math.max(now - beganAt, 0.001);
-      const isKnown = this.#meanMs !== Number.POSITIVE_INFINITY;
-      this.#meanMs = isKnown ? this.#meanMs + (tookMs - this.#meanMs) / 8 : tookMs;
+      this.#policy.noteHandled(now - beganAt);
       this.#schedule(now);
       const next = now - this.#scheduledAt < SLICE_MS ? this.#dequeue(now) : null;
       if (next === null) break;
@@ -327,79 +311,22 @@ class Worker {
     this.#slots.delete(slot);
   }
 
-  // --- critical messages -----------------------------------------------------------------------
-
-  #isCritical({ timedOut, attempt }: Delivery): boolean {
-    return timedOut === true || attempt >= this.#info.maxAttempts;
-  }
-
-  /**
-   * Queues the messages of a fetch. If any is critical, the worker keeps only the critical ones that
-   * have a free slot, and releases all others that have not started. A message that has timed out
-   * and is on its last attempt also needs all other slots to be idle.
-   */
-  #admit(fetched: Fetched): void {
-    const critical = fetched.messages.filter((entry) => this.#isCritical(entry));
-    if (critical.length === 0) {
-      if (this.#isCautious && fetched.messages.length > 0)
-        this.#isCautious = [...this.#slots].some(({ isCritical }) => isCritical);
-      this.#queue.add(fetched);
-      return;
-    }
-    const { maxAttempts, ackTimeoutMs } = this.#info;
-    const runsAlone = critical.some(({ timedOut, attempt }) => timedOut && attempt >= maxAttempts);
-    const running = this.#slots.size;
-    const room = runsAlone ? Number(running === 0) : this.#parts.concurrency - running;
-    const kept = new Set(critical.slice(0, room));
-    const releasesBefore = this.#settlements.release.length;
-    this.#releaseQueued();
-    for (const entry of fetched.messages)
-      if (!kept.has(entry)) this.#settlements.release.push(entry.id);
-    this.#queue.add({ ...fetched, messages: [...kept] });
-    this.#isCautious = true;
-    // Until the master has the acks and releases, a crash would cost those messages an attempt too.
-    const hasReleased = this.#settlements.release.length > releasesBefore;
-    const mayCrash = critical.some(({ timedOut }) => timedOut);
-    this.#mustSettle = !this.#isSettled && (hasReleased || mayCrash);
-    // A message that was released for lack of room is likely to come back in the next fetch. The
-    // wait for that is limited, because other workers may take it, and a handler may hang.
-    if (runsAlone)
-      this.#aloneUntil = room > 0 ? Number.POSITIVE_INFINITY : fetched.receivedAt + ackTimeoutMs;
-  }
-
   // --- pulls -----------------------------------------------------------------------------------
 
-  /** Fetches for the free slots, and ahead once the queue has at most half of the prefetch target. */
   #fetchIfDue(): void {
-    const queued = this.#queue.size;
     if (this.#mustSettle) return;
-    if (this.#slots.size + queued > 0 && performance.now() < this.#aloneUntil) return;
-    this.#aloneUntil = 0;
-    const { concurrency } = this.#parts;
-    const limit = Math.floor(this.#info.maxInFlight * PREFETCH_SHARE);
-    // A pull that has waited never prefetches: it would take a burst of messages from other idle workers.
-    const mayPrefetch =
-      this.#lastFetch !== 'empty' &&
-      !this.#isCautious &&
-      !this.#isPaced &&
-      this.#info.maxAttempts !== 1;
-    const prefetch = mayPrefetch
-      ? Math.min(limit, Math.floor((concurrency * PREFETCH_MS) / this.#meanMs))
-      : 0;
-    if (queued > prefetch / 2) return;
-    const free = concurrency - this.#slots.size;
-    const max = Math.min(IN_FLIGHT_MAX, Math.max(free, Math.min(limit, free + prefetch - queued)));
-    if (max <= 0) return;
-    // With a rate limit, a full fetch does not suggest that another message is ready.
-    const mustWait = this.#isPaced || (prefetch === 0 && this.#lastFetch !== 'full');
-    if (mustWait) void this.#runFetch(max, true);
-    // One pull either prefetches from a backlog, or is the long poll that would follow.
-    else if (free > 0 && this.#holder.stream?.knowsMaxAfterWait)
-      void this.#runFetch(max, true, Math.min(free, max));
-    else void this.#runFetch(max, false);
+    const state = {
+      running: this.#slots.size,
+      queued: this.#queue.size,
+      isPaced: this.#isPaced,
+      knowsMaxAfterWait: this.#holder.stream?.knowsMaxAfterWait ?? false,
+    };
+    const plan = this.#policy.planFetch(state, this.#info, performance.now());
+    if (plan !== null) void this.#runFetch(plan);
   }
 
-  async #runFetch(max: number, waits: boolean, maxAfterWait?: number): Promise<void> {
+  async #runFetch(plan: FetchPlan): Promise<void> {
+    const { max, waits, maxAfterWait } = plan;
     const fetch = new Fetch(this.#parts.requests, this.#scope, this.#info, waits);
     const { scope } = fetch;
     this.#fetch = fetch;
@@ -408,11 +335,7 @@ class Worker {
     try {
       const options = { onDowngrade: this.#onDowngrade, holder: this.#holder, maxAfterWait };
       const pulled = await fetch.send(body, options);
-      // After an idle period, handlers may be slower than before, and the prefetch would take the whole burst.
-      if (waits && performance.now() - sentAt > PREFETCH_MS)
-        this.#meanMs = Number.POSITIVE_INFINITY;
-      const { length } = pulled.messages;
-      this.#lastFetch = length >= max ? 'full' : length > 0 ? 'partial' : 'empty';
+      this.#policy.noteFetched(plan, pulled.messages.length, performance.now() - sentAt);
       await this.#receive(fetch, pulled, body);
     } catch (error) {
       this.#settlements.restore(body);
@@ -442,6 +365,24 @@ class Worker {
     }
     const preferences = buildPreferences(logId);
     this.#admit({ messages, preferences, receivedAt, deliveredAt: receivedAt - blockedMs });
+  }
+
+  /** Queues the fetched messages that the policy keeps, and releases the others. */
+  #admit(fetched: Fetched): void {
+    const kept = this.#policy.admit(fetched, this.#slots, this.#info);
+    if (kept === 'all') {
+      this.#queue.add(fetched);
+      return;
+    }
+    const { release } = this.#settlements;
+    const releasesBefore = release.length;
+    this.#releaseQueued();
+    for (const entry of fetched.messages) if (!kept.has(entry)) release.push(entry.id);
+    this.#queue.add({ ...fetched, messages: [...kept] });
+    // Until the master has the acks and releases, a crash would cost those messages an attempt too.
+    const hasReleased = release.length > releasesBefore;
+    const mayCrash = fetched.messages.some(({ timedOut }) => timedOut);
+    this.#mustSettle = !this.#isSettled && (hasReleased || mayCrash);
   }
 
   /**
