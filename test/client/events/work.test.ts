@@ -132,6 +132,19 @@ it('appends a single emitted event as itself, with its tags, and not as a batch'
   assert.deepEqual((await log.get(2)).tags, ['placed', 'order:o2']);
 });
 
+it('differs from consume, which passes a batch of one message to append as an array', async (t) => {
+  const { log, events } = await setUpWork(t);
+  await events.append(PAID);
+  const { mock } = t.mock.method(log, 'append');
+  await drain(log, (signal) =>
+    log.consume('jobs', { ...QUEUE, signal }, () => ({ messages: ['x'] })),
+  );
+  assert.deepEqual(
+    mock.calls.map((call) => call.arguments[0]),
+    [['x']],
+  );
+});
+
 it('appends the results at majority', async (t) => {
   const { log, events, work } = await setUpWork(t);
   await events.append(PAID);
@@ -359,6 +372,30 @@ it('warns about a handler that outlasts the ack timeout', async (t) => {
     },
   );
   assert.match(warnings[0] as string, /^the handler of message 2 is still running after \d+ ms/);
+});
+
+/** A job that runs until its hang warning, and an `onWarning` that throws. */
+async function setUpThrowingWarning(t: TestContext) {
+  const { log, events } = await setUpWork(t);
+  await events.append(PAID);
+  const onWarning = t.mock.fn(() => assert.fail('broken callback'));
+  const options = { ...QUEUE, ackTimeoutMs: 300, maxAttempts: 100, onWarning, onExpired() {} };
+  const paid = async () => {
+    await waitFor('a warning', () => onWarning.mock.callCount() > 0);
+  };
+  return { log, events, options, paid };
+}
+
+it('keeps running if onWarning throws at a hang warning, and emits a process warning', async (t) => {
+  const { log, events, options, paid } = await setUpThrowingWarning(t);
+  const { mock } = t.mock.method(process, 'emitWarning', () => {});
+  await drain(log, (signal) => events.work('jobs', { ...options, signal }, { paid }));
+  assert.match(mock.calls.map((call) => call.arguments[0]).join(), /message 1 is still running/);
+});
+
+it('differs from consume, which rejects if onWarning throws at a hang warning', async (t) => {
+  const { events, options, paid } = await setUpThrowingWarning(t);
+  await assert.rejects(events.consume('jobs', options, paid), /broken callback/);
 });
 
 it('aborts the signal 5 s after a stop, and releases the job at no cost of an attempt', async (t) => {

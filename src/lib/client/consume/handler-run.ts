@@ -21,6 +21,7 @@ import {
   listUnknownFields,
   type ResultLog,
   repeatsInput,
+  unwrapSingle,
 } from './result.ts';
 import type { AbortableHandler, ConsumerInfo, Delivery, Handler, Result } from './types.ts';
 
@@ -38,6 +39,8 @@ export interface HandlerHost {
   readonly handler: AbortableHandler;
   readonly handlerTimeoutMs: number | undefined;
   readonly onStart: OnStart | undefined;
+  /** Whether a batch of one message is passed to `append` as a string. An override of `append` sees the difference. */
+  readonly unwrapsSingle: boolean;
   /** Whether a result that gets 507 is retried. Otherwise it stops the worker. */
   readonly waitsForRoom: boolean;
   /** Whether a handler without a time limit gets a warning when it outlasts the ack timeout. */
@@ -156,7 +159,9 @@ export class HandlerRun {
       const isSlow = warnsOfHang && runMs >= ackTimeoutMs;
       if (!this.#hasWarned && (isSlow || blocksStop)) {
         this.#hasWarned = true;
-        this.#report(() => reports.slowHandler(this.#entry, runMs));
+        // Only `work` gets this warning despite the option. As released, it outlasts a callback that throws.
+        const catches = isSlow && handlerTimeoutMs !== undefined;
+        this.#report(() => reports.slowHandler(this.#entry, runMs, catches));
       }
       if (blocksStop && !this.#controller?.signal.aborted)
         this.abort(signal?.reason ?? createError('AbortError', 'the worker has failed'));
@@ -200,14 +205,14 @@ export class HandlerRun {
 
   /** Returns false if the result is dropped, or if it cannot be appended and the worker stops. */
   async #append(result: Result, info: ConsumerInfo): Promise<boolean> {
-    const { reports, waitsForRoom } = this.#host;
+    const { reports, unwrapsSingle, waitsForRoom } = this.#host;
     this.phase = 'appending';
     const unknownFields = listUnknownFields(result);
     const isAccidental = unknownFields.length > 0 && !isRetaggedInput(result, this.#input);
     if (isAccidental) this.#report(() => reports.unknownFields(this.#entry, unknownFields));
     try {
       if (!(isAccidental && repeatsInput(result, this.#input, info.tags)))
-        await this.#sendResult(result);
+        await this.#sendResult(unwrapsSingle ? unwrapSingle(result) : result);
     } catch (error) {
       // The handler has succeeded, and another attempt would only repeat its side effects.
       if (isAccidental && isInvalidResult(error)) return true;

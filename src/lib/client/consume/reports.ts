@@ -132,10 +132,15 @@ export class Reports {
     this.#warnFull(`this worker waits until the master can store its settings: ${error.message}`);
   }
 
-  slowHandler({ seq }: Delivery, runMs: number): void {
-    this.#warnSlow(
-      `the handler of message ${seq} is still running after ${Math.round(runMs)} ms, and may hang; handlerTimeoutMs sets a limit`,
-    );
+  /** @param catches whether a process warning replaces an `onWarning` that throws */
+  slowHandler({ seq }: Delivery, runMs: number, catches: boolean): void {
+    const text = `the handler of message ${seq} is still running after ${Math.round(runMs)} ms, and may hang; handlerTimeoutMs sets a limit`;
+    try {
+      this.#warnSlow(text);
+    } catch (error) {
+      if (!catches) throw error;
+      emitWarning(text);
+    }
   }
 
   /** Warns once that a handler has returned an object with fields that no result has. */

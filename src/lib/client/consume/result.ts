@@ -112,9 +112,10 @@ export function isInputExpired(error: unknown): error is ProblemError {
 }
 
 /** Single appends are coalesced, whereas each batch costs the node a request of its own. */
-function unwrapSingle(messages: string | readonly string[]): string | readonly string[] {
-  const isSingle = Array.isArray(messages) && messages.length === 1;
-  return isSingle && typeof messages[0] === 'string' ? messages[0] : messages;
+export function unwrapSingle(result: Result): Result {
+  const messages = parseMessages(result, 'a result');
+  if (!Array.isArray(messages) || messages.length !== 1) return result;
+  return { message: messages[0], tags: result.tags, unless: result.unless };
 }
 
 /**
@@ -129,7 +130,7 @@ export async function appendResult(
   preferences: string | null,
   signal: AbortSignal,
 ): Promise<void> {
-  const messages = unwrapSingle(parseMessages(result, 'a result'));
+  const messages = parseMessages(result, 'a result');
   if (Array.isArray(messages) && messages.length === 0) return;
   const unless = result.unless ?? undefined;
   const mark = preferences === null ? null : { preferences, nodes: log.nodes };
