@@ -1,7 +1,7 @@
 /** `replicated-log consume`: a worker that runs a program for each message of a consumer. */
 
 import type { ConsumeOptions, ReplicatedLogClient } from '../../../client.ts';
-import { ON_START } from '../../client/consume/handler-run.ts';
+import { type CommandContext, PASSES_PREFERENCES } from '../../client/consume/handler-run.ts';
 import { expiredText, failedText, skippedText } from '../../client/consume/reports.ts';
 import type { Delivery, HandlerContext } from '../../client/consume/types.ts';
 import { DELAY_MS_MAX, NACK_DELAY_MS_MAX, RATE_MAX } from '../../consumers/limits.ts';
@@ -108,14 +108,13 @@ ${TOKEN_NOTE}`,
     process.stderr.on('error', (error: NodeJS.ErrnoException) => {
       if (error.code === 'EPIPE') runner.stopForBrokenPipe();
     });
-    let variables = {};
-    const onStart = (preferences: string | null) => {
-      variables = buildResultVariables(preferences, client.nodes);
+    const run = (entry: Delivery, context?: HandlerContext) => {
+      const { preferences, signal } = context as CommandContext;
+      // Without a time limit, a command is not killed when its signal aborts.
+      const timeout = options.handlerTimeoutMs === undefined ? null : signal;
+      return runner.run(entry, timeout, buildResultVariables(preferences, client.nodes));
     };
-    // Only a worker with a time limit gets a signal for its handler.
-    const run = (entry: Delivery, context?: HandlerContext) =>
-      runner.run(entry, context?.signal ?? null, variables);
-    const workerOptions = { ...options, signal: runner.signal, [ON_START]: onStart };
+    const workerOptions = { ...options, signal: runner.signal, [PASSES_PREFERENCES]: true };
     await client.consume(name, workerOptions, run);
     await retryBlameless(client, name, runner.blamelessSeqs, report);
     if (runner.startError !== null) throw runner.startError;

@@ -23,22 +23,32 @@ import {
   repeatsInput,
   unwrapSingle,
 } from './result.ts';
-import type { AbortableHandler, ConsumerInfo, Delivery, Handler, Result } from './types.ts';
+import type {
+  AbortableHandler,
+  ConsumerInfo,
+  Delivery,
+  Handler,
+  HandlerContext,
+  Result,
+} from './types.ts';
 
 /** If handlers have no time limit, a stopping worker aborts the signals of its handlers after this long, in ms. */
 const STOP_GRACE_MS = 5000;
 
 /** The option of the command's worker, whose programs append their results themselves. */
-export const ON_START = Symbol('onStart');
+export const PASSES_PREFERENCES = Symbol('passesPreferences');
 
-/** Called just before each handler, with the preferences that its result needs. */
-export type OnStart = (preferences: string | null) => void;
+/** The second argument of a handler with that option. */
+export interface CommandContext extends HandlerContext {
+  /** What the append of the result must add to `Prefer`. */
+  readonly preferences: string | null;
+}
 
 /** The worker, as its attempts see it. */
 export interface HandlerHost {
   readonly handler: AbortableHandler;
   readonly handlerTimeoutMs: number | undefined;
-  readonly onStart: OnStart | undefined;
+  readonly passesPreferences: boolean;
   /** Whether a batch of one message is passed to `append` as a string. An override of `append` sees the difference. */
   readonly unwrapsSingle: boolean;
   /** Whether a result that gets 507 is retried. Otherwise it stops the worker. */
@@ -110,13 +120,14 @@ export class HandlerRun {
    * could fail its whole queue in one step.
    */
   #call(): ReturnType<Handler> {
-    const { handler, handlerTimeoutMs, onStart } = this.#host;
+    const { handler, handlerTimeoutMs, passesPreferences } = this.#host;
     try {
-      onStart?.(this.#preferences);
-      if (!takesContext(handlerTimeoutMs)) return (handler as Handler)(this.#entry);
+      if (!passesPreferences && !takesContext(handlerTimeoutMs))
+        return (handler as Handler)(this.#entry);
+      const fields = passesPreferences ? { preferences: this.#preferences } : {};
       return handler(
         this.#entry,
-        addLazySignal({}, () => this.#getController().signal),
+        addLazySignal(fields, () => this.#getController().signal),
       );
     } catch (error) {
       return Promise.reject(error);

@@ -21,7 +21,7 @@ import { captureContext } from './async-context.ts';
 import { Fetch } from './fetch.ts';
 import { FilterWatch } from './filter-watch.ts';
 import { retryWhileFull } from './full-log.ts';
-import { type HandlerHost, HandlerRun, ON_START, type OnStart } from './handler-run.ts';
+import { type HandlerHost, HandlerRun, PASSES_PREFERENCES } from './handler-run.ts';
 import { PendingSettlements } from './pending-settlements.ts';
 import {
   type FetchPlan,
@@ -59,7 +59,7 @@ export async function consume(
   log: ResultLog,
   scope: CancelScope,
   name: string,
-  options: ConsumeOptions & WorkOptions & { readonly [ON_START]?: OnStart },
+  options: ConsumeOptions & WorkOptions & { readonly [PASSES_PREFERENCES]?: boolean },
   handler: AbortableHandler,
 ): Promise<void> {
   if (typeof handler !== 'function')
@@ -78,7 +78,7 @@ export async function consume(
   const calls = {
     handler,
     handlerTimeoutMs,
-    onStart: options[ON_START],
+    passesPreferences: options[PASSES_PREFERENCES] === true,
     unwrapsSingle: options[UNWRAPS_SINGLE] === true,
     waitsForRoom: options[WAITS_FOR_ROOM] === true,
     warnsOfHang: options[WARNS_OF_HANG] ?? handlerTimeoutMs === undefined,
