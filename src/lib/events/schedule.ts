@@ -168,8 +168,8 @@ class Schedule {
       // It is read even if no tick is due, because one may be when the response arrives.
       const trimmedTime = await this.#ticks.findTrimmedTime(this.#lastRead).catch(backOff);
       if (trimmedTime === undefined) return undefined;
-      if (this.#since === null) this.#skipUnknownTicks(Math.min(trimmedTime, Date.now()));
-      else await this.#skipUnknownTicksSince(state, trimmedTime);
+      if (this.#since === null) this.#skipTrimmedWithoutSince(trimmedTime);
+      else await this.#skipTrimmedWithSince(state, trimmedTime);
     }
     this.#lastRead = state;
     return state;
@@ -180,7 +180,8 @@ class Schedule {
   }
 
   /** Another copy may have appended the ticks up to this time, and retention may have removed them since. */
-  #skipUnknownTicks(until: number): void {
+  #skipTrimmedWithoutSince(trimmedTime: number): void {
+    const until = Math.min(trimmedTime, Date.now());
     const first = this.#next(this.#fallback);
     if (first === null || first > until) return;
     this.#fallback = until;
@@ -188,7 +189,7 @@ class Schedule {
   }
 
   /** With `since`, each start meets trimmed ticks, so this allows for clock skew, and warns selectively. */
-  async #skipUnknownTicksSince(state: TickState, trimmedTime: number): Promise<void> {
+  async #skipTrimmedWithSince(state: TickState, trimmedTime: number): Promise<void> {
     const now = Date.now();
     const first = this.#next(this.#findResumeTime(state));
     if (first === null || first > Math.min(trimmedTime + CLOCK_SKEW_MS_MAX, now)) return;

@@ -95,6 +95,7 @@ export class TickLog {
    * -Infinity if none has been, and Infinity if that is unknown.
    */
   async findTrimmedTime(earlier: TickState | null): Promise<number> {
+    // The end is read again, because a trim during `read` may have removed the tick that it searched for.
     const { logId, start } = await this.#readEnd();
     const seenLength = earlier !== null && earlier.logId === logId ? earlier.length : 0;
     if (start <= seenLength + 1) return Number.NEGATIVE_INFINITY;

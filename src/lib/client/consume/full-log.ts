@@ -10,7 +10,7 @@ import type { Result } from './types.ts';
 
 const RETRY_BASE_MS = 100;
 const RETRY_MS_MAX = 5000;
-/** What a message counts toward the log's limit beyond its JSON text. */
+/** What a message counts toward the log's limit beyond its JSON text. Importing `measureMessages` would load the core's log into every client. */
 const MESSAGE_OVERHEAD_BYTES = 5;
 
 /** Whether the log has reached its limit, or the master's disk is full. */
