@@ -6,6 +6,7 @@ import { CorsOrigins } from '../../../src/lib/api/cors-origins.ts';
 import { webUiRoute } from '../../../src/lib/api/web-ui.ts';
 import { sendJson } from '../../../src/lib/http/server/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../../../src/lib/http/server/server.ts';
+import { DOCUMENT, objects } from '../../openapi/document.ts';
 import { send, sendFrom } from '../../support/http/cross-origin.ts';
 import { serve } from './serve.ts';
 
@@ -152,6 +153,17 @@ describe('the web UI of another node', () => {
       assert.equal(events?.headers.vary, 'Accept, Origin');
       assert.match(`${events?.headers['access-control-expose-headers']}`, /Log-Id.*Retry-After/);
     }
+  });
+
+  it('may read every response header that describes the log or the node', async (t) => {
+    const { url, at } = await serveNode(t);
+    const response = await sendFrom(at('m2', 2), `${url}/client`);
+    const exposed = `${response?.headers['access-control-expose-headers']}`.split(', ');
+    const described = [...objects(DOCUMENT.paths)]
+      .flatMap(([, value]) => Object.keys(value.headers ?? {}))
+      .filter((name) => /^(Log|Node|Disk)-/.test(name));
+    assert(described.includes('Log-Id'));
+    for (const name of described) assert(exposed.includes(name), name);
   });
 
   it('passes the preflight without a token, but gets 401 for the request', async (t) => {
