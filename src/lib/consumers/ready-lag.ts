@@ -5,12 +5,13 @@
 
 import { unlessDamaged } from '../core/log/cold-log.ts';
 import type { TagFilter } from '../core/tags/tags.ts';
-import type { Consumer } from './consumer.ts';
 import type { DueTimes } from './due-times.ts';
 import { OPEN_MAX } from './limits.ts';
+import type { Matches } from './matches.ts';
 import type { MeteredLog } from './metered-log.ts';
+import type { RateLimits } from './rate-limits.ts';
 import type { ReadyQueue } from './ready-queue.ts';
-import type { OpenMessage } from './state.ts';
+import type { ConsumerState, OpenMessage } from './state.ts';
 
 /**
  * How many turns one request searches the log behind blocked messages. `readyLagMs` is then a lower bound, and the
@@ -37,6 +38,17 @@ export interface LagStatus {
   readonly rateLimited: boolean;
 }
 
+/** The public members of `Consumer` that a measurement needs. */
+interface MeasuredConsumer {
+  readonly state: ConsumerState;
+  readonly matches: Matches;
+  readonly rates: RateLimits;
+  readonly isStopped: boolean;
+  readonly mayOpen: boolean;
+  expire(now: number): void;
+  wake(): void;
+}
+
 /** The private parts of the consumer that a measurement needs. */
 interface ConsumerParts {
   readonly ready: ReadyQueue;
@@ -46,14 +58,14 @@ interface ConsumerParts {
 }
 
 export class ReadyLag {
-  readonly #consumer: Consumer;
+  readonly #consumer: MeasuredConsumer;
   readonly #parts: ConsumerParts;
   #restartedAt = Number.NEGATIVE_INFINITY;
   #passedAt = Number.NEGATIVE_INFINITY;
   /** The keys whose open message has been finished since `#passedAt`, without a successor. */
   readonly #freedAt = new Map<string, number>();
 
-  constructor(consumer: Consumer, parts: ConsumerParts) {
+  constructor(consumer: MeasuredConsumer, parts: ConsumerParts) {
     this.#consumer = consumer;
     this.#parts = parts;
   }
