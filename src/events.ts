@@ -19,11 +19,7 @@ import type {
   TailOptions,
   WithTimeStrings,
 } from './client.ts';
-import {
-  UNWRAPS_SINGLE,
-  WAITS_FOR_ROOM,
-  WARNS_OF_HANG,
-} from './lib/client/consume/work-options.ts';
+import { WAITS_FOR_ROOM, WARNS_OF_HANG } from './lib/client/consume/work-options.ts';
 import { type Awaitable, mapInOrder } from './lib/events/awaitable.ts';
 import { Codec, toDecision } from './lib/events/codec.ts';
 import type { EventDefinitions, EventInput, EventOf } from './lib/events/definition.ts';
@@ -231,7 +227,6 @@ export class EventLog<Definitions extends EventDefinitions> {
       handlerTimeoutMs: options.handlerTimeoutMs ?? Number.POSITIVE_INFINITY,
       [WARNS_OF_HANG]: options.handlerTimeoutMs === undefined,
       [WAITS_FOR_ROOM]: true,
-      [UNWRAPS_SINGLE]: true,
     };
     return this.#log.consume(name, workerOptions, handler);
   }

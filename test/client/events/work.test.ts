@@ -119,29 +119,31 @@ it('appends all emitted events as one batch, as they were at each call', async (
   assert.equal(append.mock.callCount(), 1);
 });
 
-it('appends a single emitted event as itself, with its tags, and not as a batch', async (t) => {
+it('sends a single emitted event as itself, with its tags, and not as a batch', async (t) => {
   const { log, events, work } = await setUpWork(t);
   await events.append(PAID);
-  const { mock } = t.mock.method(log, 'append');
+  const sent: unknown[] = [];
+  const realFetch = fetch;
+  t.mock.method(globalThis, 'fetch', async (url: string, init: RequestInit) => {
+    if (!url.endsWith('/messages')) return realFetch(url, init);
+    const body = await new Response(init.body).text();
+    sent.push(JSON.parse(body).message);
+    return realFetch(url, { ...init, body });
+  });
   const result = { ...PLACED, order: 'o2' };
   await work({ paid: ({ emit }) => emit(result) });
-  assert.deepEqual(
-    mock.calls.map((call) => call.arguments[0]),
-    [JSON.stringify(result)],
-  );
+  assert.deepEqual(sent, [JSON.stringify(result)]);
   assert.deepEqual((await log.get(2)).tags, ['placed', 'order:o2']);
 });
 
-it('differs from consume, which passes a batch of one message to append as an array', async (t) => {
-  const { log, events } = await setUpWork(t);
+it('passes a single emitted event to an override of append as an array', async (t) => {
+  const { log, events, work } = await setUpWork(t);
   await events.append(PAID);
   const { mock } = t.mock.method(log, 'append');
-  await drain(log, (signal) =>
-    log.consume('jobs', { ...QUEUE, signal }, () => ({ messages: ['x'] })),
-  );
+  await work({ paid: ({ emit }) => emit(MAILED) });
   assert.deepEqual(
     mock.calls.map((call) => call.arguments[0]),
-    [['x']],
+    [[JSON.stringify(MAILED)]],
   );
 });
 

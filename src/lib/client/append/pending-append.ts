@@ -112,10 +112,12 @@ export class PendingAppend {
     this.unless = copyUnless(options.unless);
     if (signal?.aborted) throw signal.reason;
     this.index = index;
-    this.isBatch = typeof messages !== 'string';
-    this.json = this.isBatch ? JSON.stringify(messages).slice(1, -1) : JSON.stringify(messages);
+    const isList = typeof messages !== 'string';
+    this.json = isList ? JSON.stringify(messages).slice(1, -1) : JSON.stringify(messages);
     this.key = key ?? newKey();
     this.resultOf = key === undefined ? undefined : findResultPreferences(key, owner.nodes.urls);
+    // Single results are coalesced, whereas each batch costs the node a request of its own.
+    this.isBatch = isList && (this.resultOf === undefined || messages.length !== 1);
     this.isSingleOnly = expectedLength !== undefined || !isValid(messages, w);
     // A value that JSON cannot encode, such as a BigInt, must throw here. Otherwise it would fail
     // every request behind this append.

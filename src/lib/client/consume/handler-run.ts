@@ -21,7 +21,6 @@ import {
   listUnknownFields,
   type ResultLog,
   repeatsInput,
-  unwrapSingle,
 } from './result.ts';
 import type {
   AbortableHandler,
@@ -49,8 +48,6 @@ export interface HandlerHost {
   readonly handler: AbortableHandler;
   readonly handlerTimeoutMs: number | undefined;
   readonly passesPreferences: boolean;
-  /** Whether a batch of one message is passed to `append` as a string. An override of `append` sees the difference. */
-  readonly unwrapsSingle: boolean;
   /** Whether a result that gets 507 is retried. Otherwise it stops the worker. */
   readonly waitsForRoom: boolean;
   /** Whether a handler without a time limit gets a warning when it outlasts the ack timeout. */
@@ -216,14 +213,14 @@ export class HandlerRun {
 
   /** Returns false if the result is dropped, or if it cannot be appended and the worker stops. */
   async #append(result: Result, info: ConsumerInfo): Promise<boolean> {
-    const { reports, unwrapsSingle, waitsForRoom } = this.#host;
+    const { reports, waitsForRoom } = this.#host;
     this.phase = 'appending';
     const unknownFields = listUnknownFields(result);
     const isAccidental = unknownFields.length > 0 && !isRetaggedInput(result, this.#input);
     if (isAccidental) this.#report(() => reports.unknownFields(this.#entry, unknownFields));
     try {
       if (!(isAccidental && repeatsInput(result, this.#input, info.tags)))
-        await this.#sendResult(unwrapsSingle ? unwrapSingle(result) : result);
+        await this.#sendResult(result);
     } catch (error) {
       // The handler has succeeded, and another attempt would only repeat its side effects.
       if (isAccidental && isInvalidResult(error)) return true;

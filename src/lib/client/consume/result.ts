@@ -111,13 +111,6 @@ export function isInputExpired(error: unknown): error is ProblemError {
   return error instanceof ProblemError && error.problem === 'input-expired';
 }
 
-/** Single appends are coalesced, whereas each batch costs the node a request of its own. */
-export function unwrapSingle(result: Result): Result {
-  const messages = parseMessages(result, 'a result');
-  if (!Array.isArray(messages) || messages.length !== 1) return result;
-  return { message: messages[0], tags: result.tags, unless: result.unless };
-}
-
 /**
  * Resolves when this result, or that of an earlier attempt, is committed.
  * @param preferences name the result's input; null if its pull had no `Log-Id`

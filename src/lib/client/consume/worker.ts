@@ -36,7 +36,7 @@ import { Reports } from './reports.ts';
 import type { ConsumerRequests, StreamHolder } from './requests.ts';
 import { buildPreferences, isGenerator, type ResultLog } from './result.ts';
 import type { AbortableHandler, ConsumeOptions, ConsumerInfo } from './types.ts';
-import { UNWRAPS_SINGLE, WAITS_FOR_ROOM, WARNS_OF_HANG, type WorkOptions } from './work-options.ts';
+import { WAITS_FOR_ROOM, WARNS_OF_HANG, type WorkOptions } from './work-options.ts';
 
 /** While prefetched messages remain, settlements wait this long for the next fetch, in ms. */
 const LINGER_MS = 20;
@@ -79,7 +79,6 @@ export async function consume(
     handler,
     handlerTimeoutMs,
     passesPreferences: options[PASSES_PREFERENCES] === true,
-    unwrapsSingle: options[UNWRAPS_SINGLE] === true,
     waitsForRoom: options[WAITS_FOR_ROOM] === true,
     warnsOfHang: options[WARNS_OF_HANG] ?? handlerTimeoutMs === undefined,
     context: captureContext(),
