@@ -26,7 +26,7 @@ const SOURCES = [
   'LICENSE',
 ];
 /** Tests and examples write these while the package is in use. */
-const GENERATED = /\/(node_modules|__pycache__)$|^examples\/shop\/data$/;
+const GENERATED = /\/(node_modules|__pycache__)$|^(bench\/results|examples\/shop\/data)$/;
 /** How long to wait for another process's build, in case its pid has been reused. */
 const BUILD_WAIT_MS = 120_000;
 
@@ -68,8 +68,8 @@ export function copySources(folder: string): string {
 
 function listSources(): string[] {
   const { files } = JSON.parse(textOf('package.json')) as { files: string[] };
-  const listed = files.flatMap((pattern) => /^(?!dist)[\w./-]+/.exec(pattern) ?? []);
-  return [...new Set([...SOURCES, ...listed].flatMap(listFiles))].sort();
+  const listed = files.flatMap((pattern) => /^(?!dist)[\w.-]+/.exec(pattern) ?? []);
+  return [...new Set([...SOURCES, ...listed])].flatMap(listFiles).sort();
 }
 
 function listFiles(path: string): string[] {

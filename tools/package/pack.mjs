@@ -14,16 +14,16 @@ await import('./build.mjs');
 
 const manifest = JSON.parse(fs.readFileSync('package.json', 'utf8'));
 for (const script of ['prepare', 'prepack', 'postpack']) delete manifest.scripts[script];
-// A wildcard's whole folder is copied, and npm applies the patterns.
+// Whole folders are copied, and npm applies the patterns.
 const listed = manifest.files
   .filter((/** @type {string} */ pattern) => !pattern.startsWith('!'))
-  .map((/** @type {string} */ pattern) => pattern.split('/*')[0]);
+  .map((/** @type {string} */ pattern) => pattern.split('/')[0]);
 const isPacked = (/** @type {string} */ path) => basename(path) !== 'node_modules';
 
-/** The package has no sources, so a page's links to them become plain paths. */
+/** The package has no sources and no tests, so a page's links to them become plain paths. */
 function unlinkSources(/** @type {string} */ page) {
-  const link = /\[([^\]]+)\]\((?:\.\.\/)+(src\/[^)]+)\)/g;
-  fs.writeFileSync(page, fs.readFileSync(page, 'utf8').replace(link, '$1 in `$2`'));
+  const link = /\[([^\]]+)\]\((?:\.\.\/)*((?:src|test)\/[^)]+)\)/g;
+  fs.writeFileSync(page, fs.readFileSync(page, 'utf8').replace(link, '$1 (`$2`)'));
 }
 
 const copy = fs.mkdtempSync(join(tmpdir(), 'replicated-log-pack-'));
@@ -33,7 +33,8 @@ try {
     fs.cpSync(name, join(copy, name), { recursive: true, filter: isPacked });
   }
   fs.writeFileSync(join(copy, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
-  unlinkSources(join(copy, 'docs/internals/reading-path.md'));
+  for (const page of ['CONTRIBUTING.md', 'docs/README.md', 'docs/internals/reading-path.md'])
+    unlinkSources(join(copy, page));
   const args = ['pack', '--pack-destination', destination, ...process.argv.slice(2)];
   const { status, error } = spawnSync('npm', args, { cwd: copy, stdio: 'inherit' });
   if (error !== undefined) throw error;
