@@ -18,7 +18,7 @@ import { copyProject } from '../deploy/tarball.ts';
 import { CommandRun } from '../support/command.ts';
 import { skipWithoutPostgres, startPostgres } from '../support/postgres.ts';
 import { range } from '../support/range.ts';
-import { DEADLINE_MS, waitFor } from '../support/wait.ts';
+import { DEADLINE_MS, explainWith, waitFor } from '../support/wait.ts';
 import { ROOT } from './pages.ts';
 import { findBlock, growToThree, Machine, SERVICE_MS_MAX } from './production-machine.ts';
 import { SteppedClock } from './stepped-clock.mjs';
@@ -143,6 +143,13 @@ it('runs for twelve retention periods, while an endpoint fails and the node grow
   let isProducing = true;
   let step = 0;
 
+  const describe = async () => ({
+    period: (clock.now() - beginMs) / PERIOD_MS,
+    results: results.length,
+    errors: [firstWorker.errors, producer.errors],
+    consumer: await log.consumer('deliveries'),
+  });
+
   async function runSteps() {
     let backup = Promise.resolve();
     while (isProducing) {
@@ -151,7 +158,7 @@ it('runs for twelve retention periods, while an endpoint fails and the node grow
       producer.child.stdin?.write(`${TENANTS}\n`);
       await Promise.all([monitor(), sleep(STEP_MS, null, { signal: stop.signal })]);
       const due = (step - LAG_STEPS_MAX) * HEALTHY.length;
-      await waitFor(`${due} results`, () => results.length >= due);
+      await waitFor(`${due} results`, () => results.length >= due).catch(explainWith(describe));
       if (step % STEPS_PER_BACKUP !== 0) continue;
       await backup;
       backup = backUp();

@@ -13,7 +13,7 @@ import { type HasUrl, health, messages, request } from '../../support/http/clien
 import { LOCAL, type Member, type Members } from '../../support/nodes/local.ts';
 import { TestCluster } from '../../support/nodes/test-cluster.ts';
 import { FAST, SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
-import { waitFor } from '../../support/wait.ts';
+import { explainWith, waitFor } from '../../support/wait.ts';
 
 export const FIXED = ['master', 's1', 's2'];
 export const ELECTED = ['a', 'b', 'c'];
@@ -205,7 +205,8 @@ export class BusyApplication {
     const settings = {
       tags: toFilter(types),
       orderBy: 'order:',
-      ackTimeoutMs: 2000,
+      // The nodes share this process, and a busy machine stalls it for seconds.
+      ackTimeoutMs: 10_000,
       maxAttempts: 100,
     };
     const quiet = { onError: () => {}, onExpired: () => {}, onWarning: () => {} };
@@ -277,13 +278,20 @@ export class BusyApplication {
     assert.deepEqual([lost, new Set(jobs).size], [[], jobs.length]);
     const listKind = (kind: string) => jobs.filter((job) => job.startsWith(kind));
     const snoozed = listKind('snooze').length;
+    const describe = async () => ({
+      snoozed,
+      failed: listKind('fail').length,
+      runs: this.runs.length,
+      failures: this.#failures.map(String),
+      consumer: await client.consumer(CONSUMER),
+    });
     await waitFor('only snoozes and dead letters to be left', async () => {
       const { backlog, delayed, inFlight, dead } = await client.consumer(CONSUMER);
       return (
         `${[backlog, delayed, inFlight, dead]}` ===
         `${[snoozed, snoozed, 0, listKind('fail').length]}`
       );
-    });
+    }).catch(explainWith(describe));
     const results = await read('result');
     const finished = listKind('work').filter((job) => !discarded.includes(job));
     assert.deepEqual(results.sort(), [...finished, ...repeated].sort());
