@@ -230,3 +230,34 @@ describe("a worker without holdRetention, at a node that rejects 'keep'", () => 
     });
   }
 });
+
+describe('a worker whose event loop stalls during fetches', { timeout: 5 * DEADLINE_MS }, () => {
+  const cases = [
+    { name: 'warns after three in a row', stalls: [true, true, true, false], warningCount: 1 },
+    {
+      name: 'does not warn while it still starts messages',
+      stalls: [true, true, false, true, true, false],
+      warningCount: 0,
+    },
+  ];
+  for (const { name, stalls, warningCount } of cases) {
+    it(name, async (t) => {
+      const pause = mockPauses(t);
+      const fetches = stalls.map((isStalled, index) => (res: ServerResponse) => {
+        if (isStalled) pause(INFO.ackTimeoutMs);
+        deliver([index + 1])(res);
+      });
+      const node = await scriptedNode(t, { fetches });
+      const warnings: string[] = [];
+      startWorker(t, node.client, { onWarning: (text) => warnings.push(text) }, () => {});
+      await waitFor(
+        'the last ack',
+        () => node.sent('ack').includes(`c.${stalls.length}.1`),
+        stalls.length * INFO.ackTimeoutMs,
+      );
+      assert.equal(node.sent('release').length, stalls.filter(Boolean).length);
+      assert.equal(warnings.length, warningCount);
+      for (const text of warnings) assert.match(text, /event loop.*ackTimeoutMs/);
+    });
+  }
+});

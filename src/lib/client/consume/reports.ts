@@ -33,6 +33,7 @@ export class Reports {
   readonly #warnSlow: (text: string) => void;
   readonly #warnLimit: (text: string) => void;
   readonly #warnFull: (text: string) => void;
+  readonly #warnStalled: (text: string) => void;
   #logId: string | null = null;
   #isStopped = false;
   #hasWarnedOfFields = false;
@@ -61,6 +62,7 @@ export class Reports {
     this.#warn = onWarning ?? warn;
     this.#warnLimit = throttled(this.#warn, LIMIT_WARNING_INTERVAL_MS);
     this.#warnFull = throttled(this.#warn, LIMIT_WARNING_INTERVAL_MS);
+    this.#warnStalled = throttled(this.#warn, LIMIT_WARNING_INTERVAL_MS);
     this.#warnSlow = throttled(this.#warn);
   }
 
@@ -130,6 +132,12 @@ export class Reports {
 
   joinWaits(error: Error): void {
     this.#warnFull(`this worker waits until the master can store its settings: ${error.message}`);
+  }
+
+  stalled(ackTimeoutMs: number): void {
+    this.#warnStalled(
+      `this worker releases its messages without running them, because its event loop keeps being blocked for most of ${ackTimeoutMs} ms; reduce the load of its process, or raise ackTimeoutMs`,
+    );
   }
 
   /** @param catches whether a process warning replaces an `onWarning` that throws */

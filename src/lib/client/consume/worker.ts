@@ -46,6 +46,8 @@ const SLICE_MS = 20;
 const TICK_MS = 50;
 /** While a handler has run for this long, the ack timeout is read again at this interval, in ms. */
 const REFRESH_MS = 1000;
+/** A worker warns once it has been too late to start its messages this many times in a row. */
+const WARN_AFTER_STALLS = 3;
 
 /** One unit of concurrency, and the attempt that occupies it. */
 interface Slot {
@@ -135,6 +137,8 @@ class Worker {
   /** Whether handlers wait until the master has confirmed the settlements that are due. */
   #mustSettle = false;
   #isSettling = false;
+  /** How often messages were too old to start, since a handler last started. */
+  #stalls = 0;
   /** The part of delivery ids that identifies the consumer; null before the first delivery. */
   #idPrefix: string | null = null;
   /** Whether another program may have changed the consumer's settings. */
@@ -280,8 +284,12 @@ class Worker {
     // successors, may have gone to other workers.
     if (isTooLateToStart(now - oldest.deliveredAt, this.#info)) {
       this.#dropQueued();
+      this.#stalls += 1;
+      if (this.#stalls >= WARN_AFTER_STALLS)
+        this.#runReport((reports) => reports.stalled(this.#info.ackTimeoutMs));
       return null;
     }
+    this.#stalls = 0;
     const entry = this.#queue.shift();
     const attempt = new HandlerRun(this.#host, entry, oldest, now);
     return { attempt, isCritical: isCritical(entry, this.#info) };
@@ -452,13 +460,7 @@ class Worker {
     return this.#settlements.take();
   }
 
-  readonly #onDowngrade = () => {
-    try {
-      this.#parts.reports.downgraded();
-    } catch (error) {
-      this.#fail(error);
-    }
-  };
+  readonly #onDowngrade = () => this.#runReport((reports) => reports.downgraded());
 
   /**
    * One delivery from before a reset shows that all others with its id prefix are obsolete too. Those
@@ -480,8 +482,13 @@ class Worker {
       const expired = new Set(pulled.expired);
       for (const { attempt } of this.#slots) if (expired.has(attempt.id)) attempt.expire(false);
     }
+    this.#runReport((reports) => reports.pulled(pulled, sent));
+  }
+
+  /** A callback that throws ends the worker. */
+  #runReport(report: (reports: Reports) => void): void {
     try {
-      this.#parts.reports.pulled(pulled, sent);
+      report(this.#parts.reports);
     } catch (error) {
       this.#fail(error);
     }
