@@ -78,7 +78,12 @@ const DOCKER = ['test/deploy/docker.test.ts'];
 const SOAK = ['test/deploy/docker-variants.test.ts', 'test/deploy/git-address.test.ts'];
 
 /** Files that need their own process, because their timers keep running after the test, or are faked beside sockets. */
-const ISOLATED = ['test/lib/ui/', 'test/client/consume/fake-timers.test.ts'];
+const ISOLATED = [
+  'test/lib/ui/',
+  'test/client/consume/fake-timers.test.ts',
+  // Its virtual clock would take over the timers that earlier files have left.
+  'test/client/events/schedule-seeds.test.ts',
+];
 
 /** The unit tests of the deterministic rules, which must cover them completely. */
 const CORE = ['test/lib/consumers/', 'test/lib/core/', 'test/lib/replication/backup-rules.test.ts'];
