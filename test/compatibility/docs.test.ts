@@ -48,7 +48,12 @@ function uncoveredPages(release: string): string[] {
 }
 
 function checkPage(t: TestContext, release: string, page: string): Promise<void> {
-  return runPage(t, withWildcards(releasedText(release, page)), 'sh', async (example, type) => {
+  // One page shows the current time with the year of its release.
+  const text = releasedText(release, page).replaceAll(
+    '"2026-..."',
+    `"${new Date().getUTCFullYear()}-..."`,
+  );
+  return runPage(t, withWildcards(text), 'sh', async (example, type) => {
     const broken = await type().then(
       () => [],
       ({ message }) => [{ what: 'the example', how: message }],
