@@ -2618,6 +2618,10 @@ x-forwarding:
         sent with appends.
       schema: { type: integer, minimum: 0, maximum: 999999999 }
 
+x-consumer-row:
+  description: An item of `consumers` in the table that nodes exchange.
+  $ref: '#/components/schemas/ConsumerRow'
+
 x-otherwise:
   description: The responses to an unknown path or an unsupported method.
   responses:
@@ -4626,18 +4630,14 @@ components:
           description: Changes whenever a consumer is created, changed, paused, resumed, reset or deleted
           type: string
         epochs:
-          description: The newest epochs of the writer's log
+          description: The newest epochs of the writer's log, each with `epoch`, `writer` and `firstSeq`
           type: array
-          items:
-            type: object
-            properties:
-              epoch: { $ref: '#/components/schemas/EpochOrNone' }
-              writer: { type: string }
-              firstSeq: { $ref: '#/components/schemas/Position' }
+          items: { type: object }
         consumers:
-          description: The settings, the position and the open messages of each consumer
+          description: The settings, the position and the open messages of each consumer, as a `ConsumerRow`
           type: array
-          items: { $ref: '#/components/schemas/ConsumerRow' }
+          # A reference would change the type in clients that were generated for a release.
+          items: { type: object }
     ConsumerRow:
       description: An item of a frame's `changes` has only the fields from `name` to `waiting`
       type: object
