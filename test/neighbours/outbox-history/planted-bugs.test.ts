@@ -101,7 +101,7 @@ const BUGS: Record<Check, readonly Bug[]> = {
   'cancel-result': [
     {
       name: 'a cancel that always returns false',
-      edits: [[OUTBOX, 'return deleted.length > 0', 'return false']],
+      edits: [[OUTBOX, 'return countRows(deleted) > 0', 'return false']],
       faults: [keepWorking],
     },
   ],
