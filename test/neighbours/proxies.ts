@@ -9,6 +9,7 @@ import { textOf } from '../docs/pages.ts';
 import { CommandRun } from '../support/command.ts';
 import { newDirectory } from '../support/directory.ts';
 import { freePort } from '../support/nodes/port.ts';
+import { NEVER_MS } from '../support/time.ts';
 import { waitFor } from '../support/wait.ts';
 
 export interface ProxySetup {
@@ -69,7 +70,7 @@ export async function startRealProxy(
     .replace(/:8000\b/, `:${port}`);
   writeFileSync(file, program === 'nginx' ? confineNginx(text, directory) : text);
   const args = program === 'nginx' ? ['-e', 'stderr', '-c'] : ['-db', '-n', '500', '-f'];
-  const run = new CommandRun(t, [program, ...args, file], {});
+  const run = new CommandRun(t, [program, ...args, file], {}, NEVER_MS);
   await waitFor(`${program} to listen`, () => {
     assert.equal(run.child.exitCode, null, run.errors);
     return isListening(port);
