@@ -32,6 +32,8 @@ const STEP_MS = PERIOD_MS / STEPS_PER_PERIOD;
 const STEPS_PER_BACKUP = 5;
 /** The next step waits while the results are more steps behind than this. */
 const LAG_STEPS_MAX = 4;
+/** The default exceeds the compressed retention, which would drop the jobs of a lost response. */
+const ACK_TIMEOUT_MS = 3000;
 const FAILING = 'gone';
 const HEALTHY = range(1, 7).map((index) => `tenant-${index}`);
 const TENANTS = [FAILING, ...HEALTHY];
@@ -90,7 +92,9 @@ async function installApp(t: TestContext, machine: Machine, variables: NodeJS.Pr
   const project = await copyProject(join(folder, 'app'));
   fs.symlinkSync(join(ROOT, 'node_modules/pg'), join(project, 'node_modules/pg'));
   fs.copyFileSync(join(ROOT, 'test/docs/production-app.mjs'), join(project, 'app.js'));
-  fs.writeFileSync(join(project, 'worker.js'), findBlock('events.work'));
+  const options = `ackTimeoutMs: ${ACK_TIMEOUT_MS}, concurrency:`;
+  const worker = findBlock('events.work').replace('concurrency:', options);
+  fs.writeFileSync(join(project, 'worker.js'), worker);
   return (file: string, ...args: string[]) => {
     const { REPLICATED_LOG_NODES, APPEND_TOKEN } = machine.settings;
     const env = { ...variables, REPLICATED_LOG_NODES, APPEND_TOKEN, NODE_V8_COVERAGE: '' };
@@ -207,6 +211,26 @@ it('runs for twelve retention periods, while an endpoint fails and the node grow
     return worker;
   }
 
+  /** Pulls jobs and never settles them, as when a worker's request times out on a stalled machine. */
+  async function losePullResponse(): Promise<void> {
+    const request = {
+      method: 'POST',
+      headers: {
+        authorization: `Bearer ${a.settings.APPEND_TOKEN}`,
+        'content-type': 'application/json',
+        prefer: 'wait=1',
+      },
+      body: JSON.stringify({ max: TENANTS.length }),
+      signal: stop.signal,
+    };
+    await waitFor('a job of a healthy tenant', async () => {
+      const response = await fetch(`${a.url}/consumers/deliveries/pull`, request);
+      const text = await response.text();
+      assert(response.ok || response.status === 503, text);
+      return HEALTHY.some((tenant) => text.includes(tenant));
+    });
+  }
+
   /** Returns the invoices of the healthy tenants. */
   async function operate(): Promise<number[]> {
     await untilPeriod(2);
@@ -217,6 +241,7 @@ it('runs for twelve retention periods, while an endpoint fails and the node grow
     await growToThree(...machines);
     monitored = machines;
     const worker = await deploy();
+    await losePullResponse();
     await untilPeriod(PERIODS);
     assert.match(await a.complete(findBlock('replicated-log consumers')), /^deliveries /m);
     isProducing = false;
