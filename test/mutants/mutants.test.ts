@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { applyEdits } from '../neighbours/outbox-history/applications.ts';
+import { BUGS } from '../neighbours/outbox-history/planted-bugs.ts';
 import { INVARIANTS, type InvariantId } from '../simulator/checks/invariant-ids.ts';
 import { validateMutant } from './mutant.ts';
 import { MUTANTS } from './mutants.ts';
@@ -13,6 +15,11 @@ it('every mutant matches the source exactly once and has a unique name', () => {
     [],
   );
   assert.equal(new Set(MUTANTS.map(({ name }) => name)).size, MUTANTS.length);
+});
+
+it('every planted bug of the outbox history matches the source exactly once', () => {
+  for (const { name, edits } of Object.values(BUGS).flat())
+    assert.doesNotThrow(() => applyEdits(edits), name);
 });
 
 it('every mutant has either a test or a recorded seed', () => {

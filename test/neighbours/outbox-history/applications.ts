@@ -19,23 +19,29 @@ const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 /** Replaces a snippet, which must occur exactly once, in a file of `src/`. */
 export type Edit = readonly [file: string, text: string, replacement: string];
 
+/** Returns the edited sources by path, and changes no file. Throws if an edit does not match. */
+export function applyEdits(edits: readonly Edit[]): Map<string, string> {
+  const sources = new Map<string, string>();
+  for (const [file, text, replacement] of edits) {
+    const path = join(ROOT, 'src', file);
+    const parts = (sources.get(path) ?? readFileSync(path, 'utf8')).split(text);
+    assert.equal(parts.length - 1, 1, `${file} must have this text once: ${text}`);
+    sources.set(path, parts.join(replacement));
+  }
+  return sources;
+}
+
 /** Bundles the application with an edited copy of the outbox, or with that of a release. Returns the path of the bundle. */
 export async function buildApplication(
   t: TestContext,
   edits: readonly Edit[],
   release?: string,
 ): Promise<string> {
-  const sources = new Map<string, string>();
+  const sources = applyEdits(edits);
   if (release !== undefined) {
     const folder = releasedFolder(t, release, 'package.json', 'src');
     for (const entry of ['src/client.ts', 'src/postgres.ts'])
       sources.set(join(ROOT, entry), `export * from ${JSON.stringify(join(folder, entry))};`);
-  }
-  for (const [file, text, replacement] of edits) {
-    const path = join(ROOT, 'src', file);
-    const parts = (sources.get(path) ?? readFileSync(path, 'utf8')).split(text);
-    assert.equal(parts.length - 1, 1, `${file} must have this text once: ${text}`);
-    sources.set(path, parts.join(replacement));
   }
   const edited: Plugin = {
     name: 'edited',
