@@ -19,15 +19,16 @@ const ENV = {
 };
 const NPM_OPTIONS = ['--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund'];
 const NEXT = [process.execPath, 'node_modules/.bin/next'];
+/** On a busy machine, the installation takes longer than the default timeout of a command. */
+const COMMAND_MS_MAX = 600_000;
 const BOOKED = { type: 'booked', seat: 'a1' };
 
 it('a Next.js application that has installed the tarball', async (suite) => {
   const project = newDirectory(suite);
-  const start = (command: string[], env = {}) =>
-    new CommandRun(suite, ['sh', '-c', 'cd "$0" && exec "$@"', project, ...command], {
-      ...ENV,
-      ...env,
-    });
+  const start = (command: string[], env = {}) => {
+    const line = ['sh', '-c', 'cd "$0" && exec "$@"', project, ...command];
+    return new CommandRun(suite, line, { ...ENV, ...env }, COMMAND_MS_MAX);
+  };
   cpSync(join(ROOT, 'test/neighbours/next-app'), project, { recursive: true });
   await start(['npm', 'ci', ...NPM_OPTIONS]).succeeded();
   await start(['npm', 'install', '--no-save', ...NPM_OPTIONS, await packedTarball()]).succeeded();

@@ -12,8 +12,8 @@ import { endTogether } from '../runner/end-together.mjs';
 
 await endTogether();
 
-/** Ends a file that hangs. */
-const FILE_MS_MAX = 300_000;
+/** Ends a file that hangs. The backup procedures can take five minutes beside other files. */
+const FILE_MS_MAX = 600_000;
 /** How many trailing characters of stderr are reported with a failure. */
 const STDERR_MAX = 1000;
 
