@@ -22,7 +22,7 @@ const CAPTION_STYLE = `
   }`;
 const READ_MS = 2000;
 /** The pause between screenshots. Animations would otherwise double the size of the file. */
-const FRAME_MS = 300;
+const FRAME_MS = 450;
 /** How long the last frame is shown before the animation loops. */
 const LAST_MS = 3000;
 
@@ -81,6 +81,8 @@ async function play(members: Members, master: Member, page: LogPage) {
   await master.restart();
   await page.untilStates('by the new master', ...everywhere);
   await page.untilMode('ok');
+  // The last frame must show the node in sync.
+  await sleep(READ_MS);
 }
 
 /** Shows a caption below the page. */
@@ -115,6 +117,6 @@ function writeAnimation(shots: readonly Shot[], folder: string): void {
     return `file ${i}.png\nduration ${((different[i + 1]?.atMs ?? atMs) - atMs) / 1000}\n`;
   });
   writeFileSync(`${folder}/list`, list.join(''));
-  const output = `-vsync vfr -v error -vf ${paletteFilter(64)} -plays 0 -final_delay ${LAST_MS / 1000} -f apng docs/images/page.png`;
+  const output = `-vsync vfr -v error -vf ${paletteFilter(64)} -compression_level 9 -plays 0 -final_delay ${LAST_MS / 1000} -f apng docs/images/page.png`;
   execFileSync('ffmpeg', ['-y', '-f', 'concat', '-i', `${folder}/list`, ...output.split(' ')]);
 }
