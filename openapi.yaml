@@ -4591,6 +4591,10 @@ components:
             The URL at which the member reaches the requesting master, if it differs from the URL in the master's list
           type: string
           pattern: '^https?://[^/]+$'
+        ownUrl:
+          description: The node's entry in its `MEMBERS`, or else its `ADVERTISE_URL`; only if the master is elected
+          type: string
+          pattern: '^https?://[^/]+$'
         cannotCall:
           description: Why the member cannot connect to the requesting master; absent if it can
           type: string

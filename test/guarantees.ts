@@ -14,6 +14,18 @@ export function parseProof(proof: string): [file: string, name: string] {
 
 /** Each of these also has a mutant in `test/mutants/`, which its test must kill. */
 export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
+  'docs/internals/node-protocol.md#addresses': {
+    'A member is accepted at its address in `MEMBERS`':
+      'test/simulator/addresses/addresses.test.ts: accept a member without its volume while two are listed by IP address',
+    'The member list returns to the names of members':
+      'test/simulator/addresses/addresses.test.ts: elect a master while one is down, lose no append, and return to their names',
+    'The member list returns to the name of the master':
+      'test/simulator/addresses/addresses.test.ts: return the master to its name once DNS has its address',
+    'Members without a master find each other through `MEMBERS`':
+      'test/simulator/addresses/addresses.test.ts: elect a master although the newest list has only old addresses for the survivors',
+    "An operator's move is not undone":
+      'test/simulator/addresses/addresses.test.ts: keep the address of a member that an operator has moved, although its old name leads to it',
+  },
   'docs/reference/jobs.md#work': {
     'The results of a job are appended exactly once':
       'test/client/events/work.test.ts: appends the results of a job once, although it runs twice',

@@ -9,6 +9,7 @@ import {
 import { consumerFailoverSeeds } from '../simulator/faults/consumer-failovers.ts';
 import { consumerTrimSeeds } from '../simulator/faults/consumer-trims.ts';
 import type { KindName } from '../simulator/kinds.ts';
+import { ADDRESS_BUGS } from './address-bugs.ts';
 import { BACKUP_BUGS } from './backup-bugs.ts';
 import { COLD_LOG_BUGS } from './cold-log-bugs.ts';
 import { COMPLETENESS_BUGS } from './completeness-bugs.ts';
@@ -51,6 +52,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...withSeeds(delaySeeds, mutantsFor('elections', DELAY_BUGS)),
   ...withSeeds(replaySeeds, mutantsFor('elections', REPLAY_BUGS)),
   ...withSeeds(rateSeeds, mutantsFor('elections', RATE_BUGS)),
+  ...mutantsForFeature(ADDRESS_BUGS),
   ...mutantsForFeature(WORK_BUGS),
   ...mutantsForFeature(SCHEDULE_BUGS),
   ...mutantsForFeature(RATE_LIMIT_BUGS),

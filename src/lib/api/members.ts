@@ -3,6 +3,7 @@
  * read replica.
  */
 
+import { locateCaller } from '../core/election/address-check.ts';
 import { type Member, type MemberList, parseMemberList } from '../core/member-list.ts';
 import type { MasterInfo } from '../core/node-ports.ts';
 import type { Rejection } from '../core/rejection.ts';
@@ -22,6 +23,7 @@ import { requireOpen } from '../http/server/closed.ts';
 import { decodePathSegment, parseQuery } from '../http/server/query.ts';
 import { type RequestContext, sendJson } from '../http/server/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server/server.ts';
+import { runProbes } from '../replication/run-probes.ts';
 import { badRequest, isCount, isPeerName, parseJson, requireObject } from '../wire/fields.ts';
 import { readJsonBody } from './json-body.ts';
 import { confirmLeadership } from './leadership-check.ts';
@@ -135,34 +137,23 @@ async function join(
     return;
   }
   const caller = callerUrl(req, listenPort, isSecure);
-  let address: Member = { id, url: url ?? caller };
+  const announced: Member = { id, url: url ?? caller };
   const from = formatRemoteHost(req);
-  if (!hasClusterToken && !(isLoopback(from) && isLoopback(new URL(address.url).hostname))) {
+  if (!hasClusterToken && !(isLoopback(from) && isLoopback(new URL(announced.url).hostname))) {
     const detail =
       'joining from another machine needs a token, because the whole log is sent to any node that joins: set CLUSTER_TOKEN on all nodes';
     throw new HttpProblem('unauthorized', detail);
   }
   const isExplicitJoin = list === undefined;
-  let reason = await unreachableReason(port, address, bootId);
-  // A member may listen on a different port than the one in its own member list.
-  if (reason !== null && !isExplicitJoin && listenPort > 0 && address.url !== caller) {
-    address = { id, url: caller };
-    reason = await unreachableReason(port, address, bootId);
-  }
+  const sourceUrl = !isExplicitJoin && listenPort > 0 ? caller : null;
+  const probes = locateCaller(announced, bootId, sourceUrl);
+  const { address, reason } = await runProbes(probes, (at) => port.identify(at));
   if (reason !== null) throw new HttpProblem('not-reachable', reason, { ...address });
   const joinRejection = requireMaster(port).join(address, port.now(), isExplicitJoin);
   port.tick();
   if (joinRejection !== null) throw toHttpProblem(joinRejection);
   const joined = { joined: true, master: { id: master.id, epoch: master.epoch }, reader: address };
   sendJson(res, 200, JSON.stringify(joined));
-}
-
-/** Why this incarnation of the node cannot be reached at its URL; null if it can. */
-async function unreachableReason(port: NodePort, { id, url }: Member, bootId: string) {
-  const response = await port.identify(url);
-  if ('reason' in response) return `this node cannot reach ${url}: ${response.reason}`;
-  const isSameIncarnation = response.nodeId === id && response.bootId === bootId;
-  return isSameIncarnation ? null : `${url} belongs to another node, ${response.nodeId}`;
 }
 
 /**

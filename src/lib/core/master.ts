@@ -279,6 +279,16 @@ export class Master extends Role {
     );
   }
 
+  /** See `Cluster.membersListedElsewhere`. */
+  get membersListedElsewhere(): Cluster['membersListedElsewhere'] {
+    return this.#cluster.membersListedElsewhere;
+  }
+
+  /** See `Cluster.updateAddress`. */
+  updateAddress(address: Member, bootId: string): void {
+    this.#cluster.updateAddress(address, bootId);
+  }
+
   /** Starts adding or removing a member; see `MemberChanges`. The caller must call `tick` next. */
   changeMembers(request: ChangeRequest, now: number): Rejection | null {
     const rejection =

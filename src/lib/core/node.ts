@@ -282,8 +282,12 @@ export class Node extends Role {
   recordMasterCall(call: MasterCallResult): void {
     const { id, url, problem } = call;
     this.#reachability.record(call);
-    if (problem === null && this.#membership?.urlOf(id) !== url)
-      this.#membership?.updateAddress(id, url);
+    if (problem === null) this.updateAddress({ id, url });
+  }
+
+  /** See `Membership.updateAddress`. */
+  updateAddress({ id, url }: Member): void {
+    if (this.#membership?.urlOf(id) !== url) this.#membership?.updateAddress(id, url);
   }
 
   #masterInfo(id: string, epoch: number): MasterInfo {
@@ -380,7 +384,9 @@ export class Node extends Role {
     if (feature) return { kind: 'rejected', problem: 'old-member', feature };
     const response = this.#respond(request, membership);
     const { list, digest: members, disk } = membership;
-    return { ...response, members, list, disk, ...this.#reachability.report(request) };
+    const { ownUrl } = this.#config.election as MembersConfig;
+    const addresses = { ...(ownUrl && { ownUrl }), ...this.#reachability.report(request) };
+    return { ...response, members, list, disk, ...addresses };
   }
 
   /**

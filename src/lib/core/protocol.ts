@@ -211,6 +211,8 @@ export interface HeartbeatResponse {
   readonly calledAt?: string;
   /** Why the node cannot connect to the requesting master. */
   readonly cannotCall?: string;
+  /** The URL that the node is configured to have, in a cluster with elections. */
+  readonly ownUrl?: string;
   /**
    * Set if the node follows this live master and has therefore ignored the candidate. The response
    * is then not a vote.

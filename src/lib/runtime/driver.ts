@@ -20,7 +20,7 @@ import {
   type Waiter,
   type WriteConcern,
 } from '../core/concerns/write-concern.ts';
-import { ClusterGuard, type Probing } from '../core/election/cluster-guard.ts';
+import { ClusterGuard } from '../core/election/cluster-guard.ts';
 import { FEATURES } from '../core/features.ts';
 import type { Master } from '../core/master.ts';
 import type { ServiceHost } from '../core/master-service.ts';
@@ -46,6 +46,7 @@ import { sendHeartbeat } from '../replication/heartbeat-client.ts';
 import { discardConnection } from '../replication/peer-fetch.ts';
 import { prefetch } from '../replication/prefetch.ts';
 import { fetchReaders } from '../replication/readers-client.ts';
+import { runProbes } from '../replication/run-probes.ts';
 import { ReplicationStream } from '../replication/stream-client.ts';
 import type { CallerIdentity } from '../replication/stream-route.ts';
 import { fetchTable } from '../replication/table-route.ts';
@@ -133,7 +134,11 @@ export class NodeDriver implements NodePort, NodeEffects {
     this.#config = config;
     this.#counts = new MasterCounts(master?.secondaries ?? []);
     this.responseTimeoutMs = master?.heartbeat.timeoutMs ?? 0;
-    this.#clusterGuard = new ClusterGuard(core.nodeId, (event) => this.logEvent(event));
+    this.#clusterGuard = new ClusterGuard(
+      core.nodeId,
+      (event) => this.logEvent(event),
+      core.election?.addresses,
+    );
     this.#masterFacts = {
       ...(master && { intervalMs: master.heartbeat.intervalMs }),
       ...(master &&
@@ -284,13 +289,7 @@ export class NodeDriver implements NodePort, NodeEffects {
     const ours = this.core.memberList;
     if (caller === undefined || theirs === undefined || ours === null) return null;
     const probes = this.#clusterGuard.checkCaller(caller, theirs, ours, isJoining);
-    return probes && this.#runProbes(probes);
-  }
-
-  async #runProbes<Result>(probes: Probing<Result>): Promise<Result> {
-    let step = probes.next();
-    while (!step.done) step = probes.next(await this.identify(step.value));
-    return step.value;
+    return probes && runProbes(probes, (url) => this.identify(url));
   }
 
   receive(frame: Frame, onResponse: (response: FrameResponse) => void): void {

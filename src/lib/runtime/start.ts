@@ -15,6 +15,7 @@ import { parseDnsName } from '../replication/peer-fetch.ts';
 import { fetchReadIndex } from '../replication/read-index-client.ts';
 import { errorCode } from '../storage/disk.ts';
 import { appendBodyBytesMax } from '../wire/limits.ts';
+import { keepCheckingAddresses } from './address-checks.ts';
 import {
   NO_FAULTS,
   readMasterConfig,
@@ -30,7 +31,6 @@ import { NodeDriver } from './driver.ts';
 import { keepJoined } from './joining.ts';
 import type { Logger } from './logging/logger.ts';
 import { printableJson } from './logging/printable.ts';
-import { keepProbingMaster } from './master-probe.ts';
 import { addressSpaceProblem } from './process/address-space.ts';
 import {
   exitMisconfigured,
@@ -161,9 +161,8 @@ export function buildRole(config: Config, logger: Logger, replica: ConsumerRepli
   const onListening = (port: number) => {
     driver.port = port;
     if (election === null) return;
-    keepProbingMaster(driver, election);
-    const url =
-      join === null ? election.members.find(({ id }) => id === nodeId)?.url : join.advertised;
+    keepCheckingAddresses(driver, election);
+    const url = election.ownUrl;
     const reader = {
       id: nodeId,
       bootId,

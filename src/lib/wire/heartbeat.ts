@@ -181,12 +181,17 @@ const OPTIONAL = {
   start: isSeq,
   members: isPeerName,
   disk: isPeerName,
-  calledAt: (value: unknown) => typeof value === 'string' && parseOrigin(value) === value,
+  calledAt: isOrigin,
+  ownUrl: isOrigin,
   cannotCall: isPeerName,
   consumers: isTableVersion,
   features: (value: unknown) => Array.isArray(value) && value.every(isPeerName),
   list: (value: unknown) => parseMemberList(value) !== null,
 } satisfies { readonly [Name in keyof HeartbeatResponse]?: (value: unknown) => boolean };
+
+function isOrigin(value: unknown): boolean {
+  return typeof value === 'string' && parseOrigin(value) === value;
+}
 
 /** Encodes a heartbeat response as JSON. */
 export function heartbeatJson({ prepareReply, ...status }: HeartbeatResponse): string {

@@ -74,7 +74,14 @@ export class NodeHarness extends BaseHarness {
         candidacies += 1;
         return `${id}${candidacies}`;
       },
-      election: { members, membersDigest: MEMBERS, timeoutMs: 3000, heartbeatIntervalMs: 1000 },
+      election: {
+        members,
+        addresses: members,
+        ownUrl: null,
+        membersDigest: MEMBERS,
+        timeoutMs: 3000,
+        heartbeatIntervalMs: 1000,
+      },
       ...config,
     };
     const createService = (host: ServiceHost) => new Coordinator(this.replica, host);

@@ -508,7 +508,7 @@ describe('Node: without a member list', () => {
 
   it("is a read replica that counts only a master's heartbeat as contact, not a poll", () => {
     const times = { timeoutMs: 3000, heartbeatIntervalMs: 1000 };
-    const election = { members: [], membersDigest: '', ...times };
+    const election = { members: [], addresses: [], ownUrl: null, membersDigest: '', ...times };
     const node = nodeWith({ master: { ...MASTER, secondaries: [] }, election });
     const poll = { prepare: null, bootId: null, completeFrom: null, committed: 0 };
     node.heartbeat(poll, 0, () => 0);

@@ -44,6 +44,8 @@ export function masterConfig(
 export function electionConfig(first: readonly string[], membersDigest: string, times = TIMES) {
   return {
     members: first.map(addressOf),
+    addresses: first.map(addressOf),
+    ownUrl: null,
     membersDigest,
     timeoutMs: times.electionTimeoutMs,
     heartbeatIntervalMs: times.heartbeatIntervalMs,

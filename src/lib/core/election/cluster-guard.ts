@@ -6,16 +6,13 @@
  * not.
  */
 import type { Member, MemberList } from '../member-list.ts';
-import type { HeartbeatResponse, Sender } from '../protocol.ts';
+import type { Sender } from '../protocol.ts';
 import type { LogEvent, Rejection } from '../rejection.ts';
+import { type Probing, probeMember } from './probing.ts';
 
 /** The number of incarnations to cache. A full cache is cleared, and callers are probed again. */
 const CACHE_SIZE_MAX = 100;
 
-/** The heartbeat response of the node at an address, or the reason for the failure. */
-export type ProbeResponse = HeartbeatResponse | { readonly reason: string };
-/** A decision that needs probes. It yields each URL to probe, and is resumed with the response. */
-export type Probing<Result> = Generator<string, Result, ProbeResponse>;
 type Caller = Pick<Sender, 'id' | 'bootId'>;
 
 /** A member that has different addresses in the two lists. */
@@ -27,14 +24,21 @@ interface Moved {
 
 export class ClusterGuard {
   readonly #ownId: string;
+  readonly #configured: readonly Member[];
   readonly #logEvent: (event: LogEvent) => void;
   /** Incarnations verified to belong to this cluster, each keyed with the addresses it sent. */
   readonly #accepted = new Set<string>();
   /** Rejected incarnations that have already been logged. */
   readonly #warned = new Set<string>();
 
-  constructor(ownId: string, logEvent: (event: LogEvent) => void) {
+  /** @param configured the addresses in this node's `MEMBERS` */
+  constructor(
+    ownId: string,
+    logEvent: (event: LogEvent) => void,
+    configured: readonly Member[] = [],
+  ) {
     this.#ownId = ownId;
+    this.#configured = configured;
     this.#logEvent = logEvent;
   }
 
@@ -53,23 +57,22 @@ export class ClusterGuard {
     // Before the first election the configured lists must be identical (`members-mismatch`). A new
     // read replica has an empty list.
     if (ours.epoch === 0 || theirs.members.length === 0) return null;
-    const known = theirs.members.filter((member) =>
-      ours.members.some((our) => isSameAddress(our, member)),
-    );
     const moved = theirs.members.flatMap((member) => this.#findMove(member, ours) ?? []);
-    // A node without a log has only its configured list. Members may have changed since, but hardly
-    // all of them.
-    const isNew = theirs.epoch === 0;
-    const isKnown = known.some(({ id }) => id === caller.id);
-    if (isKnown || (isNew ? known.length > 1 : moved.length === 0)) return null;
+    if (isFamiliar(caller, theirs, ours.members, moved)) return null;
     const incarnation = [caller.id, caller.bootId, ...theirs.members.map(({ url }) => url)].join(
       ' ',
     );
     if (this.#accepted.has(incarnation)) return null;
-    // With three or more members, the others can elect a master without the moved node, which can
-    // then announce itself.
-    const mayMove = moved.length === 1 && (isJoining || ours.members.length < 3);
-    return this.#decide(caller, incarnation, findConflict(caller, moved, isNew, mayMove));
+    // A return to the address in our own `MEMBERS` is no move: our list may have the IP address of
+    // a replaced container. The probes still look for a second live node there.
+    const configured = this.#configured.filter(({ id }) =>
+      ours.members.some((our) => our.id === id),
+    );
+    const moves = moved.filter(({ id, theirs: url }) => !hasAddress(configured, { id, url }));
+    const objection = isFamiliar(caller, theirs, [...ours.members, ...configured], moves)
+      ? null
+      : findObjection(caller, theirs, moves, isJoining || ours.members.length < 3);
+    return this.#decide(caller, incarnation, findConflict(caller, moved, ours.logId, objection));
   }
 
   /** Runs the probes, caches an acceptance, and logs the first rejection of an incarnation. */
@@ -96,31 +99,57 @@ export class ClusterGuard {
   }
 }
 
-/** Why the caller belongs to another cluster; null if it belongs to this one. */
-function* findConflict(
+/** Whether the caller's list agrees well enough with these addresses. */
+function isFamiliar(
   caller: Caller,
+  theirs: MemberList,
+  addresses: readonly Member[],
   moved: readonly Moved[],
-  isNew: boolean,
+): boolean {
+  const known = theirs.members.filter((member) => hasAddress(addresses, member));
+  if (known.some(({ id }) => id === caller.id)) return true;
+  // A node without a log has only its configured list. Members may have changed since, but hardly
+  // all of them.
+  return theirs.epoch === 0 ? known.length > 1 : moved.length === 0;
+}
+
+/**
+ * Why an unfamiliar caller is rejected even if no old address responds; null if it is accepted.
+ * @param mayMove whether one member may have moved. With three or more members, the others can elect
+ *   a master without the moved node, which can then announce itself.
+ */
+function findObjection(
+  caller: Caller,
+  theirs: MemberList,
+  moved: readonly Moved[],
   mayMove: boolean,
-): Probing<string | null> {
-  const callerMoved = moved.filter(({ id }) => id === caller.id);
-  for (const { id, ours, theirs } of callerMoved.length > 0 ? callerMoved : moved) {
-    const bootIdAtOurs = yield* probeBootId(id, ours);
-    if (bootIdAtOurs === null) continue;
-    const incarnation = id === caller.id ? caller.bootId : yield* probeBootId(id, theirs);
-    if (incarnation === bootIdAtOurs) return null;
-    return `${caller.id} lists ${id} at ${theirs}, but in this cluster ${id} runs at ${ours}`;
-  }
-  if (isNew) return `${caller.id} has no log, and its MEMBERS are not those of this cluster`;
-  if (mayMove) return null;
+): string | null {
+  if (theirs.epoch === 0)
+    return `${caller.id} has no log, and its MEMBERS are not those of this cluster`;
+  if (mayMove && moved.length === 1) return null;
   const moves = moved.map(({ id, ours, theirs }) => `${id} from ${ours} to ${theirs}`);
   return `${moves.join(', ')}: if these members have moved, update MEMBERS or JOIN on this node`;
 }
 
-/** The boot id of member `id` at `url`; null if that member does not respond there. */
-function* probeBootId(id: string, url: string): Probing<string | null> {
-  const response = yield url;
-  return 'nodeId' in response && response.nodeId === id ? response.bootId : null;
+/**
+ * Why the caller belongs to another cluster; null if it belongs to this one.
+ * @param objection the result if none of the moved members responds at its address in our list
+ */
+function* findConflict(
+  caller: Caller,
+  moved: readonly Moved[],
+  logId: string | null,
+  objection: string | null,
+): Probing<string | null> {
+  const callerMoved = moved.filter(({ id }) => id === caller.id);
+  for (const { id, ours, theirs } of callerMoved.length > 0 ? callerMoved : moved) {
+    const atOurs = yield* probeMember({ id, url: ours }, logId);
+    if (atOurs === null) continue;
+    const atTheirs = id === caller.id ? caller : yield* probeMember({ id, url: theirs }, logId);
+    if (atTheirs?.bootId === atOurs.bootId) return null;
+    return `${caller.id} lists ${id} at ${theirs}, but in this cluster ${id} runs at ${ours}`;
+  }
+  return objection;
 }
 
 /** Adds an incarnation to a bounded cache. Returns false if it was already present. */
@@ -129,6 +158,10 @@ function remember(cache: Set<string>, incarnation: string): boolean {
   if (cache.size >= CACHE_SIZE_MAX) cache.clear();
   cache.add(incarnation);
   return true;
+}
+
+function hasAddress(addresses: readonly Member[], member: Member): boolean {
+  return addresses.some((address) => isSameAddress(address, member));
 }
 
 /**

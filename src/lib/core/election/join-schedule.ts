@@ -6,7 +6,7 @@
 import type { Node } from '../node.ts';
 
 /** Any node announces itself after this many election timeouts without a master. */
-const MASTERLESS_TIMEOUTS = 5;
+export const MASTERLESS_TIMEOUTS = 5;
 
 export type JoiningNode = Pick<Node, 'logId' | 'role' | 'masterAt' | 'hasContactWithin'>;
 

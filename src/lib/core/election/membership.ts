@@ -26,6 +26,10 @@ export interface MembersConfig extends ElectionConfig {
   readonly members: readonly Member[];
   /** A digest of `members`, used to compare configurations until a master has written a list. */
   readonly membersDigest: string;
+  /** The entries of `MEMBERS`, also on a node that is not among them and so has no `members`. */
+  readonly addresses: readonly Member[];
+  /** This node's entry in `MEMBERS`, or else its `ADVERTISE_URL`; null if it has neither. */
+  readonly ownUrl: string | null;
 }
 
 /**

@@ -207,6 +207,23 @@ export class Cluster {
     return null;
   }
 
+  /** The incarnations of members that report a URL other than the one in use, each with that URL. */
+  get membersListedElsewhere(): readonly (Member & { readonly bootId: string })[] {
+    return this.#members.flatMap(({ id, url, progress: { bootId, reachability } }) => {
+      const { ownUrl = url } = reachability;
+      return bootId === null || ownUrl === url ? [] : [{ id, url: ownUrl, bootId }];
+    });
+  }
+
+  /**
+   * Uses another address for a node, unless it has restarted since `bootId` responded there. The
+   * member list follows; see `MemberChanges`.
+   */
+  updateAddress({ id, url }: Member, bootId: string): void {
+    const peer = this.peerOf(id);
+    if (peer?.progress.bootId === bootId) peer.url = url;
+  }
+
   /** Removes the read replicas that have been unreachable for longer than `expiryMs`. */
   expireReaders(now: number, expiryMs: number): void {
     const expired = this.#readers.filter((peer) => peer.msSinceLastSeen(now) > expiryMs);

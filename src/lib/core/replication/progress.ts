@@ -85,10 +85,10 @@ export class Progress {
    */
   lastBallot: Ballot | null = null;
   /**
-   * The unlisted address at which this incarnation reaches the master, or why it cannot; see
-   * `HeartbeatResponse`.
+   * The unlisted address at which this incarnation reaches the master, or why it cannot, and its
+   * own URL; see `HeartbeatResponse`.
    */
-  reachability: Pick<HeartbeatResponse, 'calledAt' | 'cannotCall'> = {};
+  reachability: Pick<HeartbeatResponse, 'calledAt' | 'cannotCall' | 'ownUrl'> = {};
   /** The total bytes of partial frames that this incarnation reports having received. */
   #receivedBytes = 0;
   /** Incremented whenever the identity is reset, to detect outdated reports. */

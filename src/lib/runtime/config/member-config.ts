@@ -30,7 +30,8 @@ export function readMemberConfig(environment: Environment, isTerminal: boolean) 
   // All nodes can share one environment: a node that is not in MEMBERS uses JOIN.
   const join = readJoin(parser, named, self !== undefined);
   const listed = join === null ? named : [];
-  const members = listed.map(({ id, url }) => ({ id, url }));
+  const addresses = named.map(({ id, url }) => ({ id, url }));
+  const members = join === null ? addresses : [];
   // By default a member listens on the port of its own entry in MEMBERS.
   const defaults =
     join === null
@@ -55,6 +56,8 @@ export function readMemberConfig(environment: Environment, isTerminal: boolean) 
   const digest = createHash('sha256').update(membersText).digest('base64url');
   const election: MembersConfig = {
     members,
+    addresses,
+    ownUrl: self?.url ?? join?.advertised ?? null,
     membersDigest: digest.slice(0, DIGEST_LENGTH),
     timeoutMs,
     heartbeatIntervalMs: core.heartbeat.intervalMs,

@@ -4,11 +4,9 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import {
-  ClusterGuard,
-  type ProbeResponse,
-} from '../../../../src/lib/core/election/cluster-guard.ts';
-import type { MemberList } from '../../../../src/lib/core/member-list.ts';
+import { ClusterGuard } from '../../../../src/lib/core/election/cluster-guard.ts';
+import type { ProbeResponse } from '../../../../src/lib/core/election/probing.ts';
+import type { Member, MemberList } from '../../../../src/lib/core/member-list.ts';
 import type { HeartbeatResponse } from '../../../../src/lib/core/protocol.ts';
 import type { LogEvent } from '../../../../src/lib/core/rejection.ts';
 
@@ -33,6 +31,7 @@ function check(
   bootIds: Readonly<Record<string, string>> = {},
   ours = listOf('a b d'),
   isJoining = false,
+  configured: readonly Member[] = [],
 ) {
   const probed: string[] = [];
   const probe = (url: string): ProbeResponse => {
@@ -40,10 +39,11 @@ function check(
     probed.push(name);
     const bootId = bootIds[name];
     if (bootId === undefined) return { reason: 'refused' };
-    return { nodeId: bootId.split('/')[0], bootId } as HeartbeatResponse;
+    const logId = bootId.endsWith('/foreign') ? 'another log' : 'L';
+    return { nodeId: bootId.split('/')[0], bootId, logId } as HeartbeatResponse;
   };
   const events: LogEvent[] = [];
-  const guard = new ClusterGuard('d', (event) => events.push(event));
+  const guard = new ClusterGuard('d', (event) => events.push(event), configured);
   const caller = { id, bootId: `${id}/1` };
   const rejection = runProbes(guard.checkCaller(caller, theirs, ours, isJoining), probe);
   const first = probed.length;
@@ -96,6 +96,41 @@ describe('ClusterGuard accepts a caller', () => {
     assertAccepted('a', listOf('a@moved d'), {}, listOf('a d'));
     assertAccepted('x', listOf('d x y'));
     assertAccepted('c', listOf('a b c', 'here', 0));
+  });
+});
+
+describe('ClusterGuard, whose list has old IP addresses for members of its MEMBERS,', () => {
+  const named = listOf('a b d');
+  const ours = listOf('a@ip b@ip d');
+  const checkArguments = (theirs: MemberList, bootIds = {}, id = 'a'): Parameters<typeof check> => {
+    return [id, theirs, bootIds, ours, false, named.members];
+  };
+
+  it('accepts a member at its configured address, with or without a log', () => {
+    assertAccepted(...checkArguments(named));
+    assertAccepted(...checkArguments(listOf('a b d', 'here', 0)));
+  });
+
+  it('accepts a read replica that lists the members at their configured addresses', () => {
+    assertAccepted(...checkArguments(named, {}, 'r'));
+  });
+
+  it('accepts a member whose old address now belongs to another member, or to another cluster', () => {
+    assertAccepted(...checkArguments(named, { 'a.ip': 'b/1' }));
+    assertAccepted(...checkArguments(named, { 'a.ip': 'a/foreign' }));
+  });
+
+  it('rejects a copy at the configured address while the member responds at the listed one', () => {
+    assertRejected(/in this cluster a runs at/, ...checkArguments(named, { 'a.ip': 'a/9' }));
+  });
+
+  it('rejects members that have moved to other addresses', () => {
+    assertRejected(/if these members have moved/, ...checkArguments(listOf('a@new b@new d')));
+  });
+
+  it('rejects a node without a log if the other members of its MEMBERS were removed', () => {
+    const theirs = listOf('a b d', 'here', 0);
+    assertRejected(/has no log/, 'a', theirs, {}, listOf('d x y'), false, named.members);
   });
 });
 

@@ -22,6 +22,8 @@ function restartedMember(): Membership {
   const replica = new Replica(Object.assign(Object.create(MEMORY), { members }));
   const config = {
     members: [{ id: 'a', url: 'http://new' }],
+    addresses: [],
+    ownUrl: null,
     membersDigest: 'digest',
     timeoutMs: 3000,
     heartbeatIntervalMs: 1000,

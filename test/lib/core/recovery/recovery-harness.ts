@@ -78,7 +78,14 @@ export class RecoveryHarness extends Transcript {
       return { id: `s${index}`, sendHeartbeat: ask, pollEnded() {}, begin() {} };
     });
     const members = [{ id: 'm' }, ...peers].map(({ id }) => ({ id, url: `http://${id}` }));
-    const election = { members, membersDigest: '', timeoutMs: 3000, heartbeatIntervalMs: 1000 };
+    const election = {
+      members,
+      addresses: members,
+      ownUrl: null,
+      membersDigest: '',
+      timeoutMs: 3000,
+      heartbeatIntervalMs: 1000,
+    };
     const { replica } = this;
     const membership = new Membership(election, { id: 'm', bootId: 'boot-m' }, replica, logEvent);
     const fetchLog = (secondary: number, fetch: number, from: number) =>
