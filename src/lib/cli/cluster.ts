@@ -46,9 +46,20 @@ export function findToken(): string | undefined {
 
 /** The nodes from `--nodes` or the environment; null if neither is set. */
 function configuredNodes(call: Call): readonly string[] | null {
-  const text = call.text('nodes') || envVar('REPLICATED_LOG_NODES') || '';
-  const nodes = text.split(/[\s,"']+/).filter((node) => node !== '');
-  return nodes.length > 0 ? nodes : null;
+  const listed = splitNodes(call.text('nodes') || envVar('REPLICATED_LOG_NODES'));
+  return listed.length > 0 ? [...listed, ...optionalNodes(call)] : null;
+}
+
+/** The further nodes that may not exist, such as the pods of a larger StatefulSet. */
+function optionalNodes(call: Call): readonly string[] {
+  if (call.text('nodes')) return [];
+  const listed = splitNodes(envVar('REPLICATED_LOG_NODES'));
+  const optional = splitNodes(envVar('REPLICATED_LOG_OPTIONAL_NODES'));
+  return listed.length > 0 ? optional.filter((node) => !listed.includes(node)) : [];
+}
+
+function splitNodes(text: string | null | undefined): string[] {
+  return (text ?? '').split(/[\s,"']+/).filter((node) => node !== '');
 }
 
 /**
@@ -75,14 +86,16 @@ export function createClient(
   }
 }
 
-/** Requests the health of every node in parallel. */
-export function fetchAllHealth(call: Call): Promise<NodeResponse[]> {
+/** Requests the health of every node in parallel. Omits the optional nodes that do not respond. */
+export async function fetchAllHealth(call: Call): Promise<NodeResponse[]> {
   const client = createClient(call, { timeoutMs: HEALTH_TIMEOUT_MS });
-  return Promise.all(
+  const responses = await Promise.all(
     client.nodes.map(async (url) => {
       return { url, health: await client.health(url).catch(() => null) };
     }),
   );
+  const listedCount = responses.length - optionalNodes(call).length;
+  return responses.filter(({ health }, index) => health !== null || index < listedCount);
 }
 
 /**
