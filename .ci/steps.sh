@@ -2,6 +2,8 @@
 output=$(mktemp)
 engine=../shared/tools/docker-engine.sh
 owns_engine=
+cluster=../shared/tools/kubernetes.sh
+owns_cluster=
 times=
 failed=
 skipped=
@@ -76,9 +78,20 @@ start_docker() {
   setup 'start Docker' "$engine" up
 }
 
+# Whether the step `kubernetes` can run: in the context that CONTEXT names, or in a cluster from the machine's script.
+# `finish` stops a cluster that this has started.
+start_kubernetes() {
+  if [ -n "${CONTEXT:-}" ]; then return; fi
+  [ -x "$cluster" ] && start_docker && has_docker || return
+  if "$cluster" status >/dev/null 2>&1; then return; fi
+  owns_cluster=yes
+  setup 'start Kubernetes' "$cluster" up
+}
+
 # Prints the duration of each step, what was skipped, the flaky files, the failed steps and the sum of the test totals.
 finish() {
   local code=$?
+  [ -z "$owns_cluster" ] || "$cluster" down || true
   [ -z "$owns_engine" ] || "$engine" down || true
   record_time $((SECONDS - setup_seconds)) "${total_budget:-}" 'total, without the installation of system tools'
   printf '\n=== summary\n%s%s' "$times" "$skipped"

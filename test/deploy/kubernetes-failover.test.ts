@@ -29,6 +29,14 @@ describe('deploy/kubernetes/failover', { skip: withoutKustomize }, () => {
     ]);
   });
 
+  it('gives commands the existing pods as their nodes, and the next two as optional ones', () => {
+    const { REPLICATED_LOG_NODES, REPLICATED_LOG_OPTIONAL_NODES } = environmentOf(set, 'node-0');
+    const urls = configOf('node-0').election.members.map(({ url }) => url);
+    assert.equal(REPLICATED_LOG_NODES, urls.join());
+    const optional = ['node-3', 'node-4'].map((pod) => configOf(pod).election.ownUrl);
+    assert.equal(REPLICATED_LOG_OPTIONAL_NODES, optional.join());
+  });
+
   it('lets additional pods join, and advertise their own DNS names', () => {
     const { serviceName, replicas } = set.spec;
     const { join, election, nodeId } = configOf(`node-${replicas}`);
@@ -43,6 +51,8 @@ describe('deploy/kubernetes/failover', { skip: withoutKustomize }, () => {
   it('starts members in parallel, and updates them one at a time', () => {
     const { podManagementPolicy, updateStrategy, minReadySeconds, template } = set.spec;
     assert.deepEqual([podManagementPolicy, updateStrategy.type], ['Parallel', 'RollingUpdate']);
+    // Otherwise the pods that a token rotation deletes return with the old token.
+    assert.equal(updateStrategy.rollingUpdate.partition, 0);
     assert(minReadySeconds > 0);
     // 3 s to transfer leadership, and 5 s to drain pending requests.
     assert(template.spec.terminationGracePeriodSeconds > 8);

@@ -13,6 +13,8 @@ spec:
   jobTemplate:
     spec:
       backoffLimit: 2
+      # A pod that cannot start never fails, and would block all later runs. The next run continues an interrupted one.
+      activeDeadlineSeconds: 3300
       template:
         metadata:
           # The network policies admit only clients.

@@ -48,7 +48,8 @@ spec:
   podManagementPolicy: Parallel
   # Update one member at a time; the master transfers leadership on SIGTERM. The rollout continues once the previous
   # member has been ready (caught up) for minReadySeconds, which catches a version that crashes soon after startup.
-  updateStrategy: { type: RollingUpdate }
+  # Without `partition`, a pod that is deleted during a rollout returns with the old template, such as the old token.
+  updateStrategy: { type: RollingUpdate, rollingUpdate: { partition: 0 } }
   minReadySeconds: 10
   selector:
     matchLabels: { app.kubernetes.io/name: replicated-log, app.kubernetes.io/component: node }
@@ -94,10 +95,12 @@ spec:
             - { name: READER_GONE_MS, value: "60000" }
             # For `kubectl exec node-0 -- replicated-log members`.
             - name: REPLICATED_LOG_NODES
-              value: http://node-0.nodes:8080,http://node-1.nodes:8080,http://node-2.nodes:8080,http://node-3.nodes:8080,http://node-4.nodes:8080
+              value: http://node-0.nodes:8080,http://node-1.nodes:8080,http://node-2.nodes:8080
             - { name: DATA_DIR, value: /data }
             # Limited by the volume, and by the memory of read replicas, which have no volume. Members need no memory for it.
             - { name: MAX_LOG_BYTES, value: "536870912" }
+            # Pods that exist only after scaling up. Commands need them because either can become the master.
+            - { name: REPLICATED_LOG_OPTIONAL_NODES, value: "http://node-3.nodes:8080,http://node-4.nodes:8080" }
           # Keep serving until the endpoint removal has propagated; new connections arrive until then.
           lifecycle: { preStop: { sleep: { seconds: 5 } } }
           # Building the missing indexes of a large log takes minutes, and the node does not respond until then.
