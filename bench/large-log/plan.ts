@@ -1,5 +1,6 @@
 /** The disk space that the `large-log` scenario needs, and the positions of its random reads. */
 import { statfsSync } from 'node:fs';
+import { getBlockBytes } from '../../src/lib/storage/disk-space.ts';
 
 /** An upper bound for a 100-byte message with its key, in the files of either system. */
 const STORED_BYTES = 250;
@@ -7,8 +8,8 @@ const GIBIBYTE = 2 ** 30;
 
 /** Throws unless the disk of `directory` has room for this many messages. */
 export function requireDiskSpace(directory: string, messages: number): void {
-  const { bavail, bsize } = statfsSync(directory);
-  const freeGiB = (bavail * bsize) / GIBIBYTE;
+  const stats = statfsSync(directory);
+  const freeGiB = (stats.bavail * getBlockBytes(stats)) / GIBIBYTE;
   const neededGiB = (messages * STORED_BYTES) / GIBIBYTE;
   if (freeGiB >= neededGiB) return;
   throw new Error(

@@ -35,8 +35,8 @@ export const METRIC_BUGS: FeatureBugs = {
   },
   'src/lib/runtime/disk/disk-gauge.ts': {
     'metrics: the disk is always empty': {
-      text: 'freeBytes: bavail * bsize',
-      replacement: 'freeBytes: blocks * bsize',
+      text: 'freeBytes: bavail * blockBytes',
+      replacement: 'freeBytes: blocks * blockBytes',
       guarantee: 'A metric shows the free space of the disk',
     },
   },

@@ -13,6 +13,7 @@ import { removeCheckpoint } from './checkpoint.ts';
 import { Directory, syncDirectory } from './directory.ts';
 import { cannotUse, DISK, type Disk, EXIT_IO, isSystemError, StorageError } from './disk.ts';
 import { DiskJournal, type JournalOptions } from './disk-journal.ts';
+import { getBlockBytes } from './disk-space.ts';
 import type { SyncListener } from './group-commit.ts';
 import { type Lock, lockDirectory } from './lock.ts';
 import { assertNoMembership, MemberFile } from './member-file.ts';
@@ -164,8 +165,8 @@ function toStorageError(directory: Directory, error: unknown): unknown {
  * whole segments.
  */
 export function segmentBytesFor(path: string): number {
-  const { blocks, bsize } = fs.statfsSync(path);
-  const share = Math.floor((blocks * bsize) / SEGMENTS_PER_DISK_MIN);
+  const stats = fs.statfsSync(path);
+  const share = Math.floor((stats.blocks * getBlockBytes(stats)) / SEGMENTS_PER_DISK_MIN);
   return Math.min(SEGMENT_FILE_BYTES, Math.max(share, SEGMENT_FILE_BYTES_MIN));
 }
 

@@ -10,6 +10,6 @@ const { statfsSync } = fs;
 
 fs.statfsSync = function statSmallDisk(path) {
   const stats = statfsSync(path);
-  return { ...stats, blocks: DISK_BYTES / stats.bsize };
+  return { ...stats, blocks: DISK_BYTES / (stats.frsize || stats.bsize) };
 };
 syncBuiltinESMExports();

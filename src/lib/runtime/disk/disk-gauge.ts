@@ -1,11 +1,12 @@
 /** Measures the file system of `DATA_DIR` for requests that must not wait for a hanging disk. */
 import { statfs } from 'node:fs/promises';
 import type { DiskSpace } from '../../api/ports.ts';
+import { type FileSystemStats, getBlockBytes } from '../../storage/disk-space.ts';
 
 /** How long requests wait for a measurement, from its start, in ms. */
 export const MEASURE_TIMEOUT_MS = 100;
 
-type Measure = (path: string) => Promise<Record<'bavail' | 'bfree' | 'blocks' | 'bsize', number>>;
+type Measure = (path: string) => Promise<FileSystemStats>;
 
 export class DiskGauge {
   readonly #path: string;
@@ -43,11 +44,13 @@ export class DiskGauge {
 
   async #measure(): Promise<DiskSpace | null> {
     try {
-      const { bavail, bfree, blocks, bsize } = await this.#statfs(this.#path);
+      const stats = await this.#statfs(this.#path);
+      const { bavail, bfree, blocks } = stats;
+      const blockBytes = getBlockBytes(stats);
       // Reserved blocks are left out, so that the used share is the one that `df` prints.
       const usable = blocks - bfree + bavail;
       // A file system without a size reports 0 blocks, and is not full.
-      return usable > 0 ? { freeBytes: bavail * bsize, sizeBytes: usable * bsize } : null;
+      return usable > 0 ? { freeBytes: bavail * blockBytes, sizeBytes: usable * blockBytes } : null;
     } catch {
       return null;
     }

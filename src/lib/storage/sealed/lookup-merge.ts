@@ -4,6 +4,7 @@
  */
 import { statfsSync } from 'node:fs';
 import type { Directory } from '../directory.ts';
+import { getBlockBytes } from '../disk-space.ts';
 import { BLOCK_MAX, HASH_ROW, HASH_ROW_BYTES, mergeRows, NO_ROWS } from './hash-rows.ts';
 import type { LookupFileWriter } from './lookup-file.ts';
 import {
@@ -51,8 +52,8 @@ export function chooseSources(tables: readonly LookupTable[], memoryRowsMax: num
 /** Whether a file of this many rows leaves at least as much space for the log. */
 export function hasSpace({ path }: Directory, rows: number): boolean {
   try {
-    const { bavail, bsize } = statfsSync(path);
-    return bavail * bsize >= 2 * rows * HASH_ROW_BYTES;
+    const stats = statfsSync(path);
+    return stats.bavail * getBlockBytes(stats) >= 2 * rows * HASH_ROW_BYTES;
   } catch {
     // A write finds out.
     return true;

@@ -15,6 +15,11 @@ describe('DiskGauge', () => {
     assert.equal((await gauge.read())?.freeBytes, 300);
   });
 
+  it('counts blocks in frsize, where Node reports it', async () => {
+    const gauge = new DiskGauge('data', async () => ({ ...(await stats(7)), frsize: 10 }));
+    assert.deepEqual(await gauge.read(), { freeBytes: 70, sizeBytes: 100 });
+  });
+
   it('returns the last space of a hanging disk, and starts no second call', async (t) => {
     let result = stats(7);
     const measure = t.mock.fn(() => result);
