@@ -3766,7 +3766,8 @@ components:
             limit. From 1 on it is dropped, or with `holdRetention` holds the log. 0 if there is none, without retention,
             or while it only waits within `delayMs`. After that delay it is the share of the retention that was left: with 45
             days and a delay of 35, 0.5 on day 40. If a held delay leaves nothing, it is the share of a whole retention
-            since the message became due.
+            since the message became due. Without a hold, it counts from the append while the log grows fast enough to reach
+            a limit within `delayMs`, measured since that append or over the last half of a delay.
           type: number
           minimum: 0
         lastPullAgoMs:

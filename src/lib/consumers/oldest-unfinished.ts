@@ -38,7 +38,7 @@ export function findOldestUnfinished({ state, matches }: Consumer, committed: nu
   return state.ahead > 0 ? nextMatch : Number.POSITIVE_INFINITY;
 }
 
-/** Measures the message at `seq` as `Retention` does. Reads at most two blocks, which may be damaged. */
+/** Measures the message at `seq` as `Retention` does. Reads at most three blocks, which may be damaged. */
 export function beginMeasuringOldest(
   seq: number,
   { delayMs, holdRetention }: ConsumerSettings,
@@ -49,8 +49,23 @@ export function beginMeasuringOldest(
     log.countVisits(bytes / CHUNK_BYTES);
     return { messages: log.log.length + 1 - from, bytes, ms: Math.max(0, Math.floor(ms)) };
   };
+  /** The largest used share of a limit that the log reaches within one delay; 0 if the delay fits into all. */
+  const measureRisk = (used: Usage, ageMs: number, log: MeteredLog): number => {
+    const halfDelayAgo = Math.max(seq, log.log.start, ages.estimateLength(now - delayMs / 2));
+    if (limits.bytes > 0 && log.isRetained(halfDelayAgo)) log.access(halfDelayAgo);
+    const recent = measureFrom(halfDelayAgo + 1, 0, log);
+    const isAtRisk = (unit: keyof Usage) => {
+      if (unit === 'ms') return delayMs >= limits.ms;
+      // In a steady flow the oldest message is always about due, so the rate since its append alone
+      // would warn only at the loss.
+      return used[unit] * delayMs > limits[unit] * ageMs || 2 * recent[unit] > limits[unit];
+    };
+    const units = UNITS.filter((unit) => limits[unit] > 0 && isAtRisk(unit));
+    return Math.max(0, ...units.map((unit) => used[unit] / limits[unit]));
+  };
   // Kept between turns, because a turn can rely on only one block.
   let oldest: { readonly appendedAt: number; readonly used: Usage } | undefined;
+  let atRisk: number | undefined;
   return (log) => {
     if (oldest === undefined) {
       const retained = Math.max(seq, log.log.start);
@@ -65,14 +80,16 @@ export function beginMeasuringOldest(
     // An entry without a time has no known age, and is due at once.
     const oldestUnfinishedMs = appendedAt === 0 ? 0 : Math.max(0, time - appendedAt);
     const isDelayed = delayMs > 0 && appendedAt > 0;
-    if (isDelayed && oldestUnfinishedMs < delayMs) return { oldestUnfinishedMs, retentionUsed: 0 };
+    atRisk ??= isDelayed && !holdRetention ? measureRisk(used, oldestUnfinishedMs, log) : 0;
+    if (isDelayed && oldestUnfinishedMs < delayMs)
+      return { oldestUnfinishedMs, retentionUsed: atRisk };
     const sinceDue = isDelayed
       ? measureFrom(log.firstSince(appendedAt + delayMs), used.ms - delayMs, log)
       : used;
     const shares = UNITS.map((unit) =>
       computeShare(limits[unit], used[unit], sinceDue[unit], holdRetention),
     );
-    return { oldestUnfinishedMs, retentionUsed: Math.max(...shares) };
+    return { oldestUnfinishedMs, retentionUsed: Math.max(atRisk, Math.max(...shares)) };
   };
 }
 

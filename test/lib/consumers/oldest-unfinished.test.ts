@@ -108,6 +108,48 @@ describe('retentionUsed', () => {
     assert.equal(measure(harness).retentionUsed, 1.2);
   });
 
+  it('reports a burst late in the delay once it exceeds half of the limit', () => {
+    const harness = withJob({ delayMs: 100_000 });
+    advance(harness.tick(harness.now + 90_000), 5);
+    assert.equal(measure(harness, { messages: 10 }).retentionUsed, 0);
+    assert.equal(measure(advance(harness, 1), { messages: 10 }).retentionUsed, 0.6);
+  });
+
+  it('warns without a break, well before growing traffic drops a job of a steady flow', () => {
+    const DELAY_STEPS = 20;
+    const limits = { messages: 100 };
+    const harness = new ConsumerHarness().put({ ...JOBS, delayMs: DELAY_STEPS * STEP_MS });
+    const jobs: number[] = [];
+    /** Returns the value with a due job in flight, and after its ack. */
+    const runStep = (others: number) => {
+      harness.tick(harness.now + STEP_MS).append(['job', ...Array(others).fill('other')]);
+      harness.replica.recordAge(harness.now);
+      jobs.push(harness.replica.committed - others);
+      if (jobs.length <= DELAY_STEPS) return [measure(harness, limits).retentionUsed];
+      const due = jobs.shift() as number;
+      const inFlight = measure(harness.delivers(due), limits).retentionUsed;
+      return [inFlight, measure(harness.ack(due), limits).retentionUsed];
+    };
+    const run = (steps: number, others: number) =>
+      Array.from({ length: steps }, () => runStep(others)).flat();
+    assert(Math.max(...run(2 * DELAY_STEPS, 2)) < 0.5);
+    // From 3 to 7 messages a step: the first job is dropped after 10 steps.
+    run(5, 6);
+    const values = run(4, 6);
+    assert(Math.min(...values) >= 0.5 && Math.max(...values) < 1, String(values));
+  });
+
+  it('counts from the append if delayMs equals the limit in ms', () => {
+    assert.equal(measure(advance(withJob({ delayMs: LIMITS.ms }), 5)).retentionUsed, 0.5);
+  });
+
+  it('measures the recent rate in a damaged block', () => {
+    const cold = new SimColdLog(2, 1);
+    const harness = advance(withJob({ delayMs: 12_000 }, cold), 9);
+    cold.corrupt(4);
+    assert.equal(measure(harness, { bytes: LIMITS.bytes }).retentionUsed, 0.9);
+  });
+
   it('is reported if both of its blocks are damaged', () => {
     const cold = new SimColdLog(2, 1);
     const harness = advance(withJob({ delayMs: 1500 }, cold), 7).delivers(1);
@@ -139,6 +181,20 @@ describe('retentionUsed', () => {
         measure(advance(harness, steps), limits).retentionUsed.toFixed(2),
       );
       assert.deepEqual(shares, ['0.00', '0.25', '0.50', '1.00']);
+    });
+
+    it(`counts from the append if the limit in ${unit} will drop the message within delayMs`, () => {
+      const harness = withJob({ delayMs: 12_000 });
+      for (let step = 1; step <= 10; step += 1)
+        assert.equal(measure(advance(harness, 1), limits).retentionUsed, step / 10);
+    });
+
+    it(`stays 0 during a delay that nearly fills the limit in ${unit}, or that is held`, () => {
+      for (const settings of [{ delayMs: 9001 }, { delayMs: 12_000, holdRetention: true }]) {
+        const harness = withJob(settings);
+        for (let step = 1; step <= 9; step += 1)
+          assert.equal(measure(advance(harness, 1), limits).retentionUsed, 0);
+      }
     });
 
     it(`counts from the due time if a held delay exceeds the limit in ${unit}`, () => {
