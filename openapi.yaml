@@ -1550,6 +1550,12 @@ paths:
           in: query
           description: The writer of the backup's last entry; absent if it is unknown
           schema: { type: string }
+        - name: Backup-State
+          in: header
+          description: >-
+            A response that is sent to its end sets `replicated_log_last_backup_timestamp_seconds`, unless this is `copying`.
+            Such a client sets the metric once the backup is on its disk, by a `HEAD` request with `stored`.
+          schema: { type: string, examples: [copying] }
       responses:
         '200':
           description: The consumer table and the entries, as frames

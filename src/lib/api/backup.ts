@@ -2,6 +2,9 @@
  * `GET /backup`: the committed log as frames, for `replicated-log backup`. The first frame has no messages.
  * It has the commit index, at which the response ends, and the consumer table. Each later frame has entries
  * of one epoch, and names the ballot that wrote them.
+ *
+ * A backup counts for the node's metric when its last frame is sent. A client can still fail to store it, so
+ * the command sends `Backup-State: copying`, which does not count, and afterwards a `HEAD` with `stored`.
  */
 
 import type { ServerResponse } from 'node:http';
@@ -27,11 +30,17 @@ import type { MasterLength } from './read/linearizable.ts';
 import { resolveReadConcern } from './read/visibility.ts';
 
 const NDJSON = 'application/x-ndjson';
+const HEADERS = { 'Content-Type': NDJSON, 'Cache-Control': 'no-store' };
 
 export function backupRoute(port: NodePort, masterLength: MasterLength | null): Route {
   const responses = new Set<ServerResponse>();
   return route('GET', '/backup', 'client', [NDJSON], async (context) => {
     const { concern, end } = parseRequest(context.query);
+    if (context.req.method === 'HEAD' && context.req.headers['backup-state'] === 'stored') {
+      port.recordBackup();
+      context.res.writeHead(200, HEADERS).end();
+      return;
+    }
     // The handler of a client that has disconnected may never return.
     for (const res of responses) if (isClosed(res)) responses.delete(res);
     if (responses.size >= BACKUPS_MAX) {
@@ -65,12 +74,13 @@ function parseRequest(query: string) {
 }
 
 async function sendBackup(
-  { core }: NodePort,
+  port: NodePort,
   { req, res }: RequestContext,
   end: BackupEnd | null,
   isConfirmed: boolean,
 ): Promise<void> {
   if (isClosed(res)) return;
+  const { core } = port;
   const unknown = isConfirmed ? null : explainUnknownCommit(core);
   if (unknown !== null) throw new HttpProblem('not-ready', unknown);
   const { log, committed } = core;
@@ -82,11 +92,13 @@ async function sendBackup(
   }
   if (rejection !== null) throw toHttpProblem(rejection);
   log.requireReadable(from, committed);
-  res.writeHead(200, { 'Content-Type': NDJSON, 'Cache-Control': 'no-store' });
-  if (req.method !== 'HEAD') await writeFrames(res, core, from, committed);
+  res.writeHead(200, HEADERS);
+  const isSent = req.method !== 'HEAD' && (await writeFrames(res, core, from, committed));
+  if (isSent && req.headers['backup-state'] !== 'copying') port.recordBackup();
   if (!res.destroyed) res.end();
 }
 
+/** Returns whether all frames were sent. */
 async function writeFrames(res: ServerResponse, core: Role, from: number, to: number) {
   const { log, keys } = core;
   const { truncations } = log;
@@ -100,9 +112,11 @@ async function writeFrames(res: ServerResponse, core: Role, from: number, to: nu
       res,
       encodeFrame({ ...origin, epoch, writer, epochs: null, from: seq, to: last }),
     );
-    await readyForMore(res);
     seq = last + 1;
+    // A client may disconnect as soon as it has the last frame.
+    if (seq <= to) await readyForMore(res);
   }
+  return !isClosed(res);
 }
 
 function encodeHead(core: Role, from: number, committed: number): Uint8Array[] {

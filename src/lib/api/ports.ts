@@ -67,6 +67,8 @@ export interface NodePort extends ReplicationPort, PlacementHost<Origin> {
   staleness(): Staleness | null;
   /** Null without a disk. `read` does not wait for a hanging disk, and never rejects. */
   readonly diskGauge: { read(): Promise<DiskSpace | null> } | null;
+  /** Notes for the metrics that a backup from this node has just been completed. */
+  recordBackup(): void;
   /** The body of `GET /metrics`. */
   metrics(): Promise<string>;
   readonly consumerViews: ConsumerViews;

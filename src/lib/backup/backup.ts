@@ -11,7 +11,7 @@ import type { BackupEnd } from '../replication/backup-rules.ts';
 import { type BackupContents, BackupDirectory } from './backup-directory.ts';
 import { explainFailure, explainRejection } from './errors.ts';
 import { inspectDirectory } from './inspect.ts';
-import { canConfirm, fetchBackup, listSources, type Source } from './sources.ts';
+import { canConfirm, fetchBackup, listSources, reportStored, type Source } from './sources.ts';
 
 /** How long a backup waits for a master before it accepts an unconfirmed response, in ms. */
 const MASTER_WAIT_MS = 10_000;
@@ -178,6 +178,7 @@ class BackupRun {
       }
       const { start: clusterStart = 1 } = head;
       const contents = await directory.finish(head, mustConfirm, followsTrims ? clusterStart : 1);
+      await reportStored(transport, this.#scope, url);
       const report = {
         ...contents,
         added: this.#added,

@@ -69,7 +69,7 @@ export async function* fetchBackup(
 ): AsyncGenerator<Frame> {
   const request = {
     path: `/backup?${formatQuery(end, mustConfirm)}`,
-    headers: { prefer: `wait=${CONFIRM_WAIT_S}` },
+    headers: { prefer: `wait=${CONFIRM_WAIT_S}`, 'backup-state': 'copying' },
   };
   const { response, scope } = await transport.open(outer, url, request, CONFIRM_WAIT_S * 1000);
   const lines = new LineSplitter(FRAME_LINE_BYTES_MAX, new ByteBudget(FRAME_LINE_BYTES_MAX));
@@ -97,6 +97,20 @@ export async function* fetchBackup(
     throw toClientError(url, error);
   } finally {
     scope.close();
+  }
+}
+
+/** Reports to the node that its backup is on disk, for its metric. Never rejects. */
+export async function reportStored(transport: Transport, outer: CancelScope, url: string) {
+  const request = {
+    method: 'HEAD',
+    path: '/backup',
+    headers: { 'backup-state': 'stored' },
+  } as const;
+  try {
+    (await transport.open(outer, url, request)).scope.close();
+  } catch {
+    // The backup is complete, and a lost report can only cause a false alert.
   }
 }
 

@@ -118,6 +118,7 @@ export class NodeDriver implements NodePort, NodeEffects {
   diskGauge: DiskGauge | null = null;
   /** Whether the disk was full at the last scrape to which it responded. */
   #wasDiskFull = false;
+  #lastBackupAt: number | null = null;
   /** The validity of the certificate in use; null without TLS. */
   validity: Validity | null = null;
   /** The number of incoming replication streams that have ended. */
@@ -253,6 +254,10 @@ export class NodeDriver implements NodePort, NodeEffects {
     return this.core.staleness(this.now(), this.joinRejection);
   }
 
+  recordBackup(): void {
+    this.#lastBackupAt = Date.now();
+  }
+
   async metrics(): Promise<string> {
     const space = this.diskGauge && (await this.diskGauge.read());
     // A full disk is probed with a synchronous write, which a hanging disk would block.
@@ -265,9 +270,13 @@ export class NodeDriver implements NodePort, NodeEffects {
     const counts = this.#counts;
     const { core: node, scrubber, validity } = this;
     const disk = { scrubber, space, isDiskFull: this.#wasDiskFull };
-    const isStale = this.staleness() !== null;
+    const state = {
+      validity,
+      isStale: this.staleness() !== null,
+      lastBackupAt: this.#lastBackupAt,
+    };
     return (
-      renderMetrics({ nodeId, node, delay, counts, ...disk, validity, isStale, now: this.now() }) +
+      renderMetrics({ nodeId, node, delay, counts, ...disk, ...state, now: this.now() }) +
       renderConsumerMetrics(consumers)
     );
   }

@@ -32,6 +32,8 @@ export interface NodeView {
   readonly isDiskFull: boolean;
   readonly validity: Validity | null;
   readonly isStale: boolean;
+  /** In ms since 1970; null before the first backup from this process. */
+  readonly lastBackupAt: number | null;
   readonly now: number;
 }
 
@@ -84,6 +86,10 @@ const NODE_METRICS: Metrics<NodeView> = {
   replicated_log_discarded_entries_total: [
     'Entries truncated from the log since the process started.',
     ({ node }) => node.discarded,
+  ],
+  replicated_log_last_backup_timestamp_seconds: [
+    'When this node last sent a backup to its end, in seconds since the Unix epoch; absent if it has sent none since the process started.',
+    ({ lastBackupAt }) => (lastBackupAt === null ? [] : lastBackupAt / 1000),
   ],
   process_cpu_seconds_total: [
     'User and system CPU time.',
