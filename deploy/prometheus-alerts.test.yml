@@ -372,6 +372,77 @@ tests:
       - { series: 'replicated_log_consumer_in_flight_messages{instance="a:8080",consumer="deployed"}', values: "0x20" }
     alert_rule_test:
       - { alertname: ReplicatedLogConsumerNoWorkers, eval_time: 18m30s, exp_alerts: [] }
+  - name: ReplicatedLogConsumerIdle
+    interval: 1m
+    input_series:
+      # The workers stop at minute 0, and return at minute 21.
+      - { series: 'replicated_log_consumer_last_pull_age_seconds{instance="a:8080",consumer="mailer"}', values: "0+60x20 0x3" }
+    alert_rule_test:
+      - { alertname: ReplicatedLogConsumerIdle, eval_time: 14m50s, exp_alerts: [] }
+      - alertname: ReplicatedLogConsumerIdle
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "consumer": "mailer"}
+            exp_annotations:
+              summary: "No worker is pulling from consumer mailer"
+              description: "mailer has had no pull for 15 minutes. If its application is down, jobs may be waiting in an outbox."
+              runbook: docs/operate/runbooks.md#consumer-idle
+      - { alertname: ReplicatedLogConsumerIdle, eval_time: 21m, exp_alerts: [] }
+  - name: an idle consumer is reported on time across a failover and a restart
+    interval: 1m
+    input_series:
+      # There is no master from minute 8 to 10. Then b takes over, and restarts between two scrapes before minute 18.
+      - { series: 'replicated_log_consumer_last_pull_age_seconds{instance="a:8080",consumer="mailer"}', values: "0+60x7 stale" }
+      - { series: 'replicated_log_consumer_last_pull_age_seconds{instance="b:8080",consumer="mailer"}', values: "_x10 5+60x7 5+60x5 0.3 0.2" }
+      - { series: 'process_start_time_seconds{instance="b:8080"}', values: "0x17 1070x7" }
+    alert_rule_test:
+      - alertname: ReplicatedLogConsumerIdle
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "consumer": "mailer"}
+            exp_annotations:
+              summary: "No worker is pulling from consumer mailer"
+              description: "mailer has had no pull for 15 minutes. If its application is down, jobs may be waiting in an outbox."
+              runbook: docs/operate/runbooks.md#consumer-idle
+      - alertname: ReplicatedLogConsumerIdle
+        eval_time: 22m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "consumer": "mailer"}
+            exp_annotations:
+              summary: "No worker is pulling from consumer mailer"
+              description: "mailer has had no pull for 15 minutes. If its application is down, jobs may be waiting in an outbox."
+              runbook: docs/operate/runbooks.md#consumer-idle
+      - { alertname: ReplicatedLogConsumerIdle, eval_time: 24m, exp_alerts: [] }
+  - name: a consumer is idle once the deliveries of its dead worker have timed out
+    interval: 1m
+    input_series:
+      - { series: 'replicated_log_consumer_last_pull_age_seconds{instance="a:8080",consumer="mailer"}', values: "0+60x20" }
+      - { series: 'replicated_log_consumer_in_flight_messages{instance="a:8080",consumer="mailer"}', values: "4x4 0x15" }
+    alert_rule_test:
+      - { alertname: ReplicatedLogConsumerIdle, eval_time: 17m, exp_alerts: [] }
+      - alertname: ReplicatedLogConsumerIdle
+        eval_time: 18m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "consumer": "mailer"}
+            exp_annotations:
+              summary: "No worker is pulling from consumer mailer"
+              description: "mailer has had no pull for 15 minutes. If its application is down, jobs may be waiting in an outbox."
+              runbook: docs/operate/runbooks.md#consumer-idle
+  - name: busy, paused, polled and deleted consumers are not idle, nor is one with ready messages
+    interval: 1m
+    input_series:
+      - { series: 'replicated_log_consumer_last_pull_age_seconds{instance="a:8080",consumer="busy"}', values: "0+60x20" }
+      - { series: 'replicated_log_consumer_in_flight_messages{instance="a:8080",consumer="busy"}', values: "4x20" }
+      - { series: 'replicated_log_consumer_last_pull_age_seconds{instance="a:8080",consumer="paused"}', values: "0+60x20" }
+      - { series: 'replicated_log_consumer_paused{instance="a:8080",consumer="paused"}', values: "1x20" }
+      # A worker pulls every 14 minutes, without a long poll.
+      - { series: 'replicated_log_consumer_last_pull_age_seconds{instance="a:8080",consumer="polled"}', values: "30+60x13 30+60x6" }
+      - { series: 'replicated_log_consumer_last_pull_age_seconds{instance="a:8080",consumer="deleted"}', values: "0+60x5 stale" }
+      - { series: 'replicated_log_consumer_last_pull_age_seconds{instance="a:8080",consumer="ready"}', values: "0+60x20" }
+      - { series: 'replicated_log_consumer_ready_lag_seconds{instance="a:8080",consumer="ready"}', values: "0+60x20" }
+    alert_rule_test:
+      - { alertname: ReplicatedLogConsumerIdle, eval_time: 15m30s, exp_alerts: [] }
+      - { alertname: ReplicatedLogConsumerIdle, eval_time: 20m, exp_alerts: [] }
   - name: ReplicatedLogConsumerLagging
     interval: 1m
     input_series:
@@ -869,3 +940,21 @@ tests:
               description: "Its oldest unfinished message has used 250% of the retention. From 100% on it holds the log, which grows until appends get 507."
               runbook: docs/operate/runbooks.md#consumer-holds-the-log
       - { alertname: ReplicatedLogConsumerHoldsLog, eval_time: 5m, exp_alerts: [] }
+  # test/deploy/backup-alert.test.ts has the cases that take days.
+  - name: ReplicatedLogBackupOverdue
+    interval: 1m
+    input_series:
+      # The backup is two days old at minute 2, and the node restarts at minute 3. Another node sends one at minute 12.
+      - { series: 'replicated_log_last_backup_timestamp_seconds{job="shop",instance="a:8080"}', values: "-172680x2 stale" }
+      - { series: 'replicated_log_last_backup_timestamp_seconds{job="shop",instance="b:8080"}', values: "_x12 720x2" }
+    alert_rule_test:
+      - { alertname: ReplicatedLogBackupOverdue, eval_time: 7m, exp_alerts: [] }
+      - alertname: ReplicatedLogBackupOverdue
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "job": "shop"}
+            exp_annotations:
+              summary: "The cluster has had no backup for two days"
+              description: "The last backup of shop was completed 2d 0h 8m 0s ago."
+              runbook: docs/operate/runbooks.md#backup-overdue
+      - { alertname: ReplicatedLogBackupOverdue, eval_time: 12m, exp_alerts: [] }

@@ -1,4 +1,5 @@
 # Alert rules. Each alert has a runbook in docs/operate/runbooks.md and a test in prometheus-alerts.test.yml.
+# A cluster is a `job`, so every aggregation and every match keeps that label.
 groups:
   - name: replicated-log
     rules:
@@ -6,13 +7,16 @@ groups:
       # its first `replicated_log_info` sample until Prometheus drops the target.
       - record: replicated_log:node
         expr: group by (job, instance) (replicated_log_info) or replicated_log:node and on (job, instance) up
-      # Also matches pods that were never scraped successfully, by label. Until any node has been scraped, it also
-      # matches targets on ports 8080 to 8089 in jobs that are entirely down.
+      # Also matches nodes that were never scraped successfully: by label, or on ports 8080 to 8089 in a job that is
+      # entirely down. Such a job may be another service, so it must have our name, unless no node is known at all.
       - alert: ReplicatedLogNodeDown
         expr: |
           up == 0 and on (job, instance) replicated_log:node
           or up{app_kubernetes_io_name="replicated-log"} == 0
-          or up{instance=~".+:808[0-9]"} == 0 unless on () replicated_log:node unless on (job) up == 1
+          or (
+            up{instance=~".+:808[0-9]", job=~".*replicated.log.*"} == 0
+            or up{instance=~".+:808[0-9]"} == 0 unless on () replicated_log:node
+          ) unless on (job) up == 1
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -36,7 +40,7 @@ groups:
           description: "{{ $labels.instance }} has been recovering for a minute: too few secondaries have reported the state of their logs."
           runbook: docs/operate/runbooks.md#recovering
       - alert: ReplicatedLogTwoMasters
-        expr: count(replicated_log_info{role="master"}) > 1
+        expr: count by (job) (replicated_log_info{role="master"}) > 1
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -44,7 +48,7 @@ groups:
           description: "{{ $value }} nodes report the master role. The older master is fenced and permanently read-only."
           runbook: docs/operate/runbooks.md#two-masters
       - alert: ReplicatedLogNoMaster
-        expr: max(replicated_log_master_known) == 0
+        expr: max by (job) (replicated_log_master_known) == 0
         for: 15s
         labels: { severity: critical }
         annotations:
@@ -61,7 +65,7 @@ groups:
           description: "{{ $labels.instance }} has lost its master, or the master rejects it."
           runbook: docs/operate/runbooks.md#stale-reads
       - alert: ReplicatedLogMasterUnknown
-        expr: replicated_log_master_known == 0 unless on () (max(replicated_log_master_known) == 0)
+        expr: replicated_log_master_known == 0 unless on (job) (max by (job) (replicated_log_master_known) == 0)
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -82,11 +86,16 @@ groups:
               unless last_over_time(replicated_log_handovers_total{result="done"}[1d] offset 15m)
           ) unless on (job, instance) time() - process_start_time_seconds >= 900
       - alert: ReplicatedLogMasterFlapping
+        # The four terms have different labels, so `or` keeps them all, and a missing one counts as 0.
         expr: |
-          (sum(increase(replicated_log_elections_total{result="won"}[15m])) or vector(0))
-          + (sum(replicated_log:first_master_changes{result="won"}) or vector(0))
-          - (sum(increase(replicated_log_handovers_total{result="done"}[15m])) or vector(0))
-          - (sum(replicated_log:first_master_changes{result="done"}) or vector(0)) > 4
+          sum by (job) (
+            increase(replicated_log_elections_total{result="won"}[15m])
+            or -increase(replicated_log_handovers_total{result="done"}[15m])
+            or label_replace(
+              replicated_log:first_master_changes{result="won"} or -replicated_log:first_master_changes{result="done"},
+              "sample", "first", "", ""
+            )
+          ) > 4
         for: 0s
         labels: { severity: warning }
         annotations:
@@ -231,6 +240,28 @@ groups:
           summary: "Consumer {{ $labels.consumer }} has no workers"
           description: "A message of {{ $labels.consumer }} has been ready for {{ $value | humanizeDuration }}, and no worker is pulling."
           runbook: docs/operate/runbooks.md#consumer-without-workers
+      - alert: ReplicatedLogConsumerIdle
+        # An application that is down also stops its relay and its schedules, so no message may be ready. The 15 minutes
+        # are 2 of age and 13 of `for`, which outlasts a failover. A new master starts the age again, so a low age shows a
+        # pull only on a master that had the consumer three minutes ago. Messages in flight may belong to busy workers, and
+        # time out otherwise. Ready messages have the alert above.
+        expr: |
+          max by (job, consumer) (max_over_time(replicated_log_consumer_last_pull_age_seconds[5m])) >= 120
+          unless on (job, consumer) (
+            replicated_log_consumer_last_pull_age_seconds == 0
+            or replicated_log_consumer_last_pull_age_seconds < 120
+              and replicated_log_consumer_last_pull_age_seconds offset 3m
+              unless on (job, instance) time() - process_start_time_seconds < 180
+            or replicated_log_consumer_paused == 1
+            or replicated_log_consumer_in_flight_messages > 0
+            or replicated_log_consumer_ready_lag_seconds > 0
+          )
+        for: 13m
+        labels: { severity: warning }
+        annotations:
+          summary: "No worker is pulling from consumer {{ $labels.consumer }}"
+          description: "{{ $labels.consumer }} has had no pull for 15 minutes. If its application is down, jobs may be waiting in an outbox."
+          runbook: docs/operate/runbooks.md#consumer-idle
       - alert: ReplicatedLogConsumerLagging
         # The part after `or` is for older masters, which export no ready lag, and for stopped consumers, whose new
         # messages are not ready. The lag includes dead letters, which are left to their own alert if the rest of the backlog
@@ -322,3 +353,24 @@ groups:
           summary: "{{ $labels.instance }} is overloaded"
           description: "The p99 event loop delay of {{ $labels.instance }} is {{ $value | humanizeDuration }}: heartbeats may be missed."
           runbook: docs/operate/runbooks.md#event-loop-delayed
+  # A group of its own, because the range of 30 days is too expensive to read every few seconds.
+  - name: replicated-log-backups
+    interval: 1m
+    rules:
+      # A node forgets its last backup when it restarts, so this rule carries its own result forward, without an end.
+      # Its range bridges an outage of Prometheus. The clamp keeps a wrong clock from recording a time in the future.
+      - record: replicated_log:last_backup_timestamp_seconds
+        expr: |
+          max by (job) (
+            clamp_max(last_over_time(replicated_log_last_backup_timestamp_seconds[1h]) != 0, time())
+            or last_over_time(replicated_log:last_backup_timestamp_seconds[30d])
+          )
+      - alert: ReplicatedLogBackupOverdue
+        expr: time() - replicated_log:last_backup_timestamp_seconds > 2 * 86400
+        # After an outage, Prometheus may evaluate the rules before it has scraped the nodes.
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The cluster has had no backup for two days"
+          description: "The last backup of {{ $labels.job }} was completed {{ $value | humanizeDuration }} ago."
+          runbook: docs/operate/runbooks.md#backup-overdue

@@ -8,6 +8,7 @@ global:
 rule_files: [prometheus-alerts.yml]
 
 scrape_configs:
+  # The rules treat each job as one cluster. Copy this entry under another name for each further cluster.
   - job_name: replicated-log
     # authorization: { credentials_file: /etc/prometheus/api-token }
     static_configs:
@@ -21,3 +22,5 @@ scrape_configs:
       # This label lets the alerts identify a node that has never been scraped successfully.
       - { target_label: app_kubernetes_io_name, replacement: replicated-log }
       # - { source_labels: [__meta_kubernetes_pod_container_port_name], regex: http, action: keep }
+      # With pod discovery, this gives the cluster of each namespace its own job:
+      # - { source_labels: [__meta_kubernetes_namespace], target_label: job, replacement: replicated-log-$1 }

@@ -111,10 +111,12 @@ describe('the dashboard', { skip }, () => {
     const [, counter] = /increase\((\w+)/.exec(expr) ?? [];
     if (counter === undefined) continue;
     it(`shows the first sample of ${counter} for five minutes`, (t) => {
+      // These series have no job.
+      const query = expr.replaceAll('$job', '');
       const series = { [`${counter}{instance="a"}`]: '_x30 2x90', [STARTED]: RESTART };
       assertValues(t, series, [
-        [expr, 32, 2],
-        [expr, 36, 0],
+        [query, 32, 2],
+        [query, 36, 0],
       ]);
     });
   }

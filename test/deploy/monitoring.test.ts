@@ -21,7 +21,9 @@ interface Panel {
 
 const rules: { groups: { rules: Alert[] }[] } = parse(textOf('deploy/prometheus-alerts.yml'));
 const alerts = rules.groups.flatMap((group) => group.rules.filter(({ alert }) => alert));
-const dashboard: { panels: Panel[] } = JSON.parse(textOf('deploy/grafana-dashboard.json'));
+const dashboard: { panels: Panel[]; templating: { list: { name: string }[] } } = JSON.parse(
+  textOf('deploy/grafana-dashboard.json'),
+);
 
 const allNames: ReadonlySet<string> = new Set(Object.values(METRIC_NAMES).flat());
 
@@ -92,10 +94,18 @@ describe('the dashboard', () => {
     );
   });
 
+  it('selects one cluster in every query', () => {
+    assert(dashboard.templating.list.some(({ name }) => name === 'job'));
+    for (const { expr } of dashboard.panels.flatMap(({ targets }) => targets))
+      assert.doesNotMatch(expr, /\b(replicated_log|process|nodejs)[_:]\w+\b(?!\{job="\$job")/);
+  });
+
   it('works with a one-minute scrape interval and any job name', { skip }, (t) => {
     // Grafana sets $__rate_interval to four scrape intervals.
     const queries = dashboard.panels.flatMap(({ targets }) =>
-      targets.map(({ expr }) => expr.replaceAll('$__rate_interval', '4m')),
+      targets.map(({ expr }) =>
+        expr.replaceAll('$__rate_interval', '4m').replaceAll('$job', 'pods'),
+      ),
     );
     const labels = 'job="pods",instance="a:8080",w="1",le="0.1",result="won",quantile="0.99"';
     const all = queries.flatMap(

@@ -35,6 +35,7 @@ import {
 import { SMALL_DISK } from '../../support/nodes/node-process.ts';
 import { SHORT_HEARTBEAT_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { waitFor } from '../../support/wait.ts';
+import { backUp, newBackupPath } from '../backup/support.ts';
 import { fill } from '../storage/large-log-support.ts';
 import { atLeast, MetricChecks } from './metric-checks.ts';
 
@@ -267,6 +268,47 @@ describe('the metrics of the alerts', { concurrency: 4 }, () => {
       await mustAppend(master, { message: 'ready' });
       await metrics.until(master, { readyLag: GROWN });
       await metrics.expect(master, { pullAge: GROWN });
+    },
+  );
+
+  defineCase(
+    'count an extension as a pull, and end a delivery of a dead worker without one',
+    {
+      pullAge: 'replicated_log_consumer_last_pull_age_seconds',
+      inFlight: 'replicated_log_consumer_in_flight_messages',
+    },
+    async (t, metrics) => {
+      const master = await startRecovered(t, []);
+      const mailer = await new ConsumerAt(master).create({ ackTimeoutMs: HOUR_MS });
+      await mustAppend(master, { message: 'job' });
+      const extend = idsOf(await mailer.take());
+      const pulledAt = performance.now();
+      await waitFor('a second to pass', () => performance.now() > pulledAt + 1000);
+      // No test takes 1000 s, so an age in ms fails.
+      await metrics.expect(master, { pullAge: [0.99, 900], inFlight: 1 });
+      await waitFor('an extension to reset the age', async () => {
+        await mailer.take({ extend, max: 0 });
+        return (await metrics.findMismatches(master, { pullAge: [0, 0.9] })).length === 0;
+      });
+      await mailer.create({ ackTimeoutMs: 1 });
+      await metrics.until(master, { inFlight: 0 });
+    },
+  );
+
+  defineCase(
+    'report the time of the last backup, also of one that finds nothing new',
+    { backup: 'replicated_log_last_backup_timestamp_seconds' },
+    async (t, metrics) => {
+      const { master, s1 } = await startCluster(t, { count: 1 });
+      await mustAppend(master, { message: 'a' });
+      await metrics.expect(master, { backup: null });
+      const path = newBackupPath(t);
+      for (const added of [1, 0]) {
+        const before = Date.now() / 1000;
+        assert.equal((await backUp(t, [master, s1], path)).added, added);
+        await metrics.expect(master, { backup: [before, Date.now() / 1000] });
+      }
+      await metrics.expect(s1, { backup: null });
     },
   );
 
