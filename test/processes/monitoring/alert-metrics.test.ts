@@ -47,7 +47,7 @@ const GROWN = atLeast(0.1);
 const CLOCK_ERROR_SECONDS = 0.2;
 /** The parts of a PromQL expression that contain names, but no selector. */
 const NOT_SELECTORS =
-  /\b(?:\w+ by|\w+ without|on|ignoring) *\([^)]*\)|\b(?:and|or|unless|offset|bool)\b|\w+ *\(/g;
+  /\b(?:\w+ by|\w+ without|on|ignoring) *\([^)]*\)|\b(?:and|or|unless|offset|bool)\b|\w+ *\(|\s"\w*"/g;
 
 /** The selectors of all cases, including those that a name pattern skips. */
 const checkedSelectors = new Set<string>();
