@@ -76,10 +76,10 @@ export function programsFor(old: string, now: string): Program[] {
       const real = isAlias ? checker.getAliasedSymbol(symbol) : symbol;
       const isClass = (real.flags & ts.SymbolFlags.Class) !== 0;
       const type = checker.getDeclaredTypeOfSymbol(real);
-      const isGeneric = real.declarations[0].typeParameters?.some(
-        (one: CompilerObject) => !one.default,
-      );
-      const name = isGeneric ? `${symbol.name}<any>` : symbol.name;
+      const { typeParameters = [] } = real.declarations[0];
+      const required = typeParameters.filter((one: CompilerObject) => !one.default);
+      const typeArguments = required.map(() => 'any').join(', ');
+      const name = required.length > 0 ? `${symbol.name}<${typeArguments}>` : symbol.name;
       const literals = stringUnionPrograms(type, name, `now.${name}`);
       if (type.isUnion())
         return [consumed(name), produced(name), ...literals, ...discriminantPrograms(type, name)];

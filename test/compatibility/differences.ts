@@ -290,7 +290,7 @@ export const DIFFERENCES: readonly Difference[] = [
       },
       {
         file: 'test/processes/monitoring/metrics.test.ts',
-        releases: ['c36a549a', 'b3725a59', '66931548'],
+        releases: ['c36a549a', 'b3725a59', '66931548', '12dad72e'],
         texts: keepKnownMetrics('METRIC_NAMES.all.includes'),
       },
     ],

@@ -26,6 +26,7 @@ export const RELEASES = [
   'c36a549a',
   'b3725a59',
   '66931548',
+  '12dad72e',
 ] as const;
 
 export type Release = (typeof RELEASES)[number];

@@ -38,6 +38,9 @@ const MOCKS = [
   ['test/client/ordinary-traffic.test.ts', 'lib/client/line-stream/bulk-stream.js'],
   ['test/client/ordinary-traffic-program.ts', 'lib/client/line-stream/process-alive.js'],
   ['test/client/ordinary-traffic-program.ts', 'lib/client/line-stream/route-health.js'],
+  ['test/client/stubbed-fetch.test.ts', 'lib/client/line-stream/bulk-stream.js'],
+  ['test/client/stubbed-fetch.test.ts', 'lib/client/line-stream/stream-opener.js'],
+  ['test/client/consume/reports.test.ts', 'lib/client/consume/pull-stream.js'],
 ] as const;
 /** In a release's test process, the expression for whether the subject is the nodes. */
 const IS_NODE_TEST = "process.argv[1].includes('/test/processes/')";

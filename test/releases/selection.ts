@@ -41,6 +41,7 @@ export const NEEDING_HISTORY: Partial<Record<Release, Record<string, string>>> =
   c36a549a: BACKUP_OF_OLD_CLUSTER,
   b3725a59: BACKUP_OF_OLD_CLUSTER,
   '66931548': BACKUP_OF_OLD_CLUSTER,
+  '12dad72e': BACKUP_OF_OLD_CLUSTER,
 };
 
 /** The client and process tests of a release. Its other tests exercise only its own code. */
