@@ -363,12 +363,12 @@ export class ReplicatedLogClient {
    * is `after`. Yields each entry once and in order, across node failures.
    *
    * If yielded entries are truncated, the log is replaced, or the next entry has been trimmed, the
-   * tail calls `onReset` and resumes at the first seq that may differ.
+   * tail awaits `onReset` and resumes at the first seq that may differ.
    *
    * If its node keeps lagging behind another, because it is partitioned from the master or hangs,
    * the tail switches nodes within `(nodes + 1) * tailCheckMs`. A hanging node adds
    * `2 * timeoutMs`.
-   * @throws LogResetError on a reset, if there is no `onReset`
+   * @throws LogResetError on a reset, if there is no `onReset`; otherwise any error of `onReset`
    * @throws ProblemError if a node rejects the request (4xx)
    * @throws the signal's reason on abort
    */

@@ -1,4 +1,4 @@
-/** A callback whose promise rejects causes a warning, and neither ends its call nor the process. */
+/** If a callback is not awaited, its rejection causes a warning, and ends neither its call nor the process. */
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { runInNewContext } from 'node:vm';
@@ -50,16 +50,6 @@ async function runTypedWorker(t: TestContext, method: 'consume' | 'work') {
   await worker;
 }
 
-async function resetTail(t: TestContext, method: 'tail' | 'tailBatches') {
-  const { log } = await setUp(t);
-  await log.append('a');
-  const { position } = await log.read();
-  await log.append(['b', 'c']);
-  await log.trim(3);
-  for await (const item of log[method]({ after: position, onReset: reject }))
-    if (!('entries' in item) || item.entries.length > 0) break;
-}
-
 /** A dependency that is down. Its second call aborts `signal`, which shows that the caller has retried. */
 function createOutage() {
   const stop = new AbortController();
@@ -87,8 +77,6 @@ const CASES: Record<string, (t: TestContext, option: string) => Promise<unknown>
     );
     await (await fakeNode(t, respond)).client.trim(2, { onHeld: reject });
   },
-  'onReset of tail': (t) => resetTail(t, 'tail'),
-  'onReset of tailBatches': (t) => resetTail(t, 'tailBatches'),
   'onError of consume': runWorker,
   'onExpired of consume': runWorker,
   'onSkipped of consume': runWorker,

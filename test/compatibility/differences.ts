@@ -442,6 +442,20 @@ export const DIFFERENCES: readonly Difference[] = [
     why: 'The flag is new, and no working program relies on its usage error.',
     changelog: '`consumers retry` has `--key`',
   },
+  {
+    masks: [
+      {
+        file: 'test/client/callbacks.test.ts',
+        releases: ['12dad72e'],
+        texts: {
+          "'onReset of tail': (t) => resetTail(t, 'tail'),": '',
+          "'onReset of tailBatches': (t) => resetTail(t, 'tailBatches'),": '',
+        },
+      },
+    ],
+    why: 'A tail that continued after a failed `onReset` left its read model wrong for good.',
+    changelog: '`onReset` returns a promise',
+  },
 ];
 
 /** Each metric of the release must still be exported. */

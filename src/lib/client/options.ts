@@ -80,7 +80,7 @@ export interface TailOptions extends CallOptions {
   /**
    * Called when yielded entries are no longer in the log, or the next entry has been trimmed. The
    * tail then resumes at `reset.from`. Without this callback, the tail throws a LogResetError.
-   * A returned promise is not awaited, so catch that error instead if the repair is asynchronous.
+   * A returned promise is awaited. If the callback throws or rejects, the tail ends with that error.
    */
   readonly onReset?: ((reset: LogReset) => void) | undefined;
 }

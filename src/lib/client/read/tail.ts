@@ -6,7 +6,6 @@
  */
 
 import { TAIL_COMMENT_MS } from '../../wire/limits.ts';
-import { warnOnRejection } from '../callbacks.ts';
 import type { CancelScope } from '../cancel-scope.ts';
 import { isBadRequest, isRetryable, LogResetError, NoAnswerError } from '../errors.ts';
 import { noteLongCall } from '../line-stream/process-alive.ts';
@@ -56,8 +55,7 @@ export async function* followEntries(
   // A node sends a keep-alive comment at least every TAIL_COMMENT_MS. This allows for one late
   // comment.
   const idleTimeoutMs = 2 * TAIL_COMMENT_MS + transport.timeoutMs;
-  const { readConcern = 'local' } = options;
-  const onReset = warnOnRejection('onReset', options.onReset);
+  const { readConcern = 'local', onReset } = options;
   const query = new URLSearchParams(readConcern === 'local' ? {} : { readConcern });
   // `Last-Event-ID` overrides all three once there is an id. The node checks that at most one of
   // them is given.
@@ -73,9 +71,13 @@ export async function* followEntries(
   /** The nodes that have rejected the filter since the last connection, as older versions do. */
   const rejecting = new Set<string>();
   const onBadRequest = (url: string) => rejecting.add(url);
-  const report = (reset: LogReset, id: string) => {
+  /** Stays true if `onReset` fails. The cursor is then past the reset, so a retry would skip it. */
+  let isInReset = false;
+  const report = async (reset: LogReset, id: string) => {
     if (onReset === undefined) throw new LogResetError(reset, id);
-    onReset(reset);
+    isInReset = true;
+    await scope.within(Promise.resolve(onReset(reset)));
+    isInReset = false;
   };
   noteLongCall(scope);
   for (;;) {
@@ -110,7 +112,7 @@ export async function* followEntries(
           if (event.entry !== undefined && isBefore(event.entry, since)) continue;
           if (event.entry !== undefined) yield { ...event.entry, id: event.id };
           // A reset before the first position only moves the start, so it is not reported.
-          else if (hasBegun && event.reset !== undefined) report(event.reset, event.id);
+          else if (hasBegun && event.reset !== undefined) await report(event.reset, event.id);
         }
       } finally {
         opened.scope.close();
@@ -122,11 +124,15 @@ export async function* followEntries(
       scope.throwIfOver();
       // The cursor may be past a reset that is being thrown, so the caller must not get its position.
       if (endsBatches) yield { searched: null };
+      if (isInReset) throw error;
       const mayHaveNewerNode = options.tags !== undefined && rejecting.size < nodes.urls.length;
       if (!isRetryable(error) && !(isBadRequest(error) && mayHaveNewerNode)) throw error;
       const verdict = monitor?.verdict;
       if (verdict?.action === 'reset') {
-        if (cursor.advance(verdict, url)) report(verdict.reset, verdict.id);
+        // A slow `onReset` is no outage.
+        retries.stallWarning?.suspend();
+        if (cursor.advance(verdict, url)) await report(verdict.reset, verdict.id);
+        retries.noteResponse();
         continue;
       }
       if (verdict?.action === 'move' && !verdict.isFailure) continue;
