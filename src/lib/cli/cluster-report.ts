@@ -1,6 +1,7 @@
 /** Collects what `health` prints: the nodes' health, and the consumers that retention threatens. */
 import { type MasterHealth, ProblemError } from '../../client.ts';
-import { createClient, fetchAllHealth, HEALTH_TIMEOUT_MS } from './cluster.ts';
+import { awaitHealth } from './await-health.ts';
+import { createClient, HEALTH_TIMEOUT_MS } from './cluster.ts';
 import {
   buildClusterView,
   type ClusterView,
@@ -23,7 +24,7 @@ export interface ClusterReport extends ClusterView {
 export async function fetchReport(
   call: Call,
 ): Promise<{ responses: NodeResponse[]; report: ClusterReport }> {
-  const responses = await fetchAllHealth(call);
+  const responses = await awaitHealth(call, { retries: !call.has('watch') });
   const master = findMaster(responses);
   const source = master ?? findFollower(responses);
   const entry = responses.find(({ health }) => health === source);

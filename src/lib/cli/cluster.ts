@@ -50,8 +50,8 @@ function configuredNodes(call: Call): readonly string[] | null {
   return listed.length > 0 ? [...listed, ...optionalNodes(call)] : null;
 }
 
-/** The further nodes that may not exist, such as the pods of a larger StatefulSet. */
-function optionalNodes(call: Call): readonly string[] {
+/** The further nodes that may not exist, such as the pods of a larger StatefulSet. They come last in a client's nodes. */
+export function optionalNodes(call: Call): readonly string[] {
   if (call.text('nodes')) return [];
   const listed = splitNodes(envVar('REPLICATED_LOG_NODES'));
   const optional = splitNodes(envVar('REPLICATED_LOG_OPTIONAL_NODES'));
@@ -86,16 +86,14 @@ export function createClient(
   }
 }
 
-/** Requests the health of every node in parallel. Omits the optional nodes that do not respond. */
-export async function fetchAllHealth(call: Call): Promise<NodeResponse[]> {
+/** Requests the health of every node in parallel. */
+function fetchAllHealth(call: Call): Promise<NodeResponse[]> {
   const client = createClient(call, { timeoutMs: HEALTH_TIMEOUT_MS });
-  const responses = await Promise.all(
+  return Promise.all(
     client.nodes.map(async (url) => {
       return { url, health: await client.health(url).catch(() => null) };
     }),
   );
-  const listedCount = responses.length - optionalNodes(call).length;
-  return responses.filter(({ health }, index) => health !== null || index < listedCount);
 }
 
 /**

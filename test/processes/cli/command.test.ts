@@ -39,8 +39,8 @@ function inShell(t: TestContext, variables: NodeJS.ProcessEnv, line: string) {
 }
 
 /**
- * Runs `health` until its output matches. The command gives each node only 1 s to respond, which a
- * busy machine may exceed.
+ * Runs `health` until its output matches. Once appends are possible, the command gives the other
+ * nodes only 1 s to respond, which a busy machine may exceed.
  */
 function waitForHealth(t: TestContext, nodes: HasUrl[], expected: RegExp, ...args: string[]) {
   return waitFor(`health to print ${expected}`, async () => {
