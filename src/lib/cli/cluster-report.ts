@@ -1,4 +1,4 @@
-/** Collects what `health` prints: the nodes' health, and the consumers that retention threatens. */
+/** Collects what `health` prints: the nodes' health, the consumers that retention threatens, and missing tokens. */
 import { type MasterHealth, ProblemError } from '../../client.ts';
 import { awaitHealth } from './await-health.ts';
 import { createClient, HEALTH_TIMEOUT_MS } from './cluster.ts';
@@ -12,12 +12,13 @@ import {
 import type { Call } from './command.ts';
 import { describeRetentionRisk } from './retention-risk.ts';
 import { listRoomWarnings } from './room-lines.ts';
+import { listTokenWarnings } from './token-warnings.ts';
 
 /** How long the command waits for the list of consumers, in ms. */
 const CONSUMERS_TIMEOUT_MS = 3000;
 
 export interface ClusterReport extends ClusterView {
-  /** Room that is almost used up, the consumers that have used half of the retention, and the checks that were not possible. */
+  /** Room that is almost used up, the consumers that have used half of the retention, tokens that a node does not require, and the checks that were not possible. */
   readonly warnings: readonly string[];
 }
 
@@ -25,6 +26,7 @@ export async function fetchReport(
   call: Call,
 ): Promise<{ responses: NodeResponse[]; report: ClusterReport }> {
   const responses = await awaitHealth(call, { retries: !call.has('watch') });
+  const tokenWarnings = listTokenWarnings(responses);
   const master = findMaster(responses);
   const source = master ?? findFollower(responses);
   const entry = responses.find(({ health }) => health === source);
@@ -36,6 +38,7 @@ export async function fetchReport(
   if (isUnknown) warnings.push("the master's room is not checked: add its URL to --nodes");
   if (entry && (isUnknown || retainMs || retainBytes || retainMessages))
     warnings.push(...(await checkConsumers(call, entry.url)));
+  warnings.push(...(await tokenWarnings));
   return { responses, report: { ...view, warnings } };
 }
 

@@ -1,8 +1,13 @@
-/** `replicated-log health` with slow nodes and short outages. */
+/** `replicated-log health` with slow nodes, short outages, and tokens that a node does not require. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { serve } from '../../lib/replication/serve.ts';
-import { runCommand } from '../../support/command.ts';
+import { missingHistory, RELEASES_TO_RUN } from '../../releases/history.ts';
+import { CommandRun, runCommand } from '../../support/command.ts';
+import type { HasUrl } from '../../support/http/client.ts';
+import { startMaster, startSecondary } from '../../support/nodes/local.ts';
+import { OldRelease } from '../../support/nodes/old-release.ts';
+import { programOf } from '../../support/runtime.ts';
 import { waitFor } from '../../support/wait.ts';
 
 /** Longer than a round of requests, and shorter than the 5 s of retries. */
@@ -85,6 +90,50 @@ describe('health', { concurrency: 2 }, () => {
     await waitFor('the outage', () => /^ok: .*^no-master: /ms.test(watch.output));
     assert.doesNotMatch(watch.output, /no answer/);
   });
+});
+
+describe('health with a token', { concurrency: 2 }, () => {
+  const API_TOKEN = 'the-token-of-clients';
+  const CLUSTER_TOKEN = 'the-token-of-members';
+
+  /** Asserts exit code 0, and returns the first clause of each warning. */
+  async function readWarnings(t: TestContext, nodes: HasUrl[], tokens: NodeJS.ProcessEnv) {
+    const { command, env } = programOf('cli');
+    const line = [...command, 'health', '--json', '--nodes', nodes.map(({ url }) => url).join()];
+    const output = await new CommandRun(t, line, { ...env, ...tokens }).succeeded();
+    return JSON.parse(output).warnings.map((warning: string) => warning.split(', so ')[0]);
+  }
+
+  for (const [variable, missing] of Object.entries({
+    API_TOKEN: 'API_TOKEN',
+    APPEND_TOKEN: 'API_TOKEN',
+    READ_TOKEN: 'API_TOKEN',
+    CLUSTER_TOKEN: 'CLUSTER_TOKEN',
+  })) {
+    it(`warns with ${variable} about only the node without ${missing}`, async (t) => {
+      const master = await startMaster(t, [], { API_TOKEN, CLUSTER_TOKEN });
+      const open = await startSecondary(t);
+      assert.deepEqual(await readWarnings(t, [master, open], { [variable]: API_TOKEN }), [
+        `${missing} is not required by ${open.url}`,
+      ]);
+    });
+  }
+
+  it('does not warn if the variables are empty', async (t) => {
+    const master = await startMaster(t, []);
+    assert.deepEqual(await readWarnings(t, [master], { API_TOKEN: '', CLUSTER_TOKEN: '' }), []);
+  });
+
+  for (const release of RELEASES_TO_RUN) {
+    it(`warns about only the open node of ${release}`, { skip: missingHistory }, async (t) => {
+      const { starters } = await OldRelease.of(t, release);
+      const open = await starters.startMaster(t, []);
+      const closed = await starters.startMaster(t, [], { API_TOKEN, CLUSTER_TOKEN });
+      const warnings = await readWarnings(t, [open, closed], { API_TOKEN, CLUSTER_TOKEN });
+      assert.equal(warnings[0], `API_TOKEN is not required by ${open.url}`);
+      assert(!warnings.some((warning: string) => warning.endsWith(closed.url)), warnings.join());
+    });
+  }
 });
 
 describe('members', () => {
