@@ -1,4 +1,5 @@
 /** Finds the nodes that do not require a token that the command has, as when systemd has ignored its line. */
+import { NOT_A_BROWSER } from '../http/server/csrf.ts';
 import { envVar, findToken } from './cluster.ts';
 import type { NodeResponse } from './cluster-view.ts';
 
@@ -41,7 +42,7 @@ export async function listTokenWarnings(responses: readonly NodeResponse[]): Pro
 async function isOpen(url: string): Promise<boolean> {
   try {
     const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS);
-    const response = await fetch(url, { signal, redirect: 'manual' });
+    const response = await fetch(url, { headers: NOT_A_BROWSER, signal, redirect: 'manual' });
     await response.body?.cancel();
     return response.ok || response.status === 400;
   } catch {
