@@ -32,8 +32,8 @@ const NOT_RUNNABLE: readonly [RegExp, string][] = [
   [/^prom/, 'test/deploy/monitoring.test.ts runs it where Prometheus is installed'],
   [/\/\/(?!127\.0\.0\.1|localhost)\w|(?<![\d.])(?!127\.)(?:\d+\.){3}\d/, 'it names other machines'],
   [
-    /^sudo |^replicated-log append World\nreplicated-log read$|^systemctl |\/etc\/replicated-log\.env/,
-    'it needs systemd; test/docs/production.test.ts covers it',
+    /^sudo |^replicated-log append World\nreplicated-log read$|^systemctl |\/(?:etc|var\/lib|mnt\/backup)\/replicated-log/,
+    'it needs systemd; test/systemd/check.ts covers it',
   ],
   [
     /\bsecret\.txt\b|\(SEQ \+ 1\)|\{DATA_DIR:\?\}/,

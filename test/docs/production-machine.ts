@@ -1,6 +1,7 @@
 /**
  * A machine of docs/operate/production.md: a directory with the page's files, in which the page's
  * commands run. Only addresses, directories and secrets differ, and this class replaces systemd.
+ * `test/systemd/` runs the page under a real one.
  */
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
@@ -21,9 +22,11 @@ export const SERVICE_MS_MAX = 900_000;
 const IDS = ['a', 'b', 'c'];
 
 /** The first block of the page that contains `part`. */
-export function findBlock(part: string): string {
-  const files = [...PAGE.matchAll(/^```(?:ini|ts)\n([\s\S]*?)^```/gm)].map(([, text = '']) => text);
-  const blocks = [...files, ...examplesOf(PAGE).map(({ text }) => text)];
+export function findBlock(part: string, page = PAGE): string {
+  const files = [...page.matchAll(/^ *```(?:ini|ts|sh)\n([\s\S]*?)^ *```/gm)].map(
+    ([, text = '']) => text,
+  );
+  const blocks = [...files, ...examplesOf(page).map(({ text }) => text)];
   return blocks.find((text) => text.includes(part)) ?? assert.fail(`no block has ${part}`);
 }
 
@@ -63,7 +66,7 @@ export class Machine {
       npm_config_offline: 'true',
       npm_config_update_notifier: 'false',
     };
-    for (const path of ['etc', 'mnt/backup'])
+    for (const path of ['etc', 'mnt/backup', 'var/lib'])
       fs.mkdirSync(join(this.root, path), { recursive: true });
     fs.writeFileSync(this.#envFile, '');
     this.set(findBlock('NODE_ID=').replaceAll(/(\w+)=SECRET/g, '$1=$1-of-this-test'));

@@ -108,6 +108,7 @@ it('runs for twelve retention periods, while an endpoint fails and the node grow
 }, async (t) => {
   const machines = await Machine.create(t, folder);
   const [a] = machines;
+  await a.complete(findBlock('mkdir'));
   const clock = compressTime(machines);
   clock.grant(DEADLINE_MS);
   a.start();

@@ -29,6 +29,47 @@ describe('docs/operate/production.md', { concurrency: 2 }, () => {
     execFileSync('systemd-analyze', ['verify', path], { stdio: 'pipe' });
   });
 
+  it('has a unit with a static user, who gets the files that root has restored', () => {
+    const unit = findBlock('[Service]');
+    // With a dynamic user, DATA_DIR is a link, and moving it away leaves the log in place.
+    assert.doesNotMatch(unit, /^DynamicUser=/m);
+    const [, user] = /^User=(.*)$/m.exec(unit) ?? [];
+    assert.match(findBlock('systemctl enable'), new RegExp(`^useradd --system .*${user}$`, 'm'));
+    const [, dataDir] = /^DATA_DIR=(.*)$/m.exec(findBlock('NODE_ID=')) ?? [];
+    assert(unit.includes(`\nExecStartPre=+chown -R ${user}: ${dataDir}\n`));
+  });
+
+  it('has a cron script that fails and writes nothing without the backup disk', async (t) => {
+    const [a] = await Machine.create(t, folder);
+    a.start();
+    await a.waitForHealth();
+    const { code, errors } = await a.run(findBlock('#!/bin/sh')).ended;
+    assert.equal(code, 1);
+    assert.match(errors, /is its disk mounted/);
+    assert.deepEqual(fs.readdirSync(join(a.root, 'mnt/backup')), []);
+  });
+
+  it('restores into a DATA_DIR that stays in place, and then backs up again', async (t) => {
+    const [a] = await Machine.create(t, folder);
+    fs.mkdirSync(join(a.dataDir, 'lost+found'), { recursive: true });
+    a.start();
+    await a.waitForHealth();
+    await a.call('append Kept');
+    await a.complete(findBlock('mkdir'));
+    await a.complete(findBlock('#!/bin/sh'));
+    await a.call('append Lost');
+
+    await a.stop('SIGKILL');
+    await a.complete(findBlock('mktemp').replace('systemctl stop replicated-log', ''));
+    assert.deepEqual(fs.readdirSync(a.dataDir), ['lost+found']);
+    await a.complete(findBlock('replicated-log restore'));
+    a.start();
+    await a.waitForHealth();
+    assert.equal(await a.call('read'), 'Kept\n');
+    await a.complete(findBlock('mv /mnt/backup'));
+    assert.equal(await a.complete(findBlock('#!/bin/sh')), '');
+  });
+
   it('has placeholder tokens that make a node exit with 78', async (t) => {
     const [a] = await Machine.create(t, folder);
     a.set(findBlock('NODE_ID='));
