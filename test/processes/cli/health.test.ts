@@ -92,7 +92,7 @@ describe('health', { concurrency: 2 }, () => {
   });
 });
 
-describe('health with a token', { concurrency: 2 }, () => {
+describe('health with a token', () => {
   const API_TOKEN = 'the-token-of-clients';
   const CLUSTER_TOKEN = 'the-token-of-members';
 
@@ -104,6 +104,14 @@ describe('health with a token', { concurrency: 2 }, () => {
     return JSON.parse(output).warnings.map((warning: string) => warning.split(', so ')[0]);
   }
 
+  /** The command skips a node that responds late, as on a busy machine. */
+  async function waitForWarnings(t: TestContext, nodes: HasUrl[], tokens: NodeJS.ProcessEnv) {
+    for (let attempt = 1; ; attempt += 1) {
+      const warnings = await readWarnings(t, nodes, tokens);
+      if (warnings.length > 0 || attempt === 5) return warnings;
+    }
+  }
+
   for (const [variable, missing] of Object.entries({
     API_TOKEN: 'API_TOKEN',
     APPEND_TOKEN: 'API_TOKEN',
@@ -113,7 +121,7 @@ describe('health with a token', { concurrency: 2 }, () => {
     it(`warns with ${variable} about only the node without ${missing}`, async (t) => {
       const master = await startMaster(t, [], { API_TOKEN, CLUSTER_TOKEN });
       const open = await startSecondary(t);
-      assert.deepEqual(await readWarnings(t, [master, open], { [variable]: API_TOKEN }), [
+      assert.deepEqual(await waitForWarnings(t, [master, open], { [variable]: API_TOKEN }), [
         `${missing} is not required by ${open.url}`,
       ]);
     });
@@ -129,7 +137,7 @@ describe('health with a token', { concurrency: 2 }, () => {
       const { starters } = await OldRelease.of(t, release);
       const open = await starters.startMaster(t, []);
       const closed = await starters.startMaster(t, [], { API_TOKEN, CLUSTER_TOKEN });
-      const warnings = await readWarnings(t, [open, closed], { API_TOKEN, CLUSTER_TOKEN });
+      const warnings = await waitForWarnings(t, [open, closed], { API_TOKEN, CLUSTER_TOKEN });
       assert.equal(warnings[0], `API_TOKEN is not required by ${open.url}`);
       assert(!warnings.some((warning: string) => warning.endsWith(closed.url)), warnings.join());
     });
