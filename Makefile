@@ -7,7 +7,7 @@ BENCH_BUN = $(if $(filter 1,$(PEERS)),BUN="$(BUN)")
 # variables from those inherited from its parent's command line.
 command_line_variables = $(if $(filter 0,$(MAKELEVEL)),$(strip $(foreach name,$(.VARIABLES),$(if $(findstring command,$(origin $(name))),$(name)))))
 
-.PHONY: help up down start stop logs ps acceptance failover-check membership-check streams-check kubernetes-check test test-all coverage platforms release-check promises soak simulate worlds mutants fuzz chaos \
+.PHONY: help up down start stop logs ps acceptance failover-check membership-check streams-check kubernetes-check systemd-check test test-all coverage platforms release-check promises soak simulate worlds mutants fuzz chaos \
 	lint typecheck swarm swarm-down swarm-check bench bench-quick bench-report image package bun print-bun clean
 
 help: ## print this list
@@ -45,6 +45,9 @@ streams-check: node_modules ## run the Durable Streams conformance suite against
 
 kubernetes-check: node_modules ## run the manual's Kubernetes commands on real pods, in temporary namespaces: CONTEXT=kind-kind [IMAGE=...] [OLD_IMAGE=...]
 	@npm run --silent kubernetes-check
+
+systemd-check: node_modules ## run the production page's commands under a real systemd, in Docker containers
+	@npm run --silent systemd-check
 
 test: node_modules ## run the fast tests; CORE_COVERAGE=1 also requires every line and branch of the core
 ifeq ($(CORE_COVERAGE),1)

@@ -1,4 +1,4 @@
-# Shared by `run`, `release-check` and `soak`: timed steps, the Docker engine, and the summary.
+# Shared by `run`, `release-check` and `soak`: timed steps, the Docker engine, the Kubernetes cluster, and the summary.
 output=$(mktemp)
 engine=../shared/tools/docker-engine.sh
 owns_engine=
