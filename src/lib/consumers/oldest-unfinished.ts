@@ -51,9 +51,7 @@ export function beginMeasuringOldest(
   };
   /** The largest used share of a limit that the log reaches within one delay; 0 if the delay fits into all. */
   const measureRisk = (used: Usage, ageMs: number, log: MeteredLog): number => {
-    const halfDelayAgo = Math.max(seq, log.log.start, ages.estimateLength(now - delayMs / 2));
-    if (limits.bytes > 0 && log.isRetained(halfDelayAgo)) log.access(halfDelayAgo);
-    const recent = measureFrom(halfDelayAgo + 1, 0, log);
+    const recent = measureFrom(Math.max(seq + 1, log.firstSince(time - delayMs / 2)), 0, log);
     const isAtRisk = (unit: keyof Usage) => {
       if (unit === 'ms') return delayMs >= limits.ms;
       // In a steady flow the oldest message is always about due, so the rate since its append alone

@@ -115,6 +115,7 @@ describe('retentionUsed', () => {
     assert.equal(measure(advance(harness, 1), { messages: 10 }).retentionUsed, 0.6);
   });
 
+  // As on a node without RETAIN_MS, no ages are recorded.
   it('warns without a break, well before growing traffic drops a job of a steady flow', () => {
     const DELAY_STEPS = 20;
     const limits = { messages: 100 };
@@ -123,7 +124,6 @@ describe('retentionUsed', () => {
     /** Returns the value with a due job in flight, and after its ack. */
     const runStep = (others: number) => {
       harness.tick(harness.now + STEP_MS).append(['job', ...Array(others).fill('other')]);
-      harness.replica.recordAge(harness.now);
       jobs.push(harness.replica.committed - others);
       if (jobs.length <= DELAY_STEPS) return [measure(harness, limits).retentionUsed];
       const due = jobs.shift() as number;
