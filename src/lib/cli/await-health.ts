@@ -43,7 +43,7 @@ export async function awaitHealth(
         .map((url) => ({ url, health: latest.get(url) ?? null }))
         .filter(({ health }, index) => health !== null || index < listedCount);
       const mayChange = (retries || pending.size > 0) && performance.now() < deadlineMs;
-      if (!mayChange || isConclusive(responses)) return responses;
+      if (!mayChange || isConclusive(responses, retries && pending.size > 0)) return responses;
       if (!retries) continue;
       await sleep(PAUSE_MS);
       requestAll();
@@ -53,8 +53,12 @@ export async function awaitHealth(
   }
 }
 
-/** A master without room is conclusive too, because it rejects appends at once. */
-function isConclusive(responses: readonly NodeResponse[]): boolean {
-  const { logFull, diskFull } = findMaster(responses) ?? {};
-  return Boolean(logFull || diskFull) || buildClusterView(responses).acceptsAppends;
+/**
+ * A master without room is conclusive too, because it rejects appends at once.
+ * @param isWaiting whether a node has not responded yet. It may be a hung master that the others still follow.
+ */
+function isConclusive(responses: readonly NodeResponse[], isWaiting: boolean): boolean {
+  const master = findMaster(responses);
+  if (master === undefined && isWaiting) return false;
+  return Boolean(master?.logFull || master?.diskFull) || buildClusterView(responses).acceptsAppends;
 }

@@ -62,6 +62,12 @@ describe('health', { concurrency: 2 }, () => {
     assert.match(await runCommand(t, nodes, ['health']).succeeded(), /no answer.*^ok: /ms);
   });
 
+  it('exits with 69 if the master hangs, although a member still follows it at first', async (t) => {
+    const follower = { ...CANDIDATE, master: { id: 'b', url: '', epoch: 1 } };
+    const nodes = [await serveHung(t), await serveStates(t, [follower, CANDIDATE])];
+    assert.equal((await runCommand(t, nodes, ['health']).ended).code, 69);
+  });
+
   it('does not retry if appends are possible, although other nodes are down', async (t) => {
     const master = await serveStates(t, [MASTER]);
     const nodes = [master, await serveStates(t, [null]), await serveHung(t)];
