@@ -3759,7 +3759,8 @@ components:
           description: >-
             Only from the master: how long the oldest message that a worker could take has waited for one; 0 if there is none,
             as during a pause. Dead, delayed, blocked and in-flight messages do not count, nor does a wait for a key's rate.
-            A wait for `maxPerMinute` does. It restarts at a resume or a replay.
+            A wait for `maxPerMinute` does, and so does the time for which a ready message was blocked while others always
+            waited for a worker. It restarts at a resume or a replay.
           $ref: '#/components/schemas/Count'
         oldestUnfinishedMs:
           description: >-

@@ -104,6 +104,18 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     "A late result with a tick's tags repeats no tick":
       "test/client/events/schedule-mistakes.test.ts: repeats no tick after late results that copy a tick's tags",
   },
+  'docs/reference/consumers.md#order-keys-take-turns': {
+    'The first message of another order key starts within about 3 × (K + H) deliveries':
+      'test/lib/consumers/turns.test.ts: starts within 3 × (keys + handlers) starts, in every situation',
+    'The bound of turns holds for 1,000 order keys':
+      'test/lib/consumers/turns.test.ts: starts within 3 × (keys + handlers) starts behind the most keys that take turns',
+    'An order key with a backlog keeps its turns on disk':
+      'test/lib/consumers/turns.test.ts: each get a turn within 4 × (keys + handlers) starts on disk',
+    'Turns keep the reads from the disk few':
+      'test/lib/consumers/turns.test.ts: stay close together on disk, so that a block is loaded only a few times',
+    '`readyLagMs` grows while too few workers take turns':
+      'test/lib/consumers/worker-status.test.ts: grows while more keys take turns than there are handlers',
+  },
   'docs/reference/consumers.md#rate-limits': {
     'Deliveries stay within `maxPerMinute`, and a backlog uses 90 % of it':
       'test/lib/consumers/rate-limits.test.ts: keeps the bound in every interval, and uses 90 % of the limit if pulls are at most 25 ms apart',

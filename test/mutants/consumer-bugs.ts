@@ -15,7 +15,7 @@ export const CONSUMER_BUGS: Bugs = {
   },
   'consumers/consumer.ts': {
     'consumers: a finished message does not unblock the next one of its key': {
-      text: 'if (successor !== undefined) this.#open(successor);',
+      text: 'if (successor !== undefined) this.#open(successor, { isNewKey: false });',
       replacement: 'if (successor !== undefined) void successor;',
       breaks: ['matches-are-delivered', 'keys-in-order', 'backlog-is-exact'],
     },

@@ -32,6 +32,7 @@ import { SCHEDULE_BUGS } from './schedule-bugs.ts';
 import { SECONDARY_BUGS } from './secondary-bugs.ts';
 import { TAG_BUGS } from './tag-bugs.ts';
 import { TAIL_BUGS } from './tail-bugs.ts';
+import { TURN_BUGS } from './turn-bugs.ts';
 import { WORK_BUGS } from './work-bugs.ts';
 
 export const MUTANTS: readonly Mutant[] = [
@@ -56,6 +57,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...mutantsForFeature(WORK_BUGS),
   ...mutantsForFeature(SCHEDULE_BUGS),
   ...mutantsForFeature(RATE_LIMIT_BUGS),
+  ...mutantsForFeature(TURN_BUGS),
   ...mutantsForFeature(BACKUP_BUGS),
   ...mutantsForFeature(RESTORE_BUGS),
   ...mutantsForFeature(OUTBOX_BUGS),

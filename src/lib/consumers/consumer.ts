@@ -11,7 +11,7 @@
 import { DamagedError } from '../core/log/cold-log.ts';
 import type { Delivery, DeliveryId, Settled, Settlement, Snooze } from './delivery.ts';
 import { DueTimes } from './due-times.ts';
-import { DEAD_MAX, ERROR_LENGTH_MAX, OPEN_MAX } from './limits.ts';
+import { DEAD_MAX, ERROR_LENGTH_MAX, OPEN_MAX, TURN_KEYS_MAX } from './limits.ts';
 import { Matches } from './matches.ts';
 import type { MeteredLog } from './metered-log.ts';
 import { NO_SUCCESSOR } from './order-keys.ts';
@@ -81,11 +81,8 @@ export class Consumer {
   readonly #dueTimes: DueTimes;
   /** The delayed messages that have an error. */
   readonly #retryErrors = new Set<OpenMessage>();
-  /**
-   * Whether to open a new message before the next delivery. Set after each delivery of a snoozed message,
-   * because no attempt limit ends its snoozes, and they could otherwise keep the workers busy forever.
-   */
-  #mustOpenNew = false;
+  /** How many new messages to open before the next delivery; see `#countOpensDue`. */
+  #opensDue = 0;
   /** The messages whose last failed attempt has timed out. */
   readonly #timedOut = new WeakSet<OpenMessage>();
   #dead = 0;
@@ -298,10 +295,6 @@ export class Consumer {
     log.countVisits(this.rates.prune(now));
     try {
       this.#takeReady(committed, now, time, log, deliver, hasOthers);
-    } catch (error) {
-      // Damage ahead must not block the ready messages.
-      if (error instanceof DamagedError) this.#mustOpenNew = false;
-      throw error;
     } finally {
       this.#setTimer(now, time);
     }
@@ -316,13 +309,10 @@ export class Consumer {
     hasOthers: boolean,
   ): void {
     for (let isFirst = !hasOthers; this.hasWork(committed) && this.rates.admit(now); ) {
-      const opensNew = this.#mustOpenNew && this.#hasNew(committed);
+      const opensNew = this.#opensDue > 0 && this.#hasNew(committed);
       const message = opensNew ? undefined : this.#ready.pick(log);
       if (message === undefined) {
-        const next = this.matches.cursor.seek(committed, log);
-        if (next === undefined || !this.#dueTimes.admitMatch(next, time, log)) continue;
-        this.#passMatch(next, log);
-        this.readyLag.recordPass(now);
+        this.#passNext(committed, now, time, log);
         continue;
       }
       const { seq } = message;
@@ -347,10 +337,34 @@ export class Consumer {
       message.attempts = attempt;
       message.serial = serial;
       this.#move(message, IN_FLIGHT, now);
-      this.#mustOpenNew ||= message.snoozedUntil > 0;
+      this.#opensDue = this.#countOpensDue(message);
       if (timedOut || !wantsMore) return;
       isFirst = false;
     }
+  }
+
+  /** Passes the next match, if it is due. */
+  #passNext(committed: number, now: number, time: number, log: MeteredLog): void {
+    try {
+      const next = this.matches.cursor.seek(committed, log);
+      if (next === undefined || !this.#dueTimes.admitMatch(next, time, log)) return;
+      this.#passMatch(next, log);
+      this.readyLag.recordPass(next, now, time, log);
+    } catch (error) {
+      // Damage ahead must not block the ready messages.
+      if (!(error instanceof DamagedError) || this.#ready.size === 0) throw error;
+      this.#opensDue = 0;
+    }
+  }
+
+  /**
+   * How many new messages to open after this delivery, before the next. With `orderBy` the ready queue grows
+   * until it has a message of each key, and the keys take turns there. No attempt limit ends the snoozes of a
+   * message, which could otherwise keep the workers busy forever.
+   */
+  #countOpensDue({ snoozedUntil }: OpenMessage): number {
+    if (this.matches.orderKeys !== null && this.#ready.size < TURN_KEYS_MAX) return 2;
+    return snoozedUntil > 0 ? 1 : this.#opensDue;
   }
 
   /** Makes the dead letters at `seqs` ready again. Returns how many. */
@@ -468,16 +482,17 @@ export class Consumer {
     const mayOpen = this.matches.orderKeys?.admit(seq, log) ?? true;
     this.matches.cursor.pass();
     if (!mayOpen) return;
-    this.#open(seq);
-    this.#mustOpenNew = false;
+    this.#open(seq, { isNewKey: true });
+    this.#opensDue = Math.max(0, this.#opensDue - 1);
   }
 
-  #open(seq: number): void {
+  #open(seq: number, origin: { readonly isNewKey: boolean }): void {
     const message = createOpenMessage(seq, this.state.reset?.round);
     this.state.open.set(seq, message);
     this.#host.addOpen(1);
     this.changedSeqs.add(seq);
     this.#ready.add(message, this.#now);
+    if (this.matches.orderKeys !== null) this.#ready.allowExtraTurn(message, origin);
   }
 
   /**
@@ -489,7 +504,7 @@ export class Consumer {
     const { successor, skipped } =
       this.matches.orderKeys?.release(message.seq, start, log) ?? NO_SUCCESSOR;
     this.#close(message);
-    if (successor !== undefined) this.#open(successor);
+    if (successor !== undefined) this.#open(successor, { isNewKey: false });
     else if (key !== undefined) this.readyLag.recordFreedKey(key, this.#now);
     log.countVisits(1 + skipped);
     return skipped;

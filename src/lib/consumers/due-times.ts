@@ -64,20 +64,22 @@ export class DueTimes {
    * Whether a ready message, which the caller has accessed, is due. If not, it is queued. It is early only
    * if `delayMs` was raised after the consumer had passed it, or the clock has gone back.
    */
-  admitReady(message: OpenMessage, time: number, { log }: MeteredLog): boolean {
+  admitReady(message: OpenMessage, time: number, log: MeteredLog): boolean {
     if (!this.#state.settings.delayMs) return true;
-    const dueAt = this.#addDelay(log.timeAt(message.seq));
+    const dueAt = this.findDueTime(message.seq, log);
     if (dueAt > time) this.queue.set(message, dueAt);
     return dueAt <= time;
   }
 
   /** When `delayMs` ends for this entry; 0 if it has no time. */
   readDueTime(seq: number, log: MeteredLog): number {
-    return this.#addDelay(log.access(seq).timeAt(seq));
+    log.access(seq);
+    return this.findDueTime(seq, log);
   }
 
-  /** An entry without a time is due at once. */
-  #addDelay(entryTime: number): number {
+  /** The same for an entry that the caller has accessed. An entry without a time is due at once. */
+  findDueTime(seq: number, { log }: MeteredLog): number {
+    const entryTime = log.timeAt(seq);
     return entryTime === 0 ? 0 : entryTime + this.#state.settings.delayMs;
   }
 

@@ -10,6 +10,8 @@ export const OPEN_MAX = 30_000;
 export const TABLE_OPEN_MAX = 500_000;
 /** A consumer may always have this many open messages, even beyond `TABLE_OPEN_MAX`. */
 export const OPEN_GUARANTEED = 1000;
+/** This many order keys take turns in the ready queue. Further ones wait in the log, in log order. */
+export const TURN_KEYS_MAX = 1000;
 /** A backlog is counted up to this many messages. */
 export const BACKLOG_MAX = 100_000;
 /** An error is shortened to this many characters. */

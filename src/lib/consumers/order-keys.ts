@@ -15,7 +15,7 @@ import type { ConsumerState } from './state.ts';
 const FOUND_MAX = 8;
 /** How many one search keeps. It visits all of the key's messages in a chunk, however few it returns. */
 const SEARCH_FOUND_MAX = 64;
-/** Limits the filters that a count keeps, by the sum of their alternatives. */
+/** Limits the filters that are kept between searches, by the sum of their alternatives. */
 const KEPT_ALTERNATIVES_MAX = 16_384;
 
 interface OrderKey {
@@ -57,7 +57,7 @@ export class OrderKeys {
    */
   readonly #uncounted = new DueQueue<OrderKey>(() => 0);
   /** A search with the same filter object reuses what it has read from the indexes on disk. */
-  readonly #countFilters = new Map<OrderKey, KeyFilter>();
+  readonly #filters = new Map<OrderKey, KeyFilter>();
   #waiting: number;
 
   /** @param previous the consumer's keys before a replay or a new filter, which need not be read again */
@@ -149,6 +149,7 @@ export class OrderKeys {
     if (successor === undefined) {
       this.#byTag.delete(key.tag);
       this.#uncounted.delete(key);
+      this.#filters.delete(key);
       return NO_SUCCESSOR;
     }
     this.#bySeq.set(successor, key);
@@ -186,29 +187,17 @@ export class OrderKeys {
       const from = this.#uncounted.nextDueAt;
       if (from > this.#inheritedTo) break;
       if (this.#waiting >= BACKLOG_MAX) return false;
-      const [seqs, searchedTo] = log.search(
-        this.#keepFilter(key),
-        from,
-        this.#inheritedTo,
-        BACKLOG_MAX,
-      );
+      const [seqs, searchedTo] = this.#search(key, from, this.#inheritedTo, BACKLOG_MAX, log);
       this.#waiting += seqs.length;
       if (searchedTo < this.#inheritedTo) this.#uncounted.set(key, searchedTo + 1);
       else {
         this.#uncounted.delete(key);
-        this.#countFilters.delete(key);
+        this.#filters.delete(key);
       }
     }
-    this.#countFilters.clear();
+    this.#filters.clear();
     this.#state.waiting = this.#waiting;
     return true;
-  }
-
-  #keepFilter(key: OrderKey): KeyFilter {
-    const filters = this.#countFilters;
-    const filter = filters.get(key) ?? new KeyFilter(key.tag, this.#prefix, this.#filter);
-    if (filters.size * filter.alternatives.length < KEPT_ALTERNATIVES_MAX) filters.set(key, filter);
-    return filter;
   }
 
   #subtractWaiting(key: OrderKey, seqs: readonly number[]): void {
@@ -251,7 +240,10 @@ export class OrderKeys {
     return key;
   }
 
-  #search({ tag }: OrderKey, from: number, to: number, limit: number, log: MeteredLog) {
-    return log.search(new KeyFilter(tag, this.#prefix, this.#filter), from, to, limit);
+  #search(key: OrderKey, from: number, to: number, limit: number, log: MeteredLog) {
+    const filters = this.#filters;
+    const filter = filters.get(key) ?? new KeyFilter(key.tag, this.#prefix, this.#filter);
+    if (filters.size * filter.alternatives.length < KEPT_ALTERNATIVES_MAX) filters.set(key, filter);
+    return log.search(filter, from, to, limit);
   }
 }

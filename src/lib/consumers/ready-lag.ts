@@ -1,6 +1,7 @@
 /**
- * Measures how long the messages of one consumer have waited for a worker. A wait for a delay, an order key
- * or a key's rate does not count. `now` is the core's monotonic clock, and `time` is the wall clock.
+ * Measures how long the messages of one consumer have waited for a worker. A wait for a delay does not
+ * count, nor does a wait for an order key or a key's rate while workers are idle.
+ * `now` is the core's monotonic clock, and `time` is the wall clock.
  */
 
 import { unlessDamaged } from '../core/log/cold-log.ts';
@@ -75,10 +76,14 @@ export class ReadyLag {
     this.#restartedAt = now;
   }
 
-  /** A pull has advanced the consumer's position. */
-  recordPass(now: number): void {
+  /** A pull has advanced the consumer's position past `seq`. With `orderBy`, it has just accessed that entry. */
+  recordPass(seq: number, now: number, time: number, log: MeteredLog): void {
+    const { state, matches } = this.#consumer;
     this.#passedAt = now;
     if (this.#freedAt.size > 0) this.#freedAt.clear();
+    const opened = matches.orderKeys && state.open.get(seq);
+    // It may be opened long before its turn, and has waited in the log too.
+    if (opened) this.#parts.ready.add(opened, now - this.#measureDue(seq, time, log));
   }
 
   recordFreedKey(key: string, now: number): void {
@@ -97,14 +102,24 @@ export class ReadyLag {
     const firstEarly = delayMs ? log.firstSince(time - delayMs + 1) : Number.POSITIVE_INFINITY;
     let longestMs = nextWaitMs ?? -1;
     let waitsForKey = false;
+    let oldestUntried = Number.POSITIVE_INFINITY;
     for (const message of state.open.values()) {
       const waitMs = this.measureWait(message, now, time);
       if (!mayDeliver || waitMs < 0 || message.seq >= firstEarly) continue;
       const sinceSlotMs = now - rates.findKeySlot(matches.limitedKeys?.findKey(message.seq));
       waitsForKey ||= sinceSlotMs < 0;
       longestMs = Math.max(longestMs, Math.min(waitMs, sinceSlotMs));
+      const isUntried = message.attempts === 0 && message.snoozedUntil === 0;
+      if (isUntried && sinceSlotMs >= 0) oldestUntried = Math.min(oldestUntried, message.seq);
     }
     log.countVisits(state.open.size);
+    if (maySearch && matches.orderKeys !== null && log.isRetained(oldestUntried)) {
+      const measureTurns = () => this.#measureTurns(oldestUntried, request, log);
+      longestMs = Math.max(
+        longestMs,
+        unlessDamaged(measureTurns, () => 0),
+      );
+    }
     return {
       readyLagMs: Math.floor(Math.max(0, Math.min(longestMs, now - this.#restartedAt))),
       rateLimited: waitsForKey || (longestMs >= 0 && rates.isLimiting(now)),
@@ -119,6 +134,20 @@ export class ReadyLag {
     return time - (this.#parts.dueTimes.queue.get(message) || Number.POSITIVE_INFINITY);
   }
 
+  /**
+   * How long the ready message at `seq` has been due while the workers were never out of work. When keys take
+   * turns, each message is ready for only one round, however far the workers are behind.
+   */
+  #measureTurns(seq: number, { now, time }: StatusRequest, log: MeteredLog): number {
+    log.access(seq);
+    return Math.min(this.#measureDue(seq, time, log), now - this.#parts.ready.busySince);
+  }
+
+  /** How long an entry that the caller has accessed has been due. An entry without a time has no known wait. */
+  #measureDue(seq: number, time: number, log: MeteredLog): number {
+    return Math.max(0, time - (this.#parts.dueTimes.findDueTime(seq, log) || time));
+  }
+
   /** The longest wait of the matches that the consumer has not passed; undefined if a worker could take none. */
   #measureUnopened(request: StatusRequest, log: MeteredLog): number | undefined {
     const { committed, now, time } = request;
@@ -126,9 +155,8 @@ export class ReadyLag {
     if (first === undefined) return undefined;
     let longestMs = 0;
     for (const seq of listMatches(this.#consumer.matches.filter, first, committed, log)) {
-      const dueAt = this.#parts.dueTimes.readDueTime(seq, log);
-      // An entry without a time has no known wait.
-      const dueMs = dueAt === 0 ? 0 : time - dueAt;
+      log.access(seq);
+      const dueMs = this.#measureDue(seq, time, log);
       longestMs = Math.max(longestMs, Math.min(dueMs, now - this.#findKeyWaitEnd(seq, log)));
       // No later match has been due for longer.
       if (dueMs <= longestMs) break;

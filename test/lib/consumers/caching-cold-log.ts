@@ -9,7 +9,7 @@ export class CachingColdLog extends SimColdLog {
   /** Whether every read from the disk fails with a transient error. */
   isOutOfFiles = false;
   readonly #cacheBlocks: number;
-  /** The last seq of each cached block, oldest first. */
+  /** The last seq of each cached block, least recently used first. */
   #cached: number[] = [];
 
   constructor(segmentEntries: number, blockEntries: number, cacheBlocks: number) {
@@ -50,7 +50,7 @@ export class CachingColdLog extends SimColdLog {
   /** Returns whether the block had to be loaded. */
   #cache(seq: number): boolean {
     const { to, isCached } = this.describeBlock(seq);
-    if (!isCached) this.#cached = [...this.#cached, to].slice(-this.#cacheBlocks);
+    this.#cached = [...this.#cached.filter((last) => last !== to), to].slice(-this.#cacheBlocks);
     return !isCached;
   }
 }

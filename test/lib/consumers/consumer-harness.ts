@@ -357,13 +357,15 @@ export class ConsumerHarness {
     });
   }
 
-  /** Asserts these fields of the master's status. */
-  reports(expected: Partial<WorkerStatus>): this {
+  readWorkerStatus(): WorkerStatus {
     const request = { committed: this.replica.committed, now: this.now, time: this.time };
     let turn = 0;
-    const status = this.run((log) =>
-      readWorkerStatus(this.consumer, { ...request, turn: turn++ }, log),
-    );
+    return this.run((log) => readWorkerStatus(this.consumer, { ...request, turn: turn++ }, log));
+  }
+
+  /** Asserts these fields of the master's status. */
+  reports(expected: Partial<WorkerStatus>): this {
+    const status = this.readWorkerStatus();
     assert.deepEqual(status, { ...status, ...expected });
     return this;
   }

@@ -86,6 +86,46 @@ describe('readyLagMs', () => {
     harness.reports({ readyLagMs: 990 });
   });
 
+  it('grows while more keys take turns than there are handlers', () => {
+    for (const settings of [ORDERED, { ...ORDERED, maxPerKeyPerMinute: 6000 }]) {
+      const backlog = ['k:a', 'k:b', 'k:c'].flatMap((key) => repeat(50, key));
+      const harness = consumerOf(backlog, settings);
+      for (let second = 1; second <= 90; second += 1) {
+        const running = harness.pull(1);
+        harness.tick(second * 1000).settle({ ack: running });
+      }
+      const { readyLagMs } = harness.readWorkerStatus();
+      assert.ok(readyLagMs >= 88_000 && readyLagMs <= 90_000, `${readyLagMs} ms`);
+    }
+  });
+
+  it('counts from the append for a message that is opened before its turn', () => {
+    const harness = consumerOf(['k:a', 'k:b', 'k:c'], ORDERED).tick(9000);
+    harness.pull(2);
+    assert.equal(harness.listPending('state=ready').length, 1);
+    harness.reports({ readyLagMs: 9000 });
+  });
+
+  it('stays low while each key with a backlog has a handler', () => {
+    const harness = consumerOf([...repeat(100, 'k:a'), ...repeat(100, 'k:b')], ORDERED);
+    for (let second = 1; second <= 90; second += 1) {
+      const running = harness.pull(2);
+      harness.tick(second * 1000).settle({ ack: running });
+    }
+    harness.tick(90_100).reports({ readyLagMs: 100 });
+  });
+
+  it('stays low while the workers are always busy, but keep up', () => {
+    const harness = consumerOf(['k:a', 'k:b', 'k:a'], ORDERED);
+    for (let second = 1; second <= 90; second += 1) {
+      const running = harness.pull(1);
+      harness.tick(second * 1000).append([second % 2 === 0 ? 'k:a' : 'k:b']);
+      harness.settle({ ack: running });
+    }
+    const { readyLagMs } = harness.readWorkerStatus();
+    assert.ok(readyLagMs <= 3000, `${readyLagMs} ms`);
+  });
+
   it("counts from the end of a wait for the key's rate, whether or not a pull has seen the message", () => {
     for (const isPulled of [true, false]) {
       const harness = consumerOf(['k:a'], PER_KEY).delivers(1).ack(1).append(['k:a']);
@@ -133,6 +173,18 @@ describe('readyLagMs', () => {
     const harness = consumerOf(['k:a'], ORDERED).delivers(1);
     harness.append([...repeat(SEARCH_TURNS_MAX * 5, 'k:a'), 'k:b']).tick(700).turnWork = 10;
     harness.reports(NO_LAG).reports({ readyLagMs: 700 });
+  });
+
+  it('counts from the ack of the previous message of the key, if the next has no time or is damaged', () => {
+    for (const fault of ['no time', 'damage']) {
+      const cold = new SimColdLog(2, 2);
+      const harness = new ConsumerHarness(cold).put(ORDERED);
+      if (fault === 'no time') harness.wallOffset = 0;
+      for (let count = 0; count < 7; count += 1) harness.append(['k:a']);
+      harness.delivers(1).tick(9000).ack(1);
+      if (fault === 'damage') cold.corrupt(2);
+      harness.tick(9100).reports({ readyLagMs: 100 });
+    }
   });
 
   it('is 0 if the next match is damaged', () => {

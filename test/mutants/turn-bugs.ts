@@ -1,0 +1,47 @@
+/** Bugs that break the guarantee that order keys take turns. */
+import type { FeatureBugs } from './mutant.ts';
+
+const FIRST_MESSAGE =
+  'The first message of another order key starts within about 3 × (K + H) deliveries';
+
+export const TURN_BUGS: FeatureBugs = {
+  'src/lib/consumers/consumer.ts': {
+    'turns: no key joins while another is ready': {
+      text: '< TURN_KEYS_MAX) return 2;',
+      replacement: '< TURN_KEYS_MAX) return 0;',
+      guarantee: FIRST_MESSAGE,
+    },
+    'turns: the ready queue does not grow': {
+      text: '< TURN_KEYS_MAX) return 2;',
+      replacement: '< TURN_KEYS_MAX) return 1;',
+      guarantee: FIRST_MESSAGE,
+    },
+    'turns: only half as many keys take turns': {
+      text: 'this.#ready.size < TURN_KEYS_MAX',
+      replacement: 'this.#ready.size < TURN_KEYS_MAX / 2',
+      guarantee: 'The bound of turns holds for 1,000 order keys',
+    },
+  },
+  'src/lib/consumers/ready-queue.ts': {
+    'turns: a new key gets the last extra turn': {
+      text: 'isNewKey ? 0 : 1',
+      replacement: 'isNewKey ? 1 : 0',
+      guarantee: FIRST_MESSAGE,
+    },
+    'turns: extra turns have no limit': {
+      text: 'if (isExtraTurn) this.#extraTurnsLeft -= 1;',
+      guarantee: 'An order key with a backlog keeps its turns on disk',
+    },
+    'turns: no key gets an extra turn': {
+      text: 'this.#extraTurnsLeft = this.size;',
+      guarantee: 'Turns keep the reads from the disk few',
+    },
+  },
+  'src/lib/consumers/ready-lag.ts': {
+    'turns: the ready lag is that of one round': {
+      text: 'now - this.#parts.ready.busySince',
+      replacement: '0',
+      guarantee: '`readyLagMs` grows while too few workers take turns',
+    },
+  },
+};
