@@ -976,6 +976,54 @@ paths:
         '503': { $ref: '#/components/responses/ConsumersUnavailable' }
         default: { $ref: '#/components/responses/AnyRequest' }
 
+  /consumers/{name}/messages/{seq}:
+    parameters:
+      - $ref: '#/components/parameters/RequestId'
+      - $ref: '#/components/parameters/ConsumerName'
+      - $ref: '#/components/parameters/Seq'
+    get:
+      tags: [master, secondary]
+      operationId: getMessageStatus
+      summary: Get the state of one message in a consumer
+      description: |
+        The master responds once a majority has confirmed the state. The request changes nothing.
+      security: [{}, { apiToken: [] }]
+      responses:
+        '200':
+          description: The status of the message
+          headers:
+            Cache-Control: { $ref: '#/components/headers/NoStore' }
+            Log-Committed: { $ref: '#/components/headers/LogCommittedAlways' }
+            Log-Id: { $ref: '#/components/headers/LogId' }
+            Log-Start: { $ref: '#/components/headers/LogStartAlways' }
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/MessageStatus' }
+              example: { seq: 17, state: dead, attempt: 5, error: no such mailbox }
+        '400': { $ref: '#/components/responses/BadConsumerRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '404':
+          description: The consumer or the message does not exist, or the consumer's filter does not match the message
+          headers:
+            Cache-Control: { $ref: '#/components/headers/Uncached' }
+            Log-Committed: { $ref: '#/components/headers/LogCommitted' }
+            Log-Id: { $ref: '#/components/headers/LogId' }
+            Log-Start: { $ref: '#/components/headers/LogStart' }
+            X-Request-Id: { $ref: '#/components/headers/RequestId' }
+          content:
+            application/problem+json:
+              schema:
+                anyOf:
+                  - $ref: '#/components/schemas/NoSuchConsumerProblem'
+                  - $ref: '#/components/schemas/NoSuchMessageProblem'
+                  - $ref: '#/components/schemas/NotMatchedProblem'
+        '405': { $ref: '#/components/responses/NotAtSecondary' }
+        '409': { $ref: '#/components/responses/ConsumerConflict' }
+        '410': { $ref: '#/components/responses/Trimmed' }
+        '421': { $ref: '#/components/responses/NotMaster' }
+        '503': { $ref: '#/components/responses/ConsumersUnavailable' }
+        default: { $ref: '#/components/responses/AnyRequest' }
+
   /consumers/{name}/retry:
     parameters:
       - $ref: '#/components/parameters/RequestId'
@@ -3997,6 +4045,29 @@ components:
         `blocked` one waits for an earlier message of its order key, and is listed only with `key`.
       type: string
       enum: [ready, in-flight, retrying, snoozed, dead, blocked]
+    MessageStatus:
+      type: object
+      required: [seq, state]
+      properties:
+        seq: { $ref: '#/components/schemas/Position' }
+        state:
+          description: >-
+            A `PendingState`; or `waiting` if the consumer has not taken the message from the log yet; or `finished` if the
+            consumer will not deliver it, because it was acknowledged, discarded or skipped, or is before the consumer's start.
+          type: string
+          enum: [ready, in-flight, retrying, snoozed, dead, blocked, waiting, finished]
+        attempt:
+          description: The attempts so far; absent if the message is finished
+          $ref: '#/components/schemas/Count'
+        key:
+          description: Its `orderBy` key
+          $ref: '#/components/schemas/Tag'
+        dueAt:
+          description: When a retrying or snoozed message is delivered again, or when `delayMs` ends for a waiting one
+          $ref: '#/components/schemas/EntryTime'
+        error:
+          description: As in `PendingMessage`
+          type: string
     ReplayRequest:
       type: object
       additionalProperties: false
@@ -5255,6 +5326,15 @@ components:
       properties:
         type: { const: /problems/no-such-consumer }
         title: { type: string, examples: [There is no such consumer] }
+        status: { const: 404 }
+        name: { $ref: '#/components/schemas/ConsumerName' }
+    NotMatchedProblem:
+      type: object
+      allOf: [{ $ref: '#/components/schemas/Problem' }]
+      required: [name]
+      properties:
+        type: { const: /problems/not-matched }
+        title: { type: string, examples: [The filter of the consumer does not match the message] }
         status: { const: 404 }
         name: { $ref: '#/components/schemas/ConsumerName' }
     ConsumerDiffersProblem:

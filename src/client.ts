@@ -21,6 +21,7 @@ import { warnOnRejection } from './lib/client/callbacks.ts';
 import { CancelScope } from './lib/client/cancel-scope.ts';
 import {
   type MessageList,
+  type MessageStatus,
   type PendingMessage,
   type PendingOptions,
   pickIds,
@@ -120,6 +121,8 @@ export type {
 export { PermanentError, Snooze } from './lib/client/consume/handler-errors.ts';
 export type {
   MessageList,
+  MessageState,
+  MessageStatus,
   PendingMessage,
   PendingOptions,
   PendingState,
@@ -508,6 +511,24 @@ export class ReplicatedLogClient {
   async pendingMessages(name: string, options: PendingOptions = {}): Promise<PendingMessage[]> {
     return this.#call('pendingMessages', options, (scope) =>
       this.#consumers.pending(scope, name, options),
+    );
+  }
+
+  /**
+   * The state of the message at `seq` in a consumer. Only a master with a majority responds, so a
+   * `finished` message is not delivered after a failover. Does not wait for a master as `append` does.
+   * @throws ProblemError `no-such-consumer`, `not-matched` if the consumer's filter does not match the
+   * message, `not-found` beyond the end of the log, `old-member`, or a 503 without a majority
+   * @throws TrimmedError if the message is no longer retained
+   * @throws TypeError unless `seq` is a positive integer
+   */
+  async messageStatus(
+    name: string,
+    seq: number,
+    options: CallOptions = {},
+  ): Promise<MessageStatus> {
+    return this.#call('messageStatus', options, (scope) =>
+      this.#consumers.messageStatus(scope, name, seq),
     );
   }
 

@@ -31,6 +31,7 @@ const CALLS: Record<Exclude<keyof ReplicatedLogClient, 'nodes' | 'lastWritten' |
   previewConsumerReplay: (client, options) =>
     client.previewConsumerReplay('jobs', { from: 1, ...options }),
   pendingMessages: (client, options) => client.pendingMessages('jobs', options),
+  messageStatus: (client, options) => client.messageStatus('jobs', 1, options),
   retryMessages: (client, options) => client.retryMessages('jobs', options),
   discardMessages: (client, options) => client.discardMessages('jobs', [], options),
   setConsumerFilter: (client, options) =>

@@ -78,7 +78,7 @@ describe('the route', () => {
       : 'docs/reference/http-api.md';
     it(`${path} is mentioned in ${page}`, () => {
       // A path parameter matches one path segment.
-      const pattern = path.replace('.', '\\.').replace(/\{\w+\}/, '(?:\\w+|$&)');
+      const pattern = path.replace('.', '\\.').replaceAll(/\{\w+\}/g, '(?:\\w+|$&)');
       assert.match(
         textOf(page).replaceAll(/\$[MS]\b/g, ' '),
         new RegExp(`[ \`"]${pattern}(?=[?"\`\\s])`),

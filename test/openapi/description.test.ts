@@ -34,7 +34,7 @@ function documentedRoutes(node: string): string[] {
         const { value: operation } = lookUp(at);
         const tokens: string[] = (operation.security ?? []).flatMap(Object.keys);
         const types = Object.keys(lookUp(`${at}/responses/200`).value.content);
-        return formatRoute(method, path.replace(/\{\w+\}/, '{}'), tokens, types);
+        return formatRoute(method, path.replaceAll(/\{\w+\}/g, '{}'), tokens, types);
       }),
   );
 }

@@ -128,7 +128,7 @@ function find(pointer: Pointer): Resolved {
 /** The paths that have a parameter, with a pattern that matches each. */
 const PATTERNS = Object.keys(DOCUMENT.paths)
   .filter((path) => path.includes('{'))
-  .map((path) => [path, new RegExp(`^${path.replace(/\{\w+\}/, '[^/]+')}$`)] as const);
+  .map((path) => [path, new RegExp(`^${path.replaceAll(/\{\w+\}/g, '[^/]+')}$`)] as const);
 
 /** The pointer to the operation for a method and path, or to `x-otherwise` if there is none. */
 export function operationAt(method: string, path: string): Pointer {

@@ -140,6 +140,7 @@ const OPTIONS = {
     from: STRICT,
     limit: STRICT,
   }),
+  messageStatus: listNames<CallOptions>(CALL),
   retryMessages: listNames<RetryOptions>({ ...CALL, seqs: STRICT, tags: STRICT, delayed: STRICT }),
   discardMessages: listNames<CallOptions>(CALL),
   setConsumerFilter: listNames<FilterOptions>({ ...CALL, tags: STRICT }),

@@ -14,6 +14,8 @@ import type { Consumer } from './consumer.ts';
 import { type Coordinator, getCoordinator } from './coordinator.ts';
 import { MAJORITY_WAIT_MS } from './limits.ts';
 
+const NOT_REPLICATED: Rejection = { kind: 'rejected', problem: 'not-replicated' };
+
 type OnEnd<Result> = (outcome: Result | Rejection) => void;
 
 /** Changes the consumers in one step, or returns a rejection; see `commands.ts`. */
@@ -30,7 +32,7 @@ export function awaitMajority(master: Master, now: number, onEnd: OnEnd<null>): 
     return;
   }
   getCoordinator(master).awaitReplicated(now + MAJORITY_WAIT_MS, (end) => {
-    if (end === 'timeout') onEnd({ kind: 'rejected', problem: 'not-replicated' });
+    if (end === 'timeout') onEnd(NOT_REPLICATED);
     else onEnd(end === 'acked' ? null : master.writeRejection());
   });
 }
@@ -64,6 +66,35 @@ export function runCommand<Result extends object | null>(
   });
 }
 
+/**
+ * Runs a command that changes nothing at the master. Its outcome waits until a majority has the table and the
+ * entries that it has read, and has confirmed this master. No failover can then contradict it.
+ */
+export function runRead<Result extends object>(
+  node: Node,
+  read: Command<Result>,
+  now: number,
+  onEnd: OnEnd<Result>,
+): void {
+  withMaster(node, now, onEnd, (master) => {
+    const outcome = read(getCoordinator(master), now);
+    const collect = collectTwo((rejection) => onEnd(rejection ?? outcome));
+    awaitMajority(master, now, collect);
+    const wait = master.confirmRead(now + MAJORITY_WAIT_MS, now, (end) =>
+      collect(end === 'confirmed' ? null : (master.writeRejection() ?? NOT_REPLICATED)),
+    );
+    if ('problem' in wait) collect(wait);
+  });
+}
+
+/** Returns the callback of two waits. After both have ended, `onEnd` gets the first rejection, if any. */
+function collectTwo(onEnd: OnEnd<null>): OnEnd<null> {
+  const outcomes: (Rejection | null)[] = [];
+  return (outcome) => {
+    if (outcomes.push(outcome) === 2) onEnd(outcomes[0] ?? outcome);
+  };
+}
+
 function withMaster(
   node: Node,
   now: number,
@@ -82,10 +113,7 @@ function withMaster(
  */
 function rejectConfirmed(node: Node, rejection: Rejection, now: number, onEnd: OnEnd<never>): void {
   const master = node.activeMaster as Master;
-  const outcomes: (Rejection | null)[] = [];
-  const collect = (outcome: Rejection | null) => {
-    if (outcomes.push(outcome) === 2) onEnd(outcomes[0] ?? outcomes[1] ?? rejection);
-  };
+  const collect = collectTwo((failure) => onEnd(failure ?? rejection));
   if (rejection.problem === 'no-such-consumer') awaitMajority(master, now, collect);
   else collect(null);
   const onChecked = (end: ConfirmEnd) =>

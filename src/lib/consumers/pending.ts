@@ -116,7 +116,7 @@ function beginBlocked(
   };
 }
 
-function describeOpen(message: OpenMessage, time: number): Pending {
+export function describeOpen(message: OpenMessage, time: number): Pending {
   const { seq, status, attempts: attempt, serial, error, dueAt, snoozedUntil } = message;
   if (status === IN_FLIGHT) return { seq, state: 'in-flight', attempt, serial };
   if (status === DEAD) return { seq, state: 'dead', attempt, serial, error };

@@ -45,6 +45,8 @@ export type Rejection = { readonly kind: 'rejected' } & (
   | { readonly problem: 'conflict'; readonly reason: 'trimmed' | 'cut' | 'other-log' }
   | { readonly problem: 'input-expired'; readonly reason: 'trimmed' | 'other-log' }
   | { readonly problem: 'no-such-consumer'; readonly name: string }
+  | { readonly problem: 'no-such-message'; readonly length: number }
+  | { readonly problem: 'not-matched'; readonly name: string }
   | { readonly problem: 'not-replicated' }
   | { readonly problem: 'consumer-differs'; readonly setting: string; readonly detail: string }
   | { readonly problem: 'too-many-consumers'; readonly limit: number }

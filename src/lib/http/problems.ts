@@ -23,6 +23,7 @@ export const PROBLEMS = {
   'foreign-page': [403, 'A web page of another site may not do this'],
   'not-found': [404, 'There is nothing here'],
   'no-such-consumer': [404, 'There is no such consumer'],
+  'not-matched': [404, 'The filter of the consumer does not match the message'],
   'method-not-allowed': [405, 'The method is not allowed here'],
   'not-acceptable': [406, 'No acceptable media type can be produced'],
   'request-timeout': [408, 'The request took too long to arrive'],
@@ -145,6 +146,7 @@ export function toHttpProblem(rejection: Rejection): HttpProblem {
 /** The rejections that clients see under the name of a more general problem. */
 const PUBLIC_NAMES = {
   'disk-full': 'log-full',
+  'no-such-message': 'not-found',
   'delay-exceeds-retention': 'bad-request',
   'bad-consumer-request': 'bad-request',
   'reset-beyond-end': 'bad-request',
@@ -217,6 +219,10 @@ function describeRejection(rejection: Rejection): string {
       return 'another running node has this id; set NODE_ID to a unique value';
     case 'no-such-consumer':
       return `no consumer is named ${rejection.name}; PUT /consumers/${rejection.name} creates it`;
+    case 'no-such-message':
+      return `no such message; the log's length is ${rejection.length}`;
+    case 'not-matched':
+      return `the filter of ${rejection.name} does not match the tags of this message`;
     case 'not-replicated':
       return `no majority has stored the consumers' new state within ${MAJORITY_WAIT_MS} ms; the request may still take effect, and is safe to retry`;
     case 'consumer-differs':

@@ -17,9 +17,10 @@ export interface NeededFeatures {
 export function findMissingFeature(
   needs: NeededFeatures,
   problem: string | null,
-  { features, detail }: Readonly<Record<string, unknown>>,
+  { features, detail, length }: Readonly<Record<string, unknown>>,
 ): Feature | undefined {
-  if (problem === 'not-found') return needs.route;
+  // With `length`, the route exists and the message does not.
+  if (problem === 'not-found') return length === undefined ? needs.route : undefined;
   if (problem !== 'bad-request') return undefined;
   if (features === undefined && WITHOUT_DELAYS.test(String(detail))) return 'delays';
   const known = Array.isArray(features) ? features : UNANNOUNCED;

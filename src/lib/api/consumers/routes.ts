@@ -1,10 +1,11 @@
 /**
  * The routes under `/consumers`. With elections, every node forwards them to the master. With a fixed
- * master, the other nodes serve the reads from their own copy, and reject the rest with 405.
+ * master, the other nodes serve the reads from their own copy, except for the status of a message, and
+ * reject the rest with 405.
  */
 
 import { randomBytes, randomUUID } from 'node:crypto';
-import { type Command, noSuchConsumer, runCommand } from '../../consumers/access.ts';
+import { type Command, noSuchConsumer, runCommand, runRead } from '../../consumers/access.ts';
 import {
   type Changed,
   deleteConsumer,
@@ -15,6 +16,7 @@ import {
   setFilter,
   setPaused,
 } from '../../consumers/commands.ts';
+import { type MessageStatus, readMessageStatus } from '../../consumers/message-status.ts';
 import type { Metered } from '../../consumers/metered-log.ts';
 import { getTable } from '../../consumers/replica.ts';
 import { findEarlierReset } from '../../consumers/reset.ts';
@@ -24,7 +26,7 @@ import { FEATURES } from '../../core/features.ts';
 import type { Rejection } from '../../core/rejection.ts';
 import { parseIdempotencyKey, requireContentType } from '../../http/headers.ts';
 import { HttpProblem, toHttpProblem } from '../../http/problems.ts';
-import { decodePathSegment, parseQuery } from '../../http/server/query.ts';
+import { decodePathSegment, parsePosition, parseQuery } from '../../http/server/query.ts';
 import { type RequestContext, sendJson } from '../../http/server/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../../http/server/server.ts';
 import { NDJSON } from '../../wire/bulk-request.ts';
@@ -80,6 +82,7 @@ interface Parsed extends Forwarding {
 const CONSUMERS: NeededFeatures = { route: 'consumers' };
 const DELAYS: NeededFeatures = { route: 'delays' };
 const REPLAY: NeededFeatures = { route: 'replay' };
+const MESSAGE_STATUS: NeededFeatures = { route: 'message-status' };
 const REPLAY_FIELDS: NeededFeatures = { ...CONSUMERS, fields: ['replay'] };
 
 export function consumerRoutes(port: NodePort, atMaster: AtMaster): Route[] {
@@ -96,6 +99,7 @@ export function consumerRoutes(port: NodePort, atMaster: AtMaster): Route[] {
     one('GET', '/{}', (context) => api.describe(context)),
     one('GET', '/{}/dead', (context) => api.listPending(context, 'dead')),
     one('GET', '/{}/pending', (context) => api.listPending(context, 'pending')),
+    one('GET', '/{}/messages/{}', (context) => api.describeMessage(context)),
     { ...one('PUT', '/{}', (context) => api.put(context)), grantedTo: 'append' },
     one('DELETE', '/{}', (context) => api.delete(context)),
     { ...one('POST', '/{}/pull', (context) => api.pull(context)), grantedTo: 'append' },
@@ -152,6 +156,25 @@ class ConsumerApi {
       this.#views.sendPending(turns, this.#requireState(name), query, route, context);
     const needsOfDead = query.filter === null ? CONSUMERS : REPLAY_FIELDS;
     return this.#read(context, serve, route === 'dead' ? needsOfDead : REPLAY);
+  }
+
+  /** Served like a command, because only the master can report `finished`, and `runRead` confirms it. */
+  describeMessage(context: RequestContext): Promise<void> {
+    this.#requireWritesHere(context);
+    const name = consumerName(context);
+    const seq = parsePosition(context.secondParameter);
+    if (seq === null)
+      throw new HttpProblem('bad-request', 'the seq in the path must be a positive integer');
+    const port = this.#port;
+    const serve = async () => {
+      const read = readMessageStatus(name, seq, Date.now());
+      const status = await runMeteredRequest<MessageStatus>(
+        port,
+        (log) => (now, onEnd) => runRead(port.core, read(log), now, onEnd),
+      );
+      respond(context, 200, { ...status, dueAt: status.dueAt && new Date(status.dueAt) });
+    };
+    return this.#serveCommand(context, { serve, needs: MESSAGE_STATUS }, null);
   }
 
   put(context: RequestContext): void {

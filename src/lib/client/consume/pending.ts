@@ -19,6 +19,23 @@ export interface PendingMessage extends Partial<Delivery> {
   readonly error?: string;
 }
 
+/** A `waiting` message has not been taken from the log yet. The consumer will not deliver a `finished` one. */
+export type MessageState = PendingState | 'waiting' | 'finished';
+
+/** The status of one message in one consumer. */
+export interface MessageStatus {
+  readonly seq: number;
+  readonly state: MessageState;
+  /** The number of attempts so far; absent if it is finished. */
+  readonly attempt?: number;
+  /** Its key of `orderBy`, if any. */
+  readonly key?: string;
+  /** When a retrying or snoozed message is delivered again, or `delayMs` ends for a waiting one, in RFC 3339. */
+  readonly dueAt?: string;
+  /** The last error of a retrying message or a dead letter. */
+  readonly error?: string;
+}
+
 export interface PendingOptions extends CallOptions {
   readonly state?: PendingState | undefined;
   /** Only the messages that match this filter. */

@@ -29,6 +29,7 @@ import {
   sendSettings,
 } from './older-nodes.ts';
 import {
+  type MessageStatus,
   type PendingMessage,
   type PendingOptions,
   type RetryOptions,
@@ -55,6 +56,7 @@ import type {
 const JSON_BODY = { 'content-type': 'application/json' };
 const HEALTH = '/health';
 const REPLAY_ROUTE = { route: 'replay' } as const;
+const STATUS_ROUTE = { route: 'message-status' } as const;
 const REPLAY_FIELDS = { fields: ['replay'] } as const;
 
 /** Does not compile if the public options lack a setting. */
@@ -404,6 +406,16 @@ export class ConsumerRequests {
     );
   }
 
+  messageStatus(scope: CancelScope, name: string, seq: number): Promise<MessageStatus> {
+    if (!/^[1-9]\d*$/.test(String(seq)))
+      throw new TypeError(
+        `messageStatus() needs a seq, which is a positive integer; got '${String(seq)}'`,
+      );
+    return this.#read(scope, `${consumerPath(name)}/messages/${seq}`, readStatus).catch((error) =>
+      explainOlderNode('messageStatus()', STATUS_ROUTE, error),
+    );
+  }
+
   /** Reads from the master, whose state is the newest, or from any other node if that fails. */
   async #read<Value>(
     scope: CancelScope,
@@ -419,7 +431,12 @@ export class ConsumerRequests {
     } catch (error) {
       if (!isRetryable(error) || this.#nodes.urls.length === 1) throw error;
       this.#nodes.forgetMaster(route.url);
-      return readFromAny(this.#nodes, scope, (attempt) => send(attempt.scope, attempt.url));
+      return readFromAny(this.#nodes, scope, (attempt) =>
+        send(attempt.scope, attempt.url).catch((failure) => {
+          // The secondary of a fixed master cannot serve every read. The master's failure is then the cause.
+          throw failure instanceof ProblemError && failure.status === 405 ? error : failure;
+        }),
+      );
     }
   }
 
@@ -526,6 +543,10 @@ function readRetried(body: Json): number {
 
 function readMessages(body: Json): Json {
   return required(Array.isArray(body?.messages), body?.messages);
+}
+
+function readStatus(body: Json): MessageStatus {
+  return required(Number.isInteger(body?.seq) && typeof body.state === 'string', body);
 }
 
 function readPulled(body: Json, logId: string | null): Pulled {

@@ -25,8 +25,10 @@ export class RequestContext implements Origin {
   readonly path: string;
   /** The query, without its question mark. */
   readonly query: string;
-  /** The segment that matches `{}` in the route's path; empty if the route has none. */
+  /** The segment that matches the first `{}` in the route's path; empty if the route has none. */
   parameter = '';
+  /** As `parameter`, for the second `{}`. */
+  secondParameter = '';
   /** The negotiated media type of the response. */
   mediaType = '';
   /**

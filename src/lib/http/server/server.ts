@@ -28,7 +28,7 @@ import { RequestContext, type RequestLog } from './request-context.ts';
 export interface Route {
   /** A GET route also handles HEAD. */
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
-  /** A path; may contain `{}` once, for one segment. */
+  /** A path; each `{}` in it matches one segment. */
   readonly path: string;
   /** Which token it requires: none, `API_TOKEN`, or `CLUSTER_TOKEN`. */
   readonly access: 'open' | 'client' | 'cluster';
@@ -267,7 +267,7 @@ class Router {
   }
 
   /**
-   * Finds a route with a parameter, and sets the parameter in the context. Throws a 404 or 405 if
+   * Finds a route with a parameter, and sets its parameters in the context. Throws a 404 or 405 if
    * there is none.
    */
   #search(method: string | undefined, context: RequestContext): Route {
@@ -281,7 +281,7 @@ class Router {
     }
     const route = matches.find((match) => match.method === method);
     if (route === undefined) throw methodNotAllowed(matches);
-    context.parameter = matchPath(route.path, path) ?? '';
+    [context.parameter = '', context.secondParameter = ''] = matchPath(route.path, path) ?? [];
     return route;
   }
 }
@@ -298,16 +298,15 @@ function requireHost({ rawHeaders, httpVersion }: http.IncomingMessage): void {
   throw new HttpProblem('bad-request', `the Host header ${defect}`, {}, { Connection: 'close' });
 }
 
-/** The segment of `path` that matches `{}` ('' for a pattern without one); null if the path does not match. */
-function matchPath(pattern: string, path: string): string | null {
+/** The segments of `path` that match each `{}` of the pattern; null if the path does not match. */
+function matchPath(pattern: string, path: string): string[] | null {
   const at = pattern.indexOf('{}');
-  if (at < 0) return pattern === path ? '' : null;
-  const prefix = pattern.slice(0, at);
-  const suffix = pattern.slice(at + '{}'.length);
-  const isLongEnough = path.length > prefix.length + suffix.length;
-  if (!isLongEnough || !path.startsWith(prefix) || !path.endsWith(suffix)) return null;
-  const parameter = path.slice(prefix.length, path.length - suffix.length);
-  return parameter.includes('/') ? null : parameter;
+  if (at < 0) return pattern === path ? [] : null;
+  if (!path.startsWith(pattern.slice(0, at))) return null;
+  const slash = path.indexOf('/', at);
+  const end = slash < 0 ? path.length : slash;
+  const rest = end > at ? matchPath(pattern.slice(at + '{}'.length), path.slice(end)) : null;
+  return rest && [path.slice(at, end), ...rest];
 }
 
 /**
