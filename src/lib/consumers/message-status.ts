@@ -9,6 +9,7 @@
 import type { Rejection } from '../core/rejection.ts';
 import { type Command, noSuchConsumer } from './access.ts';
 import type { Consumer } from './consumer.ts';
+import { findKeyTag } from './key-filter.ts';
 import type { Metered, MeteredLog } from './metered-log.ts';
 import { describeOpen, type PendingState } from './pending.ts';
 
@@ -53,18 +54,19 @@ function describeNotOpen(
   time: number,
   log: MeteredLog,
 ): MessageStatus | Rejection {
-  const { filter, orderKeys } = matches;
+  const { orderBy, delayMs } = state.settings;
   // This read keeps its progress, so it comes first. It could otherwise evict the block of `seq` in every turn.
-  orderKeys?.readAllKeys(log);
-  if (filter !== null && !filter.matches(log.access(seq).tagsAt(seq)))
+  matches.orderKeys?.readAllKeys(log);
+  const entries = log.access(seq);
+  const tags = entries.tagsAt(seq);
+  if (matches.filter?.matches(tags) === false)
     return { kind: 'rejected', problem: 'not-matched', name: state.name };
-  const key = orderKeys?.readTag(seq, log);
+  const key = orderBy === null ? undefined : findKeyTag(tags, orderBy);
   const openSeq = key === undefined ? undefined : matches.findOpenSeq(key, log);
   // As in the list of pending messages, it does not matter whether the cursor has passed the message.
   if (openSeq !== undefined && openSeq < seq) return { seq, state: 'blocked', attempt: 0, key };
   if (seq < state.next) return { seq, state: 'finished', key };
-  const { delayMs } = state.settings;
-  const entryTime = delayMs === 0 ? 0 : log.access(seq).timeAt(seq);
-  const isDue = entryTime === 0 || entryTime + delayMs <= time;
-  return { seq, state: 'waiting', attempt: 0, key, dueAt: isDue ? undefined : entryTime + delayMs };
+  const dueAt = entries.timeAt(seq) + delayMs;
+  const isEarly = delayMs > 0 && dueAt > time;
+  return { seq, state: 'waiting', attempt: 0, key, dueAt: isEarly ? dueAt : undefined };
 }
