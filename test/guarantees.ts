@@ -116,6 +116,12 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     '`readyLagMs` grows while too few workers take turns':
       'test/lib/consumers/worker-status.test.ts: grows while more keys take turns than there are handlers',
   },
+  'docs/reference/consumers.md#message-status': {
+    'A message is `finished` only if the consumer will not deliver it':
+      'test/lib/consumers/message-status-model.test.ts: the status of every message agrees with a model, and no finished message is delivered',
+    'No failover contradicts the status of a message':
+      'test/lib/consumers/message-status.test.ts: waits until a majority has the ack and the entry, and has confirmed the master',
+  },
   'docs/reference/consumers.md#rate-limits': {
     'Deliveries stay within `maxPerMinute`, and a backlog uses 90 % of it':
       'test/lib/consumers/rate-limits.test.ts: keeps the bound in every interval, and uses 90 % of the limit if pulls are at most 25 ms apart',

@@ -158,8 +158,8 @@ export const CONSUMER_FAILOVER_BUGS: Bugs = {
       test: ['consumers/access.test.ts', 'succeeds when a majority has its change'],
     },
     'deletion: a 404 does not wait for a majority': {
-      text: 'if (outcomes.push(outcome) === 2) onEnd(outcomes[0] ?? outcomes[1] ?? rejection);',
-      replacement: '}; onEnd(rejection); {',
+      text: 'collectTwo((failure) => onEnd(failure ?? rejection));',
+      replacement: '() => {}; onEnd(rejection);',
       breaks: ['deleted-stays-deleted'],
       test: ['consumers/access.test.ts', 'fails at once if too many leadership checks are waiting'],
     },

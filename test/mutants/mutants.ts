@@ -18,6 +18,7 @@ import { DELAY_BUGS } from './delay-bugs.ts';
 import { ELECTION_BUGS } from './election-bugs.ts';
 import { MASTER_BUGS } from './master-bugs.ts';
 import { MEMBERSHIP_BUGS } from './membership-bugs.ts';
+import { MESSAGE_STATUS_BUGS } from './message-status-bugs.ts';
 import { METRIC_BUGS } from './metric-bugs.ts';
 import type { Bugs, FeatureBugs, Mutant } from './mutant.ts';
 import { OUTBOX_BUGS } from './outbox-bugs.ts';
@@ -58,6 +59,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...mutantsForFeature(SCHEDULE_BUGS),
   ...mutantsForFeature(RATE_LIMIT_BUGS),
   ...mutantsForFeature(TURN_BUGS),
+  ...mutantsForFeature(MESSAGE_STATUS_BUGS),
   ...mutantsForFeature(BACKUP_BUGS),
   ...mutantsForFeature(RESTORE_BUGS),
   ...mutantsForFeature(OUTBOX_BUGS),

@@ -69,6 +69,7 @@ export const RELEASE_ONLY = [
   'test/processes/backup/busy-restore.test.ts',
   'test/processes/backup/procedures.test.ts',
   'test/processes/cli/repairs.test.ts',
+  'test/processes/consumers/message-status.test.ts',
   'test/processes/consumers/replay.test.ts',
   'test/processes/consumers/trims.test.ts',
   'test/processes/reads/last-without-master.test.ts',

@@ -124,6 +124,7 @@ it('c36a549a yields old-member, except for the filters of the calls for dead let
   await createStuckConsumer(client);
   for (const call of [
     () => client.pendingMessages('jobs'),
+    () => client.messageStatus('jobs', 1),
     () => client.replayConsumer('jobs', { from: 1 }),
     () => client.previewConsumerReplay('jobs', { from: 1 }),
     () => client.setConsumerFilter('jobs', null),

@@ -1,4 +1,4 @@
-/** `GET /consumers/{name}/messages/{seq}` on in-process nodes. */
+/** `GET /consumers/{name}/messages/{seq}` on one in-process node. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { assertStatus, mustAppend, request } from '../../support/http/client.ts';

@@ -11,6 +11,10 @@ import { DelayedCount } from '../../../src/lib/consumers/delayed-count.ts';
 import type { Delivery, DeliveryId, Settlement } from '../../../src/lib/consumers/delivery.ts';
 import { DELAY_MS_MAX } from '../../../src/lib/consumers/limits.ts';
 import {
+  type MessageStatus,
+  readMessageStatus,
+} from '../../../src/lib/consumers/message-status.ts';
+import {
   type Metered,
   MeteredLog,
   Paused,
@@ -324,6 +328,11 @@ export class ConsumerHarness {
     for (let more = this.run(listMore); more.length > 0; more = this.run(listMore))
       all.push(...more);
     return all;
+  }
+
+  readStatus(seq: number): MessageStatus | Rejection {
+    const read = readMessageStatus('c', seq, this.time);
+    return this.run((log) => read(log)(this.coordinator, this.now));
   }
 
   tick(now: number): this {

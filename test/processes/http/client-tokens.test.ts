@@ -19,6 +19,7 @@ const REQUESTS = [
   ['GET /members', null, 'read'],
   ['PUT /consumers/c', '{}', 'append'],
   ['GET /consumers/c', null, 'read'],
+  ['GET /consumers/c/messages/1', null, 'read'],
   ['POST /consumers/c/pull', '{"max":0}', 'append'],
   ['POST /consumers/c/pull-stream', '{"pull":{"max":0}}', 'append'],
   ['POST /consumers/c/retry', '{}', 'api'],

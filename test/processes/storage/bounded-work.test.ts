@@ -170,6 +170,18 @@ const INPUTS: Record<string, Input> = {
       assert.deepEqual(seqsOf(await new ConsumerAt(master, 'failing').take({}, LONG_POLL)), [9001]);
     },
   },
+  'the status of old messages at a new master, with those dead letters': {
+    prepare: (master) => master.start(),
+    async run(master) {
+      const consumer = new ConsumerAt(master, 'failing');
+      const polls = pickEntries(200).map(async (seq) => {
+        const { body } = await consumer.get(`/messages/${seq}`);
+        assert.equal(body.state === 'dead', seq <= 9000);
+        assert.equal(body.key, `id:${seq}`);
+      });
+      await Promise.all(polls);
+    },
+  },
   '/metrics, GET /consumers and a PUT, with a filtered consumer behind': {
     async run(master) {
       const consumer = await new ConsumerAt(master, 'behind').create({ tags: ['topic:7'] });
