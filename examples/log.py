@@ -58,6 +58,7 @@ class _Sequence(Protocol[_Item_co]):
 Filter = Union[_Sequence[str], _Sequence[_Sequence[str]]]
 WriteConcern = Union[int, Literal["majority", "all"]]
 PendingState = Literal["ready", "in-flight", "retrying", "snoozed", "dead", "blocked"]
+MessageState = Union[PendingState, Literal["waiting", "finished"]]
 _Json = Dict[str, Any]
 # `from` is a keyword, so a class cannot declare it.
 _FromSeq = TypedDict("_FromSeq", {"from": int})
@@ -228,6 +229,20 @@ class PendingMessage(_PendingFields, total=False):
     time: str
     tags: list[str]
     idempotencyKey: str
+    key: str
+    dueAt: str
+    error: str
+
+
+class _StatusFields(TypedDict):
+    seq: int
+    state: MessageState
+
+
+class MessageStatus(_StatusFields, total=False):
+    """The state of one message in a consumer. "finished" means that it will not be delivered, not that it succeeded."""
+
+    attempt: int
     key: str
     dueAt: str
     error: str
@@ -1008,25 +1023,29 @@ def _first_wait_s(query: str) -> int:
 
 # The most seqs or ids in one request.
 _LIST_MAX = 10_000
+# What a node without each feature does not support.
+_FEATURE_SUBJECTS = {"replay": "replays, pending messages and new filters", "message-status": "message_status"}
 
 
 @contextmanager
-def _explain_older_node(has_newer_fields: bool = False) -> Iterator[None]:
-    """Turns the rejection by a node without the feature `replay` into 409 `old-member`, as a forwarding member does."""
+def _explain_older_node(feature: str = "replay", has_newer_fields: bool = False) -> Iterator[None]:
+    """Turns the rejection by a node without the feature into 409 `old-member`, as a forwarding member does."""
     try:
         yield
     except HTTPError as error:
         problem = _peek_problem(error)
-        lacks_field = problem.get("type") == "/problems/bad-request" and "replay" not in problem.get("features", ())
-        if problem.get("type") != "/problems/not-found" and not (has_newer_fields and lacks_field):
+        lacks_field = problem.get("type") == "/problems/bad-request" and feature not in problem.get("features", ())
+        # With `length`, the route exists and the message does not.
+        lacks_route = problem.get("type") == "/problems/not-found" and "length" not in problem
+        if not lacks_route and not (has_newer_fields and lacks_field):
             raise
         title = "A member runs an older version"
-        detail = "the node does not support replays, pending messages and new filters: upgrade all nodes first"
-        raise _create_conflict(error.url, "old-member", title, detail, feature="replay") from None
+        detail = f"the node does not support {_FEATURE_SUBJECTS[feature]}: upgrade all nodes first"
+        raise _create_conflict(error.url, "old-member", title, detail, feature=feature) from None
 
 
-def _send_query(attempts: _Attempts, name: str, route: str) -> Any:
-    with _explain_older_node():
+def _send_query(attempts: _Attempts, name: str, route: str, feature: str = "replay") -> Any:
+    with _explain_older_node(feature):
         return attempts.log._request(attempts, f"{_consumer_path(name)}/{route}", {}, None, "GET")[1]
 
 
@@ -2151,6 +2170,16 @@ class Log:
             urlencode(_omit_none({"state": state, "key": key, "from": from_, "limit": limit})), tags, "pending"
         )
         return list(_send_query(_Attempts(self, timeout), name, route)["messages"])
+
+    def message_status(self, name: str, seq: int, *, timeout: float | None = None) -> MessageStatus:
+        """Returns the state of one message in a consumer: a pending state, "waiting" or "finished".
+
+        Only the master responds. Raises HTTPError if the message does not match the consumer's filter or is beyond the
+        end of the log (404), or is trimmed (410).
+        """
+        if type(seq) is not int or seq < 1:
+            raise ValueError(f"seq must be an integer of at least 1; got {seq!r:.100}")
+        return cast(MessageStatus, _send_query(_Attempts(self, timeout), name, f"messages/{seq}", "message-status"))
 
     def retry_messages(
         self,

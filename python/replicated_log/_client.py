@@ -45,6 +45,7 @@ from ._types import (
     ConsumerSettings,
     Filter,
     LogReset,
+    MessageStatus,
     Page,
     PendingMessage,
     PendingState,
@@ -359,6 +360,16 @@ class Log:
             urlencode(_omit_none({"state": state, "key": key, "from": from_, "limit": limit})), tags, "pending"
         )
         return list(_send_query(_Attempts(self, timeout), name, route)["messages"])
+
+    def message_status(self, name: str, seq: int, *, timeout: float | None = None) -> MessageStatus:
+        """Returns the state of one message in a consumer: a pending state, "waiting" or "finished".
+
+        Only the master responds. Raises HTTPError if the message does not match the consumer's filter or is beyond the
+        end of the log (404), or is trimmed (410).
+        """
+        if type(seq) is not int or seq < 1:
+            raise ValueError(f"seq must be an integer of at least 1; got {seq!r:.100}")
+        return cast(MessageStatus, _send_query(_Attempts(self, timeout), name, f"messages/{seq}", "message-status"))
 
     def retry_messages(
         self,

@@ -19,25 +19,29 @@ from ._types import _Json
 
 # The most seqs or ids in one request.
 _LIST_MAX = 10_000
+# What a node without each feature does not support.
+_FEATURE_SUBJECTS = {"replay": "replays, pending messages and new filters", "message-status": "message_status"}
 
 
 @contextmanager
-def _explain_older_node(has_newer_fields: bool = False) -> Iterator[None]:
-    """Turns the rejection by a node without the feature `replay` into 409 `old-member`, as a forwarding member does."""
+def _explain_older_node(feature: str = "replay", has_newer_fields: bool = False) -> Iterator[None]:
+    """Turns the rejection by a node without the feature into 409 `old-member`, as a forwarding member does."""
     try:
         yield
     except HTTPError as error:
         problem = _peek_problem(error)
-        lacks_field = problem.get("type") == "/problems/bad-request" and "replay" not in problem.get("features", ())
-        if problem.get("type") != "/problems/not-found" and not (has_newer_fields and lacks_field):
+        lacks_field = problem.get("type") == "/problems/bad-request" and feature not in problem.get("features", ())
+        # With `length`, the route exists and the message does not.
+        lacks_route = problem.get("type") == "/problems/not-found" and "length" not in problem
+        if not lacks_route and not (has_newer_fields and lacks_field):
             raise
         title = "A member runs an older version"
-        detail = "the node does not support replays, pending messages and new filters: upgrade all nodes first"
-        raise _create_conflict(error.url, "old-member", title, detail, feature="replay") from None
+        detail = f"the node does not support {_FEATURE_SUBJECTS[feature]}: upgrade all nodes first"
+        raise _create_conflict(error.url, "old-member", title, detail, feature=feature) from None
 
 
-def _send_query(attempts: _Attempts, name: str, route: str) -> Any:
-    with _explain_older_node():
+def _send_query(attempts: _Attempts, name: str, route: str, feature: str = "replay") -> Any:
+    with _explain_older_node(feature):
         return attempts.log._request(attempts, f"{_consumer_path(name)}/{route}", {}, None, "GET")[1]
 
 

@@ -22,6 +22,7 @@ class _Sequence(Protocol[_Item_co]):
 Filter = Union[_Sequence[str], _Sequence[_Sequence[str]]]
 WriteConcern = Union[int, Literal["majority", "all"]]
 PendingState = Literal["ready", "in-flight", "retrying", "snoozed", "dead", "blocked"]
+MessageState = Union[PendingState, Literal["waiting", "finished"]]
 _Json = Dict[str, Any]
 # `from` is a keyword, so a class cannot declare it.
 _FromSeq = TypedDict("_FromSeq", {"from": int})
@@ -192,6 +193,20 @@ class PendingMessage(_PendingFields, total=False):
     time: str
     tags: list[str]
     idempotencyKey: str
+    key: str
+    dueAt: str
+    error: str
+
+
+class _StatusFields(TypedDict):
+    seq: int
+    state: MessageState
+
+
+class MessageStatus(_StatusFields, total=False):
+    """The state of one message in a consumer. "finished" means that it will not be delivered, not that it succeeded."""
+
+    attempt: int
     key: str
     dueAt: str
     error: str

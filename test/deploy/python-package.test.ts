@@ -281,6 +281,7 @@ log.consume("jobs", lambda _: stop.set() or log.read(tags="a"), stop=stop)`;
       ResetPreview: 'ResetPreview',
       ReplayPreview: 'ReplayPreview',
       PendingMessage: 'PendingMessage',
+      MessageStatus: 'MessageStatus',
     };
     const program = `
 import log

@@ -124,6 +124,34 @@ for _ in range(2):
     ]);
   });
 
+  it('returns the state of one message, with its attempt, key, due time and error', async (t) => {
+    const program = `${BUSY}
+log.pause_consumer("jobs")
+log.append("i")
+print(*(log.message_status("jobs", seq)["state"] for seq in (1, 2, 3, 7, 8, 9)))
+status, [pending] = log.message_status("jobs", 2), log.pending_messages("jobs", state="retrying")
+print(status == {field: pending[field] for field in ("seq", "state", "attempt", "key", "dueAt", "error")})`;
+    assert.deepEqual(await run(t, program), [
+      'snoozed retrying dead blocked finished waiting',
+      'True',
+    ]);
+  });
+
+  it('raises for the status of an invalid seq, an unknown consumer, or an unmatched or missing message', async (t) => {
+    const program = `
+for seq in 0, True, "1", 1.0: fail(log.message_status, seq)
+log.append(["a", "b"], tags=[["other"], ["job"]])
+fail(log.message_status, 1)
+work(1, lambda entry: None, tags=["job"])
+for seq in 1, 3: fail(log.message_status, seq)`;
+    assert.deepEqual(await run(t, program), [
+      ...new Array(4).fill('invalid'),
+      '404 /problems/no-such-consumer',
+      '404 /problems/not-matched',
+      '404 /problems/not-found',
+    ]);
+  });
+
   it('raises 409 old-member if a node lacks a route or a field', async (t) => {
     const node = await fakeNode(t, (res, { body }) =>
       (/delayed|seqs/.test(body) ? rejectWith(400, 'bad-request') : rejectWith(404, 'not-found'))(
@@ -133,10 +161,11 @@ for _ in range(2):
     const program = `
 for call in log.replay_consumer, log.preview_consumer_replay, log.pending_messages: fail(call, from_=1)
 fail(log.set_consumer_filter, None)
+fail(log.message_status, 1)
 fail(log.retry_messages, delayed=True)
 fail(log.retry_messages, 1)`;
     assert.deepEqual(await run(t, program, [node]), [
-      ...new Array(5).fill('409 /problems/old-member'),
+      ...new Array(6).fill('409 /problems/old-member'),
       '400 /problems/bad-request',
     ]);
   });
