@@ -1,4 +1,4 @@
-/** `replicated-log consumers pending`, `dead`, `retry` and `discard`. */
+/** `replicated-log consumers pending`, `dead`, `message`, `retry` and `discard`. */
 
 import type { PendingMessage } from '../../client.ts';
 import { PENDING_STATES } from '../consumers/pending.ts';
@@ -36,6 +36,22 @@ export async function listDead({ call, client, name }: ActionCall): Promise<void
     call,
     letters,
     table(letters.map(formatRow), ['seq', 'attempts', 'error', 'message']),
+  );
+}
+
+/** The error is last, and is not shortened. */
+export async function showMessageStatus({ call, client, name, seqs }: ActionCall): Promise<void> {
+  const [seq, ...others] = seqs;
+  if (seq === undefined || others.length > 0)
+    throw new UsageError('expected consumers message NAME SEQ, with exactly one seq');
+  const status = await client.messageStatus(name, seq);
+  const { attempt, dueAt, error } = status;
+  const due = dueAt && formatDistance(Date.parse(dueAt) - Date.now());
+  const row = { ...status, attempts: attempt, due, error: error?.replace(/\s+/g, ' ') };
+  await printResult(
+    call,
+    status,
+    table([row], ['seq', 'state', 'key', 'attempts', 'due', 'error']),
   );
 }
 

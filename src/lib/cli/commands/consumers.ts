@@ -13,7 +13,7 @@ import {
   resume,
   setFilter,
 } from '../consumer-controls.ts';
-import { discard, listDead, listPending, retry } from '../consumer-messages.ts';
+import { discard, listDead, listPending, retry, showMessageStatus } from '../consumer-messages.ts';
 import { formatDuration } from '../duration.ts';
 import { EXIT, note, UsageError } from '../errors.ts';
 import { YES } from '../loss-notice.ts';
@@ -34,7 +34,7 @@ const COLUMNS = [
 ] as const;
 const DELAY_COLUMNS = ['delay', 'delayed', 'paused'] as const;
 const USAGE =
-  'expected consumers, or consumers followed by pending NAME, dead NAME, retry NAME [SEQ...], discard NAME SEQ..., pause NAME, resume NAME, filter NAME, replay NAME, reset NAME or delete NAME';
+  'expected consumers, or consumers followed by pending NAME, dead NAME, message NAME SEQ, retry NAME [SEQ...], discard NAME SEQ..., pause NAME, resume NAME, filter NAME, replay NAME, reset NAME or delete NAME';
 
 const OPTIONS = {
   from: {
@@ -83,6 +83,7 @@ const ACTIONS = new Map<string, Action>([
   ['replay', { run: replay, options: [...TARGET, 'key'], isControl: true }],
   ['pending', { run: listPending, options: ['from', 'limit', 'tags', 'key', 'state'] }],
   ['dead', { run: listDead, options: ['from', 'limit', 'tags'] }],
+  ['message', { run: showMessageStatus, takesSeqs: true }],
   ['retry', { run: retry, options: ['tags', 'delayed', 'key'], takesSeqs: true }],
   ['discard', { run: discard, options: ['tags', 'delayed', 'key'], takesSeqs: true }],
   ['filter', { run: setFilter, options: ['tags', 'all', 'dry-run'], isControl: true }],
@@ -100,8 +101,9 @@ export const consumers: Command = {
   summary: 'list the consumers, handle pending messages, or pause, replay or change a consumer',
   operands: '[ACTION NAME [SEQ...]]',
   options: { ...Object.fromEntries(LABELLED_OPTIONS), ...YES, ...NODES },
-  notes: `ACTION is pending, dead, retry, discard, pause, resume, filter, replay, reset or delete. Without one, the consumers are listed.
+  notes: `ACTION is pending, dead, message, retry, discard, pause, resume, filter, replay, reset or delete. Without one, the consumers are listed.
 pending lists the messages that are ready, in flight, retrying, snoozed or dead. With --key, it adds those that wait behind that key.
+message prints the state of the message at SEQ: one of those, blocked, waiting, or finished, which means that the consumer will not deliver it.
 A dead letter is a message that has used up its attempts, or has failed permanently. dead lists them, retry delivers them again (all, unless SEQ, --tags or --key selects some), and discard acknowledges them without a delivery. With --key, discard removes all messages of that key in a paused consumer.
 pause stops the deliveries until resume. Workers keep waiting, and their running commands finish.
 filter replaces the consumer's --tags, and keeps its position. A filter that is corrected during a pause loses nothing.
@@ -124,10 +126,14 @@ ${TOKEN_NOTE}`,
     };
     const client = createClient(call, { onRetry });
     const seqs = rest.map(Number);
+    const invalidSeq = rest.find((seq) => !/^[1-9]\d{0,14}$/.test(seq));
     try {
       if (action === undefined) await list(call, client);
-      else if (name === undefined || !rest.every((seq) => /^[1-9]\d{0,14}$/.test(seq)))
-        throw new UsageError(USAGE);
+      else if (name === undefined) throw new UsageError(USAGE);
+      else if (invalidSeq !== undefined)
+        throw new UsageError(
+          action.takesSeqs ? `SEQ must be a positive integer, not '${invalidSeq}'` : USAGE,
+        );
       else if (seqs.length === 0 || action.takesSeqs)
         await action.run({ call, client, name: requireName(name), seqs });
       else if (action.options?.includes('from'))
