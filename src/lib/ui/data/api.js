@@ -12,15 +12,19 @@ export class ResponseError extends Error {
   /**
    * @param {number} status
    * @param {string} text
-   * @param {{appended?: boolean, invalidTime?: string}} [problem] the body of the response
+   * @param {{type?: string, appended?: boolean, invalidTime?: string, length?: number}} [problem] the body of the response
    */
-  constructor(status, text, { appended = false, invalidTime } = {}) {
+  constructor(status, text, { type = '', appended = false, invalidTime, length } = {}) {
     super(text);
     this.status = status;
+    /** Such as `not-found`; empty if the response is not a problem. */
+    this.problem = String(type).replace('/problems/', '');
     /** Whether the message is in the log despite the error. */
     this.wasAppended = appended;
     /** The name of the parameter that is not a valid time, if any. */
     this.invalidTime = invalidTime;
+    /** Whether the node lacks the route. A 404 for a missing message has the log's `length`. */
+    this.isUnknownRoute = this.problem === 'not-found' && length === undefined;
   }
 }
 

@@ -1,6 +1,6 @@
 /** The requests to `/consumers`. The list is fetched only from an endpoint that can serve it. */
 
-/** @import { ConsumerStatus, PendingMessage, PendingQuery, PositionPreview } from './responses.d.ts' */
+/** @import { ConsumerStatus, MessageStatus, PendingMessage, PendingQuery, PositionPreview } from './responses.d.ts' */
 import { callApi, isAuthorized, ResponseError } from './api.js';
 import { hasElections, health, isConnected, isMaster, reachesMaster } from './cluster.js';
 import { endpointUrl } from './endpoint.js';
@@ -100,6 +100,11 @@ export async function fetchPending(name, query, from, limit) {
     filterQuery(tags),
   ];
   return (await callConsumers(`/${name}/pending?${parts.filter(Boolean).join('&')}`)).messages;
+}
+
+/** @param {string} name @param {number} seq @returns {Promise<MessageStatus>} */
+export function fetchMessageStatus(name, seq) {
+  return callConsumers(`/${name}/messages/${seq}`);
 }
 
 /**

@@ -126,3 +126,12 @@ export interface PendingMessage {
   time?: string;
   tags?: string[];
 }
+
+/** The body of `GET /consumers/{name}/messages/{seq}`. */
+export interface MessageStatus {
+  seq: number;
+  state: PendingState | 'waiting' | 'finished';
+  attempt?: number;
+  dueAt?: string;
+  error?: string;
+}

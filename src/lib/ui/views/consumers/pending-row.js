@@ -3,35 +3,14 @@
 /** @import { PendingMessage } from '../../data/responses.d.ts' */
 import { cutExcerpt } from '../../data/message-cache.js';
 import { element, setText, smallButton } from '../dom.js';
-import { counted, duration, formatTime, number, shortened } from '../format.js';
+import { counted, formatTime, number } from '../format.js';
 import { showMessage } from '../log/row.js';
 import { showExcerpt } from '../message-text.js';
+import { createErrorNote, formatDueTime } from './pending-details.js';
 import { PENDING_STATES } from './pending-search.js';
 
-/** The number of characters shown of a message, and of a collapsed error. */
+/** The number of characters shown of a message. */
 const PENDING_TEXT_LENGTH = 200;
-/** The number of lines shown of a collapsed error. */
-const ERROR_LINES_SHOWN = 3;
-
-/** A long error is collapsed, and has a button that expands it. @param {string} error */
-function createErrorNote(error) {
-  const whole = error.trimEnd() || 'no error was reported';
-  const lines = whole.split('\n');
-  const head = lines.slice(0, ERROR_LINES_SHOWN).join('\n');
-  const collapsed = shortened(head === whole ? whole : `${head}…`, PENDING_TEXT_LENGTH);
-  const text = element('bdi', 'dead-error', collapsed);
-  const note = element('p', { class: 'note', 'data-kind': 'bad' }, text);
-  if (collapsed === whole) return note;
-  let isExpanded = false;
-  const toggle = smallButton('Show the whole error', () => {
-    isExpanded = !isExpanded;
-    setText(text, isExpanded ? whole : collapsed);
-    setText(toggle, isExpanded ? 'Collapse the error' : 'Show the whole error');
-  });
-  toggle.className = 'link';
-  note.append(toggle);
-  return note;
-}
 
 /** @typedef {{onRetry: () => void, onDiscard: () => void, onTag: ((tag: string) => void) | null}} PendingActions */
 
@@ -117,10 +96,7 @@ export class PendingRow {
   }
 
   refreshDueTime() {
-    if (this.#pending.dueAt === undefined) return;
-    const dueAt = new Date(this.#pending.dueAt);
-    const seconds = Math.ceil((dueAt.getTime() - Date.now()) / 1000);
-    const wait = seconds > 0 ? `in ${duration(seconds * 1000).replace('.0 ', ' ')}` : 'now';
-    setText(this.#due, `due ${wait} (${formatTime(dueAt)})`);
+    const { dueAt } = this.#pending;
+    if (dueAt !== undefined) setText(this.#due, formatDueTime(dueAt));
   }
 }

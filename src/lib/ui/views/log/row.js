@@ -7,6 +7,7 @@ import { trackedAppends } from '../../data/appends.js';
 import { mastersByEpoch, messageState, nodeViews, STATE_LABELS } from '../../data/cluster.js';
 import { isDamaged, messageCache } from '../../data/message-cache.js';
 import { copyButton } from '../commands.js';
+import { showConsumerStates } from '../consumers/message-states.js';
 import { element, setAttributes, setData, setText } from '../dom.js';
 import { counted, formatTime, number } from '../format.js';
 import { showExcerpt, showFullText } from '../message-text.js';
@@ -101,7 +102,7 @@ function stateOn({ id, progress, isUnreachable }, seq) {
 }
 
 /**
- * Opens the panel with the full message and its state on each node.
+ * Opens the panel with the full message and its state on each node and in each consumer.
  * @param {number} seq @param {...Element} actions additional buttons
  */
 export async function showMessage(seq, ...actions) {
@@ -112,6 +113,7 @@ export async function showMessage(seq, ...actions) {
   const about = element('p', 'note');
   const tools = element('p', 'operations', ...actions);
   const nodeStates = element('ul', 'node-states');
+  const consumerStates = element('div', { class: 'message-states', hidden: '' });
   const refresh = () => {
     const states = nodeViews().map((node) => stateOn(node, seq));
     if (nodeStates.textContent === states.map(([, label]) => label).join('')) return;
@@ -121,10 +123,12 @@ export async function showMessage(seq, ...actions) {
       ),
     );
   };
-  openPanel(`Message ${number(seq)}`, [about, fullText, tools, tagList, nodeStates], refresh);
+  const content = [about, fullText, tools, tagList, nodeStates, consumerStates];
+  openPanel(`Message ${number(seq)}`, content, refresh);
   try {
     const { message, time, tags = [] } = await (await callApi(`/messages/${seq}`)).json();
     tagList.append(...tags.map(tagButton));
+    showConsumerStates(consumerStates, seq, tags);
     const epoch = messageCache.get(seq)?.epoch?.epoch;
     const at = time === undefined ? '' : ` · ${new Date(time).toLocaleString('en-GB')}`;
     const under = epoch === undefined ? '' : ` · epoch\u00a0${epoch}`;
