@@ -23,6 +23,7 @@ import { WAITS_FOR_ROOM, WARNS_OF_HANG } from './lib/client/consume/work-options
 import { type Awaitable, mapInOrder } from './lib/events/awaitable.ts';
 import { Codec, toDecision } from './lib/events/codec.ts';
 import type { EventDefinitions, EventInput, EventOf } from './lib/events/definition.ts';
+import { FinalHandler } from './lib/events/final-failure.ts';
 import {
   type AnyHandler,
   type StatusSource,
@@ -87,6 +88,16 @@ export interface Job<Definitions, Type extends keyof Definitions = keyof Definit
    * @throws Error after the handler has ended or timed out
    */
   readonly emit: (events: OneOrMany<EventInput<Definitions>>) => void;
+}
+
+/** The argument of `onFinalFailure`. Its `attempt` is the one that has failed. */
+export interface FailedJob<Definitions, Type extends keyof Definitions = keyof Definitions>
+  extends Job<Definitions, Type> {
+  /**
+   * Why the attempt has failed. A thrown value that is no error is its `cause`. If this worker has not
+   * seen the failure, as after a crash, it says that the last attempt did not report.
+   */
+  readonly error: Error;
 }
 
 /** The handlers of `work`, by event type. Their return values are ignored. */
@@ -214,15 +225,29 @@ export class EventLog<Definitions extends EventDefinitions> {
    */
   async work<Type extends TypeOf<Definitions> = TypeOf<Definitions>>(
     name: string,
-    options: Filtered<ConsumeOptions, Type>,
+    options: Filtered<ConsumeOptions, Type> & {
+      /**
+       * Called instead of making a dead letter: when a job's last attempt has thrown, timed out or crashed,
+       * or at a `PermanentError`. Returning finishes the job, after its emitted events have been appended.
+       * Throwing makes a dead letter with both errors. It may run twice, or for a job whose success a
+       * crash has hidden. The consumer's `maxAttempts` is one higher with this option.
+       */
+      readonly onFinalFailure?:
+        | ((job: FailedJob<Definitions, NotInferred<Type>>) => unknown)
+        | undefined;
+    },
     handlers: JobHandlers<Definitions, NotInferred<Type>>,
   ): Promise<void> {
     requireFilter('work', options);
     const parts = this.#buildParts(name, options);
     checkWorkOptions(parts.options);
-    const handler = dispatchJobs(parts, handlers) as Handler;
+    const { onFinalFailure, ...consumeOptions } = parts.options;
+    const final =
+      onFinalFailure === undefined ? undefined : new FinalHandler(onFinalFailure, consumeOptions);
+    const handler = dispatchJobs(parts, handlers, final) as Handler;
     const workerOptions = {
-      ...parts.options,
+      ...consumeOptions,
+      ...final?.workerOptions,
       // A public option asks for the signal, because older clients and fakes know no internal one.
       handlerTimeoutMs: options.handlerTimeoutMs ?? Number.POSITIVE_INFINITY,
       [WARNS_OF_HANG]: options.handlerTimeoutMs === undefined,

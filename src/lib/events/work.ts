@@ -4,6 +4,7 @@ import { addLazySignal } from '../client/consume/lazy-signal.ts';
 import { listOptionNames } from '../client/option-names.ts';
 import { type Awaitable, chain, isPromise } from './awaitable.ts';
 import { type AnyEvent, type Codec, type Encoded, isMatchedByOwnTag, parseEvent } from './codec.ts';
+import type { FinalHandler } from './final-failure.ts';
 import {
   type AnyHandler,
   chooseWarn,
@@ -32,7 +33,7 @@ export function checkWorkOptions(options: ConsumeOptions): void {
       `handlerTimeoutMs must be a number above 0; got ${formatValue(handlerTimeoutMs)}`,
     );
   requireSignal(signal);
-  const known = [...listOptionNames('consume'), 'types'];
+  const known = [...listOptionNames('consume'), 'onFinalFailure', 'types'];
   for (const [name, value] of Object.entries(options)) {
     if (value === undefined || name === 'handlerTimeoutMs') continue;
     if (!known.includes(name))
@@ -44,7 +45,7 @@ export function checkWorkOptions(options: ConsumeOptions): void {
 }
 
 /** @throws TypeError if `given` is not an object with handlers of the selected types */
-export function dispatchJobs(parts: Parts, given: object): AnyHandler {
+export function dispatchJobs(parts: Parts, given: object, final?: FinalHandler): AnyHandler {
   const { codec, tracing, types } = parts;
   const handlers = copyHandlers(parts, given);
   const { handlerTimeoutMs } = parts.options;
@@ -57,9 +58,10 @@ export function dispatchJobs(parts: Parts, given: object): AnyHandler {
     const { type } = stored;
     const handler = handlers.get(type);
     if (handler !== undefined)
-      return chain(decodeOrFail(codec, entry, stored), () =>
-        new JobRun(shared, entry, context as HandlerContext, span).start(handler, given),
-      );
+      return chain(decodeOrFail(codec, entry, stored), () => {
+        const run = new JobRun(shared, entry, context as HandlerContext, span);
+        return run.start(final?.select(entry, context as HandlerContext) ?? handler, given);
+      });
     // No worker with this filter can have a handler for it.
     if (types && !types.includes(type) && isMatchedByOwnTag(type, entry.tags ?? [], types))
       return undefined;

@@ -2,7 +2,8 @@
 import type { CancelScope } from '../cancel-scope.ts';
 import { takesContext } from '../released-programs.ts';
 import { type AsyncContext, captureContext, runInCopy } from './async-context.ts';
-import { readProperty } from './error-text.ts';
+import { formatError, readProperty } from './error-text.ts';
+import { type Failure, type FinalFailures, formatBothErrors } from './final-failure.ts';
 import { isLogFull, measureResult, retryWhileFull } from './full-log.ts';
 import { findOutcome, isHandlerError, replaceClass } from './handler-errors.ts';
 import { addLazySignal } from './lazy-signal.ts';
@@ -20,6 +21,7 @@ import {
   isRetaggedInput,
   listUnknownFields,
   type ResultLog,
+  type ResultPreferences,
   repeatsInput,
 } from './result.ts';
 import type {
@@ -52,6 +54,8 @@ export interface HandlerHost {
   readonly waitsForRoom: boolean;
   /** Whether a handler without a time limit gets a warning when it outlasts the ack timeout. */
   readonly warnsOfHang: boolean;
+  /** Null without `onFinalFailure`. */
+  readonly finalFailures: FinalFailures | null;
   /** The async context of the call of `consume`. */
   readonly context: AsyncContext;
   readonly log: ResultLog;
@@ -73,10 +77,15 @@ export class HandlerRun {
   readonly startedAt: number;
   /** `abandoned`: the handler has timed out, so the attempt is settled although the handler still runs. */
   phase: 'handling' | 'appending' | 'abandoned' = 'handling';
+  /** Set instead of a settlement after a final failure. The worker must start it in the same slot. */
+  finalRun: HandlerRun | null = null;
   readonly #host: HandlerHost;
   readonly #entry: Delivery;
   readonly #input: Input;
-  readonly #preferences: string | null;
+  readonly #preferences: ResultPreferences | null;
+  readonly #isReplayed: boolean;
+  /** Null unless this is a final run. */
+  readonly #failure: Failure | null;
   /** The context that the handler has entered, for the append of its result and for the callbacks. */
   #context: AsyncContext;
   /** Created lazily, because it costs more than a fast handler. */
@@ -88,16 +97,18 @@ export class HandlerRun {
   constructor(
     host: HandlerHost,
     entry: Delivery,
-    { deliveredAt, preferences }: Fetched,
+    { deliveredAt, preferences }: Pick<Fetched, 'deliveredAt' | 'preferences'>,
     now: number,
+    failure = host.finalFailures?.takeFailure(entry) ?? null,
   ) {
     this.id = entry.id;
     this.#host = host;
     this.#entry = entry;
     const { message, tags = [], idempotencyKey } = entry;
     this.#input = { message, tags: [...tags], idempotencyKey };
-    this.#preferences =
-      preferences && (entry.replayed ? preferences.replayed : preferences.ordinary);
+    this.#preferences = preferences;
+    this.#isReplayed = Boolean(entry.replayed);
+    this.#failure = failure;
     this.#context = host.context;
     this.#extendedAt = deliveredAt;
     this.startedAt = now;
@@ -121,7 +132,8 @@ export class HandlerRun {
     try {
       if (!passesPreferences && !takesContext(handlerTimeoutMs))
         return (handler as Handler)(this.#entry);
-      const fields = passesPreferences ? { preferences: this.#preferences } : {};
+      const fields = passesPreferences ? { preferences: this.#selectPreferences() } : {};
+      if (this.#failure !== null) Object.assign(fields, { failure: this.#failure });
       return handler(
         this.#entry,
         addLazySignal(fields, () => this.#getController().signal),
@@ -151,7 +163,7 @@ export class HandlerRun {
   /** Settles the delivery after an error of the handler, or of the append of its result. */
   settleError(error: unknown): void {
     if (this.phase === 'abandoned') return;
-    if (this.#isInterruption(error)) this.#host.settlements.release.push(this.id);
+    if (this.#isInterruption(error)) this.#postpone();
     else this.#settleThrown(replaceClass(error));
   }
 
@@ -163,7 +175,8 @@ export class HandlerRun {
     const { handlerTimeoutMs, settlements, reports, signal, warnsOfHang } = this.#host;
     const runMs = now - this.startedAt;
     if (this.phase === 'handling' && !Number.isFinite(handlerTimeoutMs)) {
-      const blocksStop = stoppingMs >= STOP_GRACE_MS;
+      // A final run may have started during the stop.
+      const blocksStop = Math.min(stoppingMs, runMs) >= STOP_GRACE_MS;
       const isSlow = warnsOfHang && runMs >= ackTimeoutMs;
       if (!this.#hasWarned && (isSlow || blocksStop)) {
         this.#hasWarned = true;
@@ -174,13 +187,14 @@ export class HandlerRun {
       if (blocksStop && !this.#controller?.signal.aborted)
         this.abort(signal?.reason ?? createError('AbortError', 'the worker has failed'));
     } else if (this.phase === 'handling' && runMs >= (handlerTimeoutMs as number)) {
+      const subject = this.#failure === null ? 'the handler' : 'the call';
       const error = createError(
         'TimeoutError',
-        `the handler timed out after ${handlerTimeoutMs} ms`,
+        `${subject} timed out after ${handlerTimeoutMs} ms`,
       );
       this.phase = 'abandoned';
       this.abort(error);
-      this.#nack(error);
+      this.#settleFailure(error);
       return;
     }
     if (now - this.#extendedAt < ackTimeoutMs / 3) return;
@@ -200,15 +214,19 @@ export class HandlerRun {
     if (this.phase !== 'appending') this.#getController().abort(reason);
   }
 
+  #selectPreferences(): string | null {
+    const preferences = this.#preferences;
+    return preferences && (this.#isReplayed ? preferences.replayed : preferences.ordinary);
+  }
+
   #getController(): AbortController {
     this.#controller ??= new AbortController();
     return this.#controller;
   }
 
   async #appendAndSettle(result: Result, info: ConsumerInfo): Promise<void> {
-    const isDone = await this.#append(result, info);
-    const { settlements } = this.#host;
-    (isDone ? settlements.ack : settlements.release).push(this.id);
+    if (await this.#append(result, info)) this.#host.settlements.ack.push(this.id);
+    else this.#postpone();
   }
 
   /** Returns false if the result is dropped, or if it cannot be appended and the worker stops. */
@@ -237,7 +255,7 @@ export class HandlerRun {
   #sendResult(result: Result): Promise<void> {
     const { log, reports, running, scope, waitsForRoom } = this.#host;
     const key = this.#input.idempotencyKey;
-    const send = () => appendResult(log, result, key, this.#preferences, scope.signal);
+    const send = () => appendResult(log, result, key, this.#selectPreferences(), scope.signal);
     if (!waitsForRoom) return send();
     let bytes: number | undefined;
     return retryWhileFull(running, send, (error) => {
@@ -263,12 +281,51 @@ export class HandlerRun {
 
   #settleThrown(error: unknown): void {
     const outcome = findOutcome(error);
-    if (outcome.kind === 'snooze')
-      this.#host.settlements.snooze.push({ id: this.id, retryMs: outcome.ms });
-    else this.#nack(error, outcome.kind === 'permanent');
+    if (outcome.kind === 'snooze') this.#postpone(outcome.ms);
+    else this.#settleFailure(error, outcome.kind === 'permanent');
   }
 
-  #nack(error: unknown, isPermanent = false): void {
+  /** Snoozes the delivery for `snoozeMs`, or releases it. This run does not count as an attempt. */
+  #postpone(snoozeMs?: number): void {
+    const { finalFailures, settlements } = this.#host;
+    const failure = this.#failure;
+    if (failure !== null) finalFailures?.remember(this.#entry, failure);
+    if (failure !== null && this.#entry.attempt === finalFailures?.maxAttempts) {
+      // The handler's last attempt has failed in this delivery. Without a nack, it would run again.
+      const message = formatError(failure.error, { hasFrame: true });
+      settlements.nack(this.id, { message, retryMs: snoozeMs ?? 0 });
+    } else if (snoozeMs === undefined) settlements.release.push(this.id);
+    else settlements.snooze.push({ id: this.id, retryMs: snoozeMs });
+  }
+
+  #settleFailure(error: unknown, isPermanent = false): void {
+    const { finalFailures } = this.#host;
+    const entry = this.#entry;
+    const isLast = finalFailures !== null && entry.attempt >= finalFailures.maxAttempts;
+    const isFinal = isPermanent || isLast;
+    if (!finalFailures?.isJob(entry)) this.#nack(error, isFinal);
+    else if (this.#failure !== null) this.#failFinalRun(this.#failure, error);
+    else if (isFinal) this.#prepareFinalRun(error);
+    else this.#nack(error, false);
+  }
+
+  #prepareFinalRun(error: unknown): void {
+    const host = this.#host;
+    this.#report(() => host.reports.failed(error, this.#entry));
+    // An expired message is delivered again, and after a reset its handler may yet succeed.
+    if (this.#extendedAt === Number.POSITIVE_INFINITY || host.scope.isOver) return;
+    const fetched = { deliveredAt: this.#extendedAt, preferences: this.#preferences };
+    this.finalRun = new HandlerRun(host, this.#entry, fetched, performance.now(), { error });
+  }
+
+  #failFinalRun(failure: Failure, error: unknown): void {
+    const { settlements, reports } = this.#host;
+    const errors = formatBothErrors(failure, error);
+    settlements.nack(this.id, errors, true);
+    this.#report(() => reports.finalRunFailed(this.#entry, errors));
+  }
+
+  #nack(error: unknown, isPermanent: boolean): void {
     const { settlements, reports } = this.#host;
     settlements.nack(this.id, error, isPermanent);
     const retryMs = readProperty(error, 'retryMs') ?? 0;

@@ -30,6 +30,7 @@ export class Reports {
   readonly #stopped: (reason: string) => void;
   readonly #expired: (count: number) => void;
   readonly #warn: (text: string) => void;
+  readonly #warnFinal: (text: string) => void;
   readonly #warnSlow: (text: string) => void;
   readonly #warnLimit: (text: string) => void;
   readonly #warnFull: (text: string) => void;
@@ -60,10 +61,16 @@ export class Reports {
       else warnExpired(`message ${seq} has expired, so its result is dropped: ${error.message}`);
     };
     this.#warn = onWarning ?? warn;
+    this.#warnFinal = onWarning ?? throttled(warn);
     this.#warnLimit = throttled(this.#warn, LIMIT_WARNING_INTERVAL_MS);
     this.#warnFull = throttled(this.#warn, LIMIT_WARNING_INTERVAL_MS);
     this.#warnStalled = throttled(this.#warn, LIMIT_WARNING_INTERVAL_MS);
     this.#warnSlow = throttled(this.#warn);
+  }
+
+  /** Not `onError`, which is called once for each attempt of the handler. */
+  finalRunFailed({ seq }: Delivery, errors: string): void {
+    this.#warnFinal(`message ${seq} is a dead letter: ${errors}`);
   }
 
   holdKept(): void {

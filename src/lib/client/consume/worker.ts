@@ -20,6 +20,7 @@ import { copyFilter } from '../tags.ts';
 import { captureContext } from './async-context.ts';
 import { Fetch } from './fetch.ts';
 import { FilterWatch } from './filter-watch.ts';
+import { FinalFailures } from './final-failure.ts';
 import { retryWhileFull } from './full-log.ts';
 import { type HandlerHost, HandlerRun, PASSES_PREFERENCES } from './handler-run.ts';
 import { PendingSettlements } from './pending-settlements.ts';
@@ -36,7 +37,7 @@ import { Reports } from './reports.ts';
 import type { ConsumerRequests, StreamHolder } from './requests.ts';
 import { buildPreferences, isGenerator, type ResultLog } from './result.ts';
 import type { AbortableHandler, ConsumeOptions, ConsumerInfo } from './types.ts';
-import { WAITS_FOR_ROOM, WARNS_OF_HANG, type WorkOptions } from './work-options.ts';
+import { FINAL_FAILURE, WAITS_FOR_ROOM, WARNS_OF_HANG, type WorkOptions } from './work-options.ts';
 
 /** While prefetched messages remain, settlements wait this long for the next fetch, in ms. */
 const LINGER_MS = 20;
@@ -83,6 +84,7 @@ export async function consume(
     passesPreferences: options[PASSES_PREFERENCES] === true,
     waitsForRoom: options[WAITS_FOR_ROOM] === true,
     warnsOfHang: options[WARNS_OF_HANG] ?? handlerTimeoutMs === undefined,
+    finalFailures: options[FINAL_FAILURE] ? new FinalFailures(options[FINAL_FAILURE]) : null,
     context: captureContext(),
   };
   const running = new CancelScope([scope, signal]);
@@ -124,6 +126,7 @@ class Worker {
   readonly #running: CancelScope;
   /** Ends with the worker, which does not wait for a refresh. */
   readonly #refreshScope: CancelScope;
+  /** Its `maxAttempts` excludes the extra delivery of `onFinalFailure`. */
   #info: ConsumerInfo;
   readonly #settlements = new PendingSettlements();
   readonly #queue = new PrefetchQueue();
@@ -163,7 +166,14 @@ class Worker {
     this.#scope = parts.scope;
     this.#running = parts.running;
     this.#refreshScope = new CancelScope([parts.scope]);
-    this.#info = info;
+    this.#info = this.#limitAttempts(info);
+  }
+
+  /** Makes the handler's last attempt critical, although the consumer allows another delivery. */
+  #limitAttempts(info: ConsumerInfo): ConsumerInfo {
+    const { finalFailures } = this.#parts;
+    if (finalFailures === null) return info;
+    return { ...info, maxAttempts: Math.min(info.maxAttempts, finalFailures.maxAttempts) };
   }
 
   async run(): Promise<void> {
@@ -231,7 +241,7 @@ class Worker {
     const now = performance.now();
     for (const slot of this.#slots) {
       slot.attempt.check(now, this.#info, Math.max(0, now - this.#stoppedAt));
-      if (slot.attempt.phase === 'abandoned') this.#slots.delete(slot);
+      if (slot.attempt.phase === 'abandoned') this.#replaceAbandoned(slot);
       else if (now >= Math.max(this.#refreshAt, slot.attempt.startedAt + REFRESH_MS))
         void this.#refreshAckTimeout();
     }
@@ -239,6 +249,13 @@ class Worker {
     if (hasWaitedTooLong(waitedMs, this.#info) && !this.#mustSettle) this.#dropQueued();
     if (this.#running.isOver) this.#checkStopping(now);
     this.#advance();
+  }
+
+  /** Frees the slot of a handler that has timed out, or passes it to the final run. */
+  #replaceAbandoned(slot: Slot): void {
+    this.#slots.delete(slot);
+    const { finalRun } = slot.attempt;
+    if (finalRun !== null) void this.#runSlot({ ...slot, attempt: finalRun });
   }
 
   #stopFetching(): void {
@@ -307,6 +324,10 @@ class Worker {
         attempt.settleError(error);
       }
       if (attempt.phase === 'abandoned') return;
+      if (attempt.finalRun !== null) {
+        slot.attempt = attempt.finalRun;
+        continue;
+      }
       const now = performance.now();
       this.#policy.noteHandled(now - beganAt);
       this.#schedule(now);
@@ -402,7 +423,7 @@ class Worker {
     const { name } = this.#info;
     const info = await this.#parts.requests.describeAtMaster(scope, name);
     const before = this.#info;
-    this.#info = info;
+    this.#info = this.#limitAttempts(info);
     const hasNewFilter = (info.filterChanges ?? 0) > (before.filterChanges ?? 0);
     const setting = findFixedDifference(
       info,
