@@ -292,6 +292,7 @@ export class HandlerRun {
     if (failure !== null) finalFailures?.remember(this.#entry, failure);
     if (failure !== null && this.#entry.attempt === finalFailures?.maxAttempts) {
       // The handler's last attempt has failed in this delivery. Without a nack, it would run again.
+      // A longer snooze is shortened to the longest delay of a nack.
       const message = formatError(failure.error, { hasFrame: true });
       settlements.nack(this.id, { message, retryMs: snoozeMs ?? 0 });
     } else if (snoozeMs === undefined) settlements.release.push(this.id);
@@ -312,10 +313,12 @@ export class HandlerRun {
   #prepareFinalRun(error: unknown): void {
     const host = this.#host;
     this.#report(() => host.reports.failed(error, this.#entry));
-    // An expired message is delivered again, and after a reset its handler may yet succeed.
-    if (this.#extendedAt === Number.POSITIVE_INFINITY || host.scope.isOver) return;
+    if (host.scope.isOver) return;
     const fetched = { deliveredAt: this.#extendedAt, preferences: this.#preferences };
-    this.finalRun = new HandlerRun(host, this.#entry, fetched, performance.now(), { error });
+    // An expired message is delivered again, and after a reset its handler may yet succeed.
+    if (this.#extendedAt === Number.POSITIVE_INFINITY)
+      host.finalFailures?.remember(this.#entry, { error });
+    else this.finalRun = new HandlerRun(host, this.#entry, fetched, performance.now(), { error });
   }
 
   #failFinalRun(failure: Failure, error: unknown): void {
