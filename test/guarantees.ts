@@ -70,6 +70,12 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     'An async callback that rejects causes only a warning':
       'test/client/callbacks.test.ts: warns and continues if the promise of a callback rejects',
   },
+  'docs/reference/jobs.md#onfinalfailure': {
+    '`onFinalFailure` is called after a crash in the last attempt':
+      'test/client/events/final-failure-crashes.test.ts: calls onFinalFailure after a crash in the last attempt, and continues with the key',
+    "The log gets the handler's events or those of `onFinalFailure`, never both":
+      "test/client/events/final-failure-crashes.test.ts: keeps only the handler's events if a crash has hidden its success",
+  },
   'docs/reference/jobs.md#schedule': {
     'Each tick is appended once, however many copies run':
       'test/client/events/schedule.test.ts: appends each tick once from eight copies',

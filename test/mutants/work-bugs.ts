@@ -70,6 +70,11 @@ export const WORK_BUGS: FeatureBugs = {
       replacement: 'if (false)',
       guarantee: 'A stopping worker aborts a slow job, which costs no attempt',
     },
+    'work: onFinalFailure has its own idempotency key': {
+      text: 'const key = this.#input.idempotencyKey;',
+      replacement: "const key = this.#input.idempotencyKey + (this.#failure ? 'f' : '');",
+      guarantee: "The log gets the handler's events or those of `onFinalFailure`, never both",
+    },
     'work: an oversized result waits forever': {
       text: 'bytes > limit',
       replacement: 'false',
@@ -79,6 +84,13 @@ export const WORK_BUGS: FeatureBugs = {
       text: 'if (waitsForRoom && isLogFull(error))',
       replacement: 'if (false)',
       guarantee: 'An abort ends the wait for room',
+    },
+  },
+  'src/lib/events/final-failure.ts': {
+    'work: onFinalFailure has no extra delivery': {
+      text: 'maxAttempts: maxAttempts + 1',
+      replacement: 'maxAttempts',
+      guarantee: '`onFinalFailure` is called after a crash in the last attempt',
     },
   },
   'src/lib/events/missing-handlers.ts': {

@@ -6,6 +6,7 @@ import * as openTelemetry from '@opentelemetry/api';
 import { PermanentError, Snooze } from '../../../src/client.ts';
 import { InvalidEventError } from '../../../src/events.ts';
 import { waitFor } from '../../support/wait.ts';
+import { gate, mockPauses } from '../consume/support.ts';
 import {
   decline,
   FAILED,
@@ -101,21 +102,19 @@ it('passes an event that the handler has not changed', async (t) => {
 
 it('passes the TimeoutError with a new signal, and ignores the late handler', async (t) => {
   const { work, failed, errors, listResults } = await setUpJob(t);
+  const resumed = gate();
   let late: unknown;
   const paid: Handlers['paid'] = async ({ emit }) => {
     emit(MAILED);
-    await new Promise<void>((resolve) => {
-      resume = resolve;
-    });
+    await resumed.opened;
     try {
       emit(MAILED);
     } catch (error) {
       late = error;
     }
   };
-  let resume = () => {};
   const onFinalFailure = async ({ emit }: Failed) => {
-    resume();
+    resumed.open();
     await waitFor('the late emit', () => late !== undefined);
     emit(FAILED);
   };
@@ -181,6 +180,21 @@ it('extends the delivery during onFinalFailure, and a stop waits for it', async 
   await start({ paid: decline }, { ackTimeoutMs: 1200, onFinalFailure, signal: stop.signal });
   assert.deepEqual([failed.length, await listResults()], [1, [FAILED]]);
   assert.equal((await log.consumer('jobs')).acked, 1);
+});
+
+it('aborts the signal of an onFinalFailure that blocks a stop for 5 s, and makes no dead letter', async (t) => {
+  const pause = mockPauses(t);
+  const { start, work, errors, listResults } = await setUpJob(t);
+  const stop = new AbortController();
+  const onFinalFailure = async ({ signal }: Failed) => {
+    stop.abort();
+    pause(5000);
+    await once(signal, 'abort');
+    signal.throwIfAborted();
+  };
+  await start({ paid: decline }, { onFinalFailure, signal: stop.signal });
+  await work({ paid: decline });
+  assert.deepEqual([errors.length, await listResults()], [2, [FAILED]]);
 });
 
 it('does not call onFinalFailure for a Snooze or a stop in the last attempt', async (t) => {
@@ -286,7 +300,7 @@ for (const [maxAttempts, runs] of [
   [1, 1],
   [undefined, 5],
 ] as const)
-  it(`runs the handler ${runs} times with maxAttempts: ${maxAttempts}, and allows one delivery more`, async (t) => {
+  it(`calls onFinalFailure after attempt ${runs} with maxAttempts: ${maxAttempts}, and allows one delivery more`, async (t) => {
     const { log, work, errors, listFailed } = await setUpJob(t);
     await work({ paid: decline }, { maxAttempts });
     assert.deepEqual([errors.length, listFailed()], [runs, [`${runs}: declined`]]);

@@ -7,6 +7,7 @@ import {
   EventLog,
   type EventOf,
   event,
+  type FailedJob,
   type Job,
   type JobHandlers,
 } from 'replicated-log/events';
@@ -125,6 +126,34 @@ export async function compileJobs() {
   await log.append(one.message, { tags: one.tags });
   const batch = await events.encode([{ type: 'opened' }, { type: 'closed' }]);
   await log.append(batch.messages, { tags: batch.tags });
+}
+
+export async function compileFinalFailures() {
+  await events.work(
+    'a',
+    {
+      types: ['paid', 'weighed'],
+      async onFinalFailure(job) {
+        true satisfies IsSame<typeof job.event.type, 'paid' | 'weighed'>;
+        true satisfies IsSame<typeof job.error, Error>;
+        if (job.event.type === 'paid') job.emit({ type: 'placed', order: job.event.order });
+        // @ts-expect-error a field of another type
+        else await fetch(job.event.order, { signal: job.signal });
+        // @ts-expect-error an unknown emitted type
+        job.emit({ type: 'payed', order: job.idempotencyKey });
+      },
+    },
+    { paid: () => {} },
+  );
+  const onFinalFailure = ({ error, attempt }: FailedJob<Definitions>) => error.message + attempt;
+  await events.work('a', { tags: ['to:a'], onFinalFailure }, { closed: () => {} });
+  await events.work('a', { types: ['paid'], onFinalFailure }, { paid: () => {} });
+  await events.work('a', { types: ['paid'], onFinalFailure: undefined }, {});
+  const onlyPaid = ({ event }: FailedJob<Definitions, 'paid'>) => event.order;
+  // @ts-expect-error the filter has other types too
+  await events.work('a', { tags: ['to:a'], onFinalFailure: onlyPaid }, {});
+  // @ts-expect-error only work has the option
+  await events.consume('a', { tags: ['to:a'], onFinalFailure }, () => {});
 }
 
 export async function rejectInvalidJobs() {
