@@ -117,6 +117,8 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
       'test/lib/consumers/turns.test.ts: starts within 3 × (keys + handlers) starts behind the most keys that take turns',
     'An order key with a backlog keeps its turns on disk':
       'test/lib/consumers/turns.test.ts: each get a turn within 4 × (keys + handlers) starts on disk',
+    'A job that has crashed a worker gets its last attempt while keys take turns':
+      'test/client/consume/turns.test.ts: runs the last attempt of a job that has crashed a worker, although others are always ready',
     'Turns keep the reads from the disk few':
       'test/lib/consumers/turns.test.ts: stay close together on disk, so that a block is loaded only a few times',
     '`readyLagMs` grows while too few workers take turns':

@@ -16,6 +16,10 @@ export const TURN_BUGS: FeatureBugs = {
       replacement: '< TURN_KEYS_MAX) return 1;',
       guarantee: FIRST_MESSAGE,
     },
+    'turns: a released message that has timed out loses its turn': {
+      text: 'if (keepsTurn) this.#ready.moveToFront(message);',
+      guarantee: 'A job that has crashed a worker gets its last attempt while keys take turns',
+    },
     'turns: only half as many keys take turns': {
       text: 'this.#ready.size < TURN_KEYS_MAX',
       replacement: 'this.#ready.size < TURN_KEYS_MAX / 2',

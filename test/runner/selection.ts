@@ -21,6 +21,7 @@ const SLOW = [
   'test/client/consume/reset.test.ts',
   'test/client/consume/consume.test.ts',
   'test/client/consume/rates.test.ts',
+  'test/client/consume/turns.test.ts',
   'test/client/events/final-failure',
   'test/client/events/schedule-faults.test.ts',
   'test/client/events/schedule.test.ts',

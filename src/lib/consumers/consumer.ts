@@ -191,6 +191,9 @@ export class Consumer {
       inFlight(id, (message) => {
         message.attempts -= 1;
         this.#move(message, READY, now);
+        // The worker frees its slots to run it alone. In another turn, they would be busy again.
+        const keepsTurn = this.matches.orderKeys !== null && this.#timedOut.has(message);
+        if (keepsTurn) this.#ready.moveToFront(message);
       });
     }
     if (ack.length + nack.length + release.length + snooze.length > 0) this.wake();

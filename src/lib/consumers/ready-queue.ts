@@ -23,6 +23,8 @@ export class ReadyQueue {
   /** The messages that may get an extra turn: those of new keys, and then the others, each by seq. */
   readonly #candidates = new DueQueue<OpenMessage>(({ seq }) => seq);
   #extraTurnsLeft = 0;
+  /** The messages that go before all others. */
+  readonly #front = new Set<OpenMessage>();
   #first: OpenMessage | undefined;
   /** Stands behind `#first`. A new iterator would step over the slots of all deleted messages. */
   #iterator: Iterator<OpenMessage, undefined> | undefined;
@@ -59,6 +61,10 @@ export class ReadyQueue {
     this.#candidates.set(message, isNewKey ? 0 : 1);
   }
 
+  moveToFront(message: OpenMessage): void {
+    this.#front.add(message);
+  }
+
   delete(message: OpenMessage): void {
     const isExtraTurn = message !== this.#first && message === this.#candidates.first;
     if (isExtraTurn) this.#extraTurnsLeft -= 1;
@@ -66,6 +72,7 @@ export class ReadyQueue {
     if (message !== this.#first || this.size === 1) this.#iterator = undefined;
     this.#first = undefined;
     this.#sweep.delete(message);
+    this.#front.delete(message);
     this.#candidates.delete(message);
     if (!this.#since.delete(message)) this.#held.delete(message);
   }
@@ -87,6 +94,7 @@ export class ReadyQueue {
   /** The message to deliver next. It stays the same until the queue or the cache of blocks changes. */
   pick(log: MeteredLog): OpenMessage | undefined {
     if (this.size === 0) return undefined;
+    if (this.#front.size > 0) return this.#front.values().next().value;
     this.#iterator ??= this.#since.keys();
     this.#first ??= this.#iterator.next().value as OpenMessage;
     if (log.isLoaded(this.#first.seq)) return this.#first;

@@ -217,6 +217,16 @@ describe('keys with a backlog', () => {
   });
 });
 
+describe('a released message', () => {
+  it('keeps its turn if it has timed out, because the worker then frees its slots for it', () => {
+    const harness = consumerOf(listImports(5, 1), { ...ORDERED, ackTimeoutMs: 1000 });
+    harness.pull(1);
+    harness.idle(1000).settle({ release: harness.pull(1) });
+    harness.settle({ release: harness.pull(1) });
+    harness.delivers(1, 2, 3, 4, 5);
+  });
+});
+
 describe('a consumer without orderBy', () => {
   it('opens no message ahead, and delivers a retry first', () => {
     const harness = consumerOf(3);

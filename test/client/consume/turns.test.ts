@@ -1,0 +1,60 @@
+/** Order keys take turns at a real worker, which prefetches and releases messages. */
+import assert from 'node:assert/strict';
+import { it, type TestContext } from 'node:test';
+import { setImmediate, setTimeout } from 'node:timers/promises';
+import type { Delivery } from '../../../src/client.ts';
+import { startMaster } from '../../support/nodes/local.ts';
+import { waitFor } from '../../support/wait.ts';
+import { clientOf } from '../support.ts';
+import { startWorker } from './support.ts';
+
+const KEYS = 20;
+const JOBS = 200;
+const HANDLERS = 4;
+const BOUND = 3 * (KEYS + HANDLERS);
+
+async function start(t: TestContext) {
+  const master = await startMaster(t, []);
+  const client = clientOf([master], { signal: t.signal });
+  const appendImports = async () => {
+    for (let key = 0; key < KEYS; key += 1)
+      await client.append(new Array(JOBS).fill('import'), { tags: [`tenant:${key}`] });
+  };
+  return { master, client, appendImports };
+}
+
+it("starts a small tenant's job behind 20 imports", async (t) => {
+  const { client, appendImports } = await start(t);
+  await appendImports();
+  await client.append('small', { tags: ['tenant:small'] });
+  const options = { orderBy: 'tenant:', concurrency: HANDLERS };
+  const { entries } = startWorker(t, client, options, () => setImmediate());
+  const countStarts = () => entries.findIndex(({ message }) => message === 'small');
+  await waitFor('the small job', () => countStarts() >= 0);
+  assert.ok(countStarts() <= BOUND, `${countStarts()} jobs started first`);
+});
+
+it('runs the last attempt of a job that has crashed a worker, although others are always ready', async (t) => {
+  const { master, client, appendImports } = await start(t);
+  const pull = async (body: object) => {
+    const headers = { 'content-type': 'application/json' };
+    const init = { method: 'POST', headers, body: JSON.stringify(body) };
+    const response = await fetch(`${master.url}/consumers/jobs/pull`, init);
+    return ((await response.json()) as { messages: Delivery[] }).messages.map(({ id }) => id);
+  };
+  const settings = { orderBy: 'tenant:', maxAttempts: 2 };
+  await client.createConsumer('jobs', settings);
+  await client.append('crash', { tags: ['tenant:small'] });
+  await pull({ max: 1 });
+  await appendImports();
+  await pull({ release: await pull({ max: KEYS }), max: 0 });
+  await client.createConsumer('jobs', { ...settings, ackTimeoutMs: 1 });
+  await waitFor('the timeout', async () => (await client.consumer('jobs')).inFlight === 0);
+
+  // With a rate limit the worker does not prefetch, as with slow jobs.
+  const options = { ...settings, concurrency: HANDLERS, maxPerMinute: 600_000 };
+  const { entries } = startWorker(t, client, options, ({ seq }) => setTimeout(10 + (seq % 23)));
+  const countStarts = () => entries.findIndex(({ message }) => message === 'crash');
+  await waitFor('the last attempt', () => countStarts() >= 0 || entries.length > BOUND);
+  assert.ok(countStarts() >= 0, `${entries.length} other jobs have started`);
+});
