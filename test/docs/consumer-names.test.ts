@@ -10,7 +10,8 @@ it('no two examples create a consumer of the same name', () => {
   // The guide quotes the shop.
   const pages = PAGES.filter((page) => page !== 'docs/build/guide.md');
   const files = new Map<string, string>();
-  for (const file of [...pages, 'examples/shop/src/workers.ts', 'examples/webhooks.ts']) {
+  const programs = ['shop/src/workers.ts', 'sql/src/documents.ts', 'webhooks.ts'];
+  for (const file of [...pages, ...programs.map((path) => `examples/${path}`)]) {
     for (const [, name = ''] of textOf(file).matchAll(CREATION)) {
       assert.equal(files.get(name) ?? file, file, `${name} is also in ${file}`);
       files.set(name, file);
