@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ReplicatedLogClient } from 'replicated-log';
 import { EventLog, event } from 'replicated-log/events';
 
-const DAY_MS = 24 * 60 * 60 * 1000;
+const HOUR_MS = 60 * 60 * 1000;
 
 type Webhook = { endpoint: string; body: string };
 
@@ -19,49 +19,48 @@ const events = new EventLog(log, {
 });
 
 function runSender(findUrl: (endpoint: string) => string, signal: AbortSignal): Promise<void> {
-  const options = {
-    tags: ['to:webhooks'],
-    orderBy: 'endpoint:',
-    concurrency: 20,
-    handlerTimeoutMs: 30_000,
-    // The handler gives up first, even if it is retried each second.
-    maxAttempts: 100_000,
-    signal,
-  };
-  return events.work('webhooks', options, {
-    webhook: async ({ event, time, idempotencyKey, emit }) => {
-      try {
-        await post(findUrl(event.endpoint), event.body, idempotencyKey);
-      } catch (error) {
-        if (!time || Date.now() - Date.parse(time) < DAY_MS) throw error;
-        // Returning finishes the job. A dead letter would block the endpoint's later webhooks.
+  return events.work(
+    'webhooks',
+    {
+      tags: ['to:webhooks'],
+      orderBy: 'endpoint:',
+      concurrency: 20,
+      handlerTimeoutMs: 10_000,
+      maxAttempts: 36, // about a day
+      onFinalFailure: ({ event, error, emit }) => {
         emit({ ...event, type: 'webhook-failed', error: String(error) });
-      }
+      },
+      signal,
     },
-  });
+    {
+      webhook: async ({ event, attempt, idempotencyKey, signal }) => {
+        const response = await fetch(findUrl(event.endpoint), {
+          method: 'POST',
+          // A webhook may be sent twice, so the receiver needs an id to drop the repeat.
+          headers: { 'webhook-id': idempotencyKey },
+          body: event.body,
+          redirect: 'manual',
+          signal,
+        });
+        await response.body?.cancel();
+        if (response.ok) return;
+        const retryMs = chooseRetryMs(response.headers.get('retry-after') ?? '', attempt);
+        throw Object.assign(new Error(`the endpoint returned ${response.status}`), { retryMs });
+      },
+    },
+  );
 }
 
-async function post(url: string, body: string, id: string): Promise<void> {
-  const response = await fetch(url, {
-    method: 'POST',
-    // A webhook may be sent twice, so the receiver needs an id to drop the repeat.
-    headers: { 'webhook-id': id },
-    body,
-    redirect: 'manual',
-    // Shorter than handlerTimeoutMs, after which the handler could no longer emit.
-    signal: AbortSignal.timeout(10_000),
-  });
-  await response.body?.cancel();
-  if (response.ok) return;
-  // Without retryMs, the wait doubles from a second up to an hour.
-  const retryMs = parseRetryAfter(response.headers.get('retry-after') ?? '');
-  throw Object.assign(new Error(`the endpoint returned ${response.status}`), { retryMs });
-}
-
-/** Parses seconds or a date. The receiver chooses the value, so it is kept between a second and an hour. */
-function parseRetryAfter(text: string): number | null {
-  const ms = /^\d+$/.test(text) ? Number(text) * 1000 : Date.parse(text) - Date.now();
-  return Number.isNaN(ms) ? null : Math.min(Math.max(ms, 1000), 3_600_000);
+/**
+ * `Retry-After`, in seconds or as a date, may lengthen the usual backoff up to an hour. It must not
+ * shorten it, or `Retry-After: 1` would use up all attempts within a minute.
+ */
+function chooseRetryMs(header: string, attempt: number): number {
+  const requestedMs = /^\d+$/.test(header)
+    ? Number(header) * 1000
+    : Date.parse(header) - Date.now();
+  const backoffMs = 1000 * 2 ** (attempt - 1);
+  return Math.min(Math.max(requestedMs || 0, backoffMs), HOUR_MS);
 }
 
 // The rest is a demonstration, in which the endpoint `ann` is busy at first.

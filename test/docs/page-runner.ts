@@ -19,6 +19,7 @@ const NOT_RUNNABLE: readonly [RegExp, string][] = [
     /^(?:cp -R|node) node_modules\//,
     'test/deploy/examples.test.ts runs it in an installed package',
   ],
+  [/^npm run documents$/, 'test/neighbours/sql-example.test.ts runs it in an installed package'],
   [
     /install .*\.tgz\b|^npx -p /,
     'it needs a registry; test/deploy/package.test.ts installs the package',

@@ -89,7 +89,8 @@ describe('the route', () => {
 
 describe('the make targets and npm scripts', () => {
   const targets = [...textOf('Makefile').matchAll(/^([a-z-]+):/gm)].map(([, name]) => name);
-  const { scripts } = JSON.parse(textOf('package.json'));
+  const readScripts = (path: string) => JSON.parse(textOf(path)).scripts;
+  const scripts = { ...readScripts('package.json'), ...readScripts('examples/sql/package.json') };
   for (const page of PAGES) {
     it(`that ${page} mentions exist`, () => {
       const spans = [...textOf(page).matchAll(/`([^`\n]+)`/g)].map(([, code = '']) => code);

@@ -1,7 +1,7 @@
-/** Checks that docs/build/sql.md quotes code that the tests in `test/neighbours/` run. */
+/** Checks that docs/build/sql.md and jobs.md quote code that the tests in `test/neighbours/` run. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { textOf } from './pages.ts';
+import { readSection, textOf } from './pages.ts';
 
 const ORM_APP = 'test/neighbours/orm-app';
 /** The modules of orm-app/ that run each row of the table of libraries. */
@@ -18,11 +18,20 @@ const MODULES = [
 
 const removeIndentation = (code: string) => code.replaceAll(/^ +/gm, '');
 
-it('finds each excerpt of docs/build/sql.md in the example', () => {
-  const source = removeIndentation(textOf('examples/sql/src/bookings.ts'));
-  const excerpts = [...textOf('docs/build/sql.md').matchAll(/^```ts\n([\s\S]*?)^```$/gm)];
+function assertQuotes(text: string, path: string): void {
+  const source = removeIndentation(textOf(path));
+  const excerpts = [...text.matchAll(/^```ts\n([\s\S]*?)^```$/gm)];
   assert(excerpts.length > 0);
   for (const [, code = ''] of excerpts) assert(source.includes(removeIndentation(code)), code);
+}
+
+it('finds each excerpt of docs/build/sql.md in the example', () => {
+  assertQuotes(textOf('docs/build/sql.md'), 'examples/sql/src/bookings.ts');
+});
+
+it('finds each excerpt of "Slow jobs and many tenants" in the document service', () => {
+  const section = readSection('docs/build/jobs.md', 'Slow jobs and many tenants');
+  assertQuotes(section, 'examples/sql/src/documents.ts');
 });
 
 it('pins the packages that the example shares with this project to the same versions', () => {

@@ -16,30 +16,23 @@ const HOUR_MS = 3_600_000;
 const [SOURCE = ''] = textOf('examples/webhooks.ts').split('// The rest is a demonstration');
 const SENDER = transformSync(SOURCE.replaceAll(/^import .*/gm, ''), { loader: 'ts' }).code;
 
-type Fail = (response: ServerResponse, timeOut: () => void) => void;
+type Fail = (response: ServerResponse) => void;
 
 const FAILURES: Record<string, Fail> = {
   'returned 500': (response) => response.writeHead(500).end(),
   'returned 429': (response) => response.writeHead(429, { 'retry-after': '0' }).end(),
   'fetch failed': (response) => response.destroy(),
-  TimeoutError: (_response, timeOut) => timeOut(),
+  'timed out': () => {},
 };
 
-/** Starts the sender, with a clock and request timeouts that the test controls. The body `bad` always fails. */
-async function startSender(t: TestContext, fail: Fail) {
+/** Starts the sender, with `overrides` for its options. The body `bad` always fails. */
+async function startSender(t: TestContext, fail: Fail, overrides: object = {}) {
   const master = await startMaster(t, []);
   const log = clientOf([master], { signal: t.signal });
-  const clock = { aheadMs: 0, now: () => Date.now() + clock.aheadMs, parse: Date.parse };
-  let request = new AbortController();
-  const timeout = t.mock.fn((_ms: number) => {
-    request = new AbortController();
-    return request.signal;
-  });
   const received: string[] = [];
   const receiver = createServer(async (incoming, response) => {
     const body = (await incoming.toArray()).join('');
-    if (body === 'bad')
-      return fail(response, () => request.abort(new DOMException('', 'TimeoutError')));
+    if (body === 'bad') return fail(response);
     received.push(body);
     response.end();
   });
@@ -48,28 +41,22 @@ async function startSender(t: TestContext, fail: Fail) {
   const { port } = receiver.address() as AddressInfo;
 
   const process = { env: { NODES: master.url } };
-  const scope = {
-    ReplicatedLogClient,
-    EventLog,
-    event,
-    process,
-    Date: clock,
-    AbortSignal: { timeout },
-  };
+  const scope = { ReplicatedLogClient, EventLog, event, process };
   const load = new Function(...Object.keys(scope), `${SENDER}return { events, runSender }`);
   const { events, runSender } = load(...Object.values(scope));
-  const work = t.mock.method(events, 'work');
+  const work = events.work.bind(events);
+  events.work = (name: string, options: object, handlers: object) =>
+    work(name, { ...options, onError: () => {}, ...overrides }, handlers);
   await events.append(['bad', 'good'].map((body) => ({ type: 'webhook', endpoint: 'ann', body })));
   const controller = new AbortController();
   t.after(() => controller.abort());
   const sender = runSender(() => `http://127.0.0.1:${port}`, controller.signal);
-  await waitFor('a request', () => timeout.mock.callCount() > 0);
+  await once(receiver, 'request');
   const stop = () => {
     controller.abort();
     return sender;
   };
-  const options = work.mock.calls[0]?.arguments[1];
-  return { log, clock, received, stop, options, timeoutMs: timeout.mock.calls[0]?.arguments[0] };
+  return { log, received, stop };
 }
 
 describe('the webhook example', { concurrency: true }, () => {
@@ -80,18 +67,10 @@ describe('the webhook example', { concurrency: true }, () => {
   });
 
   for (const [error, fail] of Object.entries(FAILURES))
-    it(`gives up after a day of "${error}", and sends the endpoint's next webhook`, async (t) => {
-      const { log, clock, received, stop } = await startSender(t, fail);
+    it(`gives up after its last attempt with "${error}", and sends the endpoint's next webhook`, async (t) => {
+      const overrides = error === 'timed out' ? { handlerTimeoutMs: 100 } : {};
+      const { log, received, stop } = await startSender(t, fail, overrides);
       const retryNow = () => log.retryMessages('webhooks', { tags: ['webhook'], delayed: true });
-      clock.aheadMs = 23.9 * HOUR_MS;
-      await waitFor('more than the default of 5 attempts', async () => {
-        await retryNow();
-        const [first] = await log.pendingMessages('webhooks');
-        return (first?.attempt ?? 0) > 6;
-      });
-      assert.equal(received.length, 0);
-
-      clock.aheadMs = 24 * HOUR_MS;
       await waitFor('the next webhook', () => retryNow().then(() => received.length > 0));
       await stop();
       const { messages } = await log.read({ tags: ['webhook-failed', 'endpoint:ann'] });
@@ -100,15 +79,23 @@ describe('the webhook example', { concurrency: true }, () => {
       assert.match(messages.join(), new RegExp(`"body":"bad","error":".*${error}`));
     });
 
-  it('waits for a Retry-After, and reaches neither maxAttempts nor handlerTimeoutMs', async (t) => {
-    const { log, stop, options, timeoutMs } = await startSender(t, (response) =>
+  it('waits for a Retry-After', async (t) => {
+    const { log, stop } = await startSender(t, (response) =>
       response.writeHead(429, { 'retry-after': '3600' }).end(),
     );
     await stop();
     const [first] = await log.pendingMessages('webhooks', { state: 'retrying' });
     assert(Date.parse(first?.dueAt ?? '') > Date.now() + HOUR_MS / 2);
-    // The shortest wait is a second.
-    assert(options.maxAttempts * 1000 > 25 * HOUR_MS);
-    assert(options.handlerTimeoutMs > Number(timeoutMs));
   });
+
+  for (const header of ['', '1', 'soon', 'Thu, 01 Jan 1970 00:00:00 GMT'])
+    it(`retries for about a day with the Retry-After "${header}"`, () => {
+      const source = SENDER.slice(SENDER.indexOf('function chooseRetryMs'));
+      const chooseRetryMs = new Function('HOUR_MS', `return ${source}`)(HOUR_MS);
+      const maxAttempts = Number(/maxAttempts: (\d+)/.exec(SOURCE)?.[1]);
+      let totalMs = 0;
+      for (let attempt = 1; attempt < maxAttempts; attempt++)
+        totalMs += chooseRetryMs(header, attempt);
+      assert.equal(Math.round(totalMs / HOUR_MS), 24);
+    });
 });

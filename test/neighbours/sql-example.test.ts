@@ -1,4 +1,4 @@
-/** Runs `examples/sql/` from the tarball as docs/build/sql.md says, and expects the page's output. */
+/** Runs `examples/sql/` from the tarball as docs/build/sql.md and jobs.md say, and expects their output. */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,9 +7,10 @@ import pg from 'pg';
 import { NPM_ENV, runIn } from '../deploy/shop.ts';
 import { copyProject } from '../deploy/tarball.ts';
 import { examplesOf } from '../docs/examples.ts';
-import { textOf } from '../docs/pages.ts';
+import { readSection, textOf } from '../docs/pages.ts';
 import { CommandRun } from '../support/command.ts';
 import { newDirectory } from '../support/directory.ts';
+import { startMaster } from '../support/nodes/local.ts';
 import { skipWithoutPostgres as skip, startPostgres } from '../support/postgres.ts';
 
 const STOP_WHILE_DOWN = `
@@ -46,6 +47,17 @@ it('the SQL example, from an installed package', async (suite) => {
 
   await suite.test("prints the page's output on PGlite", () => expectOutput({}));
 
+  const expectDocumentsOutput = async (env: NodeJS.ProcessEnv) => {
+    const [demo] = examplesOf(readSection('docs/build/jobs.md', 'Slow jobs and many tenants'));
+    assert(demo !== undefined);
+    const line = ['sh', '-c', `cd "$0" && exec ${demo.text} --silent`, directory];
+    const run = new CommandRun(suite, line, { ...NPM_ENV, ...env });
+    assert.deepEqual((await run.succeeded()).trimEnd().split('\n'), demo.shown);
+    assert.match(run.errors, /^(job \d+ [\w ]+: PermanentError: not a PDF\n){2}$/);
+  };
+
+  await suite.test("prints the documents' output on PGlite", () => expectDocumentsOutput({}));
+
   const runProgram = (source: string) => {
     writeFileSync(join(directory, 'program.mjs'), source);
     return runIn(directory, 'node --import tsx program.mjs');
@@ -56,12 +68,14 @@ it('the SQL example, from an installed package', async (suite) => {
   });
 
   await suite.test(
-    'prints the same with DATABASE_URL, and leaves no table or schema',
+    'prints the same with DATABASE_URL and NODES, and leaves no table or schema',
     { skip },
     async (t) => {
       const postgres = await startPostgres(t, { log_statement: 'ddl' });
       await expectOutput({ DATABASE_URL: postgres.url });
       assert.match(postgres.log, /DROP TABLE example_bookings/);
+      const { url } = await startMaster(t, []);
+      await expectDocumentsOutput({ DATABASE_URL: postgres.url, NODES: url });
       const pool = new pg.Pool({ connectionString: postgres.url });
       const names = pool.query(`SELECT tablename FROM pg_tables WHERE schemaname = 'public'
         UNION SELECT nspname FROM pg_namespace WHERE nspname LIKE 'example%'`);
