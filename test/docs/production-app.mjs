@@ -12,6 +12,8 @@ const { DATABASE_URL, ENDPOINT, JOB_BYTES, REPLICATED_LOG_NODES } = process.env;
 
 export const pool = new pg.Pool({ connectionString: DATABASE_URL });
 
+export const logger = console;
+
 export const definitions = {
   'invoice-sent': event(({ tenant }) => ['to:deliveries', `tenant:${tenant}`]),
   'hook-delivered': event(() => ['result']),
