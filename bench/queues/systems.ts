@@ -17,7 +17,7 @@ export async function startSystems(
 }
 
 /** A column for each system, and then one for our ratio to each of the others. */
-export function listColumns(unit: string, systems: readonly JobQueue[]): string[] {
+export function listColumns(unit: string, systems: readonly Pick<JobQueue, 'name'>[]): string[] {
   const names = systems.map(({ name }) => name);
   return [unit, ...names, ...names.slice(1).map((name) => `to ${name}`)];
 }

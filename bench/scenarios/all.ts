@@ -29,6 +29,7 @@ import { secondaries } from './secondaries.ts';
 import { sizes } from './sizes.ts';
 import { streams } from './streams.ts';
 import { tags } from './tags.ts';
+import { tenants } from './tenants.ts';
 import { testServer } from './test-server.ts';
 import { throughput } from './throughput.ts';
 import { tls } from './tls.ts';
@@ -38,6 +39,7 @@ import { work } from './work.ts';
 export const SCENARIOS: readonly Scenario[] = [
   queues,
   traffic,
+  tenants,
   outbox,
   outboxGrowth,
   throughput,
