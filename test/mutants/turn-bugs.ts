@@ -6,14 +6,12 @@ const FIRST_MESSAGE =
 
 export const TURN_BUGS: FeatureBugs = {
   'src/lib/consumers/consumer.ts': {
-    'turns: no key joins while another is ready': {
-      text: '< TURN_KEYS_MAX) return 2;',
-      replacement: '< TURN_KEYS_MAX) return 0;',
+    'turns: a backlog lets no key join': {
+      text: ' || orderKeys.hasRepeated(seq)',
       guarantee: FIRST_MESSAGE,
     },
-    'turns: the ready queue does not grow': {
-      text: '< TURN_KEYS_MAX) return 2;',
-      replacement: '< TURN_KEYS_MAX) return 1;',
+    'turns: a retry lets no key join': {
+      text: 'attempts > 1 || ',
       guarantee: FIRST_MESSAGE,
     },
     'turns: a released message that has timed out loses its turn': {
@@ -21,9 +19,15 @@ export const TURN_BUGS: FeatureBugs = {
       guarantee: 'A job that has crashed a worker gets its last attempt while keys take turns',
     },
     'turns: only half as many keys take turns': {
-      text: 'this.#ready.size < TURN_KEYS_MAX',
-      replacement: 'this.#ready.size < TURN_KEYS_MAX / 2',
+      text: 'TURN_KEYS_MAX - this.#ready.size',
+      replacement: 'TURN_KEYS_MAX / 2 - this.#ready.size',
       guarantee: 'The bound of turns holds for 1,000 order keys',
+    },
+  },
+  'src/lib/consumers/order-keys.ts': {
+    'turns: a key is forgotten when it is freed': {
+      text: 'this.#freed.has(tag) || ',
+      guarantee: FIRST_MESSAGE,
     },
   },
   'src/lib/consumers/ready-queue.ts': {

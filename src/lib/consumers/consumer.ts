@@ -361,13 +361,15 @@ export class Consumer {
   }
 
   /**
-   * How many new messages to open after this delivery, before the next. With `orderBy` the ready queue grows
-   * until it has a message of each key, and the keys take turns there. No attempt limit ends the snoozes of a
-   * message, which could otherwise keep the workers busy forever.
+   * How many new messages to open after this delivery, before the next. Once an order key has had a second
+   * delivery, its backlog could keep the workers busy, so all keys join the ready queue and take turns there.
+   * No attempt limit ends the snoozes of a message, which could do the same.
    */
-  #countOpensDue({ snoozedUntil }: OpenMessage): number {
-    if (this.matches.orderKeys !== null && this.#ready.size < TURN_KEYS_MAX) return 2;
-    return snoozedUntil > 0 ? 1 : this.#opensDue;
+  #countOpensDue({ seq, attempts, snoozedUntil }: OpenMessage): number {
+    const { orderKeys } = this.matches;
+    const isRepeat = orderKeys !== null && (attempts > 1 || orderKeys.hasRepeated(seq));
+    const count = isRepeat ? TURN_KEYS_MAX - this.#ready.size : this.#opensDue;
+    return Math.max(count, snoozedUntil > 0 ? 1 : 0);
   }
 
   /** Makes the dead letters at `seqs` ready again. Returns how many. */

@@ -7,7 +7,7 @@
 import { DueQueue } from '../core/due-queue.ts';
 import { TagFilter } from '../core/tags/tags.ts';
 import { findKeyTag, KeyFilter } from './key-filter.ts';
-import { BACKLOG_MAX } from './limits.ts';
+import { BACKLOG_MAX, TURN_KEYS_MAX } from './limits.ts';
 import type { MeteredLog } from './metered-log.ts';
 import type { ConsumerState } from './state.ts';
 
@@ -29,6 +29,8 @@ interface OrderKey {
   lastSeq: number;
   /** With `tagsAtPause`: no message between `openSeq` and this seq matches that filter. */
   earlierFrom: number;
+  /** Whether an earlier message of this key was finished recently. */
+  hasRepeated: boolean;
 }
 
 /** What becomes of a key when its open message is closed. */
@@ -58,6 +60,9 @@ export class OrderKeys {
   readonly #uncounted = new DueQueue<OrderKey>(() => 0);
   /** A search with the same filter object reuses what it has read from the indexes on disk. */
   readonly #filters = new Map<OrderKey, KeyFilter>();
+  /** The last keys that were freed: at least `TURN_KEYS_MAX`, in two generations. */
+  #freed = new Set<string>();
+  #freedEarlier = new Set<string>();
   #waiting: number;
 
   /** @param previous the consumer's keys before a replay or a new filter, which need not be read again */
@@ -87,6 +92,11 @@ export class OrderKeys {
   /** The key of the open message at `seq`; undefined if it has none, or `readAllKeys` has yet to read it. */
   findKey(seq: number): string | undefined {
     return this.#bySeq.get(seq)?.tag;
+  }
+
+  /** Whether the open message at `seq` follows a recent one of its key, which suggests a backlog. */
+  hasRepeated(seq: number): boolean {
+    return this.#bySeq.get(seq)?.hasRepeated === true;
   }
 
   /** The number of waiting messages; a lower bound while `state.waiting` is unknown. */
@@ -147,15 +157,23 @@ export class OrderKeys {
     const successor = passed.at(-1);
     this.#bySeq.delete(seq);
     if (successor === undefined) {
-      this.#byTag.delete(key.tag);
-      this.#uncounted.delete(key);
-      this.#filters.delete(key);
+      this.#free(key);
       return NO_SUCCESSOR;
     }
     this.#bySeq.set(successor, key);
     key.openSeq = successor;
+    key.hasRepeated = true;
     if (earlier === undefined) this.#subtractWaiting(key, passed);
     return { successor, skipped: passed.length - 1 };
+  }
+
+  #free(key: OrderKey): void {
+    this.#byTag.delete(key.tag);
+    this.#uncounted.delete(key);
+    this.#filters.delete(key);
+    if (this.#freed.add(key.tag).size < TURN_KEYS_MAX) return;
+    this.#freedEarlier = this.#freed;
+    this.#freed = new Set();
   }
 
   /**
@@ -234,7 +252,16 @@ export class OrderKeys {
   }
 
   #addKey(tag: string, seq: number, lastSeq: number): OrderKey {
-    const key = { tag, openSeq: seq, found: [], searchedTo: seq, lastSeq, earlierFrom: 0 };
+    const hasRepeated = this.#freed.has(tag) || this.#freedEarlier.has(tag);
+    const key = {
+      tag,
+      openSeq: seq,
+      found: [],
+      searchedTo: seq,
+      lastSeq,
+      earlierFrom: 0,
+      hasRepeated,
+    };
     this.#byTag.set(tag, key);
     this.#bySeq.set(seq, key);
     return key;

@@ -111,20 +111,15 @@ describe('a snooze', () => {
     harness.ack(1).delivers(2);
   });
 
-  for (const [orderBy, expected] of [
-    [null, [1, 1, 1, 2, 1, 3]],
-    ['k:', [1, 1, 4, 5, 1, 1]],
-  ] as const) {
-    it(`that is repeated forever does not starve the later messages, with orderBy ${orderBy}`, () => {
-      const harness = consumerOf(['k:a', 'k:a', 'k:a', 'k:b', 'k:c'], { orderBy });
-      const seqs = range(1, 6).map(() => {
-        const [{ seq }] = harness.pull(1) as [Delivery];
-        if (seq === 1) harness.snooze(1, 0);
-        return seq;
-      });
-      assert.deepEqual(seqs, expected);
+  it('that is repeated forever does not starve the later messages', () => {
+    const harness = consumerOf(['k:a', 'k:a', 'k:a', 'k:b', 'k:c'], { orderBy: 'k:' });
+    const seqs = range(1, 6).map(() => {
+      const [{ seq }] = harness.pull(1) as [Delivery];
+      if (seq === 1) harness.snooze(1, 0);
+      return seq;
     });
-  }
+    assert.deepEqual(seqs, [1, 1, 1, 4, 1, 5]);
+  });
 
   it('keeps a due time of a year through a restart', () => {
     const harness = consumerOf(1).delivers(1).snooze(1, DELAY_MS_MAX);

@@ -161,12 +161,12 @@ describe('the first message of another key', () => {
       );
       ({ next } = harness.consumer.state);
     };
-    const seqs = [1, 2, 3].flatMap(() => {
+    const seqs = [1, 2, 3, 4].flatMap(() => {
       const taken = harness.pull(1);
       harness.settle({ ack: taken });
       return seqsOf(taken);
     });
-    assert.deepEqual(seqs, [1, 2, 1_000_001]);
+    assert.deepEqual(seqs, [1, 2, 3, 1_000_001]);
   });
 });
 
@@ -227,8 +227,14 @@ describe('a released message', () => {
   });
 });
 
-describe('a consumer without orderBy', () => {
-  it('opens no message ahead, and delivers a retry first', () => {
+describe('no message is opened ahead', () => {
+  it('while no key has a second message', () => {
+    const harness = consumerOf(listImports(3 * TURN_KEYS_MAX, 1), ORDERED);
+    for (let count = 0; count < 25; count += 1) harness.settle({ ack: harness.pull(100) });
+    assert.deepEqual([harness.consumer.state.next, harness.consumer.state.open.size], [2501, 0]);
+  });
+
+  it('without orderBy, where a retry goes first', () => {
     const harness = consumerOf(3);
     for (let count = 0; count < 4; count += 1) {
       assert.deepEqual(seqsOf(harness.pull(1)), [1]);

@@ -100,8 +100,9 @@ describe('readyLagMs', () => {
   });
 
   it('counts from the append for a message that is opened before its turn', () => {
-    const harness = consumerOf(['k:a', 'k:b', 'k:c'], ORDERED).tick(9000);
-    harness.pull(2);
+    const harness = consumerOf(['k:a', 'k:a', 'k:b', 'k:c'], ORDERED);
+    harness.settle({ ack: harness.pull(1) });
+    harness.tick(9000).pull(2);
     assert.equal(harness.listPending('state=ready').length, 1);
     harness.reports({ readyLagMs: 9000 });
   });
