@@ -106,7 +106,10 @@ it('finishes each job of the shop of 0.5.0 once', { skip: missingHistory }, asyn
   await t.test('and moves to the tag to:mailer without a repeat', async (t) => {
     const first = await startShop(t, ROOT, data, 3_600_000);
     await waitFor('the warning', () => /lacks the filter/.test(first.run.errors));
+    // A worker that has not started yet would be rejected after the change.
+    await first.buy('before');
     await first.untilIdle('mailer');
+    assert.deepEqual(takeMails(outbox), [`before: ${RECEIPT}`]);
     await first.log.setConsumerFilter('mailer', { tags: ['to:mailer'] });
     await first.stop();
     const second = await startShop(t, ROOT, data, 3_600_000);
