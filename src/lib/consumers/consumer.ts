@@ -118,6 +118,7 @@ export class Consumer {
       if (message.status === READY && message.attempts > 0) this.#timedOut.add(message);
       this.#enter(message, now);
     }
+    this.#ready.markInherited();
   }
 
   get inFlight(): number {

@@ -56,6 +56,11 @@ export class ReadyQueue {
     this.#since.set(message, since);
   }
 
+  /** Call when a new master has queued its messages. It does not know how long the workers have been busy. */
+  markInherited(): void {
+    this.#busySince = Number.NEGATIVE_INFINITY;
+  }
+
   /** Call for a queued message that a consumer with `orderBy` has just opened. */
   allowExtraTurn(message: OpenMessage, { isNewKey }: { readonly isNewKey: boolean }): void {
     this.#candidates.set(message, isNewKey ? 0 : 1);

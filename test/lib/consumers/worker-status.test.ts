@@ -99,6 +99,14 @@ describe('readyLagMs', () => {
     }
   });
 
+  it('survives a failover while keys take turns, until the workers are out of work', () => {
+    const harness = consumerOf([...repeat(50, 'k:a'), ...repeat(50, 'k:b')], ORDERED);
+    for (let count = 0; count < 10; count += 1) harness.settle({ ack: harness.pull(1) });
+    harness.tick(5000).takeOver().tick(5100).reports({ readyLagMs: 5100 });
+    harness.settle({ ack: harness.pull(2) });
+    harness.tick(5300).reports({ readyLagMs: 200 });
+  });
+
   it('counts from the append for a message that is opened before its turn', () => {
     const harness = consumerOf(['k:a', 'k:a', 'k:b', 'k:c'], ORDERED);
     harness.settle({ ack: harness.pull(1) });
