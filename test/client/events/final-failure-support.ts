@@ -13,7 +13,7 @@ type Options = Omit<ConsumeOptions, 'tags'> & {
 export const QUEUE = { tags: ['order:o1'], orderBy: 'order:', retryMs: 1, maxAttempts: 2 };
 export const FAILED = { type: 'mailed', order: 'failed' } as const;
 export const UNREPORTED =
-  'the last attempt did not report to this worker, for example because its process crashed';
+  'the last attempt did not report to this worker, for example because its process crashed, or was stopped during onFinalFailure';
 
 export function decline(): never {
   throw new Error('declined');

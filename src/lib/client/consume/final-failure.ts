@@ -57,7 +57,7 @@ export class FinalFailures implements FinalFailureOptions {
 
 export function createUnreportedFailure(): Failure {
   const message =
-    'the last attempt did not report to this worker, for example because its process crashed';
+    'the last attempt did not report to this worker, for example because its process crashed, or was stopped during onFinalFailure';
   // The frames would show only the worker.
   return { error: Object.assign(new Error(message), { stack: `Error: ${message}` }) };
 }
