@@ -6,8 +6,8 @@ import { temporaryDirectory } from '../measure/cleanup.ts';
 import { startCluster } from '../measure/cluster.ts';
 import { requireLibrary } from '../peers/libraries.ts';
 import { startPostgres } from '../peers/postgres.ts';
-import { startRedisServer } from '../peers/redis.ts';
 import { settings } from '../settings.ts';
+import { openBullMq } from './bullmq.ts';
 import { JOB, QUEUE } from './job-queue.ts';
 
 const BATCH = 1000;
@@ -56,21 +56,13 @@ export async function startLogTenants(): Promise<TenantQueue> {
 
 /** Its free edition has no groups, so the jobs of one tenant also run side by side. */
 export async function startBullMqTenants(): Promise<TenantQueue> {
-  const { Queue, Worker } = requireLibrary('bullmq');
-  const { port } = await startRedisServer('disk');
-  const connection = { host: '127.0.0.1', port };
-  const queue = new Queue(QUEUE, { connection });
+  const { queue, startWorker } = await openBullMq();
   return {
     name: 'BullMQ',
     add: (tenant, count) =>
       queue.addBulk(new Array(count).fill({ name: 'job', data: { ...JOB, tenant } })),
     clear: () => queue.obliterate(),
-    startWorker(concurrency, handle) {
-      const process = ({ data }: { data: Job }) => handle(data);
-      const worker = new Worker(QUEUE, process, { connection, concurrency });
-      const stop = () => worker.close();
-      return { running: new Promise((_, reject) => worker.on('error', reject)), stop };
-    },
+    startWorker: (concurrency, handle) => startWorker(concurrency, ({ data }) => handle(data)),
   };
 }
 

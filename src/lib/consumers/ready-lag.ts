@@ -115,10 +115,8 @@ export class ReadyLag {
     log.countVisits(state.open.size);
     if (maySearch && matches.orderKeys !== null && log.isRetained(oldestUntried)) {
       const measureTurns = () => this.#measureTurns(oldestUntried, request, log);
-      longestMs = Math.max(
-        longestMs,
-        unlessDamaged(measureTurns, () => 0),
-      );
+      const turnsMs = unlessDamaged(measureTurns, () => 0);
+      longestMs = Math.max(longestMs, turnsMs);
     }
     return {
       readyLagMs: Math.floor(Math.max(0, Math.min(longestMs, now - this.#restartedAt))),

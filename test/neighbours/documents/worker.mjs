@@ -16,7 +16,7 @@ const log = new ReplicatedLogClient({ nodes: NODES.split(',') });
 const documents = await openDocuments(log, {
   async convert(file, signal) {
     const text = await call(`convert/${file}`, signal).catch(() => {
-      // Like many libraries, it does not pass on the reason of the abort.
+      // Like many libraries, it does not forward the reason of the abort.
       throw new Error('the converter was interrupted');
     });
     if (text === 'crash') process.kill(process.pid, 'SIGKILL');
