@@ -28,33 +28,33 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
   },
   'docs/reference/jobs.md#work': {
     'The results of a job are appended exactly once':
-      'test/client/events/work.test.ts: appends the results of a job once, although it runs twice',
+      'test/client/events/work.slow.test.ts: appends the results of a job once, although it runs twice',
     'The results of a job are appended at `majority`':
-      'test/client/events/work.test.ts: appends the results at majority',
+      'test/client/events/work.slow.test.ts: appends the results at majority',
     'All results of a job are one batch':
-      'test/client/events/work.test.ts: appends all emitted events as one batch, as they were at each call',
+      'test/client/events/work.slow.test.ts: appends all emitted events as one batch, as they were at each call',
     'The return value of a handler is ignored':
-      'test/client/events/work.test.ts: calls the handler of each type, and ignores what it returns',
+      'test/client/events/work.slow.test.ts: calls the handler of each type, and ignores what it returns',
     'A job that throws is retried, and its results are dropped':
-      'test/client/events/work.test.ts: drops the emitted events of an attempt that throws',
+      'test/client/events/work.slow.test.ts: drops the emitted events of an attempt that throws',
     'A `Snooze` costs no attempt, and a `PermanentError` makes a dead letter at once':
-      'test/client/events/work.test.ts: counts an attempt for an error but not for a Snooze, and stops at a PermanentError',
+      'test/client/events/work.slow.test.ts: counts an attempt for an error but not for a Snooze, and stops at a PermanentError',
     '`emit` throws after its handler has ended or timed out':
-      'test/client/events/work.test.ts: throws from emit after the handler has returned, thrown or timed out',
+      'test/client/events/work.slow.test.ts: throws from emit after the handler has returned, thrown or timed out',
     'An invalid result makes a dead letter, and no result is appended':
-      'test/client/events/work.test.ts: makes a dead letter at once of a job that emits an invalid event, and appends none of its results',
+      'test/client/events/work.slow.test.ts: makes a dead letter at once of a job that emits an invalid event, and appends none of its results',
     'The signal of a job aborts after `handlerTimeoutMs`':
-      'test/client/events/work.test.ts: aborts the signal after handlerTimeoutMs',
+      'test/client/events/work.slow.test.ts: aborts the signal after handlerTimeoutMs',
     'A stopping worker aborts a slow job, which costs no attempt':
-      'test/client/events/work.test.ts: aborts the signal 5 s after a stop, and releases the job at no cost of an attempt',
+      'test/client/events/work.slow.test.ts: aborts the signal 5 s after a stop, and releases the job at no cost of an attempt',
     'A type without a handler waits for another worker, in order, and costs no attempt':
-      "test/client/events/work.test.ts: keeps a key's order while a type waits for a worker that has its handler",
+      "test/client/events/work.slow.test.ts: keeps a key's order while a type waits for a worker that has its handler",
     'A type without a handler fails after an hour':
       'test/client/events/missing-handlers.test.ts: fails a job that it has postponed for an hour, and warns once',
     'A job that fails its schema is retried':
-      'test/client/events/work.test.ts: retries an event that fails its schema, synchronous or not',
+      'test/client/events/work.slow.test.ts: retries an event that fails its schema, synchronous or not',
     'A message that is no event is a dead letter at once':
-      'test/client/events/work.test.ts: makes a dead letter at once of a message that is no event',
+      'test/client/events/work.slow.test.ts: makes a dead letter at once of a message that is no event',
     'A result waits for room in a full log, and its handler runs once':
       'test/client/events/full-log.test.ts: keeps a result until there is room, and runs its handler once',
     'A result that can never fit is a failed attempt':
@@ -72,33 +72,33 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
   },
   'docs/reference/jobs.md#onfinalfailure': {
     '`onFinalFailure` is called after a crash in the last attempt':
-      'test/client/events/final-failure-crashes.test.ts: calls onFinalFailure after a crash in the last attempt, and continues with the key',
+      'test/client/events/final-failure-crashes.slow.test.ts: calls onFinalFailure after a crash in the last attempt, and continues with the key',
     "The log gets the handler's events or those of `onFinalFailure`, never both":
-      "test/client/events/final-failure-crashes.test.ts: keeps only the handler's events if a crash has hidden its success",
+      "test/client/events/final-failure-crashes.slow.test.ts: keeps only the handler's events if a crash has hidden its success",
   },
   'docs/reference/jobs.md#schedule': {
     'Each tick is appended once, however many copies run':
-      'test/client/events/schedule.test.ts: appends each tick once from eight copies',
+      'test/client/events/schedule.slow.test.ts: appends each tick once from eight copies',
     'A tick is appended at `majority`':
-      'test/client/events/schedule.test.ts: appends a tick at majority',
+      'test/client/events/schedule.slow.test.ts: appends a tick at majority',
     'Tick times only increase, also while two versions run':
-      'test/client/events/schedule.test.ts: drops the earlier tick of a slow copy after another version has appended a later one',
+      'test/client/events/schedule.slow.test.ts: drops the earlier tick of a slow copy after another version has appended a later one',
     'A new schedule begins after now, and appends no tick early':
-      'test/client/events/schedule.test.ts: begins after now, at a multiple of everyMs, and tags the event',
+      'test/client/events/schedule.slow.test.ts: begins after now, at a multiple of everyMs, and tags the event',
     'After downtime only the newest missed tick is appended':
-      'test/client/events/schedule.test.ts: catches up after downtime with missed: undefined',
+      'test/client/events/schedule.slow.test.ts: catches up after downtime with missed: undefined',
     "With `missed: 'all'` each missed tick is appended, in order":
-      'test/client/events/schedule.test.ts: catches up after downtime with missed: all',
+      'test/client/events/schedule.slow.test.ts: catches up after downtime with missed: all',
     'A schedule outlasts an outage, and warns once':
-      'test/client/events/schedule-faults.test.ts: warns once during an outage, and then appends only the latest tick',
+      'test/client/events/schedule-faults.slow.test.ts: warns once during an outage, and then appends only the latest tick',
     'A schedule outlasts a full log':
-      'test/client/events/schedule-faults.test.ts: warns about a full log, and appends the tick after a trim',
+      'test/client/events/schedule-faults.slow.test.ts: warns about a full log, and appends the tick after a trim',
     'A tick that retention has removed is not repeated':
-      'test/client/events/schedule-faults.test.ts: does not repeat a tick that another copy has appended, and that is trimmed, and warns',
+      'test/client/events/schedule-faults.slow.test.ts: does not repeat a tick that another copy has appended, and that is trimmed, and warns',
     "After a restore, a schedule continues from the backup's newest tick":
-      'test/client/events/schedule-faults.test.ts: appends the ticks again that a shorter restored log lacks',
+      'test/client/events/schedule-faults.slow.test.ts: appends the ticks again that a shorter restored log lacks',
     'A tick that a restored log has is not repeated':
-      'test/client/events/schedule-faults.test.ts: does not repeat a tick that a restored log has before the seq that was read',
+      'test/client/events/schedule-faults.slow.test.ts: does not repeat a tick that a restored log has before the seq that was read',
     'With `since`, a downtime below half the retention misses no tick':
       'test/client/events/schedule-seeds.test.ts: appends each tick once in a log with traffic, after downtimes below half the retention',
     'With `since`, clocks that differ repeat no trimmed tick':
@@ -118,7 +118,7 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     'An order key with a backlog keeps its turns on disk':
       'test/lib/consumers/turns.test.ts: each get a turn within 4 × (keys + handlers) starts on disk',
     'A job that has crashed a worker gets its last attempt while keys take turns':
-      'test/client/consume/turns.test.ts: runs the last attempt of a job that has crashed a worker, although others are always ready',
+      'test/client/consume/turns.slow.test.ts: runs the last attempt of a job that has crashed a worker, although others are always ready',
     'Turns keep the reads from the disk few':
       'test/lib/consumers/turns.test.ts: stay close together on disk, so that a block is loaded only a few times',
     '`readyLagMs` grows while too few workers take turns':
@@ -148,75 +148,75 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     'A new master waits for one interval':
       'test/lib/consumers/rate-limits.test.ts: makes a new master wait for one interval',
     'A worker prefetches nothing from a consumer that has a limit':
-      'test/client/consume/rates.test.ts: keeps a worker from prefetching',
+      'test/client/consume/rates.slow.test.ts: keeps a worker from prefetching',
   },
   'docs/reference/postgres.md#guarantees': {
     'Each committed row is appended exactly once':
-      'test/processes/postgres/relay.test.ts: repeats nothing that a dead relay has appended but not recorded',
+      'test/processes/postgres/relay.slow.test.ts: repeats nothing that a dead relay has appended but not recorded',
     'A row is appended at `majority`':
-      'test/processes/postgres/relay.test.ts: records a row as sent once a majority has stored it',
+      'test/processes/postgres/relay.slow.test.ts: records a row as sent once a majority has stored it',
     'A frozen relay repeats no trimmed row':
-      'test/processes/postgres/relay.test.ts: repeats nothing when it wakes up after a trim has removed its keys',
+      'test/processes/postgres/relay.slow.test.ts: repeats nothing when it wakes up after a trim has removed its keys',
     'A rolled-back row is never appended':
-      'test/processes/postgres/outbox.test.ts: appends the events of a commit with their tags, and none of a rollback',
+      'test/processes/postgres/outbox.slow.test.ts: appends the events of a commit with their tags, and none of a rollback',
     'A row that was committed and due before another was added is appended first':
-      'test/processes/postgres/transactions.test.ts: an old transaction, a past runAt and a replacement all come after an earlier commit',
+      'test/processes/postgres/transactions.slow.test.ts: an old transaction, a past runAt and a replacement all come after an earlier commit',
     'A row waits for its `runAt`, and can be replaced or cancelled until then':
-      'test/processes/postgres/outbox.test.ts: moves and cancels a scheduled row by its name, until it is sent',
+      'test/processes/postgres/outbox.slow.test.ts: moves and cancels a scheduled row by its name, until it is sent',
     'A transaction that commits late is not skipped':
-      'test/processes/postgres/transactions.test.ts: a transaction that commits late neither holds up later rows nor is skipped',
+      'test/processes/postgres/transactions.slow.test.ts: a transaction that commits late neither holds up later rows nor is skipped',
     'A row counts as sent once its append has begun':
-      'test/processes/postgres/transactions.test.ts: a claimed row is neither cancelled nor replaced, and no call waits for its relay',
+      'test/processes/postgres/transactions.slow.test.ts: a claimed row is neither cancelled nor replaced, and no call waits for its relay',
     'No transaction waits for the log':
-      'test/processes/postgres/transactions.test.ts: a row can be cancelled while the log is down',
+      'test/processes/postgres/transactions.slow.test.ts: a row can be cancelled while the log is down',
     'A crash of Postgres undoes no appended row':
-      'test/processes/postgres/relay.test.ts: appends no row that a crash of Postgres can undo, with synchronous_commit=off',
+      'test/processes/postgres/relay.slow.test.ts: appends no row that a crash of Postgres can undo, with synchronous_commit=off',
     'A restore of the log loses no row':
-      'test/processes/postgres/restores.test.ts: an idle relay notices a restore, and appends what the backup lacks',
+      'test/processes/postgres/restores.slow.test.ts: an idle relay notices a restore, and appends what the backup lacks',
     'A rejected row is kept and reported, and blocks no other':
-      'test/processes/postgres/relay.test.ts: keeps and reports the rows that the log rejects, and appends the others in order',
+      'test/processes/postgres/relay.slow.test.ts: keeps and reports the rows that the log rejects, and appends the others in order',
     'A wrong token fails no row':
-      'test/processes/postgres/relay.test.ts: fails no row after a 403, and leaves the work to another relay',
+      'test/processes/postgres/relay.slow.test.ts: fails no row after a 403, and leaves the work to another relay',
   },
   'docs/reference/postgres.md#relay': {
     'A relay works behind a pooler with a stale replica':
-      'test/processes/postgres/replicas.test.ts: appends the rows that the replica lacks, and sends them again after a restore',
+      'test/processes/postgres/replicas.slow.test.ts: appends the rows that the replica lacks, and sends them again after a restore',
     'A relay never reads from a replica':
-      'test/processes/postgres/replicas.test.ts: on the replica itself, migrate and status work, and a relay reports its first poll',
+      'test/processes/postgres/replicas.slow.test.ts: on the replica itself, migrate and status work, and a relay reports its first poll',
     'A relay piles up no server processes':
-      'test/processes/postgres/pool.test.ts: with a query_timeout leaves one waiting server process after LOCK outbox',
+      'test/processes/postgres/pool.slow.test.ts: with a query_timeout leaves one waiting server process after LOCK outbox',
     'A relay outlasts emptied tables':
-      'test/processes/postgres/repair.test.ts: is rebuilt by a running relay, without a warning, after all tables are emptied',
+      'test/processes/postgres/repair.slow.test.ts: is rebuilt by a running relay, without a warning, after all tables are emptied',
     'A data-only dump loses and repeats no row':
-      'test/processes/postgres/repair.test.ts: is rebuilt by migrate after a data-only dump, which repeats no trimmed row',
+      'test/processes/postgres/repair.slow.test.ts: is rebuilt by migrate after a data-only dump, which repeats no trimmed row',
     'Only an appended row is recorded as sent':
-      'test/processes/postgres/repair.test.ts: takes no late receipt for a new row that has the turn of a truncated one',
+      'test/processes/postgres/repair.slow.test.ts: takes no late receipt for a new row that has the turn of a truncated one',
     'An `add` wakes its relay':
-      "test/processes/postgres/wake.test.ts: takes an idle holder's lease for its own row, outside the async context of the add",
+      "test/processes/postgres/wake.slow.test.ts: takes an idle holder's lease for its own row, outside the async context of the add",
   },
   'docs/operate/backups.md#take-a-backup': {
     'A backup has all acknowledged messages and their keys, also through a failover':
-      'test/processes/backup/restore.test.ts: taken under load, during a failover, restores a fixed and an elected cluster',
+      'test/processes/backup/restore.slow.test.ts: taken under load, during a failover, restores a fixed and an elected cluster',
     'A backup has the consumers, also of nodes without disks':
-      'test/processes/backup/restore.test.ts: of nodes without disks keeps a trimmed start, positions and a paused consumer',
+      'test/processes/backup/restore.slow.test.ts: of nodes without disks keeps a trimmed start, positions and a paused consumer',
     'A backup has only committed messages, and warns unless a majority confirms its end':
-      'test/processes/backup/command.test.ts: copies only committed messages and warns, if no majority confirms the end',
+      'test/processes/backup/command.slow.test.ts: copies only committed messages and warns, if no majority confirms the end',
     'A backup prefers the master, and warns about consumers from another node':
-      'test/processes/backup/command.test.ts: warns if it copies consumers from another node than the master',
+      'test/processes/backup/command.slow.test.ts: warns if it copies consumers from another node than the master',
     'A second backup fetches only what is new':
-      'test/processes/backup/command.test.ts: adds only what is new, and leaves sealed segments as they are',
+      'test/processes/backup/command.slow.test.ts: adds only what is new, and leaves sealed segments as they are',
     'A backup keeps trimmed messages, unless `--trim` is given':
-      'test/processes/backup/command.test.ts: keeps messages that the cluster has trimmed, unless --trim is given',
+      'test/processes/backup/command.slow.test.ts: keeps messages that the cluster has trimmed, unless --trim is given',
     'A killed run leaves the previous backup whole':
-      'test/processes/backup/crashes.test.ts: leaves the previous backup whole after kill, and the next run continues',
+      'test/processes/backup/crashes.slow.test.ts: leaves the previous backup whole after kill, and the next run continues',
     'A failed run leaves the previous backup whole':
-      'test/processes/backup/crashes.test.ts: leaves the previous backup whole after ENOSPC, and the next run continues',
+      'test/processes/backup/crashes.slow.test.ts: leaves the previous backup whole after ENOSPC, and the next run continues',
     '`verify` and the nodes reject an unfinished first backup':
-      'test/processes/backup/command.test.ts: leaves an interrupted first backup marked as unfinished, until a later run',
+      'test/processes/backup/command.slow.test.ts: leaves an interrupted first backup marked as unfinished, until a later run',
     'A later backup does not change a copy with hard links':
-      'test/processes/backup/command.test.ts: leaves a copy that was made with hard links as it is',
+      'test/processes/backup/command.slow.test.ts: leaves a copy that was made with hard links as it is',
     'A backup that cannot be continued stays unchanged':
-      'test/processes/backup/restore.test.ts: is not continued from a cluster that an older backup has restored',
+      'test/processes/backup/restore.slow.test.ts: is not continued from a cluster that an older backup has restored',
   },
   'docs/operate/backups.md#verify-a-backup': {
     '`verify` checks every checksum':
@@ -228,17 +228,17 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
   },
   'docs/operate/backups.md#restore': {
     'A restored log has a new log id':
-      'test/processes/backup/restore-command.test.ts: gives all directories of one run the same new log id, and each run another',
+      'test/processes/backup/restore-command.slow.test.ts: gives all directories of one run the same new log id, and each run another',
     'A restore keeps seqs, times and tags, and leaves the backup unchanged':
-      'test/processes/backup/restore-command.test.ts: keeps the entries and tags of a trimmed, torn log with FSYNC=always',
+      'test/processes/backup/restore-command.slow.test.ts: keeps the entries and tags of a trimmed, torn log with FSYNC=always',
     'A restore rejects a damaged backup, and a directory that is not empty':
-      'test/processes/backup/restore-command.test.ts: rejects a mistake with its exit code, and changes nothing',
+      'test/processes/backup/restore-command.slow.test.ts: rejects a mistake with its exit code, and changes nothing',
     'No node opens an unfinished restore, which can be run again':
-      'test/processes/backup/restore-command.test.ts: after kill leaves no partial log that a node opens, and can be run again',
+      'test/processes/backup/restore-command.slow.test.ts: after kill leaves no partial log that a node opens, and can be run again',
   },
   'docs/operate/backups.md#the-application-after-a-restore': {
     'Restored jobs keep their idempotency keys, and no earlier delivery id counts':
-      'test/processes/backup/restore-command.test.ts: expires the delivery ids of later resets and of another restore, and keeps the keys',
+      'test/processes/backup/restore-command.slow.test.ts: expires the delivery ids of later resets and of another restore, and keeps the keys',
     'Jobs that were in flight come again at once, which costs no attempt':
       'test/lib/replication/backup-rules.test.ts: releases the deliveries in flight in a restore, without counting their attempt',
     'Consumers deliver the new messages that take the seqs of lost messages':
@@ -246,19 +246,19 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     'The result of a job of the old log is rejected':
       'test/client/consume/expired-results.test.ts: of another log are rejected through a member that forwards them',
     'A tail of the old log is reset':
-      'test/processes/backup/restore-command.test.ts: makes a tail of the old log reset with other-log',
+      'test/processes/backup/restore-command.slow.test.ts: makes a tail of the old log reset with other-log',
   },
   'docs/operate/monitoring.md#alerts-and-dashboard': {
     'A metric shows that a consumer has no workers':
-      'test/processes/monitoring/alert-metrics.test.ts: report a pull age of 0 while a worker waits, which grows once it has stopped',
+      'test/processes/monitoring/alert-metrics.slow.test.ts: report a pull age of 0 while a worker waits, which grows once it has stopped',
     'An alert fires before retention drops a job':
-      'test/processes/monitoring/early-alerts.test.ts: fires before RETAIN_MS drops a stuck job',
+      'test/processes/monitoring/early-alerts.slow.test.ts: fires before RETAIN_MS drops a stuck job',
     'A snoozed job counts as unfinished':
       'test/lib/consumers/oldest-unfinished.test.ts: counts from its append if it is snoozed',
     'A wait within `delayMs` raises no alert':
       'test/lib/consumers/oldest-unfinished.test.ts: counts only what delayMs leaves of the limit in ms',
     'An alert fires before the log is full':
-      'test/processes/monitoring/early-alerts.test.ts: fires before the log reaches its limit',
+      'test/processes/monitoring/early-alerts.slow.test.ts: fires before the log reaches its limit',
     'A metric shows the free space of the disk':
       'test/lib/runtime/disk/disk-gauge.test.ts: returns the current space without reserved blocks, from the first read on',
     'A full log is reported until it has room':
@@ -276,15 +276,15 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
     'Every secondary converges to the log of the newest master':
       'test/lib/core/log/apply.test.ts: ends with exactly the log of the last master, in 300 random histories',
     'Anything that a master accepts can be replicated, read, stored and recovered':
-      'test/processes/appends/largest.test.ts: is replicated, read, read from disk, and recovered from a secondary',
+      'test/processes/appends/largest.slow.test.ts: is replicated, read, read from disk, and recovered from a secondary',
     'A log of any number of epochs can be replicated and recovered':
-      'test/processes/replication/epochs.test.ts: is replicated, recovered from disk and from a secondary, and accepts appends',
+      'test/processes/replication/epochs.slow.test.ts: is replicated, recovered from disk and from a secondary, and accepts appends',
     'No frame can exhaust the epochs':
-      'test/processes/replication/epochs.test.ts: is reused by each following master, which still accepts appends',
+      'test/processes/replication/epochs.slow.test.ts: is reused by each following master, which still accepts appends',
     'A node that lost its data is complete again once it has caught up':
       'test/processes/replication/recovery.test.ts: is complete again once it has every entry that existed when it rejoined',
     'A rolling restart that waits for readiness loses nothing that all nodes had acknowledged':
-      'test/processes/upgrades/roll-out.test.ts: keeps every w=all append, because a node is ready only once it has caught up',
+      'test/processes/upgrades/roll-out.slow.test.ts: keeps every w=all append, because a node is ready only once it has caught up',
   },
   'docs/guarantees.md#what-each-w-survives': {
     'An append is acknowledged once `w` nodes have stored it':
@@ -294,79 +294,79 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
     'A restarted node counts only for what it still has':
       'test/lib/core/replication/progress.test.ts: from a new incarnation replaces the acked length, up or down',
     'With disks all processes may be killed at once':
-      'test/processes/storage/disk.test.ts: keep every acknowledged append after SIGKILL of all nodes, FSYNC=always',
+      'test/processes/storage/disk.slow.test.ts: keep every acknowledged append after SIGKILL of all nodes, FSYNC=always',
     'A master without secondaries keeps its whole log across a kill':
-      'test/processes/storage/disk.test.ts: recover a lone master from its own disk, in the next epoch',
+      'test/processes/storage/disk.slow.test.ts: recover a lone master from its own disk, in the next epoch',
     'A master may be killed at any instant':
       'test/processes/storage/disk-kill.test.ts: a master that is killed at a random time keeps every acknowledged append',
     'A record torn by a crash is dropped and logged':
-      'test/processes/storage/disk.test.ts: has its torn tail dropped, with a warning',
+      'test/processes/storage/disk.slow.test.ts: has its torn tail dropped, with a warning',
     'A corrupt log is not served':
-      'test/processes/storage/disk.test.ts: with a corrupt record causes exit code 65; a secondary catches up once the file is moved',
+      'test/processes/storage/disk.slow.test.ts: with a corrupt record causes exit code 65; a secondary catches up once the file is moved',
     'A master with a full disk rejects appends and loses nothing':
-      'test/processes/storage/disk.test.ts: on the master returns 507, loses nothing, and accepts appends once there is space',
+      'test/processes/storage/disk.slow.test.ts: on the master returns 507, loses nothing, and accepts appends once there is space',
     'A secondary with a full disk delays no other node':
-      'test/processes/storage/disk.test.ts: on a secondary blocks only appends that need it, and it catches up once there is space',
+      'test/processes/storage/disk.slow.test.ts: on a secondary blocks only appends that need it, and it catches up once there is space',
     'Only one process can use a data directory':
-      'test/processes/storage/disk.test.ts: that another process uses causes exit code 75 and does not disturb that process',
+      'test/processes/storage/disk.slow.test.ts: that another process uses causes exit code 75 and does not disturb that process',
     'Truncated entries are logged and saved to a file':
-      'test/processes/storage/disk.test.ts: save truncated entries in a side file and log the truncation',
+      'test/processes/storage/disk.slow.test.ts: save truncated entries in a side file and log the truncation',
   },
   'docs/guarantees.md#what-each-read-shows': {
     '`local`: a tail is notified of the first truncated seq':
-      'test/processes/reads/tail-resets.test.ts: gets a reset with the first truncated seq, from the node that had them and from others',
+      'test/processes/reads/tail-resets.slow.test.ts: gets a reset with the first truncated seq, from the node that had them and from others',
     '`majority`: never returns entries that are truncated later':
       'test/lib/api/read/read-concern.test.ts: does not reset a tail when uncommitted entries are truncated',
     '`majority` with `minSeq`: a client reads its own writes':
       'test/lib/api/read/read-concern.test.ts: waits with `minSeq` until that seq is committed',
     '`linearizable`: returns everything acknowledged before the read':
-      'test/processes/elections/reads.test.ts: returns every earlier acknowledged append, on every member',
+      'test/processes/elections/reads.slow.test.ts: returns every earlier acknowledged append, on every member',
   },
   'docs/guarantees.md#order-and-retries': {
     'All nodes return the same bytes':
-      'test/lib/api/read/identical-reads.test.ts: returns identical bytes for any history, key, message and page',
+      'test/lib/api/read/identical-reads.slow.test.ts: returns identical bytes for any history, key, message and page',
     'Message 4 is never visible before message 3':
       'test/processes/replication/replicate.test.ts: shows 1 - 1 - 1 - 1,2,3,4 when it receives 1, 3, 4, 2',
     'A secondary stores each message once, despite lost acks and retries':
-      'test/processes/replication/catch-up.test.ts: without duplicates when its acks are lost or it fails at random',
+      'test/processes/replication/catch-up.slow.test.ts: without duplicates when its acks are lost or it fails at random',
     'An idempotency key appends once':
       'test/processes/appends/api.test.ts: deduplicates appends by idempotency key, quoted or not',
     'A keyed batch is never split across frames':
       'test/lib/replication/fetch-route.test.ts: splits frames by message count and bytes, but never within a keyed append',
     'A keyed batch arrives intact over a slow link':
-      'test/processes/replication/slow-link.test.ts: receives a keyed batch of 1 MB intact, without delaying other appends',
+      'test/processes/replication/slow-link.slow.test.ts: receives a keyed batch of 1 MB intact, without delaying other appends',
     'A browser gets each message once, in order':
-      'test/browser/events.test.ts: resumes on a restarted, empty secondary once it catches up, without gaps or duplicates',
+      'test/browser/events.slow.test.ts: resumes on a restarted, empty secondary once it catches up, without gaps or duplicates',
     'A tail is reset when the log is replaced':
-      'test/processes/reads/tail-resets.test.ts: to a cluster that lost its memory gets an immediate reset and then the whole new log',
+      'test/processes/reads/tail-resets.slow.test.ts: to a cluster that lost its memory gets an immediate reset and then the whole new log',
     'A tail is not reset because a node is behind':
-      'test/processes/reads/tail-resets.test.ts: resumes at any node, even one that has just restarted empty',
+      'test/processes/reads/tail-resets.slow.test.ts: resumes at any node, even one that has just restarted empty',
     'The tail of a client fails over from a partitioned node':
-      'test/client/cluster.test.ts: fails a tail and reads over from a secondary that is partitioned from the master',
+      'test/client/cluster.slow.test.ts: fails a tail and reads over from a secondary that is partitioned from the master',
     'A stalled tail uses bounded memory':
-      'test/processes/http/endpoints-connections.test.ts: use less than 64 MB when 20 of them tail a growing log',
+      'test/processes/http/endpoints-connections.slow.test.ts: use less than 64 MB when 20 of them tail a growing log',
     'Blocked clients do not delay other clients':
-      'test/processes/http/endpoints-connections.test.ts: are limited to 10,000; the next gets 503 and nothing is appended',
+      'test/processes/http/endpoints-connections.slow.test.ts: are limited to 10,000; the next gets 503 and nothing is appended',
   },
   'docs/guarantees.md#consumers': {
     'A message that is not acknowledged in time is delivered again':
       'test/lib/consumers/consumer.test.ts: redelivers a message, and wakes a pull',
     'Workers get the messages of one key in order':
-      'test/client/consume/consume.test.ts: shares the matches among workers, in order per key, with few requests',
+      'test/client/consume/consume.slow.test.ts: shares the matches among workers, in order per key, with few requests',
     'A dead letter blocks only its own key':
       'test/lib/consumers/consumer.test.ts: blocks only the key of a dead letter, until that is acknowledged',
     'A failover repeats no acknowledged message':
-      'test/processes/consumers/consumers.test.ts: keep long polls through handovers and a crash, and repeat no acknowledged message',
+      'test/processes/consumers/consumers.slow.test.ts: keep long polls through handovers and a crash, and repeat no acknowledged message',
     'A pull waits for a majority':
       'test/lib/consumers/coordinator.test.ts: ends when a majority has its version',
     'A result is in the log exactly once':
-      'test/client/consume/consume.test.ts: continues through a failover, with each result in the log once',
+      'test/client/consume/consume.slow.test.ts: continues through a failover, with each result in the log once',
     'No message is delivered before it is due':
-      'test/processes/consumers/delays.test.ts: a snooze keeps its due time through a failover',
+      'test/processes/consumers/delays.slow.test.ts: a snooze keeps its due time through a failover',
     'A pause and a reset survive a crash':
-      'test/processes/consumers/delays.test.ts: a forwarded pause and reset survive a crash of all members, and a retry changes nothing',
+      'test/processes/consumers/delays.slow.test.ts: a forwarded pause and reset survive a crash of all members, and a retry changes nothing',
     'Consumers write no entries':
-      'test/lib/api/consumers.test.ts: delivers one message by default, and writes nothing to the log',
+      'test/lib/api/consumers.slow.test.ts: delivers one message by default, and writes nothing to the log',
   },
   'docs/internals/recovery.md#how-a-master-starts': {
     'A new master adopts the most up-to-date log':
@@ -394,31 +394,31 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
     'A master that dies is replaced, and rejoins as a secondary':
       'test/processes/elections/elections.test.ts: is replaced, and rejoins as a secondary',
     'A retry appends a `w=1` entry that the next master lacks exactly once':
-      'test/processes/elections/fencing.test.ts: returns 503 fenced; the new master does not have the entry and appends it once',
+      'test/processes/elections/fencing.slow.test.ts: returns 503 fenced; the new master does not have the entry and appends it once',
     'An entry that the next master has is found by its key':
-      'test/processes/elections/fencing.test.ts: returns 503 fenced; the new master has the entry and deduplicates the retry',
+      'test/processes/elections/fencing.slow.test.ts: returns 503 fenced; the new master has the entry and deduplicates the retry',
     'A log is created only when all members have responded':
       'test/processes/elections/elections.test.ts: creates a log only once all members have responded',
     'Without a majority no node accepts appends':
       'test/processes/elections/elections.test.ts: leaves a lone member that returns 503 no-master for appends and still serves reads',
     'Without a majority no node serves a linearizable read':
-      'test/processes/elections/reads.test.ts: returns 503 at a master that cannot reach a majority',
+      'test/processes/elections/reads.slow.test.ts: returns 503 at a master that cannot reach a majority',
     'A deposed master that resumes follows the newer master':
       'test/lib/core/node.test.ts: becomes a secondary when it accepts a newer ballot',
     'A leadership transfer loses nothing':
-      'test/processes/elections/handover.test.ts: makes the requested member the master and loses nothing',
+      'test/processes/elections/handover.slow.test.ts: makes the requested member the master and loses nothing',
     'Appends wait until a leadership transfer ends':
-      'test/processes/elections/handover.test.ts: returns 503 if the target hangs; appends wait meanwhile and then succeed',
+      'test/processes/elections/handover.slow.test.ts: returns 503 if the target hangs; appends wait meanwhile and then succeed',
     'Members respond as `openapi.yaml` describes, in every role':
-      'test/openapi/members.test.ts: responds to clients as documented, in every role',
+      'test/openapi/members.slow.test.ts: responds to clients as documented, in every role',
   },
   'docs/internals/recovery.md#how-members-change': {
     'A new disk counts once it has the voter slot of the lost disk; then another disk may be lost':
-      'test/processes/elections/disks.test.ts: catches up and serves reads, but counts for w only once it is readmitted',
+      'test/processes/elections/disks.slow.test.ts: catches up and serves reads, but counts for w only once it is readmitted',
     'An operator can force recovery after the loss of too many disks':
-      'test/processes/elections/disks.test.ts: elects a master from the responding members when two of three disks are lost',
+      'test/processes/elections/disks.slow.test.ts: elects a master from the responding members when two of three disks are lost',
     'The stored member list overrides `MEMBERS`':
-      'test/processes/elections/disks.test.ts: only supplies addresses when it differs from the stored member list',
+      'test/processes/elections/disks.slow.test.ts: only supplies addresses when it differs from the stored member list',
     'A read replica counts toward no quorum':
       'test/lib/core/membership-changes.test.ts: receives the log but counts toward neither w nor the quorum',
     'A read replica is promoted once it has all committed entries':

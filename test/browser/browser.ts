@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { it, type TestContext } from 'node:test';
+import { after, it, type TestContext } from 'node:test';
 import {
   type Browser,
   type BrowserContextOptions,
@@ -12,7 +12,6 @@ import {
   type Page,
   type Request,
 } from 'playwright-core';
-import { atEnd } from '../runner/at-end.ts';
 import { responseValidator } from '../support/http/response-validation.ts';
 import { DEADLINE_MS } from '../support/wait.ts';
 import { logPage } from './page.ts';
@@ -58,8 +57,8 @@ export async function quit(): Promise<void> {
   await (await browser)?.close();
   browser = null;
 }
-// All test files in a process share the browser.
-atEnd(quit);
+// The tests of a file share the browser.
+if (process.env.NODE_TEST_CONTEXT !== undefined) after(quit);
 
 /**
  * Errors caused by the environment. Either another program changed the machine's network, and the

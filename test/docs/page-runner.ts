@@ -14,23 +14,26 @@ const NOT_RUNNABLE: readonly [RegExp, string][] = [
     /\b(?:docker|kubectl|make (?:image|swarm))\b/,
     'it needs a container engine; `make swarm-check` covers it',
   ],
-  [/^npx tsx examples/, 'test/client/examples.test.ts runs them'],
+  [/^npx tsx examples/, 'test/client/examples.release.test.ts runs them'],
   [
     /^(?:cp -R|node) node_modules\//,
-    'test/deploy/examples.test.ts runs it in an installed package',
+    'test/deploy/examples.release.test.ts runs it in an installed package',
   ],
-  [/^npm run documents$/, 'test/neighbours/sql-example.test.ts runs it in an installed package'],
+  [
+    /^npm run documents$/,
+    'test/neighbours/sql-example.release.test.ts runs it in an installed package',
+  ],
   [
     /install .*\.tgz\b|^npx -p /,
-    'it needs a registry; test/deploy/package.test.ts installs the package',
+    'it needs a registry; test/deploy/package.slow.test.ts installs the package',
   ],
   [
     /^make (?:acceptance|bench|bun|chaos|failover-check|fuzz|kubernetes-check|lint|membership-check|mutants|platforms|promises|release-check|simulate|soak|streams-check|systemd-check|test|worlds)|^npm (?:test|run coverage)|--test /,
     'it is a test itself',
   ],
   [/^replicated-log append -$/, 'a changelog only mentions it; it would wait for the end of stdin'],
-  [/^pip install /, 'test/deploy/python-package.test.ts installs the Python package'],
-  [/^prom/, 'test/deploy/monitoring.test.ts runs it where Prometheus is installed'],
+  [/^pip install /, 'test/deploy/python-package.slow.test.ts installs the Python package'],
+  [/^prom/, 'test/deploy/monitoring.slow.test.ts runs it where Prometheus is installed'],
   [/\/\/(?!127\.0\.0\.1|localhost)\w|(?<![\d.])(?!127\.)(?:\d+\.){3}\d/, 'it names other machines'],
   [
     /^sudo |^replicated-log append World\nreplicated-log read$|^systemctl |\/(?:etc|var\/lib|mnt\/backup)\/replicated-log/,
@@ -38,10 +41,10 @@ const NOT_RUNNABLE: readonly [RegExp, string][] = [
   ],
   [
     /\bsecret\.txt\b|\(SEQ \+ 1\)|\{DATA_DIR:\?\}/,
-    'it needs a log with a secret; test/docs/remove-a-secret.test.ts covers it',
+    'it needs a log with a secret; test/docs/remove-a-secret.release.test.ts covers it',
   ],
-  [/acceptLoss/, 'it needs two lost disks; test/processes/elections/disks.test.ts covers it'],
-  [/\/members\/\w/, 'it needs a read replica; test/openapi/members.test.ts covers it'],
+  [/acceptLoss/, 'it needs two lost disks; test/processes/elections/disks.slow.test.ts covers it'],
+  [/\/members\/\w/, 'it needs a read replica; test/openapi/members.slow.test.ts covers it'],
   [/make logs \| .*seq=[789]/, 'it shows the log of one particular run, with timestamps'],
   [/^(?:[-{]|id: |proxy_|s2 does |a master and )/, 'it is not a command'],
 ];

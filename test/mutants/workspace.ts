@@ -17,7 +17,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type BuildContext, type BuildOptions, context, transform } from 'esbuild';
-import { options } from '../runner/bundle.mjs';
+import { options } from '../support/bundle.mjs';
 import { type Mutant, mutateSource, type NamedTest, readSource, type Simulator } from './mutant.ts';
 import { runTest } from './run-test.ts';
 import type { SeedResult } from './worker.ts';

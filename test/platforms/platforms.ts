@@ -7,6 +7,8 @@ import { fileURLToPath } from 'node:url';
 import { createOnce } from '../support/create-once.ts';
 
 const CACHE = join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'replicated-log');
+/** The Node of CI, which has the major version of the image. */
+export const PINNED_NODE = '26.10.0';
 const NODE_22 = '22.24.0';
 /** The length of the default TMPDIR of macOS. */
 const MACOS_TMPDIR_BYTES = 48;
@@ -50,7 +52,7 @@ function findPreload(name: string): string {
   return fileURLToPath(new URL(`preloads/${name}.cjs`, import.meta.url));
 }
 
-async function openNode(version: string): Promise<Platform> {
+export async function openNode(version: string): Promise<Platform> {
   const { platform, arch, env } = process;
   const prefix = platform === 'darwin' && arch === 'arm64' ? 'node-bin' : 'node';
   const node = join(await download(`${prefix}-${platform}-${arch}`, version), 'node');

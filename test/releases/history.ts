@@ -9,7 +9,7 @@ import { createOnce } from '../support/create-once.ts';
 import { isInDepth } from '../support/depth.ts';
 import { newDirectory } from '../support/directory.ts';
 
-const { bundlePrograms } = await import(new URL('../runner/bundle.mjs', import.meta.url).href);
+const { bundlePrograms } = await import(new URL('../support/bundle.mjs', import.meta.url).href);
 
 /** The sources and bundles of each commit, shared by all test processes. */
 const CACHE = fileURLToPath(new URL('../../node_modules/.cache/releases', import.meta.url));

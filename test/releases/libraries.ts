@@ -7,7 +7,7 @@ import { createOnce } from '../support/create-once.ts';
 import { cacheSources } from './history.ts';
 
 const { besideSources, options } = await import(
-  new URL('../runner/bundle.mjs', import.meta.url).href
+  new URL('../support/bundle.mjs', import.meta.url).href
 );
 
 /** The types are the current ones. Older commits lack the optional entry points. */

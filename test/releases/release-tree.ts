@@ -19,9 +19,9 @@ import { REWORDINGS, reword } from './rewordings.ts';
 import { LAUNCHER_RELEASE } from './selection.ts';
 
 const { besideSources, bundlePrograms, options } = await import(
-  new URL('../runner/bundle.mjs', import.meta.url).href
+  new URL('../support/bundle.mjs', import.meta.url).href
 );
-const { bundleWithCache } = await import(new URL('../runner/code-cache.mjs', import.meta.url).href);
+const { bundleWithCache } = await import(new URL('./code-cache.mjs', import.meta.url).href);
 
 const RUNNER = join(ROOT, 'test/releases/run-files.mjs');
 const PROGRAMS = ['master', 'secondary', 'cli'];

@@ -1,6 +1,6 @@
 /** How long the slow test files take. They start first, so that none runs alone at the end. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import type { FileResult } from './reporter.ts';
+import type { FileResult } from './run-file.ts';
 
 const PATH = new URL('durations.json', import.meta.url);
 /** The order of shorter files does not matter. */

@@ -17,21 +17,22 @@ function endGroup(leader) {
 /**
  * Re-executes this program in its own process group, which is killed when the original process
  * exits for any reason. Returns only in the new process.
+ * @param {() => string[] | Promise<string[]>} chooseNode returns the new process's Node and its options
  */
-export async function endTogether() {
-  // Windows has no process groups, but ends the children of a Node process together with it.
-  if (process.platform === 'win32') return;
+export async function endTogether(chooseNode = () => [process.execPath, ...process.execArgv]) {
   if (process.env[IS_INSIDE] !== undefined) {
     delete process.env[IS_INSIDE];
     process.stdin.resume().on('close', () => endGroup(process.pid));
     process.stdin.unref();
     return;
   }
-  const child = spawn(process.execPath, [...process.execArgv, ...process.argv.slice(1)], {
+  const [node, ...options] = await chooseNode();
+  const child = spawn(node, [...options, ...process.argv.slice(1)], {
     env: { ...process.env, [IS_INSIDE]: '1' },
     // Nothing is written to the pipe: the child sees it close when this process exits.
     stdio: ['pipe', 'inherit', 'inherit'],
-    detached: true,
+    // Windows has no process groups, but ends the children of a Node process together with it.
+    detached: process.platform !== 'win32',
   });
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
     process.on(signal, () => process.exit(128 + constants.signals[signal]));

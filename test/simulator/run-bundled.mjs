@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
-import { besideSources, options } from '../runner/bundle.mjs';
+import { besideSources, options } from '../support/bundle.mjs';
 
 /** Inside `node_modules`, so that the bundle finds the packages. */
 const CACHE = resolve('node_modules/.cache');

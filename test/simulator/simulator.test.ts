@@ -1,4 +1,4 @@
-/** A quick sample of simulations. `seeds.test.ts` runs more, and the regression seeds. */
+/** A quick sample of simulations. `seeds.slow.test.ts` runs more, and the regression seeds. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { play } from './kinds.ts';

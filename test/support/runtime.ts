@@ -1,11 +1,9 @@
 /** The runtime of the programs that tests start. */
-import { join, relative } from 'node:path';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import './plain-output.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-/** The output of `compile.mjs`: one file per source, and bundles in `whole/`. */
-const COMPILED = join(ROOT, 'node_modules/.cache/compiled');
 
 /** The command that runs a source: `RUNTIME`, or this Node with this process's loaders, if any. */
 export const RUNTIME: readonly string[] = process.env.RUNTIME?.trim().split(/\s+/) ?? [
@@ -14,10 +12,6 @@ export const RUNTIME: readonly string[] = process.env.RUNTIME?.trim().split(/\s+
 ];
 
 export const isBun = process.env.RUNTIME?.includes('bun') ?? false;
-
-/** Whether this process runs compiled code, as under `npm test`. Its children then do too. */
-const isCompiled =
-  process.env.RUNTIME === undefined && (process.argv[1]?.startsWith(COMPILED) ?? false);
 
 /** Extracts the `--import` loaders from Node's options, dropping those of the test runner. */
 function importsOf(options: readonly string[]): string[] {
@@ -38,9 +32,7 @@ const SHORT_LIVED_FLAGS = process.execArgv.filter((option) =>
 
 /** The command that runs the source file at this path. */
 export function commandOf(source: string): string[] {
-  if (!isCompiled) return [...RUNTIME, source];
-  const compiled = join(COMPILED, relative(ROOT, source).replace(/\.ts$/, '.js'));
-  return [process.execPath, ...SHORT_LIVED_FLAGS, compiled];
+  return [...RUNTIME, ...(process.env.RUNTIME ? [] : SHORT_LIVED_FLAGS), source];
 }
 
 /** A command line and its environment. */
@@ -53,28 +45,14 @@ export interface Program {
  * How many processes of each program are run with coverage per test file. Loading and writing
  * coverage dominates the run time of a short-lived process.
  */
-const MEASURED = { master: 4, secondary: 2, cli: 40 };
-let coverageBudget = { ...MEASURED };
+const coverageBudget = { master: 4, secondary: 2, cli: 40 };
 
-/** Resets the coverage budget. A process that runs several test files calls this before each. */
-export function beginFile(): void {
-  coverageBudget = { ...MEASURED };
-}
-
-/**
- * The command that starts a node or the CLI. Under `npm test` it runs the bundle from
- * `compile.mjs`, except for processes with coverage, which is measured per source file.
- */
+/** The command that starts a node or the CLI. */
 export function programOf(entry: 'master' | 'secondary' | 'cli'): Program {
   const env = inherited();
-  const isMeasured = Boolean(env.NODE_V8_COVERAGE) && coverageBudget[entry] > 0;
-  if (isMeasured) coverageBudget[entry] -= 1;
-  if (isMeasured || !isCompiled) return { command: commandOf(join(ROOT, `src/${entry}.ts`)), env };
-  const bundle = join(COMPILED, 'whole', `${entry}.cjs`);
-  return {
-    command: [process.execPath, ...SHORT_LIVED_FLAGS, bundle],
-    env: { ...env, NODE_V8_COVERAGE: undefined },
-  };
+  coverageBudget[entry] -= 1;
+  if (coverageBudget[entry] < 0) env.NODE_V8_COVERAGE = undefined;
+  return { command: commandOf(join(ROOT, `src/${entry}.ts`)), env };
 }
 
 /** The variables that a child inherits: `PATH`, and those for coverage and the compile cache. */

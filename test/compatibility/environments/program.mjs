@@ -4,7 +4,7 @@
  *
  *     node program.mjs '{"client":"/path/client.cjs","url":"http://127.0.0.1:8080","timers":"jest"}'
  *
- * `Setup` in `../environments.test.ts` describes the argument.
+ * `Setup` in `../environments.release.test.ts` describes the argument.
  */
 import { createRequire } from 'node:module';
 import { limitConnections } from '../../support/http/limit-connections.mjs';

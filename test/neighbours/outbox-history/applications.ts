@@ -8,7 +8,7 @@ import type { TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { type BuildOptions, build, type Plugin } from 'esbuild';
 import { releasedFolder } from '../../releases/history.ts';
-import { options } from '../../runner/bundle.mjs';
+import { options } from '../../support/bundle.mjs';
 import { newDirectory } from '../../support/directory.ts';
 import { inherited } from '../../support/runtime.ts';
 import { waitFor } from '../../support/wait.ts';

@@ -4,10 +4,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Format, supports } from '../../releases/history.ts';
 
-/** The tests of `old-data.test.ts`. */
+/** The tests of `old-data.slow.test.ts`. */
 export type Scenario = 'fixed' | 'elected' | 'rare' | 'backup' | 'restore';
 
-/** `old-outbox.test.ts` checks the formats that are stored in Postgres. */
+/** `old-outbox.slow.test.ts` checks the formats that are stored in Postgres. */
 type FileFormat = Exclude<Format, `outbox tables ${number}`>;
 
 interface Signature {

@@ -1,10 +1,10 @@
 /** A node of a test as a child process. Its responses are validated against openapi.yaml. */
 import { tmpdir } from 'node:os';
+import { after } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import type { Incarnation, Runtime } from '../../../src/lib/launcher/node.ts';
 import { killAllServers, ServerProcess } from '../../../src/lib/launcher/server-process.ts';
 import type { Entry, Environment } from '../../../src/lib/launcher/topology.ts';
-import { atEnd } from '../../runner/at-end.ts';
 import { realPorts } from '../http/response-validation.ts';
 import { type Program, programOf } from '../runtime.ts';
 import { TRANSPORT, urlAt } from './transport.ts';
@@ -15,7 +15,7 @@ export type { Environment } from '../../../src/lib/launcher/topology.ts';
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 
 // A test that fails early leaves nodes running, which would keep its process alive.
-atEnd(killAllServers);
+if (process.env.NODE_TEST_CONTEXT !== undefined) after(killAllServers);
 
 export class NodeProcess extends ServerProcess {
   /** @param program the entry point of the current code, or another program */

@@ -1,4 +1,4 @@
-/** `startLog` from the sources. test/deploy/test-runners.test.ts tests it in the users' runners. */
+/** `startLog` from the sources. test/deploy/test-runners.release.test.ts tests it in the users' runners. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';

@@ -7,7 +7,7 @@ import { assertAccessible } from './axe.ts';
 import { browserTest, MOCKED, open, skip } from './browser.ts';
 import type { LogPage } from './page.ts';
 
-/** See `accessibility.test.ts`. */
+/** See `accessibility.release.test.ts`. */
 const OPTIONS = { bypassCSP: true, tolerated: /400|503|\/health' .* blocked by CORS|ERR_FAILED/ };
 const LIMITS = { orderBy: 'tenant:', maxPerMinute: 1, maxPerKeyPerMinute: 1200 };
 const headers = { [MOCKED]: 'true' };

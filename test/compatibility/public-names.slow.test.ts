@@ -1,6 +1,6 @@
 /**
  * The names that a program finds at run time still exist: those of `examples/log.py` with their
- * signatures, and the exports of each entry point with their members. `types.test.ts` sees only
+ * signatures, and the exports of each entry point with their members. `types.slow.test.ts` sees only
  * declarations.
  */
 import assert from 'node:assert/strict';

@@ -2,7 +2,7 @@
  * Programs that worked with the client of 80aa89c get the same results today: behind proxies, with a mocked `fetch`, with one
  * connection and with fake timers. To check that a case describes a release, run it with that release's client and nodes:
  *
- *     RELEASE=80aa89c npm test -- test/compatibility/environments.test.ts
+ *     RELEASE=80aa89c npm test -- test/compatibility/environments.release.test.ts
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -21,7 +21,7 @@ import { startRecovered } from '../support/nodes/local.ts';
 import { OldRelease } from '../support/nodes/old-release.ts';
 import { DEADLINE_MS } from '../support/wait.ts';
 
-const { options } = await import(new URL('../runner/bundle.mjs', import.meta.url).href);
+const { options } = await import(new URL('../support/bundle.mjs', import.meta.url).href);
 
 const { RELEASE } = process.env;
 const PROGRAM = join(ROOT, 'test/compatibility/environments/program.mjs');

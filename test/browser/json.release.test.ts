@@ -19,7 +19,7 @@ const INDENTED = `{
 }`;
 /** Just under 1 MiB. */
 const LARGE = `["large",${'10.10,'.repeat(174_000)}1e400]`;
-/** See `accessibility.test.ts`. */
+/** See `accessibility.release.test.ts`. */
 const OPTIONS = {
   bypassCSP: true,
   permissions: ['clipboard-read', 'clipboard-write'],

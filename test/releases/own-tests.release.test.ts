@@ -2,8 +2,8 @@
  * Runs the client and process tests of a release against the current nodes, command and client.
  * By default, only the newest release's run. `ONLY` selects among the files of all releases:
  *
- *     ALL_RELEASES=1 npm test -- test/releases/own-tests.test.ts
- *     ONLY='80aa89c:.*(api|health)' npm test -- test/releases/own-tests.test.ts
+ *     ALL_RELEASES=1 npm test -- test/releases/own-tests.release.test.ts
+ *     ONLY='80aa89c:.*(api|health)' npm test -- test/releases/own-tests.release.test.ts
  */
 import { describe, it, type TestContext } from 'node:test';
 import { type Check, HANGS } from '../compatibility/differences.ts';

@@ -37,7 +37,7 @@ function fingerprint(text: string): string {
   return JSON.stringify(examples.map(({ line: _, ...example }) => example));
 }
 
-/** The examples that need no further run. `test/docs/commands.test.ts` runs the current ones. */
+/** The examples that need no further run. `test/docs/commands.slow.test.ts` runs the current ones. */
 const covered = new Set(['', ...PAGES.map(textOf)].map(fingerprint));
 
 function uncoveredPages(release: string): string[] {

@@ -4,9 +4,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { newDirectory } from '../support/directory.ts';
 import { waitFor } from '../support/wait.ts';
-import { compiledPath } from './queue.ts';
 
-const RUNNER = compiledPath('test/runner/main.ts');
+const RUNNER = 'test/runner/start.mjs';
 
 function isRunning(pid: number): boolean {
   try {
@@ -16,9 +15,7 @@ function isRunning(pid: number): boolean {
   }
 }
 
-describe('the nodes of a test run', {
-  skip: existsSync(RUNNER) ? false : '`npm test` has not compiled the tests',
-}, () => {
+describe('the nodes of a test run', () => {
   for (const signal of ['SIGINT', 'SIGKILL'] as const) {
     it(`exit when the run receives ${signal}`, async (t) => {
       const folder = newDirectory(t);

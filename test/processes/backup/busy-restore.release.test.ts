@@ -1,4 +1,4 @@
-/** The main procedure of docs/operate/backups.md. `procedures.test.ts` has the others. */
+/** The main procedure of docs/operate/backups.md. `procedures.release.test.ts` has the others. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { health } from '../../support/http/client.ts';

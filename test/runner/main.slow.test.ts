@@ -1,15 +1,13 @@
 /** The runner's exit code, reruns and summary. */
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { CommandRun } from '../support/command.ts';
 import { newDirectory } from '../support/directory.ts';
-import { compiledPath } from './queue.ts';
 
-const RUNNER = compiledPath('test/runner/main.ts');
+const RUNNER = 'test/runner/start.mjs';
 const FIXTURE = 'test/runner/fixtures/scripted.ts';
-const skip = existsSync(RUNNER) ? false : '`npm test` has not compiled the tests';
 
 /** Runs the fixture. `unused` is the part of the script that no run has reached. */
 async function runScript(t: TestContext, script: string, env = {}) {
@@ -21,7 +19,7 @@ async function runScript(t: TestContext, script: string, env = {}) {
   return { code, summary, unused: readFileSync(SCRIPT, 'utf8') };
 }
 
-describe('the test runner', { skip }, () => {
+describe('the test runner', () => {
   it('runs a passing file once', async (t) => {
     const summary = '2 passed, 0 failed, 1 skipped';
     assert.deepEqual(await runScript(t, 'pass fail'), { code: 0, summary, unused: 'fail' });

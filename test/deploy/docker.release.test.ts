@@ -1,4 +1,4 @@
-/** The Docker demo as users start it. `docker-variants.test.ts` has the less common ways. */
+/** The Docker demo as users start it. `docker-variants.release.test.ts` has the less common ways. */
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';

@@ -8,7 +8,7 @@ import { assertAccessible } from './axe.ts';
 import { browserTest, MOCKED, open, skip } from './browser.ts';
 import { shopEvents } from './shop.ts';
 
-/** See `accessibility.test.ts`. */
+/** See `accessibility.release.test.ts`. */
 const OPTIONS = { bypassCSP: true, tolerated: /400|503|\/health' .* blocked by CORS|ERR_FAILED/ };
 
 /** Opens the view of a consumer that has been delivered all of `count` messages. */

@@ -7,7 +7,7 @@ import { waitFor } from '../support/wait.ts';
 import { assertAccessible } from './axe.ts';
 import { browserTest, MOCKED, open, skip } from './browser.ts';
 
-/** See `accessibility.test.ts`. On a busy machine the master may also lose its quorum briefly. */
+/** See `accessibility.release.test.ts`. On a busy machine the master may also lose its quorum briefly. */
 const OPTIONS = { bypassCSP: true, tolerated: /404|503|\/health' .* blocked by CORS|ERR_FAILED/ };
 const ERROR = '<b>550</b> no such mailbox';
 

@@ -1,12 +1,12 @@
 /**
- * Bundles the nodes and the command with a V8 code cache of all their functions. Tests start them
- * hundreds of times, and compiling is a large part of each start.
+ * Bundles the nodes and the command with a V8 code cache of all their functions. The tests of a release
+ * start them hundreds of times, and compiling is a large part of each start.
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { setFlagsFromString } from 'node:v8';
 import { Script } from 'node:vm';
 import { build } from 'esbuild';
-import { besideSources, options } from './bundle.mjs';
+import { besideSources, options } from '../support/bundle.mjs';
 
 /** If the cache is from another version of V8, or for other flags, V8 compiles the source instead. */
 const LOADER = `const { readFileSync } = require('node:fs');

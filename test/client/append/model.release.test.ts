@@ -2,8 +2,8 @@
  * A model test of `append`. A seed chooses the calls, their options, aborts and callbacks, a proxy and its faults; the outcome
  * of every call is then checked against the log. Sockets keep their own timing, so replay a seed several times:
  *
- *     SEED=7 npm test -- test/client/append/model.test.ts
- *     SEEDS=200 npm test -- test/client/append/model.test.ts
+ *     SEED=7 npm test -- test/client/append/model.release.test.ts
+ *     SEEDS=200 npm test -- test/client/append/model.release.test.ts
  */
 import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
