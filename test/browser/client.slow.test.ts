@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import { startCluster } from '../support/nodes/cluster.ts';
+import { processes } from '../support/nodes/processes.ts';
 import { waitFor } from '../support/wait.ts';
 import { browserTest, open, skip } from './browser.ts';
 import { startByPath } from './proxy.ts';
@@ -47,7 +47,7 @@ describe('the client in a browser', () => {
 
   describe('behind a proxy', { skip }, () => {
     browserTest('appends, reads, tails, and warns about an unreachable node', async (t) => {
-      const { master, s1 } = await startCluster(t);
+      const { master, s1 } = await processes.startCluster(t);
       const html = `<!doctype html><link rel="icon" href="data:,"><script type="module">${await bundled()}</script>`;
       const { url } = await startByPath(t, { master, s1 }, html);
       const tolerated = /Failed to load resource.*(412|nobody)|append\(\) keeps retrying/;

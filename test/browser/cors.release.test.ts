@@ -1,7 +1,7 @@
 /** Cross-origin requests from one member's web UI to another member. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { type Member, startMembers } from '../support/nodes/members.ts';
+import { type Member, processes } from '../support/nodes/processes.ts';
 import { DEADLINE_MS } from '../support/wait.ts';
 import { launch, skip } from './browser.ts';
 
@@ -31,7 +31,7 @@ it('allows cross-origin requests between members via 127.0.0.1 and localhost', {
   const context = await (await launch()).newContext();
   t.after(() => context.close());
   context.setDefaultTimeout(DEADLINE_MS);
-  const members = await startMembers(t, 2);
+  const members = await processes.startMembers(t, 2);
   const [a, b] = members.nodes as [Member, Member];
   const page = await context.newPage();
   for (const name of ['127.0.0.1', 'localhost']) {

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { describe, type TestContext } from 'node:test';
 import { health, mustAppend, put, request } from '../support/http/client.ts';
-import { type Member, startMembers } from '../support/nodes/members.ts';
+import { type Member, processes } from '../support/nodes/processes.ts';
 import { NEVER_MS } from '../support/time.ts';
 import { waitFor } from '../support/wait.ts';
 import { browserTest, open, skip } from './browser.ts';
@@ -22,7 +22,7 @@ async function untilMaster(page: LogPage, id: string): Promise<void> {
 }
 
 async function cluster(t: TestContext, environment = {}) {
-  const members = await startMembers(t, 3, environment);
+  const members = await processes.startMembers(t, 3, environment);
   const master = await members.waitUntilHealthy();
   const [one, two] = members.others(master) as [Member, Member];
   await mustAppend(master, { messages: ['m1', 'm2'], w: 'all' });

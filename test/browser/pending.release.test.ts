@@ -6,9 +6,9 @@ import { explainStop } from '../../src/lib/consumers/warnings.ts';
 import { missingHistory } from '../releases/history.ts';
 import { assertStatus, mustAppend, post, put, request } from '../support/http/client.ts';
 import { startCluster } from '../support/nodes/local.ts';
-import { type Member, startMembers } from '../support/nodes/members.ts';
 import { PROCESSES } from '../support/nodes/node-process.ts';
 import { OldRelease } from '../support/nodes/old-release.ts';
+import { type Member, processes } from '../support/nodes/processes.ts';
 import { range } from '../support/range.ts';
 import { assertAccessible } from './axe.ts';
 import { browserTest, MOCKED, open, skip } from './browser.ts';
@@ -151,7 +151,7 @@ describe('a consumer with pending messages', { skip, concurrency: 2 }, () => {
 describe('a master of a release without replays', { skip: skip || missingHistory }, () => {
   browserTest('lists and retries dead letters, directly or through a newer member', async (t) => {
     const runtime = await OldRelease.of(t, 'c36a549a');
-    const members = await startMembers(t, 3, {}, { runtime });
+    const members = await processes.startMembers(t, 3, {}, { runtime });
     const [upgraded] = members.others(await members.master()) as [Member];
     upgraded.runtime = PROCESSES;
     await upgraded.restart();

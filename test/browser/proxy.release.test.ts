@@ -2,8 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, type TestContext } from 'node:test';
 import { assertStatus, mustAppend, post, put, request } from '../support/http/client.ts';
-import { startCluster } from '../support/nodes/cluster.ts';
-import { type Member, startMembers } from '../support/nodes/members.ts';
+import { type Member, processes } from '../support/nodes/processes.ts';
 import { browserTest, open, skip } from './browser.ts';
 import { startByPath } from './proxy.ts';
 
@@ -27,7 +26,7 @@ async function openAtSecondary(
 
 describe('the web UI behind a proxy', { skip }, () => {
   browserTest('changes a consumer through a member that is not the master', async (t) => {
-    const members = await startMembers(t, 3);
+    const members = await processes.startMembers(t, 3);
     const master = await members.waitUntilHealthy();
     const { page, status } = await openAtSecondary(t, master, members.others(master)[0] as Member);
     await page.click('#consumer-pause');
@@ -40,7 +39,7 @@ describe('the web UI behind a proxy', { skip }, () => {
   });
 
   browserTest("shows a consumer read-only at a fixed master's secondary", async (t) => {
-    const { master, s1 } = await startCluster(t);
+    const { master, s1 } = await processes.startCluster(t);
     const { page } = await openAtSecondary(t, master, s1);
     await page.until('#consumer-obstacle', 'needs the master; node s1 shows its own copy.');
     await page.until('#consumer-dead', 'Retrying or discarding needs the master');
@@ -51,7 +50,7 @@ describe('the web UI behind a proxy', { skip }, () => {
   browserTest(
     "keeps its path prefix, also with another node's web UI open in a second tab",
     async (t) => {
-      const { master, s1 } = await startCluster(t);
+      const { master, s1 } = await processes.startCluster(t);
       const { url } = await startByPath(t, { master, s1 });
       const page = await open(t, { url: `${url}/master/` });
       await page.compose('behind a proxy', 'all', 'acked');

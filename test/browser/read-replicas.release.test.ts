@@ -6,8 +6,7 @@ import { join } from 'node:path';
 import { describe, type TestContext } from 'node:test';
 import type { Page } from 'playwright-core';
 import { mustAppend } from '../support/http/client.ts';
-import { startCluster, startSecondary } from '../support/nodes/cluster.ts';
-import { type Member, startMembers } from '../support/nodes/members.ts';
+import { type Member, processes } from '../support/nodes/processes.ts';
 import { waitFor } from '../support/wait.ts';
 import { assertAccessible } from './axe.ts';
 import { browserTest, open, skip } from './browser.ts';
@@ -22,7 +21,7 @@ const TOLERATED = { tolerated: /404|409|503/ };
 
 /** Starts a read replica that joins the cluster through the given node. */
 function startReader(t: TestContext, id: string, at: { readonly url: string }, more = {}) {
-  return startSecondary(t, { NODE_ID: id, JOIN: at.url, FAULT_INJECTION: true, ...more });
+  return processes.startSecondary(t, { NODE_ID: id, JOIN: at.url, FAULT_INJECTION: true, ...more });
 }
 
 /** Waits for exactly these columns, in order: `a master, b secondary`. */
@@ -38,7 +37,10 @@ describe('the web UI during membership changes', { skip, concurrency: 2 }, () =>
   browserTest(
     'shows a column per read replica, promotes a replica, and removes a member',
     async (t) => {
-      const members = await startMembers(t, 3, { ...LONG_TIMEOUTS, READER_GONE_MS: 3000 });
+      const members = await processes.startMembers(t, 3, {
+        ...LONG_TIMEOUTS,
+        READER_GONE_MS: 3000,
+      });
       const master = await members.waitUntilHealthy();
       const [, two] = members.others(master) as [Member, Member];
       const listed = members.nodes.map(
@@ -79,7 +81,7 @@ describe('the web UI during membership changes', { skip, concurrency: 2 }, () =>
   );
 
   browserTest('shows six read replicas of a fixed master without axe violations', async (t) => {
-    const { master } = await startCluster(t, { master: { FAULT_INJECTION: true } });
+    const { master } = await processes.startCluster(t, { master: { FAULT_INJECTION: true } });
     const ids = ['r1', 'r2', 'r3', 'r4', 'r5', 'r6'];
     await Promise.all(ids.map((id) => startReader(t, id, master)));
     await mustAppend(master, { messages: Array(30).fill('x'.repeat(300)), w: 'all' });

@@ -4,13 +4,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { describe, type TestContext } from 'node:test';
 import { health, mustAppend } from '../support/http/client.ts';
-import {
-  FAST,
-  startCluster,
-  startMaster,
-  startRecovered,
-  startSecondary,
-} from '../support/nodes/cluster.ts';
+import { FAST, processes } from '../support/nodes/processes.ts';
 import { waitFor } from '../support/wait.ts';
 import { browserTest, MOCKED, open, skip } from './browser.ts';
 import type { LogPage } from './page.ts';
@@ -52,7 +46,11 @@ describe('the token in the web UI', { skip, concurrency: 2 }, () => {
   };
   for (const [name, bodyOf] of Object.entries(STRANGERS)) {
     browserTest(`is not sent to ${name} on the port of a stopped node`, async (t) => {
-      const { master, s1 } = await startCluster(t, { count: 1, master: TOKENS, secondary: TOKENS });
+      const { master, s1 } = await processes.startCluster(t, {
+        count: 1,
+        master: TOKENS,
+        secondary: TOKENS,
+      });
       await mustAppend(master, { message: 'first', w: 'all' }, AUTH);
       const page = await open(t, master, NODE_DOWN);
       await enterToken(page, TOKENS.API_TOKEN);
@@ -75,7 +73,7 @@ describe('the token in the web UI', { skip, concurrency: 2 }, () => {
   }
 
   browserTest('is not appended if it is pasted a second time', async (t) => {
-    const master = await startRecovered(t, [], TOKENS);
+    const master = await processes.startRecovered(t, [], TOKENS);
     const page = await open(t, master, { mode: 'ok' });
     await enterToken(page, TOKENS.API_TOKEN);
     await page.keyboard.insertText(TOKENS.API_TOKEN);
@@ -84,7 +82,7 @@ describe('the token in the web UI', { skip, concurrency: 2 }, () => {
   });
 
   browserTest('is not sent after a restart that a polling tab has missed', async (t) => {
-    const master = await startRecovered(t, [], TOKENS);
+    const master = await processes.startRecovered(t, [], TOKENS);
     const page = await open(t, master, NODE_DOWN);
     await enterToken(page, TOKENS.API_TOKEN);
     // The second tab takes the stream, and the first tab's polls stall until the restart.
@@ -106,9 +104,9 @@ describe('the token in the web UI', { skip, concurrency: 2 }, () => {
 
   browserTest('is kept across a failover and the restart of an in-memory master', async (t) => {
     // The master lists this secondary without its name.
-    const secondary = await startSecondary(t, { NODE_ID: 'one', ...TOKENS });
+    const secondary = await processes.startSecondary(t, { NODE_ID: 'one', ...TOKENS });
     const environment = { ...FAST, ...TOKENS, SECONDARIES: secondary.url };
-    const master = await startMaster(t, [], environment);
+    const master = await processes.startMaster(t, [], environment);
     const page = await open(t, master, NODE_DOWN);
     await enterToken(page, TOKENS.API_TOKEN);
     await page.compose('before', 'all', 'acked');
@@ -118,24 +116,24 @@ describe('the token in the web UI', { skip, concurrency: 2 }, () => {
     await page.row('before').click();
     await page.until('#panel pre', 'before');
     assert.equal(await page.locator('th.node').count(), 2);
-    await startMaster(t, [], { ...environment, PORT: master.port });
+    await processes.startMaster(t, [], { ...environment, PORT: master.port });
     await page.untilMode('ok');
     await page.compose('after', 'all', 'acked');
   });
 
   browserTest('must be entered again when the serving node has a new log', async (t) => {
-    const master = await startRecovered(t, [], TOKENS);
+    const master = await processes.startRecovered(t, [], TOKENS);
     const page = await open(t, master, NODE_DOWN);
     await enterToken(page, TOKENS.API_TOKEN);
     await master.stop('SIGKILL');
-    await startRecovered(t, [], { ...TOKENS, PORT: master.port });
+    await processes.startRecovered(t, [], { ...TOKENS, PORT: master.port });
     await page.until('#token-note', 'The token was not sent to node master');
     await enterToken(page, TOKENS.API_TOKEN);
     await page.compose('in the new log', 'all', 'acked');
   });
 
   browserTest('shows a 403 as a missing right, and keeps the token', async (t) => {
-    const { master } = await startCluster(t, {
+    const { master } = await processes.startCluster(t, {
       master: { ...TOKENS, FAULT_INJECTION: true },
       secondary: TOKENS,
     });

@@ -2,17 +2,17 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { mustAppend } from '../support/http/client.ts';
-import { FAST, startCluster, startDegraded, startMaster } from '../support/nodes/cluster.ts';
+import { FAST, processes } from '../support/nodes/processes.ts';
 import { browserTest, open, skip } from './browser.ts';
 
 const NODE_DOWN = { tolerated: /ERR_|Failed to load|CORS/ };
 
 describe('unknown values in the web UI', { skip, concurrency: 2 }, () => {
   browserTest('shows the lengths that a recovering master has polled, and no lag', async (t) => {
-    const { master, s1, s2 } = await startCluster(t);
+    const { master, s1, s2 } = await processes.startCluster(t);
     await mustAppend(master, { messages: ['a', 'b', 'c'], w: 3 });
     for (const node of [s2, master]) await node.stop('SIGKILL');
-    const restarted = await startMaster(t, [s1.port, s2.port], FAST);
+    const restarted = await processes.startMaster(t, [s1.port, s2.port], FAST);
     const page = await open(t, restarted, { ...NODE_DOWN, mode: 'recovering' });
     await page.untilHeader('s1', 'has 3');
     await page.untilHeader('s2', 'lag ?');
@@ -25,7 +25,7 @@ describe('unknown values in the web UI', { skip, concurrency: 2 }, () => {
   });
 
   browserTest('shows no lag and no missing messages for a node never seen', async (t) => {
-    const { master, startSecond } = await startDegraded(t);
+    const { master, startSecond } = await processes.startDegraded(t);
     await mustAppend(master, { message: 'a', w: 2 });
     const page = await open(t, master, NODE_DOWN);
     await page.untilStates('a', 'visible', 'visible', 'unknown');
@@ -37,7 +37,7 @@ describe('unknown values in the web UI', { skip, concurrency: 2 }, () => {
   });
 
   browserTest('keeps the quorum after a fixed master is killed, and shows stale', async (t) => {
-    const { master, secondaries } = await startCluster(t);
+    const { master, secondaries } = await processes.startCluster(t);
     await mustAppend(master, { message: 'a', w: 3 });
     const page = await open(t, master, { ...NODE_DOWN, mode: 'ok' });
     await page.click('#charts-open');
@@ -57,7 +57,7 @@ describe('unknown values in the web UI', { skip, concurrency: 2 }, () => {
   });
 
   browserTest('shows a secondary that has lost its master as stale', async (t) => {
-    const { master, s1 } = await startCluster(t, { count: 1 });
+    const { master, s1 } = await processes.startCluster(t, { count: 1 });
     await mustAppend(master, { message: 'a', w: 2 });
     const page = await open(t, s1, NODE_DOWN);
     await master.stop('SIGKILL');

@@ -7,7 +7,7 @@ import { BulkStream } from '../../src/lib/client/line-stream/bulk-stream.ts';
 import { CommandRun } from '../support/command.ts';
 import { messages } from '../support/http/client.ts';
 import { startProxy } from '../support/http/http-proxy.ts';
-import { startRecovered } from '../support/nodes/cluster.ts';
+import { processes } from '../support/nodes/processes.ts';
 import { range } from '../support/range.ts';
 import { commandOf } from '../support/runtime.ts';
 import { waitFor } from '../support/wait.ts';
@@ -57,7 +57,7 @@ function startService(t: TestContext, node: { readonly url: string }) {
 describe('a service with pauses between its jobs', () => {
   it('sends its appends and pulls on streams, and ends them after its last job', async (t) => {
     disableStreamBackoff(t);
-    const proxy = await startProxy(t, await startRecovered(t, []));
+    const proxy = await startProxy(t, await processes.startRecovered(t, []));
     const service = startService(t, proxy);
     await service.untilStreaming();
     await service.verify();
@@ -68,7 +68,7 @@ describe('a service with pauses between its jobs', () => {
 
   it('replaces an old stream after a single plain request', async (t) => {
     disableStreamBackoff(t);
-    const service = startService(t, await startRecovered(t, []));
+    const service = startService(t, await processes.startRecovered(t, []));
     await service.untilStreaming();
     const old = service.listStreams(false).at(-1) as BulkStream;
     t.mock.getter(old, 'isSpent', () => true);
@@ -83,7 +83,7 @@ describe('a service with pauses between its jobs', () => {
 
   it('does not delay a node that stops', async (t) => {
     disableStreamBackoff(t);
-    const master = await startRecovered(t, []);
+    const master = await processes.startRecovered(t, []);
     const service = startService(t, master);
     await service.untilStreaming();
     const stream = service.listStreams(false).at(-1) as BulkStream;
@@ -98,7 +98,9 @@ describe('a service with pauses between its jobs', () => {
   });
 
   it('tries each stream only once in 30 s behind a proxy that buffers requests', async (t) => {
-    const proxy = await startProxy(t, await startRecovered(t, []), { buffersRequest: true });
+    const proxy = await startProxy(t, await processes.startRecovered(t, []), {
+      buffersRequest: true,
+    });
     const streamsTo = (path: string) =>
       proxy.requests.filter(
         ({ url, headers }) => url?.endsWith(path) && headers['content-length'] === undefined,
@@ -119,7 +121,7 @@ describe('a service with pauses between its jobs', () => {
 
 describe('a program with pauses between its appends', { concurrency: true }, () => {
   const run = async (t: TestContext, ...args: string[]) => {
-    const { url } = await startRecovered(t, []);
+    const { url } = await processes.startRecovered(t, []);
     return new CommandRun(t, [...commandOf(PROGRAM), url, ...args], {}).succeeded();
   };
 

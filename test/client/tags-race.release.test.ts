@@ -5,8 +5,8 @@ import { ConflictError, type ReplicatedLogClient } from '../../src/client.ts';
 import { splitIntoGroups } from '../../src/lib/client/append/bulk-builder.ts';
 import type { PendingAppend } from '../../src/lib/client/append/pending-append.ts';
 import { missingHistory } from '../releases/history.ts';
-import { startMembers } from '../support/nodes/members.ts';
 import { OldRelease } from '../support/nodes/old-release.ts';
+import { processes } from '../support/nodes/processes.ts';
 import { range } from '../support/range.ts';
 import { clientOf, collected, RecordedTail } from './support.ts';
 
@@ -24,7 +24,7 @@ async function claim(client: ReplicatedLogClient, name: string, message: string)
 
 describe('twenty clients that race for one name through three members', () => {
   it('get exactly one winner while the master is killed', async (t) => {
-    const members = await startMembers(t, 3);
+    const members = await processes.startMembers(t, 3);
     const master = await members.waitUntilHealthy();
     const options = { signal: t.signal, backoffMaxMs: 200, onRetry() {} };
     // Each client prefers another member.

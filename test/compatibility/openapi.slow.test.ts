@@ -8,9 +8,9 @@ import { missingHistory, RELEASES_TO_RUN, releasedText } from '../releases/histo
 import { type HasUrl, mustAppend } from '../support/http/client.ts';
 import { ConsumerAt, type Delivery } from '../support/http/consumers.ts';
 import { startCluster, startSecondary } from '../support/nodes/local.ts';
-import { type Member, startMembers } from '../support/nodes/members.ts';
 import { PROCESSES } from '../support/nodes/node-process.ts';
 import { OldRelease } from '../support/nodes/old-release.ts';
+import { type Member, processes } from '../support/nodes/processes.ts';
 import { DEADLINE_MS } from '../support/wait.ts';
 import { assertCompatible, type Broken } from './guard.ts';
 import { type GeneratedRequest, type OpenApiNode, requestsFor } from './requests.ts';
@@ -54,7 +54,12 @@ async function nodesOf(
   const [{ master, s1 }, peer, members] = await Promise.all([
     start.startCluster(t, { master: settings }),
     start.startSecondary(t, settings),
-    startMembers(t, 2, { ELECTION_TIMEOUT_MS: 15_000 }, { runtime: release ?? PROCESSES }),
+    processes.startMembers(
+      t,
+      2,
+      { ELECTION_TIMEOUT_MS: 15_000 },
+      { runtime: release ?? PROCESSES },
+    ),
   ]);
   const [member] = members.nodes as [Member];
   if ((await members.waitUntilHealthy()) !== member) await members.changeMaster(member);

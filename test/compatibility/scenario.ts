@@ -5,10 +5,9 @@
  */
 import type { TestContext } from 'node:test';
 import { append, health, request } from '../support/http/client.ts';
-import { isClusterHealthy, newDiskCluster } from '../support/nodes/cluster.ts';
-import { type Member, startMembers } from '../support/nodes/members.ts';
 import { type LogLine, type NodeProcess, PROCESSES } from '../support/nodes/node-process.ts';
 import type { OldRelease } from '../support/nodes/old-release.ts';
+import { isClusterHealthy, type Member, processes } from '../support/nodes/processes.ts';
 import { waitFor } from '../support/wait.ts';
 
 /** The logs and metrics of the nodes. */
@@ -30,7 +29,7 @@ export async function runScenario(t: TestContext, release: OldRelease | null): P
 }
 
 async function runFixedMaster(t: TestContext, release: OldRelease | null): Promise<Telemetry> {
-  const cluster = newDiskCluster(t, SETTINGS);
+  const cluster = processes.newDiskCluster(t, SETTINGS);
   const runtime = release ?? PROCESSES;
   const secondary = (id: string) => cluster.start(id, {}, runtime);
   const [s1, lost] = [await secondary('s1'), await secondary('s2')];
@@ -49,7 +48,7 @@ async function runFixedMaster(t: TestContext, release: OldRelease | null): Promi
 }
 
 async function runElectedMaster(t: TestContext, release: OldRelease | null): Promise<Telemetry> {
-  const members = await startMembers(t, 3, SETTINGS, { runtime: release ?? PROCESSES });
+  const members = await processes.startMembers(t, 3, SETTINGS, { runtime: release ?? PROCESSES });
   const [first, next] = members.nodes as [Member, Member];
   const master = await members.waitUntilHealthy();
   await append(master, { message: 'a', w: 3 });

@@ -9,7 +9,7 @@ import { ROOT, textOf } from '../docs/pages.ts';
 import { missingHistory } from '../releases/history.ts';
 import { CommandRun } from '../support/command.ts';
 import { newDirectory } from '../support/directory.ts';
-import { startCluster } from '../support/nodes/cluster.ts';
+import { processes } from '../support/nodes/processes.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import { checkShop, NPM_ENV, runIn } from './shop.ts';
 import { copyProject } from './tarball.ts';
@@ -49,7 +49,7 @@ it('runs the examples from an installed package', async (suite) => {
   const installed = join(project, 'node_modules/replicated-log');
 
   await suite.test('the small programs, with Node alone and with tsx', async (t) => {
-    const { master } = await startCluster(t);
+    const { master } = await processes.startCluster(t);
     const programs = fs.readdirSync(join(ROOT, 'examples')).filter((name) => name.endsWith('.ts'));
     for (const name of programs.filter((name) => name !== 'nodes.ts')) {
       for (const command of [

@@ -10,7 +10,7 @@ import { ROOT } from '../docs/pages.ts';
 import { PLATFORMS } from '../platforms/platforms.ts';
 import { CommandRun } from '../support/command.ts';
 import { newDirectory } from '../support/directory.ts';
-import { startMembers } from '../support/nodes/cluster.ts';
+import { processes } from '../support/nodes/processes.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../support/nodes/timeouts.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
@@ -49,7 +49,7 @@ it('deploys a new job type, rolls back and deploys again, while masters are kill
   const app = join(project, 'app.js');
   copyFileSync(join(ROOT, 'test/deploy/jobs-app.mjs'), app);
   const [node = ''] = (await PLATFORMS['node-22']()).command;
-  const members = await startMembers(t, 3, { ...SHORT_ELECTION_TIMEOUT, ...TOKENS });
+  const members = await processes.startMembers(t, 3, { ...SHORT_ELECTION_TIMEOUT, ...TOKENS });
   const log = clientOf(members.nodes, { token: TOKENS.APPEND_TOKEN, signal: t.signal });
   const events = new EventLog(log, DEFINITIONS);
 

@@ -10,8 +10,8 @@ import { fileURLToPath } from 'node:url';
 import { CommandRun } from '../support/command.ts';
 import { isInDepth } from '../support/depth.ts';
 import { newDirectory } from '../support/directory.ts';
-import { startCluster } from '../support/nodes/cluster.ts';
 import { freePorts } from '../support/nodes/port.ts';
+import { processes } from '../support/nodes/processes.ts';
 import { RUNTIME } from '../support/runtime.ts';
 import { waitFor } from '../support/wait.ts';
 import { copyProject, copySources, packedTarball } from './tarball.ts';
@@ -158,7 +158,7 @@ describe('the package', () => {
         compile({ ...options, noEmit: true }, 'types.cts');
       }
       compile({ module: 'nodenext' }, 'user.ts');
-      const { master } = await startCluster(t);
+      const { master } = await processes.startCluster(t);
       assert.equal(run(folder, PROGRAM, 'user.js', master.url), '1 true function\n');
     });
 

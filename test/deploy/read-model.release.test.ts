@@ -13,7 +13,7 @@ import { readSection } from '../docs/pages.ts';
 import { PLATFORMS } from '../platforms/platforms.ts';
 import { CommandRun } from '../support/command.ts';
 import { newDirectory } from '../support/directory.ts';
-import { startMaster } from '../support/nodes/cluster.ts';
+import { processes } from '../support/nodes/processes.ts';
 import { range } from '../support/range.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import { copyProject } from './tarball.ts';
@@ -36,7 +36,7 @@ it('applies each event once despite kills, and restarts after retention has pass
   writeFileSync(join(project, 'model.js'), MODEL);
   writeFileSync(join(project, 'dump.js'), DUMP);
   const [node = ''] = (await PLATFORMS['node-22']()).command;
-  const master = await startMaster(t, []);
+  const master = await processes.startMaster(t, []);
   const log = clientOf([master]);
   const events = new EventLog(log, { 'seat-booked': event<{ seat: string; cents: number }>() });
   let booked = 0;

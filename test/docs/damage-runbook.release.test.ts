@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { mustAppend, request } from '../support/http/client.ts';
-import { kill, newDiskCluster } from '../support/nodes/cluster.ts';
+import { kill, processes } from '../support/nodes/processes.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
 
@@ -16,7 +16,7 @@ const textOf = (seq: number) => `message ${seq}:`.padEnd(1_000_000, '.');
 
 /** Starts a single node whose seq 3 is corrupt, and returns a backup of that segment. */
 async function startDamaged(t: TestContext) {
-  const cluster = newDiskCluster(t);
+  const cluster = processes.newDiskCluster(t);
   const first = await cluster.startRecovered();
   for (const seq of range(1, 20)) await mustAppend(first, { message: textOf(seq) });
   await waitFor('the index', () => cluster.files('master').includes(INDEX));

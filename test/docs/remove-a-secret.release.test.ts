@@ -7,9 +7,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { PermanentError, ReplicatedLogClient } from '../../src/client.ts';
 import { CommandRun, runCommand } from '../support/command.ts';
 import { newDirectory } from '../support/directory.ts';
-import { newDiskCluster, startMembers } from '../support/nodes/cluster.ts';
-import type { Members } from '../support/nodes/members.ts';
 import { freePorts } from '../support/nodes/port.ts';
+import { type Members, processes } from '../support/nodes/processes.ts';
 import { programOf } from '../support/runtime.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import { examplesOf } from './examples.ts';
@@ -99,7 +98,7 @@ function connect(t: TestContext, nodes: readonly string[]): ReplicatedLogClient 
 }
 
 async function startFixed(t: TestContext, count = 3): Promise<Members> {
-  const cluster = await newDiskCluster(t, DEBUG).launch(count);
+  const cluster = await processes.newDiskCluster(t, DEBUG).launch(count);
   await cluster.waitUntilHealthy();
   return cluster;
 }
@@ -166,7 +165,7 @@ async function startGateway(t: TestContext, cluster: Members) {
 describe('docs/operate/remove-a-secret.md', () => {
   const starters = {
     'a fixed': startFixed,
-    'an elected': (t: TestContext) => startMembers(t, 3, DEBUG),
+    'an elected': (t: TestContext) => processes.startMembers(t, 3, DEBUG),
   };
   for (const [kind, start] of Object.entries(starters)) {
     it(

@@ -5,11 +5,11 @@ import fc from 'fast-check';
 import { checkValue } from '../openapi/responses.ts';
 import { health } from '../support/http/client.ts';
 import { rawAppend } from '../support/http/raw.ts';
-import { type NodeProcess, startMaster, startSecondary } from '../support/nodes/cluster.ts';
+import { type NodeProcess, processes } from '../support/nodes/processes.ts';
 import { DEADLINE_MS } from '../support/wait.ts';
 import { mutated } from './arbitraries.ts';
 import type { Received } from './exchange.ts';
-import { type Property, processes } from './property.ts';
+import { onProcesses, type Property } from './property.ts';
 import { appendedBy, stopAndCheck } from './requests.ts';
 
 const chunked = (path: string, type: string, pieces: readonly string[]) =>
@@ -112,21 +112,21 @@ function checker(node: NodeProcess, isMaster: boolean) {
 }
 
 export const byteProperties: readonly Property[] = [
-  processes(
+  onProcesses(
     'raw requests to a master',
     0.06,
     mutated(fc.constantFrom(...MASTER_REQUESTS)),
     async () => {
-      const master = await startMaster(null, []);
+      const master = await processes.startMaster(null, []);
       return { check: checker(master, true), stop: () => stopAndCheck(master) };
     },
   ),
-  processes(
+  onProcesses(
     'raw requests to a secondary',
     0.03,
     mutated(fc.constantFrom(...SECONDARY_REQUESTS)),
     async () => {
-      const node = await startSecondary(null);
+      const node = await processes.startSecondary(null);
       return { check: checker(node, false), stop: () => stopAndCheck(node) };
     },
   ),

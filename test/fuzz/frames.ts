@@ -6,10 +6,10 @@ import assert from 'node:assert/strict';
 import http from 'node:http';
 import fc from 'fast-check';
 import { health, request } from '../support/http/client.ts';
-import { type NodeProcess, startSecondary } from '../support/nodes/cluster.ts';
+import { type NodeProcess, processes } from '../support/nodes/processes.ts';
 import { halfValid, json, mostly, mutated, text } from './arbitraries.ts';
 import { exchange } from './exchange.ts';
-import { type Property, processes } from './property.ts';
+import { onProcesses, type Property } from './property.ts';
 import { stopAndCheck } from './requests.ts';
 
 /** A recipe for a frame. Its numbers are relative to the node's state when the frame is sent. */
@@ -114,12 +114,12 @@ function checker(node: NodeProcess) {
 }
 
 export const frameProperties: readonly Property[] = [
-  processes(
+  onProcesses(
     'frames to a secondary',
     0.07,
     fc.tuple(fc.array(plan, { minLength: 1, maxLength: 3 }), fc.constantFrom('\n', '\r\n', '\n\n')),
     async () => {
-      const node = await startSecondary(null);
+      const node = await processes.startSecondary(null);
       return { check: checker(node), stop: () => stopAndCheck(node) };
     },
   ),

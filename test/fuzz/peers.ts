@@ -8,11 +8,11 @@ import type { ServerResponse } from 'node:http';
 import fc from 'fast-check';
 import { append, health } from '../support/http/client.ts';
 import { FakeSecondary, HONEST, type SeenFrame } from '../support/http/fake-secondary.ts';
-import { startMaster } from '../support/nodes/cluster.ts';
+import { processes } from '../support/nodes/processes.ts';
 import { residentMebibytes } from '../support/nodes/usage.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import { deepJson, halfValid, json, mutated, number, text } from './arbitraries.ts';
-import { type Property, processes } from './property.ts';
+import { onProcesses, type Property } from './property.ts';
 import { stopAndCheck } from './requests.ts';
 
 /** The maximum growth of the master's resident memory over the whole run, in MiB. */
@@ -115,7 +115,7 @@ async function start() {
     },
   });
   const close = await fake.open();
-  const master = await startMaster(null, [fake.port], {
+  const master = await processes.startMaster(null, [fake.port], {
     QUORUM_APPEND: false,
     HEARTBEAT_INTERVAL_MS: 20,
     HEARTBEAT_TIMEOUT_MS: 60,
@@ -171,7 +171,7 @@ async function start() {
 }
 
 export const peerProperties: readonly Property[] = [
-  processes(
+  onProcesses(
     'peer responses',
     0.01,
     fc.tuple(fc.option(fakeResponse, { freq: 3 }), fc.option(fakeResponse, { freq: 6 })),

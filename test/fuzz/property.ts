@@ -38,7 +38,7 @@ export function pure<Value>(
  * A property of node processes. `start` launches them, and returns `check` for one case and `stop`
  * to shut them down.
  */
-export function processes<Value>(
+export function onProcesses<Value>(
   name: string,
   share: number,
   arbitrary: fc.Arbitrary<Value>,

@@ -7,11 +7,11 @@ import http, { type IncomingHttpHeaders } from 'node:http';
 import fc from 'fast-check';
 import { health, request, setFaults } from '../support/http/client.ts';
 import { EventReader, type ServerEvent } from '../support/http/events.ts';
-import { FAST, type NodeProcess, startMaster, startSecondary } from '../support/nodes/cluster.ts';
+import { FAST, type NodeProcess, processes } from '../support/nodes/processes.ts';
 import { waitFor } from '../support/wait.ts';
 import { deepJson, halfValid, json, mostly, text, weighted } from './arbitraries.ts';
 import { exchange, type Received } from './exchange.ts';
-import { type Property, processes } from './property.ts';
+import { onProcesses, type Property } from './property.ts';
 import {
   ACCEPTS,
   DUPLICATE_FIELD_BODY,
@@ -240,15 +240,15 @@ function checker(node: NodeProcess, isMaster: boolean, faultyNode: NodeProcess) 
 }
 
 export const requestProperties: readonly Property[] = [
-  processes('requests to a master', 0.09, input(MASTER_PATHS), async () => {
-    const s1 = await startSecondary(null, { NODE_ID: 's1', FAULT_INJECTION: true });
+  onProcesses('requests to a master', 0.09, input(MASTER_PATHS), async () => {
+    const s1 = await processes.startSecondary(null, { NODE_ID: 's1', FAULT_INJECTION: true });
     const limits = { MAX_MESSAGE_BYTES: MESSAGE_BYTES_MAX, DEFAULT_W: 1, FAULT_INJECTION: true };
-    const master = await startMaster(null, [s1.port], { ...FAST, ...limits });
+    const master = await processes.startMaster(null, [s1.port], { ...FAST, ...limits });
     await waitFor('the cluster to be ok', async () => (await health(master)).status === 'ok');
     return { check: checker(master, true, s1), stop: () => stopAndCheck(master, s1) };
   }),
-  processes('requests to a secondary', 0.04, input(SECONDARY_PATHS), async () => {
-    const node = await startSecondary(null, { FAULT_INJECTION: true });
+  onProcesses('requests to a secondary', 0.04, input(SECONDARY_PATHS), async () => {
+    const node = await processes.startSecondary(null, { FAULT_INJECTION: true });
     return { check: checker(node, false, node), stop: () => stopAndCheck(node) };
   }),
 ];

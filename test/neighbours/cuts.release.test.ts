@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { describe, it, type TestContext } from 'node:test';
 import { isRetryable } from '../../src/lib/client/errors.ts';
 import { clientOf } from '../client/support.ts';
-import { startCluster } from '../support/nodes/cluster.ts';
+import { processes } from '../support/nodes/processes.ts';
 import { CUTS, Cutter } from './cutter.ts';
 import { fillLog, LOADING_STREAMS, OPERATIONS, type Operation } from './operations.ts';
 import {
@@ -17,7 +17,7 @@ import {
 } from './proxies.ts';
 
 async function startBehind(t: TestContext, setup: ProxySetup) {
-  const { master, secondaries } = await startCluster(t);
+  const { master, secondaries } = await processes.startCluster(t);
   const cutter = new Cutter();
   const relays = await Promise.all([master, ...secondaries].map((node) => cutter.relay(t, node)));
   const proxy = await startRealProxy(t, setup, relays);

@@ -7,8 +7,8 @@ import { packedTarball } from '../deploy/tarball.ts';
 import { ROOT } from '../docs/pages.ts';
 import { CommandRun } from '../support/command.ts';
 import { newDirectory } from '../support/directory.ts';
-import { startRecovered } from '../support/nodes/cluster.ts';
 import { freePort } from '../support/nodes/port.ts';
+import { processes } from '../support/nodes/processes.ts';
 import { waitFor } from '../support/wait.ts';
 
 const ENV = {
@@ -35,7 +35,7 @@ it('a Next.js application that has installed the tarball', async (suite) => {
   const build = start([...NEXT, 'build']);
   await build.succeeded();
 
-  const master = await startRecovered(suite, []);
+  const master = await processes.startRecovered(suite, []);
   const port = String(await freePort());
   const server = start([...NEXT, 'start', '-H', '127.0.0.1', '-p', port], { LOG_URL: master.url });
   await waitFor('Next.js to listen', () => server.output.includes('Ready'));

@@ -13,7 +13,7 @@ import { packedTarball } from '../deploy/tarball.ts';
 import { ROOT } from '../docs/pages.ts';
 import { PLATFORMS, type Platform } from '../platforms/platforms.ts';
 import { newDirectory } from '../support/directory.ts';
-import { startRecovered } from '../support/nodes/cluster.ts';
+import { processes } from '../support/nodes/processes.ts';
 import { skipWithoutPostgres as skip, startPostgres } from '../support/postgres.ts';
 
 /** The modules of orm-app/ that run under Node. */
@@ -48,7 +48,7 @@ it('the outbox', { skip }, async (suite) => {
     ${PRISMA_OFFLINE} node_modules/.bin/prisma generate
     '${ROOT}node_modules/.bin/tsc'`,
   );
-  const { url } = await startRecovered(suite, []);
+  const { url } = await processes.startRecovered(suite, []);
 
   const runCases = async ({ command: [program = '', ...flags] }: Platform, library: string) => {
     const args = [...flags, join(ROOT, 'test/neighbours/orm-cases.ts')];

@@ -10,14 +10,8 @@ import { senderTo, startGateway } from '../streams/gateway.ts';
 import { CommandRun } from '../support/command.ts';
 import { newDirectory } from '../support/directory.ts';
 import { post, untilHealth } from '../support/http/client.ts';
-import {
-  newDiskCluster,
-  startCluster,
-  startElected,
-  startRecovered,
-  startSecondary,
-} from '../support/nodes/cluster.ts';
 import { freePort } from '../support/nodes/port.ts';
+import { processes } from '../support/nodes/processes.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
 import {
@@ -60,7 +54,7 @@ async function workThrough(t: TestContext, proxy: { url: string }, fault: () => 
 for (const setup of SUPPLIED) {
   describe(setup.name, { skip }, () => {
     it('takes appends of 10 MB and linearizable reads, from its start on', async (t) => {
-      const { master, secondaries } = await startCluster(t);
+      const { master, secondaries } = await processes.startCluster(t);
       const proxy = await startRealProxy(t, setup, [master, ...secondaries]);
       for (const _ of range(1, 9)) {
         const response = await fetch(`${proxy.url}/messages?readConcern=linearizable`);
@@ -70,7 +64,7 @@ for (const setup of SUPPLIED) {
     });
 
     it('serves reads while a fixed master is down, and all calls after its restart', async (t) => {
-      const cluster = await newDiskCluster(t).launch(3);
+      const cluster = await processes.newDiskCluster(t).launch(3);
       const master = await cluster.waitUntilHealthy();
       const proxy = await startRealProxy(t, setup, cluster.nodes);
       await waitForChecks(proxy, 2);
@@ -82,7 +76,7 @@ for (const setup of SUPPLIED) {
     });
 
     it('forwards the reason why a master without a quorum is read-only', async (t) => {
-      const { master, secondaries } = await startCluster(t);
+      const { master, secondaries } = await processes.startCluster(t);
       await Promise.all(secondaries.map((node) => node.stop()));
       await untilHealth(master, { status: 'read-only' });
       const proxy = await startRealProxy(t, setup, [master, ...secondaries]);
@@ -92,7 +86,7 @@ for (const setup of SUPPLIED) {
     });
 
     it('follows a failover of an elected master', async (t) => {
-      const [, master, ...others] = await startElected(t);
+      const [, master, ...others] = await processes.startElected(t);
       const config = setup.config.replaceAll('# server', 'server');
       const proxy = await startRealProxy(t, { ...setup, config }, [master, ...others]);
       await workThrough(t, proxy, () => master.kill());
@@ -103,7 +97,7 @@ for (const setup of SUPPLIED) {
 describe('jobs with pauses, for longer than a stream lasts', { skip, concurrency: true }, () => {
   for (const setup of [DEFAULT_NGINX, DEFAULT_HAPROXY, ...SUPPLIED]) {
     it(`need no retry behind ${setup.name}`, async (t) => {
-      const { master, secondaries } = await startCluster(t);
+      const { master, secondaries } = await processes.startCluster(t);
       const proxy = await startRealProxy(t, setup, [master, ...secondaries]);
       const retries: unknown[] = [];
       const log = clientOf([proxy], { onRetry: (retry: unknown) => retries.push(retry) });
@@ -127,12 +121,12 @@ describe('jobs with pauses, for longer than a stream lasts', { skip, concurrency
 
 describe(DEFAULT_NGINX.name, { skip }, () => {
   it('returns 413 above 1 MiB', async (t) => {
-    const proxy = await startRealProxy(t, DEFAULT_NGINX, [await startRecovered(t, [])]);
+    const proxy = await startRealProxy(t, DEFAULT_NGINX, [await processes.startRecovered(t, [])]);
     await assert.rejects(clientOf([proxy]).append(TEN_MB.slice(0, 3)), { status: 413 });
   });
 
   it('does not hide a crash during a filtered read', async (t) => {
-    const master = await startRecovered(t, []);
+    const master = await processes.startRecovered(t, []);
     for (const _ of range(1, 5)) await clientOf([master]).append(TEN_MB, { tags: ['a'] });
     const proxy = await startRealProxy(t, DEFAULT_NGINX, [master]);
     const entries = clientOf([proxy]).readAll({ tags: ['a'] });
@@ -145,7 +139,7 @@ describe(DEFAULT_NGINX.name, { skip }, () => {
   });
 
   it("serves a streams gateway, with the manual's settings", async (t) => {
-    const gateway = await startGateway(t, [await startRecovered(t, [])]);
+    const gateway = await startGateway(t, [await processes.startRecovered(t, [])]);
     const settings = 'client_max_body_size 10m; proxy_set_header Host $http_host;';
     const config = DEFAULT_NGINX.config.replace('proxy_pass', `${settings} proxy_pass`);
     const proxy = await startRealProxy(t, { ...DEFAULT_NGINX, config }, [
@@ -171,8 +165,8 @@ for (const setup of BETWEEN_NODES) {
   it(`${setup.name} between nodes replicates appends of 10 MB without a retry`, {
     skip,
   }, async (t) => {
-    const proxy = await startRealProxy(t, setup, [await startSecondary(t)]);
-    const master = await startRecovered(t, [portOf(proxy)]);
+    const proxy = await startRealProxy(t, setup, [await processes.startSecondary(t)]);
+    const master = await processes.startRecovered(t, [portOf(proxy)]);
     const log = clientOf([master]);
     for (const _ of range(1, 8)) assert.equal((await log.append(TEN_MB)).acked.length, 2);
     assert.deepEqual(master.events('replication-failed'), []);
@@ -180,7 +174,7 @@ for (const setup of BETWEEN_NODES) {
 }
 
 it("Vite's dev server forwards appends and tails", async (t) => {
-  const master = await startRecovered(t, []);
+  const master = await processes.startRecovered(t, []);
   const root = newDirectory(t);
   const port = await freePort();
   writeFileSync(join(root, 'vite.config.mjs'), readSnippet('js').replace('8080', `${master.port}`));

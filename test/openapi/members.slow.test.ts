@@ -12,8 +12,8 @@ import {
   request,
   setFaults,
 } from '../support/http/client.ts';
-import * as processes from '../support/nodes/cluster.ts';
 import { startCluster, startElected, startSecondary } from '../support/nodes/local.ts';
+import { type Member, processes } from '../support/nodes/processes.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../support/nodes/timeouts.ts';
 import { waitFor } from '../support/wait.ts';
 
@@ -85,7 +85,7 @@ describe('a member', () => {
   it('returns the documented 503 problems while there is no master', async (t) => {
     const members = await processes.startMembers(t, 3, SHORT_ELECTION_TIMEOUT);
     const master = await members.waitUntilHealthy();
-    const [left, other] = members.others(master) as [processes.Member, processes.Member];
+    const [left, other] = members.others(master) as [Member, Member];
     // Paused nodes do not respond, so each campaign lasts long enough to observe.
     for (const node of [master, other]) node.pause();
     const seen = await waitFor('a candidate', async () => {
@@ -113,13 +113,17 @@ describe('the membership routes', () => {
     const [, master, other, last] = await processes.startElected(t, NO_ELECTIONS);
     const directory = newDirectory(t);
     const disk = { FAULT_INJECTION: true, DATA_DIR: directory };
-    const reader = await startSecondary(t, {
+    const reader = await processes.startSecondary(t, {
       ...NO_ELECTIONS,
       ...disk,
       NODE_ID: 'd',
       JOIN: other.url,
     });
-    const diskless = await startSecondary(t, { ...NO_ELECTIONS, NODE_ID: 'r', JOIN: master.url });
+    const diskless = await processes.startSecondary(t, {
+      ...NO_ELECTIONS,
+      NODE_ID: 'r',
+      JOIN: master.url,
+    });
     for (const node of [master, other, last, reader, diskless]) {
       await waitFor(`${node.url} to list all members and read replicas`, async () => {
         const known = await assertStatus('200 ok', request(`${node.url}/members`));
@@ -181,7 +185,7 @@ describe('the membership routes', () => {
   it('register read replicas with the documented responses', async (t) => {
     const { master, s1 } = await startCluster(t, { count: 1 });
     // The secondary refers the read replica to the master.
-    const reader = await startSecondary(t, { NODE_ID: 'r', JOIN: s1.url });
+    const reader = await processes.startSecondary(t, { NODE_ID: 'r', JOIN: s1.url });
     await waitFor('the read replica to join', () => reader.events('joined')[0]);
     await waitFor('the read replica to have the log', async () => (await health(reader)).logId);
     const known = await assertStatus('200 ok', request(`${master.url}/members`));

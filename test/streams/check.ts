@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { clientOf } from '../client/support.ts';
 import { CommandRun } from '../support/command.ts';
-import { startMembers } from '../support/nodes/members.ts';
+import { processes } from '../support/nodes/processes.ts';
 import { startGateway } from './gateway.ts';
 
 /** The suite's version is pinned. Its six subscription tests are skipped. */
@@ -19,7 +19,7 @@ const TESTS = 332;
 const KILLED_AT = '/fc-monotonic-';
 
 it(`passes ${TESTS} conformance tests while the master is killed`, async (t) => {
-  const members = await startMembers(t, 3, { ELECTION_TIMEOUT_MS: 3000 });
+  const members = await processes.startMembers(t, 3, { ELECTION_TIMEOUT_MS: 3000 });
   const { url } = await startGateway(t, members.nodes);
   const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--reporter=json'];
   const line = [process.execPath, ...vitest, '--config', 'test/streams/vitest.config.mjs'];

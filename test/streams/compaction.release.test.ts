@@ -5,8 +5,9 @@ import { ProblemError } from '../../src/client.ts';
 import { clientOf } from '../client/support.ts';
 import { newDirectory } from '../support/directory.ts';
 import { health, mustAppend } from '../support/http/client.ts';
-import { startCluster, startMaster, startMembers } from '../support/nodes/local.ts';
+import { startCluster, startMembers } from '../support/nodes/local.ts';
 import { freePort } from '../support/nodes/port.ts';
+import { processes } from '../support/nodes/processes.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
 import { senderTo, startGateway, untilLogged } from './gateway.ts';
@@ -96,15 +97,15 @@ describe('a gateway', () => {
 
   it('keeps streams that exceed RETAIN_BYTES, and writes their snapshot once it is removed', async (t) => {
     const settings = { PORT: await freePort(), DATA_DIR: newDirectory(t) };
-    const first = await startMaster(t, [], settings);
+    const first = await processes.startMaster(t, [], settings);
     const gateway = await startGateway(t, [first]);
     const text = 'x'.repeat(600 * KIB);
     await senderTo(gateway)('PUT', '/chat', text);
     await first.stop();
-    const mistaken = await startMaster(t, [], { ...settings, RETAIN_BYTES: 10 * KIB });
+    const mistaken = await processes.startMaster(t, [], { ...settings, RETAIN_BYTES: 10 * KIB });
     await untilLogged(gateway, 'streams-snapshot-trimmed');
     await mistaken.stop();
-    const corrected = await startMaster(t, [], settings);
+    const corrected = await processes.startMaster(t, [], settings);
     await untilLogged(gateway, 'streams-compacted');
     const send = senderTo(await startGateway(t, [corrected]));
     assert((await send('GET', '/chat')).text === text, 'wrong data');

@@ -5,7 +5,7 @@ import type { TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { newDirectory } from '../../support/directory.ts';
 import { mustAppend, setFaults } from '../../support/http/client.ts';
-import { type Member, type Members, startMembers } from '../../support/nodes/members.ts';
+import { type Member, type Members, processes } from '../../support/nodes/processes.ts';
 import { launch } from '../browser.ts';
 import { type LogPage, logPage } from '../page.ts';
 
@@ -33,7 +33,7 @@ interface Shot {
 
 /** Runs the scenario on a new cluster, records the web UI, and writes the animation. */
 export async function film(t: TestContext): Promise<void> {
-  const members = await startMembers(t, 3, { STARTED_BY: 'make' });
+  const members = await processes.startMembers(t, 3, { STARTED_BY: 'make' });
   const master = await members.waitUntilHealthy();
   const messages = ['apples', 'bread', 'tea'].map((item, i) =>
     JSON.stringify({ order: i + 1, item, paid: i !== 1 }),

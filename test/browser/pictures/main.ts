@@ -6,7 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { after, it } from 'node:test';
 import type { BrowserContextOptions } from 'playwright-core';
 import { mustAppend, setFaults } from '../../support/http/client.ts';
-import { type NodeProcess, startCluster } from '../../support/nodes/cluster.ts';
+import { type NodeProcess, processes } from '../../support/nodes/processes.ts';
 import type { Cluster } from '../../support/nodes/starters.ts';
 import { range } from '../../support/range.ts';
 import { launch, quit, skip } from '../browser.ts';
@@ -71,7 +71,7 @@ after(quit);
 for (const [name, { options, play }] of Object.entries(SHOTS)) {
   const path = `${folder ?? 'docs/images'}/${name}.png`;
   it(path, { skip }, async (t) => {
-    const cluster = await startCluster(t, {
+    const cluster = await processes.startCluster(t, {
       master: { FAULT_INJECTION: true, STARTED_BY: 'make' },
     });
     const viewport = { width: 1280, height: 720 };

@@ -6,7 +6,7 @@ import { FaultyProxy } from '../../chaos/clusters/proxy.ts';
 import { messages } from '../../support/http/client.ts';
 import { startProxy } from '../../support/http/http-proxy.ts';
 import { startCluster } from '../../support/nodes/local.ts';
-import { startMembers } from '../../support/nodes/members.ts';
+import { processes } from '../../support/nodes/processes.ts';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';
 import { clientOf, disableStreamBackoff } from '../support.ts';
@@ -69,7 +69,7 @@ describe('a client that appends continuously', () => {
   });
 
   it('follows the master through a leadership transfer', async (t) => {
-    const members = await startMembers(t);
+    const members = await processes.startMembers(t);
     const client = clientOf(members.nodes);
     for (const [index, message] of MESSAGES.entries()) {
       const appending = client.append(message);

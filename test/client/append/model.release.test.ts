@@ -18,7 +18,7 @@ import {
 import { Dice, seeds } from '../../lib/support.ts';
 import { type HasUrl, messages, setFaults } from '../../support/http/client.ts';
 import { startCluster } from '../../support/nodes/local.ts';
-import { startMembers } from '../../support/nodes/members.ts';
+import { processes } from '../../support/nodes/processes.ts';
 import { range } from '../../support/range.ts';
 import { DEADLINE_MS } from '../../support/wait.ts';
 import { type Fault, type ProxyRules, startLossyProxy } from '../lossy-proxy.ts';
@@ -223,7 +223,7 @@ describe('random appends are stored once, in call order, with their own options'
   for (const seed of seedsOf(3)) {
     it(`behind a load balancer, through a failover (seed ${seed})`, async (t) => {
       const dice = new Dice(seed);
-      const members = await startMembers(t, 3, { MAX_MESSAGE_BYTES: MESSAGE_BYTES_MAX });
+      const members = await processes.startMembers(t, 3, { MAX_MESSAGE_BYTES: MESSAGE_BYTES_MAX });
       const master = await members.waitUntilHealthy();
       const balancer = new Dice(seed);
       const { client } = await clientBehindProxy(t, seed, () => balancer.pick(members.awake));

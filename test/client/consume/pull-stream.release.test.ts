@@ -6,9 +6,8 @@ import type { ReplicatedLogClient } from '../../../src/client.ts';
 import { PULL_RESULT_BYTES_MAX } from '../../../src/lib/api/limits.ts';
 import { BulkStream } from '../../../src/lib/client/line-stream/bulk-stream.ts';
 import { startProxy } from '../../support/http/http-proxy.ts';
-import { startCluster as startProcesses } from '../../support/nodes/cluster.ts';
 import { startCluster } from '../../support/nodes/local.ts';
-import { startMembers } from '../../support/nodes/members.ts';
+import { processes } from '../../support/nodes/processes.ts';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';
 import { clientOf, disableStreamBackoff, seqsOf, validateResponses } from '../support.ts';
@@ -111,7 +110,7 @@ describe('a busy worker', () => {
 
   it('replaces a stream that has become old, without a retry', async (t) => {
     // The nodes must not share the mocked clock.
-    const { master } = await startProcesses(t, LONE_MASTER);
+    const { master } = await processes.startCluster(t, LONE_MASTER);
     const pause = mockPauses(t);
     let linesBefore = 0;
     const worker = startBusyWorker(t, [master], clientOf([master]), (message) => {
@@ -166,7 +165,7 @@ describe('a busy worker', () => {
   for (const isForwarded of [false, true]) {
     const route = isForwarded ? 'another member' : 'the master';
     it(`recovers a result that is lost in a cut through ${route}, at no attempt or retry`, async (t) => {
-      const members = await startMembers(t);
+      const members = await processes.startMembers(t);
       const master = await members.waitUntilHealthy();
       let target = master;
       const proxy = await startProxy(t, (path) => target.url + path);
@@ -184,7 +183,7 @@ describe('a busy worker', () => {
   }
 
   it('follows the master through a leadership transfer, at no attempt', async (t) => {
-    const { nodes } = await startMembers(t);
+    const { nodes } = await processes.startMembers(t);
     const producer = clientOf(nodes);
     const reached = gate();
     const worker = startBusyWorker(t, nodes, producer, (message) => {
@@ -199,7 +198,7 @@ describe('a busy worker', () => {
   });
 
   it('opens no stream to a member that forwards its pulls', async (t) => {
-    const members = await startMembers(t);
+    const members = await processes.startMembers(t);
     const producer = clientOf(members.nodes);
     const [follower] = members.others(await members.master());
     const proxy = await startProxy(t, follower as { url: string });

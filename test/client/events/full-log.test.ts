@@ -6,6 +6,7 @@ import { EventLog, event } from '../../../src/events.ts';
 import { newDirectory } from '../../support/directory.ts';
 import { type Environment, startMaster } from '../../support/nodes/local.ts';
 import { SMALL_DISK } from '../../support/nodes/node-process.ts';
+import { processes } from '../../support/nodes/processes.ts';
 import { createStarters } from '../../support/nodes/starters.ts';
 import { waitFor } from '../../support/wait.ts';
 import { clientOf, fakeNode, rejectWith } from '../support.ts';
@@ -131,7 +132,7 @@ describe('work with a full log', { concurrency: true }, () => {
     const { stop } = await work({ concurrency: 2 }, ['x'.repeat(600_000)]);
     assert.match(reports.join(), /waits for room.*disk/);
     await master.stop('SIGTERM');
-    await startMaster(t, [], { DATA_DIR, PORT: master.port });
+    await processes.startMaster(t, [], { DATA_DIR, PORT: master.port });
     await waitForResults(1);
     await stop();
     assert.deepEqual(runs, ['1.1']);

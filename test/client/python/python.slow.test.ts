@@ -6,7 +6,6 @@ import { describe, it } from 'node:test';
 import { Authority } from '../../support/http/certificates.ts';
 import { append, messages } from '../../support/http/client.ts';
 import { startProxy } from '../../support/http/http-proxy.ts';
-import { startMaster as startProcess } from '../../support/nodes/cluster.ts';
 import {
   type RunningNode,
   startCluster,
@@ -15,6 +14,7 @@ import {
   startRecovered,
 } from '../../support/nodes/local.ts';
 import { freePort } from '../../support/nodes/port.ts';
+import { processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 import { clientOf, fakeNode, json, problem, RECEIPT } from '../support.ts';
 import { python, skip } from './support.ts';
@@ -206,7 +206,7 @@ print(Log(url.upper() + "/messages", "").read("since=2026-12-24 18:00:00Z"))`;
     const { certFile, keyFile } = authority.issue();
     const port = await freePort();
     const tls = { TLS_CERT_FILE: certFile, TLS_KEY_FILE: keyFile, PORT: port };
-    const secure = await startProcess(t, [], tls);
+    const secure = await processes.startMaster(t, [], tls);
     await waitFor('the node to accept appends', () => secure.events('recovered')[0]);
     const node = { url: `https://127.0.0.1:${port}` };
     const { errors } = await python(t, [node], APPEND).ended;

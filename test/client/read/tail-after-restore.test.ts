@@ -5,7 +5,8 @@ import { describe, it, type TestContext } from 'node:test';
 import type { LogReset } from '../../../src/client.ts';
 import { newDirectory } from '../../support/directory.ts';
 import { setFaults } from '../../support/http/client.ts';
-import { startCluster, startRecovered } from '../../support/nodes/local.ts';
+import { startCluster } from '../../support/nodes/local.ts';
+import { processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 import { clientOf, RecordedTail, validateResponses } from '../support.ts';
 
@@ -13,7 +14,7 @@ validateResponses();
 
 /** Starts a master in a new epoch, appends, and stops it. Returns the id of the last entry. */
 async function appendInNewEpoch(t: TestContext, DATA_DIR: string, messages: string[]) {
-  const master = await startRecovered(t, [], { DATA_DIR });
+  const master = await processes.startRecovered(t, [], { DATA_DIR });
   const client = clientOf([master]);
   await client.append(messages, { tags: ['a'] });
   const { position } = await client.read();
@@ -36,7 +37,7 @@ describe('a majority tail', () => {
     const inLaterEpoch = await appendInNewEpoch(t, directory, ['4', '5']);
     const inSameEpoch = kept.replace(/^2/, '5');
 
-    const client = clientOf([await startRecovered(t, [], { DATA_DIR: backup })]);
+    const client = clientOf([await processes.startRecovered(t, [], { DATA_DIR: backup })]);
     const { logId } = await client.read();
     const follow = (after: string | undefined, tags?: string[]) => {
       const resets: LogReset[] = [];

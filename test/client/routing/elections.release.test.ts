@@ -6,8 +6,12 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { type LogReset, type Receipt, ReplicatedLogClient } from '../../../src/client.ts';
 import { messages } from '../../support/http/client.ts';
-import type { Environment } from '../../support/nodes/cluster.ts';
-import { type Member, type Members, startMembers } from '../../support/nodes/members.ts';
+import {
+  type Environment,
+  type Member,
+  type Members,
+  processes,
+} from '../../support/nodes/processes.ts';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';
 import { RecordedTail } from '../support.ts';
@@ -70,7 +74,7 @@ async function runAppends(
   environment: Environment,
   injectFaults: (members: Members, waitForProgress: () => Promise<unknown>) => Promise<void>,
 ): Promise<void> {
-  const members = await startMembers(t, 3, environment);
+  const members = await processes.startMembers(t, 3, environment);
   const clients = [clientOf(t, members.urls), clientOf(t, [...members.urls].reverse())] as const;
   const tails = clients.flatMap((client) => [
     startTail(t, client, 'local'),
@@ -157,7 +161,7 @@ describe('appends are stored exactly once across', () => {
 
 describe('a client of real members', () => {
   it('sends get() with w to the new master after a leadership transfer', async (t) => {
-    const members = await startMembers(t);
+    const members = await processes.startMembers(t);
     const client = clientOf(t, members.urls);
     await client.append('one');
     const [other] = members.others(await members.master()) as [Member];

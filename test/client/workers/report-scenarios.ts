@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { backUp, newBackupPath, runRestore } from '../../processes/backup/support.ts';
 import { startProxy } from '../../support/http/http-proxy.ts';
-import { kill, startMaster } from '../../support/nodes/local.ts';
+import { kill } from '../../support/nodes/local.ts';
+import { processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 import { gate } from '../consume/support.ts';
 import { fakeNode, json } from '../support.ts';
@@ -68,7 +69,7 @@ export const REPORT_SCENARIOS: readonly Scenario[] = [
       assert.doesNotMatch(busy.errors + idle.errors, REPLACED);
 
       await kill(f.master);
-      await startMaster(f.t, [], { PORT: new URL(f.url).port, DATA_DIR });
+      await processes.startMaster(f.t, [], { PORT: new URL(f.url).port, DATA_DIR });
       f.allowResults();
       for (const worker of [busy, idle]) {
         await waitFor('the warning', () => REPLACED.test(worker.errors));

@@ -6,7 +6,7 @@ import { type Fault, startLossyProxy } from '../../client/lossy-proxy.ts';
 import { clientOf } from '../../client/support.ts';
 import { append, health, messages, setFaults } from '../../support/http/client.ts';
 import { startCluster, startDegraded, startRecovered } from '../../support/nodes/local.ts';
-import { type Member, startMembers } from '../../support/nodes/members.ts';
+import { type Member, processes } from '../../support/nodes/processes.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
 
 it('a time limit in onRetry rejects only the appends that have reached it', async (t) => {
@@ -88,7 +88,7 @@ describe('a w=1 append completes in call order behind a w=3 append that is rejec
   });
 
   it('through a member that forwards', async (t) => {
-    const members = await startMembers(t, 3, { MAX_WAITING: 1 });
+    const members = await processes.startMembers(t, 3, { MAX_WAITING: 1 });
     const master = await members.waitUntilHealthy();
     const [entry, last] = members.others(master) as [Member, Member];
     await setFaults(last, { errorRate: 1 });

@@ -7,7 +7,7 @@ import { it } from 'node:test';
 import { ReplicatedLogClient } from '../../../src/client.ts';
 import { append, messages } from '../../support/http/client.ts';
 import { startCluster, startRecovered } from '../../support/nodes/local.ts';
-import { type Member, startMembers } from '../../support/nodes/members.ts';
+import { type Member, processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 
 /**
@@ -28,7 +28,7 @@ async function appendOnce(node: Member, message: string, onResponse: () => void)
 }
 
 it('retrying an append after a 503 creates no duplicate, even if the master dies', async (t) => {
-  const members = await startMembers(t);
+  const members = await processes.startMembers(t);
   const master = await members.waitUntilHealthy();
   const [first, last] = members.others(master) as [Member, Member];
   await last.kill();

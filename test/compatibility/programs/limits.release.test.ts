@@ -5,8 +5,8 @@ import { it, type TestContext } from 'node:test';
 import { senderTo, startGateway, untilLogged } from '../../streams/gateway.ts';
 import { newDirectory } from '../../support/directory.ts';
 import { append, health } from '../../support/http/client.ts';
-import { startRecovered } from '../../support/nodes/cluster.ts';
 import { freePort } from '../../support/nodes/port.ts';
+import { processes } from '../../support/nodes/processes.ts';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';
 
@@ -23,7 +23,7 @@ function startInContainer(t: TestContext, settings: Record<string, string | numb
      fs.readFileSync = (path, ...rest) => (${JSON.stringify(files)})[path] ?? read(path, ...rest);
      require('node:module').syncBuiltinESMExports();`,
   );
-  return startRecovered(t, [], { ...settings, NODE_OPTIONS: `--require ${preload}` });
+  return processes.startRecovered(t, [], { ...settings, NODE_OPTIONS: `--require ${preload}` });
 }
 
 /** About 1 MB. */
@@ -56,7 +56,7 @@ it('a master whose log is full logs the remedy', async (t) => {
 });
 
 it('streams of 30 MiB stay writable within a MAX_LOG_BYTES of 64 MiB, through a compaction', async (t) => {
-  const master = await startRecovered(t, [], { MAX_LOG_BYTES: 64 * MIB });
+  const master = await processes.startRecovered(t, [], { MAX_LOG_BYTES: 64 * MIB });
   const gateway = await startGateway(t, [master]);
   const send = senderTo(gateway);
   const write = (method: string, path: string, body?: string) =>
@@ -77,13 +77,13 @@ it('streams of 30 MiB stay writable within a MAX_LOG_BYTES of 64 MiB, through a 
 
 it('a gateway warns at its start if the streams leave no room for writes and a snapshot', async (t) => {
   const settings = { PORT: await freePort(), DATA_DIR: newDirectory(t) };
-  const unlimited = await startRecovered(t, [], settings);
+  const unlimited = await processes.startRecovered(t, [], settings);
   const first = await startGateway(t, [unlimited]);
   for (const number of range(1, 7)) await senderTo(first)('PUT', `/${number}`, 'x'.repeat(MIB));
   first.run.child.kill('SIGTERM');
   await first.run.succeeded();
   await unlimited.stop();
-  const master = await startRecovered(t, [], { ...settings, MAX_LOG_BYTES: 16 * MIB });
+  const master = await processes.startRecovered(t, [], { ...settings, MAX_LOG_BYTES: 16 * MIB });
   const gateway = await startGateway(t, [master]);
   await untilLogged(gateway, 'streams-log-full');
   const send = senderTo(gateway);

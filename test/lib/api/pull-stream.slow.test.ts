@@ -20,8 +20,8 @@ import {
   setFaults,
 } from '../../support/http/client.ts';
 import { ConsumerAt, type Delivery, idsOf, seqsOf } from '../../support/http/consumers.ts';
-import { startCluster as startProcesses } from '../../support/nodes/cluster.ts';
 import { startCluster, startMembers } from '../../support/nodes/local.ts';
+import { processes } from '../../support/nodes/processes.ts';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';
 
@@ -197,7 +197,7 @@ describe('a pull stream', () => {
   });
 
   it('sends the result of a waiting pull before it ends with its node', async (t) => {
-    const { master } = await startProcesses(t);
+    const { master } = await processes.startCluster(t);
     const { mailer, response, pull } = await openStream(t, master, ['a']);
     const ack = idsOf((await pull({})).body.messages);
     const waiting = pull({ pull: { ack }, maxAfterWait: 1 });

@@ -4,7 +4,7 @@ import pg from 'pg';
 import { type Entry, ReplicatedLogClient } from '../../../src/client.ts';
 import { Dice } from '../../lib/support.ts';
 import { backUp, newBackupPath, runRestore } from '../../processes/backup/support.ts';
-import { type Members, startElected } from '../../support/nodes/members.ts';
+import { type Members, processes } from '../../support/nodes/processes.ts';
 import { type Postgres, startPostgres, startReplica } from '../../support/postgres.ts';
 import { waitFor } from '../../support/wait.ts';
 import type { Command, HoldPoint } from './application.ts';
@@ -57,7 +57,7 @@ export class History {
   ): Promise<Outcome> {
     const [postgres, [cluster], bundle] = await Promise.all([
       startPostgres(t),
-      startElected(t),
+      processes.startElected(t),
       buildApplication(t, edits),
     ]);
     const second = release === undefined ? bundle : await buildApplication(t, [], release);

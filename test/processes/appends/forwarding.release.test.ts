@@ -10,8 +10,8 @@ import {
   request,
   waitForLength,
 } from '../../support/http/client.ts';
-import * as processes from '../../support/nodes/cluster.ts';
 import { type Member, startElected, startMembers } from '../../support/nodes/local.ts';
+import { processes } from '../../support/nodes/processes.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';

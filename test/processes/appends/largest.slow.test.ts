@@ -11,7 +11,7 @@ import {
   MESSAGE_BYTES_CEILING,
 } from '../../../src/lib/wire/limits.ts';
 import { health, waitForLength } from '../../support/http/client.ts';
-import { kill, newDiskCluster } from '../../support/nodes/cluster.ts';
+import { kill, processes } from '../../support/nodes/processes.ts';
 
 /** The SHA-256 of the log as JSON, computed without buffering it. */
 async function digestOf(node: { readonly url: string }): Promise<string> {
@@ -23,7 +23,7 @@ async function digestOf(node: { readonly url: string }): Promise<string> {
 
 describe('a batch of 10,000 messages and 63 MB, under a key of 255 double quotes', () => {
   it('is replicated, read, read from disk, and recovered from a secondary', async (t) => {
-    const cluster = newDiskCluster(t, { MAX_MESSAGE_BYTES: MESSAGE_BYTES_CEILING });
+    const cluster = processes.newDiskCluster(t, { MAX_MESSAGE_BYTES: MESSAGE_BYTES_CEILING });
     const s1 = await cluster.start('s1');
     const master = await cluster.startRecovered();
     const around = '{"messages":[],"w":2}'.length + 3 * BATCH_MESSAGES_MAX;

@@ -4,7 +4,7 @@ import { append, health, messages, request } from '../../support/http/client.ts'
 import { startCluster, startDegraded } from '../../support/nodes/local.ts';
 import { waitFor } from '../../support/wait.ts';
 
-describe('write concern, on real processes', () => {
+describe('write concern, over HTTP', () => {
   it('returns 201 once w nodes store the message, and lists them', async (t) => {
     const { master, secondaries } = await startCluster(t);
     const one = await append(master, { message: 'a', w: 1 });

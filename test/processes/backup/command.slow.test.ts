@@ -17,10 +17,10 @@ import {
   untilHealth,
 } from '../../support/http/client.ts';
 import { ConsumerAt } from '../../support/http/consumers.ts';
-import { newDiskCluster } from '../../support/nodes/cluster.ts';
 import { startCluster } from '../../support/nodes/local.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
 import { freePort } from '../../support/nodes/port.ts';
+import { processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 import {
   appendBatches,
@@ -186,7 +186,7 @@ describe('replicated-log backup', { concurrency: 2 }, () => {
   });
 
   it('exits with 69, and writes no empty backup, if a restarted node knows no commit index', async (t) => {
-    const cluster = await newDiskCluster(t).launch(2);
+    const cluster = await processes.newDiskCluster(t).launch(2);
     await mustAppend(await cluster.waitUntilHealthy(), { message: 'a' });
     await cluster.stop();
     const path = newBackupPath(t);
@@ -210,7 +210,7 @@ describe('replicated-log backup', { concurrency: 2 }, () => {
   });
 
   it('rejects a directory that has other files, is damaged or is in use', async (t) => {
-    const cluster = await newDiskCluster(t).launch(1);
+    const cluster = await processes.newDiskCluster(t).launch(1);
     const master = await cluster.waitUntilHealthy();
     await appendBatches(master, 'a', 12);
     await assertRejected(t, [master], master.directory, 75, /in use by another process/);

@@ -13,7 +13,7 @@ import { CommandRun, runCommand } from '../../support/command.ts';
 import { SMALL_SEGMENTS } from '../../support/disk/segment-files.ts';
 import { health, request } from '../../support/http/client.ts';
 import { ConsumerAt, idsOf } from '../../support/http/consumers.ts';
-import { newDiskCluster } from '../../support/nodes/cluster.ts';
+import { processes } from '../../support/nodes/processes.ts';
 import { programOf } from '../../support/runtime.ts';
 import {
   appendBatches,
@@ -30,7 +30,7 @@ const ignore = () => {};
 
 /** Starts a node with sealed segments and a consumer. */
 async function startSource(t: TestContext, batches = 4, environment = {}) {
-  const cluster = newDiskCluster(t, { ...SMALL_SEGMENTS, ...environment });
+  const cluster = processes.newDiskCluster(t, { ...SMALL_SEGMENTS, ...environment });
   const master = await cluster.startRecovered();
   await appendBatches(master, 'batch', batches);
   const consumer = await new ConsumerAt(master).create();

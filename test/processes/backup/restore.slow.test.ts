@@ -6,9 +6,8 @@ import { ReplicatedLogClient } from '../../../src/client.ts';
 import { runCommand } from '../../support/command.ts';
 import { append, assertStatus, messages, mustAppend, request } from '../../support/http/client.ts';
 import { ConsumerAt, idsOf, seqsOf } from '../../support/http/consumers.ts';
-import { newDiskCluster } from '../../support/nodes/cluster.ts';
 import { startCluster } from '../../support/nodes/local.ts';
-import { startMembers } from '../../support/nodes/members.ts';
+import { processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 import {
   appendBatches,
@@ -26,7 +25,7 @@ const ELECTED = ['a', 'b', 'c'];
 // A restored cluster of members waits for an election timeout.
 describe('a backup', { concurrency: 3 }, () => {
   it('taken under load, during a failover, restores a fixed and an elected cluster', async (t) => {
-    const members = await startMembers(t);
+    const members = await processes.startMembers(t);
     const old = await members.master();
     await appendBatches(old, 'before', 20);
     const consumer = await new ConsumerAt(old).create();
@@ -112,7 +111,7 @@ describe('a backup', { concurrency: 3 }, () => {
 
   it('that was copied one level too deep makes the node warn', async (t) => {
     const { master: source } = await startCluster(t, { count: 0 });
-    const cluster = newDiskCluster(t);
+    const cluster = processes.newDiskCluster(t);
     await backUp(t, [source], join(cluster.directory('master'), 'backup'));
     const master = await cluster.start('master');
     assert.match(String(master.events('log-in-subdirectory')[0]?.advice), /master.backup has one/);

@@ -14,9 +14,9 @@ import {
   startDegraded,
   startElected,
   startMaster,
-  startSecondary,
 } from '../../support/nodes/local.ts';
 import { freePort } from '../../support/nodes/port.ts';
+import { processes } from '../../support/nodes/processes.ts';
 import { programOf } from '../../support/runtime.ts';
 import { waitFor } from '../../support/wait.ts';
 
@@ -366,7 +366,7 @@ describe('the command', () => {
     const [members] = await startElected(t, shared);
     const [other] = members.others(await members.waitUntilHealthy()) as [Member];
     const identity = { NODE_ID: 'd', DATA_DIR: newDirectory(t), ...shared };
-    const reader = await startSecondary(t, { JOIN: other.url, ...identity });
+    const reader = await processes.startSecondary(t, { JOIN: other.url, ...identity });
     const variables = { REPLICATED_LOG_NODES: members.urls.join(), CLUSTER_TOKEN };
     const run = (...args: string[]) => runWith(t, variables, 'members', ...args);
     const rolesIn = (output: string) =>

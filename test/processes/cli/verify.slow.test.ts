@@ -8,7 +8,7 @@ import { logFiles } from '../../lib/storage/support.ts';
 import { runCommand } from '../../support/command.ts';
 import { newDirectory } from '../../support/directory.ts';
 import { health, mustAppend } from '../../support/http/client.ts';
-import { kill, newDiskCluster } from '../../support/nodes/cluster.ts';
+import { kill, processes } from '../../support/nodes/processes.ts';
 
 async function verify(t: TestContext, ...args: string[]) {
   const { code, output, errors } = await runCommand(t, [], ['verify', ...args]).ended;
@@ -16,7 +16,7 @@ async function verify(t: TestContext, ...args: string[]) {
 }
 
 it('exits with 75 while the node runs, with 0 after a kill, and with 65 after damage', async (t) => {
-  const cluster = newDiskCluster(t);
+  const cluster = processes.newDiskCluster(t);
   await cluster.start('s1');
   const master = await cluster.startRecovered();
   await mustAppend(master, { messages: ['a', 'b', 'c'] });

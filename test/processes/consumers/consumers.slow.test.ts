@@ -17,16 +17,10 @@ import {
   untilHealth,
 } from '../../support/http/client.ts';
 import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../support/http/consumers.ts';
-import * as processes from '../../support/nodes/cluster.ts';
-import {
-  kill,
-  newDiskCluster,
-  startElected,
-  startMaster,
-  startSecondary,
-} from '../../support/nodes/local.ts';
+import { kill, startElected, startMaster, startSecondary } from '../../support/nodes/local.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
 import { freePort } from '../../support/nodes/port.ts';
+import { type Member, processes } from '../../support/nodes/processes.ts';
 import { urlAt } from '../../support/nodes/transport.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
 
@@ -38,7 +32,7 @@ const numbered = (count: number) => Array.from({ length: count }, (_, i) => `m${
 describe('consumers with an elected master', () => {
   it('are served by every member and by a read replica', async (t) => {
     const [, master, a, b] = await startElected(t);
-    const reader = await startSecondary(t, { NODE_ID: 'r', JOIN: master.url });
+    const reader = await processes.startSecondary(t, { NODE_ID: 'r', JOIN: master.url });
     await mustAppend(master, { messages: numbered(3), w: 'majority' });
     for (const node of [a, b, reader]) {
       const mailer = new ConsumerAt(node);
@@ -107,7 +101,9 @@ describe('consumers with a fixed master', () => {
     await mustAppend(master, { message: 'm1', w: 'all' });
     const mailer = await new ConsumerAt(master).create();
     const ack = idsOf(await mailer.take());
-    const copy = new ConsumerAt(await startSecondary(t, { NODE_ID: 'r', JOIN: master.url }));
+    const copy = new ConsumerAt(
+      await processes.startSecondary(t, { NODE_ID: 'r', JOIN: master.url }),
+    );
     await copy.until({ inFlight: 1 });
     await assertStatus('405 method-not-allowed', copy.pull());
 
@@ -120,7 +116,11 @@ describe('consumers with a fixed master', () => {
   it('are not forwarded by a read replica that learns during the request that its master is fixed', async (t) => {
     const PORT = await freePort();
     const patient = { ELECTION_TIMEOUT_MS: DEADLINE_MS };
-    const reader = await startSecondary(t, { ...patient, NODE_ID: 'r', JOIN: urlAt(PORT) });
+    const reader = await processes.startSecondary(t, {
+      ...patient,
+      NODE_ID: 'r',
+      JOIN: urlAt(PORT),
+    });
     const responses = [request(`${reader.url}/consumers`), new ConsumerAt(reader).put()];
     await startMaster(t, [], { PORT });
     assert.deepEqual(
@@ -162,7 +162,7 @@ describe('consumers with a fixed master', () => {
   });
 
   it('deliver sealed segments from the start, in order per key', async (t) => {
-    const cluster = newDiskCluster(t, SMALL_SEGMENTS);
+    const cluster = processes.newDiskCluster(t, SMALL_SEGMENTS);
     const first = await cluster.startRecovered();
     const messages = numbered(100).map((text) => text.padEnd(1000));
     const tags = messages.map((_, i) => [`key:${i % 50}`, i % 2 === 0 ? 'even' : 'odd']);
@@ -226,11 +226,11 @@ describe('PUT /consumers/{name}', { skip: missingHistory }, () => {
     await startSecondary(t, { NODE_ID: 's1', PORT: old.port });
     await waitFor('the consumer to be created', async () => (await mailer.put()).status < 300);
 
-    const [elected] = (await processes.newMembers(t, ['a'], {}, { runtime: release })) as [
-      processes.Member,
-    ];
+    const [elected] = (await processes.newMembers(t, ['a'], {}, { runtime: release })) as [Member];
     await elected.start();
-    const forwarded = new ConsumerAt(await startSecondary(t, { NODE_ID: 'r', JOIN: elected.url }));
+    const forwarded = new ConsumerAt(
+      await processes.startSecondary(t, { NODE_ID: 'r', JOIN: elected.url }),
+    );
     await forwarded.until({ status: 409, feature: 'consumers' });
     await assertStatus('409 old-member', forwarded.put());
   });

@@ -7,10 +7,9 @@ import { missingHistory } from '../../releases/history.ts';
 import { CommandRun, runCommand } from '../../support/command.ts';
 import { assertStatus, health, mustAppend, post } from '../../support/http/client.ts';
 import { ConsumerAt, idsOf } from '../../support/http/consumers.ts';
-import { FAST, kill, startCluster } from '../../support/nodes/cluster.ts';
-import { type Member, startElected, startMembers } from '../../support/nodes/members.ts';
 import { PROCESSES } from '../../support/nodes/node-process.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
+import { FAST, kill, type Member, processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 
 /** The last release without delays. */
@@ -26,7 +25,7 @@ function readFormat({ directory }: Member): string {
 describe('a member of a release without delays', { skip: missingHistory }, () => {
   it('makes their first use fail with 409, whether it is the master or not', async (t) => {
     const release = await OldRelease.of(t, WITHOUT_DELAYS);
-    const members = await startMembers(t, 3, {}, { runtime: release });
+    const members = await processes.startMembers(t, 3, {}, { runtime: release });
     const [upgraded] = members.others(await members.master()) as [Member];
     upgraded.runtime = PROCESSES;
     await upgraded.restart();
@@ -55,7 +54,7 @@ describe('a member of a release without delays', { skip: missingHistory }, () =>
 
   it('never becomes the master of a delayed consumer', async (t) => {
     const release = await OldRelease.of(t, WITHOUT_DELAYS);
-    const [members, first, old] = await startElected(t);
+    const [members, first, old] = await processes.startElected(t);
     await mustAppend(first, THREE);
     await new ConsumerAt(first).create();
     await waitFor('the table at every member', () =>
@@ -82,7 +81,7 @@ describe('a member of a release without delays', { skip: missingHistory }, () =>
 
   it('stays recovering as the fixed master of a paused consumer', async (t) => {
     const release = await OldRelease.of(t, WITHOUT_DELAYS);
-    const { master, s1 } = await startCluster(t, { count: 1 });
+    const { master, s1 } = await processes.startCluster(t, { count: 1 });
     await mustAppend(master, THREE);
     await assertStatus('200 ok', (await new ConsumerAt(master).create()).pause());
     await kill(master);
@@ -97,7 +96,7 @@ describe('a member of a release without delays', { skip: missingHistory }, () =>
 describe('a worker of a release without delays', { skip: missingHistory }, () => {
   it('keeps the delay, and runs beside a new worker through a pause and a reset', async (t) => {
     const release = await OldRelease.of(t, WITHOUT_DELAYS);
-    const { master } = await startCluster(t, { count: 1 });
+    const { master } = await processes.startCluster(t, { count: 1 });
     const mailer = await new ConsumerAt(master).create({ delayMs: HOUR_MS, retryMs: 5 });
     await mustAppend(master, THREE);
     const args = ['consume', 'mailer', '--max-attempts', '2', '--', 'cat'];

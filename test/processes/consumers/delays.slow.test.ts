@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { assertStatus, mustAppend } from '../../support/http/client.ts';
 import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../support/http/consumers.ts';
-import { startElected } from '../../support/nodes/members.ts';
+import { processes } from '../../support/nodes/processes.ts';
 
 const HOUR_MS = 3_600_000;
 const THREE = { messages: ['m1', 'm2', 'm3'], w: 'majority' };
 
 describe('with an elected master', () => {
   it('a forwarded pause and reset survive a crash of all members, and a retry changes nothing', async (t) => {
-    const [members, master, other] = await startElected(t);
+    const [members, master, other] = await processes.startElected(t);
     await mustAppend(master, THREE);
     const mailer = await new ConsumerAt(other).create();
     await mailer.take({ ack: idsOf(await mailer.take({ max: 3 })), max: 0 });
@@ -29,7 +29,7 @@ describe('with an elected master', () => {
   });
 
   it('a snooze keeps its due time through a failover', async (t) => {
-    const [members, master, other] = await startElected(t);
+    const [members, master, other] = await processes.startElected(t);
     await mustAppend(master, THREE);
     const mailer = await new ConsumerAt(other).create();
     const [first, second] = idsOf(await mailer.take({ max: 3 }));

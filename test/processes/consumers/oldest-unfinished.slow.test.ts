@@ -5,13 +5,13 @@ import { runCommand } from '../../support/command.ts';
 import { indexedSegments, SMALL_SEGMENTS } from '../../support/disk/segment-files.ts';
 import { mustAppend, request } from '../../support/http/client.ts';
 import { ConsumerAt, idsOf, LONG_POLL } from '../../support/http/consumers.ts';
-import { startElected } from '../../support/nodes/members.ts';
+import { processes } from '../../support/nodes/processes.ts';
 
 /** Counts 100,000 bytes with its quotes, its comma and its offset. */
 const FILLER = { message: 'x'.repeat(100_000 - 7), w: 'all' };
 
 it('reports a snoozed job in a sealed segment before it is dropped, also after a failover and a restart', async (t) => {
-  const [members, first, second] = await startElected(t, {
+  const [members, first, second] = await processes.startElected(t, {
     ...SMALL_SEGMENTS,
     RETAIN_BYTES: 1_000_000,
   });

@@ -5,9 +5,9 @@ import { describe, it } from 'node:test';
 import { missingHistory } from '../../releases/history.ts';
 import { assertStatus, mustAppend } from '../../support/http/client.ts';
 import { ConsumerAt, type Delivery, idsOf, LONG_POLL } from '../../support/http/consumers.ts';
-import * as processes from '../../support/nodes/cluster.ts';
 import { type Member, newDiskCluster, startElected } from '../../support/nodes/local.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
+import { type Member as ProcessMember, processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 
 const keysOf = (deliveries: readonly Delivery[]) => deliveries.map((one) => one.idempotencyKey);
@@ -99,7 +99,7 @@ describe('a master with a disk', () => {
 describe('an upgrade', { skip: missingHistory }, () => {
   it('keeps the key of every message that the older version has stored', async (t) => {
     const release = await OldRelease.of(t, 'f08605e8');
-    const [node] = (await processes.newMembers(t, ['a'])) as [processes.Member];
+    const [node] = (await processes.newMembers(t, ['a'])) as [ProcessMember];
     await node.start({}, release);
     const mailer = await new ConsumerAt(node).create();
     await mustAppend(node, { messages: ['delivered', 'waiting'] });

@@ -6,10 +6,9 @@ import { describe, it } from 'node:test';
 import { missingHistory } from '../../releases/history.ts';
 import { assertStatus, mustAppend, request } from '../../support/http/client.ts';
 import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../support/http/consumers.ts';
-import { startCluster } from '../../support/nodes/cluster.ts';
-import { type Member, startElected, startMembers } from '../../support/nodes/members.ts';
 import { PROCESSES } from '../../support/nodes/node-process.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
+import { type Member, processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 
 /** The last release without rate limits. */
@@ -24,7 +23,7 @@ function readFormat({ directory }: Member): string {
 describe('a rate limit', () => {
   for (const setting of ['maxPerMinute', 'maxPerKeyPerMinute']) {
     it(`${setting} ends each forwarded long poll at its slot`, async (t) => {
-      const [, master, other] = await startElected(t);
+      const [, master, other] = await processes.startElected(t);
       await mustAppend(master, THREE);
       const hooks = await new ConsumerAt(other).create({ orderBy: 'tenant:', [setting]: 300 });
       const startedAt = performance.now();
@@ -41,7 +40,7 @@ describe('a rate limit', () => {
 
 describe("the workers' status", () => {
   it('is in the status and the metrics of the master only', async (t) => {
-    const { master, s1 } = await startCluster(t, { count: 1 });
+    const { master, s1 } = await processes.startCluster(t, { count: 1 });
     await mustAppend(master, THREE);
     const hooks = await new ConsumerAt(master).create({ orderBy: 'tenant:' });
     const [id] = idsOf(await hooks.take());
@@ -64,7 +63,7 @@ describe("the workers' status", () => {
 describe('a member of a release without rate limits', { skip: missingHistory }, () => {
   it('makes a limit fail with 409, whether it is the master or not', async (t) => {
     const release = await OldRelease.of(t, WITHOUT_RATES);
-    const members = await startMembers(t, 3, {}, { runtime: release });
+    const members = await processes.startMembers(t, 3, {}, { runtime: release });
     const [upgraded] = members.others(await members.master()) as [Member];
     upgraded.runtime = PROCESSES;
     await upgraded.restart();
@@ -79,7 +78,7 @@ describe('a member of a release without rate limits', { skip: missingHistory }, 
 
   it('opens the consumers again after their limits are set to 0', async (t) => {
     const release = await OldRelease.of(t, WITHOUT_RATES);
-    const [members, master] = await startElected(t);
+    const [members, master] = await processes.startElected(t);
     await mustAppend(master, THREE);
     const settings = { orderBy: 'tenant:', maxPerMinute: 1, maxPerKeyPerMinute: 1 };
     const hooks = await new ConsumerAt(master).create(settings);

@@ -4,9 +4,9 @@ import { it } from 'node:test';
 import { missingHistory } from '../../releases/history.ts';
 import { assertStatus, mustAppend } from '../../support/http/client.ts';
 import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../support/http/consumers.ts';
-import { type Member, startElected, startMembers } from '../../support/nodes/members.ts';
 import { PROCESSES } from '../../support/nodes/node-process.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
+import { type Member, processes } from '../../support/nodes/processes.ts';
 
 /** The last release without replays. */
 const WITHOUT_REPLAY = 'c36a549a';
@@ -20,7 +20,7 @@ const TWO = {
 };
 
 it('a forwarded replay and filter survive a crash of all members, and a downgrade', async (t) => {
-  const [members, master, other] = await startElected(t);
+  const [members, master, other] = await processes.startElected(t);
   const restartAll = async () => {
     await Promise.all(members.nodes.map((member) => member.kill()));
     await Promise.all(members.nodes.map((member) => member.start()));
@@ -54,7 +54,12 @@ it('a forwarded replay and filter survive a crash of all members, and a downgrad
 });
 
 it('an older member makes the new requests fail with 409', { skip: missingHistory }, async (t) => {
-  const members = await startMembers(t, 3, {}, { runtime: await OldRelease.of(t, WITHOUT_REPLAY) });
+  const members = await processes.startMembers(
+    t,
+    3,
+    {},
+    { runtime: await OldRelease.of(t, WITHOUT_REPLAY) },
+  );
   const [upgraded, old] = members.others(await members.master()) as [Member, Member];
   upgraded.runtime = PROCESSES;
   await upgraded.restart();

@@ -7,7 +7,7 @@ import { runCommand } from '../../support/command.ts';
 import { type HasUrl, mustAppend, post, request } from '../../support/http/client.ts';
 import { ConsumerAt, idsOf, seqsOf } from '../../support/http/consumers.ts';
 import { startCluster } from '../../support/nodes/local.ts';
-import { startElected } from '../../support/nodes/members.ts';
+import { processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 
 const MESSAGES = ['a', 'b', 'c'];
@@ -47,7 +47,7 @@ describe('a trim that waits for a hold', () => {
 
 describe('trims with an elected master', () => {
   it('skip no finished message after a crash of all nodes, whichever is elected', async (t) => {
-    const [members, master, a, b] = await startElected(t);
+    const [members, master, a, b] = await processes.startElected(t);
     await mustAppend(master, { messages: MESSAGES, w: 'all' });
     const mailer = await new ConsumerAt(master).create();
     await mailer.take({ ack: idsOf(await mailer.take({ max: 9 })), max: 0 });
@@ -63,7 +63,7 @@ describe('trims with an elected master', () => {
   });
 
   it('keep held messages that a former master has trimmed, in a handover and a failover', async (t) => {
-    const [members, former, a, b] = await startElected(t, { RETAIN_MESSAGES: 3 });
+    const [members, former, a, b] = await processes.startElected(t, { RETAIN_MESSAGES: 3 });
     await mustAppend(former, { messages: MESSAGES, w: 'all' });
     for (const member of [a, b]) member.pause();
     await post(`${former.url}/messages`, { messages: MESSAGES }, { prefer: 'wait=0' });

@@ -15,11 +15,9 @@ import {
   waitForLength,
   waitForMessages,
 } from '../../support/http/client.ts';
-import { kill, newDiskCluster } from '../../support/nodes/cluster.ts';
-import type { Member } from '../../support/nodes/members.ts';
-import { startElected } from '../../support/nodes/members.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
 import { freePort } from '../../support/nodes/port.ts';
+import { kill, type Member, processes } from '../../support/nodes/processes.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { urlAt } from '../../support/nodes/transport.ts';
 import { waitFor } from '../../support/wait.ts';
@@ -33,7 +31,9 @@ function recover({ url }: Member, body: object) {
 describe('a member whose disk was wiped', () => {
   it('catches up and serves reads, but counts for w only once it is readmitted', async (t) => {
     // No election must occur in this test, however long a member is paused.
-    const [members, master, wiped, other] = await startElected(t, { ELECTION_TIMEOUT_MS: 15_000 });
+    const [members, master, wiped, other] = await processes.startElected(t, {
+      ELECTION_TIMEOUT_MS: 15_000,
+    });
     assert.equal((await append(master, { messages: ['one', 'two'], w: 3 })).status, 201);
     await wiped.kill();
     wiped.wipe();
@@ -71,7 +71,7 @@ describe('a member whose disk was wiped', () => {
 
 describe('a member that was removed', () => {
   it('rejoins as a read replica, even with a wiped disk and its name still in MEMBERS', async (t) => {
-    const [members, master, , removed] = await startElected(t);
+    const [members, master, , removed] = await processes.startElected(t);
     await mustAppend(master, { message: 'one', w: 3 });
     await removed.kill();
     removed.wipe();
@@ -92,14 +92,14 @@ describe('POST /recovery', () => {
   it('recovers a log that no member knows to be complete', {
     skip: missingHistory,
   }, async (t) => {
-    const cluster = newDiskCluster(t);
+    const cluster = processes.newDiskCluster(t);
     const release = await OldRelease.of(t, 'ffd9321');
     const secondary = await cluster.start('s1', {}, release);
     const before = await cluster.startRecovered({}, release);
     assert.equal((await append(before, { messages: ['one', 'two'], w: 2 })).status, 201);
     await kill(before, secondary);
 
-    const [members] = await startElected(t, { CLUSTER_TOKEN: TOKEN });
+    const [members] = await processes.startElected(t, { CLUSTER_TOKEN: TOKEN });
     await Promise.all(members.nodes.map((member) => member.kill()));
     for (const member of members.nodes) member.wipe();
     for (const [index, id] of ['master', 's1'].entries()) {
@@ -119,7 +119,7 @@ describe('POST /recovery', () => {
 
   it('elects a master from the responding members when two of three disks are lost', async (t) => {
     const environment = { ...SHORT_ELECTION_TIMEOUT, CLUSTER_TOKEN: TOKEN };
-    const [members, master] = await startElected(t, environment);
+    const [members, master] = await processes.startElected(t, environment);
     await mustAppend(master, { message: 'one', w: 3 });
     await assertStatus('503 not-recovered', recover(master, { acceptLoss: true }));
 
@@ -162,7 +162,7 @@ describe('MEMBERS', () => {
     members.map(({ id, url }) => `${id}=${url}`).join(',');
 
   it('only supplies addresses when it differs from the stored member list', async (t) => {
-    const [members] = await startElected(t);
+    const [members] = await processes.startElected(t);
     const [a, b] = members.nodes as [Member, Member, Member];
     await mustAppend(await members.waitUntilHealthy(), { message: 'one', w: 3 });
     const longer = `${listOf(members.nodes)},d=${urlAt(await freePort())}`;

@@ -11,8 +11,7 @@ import {
   waitForLength,
   waitForMessages,
 } from '../../support/http/client.ts';
-import type { Member } from '../../support/nodes/members.ts';
-import { startElected } from '../../support/nodes/members.ts';
+import { type Member, processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 
 /** Do not wait for a master. */
@@ -20,7 +19,7 @@ const NO_WAIT = { prefer: 'wait=0' };
 
 describe('the first start of members', () => {
   it('creates a log only once all members have responded', async (t) => {
-    const [members] = await startElected(t);
+    const [members] = await processes.startElected(t);
     const { nodes } = members;
     await Promise.all(nodes.map((member) => member.kill()));
     for (const member of nodes) member.wipe();
@@ -60,7 +59,7 @@ describe('the first start of members', () => {
 
 describe('a master that is killed', () => {
   it('is replaced, and rejoins as a secondary', async (t) => {
-    const [members, old] = await startElected(t);
+    const [members, old] = await processes.startElected(t);
     const first = await append(old, { message: 'one' });
     assert.deepEqual([first.status, first.body.w, first.body.epoch], [201, 2, 1]);
 
@@ -82,7 +81,7 @@ describe('a master that is killed', () => {
   });
 
   it('leaves a lone member that returns 503 no-master for appends and still serves reads', async (t) => {
-    const [members, old, other, alone] = await startElected(t);
+    const [members, old, other, alone] = await processes.startElected(t);
     await mustAppend(old, { message: 'one' });
     await waitForLength([alone], 1);
     await Promise.all([old.kill(), other.kill()]);

@@ -15,8 +15,7 @@ import {
   waitForLength,
   waitForMessages,
 } from '../../support/http/client.ts';
-import type { Member } from '../../support/nodes/members.ts';
-import { startElected } from '../../support/nodes/members.ts';
+import { type Member, processes } from '../../support/nodes/processes.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { waitFor } from '../../support/wait.ts';
 
@@ -24,7 +23,7 @@ const KEY = { 'idempotency-key': '"once"' };
 
 /** Three members that all store one message. */
 async function startWithMessage(t: TestContext) {
-  const elected = await startElected(t, SHORT_ELECTION_TIMEOUT);
+  const elected = await processes.startElected(t, SHORT_ELECTION_TIMEOUT);
   assert.equal((await append(elected[1], { message: 'first', w: 3 })).status, 201);
   return elected;
 }

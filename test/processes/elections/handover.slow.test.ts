@@ -10,8 +10,8 @@ import {
   waitForLength,
   waitForMessages,
 } from '../../support/http/client.ts';
-import * as processes from '../../support/nodes/cluster.ts';
-import { startElected, startSecondary } from '../../support/nodes/local.ts';
+import { startElected } from '../../support/nodes/local.ts';
+import { processes } from '../../support/nodes/processes.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { NEVER_MS } from '../../support/time.ts';
 import { waitFor } from '../../support/wait.ts';
@@ -58,7 +58,11 @@ describe('POST /handover', () => {
     const [members, old] = await startElected(t);
     // By timeout alone, the replica would look for a new master only after this test has ended.
     const longTimeout = { ELECTION_TIMEOUT_MS: NEVER_MS };
-    const reader = await startSecondary(t, { ...longTimeout, NODE_ID: 'r', JOIN: old.url });
+    const reader = await processes.startSecondary(t, {
+      ...longTimeout,
+      NODE_ID: 'r',
+      JOIN: old.url,
+    });
     await waitFor('the read replica to have the log', async () => (await health(reader)).logId);
     assert.equal((await members.handOver(old)).status, 200);
     const { status, body } = await append(reader, { message: 'one' });

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { append, assertStatus, mustAppend, request } from '../../support/http/client.ts';
-import * as processes from '../../support/nodes/cluster.ts';
 import { type Member, startElected } from '../../support/nodes/local.ts';
+import { processes } from '../../support/nodes/processes.ts';
 
 function read({ url }: Member, headers: Record<string, string> = {}) {
   return request(`${url}/messages?readConcern=linearizable`, { headers });

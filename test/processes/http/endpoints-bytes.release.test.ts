@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { append, frameOf, health, replicate, request } from '../../support/http/client.ts';
 import { openRaw } from '../../support/http/raw.ts';
-import { type NodeProcess, startMaster, startSecondary } from '../../support/nodes/cluster.ts';
+import { type NodeProcess, processes } from '../../support/nodes/processes.ts';
 import { peakMebibytes, residentMebibytes } from '../../support/nodes/usage.ts';
 import { isBun } from '../../support/runtime.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
@@ -16,7 +16,10 @@ const skip = !existsSync('/proc');
 const MIB = 1024 * 1024;
 
 async function start(t: TestContext): Promise<{ master: NodeProcess; secondary: NodeProcess }> {
-  const [master, secondary] = await Promise.all([startMaster(t, []), startSecondary(t)]);
+  const [master, secondary] = await Promise.all([
+    processes.startMaster(t, []),
+    processes.startSecondary(t),
+  ]);
   return { master, secondary };
 }
 
@@ -184,7 +187,7 @@ describe('hostile frames', () => {
   it('with any log id leave the node readable', async (t) => {
     const names = ['漢字\n"', '\u0000', '"', '💥'.repeat(100)];
     for (const logId of names) {
-      const secondary = await startSecondary(t);
+      const secondary = await processes.startSecondary(t);
       assert.equal((await replicate(secondary, [{ ...frameOf(1, 'a'), logId }])).status, 200);
       const response = await request(`${secondary.url}/messages`);
       assert.deepEqual(response.body, ['a']);
@@ -193,7 +196,7 @@ describe('hostile frames', () => {
       assert.equal((await request(`${secondary.url}/messages`, again)).status, 304);
       await secondary.stop();
     }
-    const secondary = await startSecondary(t);
+    const secondary = await processes.startSecondary(t);
     const lone = JSON.stringify({ ...frameOf(1, 'a'), logId: '\ud800' });
     assert.equal((await replicate(secondary, [lone])).status, 400);
   });

@@ -6,8 +6,8 @@ import { describe, it } from 'node:test';
 import { isInDepth } from '../../support/depth.ts';
 import { append, health, messages, mustAppend, request } from '../../support/http/client.ts';
 import { openRaw, type RawConnection, rawAppend } from '../../support/http/raw.ts';
-import { type NodeProcess, startDegraded, startMaster } from '../../support/nodes/cluster.ts';
 import { freePort } from '../../support/nodes/port.ts';
+import { type NodeProcess, processes } from '../../support/nodes/processes.ts';
 import { peakMebibytes, residentMebibytes } from '../../support/nodes/usage.ts';
 import { isBun } from '../../support/runtime.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
@@ -33,7 +33,7 @@ describe('stalled readers', () => {
   it('use less than 64 MB when 20 of them request 45 MB, in every format', {
     skip: skip || skipCostly,
   }, async (t) => {
-    const master = await startMaster(t, []);
+    const master = await processes.startMaster(t, []);
     const big = Array<string>(15).fill('x'.repeat(1_000_000));
     for (let i = 0; i < 3; i += 1) {
       assert.equal((await append(master, { messages: big, w: 1 })).status, 201);
@@ -64,7 +64,7 @@ describe('stalled readers', () => {
   });
 
   it('use less than 64 MB when 20 of them tail a growing log', { skip }, async (t) => {
-    const master = await startMaster(t, []);
+    const master = await processes.startMaster(t, []);
     // Small entries are copied for each reader; large ones would be views of the log.
     const batch = { messages: Array<string>(7500).fill('x'.repeat(2000)), w: 1 };
     const read = openRaw(t, master).send(get('/messages', 'text/event-stream'));
@@ -108,7 +108,7 @@ describe('stalled readers', () => {
   it('use less than 200 MiB when each pipelines 1,000 requests for an entry', {
     skip: skip || skipCostly,
   }, async (t) => {
-    const master = await startMaster(t, []);
+    const master = await processes.startMaster(t, []);
     await mustAppend(master, { messages: ['x'.repeat(1_000_000), 'y'.repeat(50_000)], w: 1 });
     assert.equal((await request(`${master.url}/messages/1`)).status, 200);
     const before = await residentMebibytes(master);
@@ -133,7 +133,7 @@ describe('thousands of connections', { skip: skipCostly }, () => {
   it('use less than 100 MiB when 2,000 are idle, while other clients are served', {
     skip,
   }, async (t) => {
-    const master = await startMaster(t, []);
+    const master = await processes.startMaster(t, []);
     const before = await residentMebibytes(master);
     const idle: RawConnection[] = [];
     for (let i = 0; i < 2000; i += 1) {
@@ -154,7 +154,7 @@ describe('thousands of connections', { skip: skipCostly }, () => {
   });
 
   it('are closed with 408 when their headers trickle in', async (t) => {
-    const master = await startMaster(t, []);
+    const master = await processes.startMaster(t, []);
     const slow = Array.from({ length: 100 }, () =>
       openRaw(t, master).send('POST /messages HTTP/1.1\r\nHost: x\r\n'),
     );
@@ -171,7 +171,7 @@ describe('thousands of connections', { skip: skipCostly }, () => {
   });
 
   it('get a response to each of 22,000 pipelined requests', { skip }, async (t) => {
-    const master = await startMaster(t, []);
+    const master = await processes.startMaster(t, []);
     const floods = Array.from({ length: 10 }, () => openRaw(t, master));
     for (const flood of floods) flood.send(get('/livez').repeat(2000));
     await appendMeanwhile(master);
@@ -187,7 +187,7 @@ describe('thousands of connections', { skip: skipCostly }, () => {
   it('are capped at 32,768 pipelined requests, plus one per connection', {
     skip,
   }, async (t) => {
-    const master = await startMaster(t, [], {
+    const master = await processes.startMaster(t, [], {
       SECONDARIES: `http://127.0.0.1:${await freePort()}`,
       QUORUM_APPEND: false,
       MAX_WAITING: 100_000,
@@ -210,7 +210,7 @@ describe('thousands of connections', { skip: skipCostly }, () => {
 
 describe('waiting clients', () => {
   it('are limited to 10,000; the next gets 503 and nothing is appended', async (t) => {
-    const { master, startSecond } = await startDegraded(t);
+    const { master, startSecond } = await processes.startDegraded(t);
     const clients = Array.from({ length: 100 }, () => openRaw(t, master));
     for (const client of clients) client.send(rawAppend({ message: 'a', w: 3 }).repeat(100));
     await waitFor('all appends to wait', async () => (await health(master)).waiting === 10_000);
@@ -237,7 +237,7 @@ describe('unusual HTTP requests', () => {
   it('keep all of 1,500 headers, and get 431 beyond the size limit', {
     skip: isBun && 'Bun rejects this many headers',
   }, async (t) => {
-    const master = await startMaster(t, []);
+    const master = await processes.startMaster(t, []);
     const bytes = rawAppend({ message: 'a' });
     const many = bytes.replace('Host', `${'a: b\r\n'.repeat(1500)}Idempotency-Key: k\r\nHost`);
     assert.match(await openRaw(t, master).send(many).until('}'), /^HTTP\/1.1 201 /);
@@ -248,7 +248,7 @@ describe('unusual HTTP requests', () => {
   });
 
   it('leak no listeners when garbage follows a waiting request', async (t) => {
-    const { master, startSecond } = await startDegraded(t);
+    const { master, startSecond } = await processes.startDegraded(t);
     const waiting = openRaw(t, master).send(rawAppend({ message: 'b', w: 3 }));
     await waitFor('the append to wait', async () => (await health(master)).waiting === 1);
     for (let i = 0; i < 50; i += 1) {

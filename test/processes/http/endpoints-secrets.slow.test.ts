@@ -3,13 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { append, messages, mustAppend, replicate, request } from '../../support/http/client.ts';
 import { FakeSecondary } from '../../support/http/fake-secondary.ts';
-import {
-  FAST,
-  NodeProcess,
-  startCluster,
-  startRecovered,
-  startSecondary,
-} from '../../support/nodes/cluster.ts';
+import { FAST, NodeProcess, processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 
 const CLUSTER_TOKEN = 'the-token-of-the-cluster';
@@ -32,7 +26,7 @@ function assertNoSecrets(...nodes: NodeProcess[]): void {
 
 describe('secrets', () => {
   it('are not logged at level debug, even after failures', async (t) => {
-    const { master, secondaries, s1 } = await startCluster(t, {
+    const { master, secondaries, s1 } = await processes.startCluster(t, {
       master: TOKENS,
       secondary: TOKENS,
     });
@@ -83,7 +77,7 @@ describe('secrets', () => {
     });
     await fake.listen(t);
     const environment = { ...FAST, ...TOKENS, QUORUM_APPEND: false, BACKOFF_MAX_MS: 50 };
-    const master = await startRecovered(t, [fake.port], environment);
+    const master = await processes.startRecovered(t, [fake.port], environment);
     await mustAppend(master, { message: SECRET, w: 1 }, client);
     await waitFor('failures', () => master.events('replication-failed').length > 2);
     const { body } = await request(`${master.url}/health`);
@@ -93,7 +87,7 @@ describe('secrets', () => {
   });
 
   it('are not echoed in the response to a malformed frame', async (t) => {
-    const node = await startSecondary(t, { LOG_LEVEL: 'debug' });
+    const node = await processes.startSecondary(t, { LOG_LEVEL: 'debug' });
     const line = JSON.stringify({ logId: 'L', epoch: 1, from: 1, messages: [SECRET] });
     for (const broken of [line.slice(0, -5), line.replace('"what', 'what'), `${line}${SECRET}`]) {
       const response = await replicate(node, [broken]);

@@ -10,7 +10,7 @@ import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { Authority, type CertificatePair } from '../../support/http/certificates.ts';
 import { health } from '../../support/http/client.ts';
 import { openRaw, rawAppend } from '../../support/http/raw.ts';
-import { FAST, startMaster, startSecondary } from '../../support/nodes/cluster.ts';
+import { FAST, processes } from '../../support/nodes/processes.ts';
 import { isBun } from '../../support/runtime.ts';
 import { waitFor } from '../../support/wait.ts';
 
@@ -31,9 +31,16 @@ describe('a node with TLS_CERT_FILE', () => {
   it('accepts, replicates and serves appends over TLS', async (t) => {
     const authority = new Authority(t);
     const tls = { ...tlsSettings(authority.issue()), NODE_EXTRA_CA_CERTS: authority.file };
-    const secondaries = await Promise.all([startSecondary(t, tls), startSecondary(t, tls)]);
+    const secondaries = await Promise.all([
+      processes.startSecondary(t, tls),
+      processes.startSecondary(t, tls),
+    ]);
     const list = secondaries.map(({ port }, index) => `s${index + 1}=https://127.0.0.1:${port}`);
-    const master = await startMaster(t, [], { ...FAST, ...tls, SECONDARIES: list.join(',') });
+    const master = await processes.startMaster(t, [], {
+      ...FAST,
+      ...tls,
+      SECONDARIES: list.join(','),
+    });
     await waitFor('the master to recover', () => master.events('recovered')[0]);
     const append = open(t, master.port, authority).send(rawAppend({ message: 'Hello', w: 3 }));
     await append.until('"acked":["master","s1","s2"]');
@@ -46,7 +53,7 @@ describe('a node with TLS_CERT_FILE', () => {
   it('is reachable only with a trusted, valid certificate for its name or address', async (t) => {
     const [authority, untrusted] = [new Authority(t), new Authority(t)];
     const start = async (id: string, environment = {}) =>
-      (await startSecondary(t, { NODE_ID: id, ...environment })).port;
+      (await processes.startSecondary(t, { NODE_ID: id, ...environment })).port;
     const byName = tlsSettings(authority.issue('by-name', 'DNS:localhost'));
     const past = tlsSettings(authority.issue('past', 'IP:127.0.0.1', 0));
     const unknown = tlsSettings(untrusted.issue());
@@ -59,7 +66,7 @@ describe('a node with TLS_CERT_FILE', () => {
       plain: `https://127.0.0.1:${await start('plain')}`,
       secure: `http://127.0.0.1:${await start('secure', byName)}`,
     };
-    const master = await startMaster(t, [], {
+    const master = await processes.startMaster(t, [], {
       ...FAST,
       SECONDARIES: Object.entries(urls)
         .map(([id, url]) => `${id}=${url}`)
@@ -94,7 +101,7 @@ describe('a node with TLS_CERT_FILE', () => {
   }, async (t) => {
     const authority = new Authority(t);
     const { certFile, keyFile } = authority.issue();
-    const node = await startSecondary(t, tlsSettings({ certFile, keyFile }));
+    const node = await processes.startSecondary(t, tlsSettings({ certFile, keyFile }));
     const first = open(t, node.port, authority);
     await first.send(GET).until('200 OK');
     const nameOf = async () => {
@@ -139,7 +146,10 @@ describe('a node with TLS_CERT_FILE', () => {
 
   it('closes non-TLS and idle connections and keeps serving', async (t) => {
     const authority = new Authority(t);
-    const node = await startSecondary(t, { ...tlsSettings(authority.issue()), LOG_LEVEL: 'debug' });
+    const node = await processes.startSecondary(t, {
+      ...tlsSettings(authority.issue()),
+      LOG_LEVEL: 'debug',
+    });
     const to = { port: node.port, host: '127.0.0.1' };
     const plain = openRaw(t, connect(to)).send(GET);
     const others = ['garbage\r\n\r\n', '\x16\x03\x01\x02\x00garbage', '\x80\x2e\x01'].map((bytes) =>

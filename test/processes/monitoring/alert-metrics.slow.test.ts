@@ -23,7 +23,6 @@ import {
   setFaults,
 } from '../../support/http/client.ts';
 import { ConsumerAt, idsOf, LONG_POLL } from '../../support/http/consumers.ts';
-import * as processes from '../../support/nodes/cluster.ts';
 import {
   kill,
   newDiskCluster,
@@ -33,6 +32,7 @@ import {
   startSecondary,
 } from '../../support/nodes/local.ts';
 import { SMALL_DISK } from '../../support/nodes/node-process.ts';
+import { processes } from '../../support/nodes/processes.ts';
 import { SHORT_HEARTBEAT_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { waitFor } from '../../support/wait.ts';
 import { backUp, newBackupPath } from '../backup/support.ts';
@@ -378,7 +378,7 @@ describe('the metrics of the alerts', { concurrency: 4 }, () => {
     async (t, metrics) => {
       for (const size of [4 * MIB, 8 * MIB]) {
         const disk = newTmpfs(t, size);
-        const node = await startSecondary(t, { DATA_DIR: `${disk}/data` });
+        const node = await processes.startSecondary(t, { DATA_DIR: `${disk}/data` });
         await metrics.until(node, { size, free: [size - 1.5 * MIB, size] });
         writeFileSync(`${disk}/other`, Buffer.alloc(2 * MIB));
         await metrics.until(node, { size, free: [size - 3.5 * MIB, size - 2 * MIB] });

@@ -9,8 +9,8 @@ import {
   mustAppend,
 } from '../../support/http/client.ts';
 import { FakeSecondary } from '../../support/http/fake-secondary.ts';
-import * as processes from '../../support/nodes/cluster.ts';
 import { FAST, startCluster, startRecovered, startSecondary } from '../../support/nodes/local.ts';
+import { processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 
 /** Waits until the master reports these statuses for its secondaries. */

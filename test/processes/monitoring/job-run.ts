@@ -9,7 +9,7 @@ import { AlertRecorder } from '../../deploy/alert-recorder.ts';
 import { newDirectory } from '../../support/directory.ts';
 import { append, type HasUrl, request } from '../../support/http/client.ts';
 import { ConsumerAt, idsOf } from '../../support/http/consumers.ts';
-import { type Environment, startRecovered } from '../../support/nodes/cluster.ts';
+import { type Environment, processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 
 /** Each of the retention settings keeps the jobs of this many steps. */
@@ -50,7 +50,7 @@ export class JobRun {
     const limits = { RETAIN_MS: '45d', RETAIN_BYTES: periodBytes, RETAIN_MESSAGES: PERIOD_JOBS };
     const clockFile = `${newDirectory(t)}/clock`;
     writeFileSync(clockFile, '');
-    const master = await startRecovered(t, [], {
+    const master = await processes.startRecovered(t, [], {
       ...environment,
       ...(retention && { [retention]: limits[retention] }),
       TEST_CLOCK_FILE: clockFile,

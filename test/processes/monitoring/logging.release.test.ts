@@ -5,12 +5,7 @@ import { describe, it } from 'node:test';
 import { LOG_UNREAD_BYTES_MAX } from '../../../src/lib/runtime/logging/logger.ts';
 import { health, mustAppend, request, setFaults } from '../../support/http/client.ts';
 import { openRaw } from '../../support/http/raw.ts';
-import {
-  type LogLine,
-  type NodeProcess,
-  startCluster,
-  startSecondary,
-} from '../../support/nodes/cluster.ts';
+import { type LogLine, type NodeProcess, processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 
 /** The bytes that pipes and streams buffer; the node buffers the rest itself. */
@@ -19,7 +14,7 @@ const REQUESTS = 10_000;
 
 describe('a node whose log output is not read', () => {
   it('keeps serving, drops lines beyond a limit, and logs how many', async (t) => {
-    const node = await startSecondary(t, { LOG_LEVEL: 'debug' });
+    const node = await processes.startSecondary(t, { LOG_LEVEL: 'debug' });
     const connection = openRaw(t, node);
     node.pauseLog();
     const notFound = `GET /nothing HTTP/1.1\r\nHost: x\r\nX-Request-Id: ${'r'.repeat(128)}\r\n\r\n`;
@@ -106,7 +101,10 @@ function waitForEvent(node: NodeProcess, event: string, seq: number): Promise<Lo
 
 describe('the debug logs of three nodes show', () => {
   it('the path of a message to each secondary and back', async (t) => {
-    const { master, secondaries } = await startCluster(t, { master: DEBUG, secondary: DEBUG });
+    const { master, secondaries } = await processes.startCluster(t, {
+      master: DEBUG,
+      secondary: DEBUG,
+    });
     await mustAppend(master, { message: 'a', w: 3 });
     await waitForEvent(master, 'answered', 1);
     await waitFor('both acks', () => master.events('acked').length === 2);
@@ -128,7 +126,7 @@ describe('the debug logs of three nodes show', () => {
   });
 
   it('a failed replication, its retry, and which nodes have acknowledged meanwhile', async (t) => {
-    const { master, s2 } = await startCluster(t, { master: DEBUG, secondary: DEBUG });
+    const { master, s2 } = await processes.startCluster(t, { master: DEBUG, secondary: DEBUG });
     await setFaults(s2, { errorRate: 1 });
     await mustAppend(master, { message: 'a', w: 3 }, { prefer: 'wait=0' });
     await waitForEvent(master, 'replication-failed', 1);
@@ -152,7 +150,7 @@ describe('the debug logs of three nodes show', () => {
 
   it('that a message is held back until its predecessor arrives', async (t) => {
     const secondary = { ...DEBUG, FAULT_REORDER: true };
-    const { master, secondaries } = await startCluster(t, { master: DEBUG, secondary });
+    const { master, secondaries } = await processes.startCluster(t, { master: DEBUG, secondary });
     await mustAppend(master, { message: 'a', w: 1 });
     for (const node of secondaries) await waitForEvent(node, 'fault-reorder', 1);
     await mustAppend(master, { message: 'b', w: 3 });
@@ -172,7 +170,10 @@ describe('the debug logs of three nodes show', () => {
 
   it('nothing for heartbeats while there are no appends', async (t) => {
     const often = { ...DEBUG, HEARTBEAT_INTERVAL_MS: 100 };
-    const { master, secondaries } = await startCluster(t, { master: often, secondary: DEBUG });
+    const { master, secondaries } = await processes.startCluster(t, {
+      master: often,
+      secondary: DEBUG,
+    });
     const nodes = [master, ...secondaries];
     const lines = () => nodes.map(({ log }) => log.length);
     let seenMsAgo = 0;

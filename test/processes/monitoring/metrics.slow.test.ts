@@ -13,7 +13,7 @@ import {
   request,
 } from '../../support/http/client.ts';
 import { startCluster, startSecondary } from '../../support/nodes/local.ts';
-import { startElected } from '../../support/nodes/members.ts';
+import { processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 
 const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
@@ -116,7 +116,7 @@ describe('GET /metrics', () => {
   });
 
   it('reports the role of a member, whether it knows a master, and its elections', async (t) => {
-    const [members, old, target, other] = await startElected(t);
+    const [members, old, target, other] = await processes.startElected(t);
     const all = [...METRIC_NAMES.all, ...METRIC_NAMES.ofMembers, ...METRIC_NAMES.ofDisks].sort();
     assert.deepEqual(await namesAt(...members.nodes), all);
     assert.equal(await seriesOf(old, 'replicated_log_role{role="master"}'), 1);

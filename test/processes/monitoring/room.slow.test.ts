@@ -7,9 +7,9 @@ import { type ProblemError, ReplicatedLogClient } from '../../../src/client.ts';
 import { serve } from '../../lib/replication/serve.ts';
 import { CommandRun, runCommand } from '../../support/command.ts';
 import { append, type HasUrl, health, put, request } from '../../support/http/client.ts';
-import { kill, newDiskCluster } from '../../support/nodes/cluster.ts';
 import { startElected, startRecovered } from '../../support/nodes/local.ts';
 import { SMALL_DISK } from '../../support/nodes/node-process.ts';
+import { kill, processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
@@ -44,7 +44,7 @@ function runHealth(t: TestContext, node: HasUrl, expected: RegExp) {
 
 describe('a full log', () => {
   it('is visible with its cause, also after a restart, until a trim makes room', async (t) => {
-    const cluster = newDiskCluster(t, { MAX_LOG_BYTES: 2048, RETAIN_MS: '30d' });
+    const cluster = processes.newDiskCluster(t, { MAX_LOG_BYTES: 2048, RETAIN_MS: '30d' });
     let node = await cluster.startRecovered();
     const state = () =>
       scrape(node, 'size_bytes', 'size_limit_bytes', 'full', 'status{status="ok"}');
@@ -128,7 +128,7 @@ describe('the room of a node', () => {
   it('is reported as used up on a full disk, which stays ready', {
     skip: process.platform === 'win32',
   }, async (t) => {
-    const node = await newDiskCluster(t).startRecovered({}, SMALL_DISK);
+    const node = await processes.newDiskCluster(t).startRecovered({}, SMALL_DISK);
     await fill(node, 'x'.repeat(20_000));
     await waitFor(
       'the metrics to show it',

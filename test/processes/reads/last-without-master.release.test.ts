@@ -13,13 +13,7 @@ import {
   waitForMessages,
 } from '../../support/http/client.ts';
 import { follow } from '../../support/http/events.ts';
-import {
-  isClusterHealthy,
-  startCluster,
-  startMaster,
-  startSecondary,
-} from '../../support/nodes/cluster.ts';
-import { startElected } from '../../support/nodes/members.ts';
+import { isClusterHealthy, processes } from '../../support/nodes/processes.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { waitFor } from '../../support/wait.ts';
 
@@ -33,7 +27,7 @@ async function assertServesNewest(t: TestContext, node: HasUrl): Promise<void> {
 
 describe('last=N with a fixed master', () => {
   it('is served by the master before and after it becomes read-only', async (t) => {
-    const { master, secondaries } = await startCluster(t);
+    const { master, secondaries } = await processes.startCluster(t);
     await append(master, { messages: LOG, w: 3 });
     await Promise.all(secondaries.map((node) => node.stop('SIGKILL')));
     await assertServesNewest(t, master);
@@ -43,16 +37,16 @@ describe('last=N with a fixed master', () => {
 
   it('is served by a secondary or a master that restarts alone from its disk', async (t) => {
     const [first, second] = [{ DATA_DIR: newDirectory(t) }, { DATA_DIR: newDirectory(t) }];
-    const s1 = await startSecondary(t, { NODE_ID: 's1', ...second });
-    const s2 = await startSecondary(t, { NODE_ID: 's2' });
+    const s1 = await processes.startSecondary(t, { NODE_ID: 's1', ...second });
+    const s2 = await processes.startSecondary(t, { NODE_ID: 's2' });
     const ports = [s1.port, s2.port];
-    const master = await startMaster(t, ports, first);
+    const master = await processes.startMaster(t, ports, first);
     await waitFor('a complete cluster', () => isClusterHealthy(master));
     await append(master, { messages: LOG, w: 3 });
     await Promise.all([master, s1, s2].map((node) => node.stop('SIGKILL')));
     // On another port, where the master cannot find it.
-    const secondary = await startSecondary(t, { NODE_ID: 's1', ...second });
-    const recovering = await startMaster(t, ports, first);
+    const secondary = await processes.startSecondary(t, { NODE_ID: 's1', ...second });
+    const recovering = await processes.startMaster(t, ports, first);
     await Promise.all([secondary, recovering].map((node) => assertServesNewest(t, node)));
     const next = follow(t, secondary, '', '?last=0&readConcern=majority');
     await waitFor('the position', () => next.lastId !== '');
@@ -71,10 +65,10 @@ describe('last=N with a fixed master', () => {
   });
 
   it('returns 503 at a master that was paused and replaced', async (t) => {
-    const { master: old, s1, s2 } = await startCluster(t);
+    const { master: old, s1, s2 } = await processes.startCluster(t);
     await append(old, { message: 'a', w: 3 });
     old.pause();
-    const next = await startMaster(t, [s1.port, s2.port]);
+    const next = await processes.startMaster(t, [s1.port, s2.port]);
     await untilHealth(next, { status: 'ok' });
     await mustAppend(next, { messages: ['b', 'c'], w: 3 });
     const response = request(`${old.url}/messages?last=2`);
@@ -86,7 +80,7 @@ describe('last=N with a fixed master', () => {
 describe('last=N with elected masters', () => {
   for (const survivor of ['master', 'secondary']) {
     it(`is served by the ${survivor} after the two other members crash`, async (t) => {
-      const [members, master, secondary] = await startElected(t, SHORT_ELECTION_TIMEOUT);
+      const [members, master, secondary] = await processes.startElected(t, SHORT_ELECTION_TIMEOUT);
       await mustAppend(master, { messages: LOG, w: 3 });
       await waitForMessages(members.nodes, LOG);
       const node = survivor === 'master' ? master : secondary;
@@ -99,7 +93,7 @@ describe('last=N with elected masters', () => {
   }
 
   it('returns 503 at a master that was paused and replaced, also if it finds no successor', async (t) => {
-    const [members, old] = await startElected(t, SHORT_ELECTION_TIMEOUT);
+    const [members, old] = await processes.startElected(t, SHORT_ELECTION_TIMEOUT);
     await mustAppend(old, { message: 'a', w: 3 });
     old.pause();
     await mustAppend(await members.master(), { messages: ['b', 'c'] });

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { mustAppend, put, request } from '../../support/http/client.ts';
 import { follow, watch } from '../../support/http/events.ts';
-import * as processes from '../../support/nodes/cluster.ts';
 import { ENDLESS_DRAIN, stopWithoutDrain } from '../../support/nodes/drain.ts';
 import { startCluster } from '../../support/nodes/local.ts';
+import { processes } from '../../support/nodes/processes.ts';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';
 

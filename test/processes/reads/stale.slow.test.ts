@@ -8,7 +8,7 @@ import {
   request,
   waitForMessages,
 } from '../../support/http/client.ts';
-import { FAST, startCluster, startRecovered, startSecondary } from '../../support/nodes/cluster.ts';
+import { FAST, processes } from '../../support/nodes/processes.ts';
 import { SHORT_HEARTBEAT_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { waitFor } from '../../support/wait.ts';
 
@@ -27,7 +27,7 @@ async function untilFresh(node: HasUrl): Promise<void> {
 
 describe('`stale` in /health, and its metric', () => {
   it('appear on a secondary that has lost its master, which stays ready', async (t) => {
-    const { master, s1, s2 } = await startCluster(t);
+    const { master, s1, s2 } = await processes.startCluster(t);
     await mustAppend(master, { message: 'kept', w: 3 });
     await untilFresh(s1);
     await master.stop('SIGKILL');
@@ -35,19 +35,19 @@ describe('`stale` in /health, and its metric', () => {
     assert.equal(reason, 'no contact with a master for more than 3000 ms');
     assert.equal(await staleMetric(s1), '1');
     assert.equal(await readyStatus(s1), 200);
-    await startRecovered(t, [s1.port, s2.port], FAST);
+    await processes.startRecovered(t, [s1.port, s2.port], FAST);
     await untilFresh(s1);
   });
 
   it('appear on a read replica that the master rejects, which is not ready', async (t) => {
-    const master = await startRecovered(t, [], {
+    const master = await processes.startRecovered(t, [], {
       ...FAST,
       ...SHORT_HEARTBEAT_TIMEOUT,
       READER_GONE_MS: 1000,
     });
     await mustAppend(master, { message: 'one' });
     const startReplica = async () => {
-      const replica = await startSecondary(t, { NODE_ID: 'r', JOIN: master.url });
+      const replica = await processes.startSecondary(t, { NODE_ID: 'r', JOIN: master.url });
       await waitForMessages([replica], ['one']);
       return replica;
     };

@@ -16,8 +16,8 @@ import {
   untilHealth,
 } from '../../support/http/client.ts';
 import { follow } from '../../support/http/events.ts';
-import * as processes from '../../support/nodes/cluster.ts';
 import { kill, startCluster, startElected, startRecovered } from '../../support/nodes/local.ts';
+import { processes } from '../../support/nodes/processes.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';

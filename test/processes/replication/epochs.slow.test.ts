@@ -3,15 +3,15 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { makeManyEpochs } from '../../support/disk/many-epochs.ts';
 import { append, health, messages, replicate, request } from '../../support/http/client.ts';
-import { newDiskCluster } from '../../support/nodes/cluster.ts';
 import { FAST, startRecovered, startSecondary } from '../../support/nodes/local.ts';
+import { processes } from '../../support/nodes/processes.ts';
 
 const LAST = 2 ** 48;
 
 describe('a log of 20,000 epochs', () => {
   it('is replicated, recovered from disk and from a secondary, and accepts appends', async (t) => {
     const epochs = 20_000;
-    const cluster = newDiskCluster(t, FAST);
+    const cluster = processes.newDiskCluster(t, FAST);
     makeManyEpochs(cluster.directory('master'), epochs);
     makeManyEpochs(cluster.directory('s1'), epochs);
     const onDisk = await cluster.start('s1');
@@ -21,7 +21,7 @@ describe('a log of 20,000 epochs', () => {
     // The first master recovers from its own disk; the second has none and adopts a secondary's
     // log.
     for (const storage of [{ DATA_DIR: cluster.directory('master') }, {}]) {
-      const master = await startRecovered(t, ports, { ...FAST, ...storage });
+      const master = await processes.startRecovered(t, ports, { ...FAST, ...storage });
       const response = await append(master, { message: 'more', w: 'all' });
       expected.push('more');
       const { seq, epoch } = response.body;

@@ -7,13 +7,8 @@ import { cpSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { newDirectory } from '../../support/directory.ts';
 import { append, health, messages, request } from '../../support/http/client.ts';
-import {
-  type Member,
-  type Members,
-  newMembers,
-  startMembers,
-  startSecondary,
-} from '../../support/nodes/local.ts';
+import { type Member, type Members, newMembers, startMembers } from '../../support/nodes/local.ts';
+import { processes } from '../../support/nodes/processes.ts';
 import { ELECTION, SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { urlAt } from '../../support/nodes/transport.ts';
 import { waitFor } from '../../support/wait.ts';
@@ -79,7 +74,7 @@ describe('a test cluster on copies of a disk', () => {
     const [source, removed] = members.others(master) as [Member, Member];
     const directory = newDirectory(t);
     const disk = { ...ELECTION, DATA_DIR: directory, NODE_ID: 'd', JOIN: master.url };
-    const d = await startSecondary(t, disk);
+    const d = await processes.startSecondary(t, disk);
     for (const [method, id] of [
       ['PUT', 'd'],
       ['DELETE', removed.id],

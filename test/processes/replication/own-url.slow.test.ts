@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { FaultyProxy } from '../../chaos/clusters/proxy.ts';
 import { append, request } from '../../support/http/client.ts';
-import { type Member, startMembers } from '../../support/nodes/members.ts';
 import { freePort } from '../../support/nodes/port.ts';
+import { type Member, processes } from '../../support/nodes/processes.ts';
 import { urlAt } from '../../support/nodes/transport.ts';
 import { waitFor } from '../../support/wait.ts';
 
@@ -19,7 +19,7 @@ it('accepts a member while two are listed by source address, and returns both to
     names.set(id, proxy);
     return urlAt(proxy.port);
   };
-  const members = await startMembers(t, 3, {}, { peerUrl });
+  const members = await processes.startMembers(t, 3, {}, { peerUrl });
   const master = await members.waitUntilHealthy();
   const others = members.others(master);
   const nameOf = ({ id }: Member) => names.get(id) as FaultyProxy;

@@ -4,8 +4,8 @@ import { copyFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { Authority } from '../../support/http/certificates.ts';
 import { append, health, post, request } from '../../support/http/client.ts';
-import { type Member, newMembers, startMembers } from '../../support/nodes/members.ts';
 import { freePorts } from '../../support/nodes/port.ts';
+import { type Member, processes } from '../../support/nodes/processes.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { isTls } from '../../support/nodes/transport.ts';
 import { isBun } from '../../support/runtime.ts';
@@ -23,7 +23,7 @@ const acceptsAppend = async (node: { readonly url: string }) =>
 
 describe('a master whose PORT differs from MEMBERS', () => {
   it('is found at the address that it calls from, and all members learn that address', async (t) => {
-    const members = await startMembers(t);
+    const members = await processes.startMembers(t);
     const master = await members.waitUntilHealthy();
     const [other, last] = members.others(master) as [typeof master, typeof master];
     const port = await freePorts(1);
@@ -50,7 +50,7 @@ describe('a master whose PORT differs from MEMBERS', () => {
 
 describe('a member whose PORT differs from MEMBERS', () => {
   it('announces its address, and the master reaches it there', async (t) => {
-    const members = await startMembers(t);
+    const members = await processes.startMembers(t);
     const master = await members.waitUntilHealthy();
     const [other] = members.others(master) as [typeof master];
     const port = await freePorts(1);
@@ -71,11 +71,9 @@ describe('a master whose certificate has expired', () => {
     const peerUrl = (port: number, id: string) =>
       `http${id === 'a' ? 's' : ''}://127.0.0.1:${port}`;
     const environment = { ...SHORT_ELECTION_TIMEOUT, NODE_EXTRA_CA_CERTS: authority.file };
-    const [a, b, c] = (await newMembers(t, ['a', 'b', 'c'], environment, { peerUrl })) as [
-      Member,
-      Member,
-      Member,
-    ];
+    const [a, b, c] = (await processes.newMembers(t, ['a', 'b', 'c'], environment, {
+      peerUrl,
+    })) as [Member, Member, Member];
     const tls = { TLS_CERT_FILE: pair.certFile, TLS_KEY_FILE: pair.keyFile };
     await Promise.all([a.start(tls), b.start(), c.start()]);
     const masterAt = async () => (await health(b)).master?.id;

@@ -7,7 +7,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { ReplicatedLogClient } from '../../../src/client.ts';
 import { FaultyProxy } from '../../chaos/clusters/proxy.ts';
 import { append, health } from '../../support/http/client.ts';
-import { type Member, startMembers } from '../../support/nodes/members.ts';
+import { type Member, processes } from '../../support/nodes/processes.ts';
 import { urlAt } from '../../support/nodes/transport.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
 
@@ -36,7 +36,7 @@ describe('an address that is reassigned to another node and back', () => {
         addresses.set(port, proxy);
         return urlAt(proxy.port);
       };
-      const members = await startMembers(t, 3, {}, { peerUrl });
+      const members = await processes.startMembers(t, 3, {}, { peerUrl });
       const master = await members.waitUntilHealthy();
       const [lost, other] = members.others(master) as [Member, Member];
       const taker = to === 'another member' ? other : master;
@@ -57,7 +57,7 @@ describe('an address that is reassigned to another node and back', () => {
   }
 
   it('via another member: a client finds the master', async (t) => {
-    const members = await startMembers(t);
+    const members = await processes.startMembers(t);
     const master = await members.waitUntilHealthy();
     const links = await Promise.all(members.nodes.map(({ port }) => address(t, port)));
     const link = links[members.nodes.indexOf(master)] as FaultyProxy;

@@ -13,7 +13,6 @@ import {
   untilHealth,
 } from '../../support/http/client.ts';
 import { FakeSecondary, HONEST } from '../../support/http/fake-secondary.ts';
-import * as processes from '../../support/nodes/cluster.ts';
 import {
   FAST,
   isClusterHealthy,
@@ -24,6 +23,7 @@ import {
   waitForSameLog,
 } from '../../support/nodes/local.ts';
 import { freePort } from '../../support/nodes/port.ts';
+import { processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 
 describe('a restarted master', () => {
@@ -211,7 +211,7 @@ describe('a restarted master whose recovery needs a paused secondary', () => {
     await old.stop('SIGKILL');
     s1.pause();
     const environment = { ...FAST, ...disk, RECOVERY_TIMEOUT_MS: 200 };
-    const master = await startRecovered(t, [s1.port, s2.port], environment);
+    const master = await processes.startRecovered(t, [s1.port, s2.port], environment);
     const [line] = master.events('recovered');
     assert.deepEqual(line?.unanswered, ['s1']);
     assert.deepEqual([line?.rule, line?.incomplete], ['complete-quorum', []]);

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { acks, frameOf, health, messages, replicate, request } from '../../support/http/client.ts';
 import { openRaw } from '../../support/http/raw.ts';
-import * as processes from '../../support/nodes/cluster.ts';
 import { ENDLESS_DRAIN, stopWithoutDrain } from '../../support/nodes/drain.ts';
 import { startSecondary } from '../../support/nodes/local.ts';
+import { processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 
 /** Opens a replication stream with one frame and these chunks, and waits for the first ack. */

@@ -10,8 +10,8 @@ import {
   untilHealth,
   waitForMessages,
 } from '../../support/http/client.ts';
-import { FAST, startMaster, startRecovered, startSecondary } from '../../support/nodes/cluster.ts';
 import { freePort } from '../../support/nodes/port.ts';
+import { FAST, processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 
 const FOLLOWS_PRODUCTION = /s2 follows a live master: master; check that SECONDARIES/;
@@ -23,20 +23,20 @@ const FOLLOWS_PRODUCTION = /s2 follows a live master: master; check that SECONDA
 async function startProductionAndCopy(t: TestContext, HEARTBEAT_INTERVAL_MS = 5000) {
   const [disk, copy] = [newDirectory(t), newDirectory(t)];
   const [s1, s2, t1] = await Promise.all([
-    startSecondary(t, { NODE_ID: 's1' }),
-    startSecondary(t, { NODE_ID: 's2' }),
-    startSecondary(t, { NODE_ID: 's1' }),
+    processes.startSecondary(t, { NODE_ID: 's1' }),
+    processes.startSecondary(t, { NODE_ID: 's2' }),
+    processes.startSecondary(t, { NODE_ID: 's1' }),
   ]);
   const ports = [s1.port, s2.port];
-  const first = await startRecovered(t, ports, { ...FAST, DATA_DIR: disk });
+  const first = await processes.startRecovered(t, ports, { ...FAST, DATA_DIR: disk });
   await mustAppend(first, { message: 'order 1', w: 3 });
   await first.stop();
   cpSync(disk, copy, { recursive: true });
-  const start = () => startRecovered(t, ports, { HEARTBEAT_INTERVAL_MS, DATA_DIR: disk });
+  const start = () => processes.startRecovered(t, ports, { HEARTBEAT_INTERVAL_MS, DATA_DIR: disk });
   let master = await start();
   await mustAppend(master, { message: 'order 2', w: 3 });
   const startCopy = (copyPorts: number[], more = {}) =>
-    startMaster(t, copyPorts, { ...FAST, NODE_ID: 'test', DATA_DIR: copy, ...more });
+    processes.startMaster(t, copyPorts, { ...FAST, NODE_ID: 'test', DATA_DIR: copy, ...more });
   const assertUntouched = async () => {
     await mustAppend(master, { message: 'order 3', w: 3 });
     for (const node of [master, s1, s2])
@@ -87,12 +87,12 @@ describe('a second fixed master with other SECONDARIES', () => {
   });
 
   it('takes over with the whole log once the first master has crashed', async (t) => {
-    const s1 = await startSecondary(t, { NODE_ID: 's1' });
-    const s2 = await startSecondary(t, { NODE_ID: 's2' });
-    const first = await startRecovered(t, [s1.port, s2.port], FAST);
+    const s1 = await processes.startSecondary(t, { NODE_ID: 's1' });
+    const s2 = await processes.startSecondary(t, { NODE_ID: 's2' });
+    const first = await processes.startRecovered(t, [s1.port, s2.port], FAST);
     await mustAppend(first, { message: 'kept', w: 3 });
     await first.stop('SIGKILL');
-    const scaled = await startMaster(t, [s1.port], { ...FAST, QUORUM_APPEND: false });
+    const scaled = await processes.startMaster(t, [s1.port], { ...FAST, QUORUM_APPEND: false });
     await untilHealth(scaled, { status: 'ok' });
     await waitForMessages([scaled, s1], ['kept']);
     assert.deepEqual(s1.events('other-cluster'), []);

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { FaultyProxy } from '../../chaos/clusters/proxy.ts';
 import { append, health, mustAppend } from '../../support/http/client.ts';
-import { FAST, startRecovered, startSecondary } from '../../support/nodes/cluster.ts';
+import { FAST, processes } from '../../support/nodes/processes.ts';
 import { waitForSameLog } from '../../support/nodes/starters.ts';
 import { waitFor } from '../../support/wait.ts';
 
@@ -14,11 +14,11 @@ const KEY = { 'idempotency-key': 'one frame' };
 
 describe('a secondary behind 200 kB/s', () => {
   it('receives a keyed batch of 1 MB intact, without delaying other appends', async (t) => {
-    const slow = await startSecondary(t, { NODE_ID: 's1' });
-    const quick = await startSecondary(t, { NODE_ID: 's2' });
+    const slow = await processes.startSecondary(t, { NODE_ID: 's1' });
+    const quick = await processes.startSecondary(t, { NODE_ID: 's2' });
     const proxy = await new FaultyProxy(slow.port).listen();
     // Heartbeats share the slow link, so they are rare.
-    const master = await startRecovered(t, [proxy.port, quick.port], {
+    const master = await processes.startRecovered(t, [proxy.port, quick.port], {
       ...FAST,
       HEARTBEAT_INTERVAL_MS: 300,
       REPLICATION_TIMEOUT_MS: 3000,
@@ -40,8 +40,11 @@ describe('a secondary behind 200 kB/s', () => {
 
 describe('a secondary that stops reading', () => {
   it('times out after REPLICATION_TIMEOUT_MS, although its OS still accepts bytes', async (t) => {
-    const s1 = await startSecondary(t, { NODE_ID: 's1' });
-    const master = await startRecovered(t, [s1.port], { ...FAST, REPLICATION_TIMEOUT_MS: 700 });
+    const s1 = await processes.startSecondary(t, { NODE_ID: 's1' });
+    const master = await processes.startRecovered(t, [s1.port], {
+      ...FAST,
+      REPLICATION_TIMEOUT_MS: 700,
+    });
     await mustAppend(master, { message: 'a', w: 2 });
     s1.signal('SIGSTOP');
     t.after(() => s1.signal('SIGCONT'));

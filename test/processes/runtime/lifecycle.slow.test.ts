@@ -9,14 +9,8 @@ import {
   waitForMessages,
 } from '../../support/http/client.ts';
 import { openRaw, rawAppend } from '../../support/http/raw.ts';
-import {
-  type Environment,
-  NodeProcess,
-  startCluster,
-  startDegraded,
-  startSecondary,
-} from '../../support/nodes/cluster.ts';
 import { ENDLESS_DRAIN, stopWithoutDrain } from '../../support/nodes/drain.ts';
+import { type Environment, NodeProcess, processes } from '../../support/nodes/processes.ts';
 import { isBun, programOf } from '../../support/runtime.ts';
 import { waitFor } from '../../support/wait.ts';
 
@@ -64,12 +58,12 @@ describe('startup', () => {
   });
 
   it('logs one listening line at any log level', async (t) => {
-    const node = await startSecondary(t, { LOG_LEVEL: 'error' });
+    const node = await processes.startSecondary(t, { LOG_LEVEL: 'error' });
     assert.equal(node.log.length, 1);
   });
 
   it('exits with 1 if the port is in use', async (t) => {
-    const node = await startSecondary(t);
+    const node = await processes.startSecondary(t);
     const second = new NodeProcess('secondary', { PORT: node.port });
     assert.equal(await second.exited(), 1);
     assert.equal(second.events('listen-failed').length, 1);
@@ -93,8 +87,8 @@ describe('startup', () => {
   });
 
   it('warns if it listens on all interfaces without CLUSTER_TOKEN', async (t) => {
-    const open = await startSecondary(t, { HOST: '0.0.0.0' });
-    const closed = await startSecondary(t, {
+    const open = await processes.startSecondary(t, { HOST: '0.0.0.0' });
+    const closed = await processes.startSecondary(t, {
       HOST: '0.0.0.0',
       CLUSTER_TOKEN: 'a-secret-of-ours-16',
     });
@@ -105,7 +99,7 @@ describe('startup', () => {
 
 describe('shutdown', () => {
   it('returns 201 to waiting clients if the acks arrive in time', async (t) => {
-    const { master, s2 } = await startCluster(t);
+    const { master, s2 } = await processes.startCluster(t);
     s2.signal('SIGSTOP');
     const waiting = append(master, { message: 'm', w: 3 });
     await waitFor('the append to wait', async () => (await health(master)).waiting === 1);
@@ -120,7 +114,7 @@ describe('shutdown', () => {
   });
 
   it('otherwise returns 503 with the receipt, for every pipelined request', async (t) => {
-    const { master } = await startDegraded(t);
+    const { master } = await processes.startDegraded(t);
     const appends = ['a', 'b', 'c'].map((message) => rawAppend({ message, w: 3 }));
     const connection = openRaw(t, master).send(appends.join(''));
     await waitFor('all three appends to wait', async () => (await health(master)).waiting === 3);
@@ -144,7 +138,9 @@ describe('shutdown', () => {
   });
 
   it('replicates w=1 appends before the master exits', async (t) => {
-    const { master, secondaries } = await startCluster(t, { secondary: { FAULT_DELAY_MS: 100 } });
+    const { master, secondaries } = await processes.startCluster(t, {
+      secondary: { FAULT_DELAY_MS: 100 },
+    });
     const texts = Array.from({ length: 20 }, (_, i) => `m${i}`);
     for (const message of texts) {
       assert.equal((await append(master, { message, w: 1 })).status, 201);
@@ -155,7 +151,7 @@ describe('shutdown', () => {
   });
 
   it('does not wait for idle connections', async (t) => {
-    const { master } = await startCluster(t, { count: 1, master: ENDLESS_DRAIN });
+    const { master } = await processes.startCluster(t, { count: 1, master: ENDLESS_DRAIN });
     const idle = openRaw(t, master).send('G');
     await health(master);
     await stopWithoutDrain(master);

@@ -8,7 +8,7 @@ import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { append, health } from '../../support/http/client.ts';
-import { startMaster } from '../../support/nodes/cluster.ts';
+import { processes } from '../../support/nodes/processes.ts';
 import { residentMebibytes } from '../../support/nodes/usage.ts';
 import { commandOf, isBun } from '../../support/runtime.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
@@ -46,7 +46,9 @@ describe('MAX_LOG_BYTES', () => {
   }
 
   it('bounds the memory of a node, even if all messages are empty', { skip }, async (t) => {
-    const master = await startMaster(t, [], { MAX_LOG_BYTES: COUNTED_MEBIBYTES * MEBIBYTE });
+    const master = await processes.startMaster(t, [], {
+      MAX_LOG_BYTES: COUNTED_MEBIBYTES * MEBIBYTE,
+    });
     const batch = { messages: new Array<string>(10_000).fill(''), w: 1 };
     for (let i = 0; i < 50; i += 1) assert.equal((await append(master, batch)).status, 201);
     const before = await residentMebibytes(master);

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { type HasUrl, mustAppend, request, untilHealth } from '../../support/http/client.ts';
 import { openRaw } from '../../support/http/raw.ts';
-import { kill, NodeProcess, newDiskCluster } from '../../support/nodes/cluster.ts';
 import type { PROCESSES } from '../../support/nodes/node-process.ts';
+import { kill, NodeProcess, processes } from '../../support/nodes/processes.ts';
 import { programOf } from '../../support/runtime.ts';
 
 const OPEN_FILES = 160;
@@ -31,7 +31,7 @@ async function openConnections(t: TestContext, node: HasUrl, count: number): Pro
 
 describe('a node with few file descriptors', () => {
   it('rejects further clients, but serves probes and its master, and creates its log', async (t) => {
-    const cluster = newDiskCluster(t);
+    const cluster = processes.newDiskCluster(t);
     const secondary = await cluster.start('s1', {}, FEW_FILES);
     assert.equal(await openConnections(t, secondary, OPEN_FILES), OPEN_FILES / 4);
     assert.equal((await request(`${secondary.url}/livez`)).status, 200);
@@ -44,7 +44,7 @@ describe('a node with few file descriptors', () => {
   });
 
   it('reserves none without a disk', async (t) => {
-    const secondary = await newDiskCluster(t).start('s1', { DATA_DIR: '' }, FEW_FILES);
+    const secondary = await processes.newDiskCluster(t).start('s1', { DATA_DIR: '' }, FEW_FILES);
     assert.equal(await openConnections(t, secondary, OPEN_FILES / 2), OPEN_FILES / 2);
     await kill(secondary);
   });

@@ -21,8 +21,7 @@ import {
   untilHealth,
 } from '../../support/http/client.ts';
 import { follow } from '../../support/http/events.ts';
-import { kill, type NodeProcess, newDiskCluster } from '../../support/nodes/cluster.ts';
-import { startElected } from '../../support/nodes/members.ts';
+import { kill, type NodeProcess, processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 import { assertSame, fill, metric, ndjson, retryBatch, textsFrom } from './large-log-support.ts';
 
@@ -39,7 +38,7 @@ async function segmentIn(directory: string): Promise<SealedSegment> {
 
 /** Fills a fixed master and these secondaries, kills them all, and returns their segments. */
 async function killedCluster<Id extends string = never>(t: TestContext, ...ids: Id[]) {
-  const cluster = newDiskCluster(t, { ...SMALL_SEGMENTS, CLUSTER_TOKEN });
+  const cluster = processes.newDiskCluster(t, { ...SMALL_SEGMENTS, CLUSTER_TOKEN });
   const startMaster = () => cluster.startRecovered();
   await cluster.addAll(ids);
   const secondaries = await Promise.all(ids.map((id) => cluster.start(id)));
@@ -215,7 +214,7 @@ describe('a repair', { concurrency: true }, () => {
   });
 
   it('replaces a damaged index without another node', async (t) => {
-    const cluster = newDiskCluster(t, SMALL_SEGMENTS);
+    const cluster = processes.newDiskCluster(t, SMALL_SEGMENTS);
     const first = await cluster.startRecovered();
     const client = new ReplicatedLogClient({ nodes: [first.url] });
     const texts = textsFrom(1, 300);
@@ -280,7 +279,10 @@ describe('a repair', { concurrency: true }, () => {
 
 describe('an elected member with a damaged segment', () => {
   it('repairs it, and then serves the whole log and its keys as master', async (t) => {
-    const [members, master, member] = await startElected(t, { ...SMALL_SEGMENTS, CLUSTER_TOKEN });
+    const [members, master, member] = await processes.startElected(t, {
+      ...SMALL_SEGMENTS,
+      CLUSTER_TOKEN,
+    });
     await fill(master, COUNT);
     const lines = await ndjson(master);
     const segment = await segmentIn(member.directory);

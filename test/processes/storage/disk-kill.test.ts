@@ -7,7 +7,7 @@ import { it } from 'node:test';
 import { call } from '../../chaos/http.ts';
 import { Dice } from '../../lib/support.ts';
 import { messages } from '../../support/http/client.ts';
-import { kill, newDiskCluster } from '../../support/nodes/cluster.ts';
+import { kill, processes } from '../../support/nodes/processes.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
 
 const ROUNDS = 5;
@@ -16,7 +16,7 @@ const CONNECTIONS = 4;
 const MORE_MS_MAX = 60;
 
 it('a master that is killed at a random time keeps every acknowledged append', async (t) => {
-  const cluster = newDiskCluster(t);
+  const cluster = processes.newDiskCluster(t);
   const dice = new Dice(1);
   const acked = new Map<string, number>();
   let sent = 0;

@@ -10,8 +10,8 @@ import {
   request,
   waitForLength,
 } from '../../support/http/client.ts';
-import { kill, newDiskCluster } from '../../support/nodes/cluster.ts';
 import { SMALL_DISK } from '../../support/nodes/node-process.ts';
+import { kill, processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 
 const keyed = { 'idempotency-key': '"one"' };
@@ -20,7 +20,7 @@ const batched = { 'idempotency-key': '"batch"' };
 describe('nodes with DATA_DIR', () => {
   for (const FSYNC of ['always', 'never'] as const) {
     it(`keep every acknowledged append after SIGKILL of all nodes, FSYNC=${FSYNC}`, async (t) => {
-      const cluster = newDiskCluster(t, { FSYNC });
+      const cluster = processes.newDiskCluster(t, { FSYNC });
       const first = [await cluster.start('s1'), await cluster.start('s2')];
       const old = await cluster.startRecovered();
       await waitFor('all nodes to be up', async () => (await health(old)).status === 'ok');
@@ -55,7 +55,7 @@ describe('nodes with DATA_DIR', () => {
   }
 
   it('recover a lone master from its own disk, in the next epoch', async (t) => {
-    const cluster = newDiskCluster(t);
+    const cluster = processes.newDiskCluster(t);
     let epoch = 0;
     for (const round of [1, 2, 3]) {
       const master = await cluster.startRecovered();
@@ -70,7 +70,7 @@ describe('nodes with DATA_DIR', () => {
   });
 
   it('save truncated entries in a side file and log the truncation', async (t) => {
-    const cluster = newDiskCluster(t);
+    const cluster = processes.newDiskCluster(t);
     const alone = await cluster.startRecovered();
     await mustAppend(alone, { messages: ['a', 'x'] });
     const { logId, epoch } = await health(alone);
@@ -114,7 +114,7 @@ describe('nodes with DATA_DIR', () => {
 
 describe('a data directory at startup', () => {
   it('has its torn tail dropped, with a warning', async (t) => {
-    const cluster = newDiskCluster(t);
+    const cluster = processes.newDiskCluster(t);
     const old = await cluster.startRecovered();
     await mustAppend(old, { messages: ['a', 'b'] });
     await kill(old);
@@ -131,7 +131,7 @@ describe('a data directory at startup', () => {
   });
 
   it('with a corrupt record causes exit code 65; a secondary catches up once the file is moved', async (t) => {
-    const cluster = newDiskCluster(t);
+    const cluster = processes.newDiskCluster(t);
     const s1 = await cluster.start('s1');
     const master = await cluster.startRecovered();
     await mustAppend(master, { messages: ['a', 'b', 'c'], w: 2 });
@@ -161,7 +161,7 @@ describe('a data directory at startup', () => {
   });
 
   it('that another process uses causes exit code 75 and does not disturb that process', async (t) => {
-    const cluster = newDiskCluster(t);
+    const cluster = processes.newDiskCluster(t);
     const master = await cluster.startRecovered();
     await mustAppend(master, { message: 'a' });
     const second = cluster.node('master').spawn({ PORT: 0 });
@@ -175,7 +175,7 @@ describe('a data directory at startup', () => {
 
 describe('a data directory that is removed under a running node', () => {
   it('causes exit code 74 before any further acknowledgement', async (t) => {
-    const cluster = newDiskCluster(t, { FSYNC: 'always' });
+    const cluster = processes.newDiskCluster(t, { FSYNC: 'always' });
     const s1 = await cluster.start('s1');
     const master = await cluster.startRecovered();
     assert.equal((await append(master, { message: 'a', w: 2 })).status, 201);
@@ -204,7 +204,7 @@ describe('a full disk', { skip: process.platform === 'win32' }, () => {
   const large = 'x'.repeat(20_000);
 
   it('on the master returns 507, loses nothing, and accepts appends once there is space', async (t) => {
-    const cluster = newDiskCluster(t);
+    const cluster = processes.newDiskCluster(t);
     const small = await cluster.startRecovered({}, SMALL_DISK);
     let acked = 0;
     let rejected = await append(small, { message: 'first' }, keyed);
@@ -239,7 +239,7 @@ describe('a full disk', { skip: process.platform === 'win32' }, () => {
   });
 
   it('on a secondary blocks only appends that need it, and it catches up once there is space', async (t) => {
-    const cluster = newDiskCluster(t);
+    const cluster = processes.newDiskCluster(t);
     const small = await cluster.start('s1', {}, SMALL_DISK);
     const s2 = await cluster.start('s2');
     const master = await cluster.startRecovered({ BACKOFF_MAX_MS: 200 });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { SMALL_SEGMENTS } from '../../support/disk/segment-files.ts';
 import { append, health, messages, mustAppend, waitForLength } from '../../support/http/client.ts';
-import { startElected } from '../../support/nodes/members.ts';
+import { processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 
 const READ_ONLY_URL = new URL('../../support/disk/read-only-disk.mjs', import.meta.url).href;
@@ -14,7 +14,7 @@ const BATCH = Array<string>(30).fill('x'.repeat(10_000));
 describe('an elected master whose file system turns read-only', () => {
   it('logs the error and exits with 74, and another member stores the append', async (t) => {
     const environment = { NODE_OPTIONS: `--import=${READ_ONLY_URL}` };
-    const [members, master, other] = await startElected(t, environment);
+    const [members, master, other] = await processes.startElected(t, environment);
     await mustAppend(master, { message: 'before', w: 3 });
     const { process: failing } = master;
     fs.writeFileSync(join(members.directory(master.id), 'read-only'), '');
@@ -31,7 +31,7 @@ describe('an elected master whose file system turns read-only', () => {
 
 /** Stops all members. Only the master and `victim` have the last two batches. */
 async function stopWithLaggingMember(t: TestContext) {
-  const [members, master, victim, lagging] = await startElected(t, SMALL_SEGMENTS);
+  const [members, master, victim, lagging] = await processes.startElected(t, SMALL_SEGMENTS);
   await mustAppend(master, { messages: BATCH, w: 3 });
   await lagging.kill();
   for (let i = 0; i < 2; i += 1) await mustAppend(master, { messages: BATCH, w: 'majority' });

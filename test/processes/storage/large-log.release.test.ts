@@ -27,8 +27,8 @@ import {
   waitForLength,
 } from '../../support/http/client.ts';
 import { follow } from '../../support/http/events.ts';
-import { kill, newDiskCluster } from '../../support/nodes/cluster.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
+import { kill, processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 import { assertSame, fill, metric, ndjson, retryBatch, textsFrom } from './large-log-support.ts';
 
@@ -42,7 +42,7 @@ function fixedUuid(number: number): string {
 
 /** Fills the log of a master without secondaries, and kills the master. */
 async function killedMaster(t: TestContext, environment = {}) {
-  const cluster = newDiskCluster(t, { ...SMALL_SEGMENTS, ...environment });
+  const cluster = processes.newDiskCluster(t, { ...SMALL_SEGMENTS, ...environment });
   const master = await cluster.startRecovered();
   const texts = await fill(master, COUNT);
   const lines = await ndjson(master);
@@ -167,7 +167,7 @@ describe('sealed entries after a SIGKILL', () => {
 
 describe('idempotency keys in sealed segments', () => {
   it('return 200 for a retry, 422 for another message, and 201 for a new key', async (t) => {
-    const cluster = newDiskCluster(t, SMALL_SEGMENTS);
+    const cluster = processes.newDiskCluster(t, SMALL_SEGMENTS);
     const first = await cluster.startRecovered();
     const writer = new ReplicatedLogClient({ nodes: [first.url] });
     const appended: { texts: string[]; key: string; seq: number }[] = [];
@@ -261,7 +261,7 @@ describe('a directory with several segments of 16 MiB', { skip: missingHistory }
 
   for (const commit of RELEASES) {
     it(`written by ${commit} is served unchanged, and that release still opens it`, async (t) => {
-      const cluster = newDiskCluster(t);
+      const cluster = processes.newDiskCluster(t);
       const release = await OldRelease.of(t, commit);
       const startOld = () => cluster.startRecovered({}, release);
       const old = await startOld();

@@ -13,8 +13,8 @@ import {
   untilHealth,
 } from '../../support/http/client.ts';
 import { follow } from '../../support/http/events.ts';
-import { kill, newDiskCluster } from '../../support/nodes/cluster.ts';
 import { type RunningNode, startCluster } from '../../support/nodes/local.ts';
+import { kill, processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 
 const TEN = Array.from({ length: 10 }, (_, i) => `m${i + 1}`);
@@ -85,7 +85,7 @@ describe('DELETE /messages?before=N', () => {
 
 describe('RETAIN_MESSAGES', () => {
   it('returns 410 to a waiting bulk retry from an earlier epoch whose entries are trimmed', async (t) => {
-    const cluster = newDiskCluster(t);
+    const cluster = processes.newDiskCluster(t);
     const [s1, s2] = [await cluster.start('s1'), await cluster.start('s2')];
     const first = await cluster.startRecovered();
     const bulkAppend = (node: RunningNode, w: number | 'all') => {
@@ -111,7 +111,7 @@ describe('RETAIN_MESSAGES', () => {
   });
 
   it('retains that many messages on every node, and a late node starts at the first of them', async (t) => {
-    const cluster = newDiskCluster(t);
+    const cluster = processes.newDiskCluster(t);
     const s1 = await cluster.start('s1');
     const s2 = await cluster.start('s2');
     const master = await cluster.startRecovered({ RETAIN_MESSAGES: 5 });

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { append, health, mustAppend, untilHealth } from '../../support/http/client.ts';
-import { kill, newDiskCluster } from '../../support/nodes/cluster.ts';
+import { kill, processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 
 describe('RETAIN_MS', () => {
   it('deletes expired text from an idle master, secondary and read replica', async (t) => {
-    const cluster = newDiskCluster(t);
+    const cluster = processes.newDiskCluster(t);
     const secondary = await cluster.start('s1');
     const master = await cluster.startRecovered({ RETAIN_MS: 1000 });
     await cluster.add('reader', { isReadReplica: true });

@@ -5,8 +5,8 @@ import { it, type TestContext } from 'node:test';
 import { missingHistory } from '../../releases/history.ts';
 import { assertStatus, mustAppend } from '../../support/http/client.ts';
 import { ConsumerAt, type Delivery } from '../../support/http/consumers.ts';
-import { newDiskCluster } from '../../support/nodes/cluster.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
+import { processes } from '../../support/nodes/processes.ts';
 
 /** The values that are random, or depend on the time. */
 const VARIABLE =
@@ -14,7 +14,7 @@ const VARIABLE =
 
 /** Returns `consumers.json` after each kind of definition. */
 async function recordFiles(t: TestContext, release?: OldRelease): Promise<string[]> {
-  const cluster = newDiskCluster(t);
+  const cluster = processes.newDiskCluster(t);
   const master = await cluster.startRecovered({ SECONDARIES: '' }, release);
   const path = join(cluster.directory('master'), 'consumers.json');
   const files: string[] = [];

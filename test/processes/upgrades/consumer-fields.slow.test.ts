@@ -5,12 +5,12 @@ import { clientOf } from '../../client/support.ts';
 import { missingHistory } from '../../releases/history.ts';
 import { assertStatus, type HasUrl, mustAppend } from '../../support/http/client.ts';
 import { ConsumerAt, type Delivery, idsOf, LONG_POLL } from '../../support/http/consumers.ts';
-import { kill, newDiskCluster } from '../../support/nodes/cluster.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
+import { kill, processes } from '../../support/nodes/processes.ts';
 
 /** Leaves a directory whose consumer replays seq 2, and has not reached seq 3. */
 async function writeReplay(t: TestContext) {
-  const cluster = newDiskCluster(t, { SECONDARIES: '' });
+  const cluster = processes.newDiskCluster(t, { SECONDARIES: '' });
   const master = await cluster.startRecovered();
   await mustAppend(master, { messages: ['a', 'b'] });
   const consumer = await new ConsumerAt(master).create();
@@ -55,7 +55,7 @@ describe('an unfinished replay', () => {
 it('0.5.0 opens a consumer that has kept its filter from before a pause', {
   skip: missingHistory,
 }, async (t) => {
-  const cluster = newDiskCluster(t, { SECONDARIES: '' });
+  const cluster = processes.newDiskCluster(t, { SECONDARIES: '' });
   const master = await cluster.startRecovered();
   const client = clientOf([master]);
   await client.append('a', { tags: ['job'] });

@@ -8,10 +8,9 @@ import { missingHistory } from '../../releases/history.ts';
 import { CommandRun } from '../../support/command.ts';
 import { assertStatus, health, mustAppend } from '../../support/http/client.ts';
 import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../support/http/consumers.ts';
-import { newDiskCluster } from '../../support/nodes/cluster.ts';
-import { type Member, type Members, startElected } from '../../support/nodes/members.ts';
 import { PROCESSES } from '../../support/nodes/node-process.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
+import { type Member, type Members, processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 
 const RELEASE = 'f08605e8';
@@ -67,7 +66,7 @@ async function finish(consumer: ConsumerAt, seqs: number[]): Promise<string[]> {
 
 describe('after a downgrade to 0.4.0, a reset', { skip: missingHistory }, () => {
   it('keeps the idempotency keys only from the target of a replay with newKeys on', async (t) => {
-    const cluster = newDiskCluster(t, { SECONDARIES: '' });
+    const cluster = processes.newDiskCluster(t, { SECONDARIES: '' });
     const current = await cluster.startRecovered();
     await mustAppend(current, { messages: ['a', 'b'] });
     const consumer = await new ConsumerAt(current).create();
@@ -89,7 +88,7 @@ describe('after a downgrade to 0.4.0, a reset', { skip: missingHistory }, () => 
 describe('the downgrade to 0.3.0', { skip }, () => {
   it('keeps the progress and the settings of all consumers, as does a second upgrade', async (t) => {
     const release = await OldRelease.of(t, RELEASE);
-    const [members, first] = await startElected(t);
+    const [members, first] = await processes.startElected(t);
     let master = first;
     const at = (name: string) => new ConsumerAt(master, name);
     const listBlocking = async (node: Member) => (await runStep(t, 4, node)).trim();
@@ -147,7 +146,7 @@ describe('the downgrade to 0.3.0', { skip }, () => {
   for (const keepsCheckpoint of [false, true])
     it(`without consumers.json, the next upgrade ${keepsCheckpoint ? 'reports lost data if checkpoint.json was kept' : 'elects a master'}`, async (t) => {
       const release = await OldRelease.of(t, RELEASE);
-      const [members, master] = await startElected(t);
+      const [members, master] = await processes.startElected(t);
       const all = [...members.others(master), master];
       await new ConsumerAt(master).create({ delayMs: 1 });
       for (const member of all) await waitFor('the table', () => runStep(t, 4, member));

@@ -9,8 +9,8 @@ import { clientOf } from '../../client/support.ts';
 import { readSection } from '../../docs/pages.ts';
 import { missingHistory } from '../../releases/history.ts';
 import { CommandRun } from '../../support/command.ts';
-import { startMembers } from '../../support/nodes/members.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
+import { processes } from '../../support/nodes/processes.ts';
 
 /** None is a default, so a command that resets a setting fails. */
 const SETTINGS = {
@@ -38,7 +38,7 @@ it('the downgrade to 0.5.0 keeps the backlog and all settings but the rate limit
   skip,
 }, async (t) => {
   const release = await OldRelease.of(t, 'b3725a59');
-  const members = await startMembers(t, 1, { RETAIN_MESSAGES: '10' });
+  const members = await processes.startMembers(t, 1, { RETAIN_MESSAGES: '10' });
   const master = await members.master();
   const log = clientOf([master], { signal: t.signal });
   await log.createConsumer('held', SETTINGS);

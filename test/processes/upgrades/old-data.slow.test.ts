@@ -32,10 +32,9 @@ import {
   untilHealth,
   waitForLength,
 } from '../../support/http/client.ts';
-import { kill, type NodeProcess, newDiskCluster } from '../../support/nodes/cluster.ts';
-import { type Member, startMembers } from '../../support/nodes/members.ts';
 import { PROCESSES } from '../../support/nodes/node-process.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
+import { kill, type Member, type NodeProcess, processes } from '../../support/nodes/processes.ts';
 import type { TestCluster } from '../../support/nodes/test-cluster.ts';
 import { waitFor } from '../../support/wait.ts';
 import { backUp, copyDirectory, newBackupPath, runRestore } from '../backup/support.ts';
@@ -103,7 +102,7 @@ async function assertRestores(
   restore = runRestore,
   hasReleased = true,
 ): Promise<void> {
-  const cluster = await newDiskCluster(t, PATIENT).addAll(['master', 's1']);
+  const cluster = await processes.newDiskCluster(t, PATIENT).addAll(['master', 's1']);
   const directories = cluster.nodes.map(({ directory }) => directory);
   const { logId, length } = await restore(t, path, ...directories);
   await assertVerifies(cluster.directory('s1'), length);
@@ -117,7 +116,11 @@ async function assertRestores(
 }
 
 async function checkFixedMaster(t: TestContext, commit: string): Promise<void> {
-  const cluster = newDiskCluster(t, { FAULT_INJECTION: true, ...SMALL_SEGMENTS, ...PATIENT });
+  const cluster = processes.newDiskCluster(t, {
+    FAULT_INJECTION: true,
+    ...SMALL_SEGMENTS,
+    ...PATIENT,
+  });
   const release = await OldRelease.of(t, commit);
   const oldMaster = (directory: string) =>
     cluster.startRecovered({ DATA_DIR: cluster.directory(directory), ...RETENTION }, release);
@@ -172,7 +175,12 @@ async function listMembers({ url }: HasUrl): Promise<object[]> {
 }
 
 async function checkMembers(t: TestContext, commit: string): Promise<void> {
-  const members = await startMembers(t, 3, {}, { runtime: await OldRelease.of(t, commit) });
+  const members = await processes.startMembers(
+    t,
+    3,
+    {},
+    { runtime: await OldRelease.of(t, commit) },
+  );
   const oldMaster = await members.master();
   const [other, demoted] = members.others(oldMaster) as [Member, Member];
   const streams = supports(commit, 'streams/1')
@@ -221,7 +229,7 @@ async function checkMembers(t: TestContext, commit: string): Promise<void> {
 /** Fills a cluster of an earlier version, and backs it up with the command of that version. */
 async function writeBackup(t: TestContext, commit: string) {
   const release = await OldRelease.of(t, commit);
-  const source = newDiskCluster(t, PATIENT);
+  const source = processes.newDiskCluster(t, PATIENT);
   await source.start('s1', {}, release);
   const oldMaster = await source.startRecovered({}, release);
   const log = new StoredLog(commit);
@@ -243,7 +251,7 @@ async function checkBackup(t: TestContext, commit: string): Promise<void> {
   assert.match(verified, new RegExp(`^ok: seq \\d+ to ${length}, `));
   if (isThorough || commit === NEWEST) await assertRestores(t, path, log, consumers);
 
-  const cluster = await newDiskCluster(t, PATIENT).addAll(['master', 's1']);
+  const cluster = await processes.newDiskCluster(t, PATIENT).addAll(['master', 's1']);
   for (const { directory } of cluster.nodes) copyDirectory(path, directory);
   await log.assertServedBy(await cluster.start('s1'));
   const master = await cluster.startRecovered();

@@ -15,7 +15,7 @@ import {
   startSecondary,
   waitForSameLog,
 } from '../../support/nodes/local.ts';
-import { startMembers } from '../../support/nodes/members.ts';
+import { processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 
 /**
@@ -59,7 +59,7 @@ describe('a rolling restart of in-memory nodes', () => {
 if (isThorough) {
   describe('a rolling restart of members that lose their disks', () => {
     it('keeps the log and the ability to elect a master', async (t) => {
-      const members = await startMembers(t);
+      const members = await processes.startMembers(t);
       await mustAppend(await members.master(), { messages: ['a', 'b', 'c'], w: 'all' });
       for (const member of members.nodes) {
         await member.stop();

@@ -15,8 +15,8 @@ import { supports } from '../../releases/history.ts';
 import { indexedSegments } from '../../support/disk/segment-files.ts';
 import { type HasUrl, mustAppend, request } from '../../support/http/client.ts';
 import { ConsumerAt, idsOf } from '../../support/http/consumers.ts';
-import { kill, newDiskCluster } from '../../support/nodes/cluster.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
+import { kill, processes } from '../../support/nodes/processes.ts';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';
 import { describeConsumers } from './stored-consumers.ts';
@@ -57,7 +57,7 @@ function listLookups(directory: string): string[] {
 
 export async function checkRareFiles(t: TestContext, commit: string): Promise<void> {
   const release = await OldRelease.of(t, commit);
-  const cluster = newDiskCluster(t);
+  const cluster = processes.newDiskCluster(t);
   const first = await cluster.startRecovered({}, release);
   const directory = cluster.directory('master');
   await fillSegment(first);

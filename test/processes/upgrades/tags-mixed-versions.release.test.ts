@@ -10,10 +10,9 @@ import {
   mustAppend,
   waitForMessages,
 } from '../../support/http/client.ts';
-import { FAST, startMaster } from '../../support/nodes/cluster.ts';
-import { type Member, startMembers } from '../../support/nodes/members.ts';
 import { PROCESSES } from '../../support/nodes/node-process.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
+import { FAST, type Member, processes } from '../../support/nodes/processes.ts';
 import { isClusterHealthy } from '../../support/nodes/starters.ts';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';
@@ -25,7 +24,7 @@ describe('a node of a release without tags', { skip: missingHistory }, () => {
   it('as a secondary gets plain appends, and makes the first tags fail with 409', async (t) => {
     const release = await OldRelease.of(t, WITHOUT_TAGS);
     const secondary = await release.starters.startSecondary(t, { NODE_ID: 's1' });
-    const master = await startMaster(t, [secondary.port], FAST);
+    const master = await processes.startMaster(t, [secondary.port], FAST);
     await waitFor('the cluster to be ok', () => isClusterHealthy(master));
     assert.equal((await assertStatus('409 old-member', append(master, TAGGED))).feature, 'tags');
     await mustAppend(master, { message: 'plain', tags: [], unless: { after: 0 }, w: 2 });
@@ -34,7 +33,7 @@ describe('a node of a release without tags', { skip: missingHistory }, () => {
 
   it('as the master makes forwarded tags fail with 409, but not the appends beside them', async (t) => {
     const release = await OldRelease.of(t, WITHOUT_TAGS);
-    const members = await startMembers(t, 3, {}, { runtime: release });
+    const members = await processes.startMembers(t, 3, {}, { runtime: release });
     const [upgraded] = members.others(await members.master()) as [Member];
     upgraded.runtime = PROCESSES;
     await upgraded.restart();
@@ -55,7 +54,7 @@ describe('a node of a release without tags', { skip: missingHistory }, () => {
 
   it('as a member that returns stores no tagged entry, and blocks no election', async (t) => {
     const release = await OldRelease.of(t, WITHOUT_TAGS);
-    const members = await startMembers(t);
+    const members = await processes.startMembers(t);
     const [old] = members.others(await members.master()) as [Member];
     await old.kill();
     await mustAppend(await members.master(), { ...TAGGED, w: 'majority' });

@@ -18,10 +18,9 @@ import {
   supports,
 } from '../../releases/history.ts';
 import { type HasUrl, health, messages, mustAppend, request } from '../../support/http/client.ts';
-import { kill, newDiskCluster, startSecondary } from '../../support/nodes/cluster.ts';
-import { type Member, startMembers } from '../../support/nodes/members.ts';
 import { PROCESSES } from '../../support/nodes/node-process.ts';
 import { OldRelease } from '../../support/nodes/old-release.ts';
+import { kill, type Member, processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 
 /** Keeps the load from using a whole core while a test waits for an election. */
@@ -128,7 +127,7 @@ for (const commit of RELEASES_TO_RUN) {
   describe(`a rolling upgrade from ${commit}`, { concurrency: 2, skip: missingHistory }, () => {
     it('of members loses nothing, even if the master is killed while releases are mixed', async (t) => {
       const release = await OldRelease.of(t, commit);
-      const members = await startMembers(t, 3, {}, { runtime: release });
+      const members = await processes.startMembers(t, 3, {}, { runtime: release });
       const load = new Load(t, members.urls, commit);
       await load.waitForProgress();
       const master = await members.waitUntilHealthy();
@@ -149,7 +148,7 @@ for (const commit of RELEASES_TO_RUN) {
 
     if (!isThorough) return;
     it('of a fixed master between its secondaries loses nothing', async (t) => {
-      const cluster = newDiskCluster(t);
+      const cluster = processes.newDiskCluster(t);
       const release = await OldRelease.of(t, commit);
       let s1 = await cluster.start('s1', {}, release);
       let s2 = await cluster.start('s2', {}, release);
@@ -190,7 +189,7 @@ if (isThorough) {
       // Leadership changes only on request.
       const stable = { ELECTION_TIMEOUT_MS: 15_000 };
       const release = await OldRelease.of(t, RELEASED);
-      const members = await startMembers(t, 3, stable, { runtime: release });
+      const members = await processes.startMembers(t, 3, stable, { runtime: release });
       const load = new Load(t, members.urls, RELEASED);
       const last = await members.waitUntilHealthy();
       const [master, wiped] = members.others(last) as [Member, Member];
@@ -203,7 +202,7 @@ if (isThorough) {
 
       const directory = join(dirname(master.directory), 'd');
       const identity = { ...stable, NODE_ID: 'd', DATA_DIR: directory };
-      const reader = await startSecondary(t, { ...identity, JOIN: master.url });
+      const reader = await processes.startSecondary(t, { ...identity, JOIN: master.url });
       const hasLog = ({ url }: HasUrl) =>
         waitFor(`${url} to have the log`, async () => {
           return (await health({ url })).length >= load.acked.length;
@@ -241,7 +240,7 @@ if (isThorough) {
 
     it('can be reverted: directly before the first append, later by removing the message times', async (t) => {
       const release = await OldRelease.of(t, RELEASED);
-      const cluster = newDiskCluster(t);
+      const cluster = processes.newDiskCluster(t);
       await kill(await cluster.start('s1'), await cluster.startRecovered());
       const idle = await cluster.start('s1', {}, release);
       await kill(idle);
@@ -260,7 +259,7 @@ if (isThorough) {
 
     it('of members can be reverted one by one while appends continue', async (t) => {
       const release = await OldRelease.of(t, RELEASED);
-      const members = await startMembers(t);
+      const members = await processes.startMembers(t);
       const load = new Load(t, members.urls, RELEASED);
       for (const member of members.nodes) {
         await load.waitForProgress();

@@ -5,7 +5,7 @@
 import type { ClusterNode, Incarnation, Runtime } from '../../../src/lib/launcher/node.ts';
 import { LocalNode } from './local-node.ts';
 import { createMemberStarters } from './member-starters.ts';
-import { PROCESSES } from './node-process.ts';
+import { type Environment, PROCESSES } from './node-process.ts';
 import { createStarters } from './starters.ts';
 import type { TestCluster } from './test-cluster.ts';
 import { isTls } from './transport.ts';
@@ -21,23 +21,27 @@ export type Members = TestCluster<RunningNode>;
 
 const needsProcesses = process.env.RUNTIME !== undefined || isTls;
 
-/** Only a child process can apply `NODE_OPTIONS`, such as those of `SMALL_SEGMENTS`. */
 export const LOCAL: Runtime<RunningNode> = {
-  spawn: (entry, environment) =>
-    needsProcesses || environment.NODE_OPTIONS !== undefined
-      ? PROCESSES.spawn(entry, environment)
-      : new LocalNode(entry, environment),
+  spawn(entry, environment) {
+    rejectSettings(environment, ['NODE_OPTIONS']);
+    return needsProcesses ? PROCESSES.spawn(entry, environment) : new LocalNode(entry, environment);
+  },
 };
 
-/** These start a child process if the test passes `DATA_DIR` or `JOIN`, so that a kill is a crash. */
 export const { startSecondary, startMaster, startRecovered, startCluster, startDegraded } =
   createStarters<RunningNode>({
     spawn(entry, environment) {
-      const isLocal = environment.DATA_DIR === undefined && environment.JOIN === undefined;
-      return (isLocal ? LOCAL : PROCESSES).spawn(entry, environment);
+      // Tests with these settings expect a kill to be a crash.
+      rejectSettings(environment, ['DATA_DIR', 'JOIN']);
+      return LOCAL.spawn(entry, environment);
     },
   });
 
 export const { newDiskCluster } = createStarters(LOCAL);
 
 export const { newMembers, startMembers, startElected } = createMemberStarters(LOCAL);
+
+function rejectSettings(environment: Environment, names: readonly string[]): void {
+  const name = names.find((setting) => environment[setting] !== undefined);
+  if (name !== undefined) throw new Error(`${name} needs a child process: use processes.ts`);
+}
