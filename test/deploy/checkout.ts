@@ -6,7 +6,6 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { programOf } from '../support/runtime.ts';
 import { waitFor } from '../support/wait.ts';
 
 /** The default token of `request`. It is full of characters that a shell would interpret. */
@@ -23,19 +22,13 @@ export class Checkout {
     this.#ports = Object.fromEntries(variables);
     for (const name of [
       'node_modules',
+      'src',
       'package.json',
       'Makefile',
       'docker-compose.yml',
       'docker-compose.failover.yml',
     ]) {
       fs.symlinkSync(join(process.cwd(), name), join(this.path, name));
-    }
-    // Precompiled nodes start several times faster.
-    fs.mkdirSync(join(this.path, 'compiled'));
-    fs.symlinkSync('compiled', join(this.path, 'src'));
-    for (const entry of ['master', 'secondary', 'cli'] as const) {
-      const program = programOf(entry).command.at(-1);
-      fs.writeFileSync(join(this.path, 'compiled', `${entry}.ts`), `import '${program}';\n`);
     }
     for (const name of ['deploy', 'tools/cluster', 'tools/require-node.cjs'])
       fs.cpSync(name, join(this.path, name), { recursive: true });
@@ -52,9 +45,14 @@ export class Checkout {
 
   /** The environment for commands in this checkout. */
   get env(): NodeJS.ProcessEnv {
-    const { PATH, HOME } = process.env;
-    // These nodes use a different loader, whose coverage cannot be merged with the other tests'.
-    return { HOME, NODE_V8_COVERAGE: '', PATH: `${join(this.path, 'bin')}:${PATH}` };
+    const { PATH, HOME, NODE_COMPILE_CACHE } = process.env;
+    // Other tests cover the same lines.
+    return {
+      HOME,
+      NODE_COMPILE_CACHE,
+      NODE_V8_COVERAGE: '',
+      PATH: `${join(this.path, 'bin')}:${PATH}`,
+    };
   }
 
   async up(settings: Record<string, string>): Promise<string> {

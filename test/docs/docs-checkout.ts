@@ -6,7 +6,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Checkout } from '../deploy/checkout.ts';
-import { commandOf, programOf } from '../support/runtime.ts';
+import { programOf } from '../support/runtime.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import type { Example } from './examples.ts';
 
@@ -28,22 +28,13 @@ export class DocsCheckout extends Checkout {
     const cli = programOf('cli').command.map((word) => `'${word}'`);
     const file = join(this.path, 'bin/replicated-log');
     fs.writeFileSync(file, `#!/bin/sh\nexec ${cli.join(' ')} "$@"\n`, { mode: 0o755 });
-    // Precompiled nodes start twice as fast.
-    fs.unlinkSync(join(this.path, 'src'));
-    fs.mkdirSync(join(this.path, 'src'));
-    for (const name of fs.readdirSync(join(ROOT, 'src'))) {
-      const [, entry] = /^(master|secondary|cli)\.ts$/.exec(name) ?? [];
-      const file = join(this.path, 'src', name);
-      if (entry === undefined) fs.symlinkSync(join(ROOT, 'src', name), file);
-      else fs.writeFileSync(file, `import '${programOf(entry as 'cli').command.at(-1)}';\n`);
-    }
     for (const name of ['log.py', 'replicated_log.py'])
       fs.copyFileSync(join(ROOT, 'examples/log.py'), join(this.path, name));
     fs.symlinkSync(join(ROOT, 'examples'), join(this.path, 'examples'));
     // Example programs import the package by name, as they can in a clone.
     fs.mkdirSync(join(this.path, 'dist'));
     for (const name of ['client', 'events', 'postgres', 'testing']) {
-      const module = commandOf(join(ROOT, `src/${name}.ts`)).at(-1);
+      const module = join(ROOT, `src/${name}.ts`);
       fs.writeFileSync(join(this.path, `dist/${name}.js`), `export * from '${module}';\n`);
     }
   }

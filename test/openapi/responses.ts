@@ -37,7 +37,16 @@ const TRANSPORT_HEADERS = [
  */
 const CORS_HEADERS = ['access-control-allow-origin', 'access-control-expose-headers'];
 
-const ajv = new Ajv2020({ strict: true, strictRequired: false, allowUnionTypes: true });
+const ajv = new Ajv2020({
+  strict: true,
+  strictRequired: false,
+  allowUnionTypes: true,
+  // Each test process compiles the schemas again, and runs most of them only a few times.
+  meta: false,
+  validateSchema: false,
+  inlineRefs: false,
+  code: { optimize: false },
+});
 // The document contains schemas but is not a schema itself, so Ajv must ignore its top-level keys.
 ajv.addVocabulary(Object.keys(DOCUMENT));
 ajv.addSchema(strictDocument(), 'openapi');

@@ -1,6 +1,6 @@
 /**
  * Runs `suite/` against the installed package. `PLATFORMS` has names from `platforms.ts`, or is
- * `all`. The default is Node 22.
+ * `all`. The default is Node 20.19 and 22.
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -17,7 +17,7 @@ import { explainMissing, PLATFORMS, type Platform, parsePlatform } from './platf
 const SUITE_MS_MAX = 600_000;
 const BUNDLE = 'platform.test.mjs';
 
-const wanted = process.env.PLATFORMS || 'node-22';
+const wanted = process.env.PLATFORMS || 'node-20.19 node-22';
 const names = wanted === 'all' ? Object.keys(PLATFORMS) : wanted.trim().split(/[ ,]+/);
 
 async function runSuite(project: string, platform: Platform) {

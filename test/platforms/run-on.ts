@@ -1,14 +1,16 @@
 /**
- * Runs a command with the `node` of a platform, or as on macOS:
+ * Runs a command with the `node` of a platform, with the `pinned` one of CI, or as on macOS:
  *
  *     node --import tsx test/platforms/run-on.ts node-22 make test
  */
 import { spawnSync } from 'node:child_process';
-import { PLATFORMS, parsePlatform } from './platforms.ts';
+import { openNode, PINNED_NODE, PLATFORMS, parsePlatform } from './platforms.ts';
 
 const [name = '', program = '', ...args] = process.argv.slice(2);
 if (['bun', 'windows'].includes(name)) throw new Error(`${name} runs only the platform suite`);
-const { env, close } = await PLATFORMS[parsePlatform(name)]();
+const { env, close } = await (name === 'pinned'
+  ? openNode(PINNED_NODE)
+  : PLATFORMS[parsePlatform(name)]());
 const options = { env: { ...process.env, ...env }, stdio: 'inherit' } as const;
 const { status, error } = spawnSync(program, args, options);
 close?.();

@@ -4,6 +4,7 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { transformSync } from 'esbuild';
 
 const { total, ...files } = JSON.parse(readFileSync('coverage/coverage-summary.json', 'utf8'));
 /** The deterministic rules. */
@@ -27,8 +28,7 @@ const paths = Object.keys(files);
 
 /** Whether a source file has run-time code. A file with only types compiles to nothing. */
 function isCode(source) {
-  const compiled = join('node_modules/.cache/compiled', source.replace(/\.ts$/, '.js'));
-  return /^(?!\/\/).+/m.test(readFileSync(compiled, 'utf8'));
+  return transformSync(readFileSync(source, 'utf8'), { loader: 'ts' }).code !== '';
 }
 
 const sources = readdirSync('src', { recursive: true })

@@ -5,26 +5,31 @@
 #   coverage.sh FILE...  requires nothing
 set -eu
 node test/support/require-node.cjs
-set -f # the patterns are for c8, not for the shell
+# tsx would add branches of its own.
+node -e 'process.exit(process.features.typescript ? 0 : 1)' || exec node --import tsx test/platforms/run-on.ts pinned sh "$0" "$@"
 
-# measure PATTERN ARGUMENT...: the tests run compiled files, and c8 maps them back to their sources.
+# measure PATTERN COMMAND...: V8 does not count the branches of functions from the compile cache.
 measure() {
   pattern=$1
   shift
-  npx c8 --exclude-node-modules=false --include "node_modules/.cache/compiled/$pattern" \
-    --skip-full --reporter text --reporter html --reporter json-summary npm test --silent -- "$@"
+  NODE_COMPILE_CACHE= npx c8 --include "$pattern" --skip-full --reporter text --reporter html --reporter json-summary "$@"
 }
 
 case "${1:-}" in
   '')
     export TEST_ALL=1
-    measure 'src/**' --counted
+    measure 'src/**' npm test --silent -- --counted
     node test/runner/coverage-check.mjs
     for part in --uncounted --simulations --releases --docker --soak; do npm test --silent -- "$part"; done
     ;;
   --core)
-    measure 'src/lib/{core/**,consumers/**,replication/backup-rules.js}' --core
+    measure 'src/lib/{core/**,consumers/**,replication/backup-rules.ts}' \
+      node --test --test-concurrency="$(node -p 'os.availableParallelism()')" --test-timeout=1200000 \
+      --test-reporter=dot --test-reporter-destination=stdout --test-reporter=tap --test-reporter-destination=coverage/core.tap \
+      $(node -p "require('./test/runner/selection.ts').selectFiles('--core').join(' ')")
+    # The totals, as `npm test` prints them.
+    awk '/^# / { n[$2] = $3 } END { printf "%d passed, %d failed, %d skipped\n", n["pass"], n["fail"], n["skipped"] }' coverage/core.tap
     node test/runner/coverage-check.mjs --core
     ;;
-  *) measure 'src/**' "$@" ;;
+  *) measure 'src/**' npm test --silent -- "$@" ;;
 esac

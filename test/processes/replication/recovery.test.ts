@@ -206,7 +206,7 @@ describe('a restarted master whose recovery needs a paused secondary', () => {
   it('does not wait if it has a disk, because its own log counts', async (t) => {
     const directory = newDirectory(t);
     const disk = { DATA_DIR: directory };
-    const { master: old, s1, s2 } = await startCluster(t, { master: disk });
+    const { master: old, s1, s2 } = await processes.startCluster(t, { master: disk });
     await mustAppend(old, { message: 'a' });
     await old.stop('SIGKILL');
     s1.pause();

@@ -26,10 +26,13 @@ export class TestProcess extends ServerProcess {
     // The runtime itself may need these two to start.
     const { LD_LIBRARY_PATH, DYLD_LIBRARY_PATH } = process.env;
     const main = findMain();
+    // Without the cache, the sources of a clone take three times as long to load.
+    const NODE_COMPILE_CACHE = main.endsWith('.ts') ? process.env.NODE_COMPILE_CACHE : undefined;
+    const inherited = { LD_LIBRARY_PATH, DYLD_LIBRARY_PATH, NODE_COMPILE_CACHE };
     super({
       command: [process.execPath, ...findLoader(main), main, temporaryDirectory ?? ''],
       // Node passes NODE_V8_COVERAGE on unless it is set.
-      environment: { LD_LIBRARY_PATH, DYLD_LIBRARY_PATH, NODE_V8_COVERAGE: '', ...settings },
+      environment: { ...inherited, NODE_V8_COVERAGE: '', ...settings },
       // Bun would load the project's `.env` and `bunfig.toml` from the working directory.
       cwd: dirname(main),
       isSupervised: true,
