@@ -75,6 +75,15 @@ export const MEMBERSHIP_BUGS: Bugs = {
     },
   },
   'core/replication/cluster.ts': {
+    'read replicas count toward the quorum': {
+      text: '1 + this.#members.filter((peer) => peer.isAvailable)',
+      replacement: '1 + this.peers.filter((peer) => peer.isAvailable)',
+      breaks: ['appends-need-quorum'],
+      test: [
+        'core/membership-changes.test.ts',
+        'receives the log but counts toward neither w nor the quorum',
+      ],
+    },
     'the member list changes before a majority has the log that the master took over': {
       text: 'return Math.max(this.#replica.committed, this.#replica.newestEpochStart.firstSeq - 1);',
       replacement: 'return this.#replica.committed;',

@@ -3,13 +3,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { getCoordinator } from '../../../src/lib/consumers/coordinator.ts';
+import type { NodeConfig } from '../../../src/lib/core/node-ports.ts';
 import { settingsOf } from '../consumers/consumer-harness.ts';
-import { MasterHarness } from './master-harness.ts';
+import { MASTER, MasterHarness } from './master-harness.ts';
 import { NodeHarness } from './node-harness.ts';
 
 /** The elected master `b`; a and c have its member list. */
-function settled(texts: readonly string[] = []): NodeHarness {
-  const harness = new NodeHarness({ texts }).elected();
+function settled(texts: readonly string[] = [], config: Partial<NodeConfig> = {}): NodeHarness {
+  const harness = new NodeHarness({ texts, config }).elected();
   // First contact is followed by a second heartbeat, addressed to that incarnation.
   for (let round = 0; round < 2; round += 1) respond(harness, 'a', 'c');
   return harness.skip();
@@ -46,7 +47,11 @@ const memberIds = ({ node }: NodeHarness) => node.memberList?.members.map(({ id 
 
 describe('Master: a read replica', () => {
   it('receives the log but counts toward neither w nor the quorum', () => {
-    const harness = settled(['x']).joined('d');
+    // One miss makes a member Unhealthy, before the master steps down.
+    const failureDetector = { suspectedAfterMisses: 1, unhealthyAfterMisses: 1 };
+    const secondaries = ['a', 'c'].map((id) => ({ id, url: `http://${id}` }));
+    const master = { ...MASTER, nodeId: 'b', secondaries, failureDetector };
+    const harness = settled(['x'], { master }).joined('d');
     const readers = harness.master.readers(3000).map(({ id, length }) => `${id} ${length}`);
     assert.deepEqual(readers, ['d 1']);
     assert.deepEqual([harness.master.nodes, harness.master.quorum().nodes], [3, 3]);
@@ -54,6 +59,14 @@ describe('Master: a read replica', () => {
     const ends = harness.append('y', 2);
     harness.ack('d', 2);
     assert.deepEqual(ends, []);
+
+    harness
+      .tick(harness.now + 1000)
+      .miss('a')
+      .miss('c');
+    assert.equal(harness.master.readers(harness.now)[0]?.status, 'Healthy');
+    assert.deepEqual(harness.master.quorum(), { required: 2, available: 1, nodes: 3 });
+    assert.deepEqual(harness.append('z', 1), ['read-only']);
   });
 
   it('cannot join while the master is recovering', () => {
