@@ -38,7 +38,7 @@ from ._positions import _Position, _StaleNodeCheck
 from ._responses import _events, _http_error, _page, _parse_object, _parsed
 from ._retries import _Attempts, _Detour, _first_wait_s
 from ._runner import _cancellation, _Runner
-from ._settings import _RATE_LIMITS, JSON, NDJSON, WAIT_S
+from ._settings import _RATE_LIMITS, JSON, NDJSON, TICK_S, WAIT_S
 from ._types import (
     AppendTerms,
     ConsumerInfo,
@@ -108,7 +108,9 @@ class Log:
         headers = {**JSON, "Idempotency-Key": json.dumps(key)}
         result = _pending_result.get()
         gives_up = result.gives_up if result else None
+        is_result = False
         if result and result.claim(self, message, key):
+            is_result = True
             terms, headers["Prefer"] = {**terms, "w": "majority"}, result.preferences
         if not re.fullmatch("[ -~]{1,255}", key):
             raise ValueError(f"a key must be 1 to 255 printable ASCII characters; got {key!r}")
@@ -119,10 +121,18 @@ class Log:
         try:
             while True:
                 status, receipt = self._request(attempts, "/messages", headers, body)
-                if status != 202 or attempts.wait_s == 0:
+                if status != 202 or (attempts.wait_s == 0 and not is_result):
                     return cast(Receipt, receipt)
                 if gives_up and gives_up():
                     raise _Stopped
+                if is_result:
+                    # The ack follows, so a stored result waits for its commit despite `timeout` or a `WAIT_S` of 0.
+                    has_waited = attempts.wait_s > 0
+                    attempts.end = float("inf")
+                    if not has_waited:
+                        time.sleep(TICK_S)
+                        if attempts.elapsed_s < 3:
+                            continue  # No warning yet: without a wait, a healthy cluster also returns 202.
                 if not has_warned:
                     has_warned = True
                     names = ", ".join(receipt["pending"])
