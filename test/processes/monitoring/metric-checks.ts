@@ -7,7 +7,7 @@ import { type HasUrl, request } from '../../support/http/client.ts';
 import { waitFor } from '../../support/wait.ts';
 
 /** Both ends are included. */
-type Range = readonly [min: number, max: number];
+export type Range = readonly [min: number, max: number];
 
 export function atLeast(min: number): Range {
   return [min, Number.POSITIVE_INFINITY];
@@ -16,14 +16,14 @@ export function atLeast(min: number): Range {
 /** A node, with the certificate of its CA if this process does not trust that. */
 type Target = HasUrl & { readonly ca?: Buffer };
 
-async function scrape({ url, ca }: Target): Promise<string> {
+export async function scrape({ url, ca }: Target): Promise<string> {
   if (ca === undefined) return (await request(`${url}/metrics`)).body;
   const [response] = await once(get(`${url}/metrics`, { ca, agent: false }), 'response');
   return text(response);
 }
 
 /** The value of the one series that a selector such as `name{label="value"}` matches; NaN if there is none. */
-function selectValue(page: string, selector: string): number {
+export function selectValue(page: string, selector: string): number {
   const [name, ...labels] = selector.split(/[{,}]/).filter((part) => part !== '');
   const lines = page
     .split('\n')
