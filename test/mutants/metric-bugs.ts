@@ -1,4 +1,4 @@
-/** Bugs that would disable an alert. */
+/** Bugs that would disable an alert, or report a wrong unit. */
 import type { FeatureBugs } from './mutant.ts';
 
 export const METRIC_BUGS: FeatureBugs = {
@@ -7,6 +7,11 @@ export const METRIC_BUGS: FeatureBugs = {
       text: '({ lastPullAgoMs }) => toSeconds(lastPullAgoMs)',
       replacement: '() => 0',
       guarantee: 'A metric shows that a consumer has no workers',
+    },
+    'metrics: the age of the oldest unfinished message is in ms': {
+      text: 'oldestUnfinishedMs / 1000',
+      replacement: 'oldestUnfinishedMs',
+      guarantee: 'The ages of a consumer are in seconds',
     },
   },
   'src/lib/consumers/oldest-unfinished.ts': {

@@ -23,6 +23,7 @@ import { METRIC_BUGS } from './metric-bugs.ts';
 import type { Bugs, FeatureBugs, Mutant } from './mutant.ts';
 import { OUTBOX_BUGS } from './outbox-bugs.ts';
 import { PLACEMENT_BUGS } from './placement-bugs.ts';
+import { PYTHON_BUGS } from './python-bugs.ts';
 import { RATE_BUGS } from './rate-bugs.ts';
 import { RATE_LIMIT_BUGS } from './rate-limit-bugs.ts';
 import { RECOVERY_BUGS } from './recovery-bugs.ts';
@@ -64,6 +65,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...mutantsForFeature(RESTORE_BUGS),
   ...mutantsForFeature(OUTBOX_BUGS),
   ...mutantsForFeature(METRIC_BUGS),
+  ...mutantsForFeature(PYTHON_BUGS),
 ];
 
 function mutantsForFeature(list: FeatureBugs): Mutant[] {

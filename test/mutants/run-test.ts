@@ -21,7 +21,8 @@ export async function runTest(root: string, [file, name]: NamedTest): Promise<bo
   const pattern = `^${name.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}$`;
   const flags = ['--test-reporter=tap', '--test-force-exit', `--test-name-pattern=${pattern}`];
   const output = await runInGroup(root, [process.execPath, '--import=tsx', ...flags, file]);
-  if (output.includes('ReferenceError')) throw new Error(`an undefined name in ${file}: ${name}`);
+  if (/ReferenceError|\bNameError/.test(output))
+    throw new Error(`an undefined name in ${file}: ${name}`);
   const escaped = name.replace(/[\\#]/g, '\\$&');
   const lines = output.matchAll(/^ *(ok|not ok) \d+ - (.*?)( # (?:SKIP|TODO).*)?$/gm);
   const results = [...lines].filter(([, , found]) => found === escaped);

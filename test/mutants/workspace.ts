@@ -17,6 +17,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type BuildContext, type BuildOptions, context, transform } from 'esbuild';
+import { PYTHON } from '../client/python/support.ts';
 import { options } from '../support/bundle.mjs';
 import { type Mutant, mutateSource, type NamedTest, readSource, type Simulator } from './mutant.ts';
 import { runTest } from './run-test.ts';
@@ -32,6 +33,12 @@ function listFiles(): string[] {
   return paths.filter(
     (path) => !['', 'node_modules'].includes(path) && existsSync(join(ROOT, path)),
   );
+}
+
+async function checkSyntax({ file }: Mutant, source: string): Promise<void> {
+  if (file.endsWith('.py'))
+    execFileSync(PYTHON, ['-c', 'import ast, sys; ast.parse(sys.stdin.read())'], { input: source });
+  else await transform(source, { loader: 'ts' });
 }
 
 export class Workspace {
@@ -62,11 +69,18 @@ export class Workspace {
    */
   async plant(mutant: Mutant): Promise<void> {
     const source = mutateSource(mutant);
-    await transform(source, { loader: 'ts' });
+    await checkSyntax(mutant, source);
     const previous = this.#planted;
-    if (previous !== null) writeFileSync(join(this.#folder, previous.file), readSource(previous));
-    writeFileSync(join(this.#folder, mutant.file), source);
+    if (previous !== null) this.#write(previous, readSource(previous));
+    this.#write(mutant, source);
     this.#planted = mutant;
+  }
+
+  #write({ file }: Mutant, source: string): void {
+    writeFileSync(join(this.#folder, file), source);
+    // The tests import `examples/log.py`, which is generated from the Python package.
+    if (file.endsWith('.py'))
+      execFileSync(process.execPath, ['tools/python/bundle.mjs'], { cwd: this.#folder });
   }
 
   /**
