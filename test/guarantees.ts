@@ -265,6 +265,26 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
       'test/lib/core/full-log.test.ts: outlasts a pause of the producers, and ends with a trim',
     'An oversized append does not make the log full':
       'test/lib/core/full-log.test.ts: neither begins nor ends with an oversized append',
+    'The ages of a consumer are in seconds':
+      'test/lib/runtime/metrics/units.test.ts: seconds for the ages of a consumer, and a ratio for its retention',
+  },
+  'docs/reference/python.md#calls': {
+    "Python's `decide` reads only committed entries":
+      'test/client/python/guarantees.slow.test.ts: passes only committed entries to the decider',
+    "Python's `decide` appends only to the log that it has read":
+      'test/client/python/guarantees.slow.test.ts: decides again if another log of the same length has replaced the one that it read',
+    "Python's `decide` appends once, with its `w` and `key`":
+      'test/client/python/guarantees.slow.test.ts: appends a decision once, with its w and key, although the response is lost',
+    'A Python read or tail has the read concern of its query':
+      'test/client/python/guarantees.slow.test.ts: return an uncommitted entry only at local, also with a filter and in a tail',
+    'A Python append waits for `w`, and its retries keep its key and conditions':
+      'test/client/python/guarantees.slow.test.ts: keeps its key, w and conditions at every node, until w is met',
+  },
+  'docs/reference/python.md#workers': {
+    'The result of a Python handler is appended at `majority`':
+      'test/client/python/guarantees.slow.test.ts: is one batch at majority, with the key of its delivery',
+    'A Python worker acknowledges a message only after its result is committed':
+      'test/client/python/guarantees.slow.test.ts: is committed before the ack although WAIT_S is 0',
   },
 };
 
