@@ -12,6 +12,7 @@ import {
   HOURLY,
   listTicks,
   replaceMethods,
+  runSchedule,
   setUpClock,
   startSchedule,
   stopClock,
@@ -68,10 +69,8 @@ it('retries an append after a temporary error, and rejects with a permanent one'
   const problems = [408, 409, 421, 429, 502, 403].map((status) => new ProblemError(status, '', ''));
   const errors = [new NoAnswerError(), ...problems];
   const failing = replaceMethods(log, { append: () => Promise.reject(errors.shift()) });
-  const options = { ...HOURLY, onWarning() {} };
-  await assert.rejects(new EventLog(failing, TICKS).schedule('s', options, buildTick), {
-    status: 403,
-  });
+  const options = { ...HOURLY, signal: t.signal, onWarning() {} };
+  await assert.rejects(runSchedule(failing, options), { status: 403 });
 });
 
 it('appends a first tick to a trimmed log', async (t) => {

@@ -13,36 +13,63 @@ export const HOURLY = { everyMs: HOUR_MS };
 type Client = ConstructorParameters<typeof EventLog>[0] &
   Pick<ReplicatedLogClient, 'read'> &
   Partial<Pick<ReplicatedLogClient, 'health' | 'nodes'>>;
+type Tick = ReturnType<typeof buildTick>;
+type Build = (at: Date) => Tick | Promise<Tick>;
 
 /** A time on a day long ago, such as `02:00`. */
 export const timeAt = (time: string) => `2020-01-01T${time}:00.000Z`;
 export const buildTick = (at: Date) => ({ type: 'due', at: at.toISOString() }) as const;
 
-/**
- * Stops `Date.now()` at a time until the test ends, and returns a function that sets it. A waiting
- * schedule checks the clock after 2 ms instead of a second.
- */
+/** Stops `Date.now()` at a time until the test ends, and returns a function that sets it. */
 export function stopClock(t: TestContext, start: string): (time: string) => void {
   let now = Date.parse(start);
   t.mock.method(Date, 'now', () => now);
-  const { setTimeout } = globalThis;
-  const isSchedule = () => /cancel-scope.*\n.*events.schedule/.test(new Error().stack ?? '');
-  t.mock.method(globalThis, 'setTimeout', (work: () => void, ms: number, ...args: []) =>
-    setTimeout(work, ms > 2 && ms <= 2000 && isSchedule() ? 2 : ms, ...args),
-  );
   return (time) => {
     now = Date.parse(time);
   };
 }
 
-/** Runs the schedule `s` until `stop` or the end of the test. */
+/** Calls `run` after `ms`, and returns a function that cancels it. */
+type StartTimer = (ms: number, run: () => void) => () => void;
+
+const startShortTimer: StartTimer = (ms, run) => {
+  const timer = setTimeout(run, Math.min(ms, 2));
+  return () => clearTimeout(timer);
+};
+
+/**
+ * Runs the schedule `s` with another timer, which its signal carries as the internal option of `CancelScope`.
+ * By default, it checks the clock and retries after 2 ms.
+ */
+export function runSchedule(
+  log: Client,
+  {
+    startTimer = startShortTimer,
+    ...options
+  }: ScheduleOptions & { signal: AbortSignal; startTimer?: StartTimer },
+  build: Build = buildTick,
+): Promise<void> {
+  const { signal } = options;
+  const withTimer = Object.assign(AbortSignal.any([signal]), {
+    [Symbol.for('replicated-log.startTimer')]: startTimer,
+  });
+  // The client's hedges and retries keep their real timers.
+  const removeTimer = <Call extends Pick<ScheduleOptions, 'signal'> | undefined>(call: Call) =>
+    call?.signal === withTimer ? { ...call, signal } : call;
+  const client = replaceMethods(log, {
+    append: (messages, call) => log.append(messages, removeTimer(call)),
+    read: (call) => log.read(removeTimer(call)),
+    readAll: (call) => log.readAll(removeTimer(call)),
+  });
+  return new EventLog(client, TICKS).schedule('s', { ...options, signal: withTimer }, build);
+}
+
+/** Runs the schedule `s` with short timers until `stop` or the end of the test. */
 export function startSchedule(
   t: TestContext,
   log: Client,
   options: ScheduleOptions,
-  build: (
-    at: Date,
-  ) => ReturnType<typeof buildTick> | Promise<ReturnType<typeof buildTick>> = buildTick,
+  build: Build = buildTick,
 ) {
   const controller = new AbortController();
   let reads = 0;
@@ -53,7 +80,7 @@ export function startSchedule(
     },
   });
   const { signal } = controller;
-  const running = new EventLog(counting, TICKS).schedule('s', { ...options, signal }, build);
+  const running = runSchedule(counting, { ...options, signal }, build);
   const stop = () => {
     controller.abort();
     return running;

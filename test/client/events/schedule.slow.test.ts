@@ -297,9 +297,12 @@ it('clears its timer at an abort', async (t) => {
   t.mock.method(client, 'readAll', async function* () {});
   const set = t.mock.method(globalThis, 'setTimeout');
   const clear = t.mock.method(globalThis, 'clearTimeout');
-  const schedule = startSchedule(t, client, { next: tickAt('2999-01-01') });
+  const stop = new AbortController();
+  const options = { next: tickAt('2999-01-01'), signal: stop.signal };
+  const running = new EventLog(client, TICKS).schedule('s', options, buildTick);
   await new Promise(setImmediate);
-  await schedule.stop();
+  stop.abort();
+  await running;
   const timer = set.mock.calls.find((call) => call.arguments[1] === 1000)?.result;
   assert(timer !== undefined && clear.mock.calls.some((call) => call.arguments[0] === timer));
 });
