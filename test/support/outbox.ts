@@ -21,7 +21,7 @@ interface RigOptions extends OutboxOptions {
 interface RelayParts {
   readonly pool?: Queryable;
   readonly log?: ReplicatedLogClient;
-  /** Replaces both. Its `add` wakes the relay. */
+  /** Replaces both. */
   readonly outbox?: Outbox;
 }
 
@@ -31,6 +31,7 @@ const warnings: string[] = [];
 export class OutboxRig {
   readonly pool: pg.Pool;
   readonly table: string;
+  /** Always has the rig's own pool. Use the rig's `add` to wake the relays of `startRelay`. */
   readonly outbox: Outbox;
   /** What the relays have passed to `onError`. */
   readonly errors: { error: Error; id: string | undefined }[] = [];
@@ -40,6 +41,9 @@ export class OutboxRig {
   readonly #t: TestContext;
   readonly #options: OutboxOptions;
   readonly #cleanups: (() => unknown)[] = [];
+  /** The outboxes that `startRelay` runs. */
+  readonly #copies = new Set<Outbox>();
+  #addCount = 0;
 
   static async start(t: TestContext, url: string, options: RigOptions = {}): Promise<OutboxRig> {
     const rig = new OutboxRig(t, url, await startLog(options.log), options);
@@ -60,7 +64,7 @@ export class OutboxRig {
       },
     });
     this.pool = new pg.Pool({ connectionString: url, application_name: table, ...options.pool });
-    this.outbox = new Outbox(this.pool, this.log, this.#options);
+    this.outbox = this.#createOutbox({});
     t.after(async () => {
       for (const cleanup of this.#cleanups.reverse()) await cleanup();
       await this.pool.on('error', () => {}).end();
@@ -68,12 +72,30 @@ export class OutboxRig {
     });
   }
 
-  /** Starts a relay, and returns a function that stops it. */
-  startRelay({
-    pool = this.pool,
-    log = this.log,
-    outbox = new Outbox(pool, log, this.#options),
-  }: RelayParts = {}): () => Promise<void> {
+  /**
+   * Starts a copy of the application as the manual recommends: `add` and `relay` share an `Outbox`,
+   * so an `add` wakes the relay. Returns a function that stops it.
+   */
+  startRelay(parts: RelayParts = {}): () => Promise<void> {
+    const outbox = this.#createOutbox(parts);
+    const stop = this.#runRelay(outbox);
+    this.#copies.add(outbox);
+    return () => {
+      this.#copies.delete(outbox);
+      return stop();
+    };
+  }
+
+  /** Starts a relay that no `add` wakes, as in a process of its own. Returns a function that stops it. */
+  startSeparateRelay(parts: RelayParts = {}): () => Promise<void> {
+    return this.#runRelay(this.#createOutbox(parts));
+  }
+
+  #createOutbox({ pool = this.pool, log = this.log, outbox }: RelayParts): Outbox {
+    return outbox ?? new Outbox(pool, log, this.#options);
+  }
+
+  #runRelay(outbox: Outbox): () => Promise<void> {
     const controller = new AbortController();
     const ended = outbox.relay({
       signal: controller.signal,
@@ -105,8 +127,10 @@ export class OutboxRig {
     return tx;
   }
 
+  /** Uses the running copies round-robin, as a load balancer would. */
   add(message: string, options: AddOptions = {}, tx: Queryable = this.pool): Promise<void> {
-    return this.outbox.add(tx, { message }, options);
+    const outbox = [...this.#copies][this.#addCount++ % this.#copies.size] ?? this.outbox;
+    return outbox.add(tx, { message }, options);
   }
 
   async addEach(messages: readonly string[]): Promise<void> {
@@ -127,10 +151,19 @@ export class OutboxRig {
     return this.read();
   }
 
-  /** Adds these messages, and runs a relay until the outbox is drained. */
+  /**
+   * Adds these messages, and runs a relay until the outbox is drained. The last `add` wakes that relay,
+   * whose first poll waits for it, so that the batches do not depend on timing.
+   */
   async relayAll(messages: readonly string[] = []): Promise<string[]> {
-    await this.addEach(messages);
-    const stop = this.startRelay();
+    await this.addEach(messages.slice(0, -1));
+    const query: Queryable['query'] = (text, values) =>
+      added.then(() => this.pool.query(text, values));
+    const outbox = this.#createOutbox({ pool: { query } });
+    const message = messages.at(-1);
+    const added = message === undefined ? Promise.resolve() : outbox.add(this.pool, { message });
+    const stop = this.startRelay({ outbox });
+    await added;
     return this.drain().finally(stop);
   }
 

@@ -78,8 +78,9 @@ describe('a relay', { skip: skipWithoutPostgres, concurrency: 4 }, () => {
   test('resolves when its pool is ended', async (t) => {
     const rig = await OutboxRig.start(t, postgres.url);
     const pool = new pg.Pool({ connectionString: postgres.url });
-    const relay = new Outbox(pool, rig.log, { table: rig.table }).relay({ onError() {} });
-    await rig.add('a');
+    const outbox = new Outbox(pool, rig.log, { table: rig.table });
+    const relay = outbox.relay({ onError() {} });
+    await outbox.add(pool, { message: 'a' });
     assert.deepEqual(await rig.drain(), ['a']);
     await Promise.all([pool.end(), relay]);
   });
@@ -156,8 +157,9 @@ describe('a relay', { skip: skipWithoutPostgres, concurrency: 4 }, () => {
     rig.startRelay();
     await waitFor('the first batch', () => rig.server.client.lastWritten > 0);
     await master.kill();
-    await rig.server.master();
-    assert.deepEqual(await rig.drain(), messages);
+    const later = range(1, 20).map((index) => `later ${index}`);
+    await Promise.all([rig.server.master(), rig.addEach(later)]);
+    assert.deepEqual(await rig.drain(), [...messages, ...later]);
   });
 
   test('appends each row once although retention overtakes its batches', async (t) => {
@@ -190,14 +192,51 @@ describe('a relay', { skip: skipWithoutPostgres, concurrency: 4 }, () => {
     assert.deepEqual(await rig.drain(), ['a']);
   });
 
-  test('works beside concurrent writers if the default isolation level is SERIALIZABLE', async (t) => {
-    const pool = { options: '-c default_transaction_isolation=serializable' };
-    const rig = await OutboxRig.start(t, postgres.url, { pool });
-    rig.startRelay();
-    rig.startRelay();
-    await Promise.all(range(1, 4).map(() => rig.addEach(listMessages(300))));
-    assert.equal((await rig.drain()).length, 1200);
-    assert.deepEqual(rig.errors, []);
+  for (const [place, start] of [
+    ['in the application', 'startRelay'],
+    ['in a process of its own', 'startSeparateRelay'],
+  ] as const) {
+    test(`works ${place} beside concurrent writers if the default isolation level is SERIALIZABLE`, async (t) => {
+      const pool = { options: '-c default_transaction_isolation=serializable' };
+      const rig = await OutboxRig.start(t, postgres.url, { pool });
+      rig[start]();
+      rig[start]();
+      await Promise.all(range(1, 4).map(() => rig.addEach(listMessages(300))));
+      assert.equal((await rig.drain()).length, 1200);
+      assert.deepEqual(rig.errors, []);
+    });
+
+    test(`appends each row once and in order ${place}, beside two other relays, although responses are lost`, async (t) => {
+      const rig = await OutboxRig.start(t, postgres.url);
+      const { append } = rig.log;
+      const losses = new Set(['m4', 'm8']);
+      t.mock.method(rig.server.client, 'append', async (...args: Parameters<typeof append>) => {
+        const receipt = await append(...args);
+        if (losses.delete(`${args[0]}`)) throw new Error('the response is lost');
+        return receipt;
+      });
+      for (const _ of range(1, 3)) rig[start]();
+      const messages = listMessages(12);
+      // A backlog would keep the lease with one relay.
+      for (const [index, message] of messages.entries()) {
+        await rig.add(message);
+        await waitFor('the append', () => rig.server.client.lastWritten > index);
+      }
+      assert.deepEqual([await rig.drain(), [...losses]], [messages, []]);
+    });
+  }
+
+  test('pauses for a second after a failure, however many rows are added', async (t) => {
+    const rig = await OutboxRig.start(t, postgres.url);
+    const times: number[] = [];
+    const query = () => {
+      times.push(performance.now());
+      return Promise.reject(new Error('down'));
+    };
+    rig.startRelay({ pool: { query } });
+    await waitFor('a retry', () => rig.add('a').then(() => times.length > 1));
+    const [failedAt = 0, retriedAt = 0] = times;
+    assert(retriedAt - failedAt > 500, `a retry after ${retriedAt - failedAt} ms`);
   });
 
   test('repeats nothing when it wakes up after a takeover', async (t) => {

@@ -146,9 +146,9 @@ describe('the tables of an outbox', { skip: skipWithoutPostgres, concurrency: 2 
     const rig = await OutboxRig.start(t, postgres.url);
     await rig.add('a');
     await rig.pool.query(`UPDATE ${rig.table} SET run_at = now() - interval '1 hour'`);
-    assert((await rig.outbox.status()).oldestDueMs >= 3_600_000);
+    assert.equal(Math.floor((await rig.outbox.status()).oldestDueMs / 3_600_000), 1);
     await rig.freezeAppends().frozen;
-    assert((await rig.outbox.status()).oldestDueMs >= 3_600_000);
+    assert.equal(Math.floor((await rig.outbox.status()).oldestDueMs / 3_600_000), 1);
   });
 
   for (const statistics of isInDepth ? ['none', 'stale', 'fresh'] : ['stale']) {

@@ -20,18 +20,19 @@ describe('a relay on standby', { skip: skipWithoutPostgres, concurrency: 3 }, ()
       onStatement(++statements);
       return rig.pool.query(text, values);
     };
-    const outbox = new Outbox({ query }, rig.log, { table: rig.table });
-    rig.startRelay({ outbox });
-    const add = () => outbox.add(rig.pool, { message: 'a' });
+    const stop = rig.startRelay({ pool: { query } });
+    const add = () => rig.add('a');
+    const readHolder = async () =>
+      (await rig.pool.query(`SELECT holder FROM ${rig.relayTable}`)).rows[0].holder;
     /** A stalled process can miss the time in which it expects a commit, so this adds rows until it has not. */
     const addUntil = (isDone: () => boolean) => waitFor('the relay', () => add().then(isDone));
     /** Repeats `work` while the relay runs five more statements. */
     const readHolderAfter = async (work: () => Promise<unknown>) => {
       const before = statements;
       await waitFor('five statements', () => work().then(() => statements > before + 5));
-      return (await rig.pool.query(`SELECT holder FROM ${rig.relayTable}`)).rows[0].holder;
+      return readHolder();
     };
-    return { rig, setState, add, addUntil, readHolderAfter };
+    return { rig, stop, setState, add, addUntil, readHolder, readHolderAfter };
   }
 
   test("takes an idle holder's lease for its own row, outside the async context of the add", async (t) => {
@@ -44,9 +45,41 @@ describe('a relay on standby', { skip: skipWithoutPostgres, concurrency: 3 }, ()
     assert.deepEqual([...contexts], [undefined]);
   });
 
+  test('releases the lease if it stops in the pass that has taken it', async (t) => {
+    const { rig, stop, addUntil, readHolder } = await start(t);
+    const { append } = rig.log;
+    const { mock } = t.mock.method(
+      rig.server.client,
+      'append',
+      (...args: Parameters<typeof append>) => {
+        void stop();
+        return append(...args);
+      },
+    );
+    await addUntil(() => mock.callCount() > 0);
+    await stop();
+    assert.equal(await readHolder(), null);
+  });
+
+  test('returns to its poll interval after the extra polls for a rolled-back row', async (t) => {
+    const times: number[] = [];
+    const { rig } = await start(t, () => times.push(performance.now()));
+    const tx = await rig.begin();
+    await rig.add('a', {}, tx);
+    times.length = 0;
+    await tx.query('ROLLBACK');
+    // 13 extra polls, a regular poll before them, and the poll after the pause of 500 ms.
+    const pollsMax = 15;
+    const hasPaused = () =>
+      times.slice(0, pollsMax).some((time, index) => time - (times[index - 1] ?? time) > 400);
+    await waitFor('the polls', () => hasPaused() || times.length >= pollsMax);
+    assert(hasPaused(), `${times.length} polls without a pause`);
+  });
+
   test('takes no lease for the rows of another process', async (t) => {
     const { rig, readHolderAfter } = await start(t);
-    assert.equal(await readHolderAfter(() => rig.add('a')), 'other');
+    const other = new Outbox(rig.pool, rig.log, { table: rig.table });
+    assert.equal(await readHolderAfter(() => other.add(rig.pool, { message: 'a' })), 'other');
   });
 
   for (const [state, columns] of [
