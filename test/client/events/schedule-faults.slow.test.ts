@@ -73,6 +73,39 @@ it('retries an append after a temporary error, and rejects with a permanent one'
   await assert.rejects(runSchedule(failing, options), { status: 403 });
 });
 
+it('appends each tick once although the response to each append is lost', async (t) => {
+  const { log } = await setUpClock(t, timeAt('02:00'));
+  await appendTick(log, timeAt('00:00'));
+  const losing = replaceMethods(log, {
+    append: (messages, options) =>
+      log.append(messages, options).then(() => Promise.reject(new NoAnswerError())),
+  });
+  startSchedule(t, losing, { ...HOURLY, missed: 'all', onWarning() {} });
+  assert.deepEqual(
+    await waitForTick(log, timeAt('02:00')),
+    ['00:00', '01:00', '02:00'].map(timeAt),
+  );
+});
+
+it('appends a tick although a message from during its wait is trimmed just before the tick', async (t) => {
+  const { log, setClock } = await setUpClock(t, '2020-01-01T00:59:57Z');
+  const at = new Date(timeAt('01:00'));
+  const advanceClock = async (ms: number) => {
+    setClock(new Date(Date.now() + ms).toISOString());
+    if (Date.now() < +at) await log.append('other');
+    else await log.trim(log.lastWritten + 1);
+  };
+  await runSchedule(log, {
+    next: (after) => (after < at ? at : null),
+    signal: t.signal,
+    startTimer(ms, run) {
+      void advanceClock(ms).finally(run);
+      return () => {};
+    },
+  });
+  assert.deepEqual(await listTicks(log), [timeAt('01:00')]);
+});
+
 it('appends a first tick to a trimmed log', async (t) => {
   const { log, setClock } = await setUpClock(t);
   await log.append(['a', 'b', 'c']);

@@ -1,8 +1,10 @@
-/** `events.schedule` with `since`. The node's retention runs in real time, so the tests trim by hand. */
+/** `events.schedule` with `since`. The node's retention runs in real time, so most tests trim by hand. */
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
+import { NoAnswerError } from '../../../src/client.ts';
 import type { ScheduleOptions } from '../../../src/events.ts';
 import { startMaster } from '../../support/nodes/local.ts';
+import { waitFor } from '../../support/wait.ts';
 import { clientOf } from '../support.ts';
 import {
   appendTick,
@@ -10,6 +12,7 @@ import {
   HOURLY,
   listTicks,
   replaceMethods,
+  runSchedule,
   startSchedule,
   stopClock,
   timeAt,
@@ -36,7 +39,13 @@ async function setUp(t: TestContext, env: Record<string, number> = { RETAIN_MS: 
     setClock(time);
     await log.trim((await log.append(['trimmed', 'kept'])).seq + 1);
   };
-  return { log, setClock, warnings, startAt, trimUntil };
+  /** Runs a copy at 09:00 that has only these ticks, until it has appended or skipped each. */
+  const catchUp = (ticks: readonly string[], client = replaceMethods(log, {})) => {
+    setClock(timeAt('09:00'));
+    const next = (after: Date) => ticks.map((at) => new Date(at)).find((at) => at > after) ?? null;
+    return runSchedule(client, { next, since, missed: 'all', onWarning, signal: t.signal });
+  };
+  return { log, setClock, warnings, startAt, catchUp, trimUntil };
 }
 
 it('appends a missed first tick, and none at or before since', async (t) => {
@@ -84,6 +93,86 @@ it('does not repeat a trimmed tick from a clock that was ahead', async (t) => {
   await trimUntil('2020-01-01T00:59:10Z');
   startAt('02:00');
   assert.deepEqual([await waitForTick(log, timeAt('02:00')), warnings], [[timeAt('02:00')], []]);
+});
+
+it('skips no tick for clock skew if a trimmed log retains a tick', async (t) => {
+  const { log, catchUp, trimUntil, warnings } = await setUp(t);
+  await trimUntil(timeAt('01:00'));
+  await appendTick(log, timeAt('01:00'));
+  const ticks = [timeAt('01:00'), '2020-01-01T01:00:01.000Z', timeAt('01:01'), timeAt('01:02')];
+  await catchUp(ticks);
+  assert.deepEqual([await listTicks(log), warnings], [ticks, []]);
+});
+
+for (const [retainMs, skewMs] of [
+  [200_000, 50_000],
+  [HOUR_MS, 60_000],
+] as const) {
+  it(`allows for a skew of exactly ${skewMs} ms with RETAIN_MS=${retainMs}`, async (t) => {
+    const { log, catchUp, trimUntil } = await setUp(t, { RETAIN_MS: retainMs });
+    const trimmedAt = timeAt('08:58');
+    await trimUntil(trimmedAt);
+    const ticks = [skewMs, skewMs + 1].map((ms) =>
+      new Date(Date.parse(trimmedAt) + ms).toISOString(),
+    );
+    await catchUp(ticks);
+    assert.deepEqual(await listTicks(log), ticks.slice(1));
+  });
+}
+
+it('appends each missed tick once from three copies in a trimmed log', async (t) => {
+  const { log, catchUp, trimUntil, warnings } = await setUp(t);
+  await trimUntil(timeAt('01:30'));
+  const ticks = ['01:00', '02:00', '03:00', '04:00'].map(timeAt);
+  await Promise.all([catchUp(ticks), catchUp(ticks), catchUp(ticks)]);
+  assert.deepEqual([await listTicks(log), warnings], [ticks.slice(1), []]);
+});
+
+it('loses no tick to a conflict with a result that copies the tag', async (t) => {
+  const { log, catchUp } = await setUp(t);
+  const overtaken = replaceMethods(log, {
+    async append(messages, options) {
+      if (log.lastWritten === 0) await log.append('result', { tags: ['schedule:s'] });
+      return log.append(messages, options);
+    },
+  });
+  await catchUp([timeAt('01:00')], overtaken);
+  assert.deepEqual(await listTicks(log), [timeAt('01:00')]);
+});
+
+it('does not repeat a tick that is trimmed after its response was lost, and warns', async (t) => {
+  const { log, catchUp, warnings } = await setUp(t);
+  const losing = replaceMethods(log, {
+    async append(messages, options) {
+      assert.equal((await log.append(messages, options)).seq, 1);
+      await log.trim(2);
+      throw new NoAnswerError();
+    },
+  });
+  await catchUp([timeAt('01:00')], losing);
+  assert.match(warnings.join(), /to 2020-01-01T01:00:00.000Z are skipped/);
+});
+
+it('neither repeats nor skips a tick after a failed read of the oldest message', async (t) => {
+  const { log, catchUp, trimUntil } = await setUp(t);
+  await trimUntil(timeAt('01:30'));
+  const errors = [new NoAnswerError()];
+  const failing = replaceMethods(log, {
+    readAll(options) {
+      if (options?.limit === 1 && errors.length > 0) throw errors.pop();
+      return log.readAll(options);
+    },
+  });
+  await catchUp(['01:00', '02:00'].map(timeAt), failing);
+  assert.deepEqual([await listTicks(log), errors], [[timeAt('02:00')], []]);
+});
+
+it("does not repeat a tick that the node's own retention has removed", async (t) => {
+  const { log, catchUp } = await setUp(t, { RETAIN_MS: 1000 });
+  await catchUp([timeAt('09:00')]);
+  await waitFor('the retention', async () => (await log.read({ last: 0 })).start > 1);
+  await catchUp([timeAt('09:00')]);
+  assert.equal((await log.read({ last: 0 })).length, 1);
 });
 
 it('warns when it skips a tick that is younger than the retention', async (t) => {
