@@ -105,6 +105,14 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
       'test/client/events/schedule-since.test.ts: does not repeat a trimmed tick from a clock that was ahead',
     'Skipping a tick that is younger than the retention causes a warning':
       'test/client/events/schedule-seeds.test.ts: appends each tick once in a quiet log, or warns that it is skipped',
+    'With `since`, a schedule continues from a retained tick':
+      'test/client/events/schedule-since.test.ts: skips no tick for clock skew if a trimmed log retains a tick',
+    "With `since`, a result with the schedule's tag loses no tick":
+      'test/client/events/schedule-since.test.ts: loses no tick to a conflict with a result that copies the tag',
+    'A trim of older messages skips no tick of a running schedule':
+      'test/client/events/schedule-faults.slow.test.ts: appends a tick although a message from during its wait is trimmed just before the tick',
+    'The allowance for clock skew is at most a quarter of the retention':
+      'test/client/events/schedule-since.test.ts: allows for a skew of exactly 50000 ms with RETAIN_MS=200000',
     'No tick at or before `since` is appended':
       'test/client/events/schedule-since.test.ts: waits for a future since, although the log has an older tick',
     "A late result with a tick's tags repeats no tick":
@@ -193,6 +201,10 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
       'test/processes/postgres/repair.slow.test.ts: takes no late receipt for a new row that has the turn of a truncated one',
     'An `add` wakes its relay':
       "test/processes/postgres/wake.slow.test.ts: takes an idle holder's lease for its own row, outside the async context of the add",
+    'A relay is idle again after a rollback':
+      'test/processes/postgres/wake.slow.test.ts: returns to its poll interval after the extra polls for a rolled-back row',
+    'A relay hands over when it stops':
+      'test/processes/postgres/wake.slow.test.ts: releases the lease if it stops in the pass that has taken it',
   },
   'docs/operate/backups.md#take-a-backup': {
     'A backup has all acknowledged messages and their keys, also through a failover':

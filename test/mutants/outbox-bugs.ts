@@ -85,6 +85,15 @@ export const OUTBOX_BUGS: FeatureBugs = {
       text: 'rejections.push({ id, error: outcome.error });',
       guarantee: 'A rejected row is kept and reported, and blocks no other',
     },
+    'outbox: a woken relay forgets its polls': {
+      text: 'this.#watch.recordPoll(pollAt, state.lastTurn);',
+      guarantee: 'A relay is idle again after a rollback',
+    },
+    'outbox: a woken relay does not release the lease that it took': {
+      text: 'this.#mayHoldLease = true;',
+      replacement: 'this.#mayHoldLease = !isStandby;',
+      guarantee: 'A relay hands over when it stops',
+    },
     'outbox: a relay does not rebuild its row': {
       text: 'await this.#store.repair();',
       guarantee: 'A relay outlasts emptied tables',

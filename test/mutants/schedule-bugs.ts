@@ -29,6 +29,12 @@ export const SCHEDULE_BUGS: FeatureBugs = {
       guarantee: "A late result with a tick's tags repeats no tick",
     },
   },
+  'src/lib/events/tick-retention.ts': {
+    'schedule: since allows for a minute of skew at any retention': {
+      text: ', retainMs / 4, keptMs / 4',
+      guarantee: 'The allowance for clock skew is at most a quarter of the retention',
+    },
+  },
   'src/lib/events/schedule.ts': {
     'schedule: a new schedule begins in the past': {
       text: '#fallback = Date.now();',
@@ -78,6 +84,21 @@ export const SCHEDULE_BUGS: FeatureBugs = {
       text: 'trimmedTime + skewMs',
       replacement: 'trimmedTime',
       guarantee: 'With `since`, clocks that differ repeat no trimmed tick',
+    },
+    'schedule: since allows for skew despite a retained tick': {
+      text: 'hasTick ? 0 : computeSkewMs(',
+      replacement: 'computeSkewMs(',
+      guarantee: 'With `since`, a schedule continues from a retained tick',
+    },
+    'schedule: since takes any conflict for its tick': {
+      text: 'isMatch && this.#since === null',
+      replacement: 'isMatch',
+      guarantee: "With `since`, a result with the schedule's tag loses no tick",
+    },
+    'schedule: a wait ends without a last read': {
+      text: 'at - LAST_READ_MS : at',
+      replacement: 'at : at',
+      guarantee: 'A trim of older messages skips no tick of a running schedule',
     },
     'schedule: since skips silently': {
       text: 'if (!isOrdinaryStart)',
