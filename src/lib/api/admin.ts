@@ -6,7 +6,6 @@ import type { HandoverEnd } from '../core/election/handover.ts';
 import type { MasterInfo } from '../core/node-ports.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { isBrowser } from '../http/server/csrf.ts';
-import { parseQuery } from '../http/server/query.ts';
 import { type RequestContext, sendJson } from '../http/server/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server/server.ts';
 import { type BodyOf, badRequest, type Fields, parseJson, requireObject } from '../wire/fields.ts';
@@ -37,8 +36,7 @@ function readFields(
   example: string,
   onFields: (fields: Fields) => Promise<void>,
 ): void | Promise<void> {
-  const { req, query } = context;
-  parseQuery(query, []);
+  const { req } = context;
   const { 'content-length': length, 'transfer-encoding': coding } = req.headers;
   const hasBody = coding !== undefined || (length ?? '0') !== '0';
   // CSRF protection: a cross-site page can send a POST without a body, but cannot send JSON. So

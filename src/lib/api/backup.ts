@@ -13,7 +13,7 @@ import { type EpochStart, endOfStart, findEpochStart, WHOLE_LIST } from '../core
 import type { Role } from '../core/role.ts';
 import { HttpProblem, toHttpProblem } from '../http/problems.ts';
 import { isClosed } from '../http/server/closed.ts';
-import { parseQuery, positiveParameter } from '../http/server/query.ts';
+import { positiveParameter } from '../http/server/query.ts';
 import { type RequestContext, readyForMore, writeAll } from '../http/server/request-context.ts';
 import { type Route, route } from '../http/server/server.ts';
 import {
@@ -34,8 +34,8 @@ const HEADERS = { 'Content-Type': NDJSON, 'Cache-Control': 'no-store' };
 
 export function backupRoute(port: NodePort, masterLength: MasterLength | null): Route {
   const responses = new Set<ServerResponse>();
-  return route('GET', '/backup', 'client', [NDJSON], async (context) => {
-    const { concern, end } = parseRequest(context.query);
+  const handle = async (context: RequestContext) => {
+    const { concern, end } = parseRequest(context.queryValues);
     if (context.req.method === 'HEAD' && context.req.headers['backup-state'] === 'stored') {
       port.recordBackup();
       context.res.writeHead(200, HEADERS).end();
@@ -54,11 +54,14 @@ export function backupRoute(port: NodePort, masterLength: MasterLength | null): 
     } finally {
       responses.delete(context.res);
     }
-  });
+  };
+  return {
+    ...route('GET', '/backup', 'client', [NDJSON], handle),
+    query: ['readConcern', 'logId', 'from', 'epoch', 'writer'],
+  };
 }
 
-function parseRequest(query: string) {
-  const parameters = parseQuery(query, ['readConcern', 'logId', 'from', 'epoch', 'writer']);
+function parseRequest(parameters: ReadonlyMap<string, string>) {
   const concern = parameters.get('readConcern') ?? 'majority';
   if (concern !== 'majority' && concern !== 'linearizable')
     throw new HttpProblem('bad-request', "'readConcern' must be majority or linearizable");

@@ -7,7 +7,7 @@
 import type { Faults } from '../core/faults.ts';
 import type { Member } from '../core/member-list.ts';
 import { HttpProblem } from '../http/problems.ts';
-import { decodePathSegment, parseQuery } from '../http/server/query.ts';
+import { decodePathSegment } from '../http/server/query.ts';
 import { type RequestContext, sendJson } from '../http/server/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server/server.ts';
 import {
@@ -27,10 +27,7 @@ export function faultRoutes(port: NodePort): Route[] {
   const send = ({ res }: RequestContext) =>
     sendJson(res, 200, JSON.stringify(port.core.secondary.faults));
   return [
-    route('GET', '/faults', 'client', JSON_ONLY, (context) => {
-      parseQuery(context.query, []);
-      send(context);
-    }),
+    route('GET', '/faults', 'client', JSON_ONLY, send),
     route('PUT', '/faults', 'client', JSON_ONLY, (context) => {
       readFaults(context, (faults) => {
         port.core.secondary.setFaults(faults);
@@ -46,7 +43,6 @@ function readFaults(
   context: RequestContext,
   onFaults: (faults: Partial<Faults>) => void | Promise<void>,
 ): void {
-  parseQuery(context.query, []);
   readJsonBody(context, SMALL_BODY_BYTES_MAX, 'delayMs=2000', (body) =>
     onFaults(parseFaults(parseJson(body))),
   );
@@ -63,14 +59,13 @@ export function secondaryFaultRoutes(port: NodePort, apiToken: string | null): R
     sendJson(context.res, 200, JSON.stringify(current));
   };
   return [
-    route('GET', path, 'client', JSON_ONLY, (context) => {
-      parseQuery(context.query, []);
-      return forward(context, null);
-    }),
-    route('PUT', path, 'client', JSON_ONLY, (context) => {
-      findSecondary(context, port);
-      readFaults(context, (faults) => forward(context, faults));
-    }),
+    route('GET', path, 'client', JSON_ONLY, (context) => forward(context, null)),
+    {
+      ...route('PUT', path, 'client', JSON_ONLY, (context) =>
+        readFaults(context, (faults) => forward(context, faults)),
+      ),
+      prepare: (context) => findSecondary(context, port),
+    },
   ];
 }
 

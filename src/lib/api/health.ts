@@ -5,7 +5,6 @@
 import type { Master } from '../core/master.ts';
 import { KEEP_ALL } from '../core/retention.ts';
 import { HttpProblem, toHttpProblem } from '../http/problems.ts';
-import { parseQuery } from '../http/server/query.ts';
 import { type RequestContext, sendJson } from '../http/server/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server/server.ts';
 import { HealthFeed } from './health-events.ts';
@@ -17,28 +16,25 @@ export function healthRoutes(port: NodePort, nodeId: string, onTimeMs: number | 
   const health = () => buildHealth(port, nodeId);
   const feed = new HealthFeed(port, health, onTimeMs ?? undefined);
   const ok = ({ res }: RequestContext) => sendJson(res, 200, '{"status":"ok"}');
+  const checkReady = async (context: RequestContext) => {
+    const role = context.queryValues.get('role')?.toLowerCase() ?? null;
+    if (role !== null && role !== 'master')
+      throw new HttpProblem('bad-request', "'role' must be master");
+    // Without this check a deposed master would briefly report ready at the same time as the new
+    // master.
+    if (role !== null && port.core.activeMaster !== null && mayHaveElectedMaster(port))
+      await confirmLeadership(port);
+    requireReady(port, role !== null);
+    ok(context);
+  };
   return [
     route('GET', '/health', 'open', [...JSON_ONLY, 'text/event-stream'], async (context) => {
-      parseQuery(context.query, []);
       if (context.mediaType === 'text/event-stream') return feed.subscribe(context);
       const disk = port.diskGauge && (await port.diskGauge.read());
       sendJson(context.res, 200, JSON.stringify(health()), buildHeaders(port, disk));
     }),
-    route('GET', '/livez', 'open', JSON_ONLY, (context) => {
-      parseQuery(context.query, []);
-      ok(context);
-    }),
-    route('GET', '/readyz', 'open', JSON_ONLY, async (context) => {
-      const role = parseQuery(context.query, ['role']).get('role')?.toLowerCase() ?? null;
-      if (role !== null && role !== 'master')
-        throw new HttpProblem('bad-request', "'role' must be master");
-      // Without this check a deposed master would briefly report ready at the same time as the new
-      // master.
-      if (role !== null && port.core.activeMaster !== null && mayHaveElectedMaster(port))
-        await confirmLeadership(port);
-      requireReady(port, role !== null);
-      ok(context);
-    }),
+    route('GET', '/livez', 'open', JSON_ONLY, ok),
+    { ...route('GET', '/readyz', 'open', JSON_ONLY, checkReady), query: ['role'] },
   ];
 }
 
@@ -68,7 +64,10 @@ function requireReady(port: NodePort, asMaster: boolean): void {
   if (stale?.isRejected) throw new HttpProblem('not-ready', stale.reason);
 }
 
-/** These are not in the body, because the openapi.yaml of 70c6cdc and 80aa89c forbids additional fields. */
+/**
+ * These are not in the body, because the openapi.yaml of early builds of 0.1.0 forbids additional
+ * fields.
+ */
 function buildHeaders({ core }: NodePort, disk: DiskSpace | null): string[] {
   return Object.entries({
     'Node-Time': Date.now(),

@@ -20,7 +20,7 @@ import {
 } from '../http/node-address.ts';
 import { HttpProblem, toHttpProblem } from '../http/problems.ts';
 import { requireOpen } from '../http/server/closed.ts';
-import { decodePathSegment, parseQuery } from '../http/server/query.ts';
+import { decodePathSegment } from '../http/server/query.ts';
 import { type RequestContext, sendJson } from '../http/server/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server/server.ts';
 import { runProbes } from '../replication/run-probes.ts';
@@ -36,19 +36,15 @@ import { parseReadWait } from './read/linearizable.ts';
  *   are rejected
  */
 export function membersRoutes(port: NodePort, hasClusterToken: boolean): Route[] {
-  const change = (isMember: boolean) => (context: RequestContext) => {
-    parseQuery(context.query, []);
-    return changeMembers(port, context, decodePathSegment(context.parameter), isMember);
-  };
+  const change = (isMember: boolean) => (context: RequestContext) =>
+    changeMembers(port, context, decodePathSegment(context.parameter), isMember);
   return [
-    route('GET', '/members', 'client', JSON_ONLY, async ({ res, query }) => {
-      parseQuery(query, []);
+    route('GET', '/members', 'client', JSON_ONLY, async ({ res }) => {
       sendJson(res, 200, JSON.stringify(await buildMembersBody(port)));
     }),
     { ...route('PUT', '/members/{}', 'cluster', JSON_ONLY, change(true)), isConditional: true },
     { ...route('DELETE', '/members/{}', 'cluster', JSON_ONLY, change(false)), isConditional: true },
     route('POST', '/readers', 'cluster', JSON_ONLY, (context) => {
-      parseQuery(context.query, []);
       readJsonBody(context, SMALL_BODY_BYTES_MAX, "id='r1'; bootId='1'; port=8081", (body) =>
         join(port, context, parseJoinRequest(body), hasClusterToken),
       );

@@ -5,7 +5,6 @@
 
 import type { HeartbeatConfig } from '../core/replication/heartbeat.ts';
 import { PAUSE_MS } from '../core/replication/pause-detector.ts';
-import { parseQuery } from '../http/server/query.ts';
 import { type RequestContext, send } from '../http/server/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server/server.ts';
 import { repairRoute, replicationRoutes } from '../replication/routes.ts';
@@ -87,15 +86,18 @@ export function nodeRoutes(
       ...listRoute(port, masterLength),
       ...(master === null && { otherMethods: APPENDS_GO_TO_THE_MASTER }),
     },
-    route('GET', '/messages/{}', 'client', JSON_ONLY, entry),
+    // The master checks the query of a forwarded request.
+    { ...route('GET', '/messages/{}', 'client', JSON_ONLY, entry), query: 'unchecked' },
     ...consumerRoutes(port, atMaster),
     route('GET', '/metrics', 'client', ['text/plain'], (context) => sendMetrics(port, context)),
     backupRoute(port, masterLength),
     openapiRoute(),
     ...membersRoutes(port, (master?.clusterToken ?? null) !== null),
     ...healthRoutes(port, nodeId, master && maxOnTimeMs(master.heartbeat)),
-    ...(hasMaster ? replicationRoutes(port) : []),
-    repairRoute(port),
+    // These handlers parse the query or ignore it.
+    ...[...(hasMaster ? replicationRoutes(port) : []), repairRoute(port)].map(
+      (peerRoute): Route => ({ ...peerRoute, query: 'unchecked' }),
+    ),
     ...(hasMaster && faultInjection ? faultRoutes(port) : []),
     ...(isMember ? [...adminRoutes(port), readIndexRoute(port)] : []),
   ];
@@ -150,8 +152,7 @@ function maxOnTimeMs({ intervalMs, timeoutMs }: HeartbeatConfig): number {
 }
 
 /** Handles `GET /metrics`, in the Prometheus text format. */
-async function sendMetrics(port: NodePort, { res, query }: RequestContext): Promise<void> {
-  parseQuery(query, []);
+async function sendMetrics(port: NodePort, { res }: RequestContext): Promise<void> {
   send(res, 200, await port.metrics(), [
     'Content-Type',
     EXPOSITION_TYPE,

@@ -39,7 +39,12 @@ export function trimRoute(port: NodePort, atMaster: AtMaster): Route {
   };
   const handle = (context: RequestContext) =>
     atMaster.serve(context, { kind: 'wait', serve: () => trim(context) });
-  return { ...route('DELETE', '/messages', 'client', JSON_ONLY, handle), isConditional: true };
+  return {
+    ...route('DELETE', '/messages', 'client', JSON_ONLY, handle),
+    // The master checks the query of a forwarded request.
+    query: 'unchecked',
+    isConditional: true,
+  };
 }
 
 /** Throws a 412 if the request's `Log-Id` names another log, whose seqs are other messages. */

@@ -7,8 +7,8 @@ import { MAJORITY_WAIT_MS } from '../consumers/limits.ts';
 import type { Rejection } from '../core/rejection.ts';
 
 /**
- * The status and title of every problem. Do not reword a title: the openapi.yaml of 70c6cdc and
- * 80aa89c declares titles as constants, and clients generated from it validate them.
+ * The status and title of every problem. Do not reword a title: the openapi.yaml of early builds
+ * of 0.1.0 declares titles as constants, and clients generated from it validate them.
  */
 export const PROBLEMS = {
   'bad-json': [400, 'The body is not valid JSON'],

@@ -3,7 +3,6 @@
  * that every append has its position, so a client may send the next request without waiting for the write concern.
  */
 
-import { parseQuery } from '../../http/server/query.ts';
 import { type RequestContext, send } from '../../http/server/request-context.ts';
 import { type Route, route } from '../../http/server/server.ts';
 import { readBulk } from '../../wire/append-body.ts';
@@ -29,9 +28,7 @@ import type { AppendPipeline } from './submit.ts';
 const PER_MESSAGE_STATUSES = [413, 422];
 
 export function bulkRoute(pipeline: AppendPipeline): Route {
-  return route('POST', '/appends', 'client', [NDJSON], (context) => {
-    pipeline.admit(context);
-    parseQuery(context.query, []);
+  const handle = (context: RequestContext) => {
     if (context.req.headers['content-type'] === NDJSON)
       return new BulkStreamRequest(pipeline, context).listen(pipeline.port.stopping);
     const headers = parseAppendHeaders(context.req.headers);
@@ -40,7 +37,11 @@ export function bulkRoute(pipeline: AppendPipeline): Route {
       const submission = pipeline.submit(bulk, new BulkResponse(bulk));
       context.res.once('close', () => submission.cancel());
     });
-  });
+  };
+  return {
+    ...route('POST', '/appends', 'client', [NDJSON], handle),
+    prepare: (context) => pipeline.admit(context),
+  };
 }
 
 class BulkResponse implements ResultSink {

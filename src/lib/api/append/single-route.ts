@@ -1,7 +1,6 @@
 /** `POST /messages`: decodes one message or one batch, and encodes its result as the whole response. */
 import { hasCondition, parseIdempotencyKey, type WaitPreference } from '../../http/headers.ts';
 import { problemHeaders } from '../../http/problems.ts';
-import { parseQuery } from '../../http/server/query.ts';
 import { type RequestContext, send, sendJson } from '../../http/server/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../../http/server/server.ts';
 import { readAppend } from '../../wire/append-body.ts';
@@ -15,8 +14,6 @@ export function singleRoute(pipeline: AppendPipeline): Route {
   const { messageBytesMax } = pipeline.options;
   const handle = (context: RequestContext) => {
     const { req, res } = context;
-    pipeline.admit(context);
-    parseQuery(context.query, []);
     const key = parseIdempotencyKey(req);
     const headers = parseAppendHeaders(req.headers);
     readJsonBody(context, appendBodyBytesMax(messageBytesMax), "message='Hello'; w=2", (bytes) => {
@@ -46,7 +43,11 @@ export function singleRoute(pipeline: AppendPipeline): Route {
       res.on('close', () => submission.cancel());
     });
   };
-  return { ...route('POST', '/messages', 'client', JSON_ONLY, handle), isConditional: true };
+  return {
+    ...route('POST', '/messages', 'client', JSON_ONLY, handle),
+    prepare: (context) => pipeline.admit(context),
+    isConditional: true,
+  };
 }
 
 class SingleResponse implements ResultSink {

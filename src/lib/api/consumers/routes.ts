@@ -61,13 +61,6 @@ import type { ConsumerViews } from './views.ts';
 /** Twelve characters in base64, the prefix length of a key with a counter (`key-parts.ts`). */
 const ID_BYTES = 9;
 const NO_BODY = Buffer.from('{}');
-const ROUTES_WITH_QUERY = [
-  '/{}/dead',
-  '/{}/pending',
-  '/{}/reset-preview',
-  '/{}/replay-preview',
-  '/{}/filter-preview',
-];
 
 type Serve = () => Promise<void>;
 
@@ -87,18 +80,24 @@ const REPLAY_FIELDS: NeededFeatures = { ...CONSUMERS, fields: ['replay'] };
 
 export function consumerRoutes(port: NodePort, atMaster: AtMaster): Route[] {
   const api = new ConsumerApi(port, atMaster);
-  const one = (method: Route['method'], path: string, handle: Route['handle']) =>
-    route(method, `/consumers${path}`, 'client', JSON_ONLY, (context) => {
-      context.log = port.core;
-      context.features = FEATURES;
-      if (!ROUTES_WITH_QUERY.includes(path)) parseQuery(context.query, []);
-      return handle(context);
-    });
+  const prepare = (context: RequestContext) => {
+    context.log = port.core;
+    context.features = FEATURES;
+  };
+  const one = (method: Route['method'], path: string, handle: Route['handle']): Route => ({
+    ...route(method, `/consumers${path}`, 'client', JSON_ONLY, handle),
+    prepare,
+  });
+  // These handlers parse the query themselves, after the consumer's name.
+  const withQuery = (path: string, handle: Route['handle']): Route => ({
+    ...one('GET', path, handle),
+    query: 'unchecked',
+  });
   return [
     one('GET', '', (context) => api.list(context)),
     one('GET', '/{}', (context) => api.describe(context)),
-    one('GET', '/{}/dead', (context) => api.listPending(context, 'dead')),
-    one('GET', '/{}/pending', (context) => api.listPending(context, 'pending')),
+    withQuery('/{}/dead', (context) => api.listPending(context, 'dead')),
+    withQuery('/{}/pending', (context) => api.listPending(context, 'pending')),
     one('GET', '/{}/messages/{}', (context) => api.describeMessage(context)),
     { ...one('PUT', '/{}', (context) => api.put(context)), grantedTo: 'append' },
     one('DELETE', '/{}', (context) => api.delete(context)),
@@ -112,11 +111,11 @@ export function consumerRoutes(port: NodePort, atMaster: AtMaster): Route[] {
     one('POST', '/{}/pause', (context) => api.setPaused(context, 'pause')),
     one('POST', '/{}/resume', (context) => api.setPaused(context, 'resume')),
     one('POST', '/{}/reset', (context) => api.reset(context)),
-    one('GET', '/{}/reset-preview', (context) => api.previewReset(context)),
+    withQuery('/{}/reset-preview', (context) => api.previewReset(context)),
     one('POST', '/{}/replay', (context) => api.replay(context)),
-    one('GET', '/{}/replay-preview', (context) => api.previewReplay(context)),
+    withQuery('/{}/replay-preview', (context) => api.previewReplay(context)),
     one('PUT', '/{}/filter', (context) => api.setFilter(context)),
-    one('GET', '/{}/filter-preview', (context) => api.previewFilter(context)),
+    withQuery('/{}/filter-preview', (context) => api.previewFilter(context)),
   ];
 }
 

@@ -9,7 +9,7 @@ import type { ConfirmEnd } from '../../core/concerns/read-index.ts';
 import { parsePrefer } from '../../http/headers.ts';
 import { HttpProblem, toHttpProblem } from '../../http/problems.ts';
 import { whenClosed } from '../../http/server/closed.ts';
-import { parseQuery, positiveParameter } from '../../http/server/query.ts';
+import { positiveParameter } from '../../http/server/query.ts';
 import {
   type HeaderList,
   type RequestContext,
@@ -93,9 +93,10 @@ async function confirmReadIndex(
  * linearizable read.
  */
 export function readIndexRoute(port: NodePort): Route {
-  return route('GET', '/read-index', 'cluster', JSON_ONLY, async (context) => {
-    const waitMs = positiveParameter(parseQuery(context.query, ['waitMs']), 'waitMs', READ_WAIT_MS);
+  const handle = async (context: RequestContext) => {
+    const waitMs = positiveParameter(context.queryValues, 'waitMs', READ_WAIT_MS);
     const length = await confirmReadIndex(port, port.now() + waitMs, context);
     sendJson(context.res, 200, JSON.stringify({ length, epoch: port.core.epoch }));
-  });
+  };
+  return { ...route('GET', '/read-index', 'cluster', JSON_ONLY, handle), query: ['waitMs'] };
 }

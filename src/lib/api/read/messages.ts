@@ -5,12 +5,7 @@
 import { type ReadConcern, visibleLengthFor } from '../../core/concerns/read-concern.ts';
 import { requireConditions } from '../../http/headers.ts';
 import { HttpProblem } from '../../http/problems.ts';
-import {
-  countParameter,
-  parseQuery,
-  positiveParameter,
-  timeParameter,
-} from '../../http/server/query.ts';
+import { countParameter, positiveParameter, timeParameter } from '../../http/server/query.ts';
 import type { RequestContext } from '../../http/server/request-context.ts';
 import { type Route, route } from '../../http/server/server.ts';
 import { parseFilterQuery } from '../../wire/tags.ts';
@@ -50,11 +45,13 @@ const PARAMETERS = [
  */
 export function listRoute(port: NodePort, masterLength: MasterLength | null = null): Route {
   const types = [JSON_LIST, NDJSON, EVENTS];
-  const listing = route('GET', '/messages', 'client', types, (context) => {
+  const listing = route('GET', '/messages', 'client', types, (context) =>
+    readMessages(port, masterLength, context),
+  );
+  const prepare = (context: RequestContext) => {
     context.log = port.core;
-    return readMessages(port, masterLength, context);
-  });
-  return { ...listing, isConditional: true };
+  };
+  return { ...listing, query: PARAMETERS, prepare, isConditional: true };
 }
 
 async function readMessages(
@@ -62,8 +59,7 @@ async function readMessages(
   masterLength: MasterLength | null,
   context: RequestContext,
 ): Promise<void> {
-  const { req, res, mediaType } = context;
-  const parameters = parseQuery(context.query, PARAMETERS);
+  const { req, res, mediaType, queryValues: parameters } = context;
   const filter = parameters.has('tags') ? parseFilterQuery(context.query) : null;
   const requested = parseReadConcern(parameters);
   // An age counts from now, not from the end of a wait.

@@ -3,7 +3,7 @@
 import { parseTime } from '../parse-time.ts';
 import { HttpProblem } from '../problems.ts';
 
-const NONE: ReadonlyMap<string, string> = new Map();
+export const EMPTY_QUERY: ReadonlyMap<string, string> = new Map();
 /** Each occurrence is one alternative of a filter. */
 const REPEATABLE = 'tags';
 /** Body fields that users mistakenly send in the query. */
@@ -11,7 +11,7 @@ const IN_BODY = ['message', 'messages', 'w'];
 
 /** Parses a query. Throws 400 `bad-request` if a parameter is not in `known`, or is repeated. */
 export function parseQuery(query: string, known: readonly string[]): ReadonlyMap<string, string> {
-  if (query === '') return NONE;
+  if (query === '') return EMPTY_QUERY;
   const values = new Map<string, string>();
   for (const [name, value] of new URLSearchParams(query)) {
     if (!known.includes(name)) {
@@ -68,7 +68,7 @@ export function requireTime(
     parsed === null
       ? 'must be a time, such as 2026-12-24T18:00:00Z, 10m, 1h or seconds since 1970'
       : `must include a time zone; in UTC it would be ${new Date(parsed.time).toISOString()}`;
-  // The openapi.yaml of 70c6cdc and 80aa89c forbids additional fields in `bad-range`.
+  // The openapi.yaml of early builds of 0.1.0 forbids additional fields in `bad-range`.
   const fields = problem === 'bad-request' ? { invalidTime: name } : {};
   // The web UI of 0.4.0 and 0.5.0 matches "'since' must".
   throw new HttpProblem(problem, `'${name}' ${detail}`, fields);

@@ -8,6 +8,7 @@ import { HttpProblem, toHttpProblem } from '../problems.ts';
 import { chooseRequestId, type Origin, originFields, parseTrace, type Trace } from '../trace.ts';
 import { isClosed } from './closed.ts';
 import { onImmediate } from './immediate-queue.ts';
+import { EMPTY_QUERY } from './query.ts';
 import { Reservation } from './reservation.ts';
 
 /** The header with the time for which a member has held a request before it forwarded it, in ms. */
@@ -25,6 +26,8 @@ export class RequestContext implements Origin {
   readonly path: string;
   /** The query, without its question mark. */
   readonly query: string;
+  /** The values of the query parameters that the route declares. */
+  queryValues = EMPTY_QUERY;
   /** The segment that matches the first `{}` in the route's path; empty if the route has none. */
   parameter = '';
   /** As `parameter`, for the second `{}`. */

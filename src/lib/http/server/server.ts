@@ -1,7 +1,7 @@
 /**
- * The HTTP server of every node. It finds the route, checks the method, the token and `Accept` in
- * that order, runs the handler, and turns every failure into a problem. It has no knowledge of the
- * log.
+ * The HTTP server of every node. It finds the route, checks the method, the token, `Accept` and the
+ * query in that order, runs the handler, and turns every failure into a problem. It has no
+ * knowledge of the log.
  */
 import http from 'node:http';
 import https from 'node:https';
@@ -23,6 +23,7 @@ import { ConnectionLimit, type OnLimitReached } from './connection-limit.ts';
 import { ConnectionTracker } from './connections.ts';
 import { allowOrigin, isCrossOrigin } from './cors.ts';
 import { isBrowser, rejectCrossSite } from './csrf.ts';
+import { parseQuery } from './query.ts';
 import { RequestContext, type RequestLog } from './request-context.ts';
 
 export interface Route {
@@ -39,6 +40,16 @@ export interface Route {
   readonly grantedTo?: 'append';
   /** The media types that it can produce, the preferred one first. */
   readonly produces: readonly string[];
+  /**
+   * The query parameters that it accepts; by default none. The router returns 400 for any other,
+   * and sets `context.queryValues`. With `unchecked`, the handler parses the query or ignores it.
+   */
+  readonly query?: readonly string[] | 'unchecked';
+  /**
+   * Runs before the query is checked. It may throw a problem that takes precedence, or set the
+   * fields of the context that a rejection reports, such as `log`.
+   */
+  readonly prepare?: (context: RequestContext) => void;
   readonly handle: (context: RequestContext) => void | Promise<void>;
   /** The detail of a 405 for another method. */
   readonly otherMethods?: string;
@@ -263,6 +274,9 @@ class Router {
     const isForClients = route.access === 'client' || type === 'text/event-stream';
     if (isForClients && this.#limit.isSpare(req.socket)) throw tooManyConnections(this.#limit.max);
     if (!route.isConditional) requireConditions(req, []);
+    route.prepare?.(context);
+    if (context.query !== '' && route.query !== 'unchecked')
+      context.queryValues = parseQuery(context.query, route.query ?? []);
     return route.handle(context);
   }
 

@@ -6,7 +6,6 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { matchesEtag, requireConditions } from '../headers.ts';
-import { parseQuery } from './query.ts';
 import { type HeaderList, type RequestContext, send } from './request-context.ts';
 import { type Route, route } from './server.ts';
 
@@ -22,8 +21,7 @@ export function staticRoute(
   headersFor = (_: IncomingMessage): HeaderList => [],
 ): Route {
   const textDigest = digest(text, 'base64url');
-  const handle = ({ req, res, query }: RequestContext) => {
-    parseQuery(query, []);
+  const handle = ({ req, res }: RequestContext) => {
     const headers = headersFor(req);
     const etag = `"${digest([textDigest, ...headers].join('\n'), 'base64url')}"`;
     const commonHeaders = [...headers, 'Cache-Control', 'no-cache', 'ETag', etag];

@@ -1,11 +1,47 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { HttpProblem } from '../../../../src/lib/http/problems.ts';
 import {
   parsePosition,
   parseQuery,
   positiveParameter,
   timeParameter,
 } from '../../../../src/lib/http/server/query.ts';
+import { sendJson } from '../../../../src/lib/http/server/request-context.ts';
+import { JSON_ONLY, type Route, route } from '../../../../src/lib/http/server/server.ts';
+import { serve } from '../../api/serve.ts';
+
+describe('the router', () => {
+  const echo = route('GET', '/', 'open', JSON_ONLY, ({ res, queryValues }) =>
+    sendJson(res, 200, JSON.stringify([...queryValues])),
+  );
+  const prepare = () => {
+    throw new HttpProblem('not-found', 'no such secondary');
+  };
+  const table: [
+    name: string,
+    declared: Partial<Route>,
+    query: string,
+    status: number,
+    body: RegExp,
+  ][] = [
+    ['any parameter by default', {}, 'a=1', 400, /'a'; this route has none/],
+    ['a declared parameter', { query: ['a'] }, 'a=1', 200, /\["a","1"\]/],
+    ['an undeclared parameter', { query: ['a'] }, 'b=1', 400, /known parameters: a/],
+    ['a repeated parameter', { query: ['a'] }, 'a=1&a=2', 400, /given twice/],
+    ['an unchecked query', { query: 'unchecked' }, 'a=1&a=2', 200, /^\[\]/],
+    ['a missing token, before it checks the query', { access: 'client' }, 'a=1', 401, /API_TOKEN/],
+    ['a problem of `prepare`, before it checks the query', { prepare }, 'a=1', 404, /secondary/],
+  ];
+  for (const [name, declared, query, status, body] of table) {
+    it(`returns ${status} for ${name}`, async (t) => {
+      const url = await serve(t, [{ ...echo, ...declared }], { apiToken: 'secret' });
+      const response = await fetch(`${url}/?${query}`);
+      assert.equal(response.status, status);
+      assert.match(await response.text(), body);
+    });
+  }
+});
 
 describe('parseQuery', () => {
   const invalid: [query: string, known: string[], detail: RegExp][] = [
