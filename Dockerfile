@@ -3,6 +3,19 @@ FROM node:26-slim AS node
 RUN set -eu; mkdir -p /out/tmp /data /cluster; chmod 1777 /out/tmp; cp --parents /usr/local/bin/node /out; \
     ldd /usr/local/bin/node | grep -o '/[^ ]*' | xargs -I{} cp -L --parents {} /out
 
+# Builds Node's compile cache, so that a node does not strip types and compile at every start. A portable cache serves
+# every uid. Where Node still keeps one cache per uid, it serves the image's user.
+FROM node AS cache
+COPY package.json /app/
+COPY deploy/image /app/deploy/image
+COPY src /app/src
+WORKDIR /app
+RUN install -d -o 1000 /compile-cache
+USER 1000:1000
+RUN set -eu; export NODE_COMPILE_CACHE=/compile-cache NODE_COMPILE_CACHE_PORTABLE=1; \
+    node --import ./src/lib/runtime/start.ts --import ./src/lib/streams/gateway.ts deploy/image/entrypoint.ts --version; \
+    chmod -R a+rX /compile-cache
+
 FROM scratch
 # `make image` adds labels for the version, the commit and the repository URL.
 LABEL org.opencontainers.image.title=replicated-log org.opencontainers.image.licenses=MIT
@@ -14,6 +27,10 @@ COPY LICENSE package.json /app/
 COPY deploy/image /app/deploy/image
 COPY deploy/image/replicated-log /usr/local/bin/
 COPY src /app/src
+# The cache is code, so root owns it, like the sources. With other V8 flags or CPU features, Node ignores it.
+COPY --from=cache --chown=0:0 /compile-cache /compile-cache
+# NODE_COMPILE_CACHE_READONLY would make Node look for a cache per uid, and miss this one.
+ENV NODE_COMPILE_CACHE=/compile-cache NODE_COMPILE_CACHE_PORTABLE=1
 WORKDIR /app
 USER 1000:1000
 ENV PATH=/usr/local/bin NODE_ENV=production HOST=0.0.0.0 PORT=8080

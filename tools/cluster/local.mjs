@@ -17,6 +17,11 @@ const LOG_LIMIT = new URL('log-limit.mjs', import.meta.url).href;
 /** Its URL in the command lines of nodes that an earlier version has started. */
 const FORMER_LOG_LIMIT = new URL('../../deploy/log-limit.mjs', import.meta.url).href;
 const STATE = '.cluster';
+/**
+ * Node's compile cache, which a node writes when it exits, and `down` keeps. It contains code, so
+ * only its owner has access. Node 20 ignores it.
+ */
+const COMPILE_CACHE = `${ROOT}${STATE}/compile-cache`;
 /** The Authorization header for the commands that `ready.mjs` prints, if API_TOKEN is set. */
 const AUTHORIZATION = `${STATE}/authorization`;
 /** The same for the streams gateway, which may have its own token. */
@@ -184,6 +189,7 @@ const started = [];
 /** Starts a node in the background. Its process outlives this one. */
 function launch(name) {
   fs.mkdirSync(STATE, { recursive: true });
+  fs.mkdirSync(COMPILE_CACHE, { recursive: true, mode: 0o700 });
   const env = savedState(name)?.env ?? settingsOf(name);
   const log = fs.openSync(logOf(name), 'a');
   const program =
@@ -193,7 +199,7 @@ function launch(name) {
   // Node 22.18 and later read TypeScript by themselves.
   const loader = process.features.typescript ? [] : ['--import', 'tsx'];
   const child = spawn(process.execPath, [...loader, '--import', LOG_LIMIT, ...program], {
-    env,
+    env: { ...env, NODE_COMPILE_CACHE: COMPILE_CACHE },
     detached: true,
     stdio: ['ignore', log, log],
   });
