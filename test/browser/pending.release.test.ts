@@ -150,7 +150,7 @@ describe('a consumer with pending messages', { skip, concurrency: 2 }, () => {
 
 describe('a master of a release without replays', { skip: skip || missingHistory }, () => {
   browserTest('lists and retries dead letters, directly or through a newer member', async (t) => {
-    const runtime = await OldRelease.of(t, 'c36a549a');
+    const runtime = await OldRelease.of(t, '0.4.0');
     const members = await processes.startMembers(t, 3, {}, { runtime });
     const [upgraded] = members.others(await members.master()) as [Member];
     upgraded.runtime = PROCESSES;

@@ -68,7 +68,7 @@ describe('twenty clients that race for one name through three members', () => {
 
 describe('a master that predates tags', { skip: missingHistory }, () => {
   it('rejects only the appends with tags, and stores the others in order', async (t) => {
-    const old = await OldRelease.of(t, '6d1e352');
+    const old = await OldRelease.of(t, '0.1.0');
     const client = clientOf([await old.starters.startRecovered(t, [])], { signal: t.signal });
     const plain: string[] = [];
     // Batches and write concerns give a request several lines, and a busy client opens a bulk stream.

@@ -96,7 +96,7 @@ describe('unknown options', () => {
     assert.throws(() => new ReplicatedLogClient(options), /did you mean 'token'/);
   });
 
-  it('only get a warning if they resemble an option that f08605e8 lacked', async (t) => {
+  it('only get a warning if they resemble an option that 0.3.0 lacked', async (t) => {
     const { accepts } = await start(t);
     const { mock } = t.mock.method(process, 'emitWarning', () => {});
     for (const [method, name, meant] of [

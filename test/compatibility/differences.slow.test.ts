@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { textOf } from '../docs/pages.ts';
-import { missingHistory, RELEASES, releasedPaths } from '../releases/history.ts';
+import { missingHistory, RELEASES, type Release, releasedPaths } from '../releases/history.ts';
 import { type Check, DIFFERENCES, type ExpectedFailure, HANGS } from './differences.ts';
 import { type Broken, expectedOf, mismatches } from './guard.ts';
 
@@ -21,7 +21,7 @@ it('the changelog or the upgrade guide mentions every difference that a user can
 });
 
 describe('an expected failure', () => {
-  const release = '80aa89c';
+  const release = '0.1.0-b';
   const check = 'test/client/responses.test.ts';
   const known = { what: 'an append > retries', how: 'line 12: expected 1, got 2' };
   const report = (found: Broken[], how: ExpectedFailure['how'] = known.how) =>
@@ -58,11 +58,11 @@ describe('an expected failure', () => {
 
   it('applies only to its own release and check', () => {
     const found = [{ what: 'readMessage', how: 'the new field time' }];
-    const isReported = (...place: [release: string, check: Check]) =>
+    const isReported = (...place: [release: Release, check: Check]) =>
       kindsIn(mismatches(...place, found)).includes('unexpected failure');
-    assert.equal(isReported('70c6cdc', 'description'), false);
-    assert.equal(isReported('80aa89c', 'description'), true);
-    assert.equal(isReported('70c6cdc', 'types'), true);
+    assert.equal(isReported('0.1.0-a', 'description'), false);
+    assert.equal(isReported('0.1.0-b', 'description'), true);
+    assert.equal(isReported('0.1.0-a', 'types'), true);
   });
 
   // Most files of the releases run only in `make promises`, which would be the first to notice a typo.

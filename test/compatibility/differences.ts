@@ -82,7 +82,7 @@ const READERS = [...fixed('reader'), ...failover('reader')];
 
 export const DIFFERENCES: readonly Difference[] = [
   {
-    failures: failuresOf('70c6cdc', 'description', {
+    failures: failuresOf('0.1.0-a', 'description', {
       readMessage: 'the new field time',
       readMessages: 'the new field time',
     }),
@@ -90,7 +90,7 @@ export const DIFFERENCES: readonly Difference[] = [
     changelog: 'rejects `time`',
   },
   {
-    failures: failuresOf('80aa89c', 'types', {
+    failures: failuresOf('0.1.0-b', 'types', {
       'Health, produced': 'Type \'"reader"\' is not assignable to type \'"secondary"\'.',
       'Health, narrowed by role':
         'error TS2678: Type \'"reader"\' is not comparable to type \'"candidate" | "master" | "secondary"\'.',
@@ -101,11 +101,11 @@ export const DIFFERENCES: readonly Difference[] = [
       'ReplicatedLogClient.health, produced':
         'Type \'"reader"\' is not assignable to type \'"secondary"\'.',
     }),
-    why: 'The releases conflict. More programs switch over the three roles of 70c6cdc than use the reader role.',
+    why: 'The releases conflict. More programs switch over the three roles of 0.1.0-a than use the reader role.',
     changelog: '`ReaderHealth`',
   },
   {
-    failures: failuresOf('70c6cdc', 'generated clients', {
+    failures: failuresOf('0.1.0-a', 'generated clients', {
       'readHealth, response': 'Type \'"reader"\' is not assignable to type \'"secondary"\'.',
     }),
     why: 'openapi.yaml must list the reader role. Only regenerated clients are affected.',
@@ -113,10 +113,10 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     failures: [
-      ...failuresOf('70c6cdc', 'generated clients', {
+      ...failuresOf('0.1.0-a', 'generated clients', {
         'readDescription, response': "Type 'string' is not assignable to type '\"3.1.1\"'.",
       }),
-      ...failuresOf('80aa89c', 'generated clients', {
+      ...failuresOf('0.1.0-b', 'generated clients', {
         'readDescription, response': "Type 'string' is not assignable to type '\"3.1.1\"'.",
       }),
     ],
@@ -124,17 +124,17 @@ export const DIFFERENCES: readonly Difference[] = [
     changelog: null,
   },
   {
-    failures: failuresOf('80aa89c', 'types', {
+    failures: failuresOf('0.1.0-b', 'types', {
       'Page.logId, consumed':
         "Property 'logId' is optional in type 'Page' but required in type 'Pick<Page, \"logId\">'.",
       'ReplicatedLogClient.read, consumed':
         "Property 'logId' is optional in type 'Page' but required in type 'Page'.",
     }),
-    why: 'Fakes written for 70c6cdc return pages without `logId`.',
+    why: 'Fakes written for 0.1.0-a return pages without `logId`.',
     changelog: '`logId` of a `Page`',
   },
   {
-    failures: failuresOf('70c6cdc', 'command', {
+    failures: failuresOf('0.1.0-a', 'command', {
       "replicated-log 'append -'": 'without seq N on master, sN, sN',
     }),
     why: 'By convention, `-` means stdin.',
@@ -142,14 +142,14 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     failures: [
-      ...composeFailures('70c6cdc', ALL_NODES, 'environment LOG_FORMAT', "now 'pretty'"),
-      ...composeFailures('70c6cdc', ALL_NODES, 'environment LOG_LEVEL = info', "now 'debug'"),
+      ...composeFailures('0.1.0-a', ALL_NODES, 'environment LOG_FORMAT', "now 'pretty'"),
+      ...composeFailures('0.1.0-a', ALL_NODES, 'environment LOG_LEVEL = info', "now 'debug'"),
     ],
     why: 'The demo logs are read by people who trace a message from node to node.',
     changelog: '`LOG_FORMAT=json LOG_LEVEL=info`',
   },
   {
-    failures: failuresOf('70c6cdc', 'test/client/masters.test.ts', {
+    failures: failuresOf('0.1.0-a', 'test/client/masters.test.ts', {
       'a client of members > leaves a master that hangs when the others have another one':
         "line 239: deepStrictEqual: expected [ 'one', 'three', 'two' ], got [ 'one', 'three', 'two', 'undefined' ]",
     }),
@@ -157,7 +157,7 @@ export const DIFFERENCES: readonly Difference[] = [
     changelog: 'sends one `POST /appends`',
   },
   {
-    failures: failuresOf('80aa89c', 'generated clients', {
+    failures: failuresOf('0.1.0-b', 'generated clients', {
       'passAppends, request requestBody':
         /Property '"application\/json"' is missing in type '\{ "application\/x-ndjson": string; \}' but required in type '[^']+'\./,
     }),
@@ -165,23 +165,23 @@ export const DIFFERENCES: readonly Difference[] = [
     changelog: null,
   },
   {
-    failures: composeFailures('70c6cdc', ALL_NODES, 'environment STARTED_BY = ', "now 'compose'"),
+    failures: composeFailures('0.1.0-a', ALL_NODES, 'environment STARTED_BY = ', "now 'compose'"),
     why: 'Only the web UI reads this variable.',
     changelog: null,
   },
   {
     failures: [
-      ...composeFailures('70c6cdc', FIXED_NODES, 'environment DATA_DIR = ', 'missing'),
-      ...composeFailures('70c6cdc', FIXED_NODES, 'environment DATA_DIR = /data', 'missing'),
+      ...composeFailures('0.1.0-a', FIXED_NODES, 'environment DATA_DIR = ', 'missing'),
+      ...composeFailures('0.1.0-a', FIXED_NODES, 'environment DATA_DIR = /data', 'missing'),
     ],
     why: 'The image sets it where ON_DISK is set, because docker-compose 1.29 cannot.',
     changelog: null,
   },
   {
     failures: [
-      ...composeFailures('70c6cdc', OTHER_NODES, 'image = replicated-log', 'missing'),
+      ...composeFailures('0.1.0-a', OTHER_NODES, 'image = replicated-log', 'missing'),
       ...composeFailures(
-        '80aa89c',
+        '0.1.0-b',
         [...OTHER_NODES, ...READERS],
         'image = replicated-log',
         'missing',
@@ -194,7 +194,7 @@ export const DIFFERENCES: readonly Difference[] = [
     masks: [
       {
         file: 'test/client/answers.test.ts',
-        releases: ['70c6cdc'],
+        releases: ['0.1.0-a'],
         texts: {
           "[[], ['127.0.0.1:8080'], ": '[[], ',
         },
@@ -204,7 +204,7 @@ export const DIFFERENCES: readonly Difference[] = [
     changelog: null,
   },
   {
-    failures: failuresOf('70c6cdc', 'test/client/cluster.test.ts', {
+    failures: failuresOf('0.1.0-a', 'test/client/cluster.test.ts', {
       'a client of real nodes > reads and follows what is committed, where that is asked for':
         "line 279: deepStrictEqual: expected [ [ 'a', 'b' ], 3, 2 ], got [ [ 'a', 'b' ], 2, 2 ]",
     }),
@@ -212,7 +212,7 @@ export const DIFFERENCES: readonly Difference[] = [
     changelog: 'the `length` of a page',
   },
   {
-    failures: failuresOf('70c6cdc', 'test/client/elections.test.ts', {
+    failures: failuresOf('0.1.0-a', 'test/client/elections.test.ts', {
       'a client of real members > asks the master who holds an entry, whoever that is':
         'line 179: waited 20000 ms for a refusal that names the master',
     }),
@@ -223,7 +223,7 @@ export const DIFFERENCES: readonly Difference[] = [
     masks: [
       {
         file: 'test/processes/api.test.ts',
-        releases: ['70c6cdc'],
+        releases: ['0.1.0-a'],
         texts: {
           "'www-authenticate'), 'Bearer')":
             "'www-authenticate'), 'Bearer realm=\"replicated-log\"')",
@@ -234,7 +234,7 @@ export const DIFFERENCES: readonly Difference[] = [
     changelog: null,
   },
   {
-    failures: failuresOf('70c6cdc', 'test/processes/command.test.ts', {
+    failures: failuresOf('0.1.0-a', 'test/processes/command.test.ts', {
       'the command > works on a cluster where a node is away > says whom it tries in vain, and how to repeat an append':
         /line 135, 131: match: expected \/still trying .*\/, got 'replicated-log: no response from http:\/\/127\.0\.0\.1:\d+: fetch failed: ECONNREFUSED\\nreplicated-log: nothing was appended\\n'/,
     }),
@@ -245,14 +245,14 @@ export const DIFFERENCES: readonly Difference[] = [
     masks: [
       {
         file: 'test/support/disk-cluster.ts',
-        releases: ['70c6cdc'],
+        releases: ['0.1.0-a'],
         texts: {
           "name.startsWith('lock')": '/^(lock|owner-|reserve$|checkpoint|scrub)/.test(name)',
         },
       },
       {
         file: 'test/processes/disk.test.ts',
-        releases: ['70c6cdc'],
+        releases: ['0.1.0-a'],
         texts: {
           'fs.readdirSync(cluster.directory(id)),':
             'fs.readdirSync(cluster.directory(id)).filter((name) => !/^(reserve$|checkpoint)/.test(name)),',
@@ -266,7 +266,7 @@ export const DIFFERENCES: readonly Difference[] = [
     masks: [
       {
         file: 'test/processes/disk.test.ts',
-        releases: ['70c6cdc', '80aa89c', '6d1e352'],
+        releases: ['0.1.0-a', '0.1.0-b', '0.1.0'],
         texts: {
           'const side = cluster.files(id)':
             "const side = cluster.files(id).filter((name) => !name.startsWith('index-'))",
@@ -280,17 +280,17 @@ export const DIFFERENCES: readonly Difference[] = [
     masks: [
       {
         file: 'test/processes/metrics.test.ts',
-        releases: ['70c6cdc'],
+        releases: ['0.1.0-a'],
         texts: keepKnownMetrics('METRIC_NAMES.has'),
       },
       {
         file: 'test/processes/metrics.test.ts',
-        releases: ['80aa89c', '6d1e352', 'f08605e8'],
+        releases: ['0.1.0-b', '0.1.0', '0.3.0'],
         texts: keepKnownMetrics('METRIC_NAMES.all.includes'),
       },
       {
         file: 'test/processes/monitoring/metrics.test.ts',
-        releases: ['c36a549a', 'b3725a59', '66931548', '12dad72e'],
+        releases: ['0.4.0', '0.5.0', '0.6.0', '0.7.0'],
         texts: keepKnownMetrics('METRIC_NAMES.all.includes'),
       },
     ],
@@ -298,7 +298,7 @@ export const DIFFERENCES: readonly Difference[] = [
     changelog: "panels for the log's size",
   },
   {
-    failures: failuresOf('70c6cdc', 'test/processes/elections-disks.test.ts', {
+    failures: failuresOf('0.1.0-a', 'test/processes/elections-disks.test.ts', {
       'a member whose disk was wiped > is refilled and read, counts for no w until it is admitted, and counts then':
         /line 53: strictEqual: expected '[abc]', got undefined/,
     }),
@@ -306,7 +306,7 @@ export const DIFFERENCES: readonly Difference[] = [
     changelog: 'that names the new disk',
   },
   {
-    failures: failuresOf('70c6cdc', 'test/processes/elections-disks.test.ts', {
+    failures: failuresOf('0.1.0-a', 'test/processes/elections-disks.test.ts', {
       // Waits without a deadline for the node to exit.
       'another list of members > than the one beside the log ends the start with 78, and both are named':
         HANGS,
@@ -318,15 +318,15 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     failures: [
-      ...failuresOf('70c6cdc', 'test/processes/elections-fencing.test.ts', {
+      ...failuresOf('0.1.0-a', 'test/processes/elections-fencing.test.ts', {
         'a master that hangs and wakes > takes nothing as the master when it wakes, and follows':
           'line 91, 89: an append at majority by a master that is replaced',
       }),
-      ...failuresOf('70c6cdc', 'test/processes/elections-handover.test.ts', {
+      ...failuresOf('0.1.0-a', 'test/processes/elections-handover.test.ts', {
         'POST /handover > lets an append that came meanwhile know who is the master now':
           'line 101: waited 20000 ms for an append that is sent to the new master',
       }),
-      ...failuresOf('70c6cdc', 'test/processes/elections.test.ts', {
+      ...failuresOf('0.1.0-a', 'test/processes/elections.test.ts', {
         'a master that is killed > is named to clients by the others, and never by a redirect':
           "line 141: deepStrictEqual: expected [ 421, '/problems/not-master' ], got [ 201, undefined ]",
       }),
@@ -335,7 +335,7 @@ export const DIFFERENCES: readonly Difference[] = [
     changelog: 'Append at any member',
   },
   {
-    failures: failuresOf('70c6cdc', 'test/processes/elections.test.ts', {
+    failures: failuresOf('0.1.0-a', 'test/processes/elections.test.ts', {
       'the first start of members > begins a log when all have answered, and not before':
         'line 42: waited 20000 ms for a to say whom it waits for',
       'a master that is killed > leaves a member alone that knows of no master, and takes no appends':
@@ -346,11 +346,11 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     failures: [
-      ...failuresOf('70c6cdc', 'test/processes/replicate.test.ts', {
+      ...failuresOf('0.1.0-a', 'test/processes/replicate.test.ts', {
         'POST /replicate on a secondary > is ready once it has heard from a master':
           'line 186: strictEqual: expected 200, got 503',
       }),
-      ...failuresOf('80aa89c', 'test/processes/replicate.test.ts', {
+      ...failuresOf('0.1.0-b', 'test/processes/replicate.test.ts', {
         'POST /replicate on a secondary > is ready once it has heard from a master':
           'line 93: strictEqual: expected 200, got 503',
       }),
@@ -359,7 +359,7 @@ export const DIFFERENCES: readonly Difference[] = [
     changelog: 'a secondary is ready once it has the log',
   },
   {
-    failures: failuresOf('80aa89c', 'test/client/other-log.test.ts', {
+    failures: failuresOf('0.1.0-b', 'test/client/other-log.test.ts', {
       'reads what it has written from no node that has another log':
         'line 31: Missing expected rejection (NoAnswerError).',
     }),
@@ -367,7 +367,7 @@ export const DIFFERENCES: readonly Difference[] = [
     changelog: 'fails once',
   },
   {
-    failures: failuresOf('80aa89c', 'description', {
+    failures: failuresOf('0.1.0-b', 'description', {
       'member: post /appends {"at":0,"headers":{"idempotency-key":"\\"k\\""},"body":{"message":"Msg1"}}':
         '400 instead of 200',
     }),
@@ -378,17 +378,17 @@ export const DIFFERENCES: readonly Difference[] = [
     masks: [
       {
         file: 'test/processes/conditions.test.ts',
-        releases: ['6d1e352'],
+        releases: ['0.1.0'],
         texts: {
           "      { 'if-unmodified-since': PAST },": '',
         },
       },
     ],
-    why: 'RFC 9110 requires ignoring it for a resource without a date, and programs for 80aa89c rely on that.',
+    why: 'RFC 9110 requires ignoring it for a resource without a date, and programs for 0.1.0-b rely on that.',
     changelog: '`If-Unmodified-Since`',
   },
   {
-    failures: (['80aa89c', '6d1e352'] as const).flatMap((release) =>
+    failures: (['0.1.0-b', '0.1.0'] as const).flatMap((release) =>
       failuresOf(release, 'settings', {
         'ADVERTISE_URL, default the address that it calls from, with PORT':
           "the node's source address, with PORT",
@@ -398,7 +398,7 @@ export const DIFFERENCES: readonly Difference[] = [
     changelog: null,
   },
   {
-    failures: failuresOf('f08605e8', 'test/client/append-order.test.ts', {
+    failures: failuresOf('0.3.0', 'test/client/append-order.test.ts', {
       'an append does not wait for the write concern of another > and counts waitMs from its call, not from the end of an outage':
         "line 71: deepStrictEqual: expected [ 'pending', 'wait=0' ], got [ 'pending', 'wait=1' ]",
     }),
@@ -406,7 +406,7 @@ export const DIFFERENCES: readonly Difference[] = [
     changelog: 'an append with `waitMs` meets an outage',
   },
   {
-    failures: failuresOf('f08605e8', 'test/client/python.test.ts', {
+    failures: failuresOf('0.3.0', 'test/client/python.test.ts', {
       'log.py > extends the timeout while a handler runs, and releases the message on SystemExit':
         'line 112: ==: expected true, got false',
     }),
@@ -417,7 +417,7 @@ export const DIFFERENCES: readonly Difference[] = [
     masks: [
       {
         file: 'test/client/unknown-options.test.ts',
-        releases: ['c36a549a'],
+        releases: ['0.4.0'],
         texts: {
           "['consume', 'handlerTimeout', 'handlerTimeoutMs'],": '',
           "['consume', 'delay_ms', 'delayMs'],": '',
@@ -425,14 +425,14 @@ export const DIFFERENCES: readonly Difference[] = [
         },
       },
     ],
-    why: 'Programs for f08605e8 pass such fields of their own, and no working program relies on the error.',
+    why: 'Programs for 0.3.0 pass such fields of their own, and no working program relies on the error.',
     changelog: 'such as `handlerTimeout`, causes a warning',
   },
   {
     masks: [
       {
         file: 'test/processes/cli/consumer-controls.test.ts',
-        releases: ['b3725a59'],
+        releases: ['0.5.0'],
         texts: {
           "['consumers retry jobs --key a', /--key applies only to consumers replay, pending/],":
             '',
@@ -446,7 +446,7 @@ export const DIFFERENCES: readonly Difference[] = [
     masks: [
       {
         file: 'test/client/callbacks.test.ts',
-        releases: ['12dad72e'],
+        releases: ['0.7.0'],
         texts: {
           "'onReset of tail': (t) => resetTail(t, 'tail'),": '',
           "'onReset of tailBatches': (t) => resetTail(t, 'tailBatches'),": '',

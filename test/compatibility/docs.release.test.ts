@@ -11,6 +11,7 @@ import {
   missingHistory,
   NEWEST,
   RELEASES,
+  type Release,
   releasedPaths,
   releasedText,
 } from '../releases/history.ts';
@@ -40,14 +41,14 @@ function fingerprint(text: string): string {
 /** The examples that need no further run. `test/docs/commands.slow.test.ts` runs the current ones. */
 const covered = new Set(['', ...PAGES.map(textOf)].map(fingerprint));
 
-function uncoveredPages(release: string): string[] {
+function uncoveredPages(release: Release): string[] {
   return releasedPaths(release, '.md').filter((page) => {
     const examples = fingerprint(releasedText(release, page));
     return !covered.has(examples) && covered.add(examples);
   });
 }
 
-function checkPage(t: TestContext, release: string, page: string): Promise<void> {
+function checkPage(t: TestContext, release: Release, page: string): Promise<void> {
   // One page shows the current time with the year of its release.
   const text = releasedText(release, page).replaceAll(
     '"2026-..."',

@@ -1,8 +1,8 @@
 /**
- * Programs that worked with the client of 80aa89c get the same results today: behind proxies, with a mocked `fetch`, with one
+ * Programs that worked with the client of 0.1.0-b get the same results today: behind proxies, with a mocked `fetch`, with one
  * connection and with fake timers. To check that a case describes a release, run it with that release's client and nodes:
  *
- *     RELEASE=80aa89c npm test -- test/compatibility/environments.release.test.ts
+ *     RELEASE=0.1.0-b npm test -- test/compatibility/environments.release.test.ts
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';

@@ -1,6 +1,7 @@
 /** Compares the failures that a check finds with those that `differences.ts` expects. */
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
+import type { Release } from '../releases/history.ts';
 import { type Check, DIFFERENCES, type ExpectedFailure, HANGS } from './differences.ts';
 
 /** Something that worked in a release and fails with the current version. */
@@ -13,7 +14,7 @@ export interface Broken {
   readonly detail?: string;
 }
 
-export function expectedOf(release: string): ExpectedFailure[] {
+export function expectedOf(release: Release): ExpectedFailure[] {
   return DIFFERENCES.flatMap(({ failures = [] }) => failures).filter(
     (one) => one.release === release,
   );
@@ -31,7 +32,7 @@ function matches(expected: ExpectedFailure, { what, how }: Broken): boolean {
  * @param found all failures of one complete run of the check
  */
 export function mismatches(
-  release: string,
+  release: Release,
   check: Check,
   found: readonly Broken[],
   expectedOfRelease: readonly ExpectedFailure[] = expectedOf(release),
@@ -56,12 +57,12 @@ export function assertNoMismatches(lines: readonly string[]): void {
 }
 
 /** Asserts that a check found exactly the expected failures. */
-export function assertCompatible(release: string, check: Check, found: readonly Broken[]): void {
+export function assertCompatible(release: Release, check: Check, found: readonly Broken[]): void {
   assertNoMismatches(mismatches(release, check, found));
 }
 
 /** Reports a file of a release that failed and then passed alone. The runner lists it in its summary. */
-export function reportFlaky(t: TestContext, release: string, file: string, failure: string): void {
+export function reportFlaky(t: TestContext, release: Release, file: string, failure: string): void {
   t.diagnostic(`flaky: ${release}:${file}`);
   t.diagnostic(failure);
 }

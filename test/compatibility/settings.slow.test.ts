@@ -53,9 +53,9 @@ function rejectedBy(program: string, environments: readonly object[]): Set<strin
 }
 
 describe('the settings of', { skip: missingHistory }, () => {
-  for (const commit of RELEASES) {
-    it(`${commit} are accepted and have the same defaults`, async () => {
-      const args = [await releasedProgram(commit, 'master'), '--help'];
+  for (const release of RELEASES) {
+    it(`${release} are accepted and have the same defaults`, async () => {
+      const args = [await releasedProgram(release, 'master'), '--help'];
       const help = spawnSync(process.execPath, args, { env: {}, encoding: 'utf8' }).stdout;
       const now = defaultsIn(nodeHelp());
       const old = defaultsIn(help);
@@ -71,9 +71,9 @@ describe('the settings of', { skip: missingHistory }, () => {
       const environments = VALUES.map((value) =>
         Object.fromEntries(names.map((name) => [name, value])),
       );
-      const kinds = RELEASES_TO_RUN.includes(commit) ? (['master', 'secondary'] as const) : [];
+      const kinds = RELEASES_TO_RUN.includes(release) ? (['master', 'secondary'] as const) : [];
       for (const kind of kinds) {
-        const before = rejectedBy(await releasedProgram(commit, kind), environments);
+        const before = rejectedBy(await releasedProgram(release, kind), environments);
         for (const [index, env] of environments.entries()) {
           for (const how of configErrorsOf(kind, env)) {
             const [name = ''] = how.split(' ');
@@ -82,13 +82,13 @@ describe('the settings of', { skip: missingHistory }, () => {
           }
         }
       }
-      assertCompatible(commit, 'settings', broken);
+      assertCompatible(release, 'settings', broken);
     });
   }
 
-  for (const commit of RELEASES_TO_RUN) {
-    it(`${commit} accept the same bearer tokens, with or without quotes`, async (t) => {
-      const { starters } = await OldRelease.of(t, commit);
+  for (const release of RELEASES_TO_RUN) {
+    it(`${release} accept the same bearer tokens, with or without quotes`, async (t) => {
+      const { starters } = await OldRelease.of(t, release);
       const broken: Broken[] = [];
       for (const quote of ['', '"', "'"]) {
         const token = `${quote}a-secret-of-clients${quote}`;
@@ -107,7 +107,7 @@ describe('the settings of', { skip: missingHistory }, () => {
           }
         }
       }
-      assertCompatible(commit, 'tokens', broken);
+      assertCompatible(release, 'tokens', broken);
     });
   }
 });

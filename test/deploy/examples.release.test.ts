@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { launch, skip } from '../browser/browser.ts';
 import { ROOT, textOf } from '../docs/pages.ts';
-import { missingHistory } from '../releases/history.ts';
+import { missingHistory, resolveCommit } from '../releases/history.ts';
 import { CommandRun } from '../support/command.ts';
 import { newDirectory } from '../support/directory.ts';
 import { processes } from '../support/nodes/processes.ts';
@@ -88,7 +88,7 @@ it('runs the examples from an installed package', async (suite) => {
       const older = join(directory, 'older');
       await runIn(
         ROOT,
-        `git archive --prefix=older/ c36a549a:examples/shop | tar -xC '${directory}'`,
+        `git archive --prefix=older/ ${resolveCommit('0.4.0')}:examples/shop | tar -xC '${directory}'`,
       );
       const put = async (url: string, body = {}) =>
         (await fetch(url, { method: 'PUT', body: JSON.stringify(body) })).status;

@@ -2,12 +2,11 @@
  * Checks the documented kubectl commands for upgrading deploy/kubernetes from an earlier release.
  */
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { missingHistory, RELEASED, RELEASES } from '../releases/history.ts';
+import { extract, missingHistory, RELEASED, RELEASES } from '../releases/history.ts';
 import {
   containersOf,
   deploy,
@@ -18,11 +17,10 @@ import {
   withoutKustomize,
 } from './kustomization.ts';
 
-/** The resources that the folder builds at this commit. */
-function builtBy(commit: string, folder: string): Resource[] {
+/** The resources that the folder builds in this release. */
+function builtBy(release: string, folder: string): Resource[] {
   const to = newFolder();
-  const archive = execFileSync('git', ['archive', commit, folder]);
-  execFileSync('tar', ['-x', '-C', to], { input: archive });
+  extract(release, [folder], to);
   return deploy(join(to, folder)).resources;
 }
 
@@ -57,7 +55,7 @@ describe('upgrading deploy/kubernetes from an earlier release', { skip }, () => 
     const changed = new Set<string>();
     for (const folder of ['deploy/kubernetes', 'deploy/kubernetes/failover']) {
       const after = deploy(folder).resources;
-      for (const before of RELEASES.flatMap((commit) => builtBy(commit, folder))) {
+      for (const before of RELEASES.flatMap((release) => builtBy(release, folder))) {
         const { kind, metadata } = before;
         const same = kind === 'StatefulSet' && named(after, kind, metadata.name);
         if (same && !isDeepStrictEqual(immutableFields(same), immutableFields(before)))

@@ -44,7 +44,7 @@ describe('make down', () => {
         fs.writeFileSync(path, 'console.log("up"); setInterval(() => {}, 1000);');
       fs.writeFileSync(preload, '');
       const nodes = {
-        // 70c6cdc has no preload.
+        // 0.1.0-a has no preload.
         master: [master],
         s1: ['--import', 'tsx', secondary],
         s2: ['--import', 'tsx', '--import', pathToFileURL(preload).href, secondary],

@@ -62,7 +62,7 @@ function takeMails(outbox: string): string[] {
 
 it('finishes each job of the shop of 0.5.0 once', { skip: missingHistory }, async (t) => {
   const paths = ['examples/shop', 'src', 'package.json', 'tsconfig.json'];
-  const released = releasedFolder(t, 'b3725a59', ...paths);
+  const released = releasedFolder(t, '0.5.0', ...paths);
   fs.symlinkSync(join(ROOT, 'node_modules'), join(released, 'node_modules'));
   const data = newDirectory(t);
   const outbox = join(data, 'outbox');

@@ -5,7 +5,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { describe, it } from 'node:test';
-import { missingHistory, RELEASES, releasedText } from '../releases/history.ts';
+import { missingHistory, RELEASES, releasedText, resolveCommit } from '../releases/history.ts';
 import { anchorsOf, PAGES, ROOT, textOf } from './pages.ts';
 
 const ALL = [...PAGES, 'CHANGELOG.md'];
@@ -28,8 +28,9 @@ function linksOf(page: string): string[] {
   return links.map(([, link = '']) => link).filter((link) => !/^[a-z]+:/.test(link));
 }
 
-/** The lines of the product that name a page, in the working tree or in these commits. */
-function findLinesWithLinks(...commits: string[]): string[] {
+/** The lines of the product that name a page, in the working tree or in these releases. */
+function findLinesWithLinks(...releases: string[]): string[] {
+  const commits = releases.map(resolveCommit);
   const paths = ['src', 'python', 'openapi.yaml', 'deploy/*.sh', 'deploy/*.json'];
   const args = ['grep', '-ahE', 'docs/.*\\.md', ...commits, '--', ...paths];
   return execFileSync('git', args, { cwd: ROOT, encoding: 'utf8', maxBuffer: 2 ** 28 }).split('\n');

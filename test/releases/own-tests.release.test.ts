@@ -3,7 +3,7 @@
  * By default, only the newest release's run. `ONLY` selects among the files of all releases:
  *
  *     ALL_RELEASES=1 npm test -- test/releases/own-tests.release.test.ts
- *     ONLY='80aa89c:.*(api|health)' npm test -- test/releases/own-tests.release.test.ts
+ *     ONLY='0.1.0-b:.*(api|health)' npm test -- test/releases/own-tests.release.test.ts
  */
 import { describe, it, type TestContext } from 'node:test';
 import { type Check, HANGS } from '../compatibility/differences.ts';

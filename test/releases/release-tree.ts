@@ -95,7 +95,7 @@ export async function createTree(
         replaceOnce(compiledPath(path, file), module, 'mocked-internals.js');
     }
   } else {
-    // 70c6cdc has no in-process nodes.
+    // 0.1.0-a has no in-process nodes.
     for (const helper of releasedPaths(release, '/local.ts'))
       useNodeProcesses(compiledPath(path, helper));
   }

@@ -27,33 +27,33 @@ export const REWORDINGS: readonly Rewording[] = [
   {
     // The list of bookkeeping files in a data directory, which the tests skip, is no promise either.
     file: 'test/support/disk-cluster.ts',
-    releases: ['80aa89c', '6d1e352', 'f08605e8'],
+    releases: ['0.1.0-b', '0.1.0', '0.3.0'],
     texts: { 'reserve$)': 'reserve$|checkpoint|scrub)' },
   },
   {
     file: 'test/client/answers.test.ts',
-    releases: ['70c6cdc', '80aa89c', '6d1e352'],
+    releases: ['0.1.0-a', '0.1.0-b', '0.1.0'],
     texts: {
       'a port that fetch refuses': 'a port that fetch blocks',
     },
   },
   {
     file: 'test/client/examples.test.ts',
-    releases: ['70c6cdc', '80aa89c', '6d1e352'],
+    releases: ['0.1.0-a', '0.1.0-b', '0.1.0'],
     texts: {
       'no answer from': 'no response from',
     },
   },
   {
     file: 'test/client/other-log.test.ts',
-    releases: ['80aa89c', '6d1e352'],
+    releases: ['0.1.0-b', '0.1.0'],
     texts: {
       'has another log \\(before\\), not ': 'has a different log \\(before\\); expected ',
     },
   },
   {
     file: 'test/client/other-log.test.ts',
-    releases: ['6d1e352'],
+    releases: ['0.1.0'],
     texts: {
       'has another log \\(M\\), not L': 'has a different log \\(M\\); expected L',
       '/has another log/': '/has a different log/',
@@ -61,21 +61,21 @@ export const REWORDINGS: readonly Rewording[] = [
   },
   {
     file: 'test/client/python.test.ts',
-    releases: ['6d1e352'],
+    releases: ['0.1.0'],
     texts: {
       'no answer in time': 'no response in time',
     },
   },
   {
     file: 'test/client/retries.test.ts',
-    releases: ['70c6cdc', '80aa89c', '6d1e352'],
+    releases: ['0.1.0-a', '0.1.0-b', '0.1.0'],
     texts: {
       '^no answer from': '^no response from',
     },
   },
   {
     file: 'test/client/silence.test.ts',
-    releases: ['6d1e352'],
+    releases: ['0.1.0'],
     texts: {
       'append\\(\\) goes on trying': 'append\\(\\) keeps retrying',
       'no answer to it yet from': 'no response yet from',
@@ -84,14 +84,14 @@ export const REWORDINGS: readonly Rewording[] = [
   },
   {
     file: 'test/client/streams.test.ts',
-    releases: ['70c6cdc', '80aa89c', '6d1e352'],
+    releases: ['0.1.0-a', '0.1.0-b', '0.1.0'],
     texts: {
       'from seq 3 on .* cut off .*': 'from seq 3 on were truncated ',
     },
   },
   {
     file: 'test/processes/command.test.ts',
-    releases: ['80aa89c', '6d1e352'],
+    releases: ['0.1.0-b', '0.1.0'],
     texts: {
       '--expected-length must be an integer from 0':
         '--expected-length must be a non-negative integer',
@@ -105,7 +105,7 @@ export const REWORDINGS: readonly Rewording[] = [
   },
   {
     file: 'test/processes/command.test.ts',
-    releases: ['70c6cdc', '80aa89c', '6d1e352'],
+    releases: ['0.1.0-a', '0.1.0-b', '0.1.0'],
     texts: {
       '--w must be a number from 1': '--w must be a positive integer',
       'is no text in UTF-8': 'is not valid UTF-8',
@@ -115,7 +115,7 @@ export const REWORDINGS: readonly Rewording[] = [
   },
   {
     file: 'test/processes/command.test.ts',
-    releases: ['6d1e352'],
+    releases: ['0.1.0'],
     texts: {
       "there is no command 'apend'": "unknown command 'apend'",
       ': not yet s2': '; pending: s2',
@@ -123,28 +123,28 @@ export const REWORDINGS: readonly Rewording[] = [
   },
   {
     file: 'test/processes/demo.test.ts',
-    releases: ['80aa89c', '6d1e352'],
+    releases: ['0.1.0-b', '0.1.0'],
     texts: {
       'has ended \\(78\\), so the nodes cannot start': 'exited \\(78\\), so the demo cannot start',
     },
   },
   {
     file: 'test/processes/demo.test.ts',
-    releases: ['70c6cdc', '80aa89c', '6d1e352'],
+    releases: ['0.1.0-a', '0.1.0-b', '0.1.0'],
     texts: {
       "'it starts again'": "'restarting it'",
     },
   },
   {
     file: 'test/processes/disk.test.ts',
-    releases: ['70c6cdc', '80aa89c', '6d1e352'],
+    releases: ['0.1.0-a', '0.1.0-b', '0.1.0'],
     texts: {
       "Move this directory's files log\\* away": 'Move the log\\* files out of this directory',
     },
   },
   {
     file: 'test/processes/elections.test.ts',
-    releases: ['70c6cdc', '80aa89c', '6d1e352'],
+    releases: ['0.1.0-a', '0.1.0-b', '0.1.0'],
     texts: {
       'members have answered; not': 'members have responded; missing',
       'a log is begun when all members answer':
@@ -153,35 +153,35 @@ export const REWORDINGS: readonly Rewording[] = [
   },
   {
     file: 'test/processes/elections-disks.test.ts',
-    releases: ['70c6cdc', '80aa89c', '6d1e352'],
+    releases: ['0.1.0-a', '0.1.0-b', '0.1.0'],
     texts: {
       'complete members have answered': 'complete members have responded',
     },
   },
   {
     file: 'test/processes/lifecycle.test.ts',
-    releases: ['80aa89c', '6d1e352'],
+    releases: ['0.1.0-b', '0.1.0'],
     texts: {
       'cannot start: a defect': 'cannot start: internal error',
     },
   },
   {
     file: 'test/processes/passed-address.test.ts',
-    releases: ['70c6cdc', '80aa89c', '6d1e352'],
+    releases: ['0.1.0-a', '0.1.0-b', '0.1.0'],
     texts: {
       'answers at the address of': 'responds at the address of',
     },
   },
   {
     file: 'test/processes/peers.test.ts',
-    releases: ['70c6cdc'],
+    releases: ['0.1.0-a'],
     texts: {
       'does a proxy buffer request bodies': 'a proxy may be buffering request bodies',
     },
   },
   {
     file: 'test/processes/recovery.test.ts',
-    releases: ['70c6cdc', '80aa89c', '6d1e352'],
+    releases: ['0.1.0-a', '0.1.0-b', '0.1.0'],
     texts: {
       "'s1 does not answer and may hold": "'s1 does not respond and may store",
       '^s1 does not answer': '^s1 does not respond',
@@ -191,21 +191,21 @@ export const REWORDINGS: readonly Rewording[] = [
   },
   {
     file: 'test/processes/recovery.test.ts',
-    releases: ['70c6cdc'],
+    releases: ['0.1.0-a'],
     texts: {
       'master has lost its memory, or never had all of it': 'master may lack some of them',
     },
   },
   {
     file: 'test/processes/replicate.test.ts',
-    releases: ['6d1e352'],
+    releases: ['0.1.0'],
     texts: {
       'no master has been heard since': 'no contact with a master since',
     },
   },
   {
     file: 'test/processes/tls.test.ts',
-    releases: ['70c6cdc', '80aa89c', '6d1e352'],
+    releases: ['0.1.0-a', '0.1.0-b', '0.1.0'],
     texts: {
       'TLS_KEY_FILE must hold': 'TLS_KEY_FILE must contain',
       'this port speaks TLS: call it as': 'this port expects TLS: use',
@@ -216,7 +216,7 @@ export const REWORDINGS: readonly Rewording[] = [
   },
   {
     file: 'test/processes/together.test.ts',
-    releases: ['6d1e352'],
+    releases: ['0.1.0'],
     texts: {
       'no answer from': 'no response from',
     },
@@ -224,7 +224,7 @@ export const REWORDINGS: readonly Rewording[] = [
   {
     // The error of a nack now ends with its first frame.
     file: 'test/client/consume-requests.test.ts',
-    releases: ['f08605e8'],
+    releases: ['0.3.0'],
     texts: {
       "node.sent('nack'), [{":
         "JSON.parse(JSON.stringify(node.sent('nack')).replace(/; at [^\"]+/, '')), [{",
@@ -232,13 +232,13 @@ export const REWORDINGS: readonly Rewording[] = [
   },
   {
     file: 'test/client/consume.test.ts',
-    releases: ['f08605e8'],
+    releases: ['0.3.0'],
     texts: { 'error.slice(0, 16)': "error.replace(/; at .*/, '').slice(0, 16)" },
   },
   {
     // It compares two current statuses, in which added fields grow with time, as `lagMs` does.
     file: 'test/processes/cli/consumer-controls.test.ts',
-    releases: ['c36a549a', 'b3725a59'],
+    releases: ['0.4.0', '0.5.0'],
     texts: {
       'lagMs: 0 }, { ...before, lagMs: 0 }':
         'lagMs: 0, readyLagMs: 0, lastPullAgoMs: 0, oldestUnfinishedMs: 0 }, { ...before, lagMs: 0, readyLagMs: 0, lastPullAgoMs: 0, oldestUnfinishedMs: 0 }',
@@ -246,23 +246,23 @@ export const REWORDINGS: readonly Rewording[] = [
   },
   {
     file: 'test/processes/cli/consumer-controls.test.ts',
-    releases: ['66931548'],
+    releases: ['0.6.0'],
     texts: { 'lastPullAgoMs: 0 }': 'lastPullAgoMs: 0, oldestUnfinishedMs: 0 }' },
   },
   {
     file: 'test/client/consume-requests.test.ts',
-    releases: ['f08605e8', 'c36a549a'],
+    releases: ['0.3.0', '0.4.0'],
     texts: PRICE_OF_HOLD,
   },
   {
     file: 'test/client/consume/requests.test.ts',
-    releases: ['b3725a59', '66931548'],
+    releases: ['0.5.0', '0.6.0'],
     texts: PRICE_OF_HOLD,
   },
   {
     // It recognizes the timers of a schedule by the source files in their stack.
     file: 'test/client/events/schedule-support.ts',
-    releases: ['66931548'],
+    releases: ['0.6.0'],
     texts: { '/events.abortable/': '/cancel-scope.*\\n.*events.schedule/' },
   },
   ...DIFFERENCES.flatMap(({ masks = [] }) => masks),

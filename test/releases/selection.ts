@@ -15,7 +15,7 @@ const EXCLUDED = new Set([
 ]);
 
 /** The first release whose tests start their nodes with the launcher, as the current ones do. */
-export const LAUNCHER_RELEASE = 'c36a549a';
+export const LAUNCHER_RELEASE: Release = '0.4.0';
 
 /** The files that do not run from `LAUNCHER_RELEASE` on. */
 const EXCLUDED_PATHS = [
@@ -26,7 +26,7 @@ const EXCLUDED_PATHS = [
   'test/processes/storage/bounded-work.test.ts',
   // It injects faults into file-system calls, which are no interface.
   'test/processes/backup/crashes.test.ts',
-  // The path of `append-model` since b3725a59.
+  // The path of `append-model` since 0.5.0.
   'test/client/append/model.test.ts',
   // It bundles the release's own sources.
   'test/processes/testing/bundled.test.ts',
@@ -38,10 +38,10 @@ const BACKUP_OF_OLD_CLUSTER = {
 
 /** Tests that need the git history, but do not skip themselves without it. */
 export const NEEDING_HISTORY: Partial<Record<Release, Record<string, string>>> = {
-  c36a549a: BACKUP_OF_OLD_CLUSTER,
-  b3725a59: BACKUP_OF_OLD_CLUSTER,
-  '66931548': BACKUP_OF_OLD_CLUSTER,
-  '12dad72e': BACKUP_OF_OLD_CLUSTER,
+  '0.4.0': BACKUP_OF_OLD_CLUSTER,
+  '0.5.0': BACKUP_OF_OLD_CLUSTER,
+  '0.6.0': BACKUP_OF_OLD_CLUSTER,
+  '0.7.0': BACKUP_OF_OLD_CLUSTER,
 };
 
 /** The client and process tests of a release. Its other tests exercise only its own code. */

@@ -13,7 +13,7 @@ import { Container, ENV_FILE, findObstacle, prepareDocker, removeContainers } fr
 
 const EXIT_SKIPPED = 77;
 /** The last release whose unit had `DynamicUser=yes`. */
-const RELEASE_0_7_0 = '12dad72e';
+const WITH_DYNAMIC_USER = '0.7.0';
 const UNIT_FILE = '/etc/systemd/system/replicated-log.service';
 const CRON_FILE = '/etc/cron.daily/replicated-log';
 const DATA_DIR = '/var/lib/replicated-log';
@@ -215,7 +215,7 @@ describe('the steps from the unit of 0.7.0', { skip: missingHistory }, () => {
       const steps = readSection('docs/operate/upgrading.md', 'The systemd unit');
       const machine = await Container.boot();
       if (hasDisk) await machine.mountDisk(PRIVATE_DIR);
-      await setUp(machine, '', releasedText(RELEASE_0_7_0, 'docs/operate/production.md'));
+      await setUp(machine, '', releasedText(WITH_DYNAMIC_USER, 'docs/operate/production.md'));
       await machine.waitForHealth();
       await machine.call('append Before');
       assert.equal(await machine.run(`realpath ${DATA_DIR}`), `${PRIVATE_DIR}\n`);

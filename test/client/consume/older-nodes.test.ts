@@ -63,8 +63,8 @@ describe('a worker whose pull gets 409 old-member', () => {
   });
 });
 
-it('with a master of f08605e8', { skip: missingHistory }, async (t) => {
-  const master = await (await OldRelease.of(t, 'f08605e8')).starters.startRecovered(t, []);
+it('with a master of 0.3.0', { skip: missingHistory }, async (t) => {
+  const master = await (await OldRelease.of(t, '0.3.0')).starters.startRecovered(t, []);
   const client = clientOf([master], { signal: t.signal, onRetry() {} });
   await client.append(['ack', 'snooze', 'permanent']);
 

@@ -79,8 +79,8 @@ for value in -1, 600_001, True, 0.5, "60", float("inf"):
   });
 });
 
-it('with a master of b3725a59', { skip: missingHistory }, async (t) => {
-  const master = await (await OldRelease.of(t, 'b3725a59')).starters.startRecovered(t, []);
+it('with a master of 0.5.0', { skip: missingHistory }, async (t) => {
+  const master = await (await OldRelease.of(t, '0.5.0')).starters.startRecovered(t, []);
   const client = clientOf([master], { signal: t.signal });
 
   await t.test('a rate limit fails with 409 old-member', async () => {

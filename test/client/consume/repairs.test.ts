@@ -116,10 +116,10 @@ describe('a running worker', () => {
   });
 });
 
-it('c36a549a yields old-member, except for the filters of the calls for dead letters', {
+it('0.4.0 yields old-member, except for the filters of the calls for dead letters', {
   skip: missingHistory,
 }, async (t) => {
-  const { starters } = await OldRelease.of(t, 'c36a549a');
+  const { starters } = await OldRelease.of(t, '0.4.0');
   const client = clientOf([await starters.startMaster(t, [])], { signal: t.signal });
   await createStuckConsumer(client);
   for (const call of [

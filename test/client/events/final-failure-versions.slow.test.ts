@@ -19,7 +19,7 @@ import {
 import { DEFINITIONS, drain, PAID } from './support.ts';
 
 async function setUpVersions(t: TestContext) {
-  const { client, events } = await importLibraries('12dad72e');
+  const { client, events } = await importLibraries('0.7.0');
   assert(events !== undefined);
   const job = await setUpJob(t);
   const log = new client.ReplicatedLogClient({ ...QUICK, nodes: job.log.nodes, signal: t.signal });

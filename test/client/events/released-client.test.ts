@@ -14,7 +14,7 @@ type PaidJob = Job<typeof DEFINITIONS, 'paid'>;
 const QUEUE = { types: ['paid'], retryMs: 1, onError() {} } as const;
 
 async function setUpVersions(t: TestContext) {
-  const { client, events } = await importLibraries('66931548');
+  const { client, events } = await importLibraries('0.6.0');
   assert(events !== undefined);
   const current = await setUp(t);
   const log = new client.ReplicatedLogClient({

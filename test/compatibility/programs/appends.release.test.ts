@@ -1,4 +1,4 @@
-/** User programs that rely on how the JavaScript client of 6d1e352 retries and waits for appends. */
+/** User programs that rely on how the JavaScript client of 0.1.0 retries and waits for appends. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ReplicatedLogClient, type Retry } from '../../../src/client.ts';

@@ -51,8 +51,9 @@ print(type(datetime).__name__, callable(signal), Entry, POLL_S, Log.__name__)`;
   it('provides every name that a release has provided', { skip: missingHistory }, async (t) => {
     const folder = newDirectory(t);
     for (const release of RELEASES) {
+      const module = `log_${release.replaceAll(/\W/g, '_')}`;
       for (const path of releasedPaths(release, '/log.py'))
-        writeFileSync(join(folder, `log_${release}.py`), releasedText(release, path));
+        writeFileSync(join(folder, `${module}.py`), releasedText(release, path));
     }
     const program = `
 sys.path.append(os.environ["RELEASED"])

@@ -1,4 +1,4 @@
-/** Rollouts that change the `SECONDARIES` of a fixed master, as they worked with 6d1e352. */
+/** Rollouts that change the `SECONDARIES` of a fixed master, as they worked with 0.1.0. */
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { append, mustAppend, untilHealth, waitForMessages } from '../../support/http/client.ts';

@@ -42,7 +42,7 @@ for (const seed of seeds) {
 it('does the same beside a relay of 0.6.0', { skip: skip || missingHistory }, async (t) => {
   checkOutcome(
     t,
-    await History.run(t, firstSeed, planFaults(new Dice(firstSeed)), { release: '66931548' }),
+    await History.run(t, firstSeed, planFaults(new Dice(firstSeed)), { release: '0.6.0' }),
   );
 });
 

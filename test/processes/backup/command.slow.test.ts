@@ -243,7 +243,7 @@ describe('replicated-log backup', { concurrency: 2 }, () => {
   });
 
   it('reports that a cluster of 0.3.0 must be upgraded first', async (t) => {
-    const { starters } = await OldRelease.of(t, 'f08605e8');
+    const { starters } = await OldRelease.of(t, '0.3.0');
     const { master, s1 } = await starters.startCluster(t, { count: 1 });
     await assertRejected(t, [master, s1], newBackupPath(t), 1, /needs version 0.4.0/);
   });

@@ -11,7 +11,7 @@ import { MetricChecks } from '../monitoring/metric-checks.ts';
 import { appendBatches, backUp, newBackupPath, startBackup } from './support.ts';
 
 /** Its command sends no `Backup-State`. */
-const VERSION_0_7_0 = '12dad72e';
+const WITHOUT_BACKUP_STATE = '0.7.0';
 const FULL_DISK = {
   NODE_OPTIONS: `--import=${new URL('faulty-disk.mjs', import.meta.url).href}`,
   FAULT: 'ENOSPC',
@@ -24,7 +24,7 @@ const assertNoBackup = (node: HasUrl) => metrics.expect(node, { backup: null });
 
 describe('the time of the last backup', () => {
   it('is set by the command of 0.7.0', { skip: missingHistory }, async (t) => {
-    const program = (await OldRelease.of(t, VERSION_0_7_0)).program('cli');
+    const program = (await OldRelease.of(t, WITHOUT_BACKUP_STATE)).program('cli');
     const master = await startRecovered(t, []);
     await appendBatches(master, 'batch', 30);
     const command = [process.execPath, program, 'backup', newBackupPath(t), '--nodes', master.url];

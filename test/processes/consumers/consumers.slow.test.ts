@@ -25,7 +25,7 @@ import { urlAt } from '../../support/nodes/transport.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
 
 /** The last release without consumers. */
-const OLD_RELEASE = '6d1e352';
+const OLD_RELEASE = '0.1.0';
 
 const numbered = (count: number) => Array.from({ length: count }, (_, i) => `m${i + 1}`);
 

@@ -13,7 +13,7 @@ import { FAST, kill, type Member, processes } from '../../support/nodes/processe
 import { waitFor } from '../../support/wait.ts';
 
 /** The last release without delays. */
-const WITHOUT_DELAYS = 'f08605e8';
+const WITHOUT_DELAYS = '0.3.0';
 const HOUR_MS = 3_600_000;
 const THREE = { messages: ['m1', 'm2', 'm3'], w: 'majority' };
 

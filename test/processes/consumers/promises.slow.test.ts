@@ -98,7 +98,7 @@ describe('a master with a disk', () => {
 
 describe('an upgrade', { skip: missingHistory }, () => {
   it('keeps the key of every message that the older version has stored', async (t) => {
-    const release = await OldRelease.of(t, 'f08605e8');
+    const release = await OldRelease.of(t, '0.3.0');
     const [node] = (await processes.newMembers(t, ['a'])) as [ProcessMember];
     await node.start({}, release);
     const mailer = await new ConsumerAt(node).create();

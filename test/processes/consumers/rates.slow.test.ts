@@ -12,7 +12,7 @@ import { type Member, processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 
 /** The last release without rate limits. */
-const WITHOUT_RATES = 'b3725a59';
+const WITHOUT_RATES = '0.5.0';
 const THREE = { messages: ['m1', 'm2', 'm3'], tags: ['tenant:a'], w: 'majority' };
 
 function readFormat({ directory }: Member): string {

@@ -9,7 +9,7 @@ import { OldRelease } from '../../support/nodes/old-release.ts';
 import { type Member, processes } from '../../support/nodes/processes.ts';
 
 /** The last release without replays. */
-const WITHOUT_REPLAY = 'c36a549a';
+const WITHOUT_REPLAY = '0.4.0';
 const TWO = {
   messages: ['m1', 'm2'],
   tags: [

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { renameSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { missingHistory } from '../../releases/history.ts';
+import { FORMATS, missingHistory } from '../../releases/history.ts';
 import {
   append,
   assertStatus,
@@ -93,7 +93,7 @@ describe('POST /recovery', () => {
     skip: missingHistory,
   }, async (t) => {
     const cluster = processes.newDiskCluster(t);
-    const release = await OldRelease.of(t, 'ffd9321');
+    const release = await OldRelease.of(t, FORMATS['replicated-log/1']);
     const secondary = await cluster.start('s1', {}, release);
     const before = await cluster.startRecovered({}, release);
     assert.equal((await append(before, { messages: ['one', 'two'], w: 2 })).status, 201);

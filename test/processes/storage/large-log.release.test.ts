@@ -259,10 +259,10 @@ describe('a directory with several segments of 16 MiB', { skip: missingHistory }
   const served = async ({ url }: { url: string }) =>
     (await fetch(`${url}/messages`, { headers: { accept: 'application/x-ndjson' } })).text();
 
-  for (const commit of RELEASES) {
-    it(`written by ${commit} is served unchanged, and that release still opens it`, async (t) => {
+  for (const version of RELEASES) {
+    it(`written by ${version} is served unchanged, and that release still opens it`, async (t) => {
       const cluster = processes.newDiskCluster(t);
-      const release = await OldRelease.of(t, commit);
+      const release = await OldRelease.of(t, version);
       const startOld = () => cluster.startRecovered({}, release);
       const old = await startOld();
       for (const batch of batches.keys()) assert.equal((await send(old, batch)).status, 201);
@@ -272,7 +272,7 @@ describe('a directory with several segments of 16 MiB', { skip: missingHistory }
       const directory = cluster.directory('master');
       const sealed = sealedSegments(directory);
       assert(sealed.length >= 2, `${sealed.length} sealed segments`);
-      // Releases before f08605e8 write no indexes.
+      // Releases before 0.3.0 write no indexes.
       const unindexed = sealed.filter(({ indexPath }) => !fs.existsSync(indexPath));
 
       const upgraded = await cluster.startRecovered();

@@ -44,10 +44,10 @@ async function recordFiles(t: TestContext, release?: OldRelease): Promise<string
   return files;
 }
 
-it('consumers.json has the bytes that c36a549a writes, and the range of a reset', {
+it('consumers.json has the bytes that 0.4.0 writes, and the range of a reset', {
   skip: missingHistory,
 }, async (t) => {
-  const released = await recordFiles(t, await OldRelease.of(t, 'c36a549a'));
+  const released = await recordFiles(t, await OldRelease.of(t, '0.4.0'));
   assert.deepEqual(
     released.map((file) => /consumers\/(\d)/.exec(file)?.[1]),
     [...'21222'],

@@ -42,7 +42,7 @@ describe('an unfinished replay', () => {
   it('continues with the same keys on 0.5.0', { skip: missingHistory }, async (t) => {
     const { cluster, key } = await writeReplay(t);
     const deliveries = await takeAll(
-      await cluster.startRecovered({}, await OldRelease.of(t, 'b3725a59')),
+      await cluster.startRecovered({}, await OldRelease.of(t, '0.5.0')),
     );
     assert.deepEqual(
       deliveries.map(({ seq }) => seq),
@@ -63,7 +63,7 @@ it('0.5.0 opens a consumer that has kept its filter from before a pause', {
   await client.pauseConsumer('jobs');
   await client.setConsumerFilter('jobs', { tags: [['job'], ['other']] });
   await kill(master);
-  const old = await cluster.startRecovered({}, await OldRelease.of(t, 'b3725a59'));
+  const old = await cluster.startRecovered({}, await OldRelease.of(t, '0.5.0'));
   const { paused, backlog, filterChanges } = await clientOf([old]).consumer('jobs');
   assert.deepEqual([paused, backlog, filterChanges], [true, 1, 1]);
 });

@@ -13,7 +13,7 @@ import { OldRelease } from '../../support/nodes/old-release.ts';
 import { type Member, type Members, processes } from '../../support/nodes/processes.ts';
 import { waitFor } from '../../support/wait.ts';
 
-const RELEASE = 'f08605e8';
+const RELEASE = '0.3.0';
 /** None is a default, so a step that omits a setting fails. */
 const SETTINGS = {
   tags: ['job'],
@@ -75,9 +75,7 @@ describe('after a downgrade to 0.4.0, a reset', { skip: missingHistory }, () => 
     const [atTarget] = await finish(consumer, [2]);
     await current.stop();
 
-    const old = new ConsumerAt(
-      await cluster.startRecovered({}, await OldRelease.of(t, 'c36a549a')),
-    );
+    const old = new ConsumerAt(await cluster.startRecovered({}, await OldRelease.of(t, '0.4.0')));
     await assertStatus('200 ok', old.reset({ from: 1 }));
     const keys = await finish(old, [1, 2]);
     assert.notEqual(keys[0], before, 'the page warns of a second result');

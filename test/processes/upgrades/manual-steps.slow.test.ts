@@ -37,7 +37,7 @@ function readCode(heading: string): string {
 it('the downgrade to 0.5.0 keeps the backlog and all settings but the rate limits', {
   skip,
 }, async (t) => {
-  const release = await OldRelease.of(t, 'b3725a59');
+  const release = await OldRelease.of(t, '0.5.0');
   const members = await processes.startMembers(t, 1, { RETAIN_MESSAGES: '10' });
   const master = await members.master();
   const log = clientOf([master], { signal: t.signal });

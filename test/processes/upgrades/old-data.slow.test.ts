@@ -58,6 +58,8 @@ const RETENTION = { RETAIN_MS: 86_400_000 };
 const MEMBERSHIP_CHANGES = '628d6e2';
 /** The first commit that stores the id of a disk in `disk.json`, not in `members.json`. */
 const DISK_FILE = 'f83fdf81';
+/** The first commit whose restore leaves no deliveries in flight. */
+const RESTORE_ENDS_DELIVERIES = '09efd88d';
 
 /** Identifies the index files of both nodes. A rewritten file differs even with the same content. */
 async function listIndexes(cluster: TestCluster<NodeProcess>): Promise<string[]> {
@@ -115,17 +117,17 @@ async function assertRestores(
   await cluster.stop();
 }
 
-async function checkFixedMaster(t: TestContext, commit: string): Promise<void> {
+async function checkFixedMaster(t: TestContext, revision: string): Promise<void> {
   const cluster = processes.newDiskCluster(t, {
     FAULT_INJECTION: true,
     ...SMALL_SEGMENTS,
     ...PATIENT,
   });
-  const release = await OldRelease.of(t, commit);
+  const release = await OldRelease.of(t, revision);
   const oldMaster = (directory: string) =>
     cluster.startRecovered({ DATA_DIR: cluster.directory(directory), ...RETENTION }, release);
   const oldSecondary = await cluster.start('s1', {}, release);
-  const log = new StoredLog(commit);
+  const log = new StoredLog(revision);
   const first = await oldMaster('master');
   await log.fill(first);
   // This entry exists only on the first master, which truncates it when it returns after another
@@ -141,13 +143,13 @@ async function checkFixedMaster(t: TestContext, commit: string): Promise<void> {
   await log.append(third, ['of the third'], 'third');
   await log.record(third);
   await log.assertServedBy(oldSecondary);
-  const hasConsumers = supports(commit, 'replicated-log-consumers/1');
-  const consumers = hasConsumers ? await writeConsumers(third, commit) : null;
-  const hasIndexes = supports(commit, 'replicated-log-index/1');
+  const hasConsumers = supports(revision, 'replicated-log-consumers/1');
+  const consumers = hasConsumers ? await writeConsumers(third, revision) : null;
+  const hasIndexes = supports(revision, 'replicated-log-index/1');
   const indexes = hasIndexes ? await listIndexes(cluster) : [];
   const { length } = await health(third);
   await kill(third, oldSecondary);
-  assertFormats(cluster.directory('master'), commit, 'fixed');
+  assertFormats(cluster.directory('master'), revision, 'fixed');
   for (const id of ['master', 's1']) await assertVerifies(cluster.directory(id), length);
   if (isThorough) await assertRestores(t, cluster.directory('master'), log, consumers);
 
@@ -174,21 +176,21 @@ async function listMembers({ url }: HasUrl): Promise<object[]> {
   return (await request(`${url}/members`)).body.members;
 }
 
-async function checkMembers(t: TestContext, commit: string): Promise<void> {
+async function checkMembers(t: TestContext, revision: string): Promise<void> {
   const members = await processes.startMembers(
     t,
     3,
     {},
-    { runtime: await OldRelease.of(t, commit) },
+    { runtime: await OldRelease.of(t, revision) },
   );
   const oldMaster = await members.master();
   const [other, demoted] = members.others(oldMaster) as [Member, Member];
-  const streams = supports(commit, 'streams/1')
-    ? await writeStreams(t, commit, [oldMaster, other, demoted])
+  const streams = supports(revision, 'streams/1')
+    ? await writeStreams(t, revision, [oldMaster, other, demoted])
     : null;
   if (streams === null) await mustAppend(oldMaster, { message: 'Hello', w: 3 });
   let list: object[] | null = null;
-  if (contains(commit, MEMBERSHIP_CHANGES)) {
+  if (contains(revision, MEMBERSHIP_CHANGES)) {
     // The stored list then differs from `MEMBERS`.
     await waitFor('the member to be demoted', async () => {
       const { url } = await members.master();
@@ -201,14 +203,14 @@ async function checkMembers(t: TestContext, commit: string): Promise<void> {
   await waitForLength([oldMaster, other], (await health(await members.master())).length);
   const { logId, length } = await health(oldMaster);
   await kill(...members.nodes.map((member) => member.process));
-  assertFormats(oldMaster.directory, commit, 'elected');
+  assertFormats(oldMaster.directory, revision, 'elected');
   await assertVerifies(oldMaster.directory, length);
-  const hasDiskIds = supports(commit, 'replicated-log-members/1');
+  const hasDiskIds = supports(revision, 'replicated-log-members/1');
   const readDiskIds = (file: string) =>
     (hasDiskIds ? [oldMaster, other] : []).map(
       ({ directory }) => JSON.parse(readFileSync(join(directory, file), 'utf8')).disk,
     );
-  const diskIds = readDiskIds(contains(commit, DISK_FILE) ? 'disk.json' : 'members.json');
+  const diskIds = readDiskIds(contains(revision, DISK_FILE) ? 'disk.json' : 'members.json');
 
   for (const member of members.nodes) member.runtime = PROCESSES;
   await Promise.all([oldMaster.start(), other.start()]);
@@ -227,29 +229,29 @@ async function checkMembers(t: TestContext, commit: string): Promise<void> {
 }
 
 /** Fills a cluster of an earlier version, and backs it up with the command of that version. */
-async function writeBackup(t: TestContext, commit: string) {
-  const release = await OldRelease.of(t, commit);
+async function writeBackup(t: TestContext, revision: string) {
+  const release = await OldRelease.of(t, revision);
   const source = processes.newDiskCluster(t, PATIENT);
   await source.start('s1', {}, release);
   const oldMaster = await source.startRecovered({}, release);
-  const log = new StoredLog(commit);
+  const log = new StoredLog(revision);
   await log.fill(oldMaster);
   await log.record(oldMaster);
-  const consumers = await writeConsumers(oldMaster, commit);
+  const consumers = await writeConsumers(oldMaster, revision);
   const { length } = await health(oldMaster);
   const path = newBackupPath(t);
   await runOldCommand(t, release, ['backup', path, '--nodes', oldMaster.url]);
   await source.stop();
-  assertFormats(path, commit, 'backup');
+  assertFormats(path, revision, 'backup');
   return { release, path, log, consumers, length };
 }
 
 /** The current code verifies, restores and continues an old backup. */
-async function checkBackup(t: TestContext, commit: string): Promise<void> {
-  const { path, log, consumers, length } = await writeBackup(t, commit);
+async function checkBackup(t: TestContext, revision: string): Promise<void> {
+  const { path, log, consumers, length } = await writeBackup(t, revision);
   const verified = await runCommand(t, [], ['verify', path]).succeeded();
   assert.match(verified, new RegExp(`^ok: seq \\d+ to ${length}, `));
-  if (isThorough || commit === NEWEST) await assertRestores(t, path, log, consumers);
+  if (isThorough || revision === NEWEST) await assertRestores(t, path, log, consumers);
 
   const cluster = await processes.newDiskCluster(t, PATIENT).addAll(['master', 's1']);
   for (const { directory } of cluster.nodes) copyDirectory(path, directory);
@@ -266,15 +268,21 @@ async function checkBackup(t: TestContext, commit: string): Promise<void> {
 }
 
 /** The old command restores its own backup. */
-async function checkRestore(t: TestContext, commit: string): Promise<void> {
-  const { release, path, log, consumers } = await writeBackup(t, commit);
+async function checkRestore(t: TestContext, revision: string): Promise<void> {
+  const { release, path, log, consumers } = await writeBackup(t, revision);
   const restore: typeof runRestore = async (_, ...paths) => {
     const output = await runOldCommand(t, release, ['restore', ...paths, '--json']);
-    for (const directory of paths.slice(1)) assertFormats(directory, commit, 'restore');
+    for (const directory of paths.slice(1)) assertFormats(directory, revision, 'restore');
     return JSON.parse(output);
   };
-  // Before this commit, a restore left the deliveries in flight.
-  await assertRestores(t, path, log, consumers, restore, contains(commit, '09efd88d'));
+  await assertRestores(
+    t,
+    path,
+    log,
+    consumers,
+    restore,
+    contains(revision, RESTORE_ENDS_DELIVERIES),
+  );
 }
 
 const SCENARIOS = [
@@ -286,21 +294,22 @@ const SCENARIOS = [
   ['restore', 'from its restore command', checkRestore],
 ] as const;
 
-/** The commits that run a scenario. The gate has only the oldest and the newest release that support it. */
+/** The revisions that run a scenario. The gate has only the oldest and the newest release that support it. */
 function listWriters(scenario: Scenario): string[] {
   const formats = listFormats(scenario);
   const isForAll = isAllReleases || scenario === 'fixed';
   const written = isForAll ? SCENARIOS.flatMap(([each]) => listFormats(each)) : formats;
   const others = written.map((format) => FORMATS[format]);
-  const commits = new Set([...RELEASES, ...(isThorough ? others : [])]);
-  const writers = [...commits].filter((commit) =>
-    formats.some((format) => supports(commit, format)),
+  const revisions = new Set([...RELEASES, ...(isThorough ? others : [])]);
+  const writers = [...revisions].filter((revision) =>
+    formats.some((format) => supports(revision, format)),
   );
   return writers.filter((_, index) => isThorough || index === 0 || index === writers.length - 1);
 }
 
 describe('current nodes open the directories of', { concurrency: 3, skip: missingHistory }, () => {
   for (const [scenario, title, check] of missingHistory ? [] : SCENARIOS) {
-    for (const commit of listWriters(scenario)) it(`${commit}, ${title}`, (t) => check(t, commit));
+    for (const revision of listWriters(scenario))
+      it(`${revision}, ${title}`, (t) => check(t, revision));
   }
 });

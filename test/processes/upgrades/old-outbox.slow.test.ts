@@ -44,10 +44,10 @@ async function relayUntil(outbox: Outbox, isDone: () => boolean | Promise<boolea
 async function writeTables(
   t: TestContext,
   url: string,
-  commit: string,
+  revision: string,
   afterFirstRow = async (_: OutboxRig) => {},
 ): Promise<OutboxRig> {
-  const { client, postgres } = await importLibraries(commit);
+  const { client, postgres } = await importLibraries(revision);
   assert(postgres !== undefined);
   const rig = await OutboxRig.start(t, url, { log: { env: { MAX_MESSAGE_BYTES } } });
   const { pool, table } = rig;
@@ -89,7 +89,7 @@ async function writeTables(
 function listWriters(): string[] {
   const formats = Object.entries(FORMATS).filter(([name]) => name.startsWith('outbox tables'));
   const releases = RELEASES.filter((release) => supports(release, 'outbox tables 1'));
-  return [...new Set([...formats.map(([, commit]) => commit), ...releases])];
+  return [...new Set([...formats.map(([, revision]) => revision), ...releases])];
 }
 
 it('FORMATS has a commit for the current format of the outbox', () => {
@@ -99,9 +99,9 @@ it('FORMATS has a commit for the current format of the outbox', () => {
 describe('the current outbox', { skip: missingHistory || skipWithoutPostgres }, () => {
   const postgres = sharePostgres();
 
-  for (const commit of missingHistory ? [] : listWriters()) {
-    it(`appends each row of ${commit} once, in order, with its tags and when it is due`, async (t) => {
-      const rig = await writeTables(t, postgres.url, commit);
+  for (const revision of missingHistory ? [] : listWriters()) {
+    it(`appends each row of ${revision} once, in order, with its tags and when it is due`, async (t) => {
+      const rig = await writeTables(t, postgres.url, revision);
       await rig.outbox.migrate();
       assert.deepEqual(await countUnsent(rig.outbox), { due: 5, scheduled: 1, failed: 1 });
       assert.deepEqual(await rig.relayAll(['new']), [...RELAYED, 'new']);
@@ -120,8 +120,8 @@ describe('the current outbox', { skip: missingHistory || skipWithoutPostgres }, 
       assert.deepEqual([rig.errors, rig.warnings], [[], []]);
     });
 
-    it(`replaces and cancels the named rows of ${commit}, unless they are claimed`, async (t) => {
-      const rig = await writeTables(t, postgres.url, commit);
+    it(`replaces and cancels the named rows of ${revision}, unless they are claimed`, async (t) => {
+      const rig = await writeTables(t, postgres.url, revision);
       await rig.outbox.migrate();
       await rig.add('replaced', { name: ESCAPED });
       assert.equal(await rig.outbox.cancel(rig.pool, 'reminder'), true);
@@ -130,9 +130,9 @@ describe('the current outbox', { skip: missingHistory || skipWithoutPostgres }, 
       assert.deepEqual(await countUnsent(rig.outbox), { due: 0, scheduled: 0, failed: 1 });
     });
 
-    it(`sends the lost rows of ${commit} again after a restore, and retries its failed row`, async (t) => {
+    it(`sends the lost rows of ${revision} again after a restore, and retries its failed row`, async (t) => {
       let backup = '';
-      const rig = await writeTables(t, postgres.url, commit, async (rig) => {
+      const rig = await writeTables(t, postgres.url, revision, async (rig) => {
         backup = await rig.backUp();
       });
       await rig.outbox.migrate();

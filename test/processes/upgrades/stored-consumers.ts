@@ -106,7 +106,7 @@ async function assertRateIsLimited(master: HasUrl): Promise<void> {
 }
 
 /** Leaves one message acknowledged, one in flight, one delayed and one dead. */
-export async function writeConsumers(master: HasUrl, commit: string): Promise<StoredConsumers> {
+export async function writeConsumers(master: HasUrl, revision: string): Promise<StoredConsumers> {
   const billing = await new ConsumerAt(master, 'billing').create(SETTINGS);
   const deliveries = await billing.take({ max: 4 });
   const [acked, inFlight, delayed, failed] = deliveries as [Delivery, Delivery, Delivery, Delivery];
@@ -120,12 +120,12 @@ export async function writeConsumers(master: HasUrl, commit: string): Promise<St
   await billing.take({ ack: [acked.id], nack, max: 0 });
   // It begins in the trimmed part, and so has skipped messages.
   await new ConsumerAt(master, 'audit').create({ from: 1 });
-  if (supports(commit, 'replicated-log-consumers/2')) await writeDelays(master);
-  const hasReplays = supports(commit, 'replicated-log-consumers/2 with round');
+  if (supports(revision, 'replicated-log-consumers/2')) await writeDelays(master);
+  const hasReplays = supports(revision, 'replicated-log-consumers/2 with round');
   const beforeReplay = hasReplays ? await writeReplay(master) : null;
-  if (supports(commit, 'replicated-log-consumers/2 with tagsAtPause'))
+  if (supports(revision, 'replicated-log-consumers/2 with tagsAtPause'))
     await writePausedFilter(master);
-  const hasRateLimits = supports(commit, 'replicated-log-consumers/3');
+  const hasRateLimits = supports(revision, 'replicated-log-consumers/3');
   if (hasRateLimits) {
     const limits = { orderBy: 'order:', maxPerMinute: 600, maxPerKeyPerMinute: 120 };
     await new ConsumerAt(master, 'limited').create(limits);
@@ -134,7 +134,7 @@ export async function writeConsumers(master: HasUrl, commit: string): Promise<St
   await new ConsumerAt(master, 'live').create({ from: 'end' });
   const described = await describeConsumers(master);
   assert.equal(described.deadLetters.length, 1);
-  const hasDueTime = supports(commit, 'replicated-log-consumers/1 with due');
+  const hasDueTime = supports(revision, 'replicated-log-consumers/1 with due');
   return { described, inFlight, dead, hasDueTime, hasRateLimits, beforeReplay };
 }
 

@@ -103,10 +103,10 @@ export function findFiles(directory: string, format: FileFormat): string[] {
 }
 
 /** Asserts that a directory has every format that this commit writes in this scenario. */
-export function assertFormats(directory: string, commit: string, scenario: Scenario): void {
+export function assertFormats(directory: string, revision: string, scenario: Scenario): void {
   for (const format of listFormats(scenario)) {
     const { until } = SIGNATURES[format];
-    if (!supports(commit, format) || (until !== undefined && supports(commit, until))) continue;
-    assert(findFiles(directory, format).length > 0, `${commit} has not written ${format}`);
+    if (!supports(revision, format) || (until !== undefined && supports(revision, until))) continue;
+    assert(findFiles(directory, format).length > 0, `${revision} has not written ${format}`);
   }
 }

@@ -46,19 +46,19 @@ async function appendWhenWritable(...args: Parameters<typeof append>): Promise<T
 }
 
 export class StoredLog {
-  readonly #commit: string;
+  readonly #revision: string;
   readonly #keyed: { body: object; headers: object; seq: number }[] = [];
   /** The responses of the earlier version, by query. */
   readonly #reads = new Map<string, string>();
   #logId = '';
 
   /** @param commit the version that writes the log */
-  constructor(commit: string) {
-    this.#commit = commit;
+  constructor(revision: string) {
+    this.#revision = revision;
   }
 
   #supports(format: Format): boolean {
-    return supports(this.#commit, format);
+    return supports(this.#revision, format);
   }
 
   async append(master: HasUrl, messages: string[], key?: string, fields = {}): Promise<void> {

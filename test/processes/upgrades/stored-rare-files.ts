@@ -55,15 +55,15 @@ function listLookups(directory: string): string[] {
   return paths.map((path) => `${path}, written at ${statSync(path).mtimeMs}`);
 }
 
-export async function checkRareFiles(t: TestContext, commit: string): Promise<void> {
-  const release = await OldRelease.of(t, commit);
+export async function checkRareFiles(t: TestContext, revision: string): Promise<void> {
+  const release = await OldRelease.of(t, revision);
   const cluster = processes.newDiskCluster(t);
   const first = await cluster.startRecovered({}, release);
   const directory = cluster.directory('master');
   await fillSegment(first);
   await writeDeadLetters(first);
   await indexedSegments(directory);
-  const hasLookups = supports(commit, 'replicated-log-lookup/1');
+  const hasLookups = supports(revision, 'replicated-log-lookup/1');
   if (hasLookups) await waitFor('a lookup file', () => listLookups(directory).length > 0);
   await kill(first);
   // On a busy machine, the first master has had time to scrub.
@@ -71,9 +71,9 @@ export async function checkRareFiles(t: TestContext, commit: string): Promise<vo
   rmSync(scrubPath, { force: true });
 
   const second = await cluster.startRecovered(FROZEN_FILES, release);
-  if (supports(commit, 'replicated-log-consumers-patch/1'))
+  if (supports(revision, 'replicated-log-consumers-patch/1'))
     await new ConsumerAt(second, 'only-in-the-patch').create({ from: 7 });
-  if (supports(commit, 'replicated-log-scrub/1')) {
+  if (supports(revision, 'replicated-log-scrub/1')) {
     await waitFor('the scrub', () => findFiles(directory, 'replicated-log-scrub/1').length > 0);
     // A node ignores a position that it cannot parse, and starts at 1.
     const { next } = JSON.parse(readFileSync(scrubPath, 'utf8'));
@@ -82,7 +82,7 @@ export async function checkRareFiles(t: TestContext, commit: string): Promise<vo
   }
   const consumers = await describeConsumers(second);
   await kill(second);
-  assertFormats(directory, commit, 'rare');
+  assertFormats(directory, revision, 'rare');
   const lookups = listLookups(directory);
   const { damaged, ok } = await verifyDirectory(directory);
   assert.deepEqual([damaged, ok], [[], true]);

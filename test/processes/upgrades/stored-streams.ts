@@ -21,8 +21,8 @@ const FOLDERS = ['/in-snapshot', '/after-snapshot'] as const;
 /** The responses of the earlier gateway, by target. */
 export type StoredStreams = ReadonlyMap<string, object>;
 
-async function startOldGateway(t: TestContext, commit: string, nodes: readonly HasUrl[]) {
-  const program = [process.execPath, await releasedProgram(commit, 'cli'), 'streams'];
+async function startOldGateway(t: TestContext, revision: string, nodes: readonly HasUrl[]) {
+  const program = [process.execPath, await releasedProgram(revision, 'cli'), 'streams'];
   const urls = nodes.map(({ url }) => url).join();
   const flags = ['--nodes', urls, '--port', '0', '--garbage-bytes', `${GARBAGE_BYTES}`];
   const run = new CommandRun(t, [...program, ...flags], { NODE_V8_COVERAGE: '' });
@@ -73,11 +73,11 @@ async function writeFolder(gateway: GatewayRun, folder: string, isFormat3: boole
 
 export async function writeStreams(
   t: TestContext,
-  commit: string,
+  revision: string,
   nodes: readonly [master: HasUrl, ...others: HasUrl[]],
 ): Promise<StoredStreams> {
-  const gateway = await startOldGateway(t, commit, nodes);
-  const isFormat3 = supports(commit, 'streams/3');
+  const gateway = await startOldGateway(t, revision, nodes);
+  const isFormat3 = supports(revision, 'streams/3');
   const targets = await writeFolder(gateway, FOLDERS[0], isFormat3);
   await write(gateway, 'PUT', '/garbage', 'x'.repeat(2 * GARBAGE_BYTES));
   await write(gateway, 'DELETE', '/garbage');

@@ -17,7 +17,7 @@ import { isClusterHealthy } from '../../support/nodes/starters.ts';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';
 
-const WITHOUT_TAGS = '6d1e352';
+const WITHOUT_TAGS = '0.1.0';
 const TAGGED = { message: 'ann', tags: ['name:ann'] };
 
 describe('a node of a release without tags', { skip: missingHistory }, () => {

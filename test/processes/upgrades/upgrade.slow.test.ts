@@ -38,11 +38,11 @@ class Load {
   readonly #end = new AbortController();
   readonly #running: Promise<unknown>;
 
-  /** @param commit the oldest version in the cluster */
-  constructor(t: TestContext, nodes: readonly string[], commit: string) {
+  /** @param version the oldest release in the cluster */
+  constructor(t: TestContext, nodes: readonly string[], version: string) {
     const client = new ReplicatedLogClient({ nodes, timeoutMs: 1000, signal: this.#end.signal });
     this.tail = new RecordedTail(t, client, { readConcern: 'majority' });
-    this.consumed = supports(commit, 'replicated-log-consumers/1') ? new Set() : null;
+    this.consumed = supports(version, 'replicated-log-consumers/1') ? new Set() : null;
     this.#running = Promise.all([this.#append(client), this.#consume(client)]).catch((error) => {
       if (!this.#end.signal.aborted) throw error;
     });
@@ -123,12 +123,12 @@ function downgradeData(directory: string): void {
   execFileSync('sh', ['-c', command.replace('data/s1', directory)]);
 }
 
-for (const commit of RELEASES_TO_RUN) {
-  describe(`a rolling upgrade from ${commit}`, { concurrency: 2, skip: missingHistory }, () => {
+for (const version of RELEASES_TO_RUN) {
+  describe(`a rolling upgrade from ${version}`, { concurrency: 2, skip: missingHistory }, () => {
     it('of members loses nothing, even if the master is killed while releases are mixed', async (t) => {
-      const release = await OldRelease.of(t, commit);
+      const release = await OldRelease.of(t, version);
       const members = await processes.startMembers(t, 3, {}, { runtime: release });
-      const load = new Load(t, members.urls, commit);
+      const load = new Load(t, members.urls, version);
       await load.waitForProgress();
       const master = await members.waitUntilHealthy();
       const [first, last] = members.others(master) as [Member, Member];
@@ -149,11 +149,11 @@ for (const commit of RELEASES_TO_RUN) {
     if (!isThorough) return;
     it('of a fixed master between its secondaries loses nothing', async (t) => {
       const cluster = processes.newDiskCluster(t);
-      const release = await OldRelease.of(t, commit);
+      const release = await OldRelease.of(t, version);
       let s1 = await cluster.start('s1', {}, release);
       let s2 = await cluster.start('s2', {}, release);
       let master = await cluster.startRecovered({}, release);
-      const load = new Load(t, [master.url], commit);
+      const load = new Load(t, [master.url], version);
       const steps = [
         async () => {
           await kill(s1);

@@ -6,11 +6,11 @@ import { REWORDINGS, type Rewording, reword } from './rewordings.ts';
 describe('a rewording', () => {
   const file = 'test/client/retries.test.ts';
   const list: Rewording[] = [
-    { file, releases: ['80aa89c'], texts: { 'no answer': 'no response' } },
+    { file, releases: ['0.1.0-b'], texts: { 'no answer': 'no response' } },
   ];
 
   it('fails as stale if it matches nothing', () => {
-    assert.throws(() => reword('80aa89c', file, '/no reply/', list), /stale entry/);
+    assert.throws(() => reword('0.1.0-b', file, '/no reply/', list), /stale entry/);
   });
 
   // Most files run only in `make promises`.
