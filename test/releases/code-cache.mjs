@@ -1,6 +1,9 @@
 /**
  * Bundles the nodes and the command with a V8 code cache of all their functions. The tests of a release
- * start them hundreds of times, and compiling is a large part of each start.
+ * start them hundreds of times, and compiling is a large part of each start. Run it with the Node and
+ * the V8 flags that will run the bundles.
+ *
+ *     node code-cache.mjs OUTDIR NAME...
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { setFlagsFromString } from 'node:v8';
@@ -29,7 +32,7 @@ const withoutTopLevelAwait = {
 };
 
 /** Writes `<outdir>/<name>.cjs`, which runs `src/<name>.ts`. */
-export async function bundleWithCache(name, outdir) {
+async function bundleWithCache(name, outdir) {
   const { outputFiles } = await build({
     ...options,
     entryPoints: [`src/${name}.ts`],
@@ -48,3 +51,6 @@ export async function bundleWithCache(name, outdir) {
   writeFileSync(`${path}.source`, source);
   writeFileSync(`${path}.cache`, script.createCachedData());
 }
+
+const [outdir, ...names] = process.argv.slice(2);
+for (const name of names) await bundleWithCache(name, outdir);

@@ -12,7 +12,7 @@ import type { TestContext } from 'node:test';
 import { promisify } from 'node:util';
 import { build, type Plugin } from 'esbuild';
 import { ROOT, textOf } from '../docs/pages.ts';
-import { inherited } from '../support/runtime.ts';
+import { openNode } from '../platforms/platforms.ts';
 import { contains, type Release, releasedFolder, releasedPaths, releasedText } from './history.ts';
 import { withLaterResponses } from './later-responses.ts';
 import { REWORDINGS, reword } from './rewordings.ts';
@@ -21,8 +21,12 @@ import { LAUNCHER_RELEASE } from './selection.ts';
 const { besideSources, bundlePrograms, options } = await import(
   new URL('../support/bundle.mjs', import.meta.url).href
 );
-const { bundleWithCache } = await import(new URL('./code-cache.mjs', import.meta.url).href);
 
+/** The tests of the releases were written for Node 20, whose `fetch` and `node:test` differ from later ones. */
+const RELEASES_NODE = '20.20.2';
+/** The tests pass this flag on to their nodes, so the code cache needs it too. `runtime.ts` explains it. */
+const SHORT_LIVED = '--wasm-tiering-budget=1000000000';
+const CACHE_BUILDER = join(ROOT, 'test/releases/code-cache.mjs');
 const RUNNER = join(ROOT, 'test/releases/run-files.mjs');
 const PROGRAMS = ['master', 'secondary', 'cli'];
 /** The document against which the tests validate responses. */
@@ -85,7 +89,7 @@ export async function createTree(
     fs.writeFileSync(join(path, file), reword(release, file, releasedText(release, file)));
   }
   const [compiler] = releasedPaths(release, '/compile.mjs') as [string];
-  await promisify(execFile)(process.execPath, [compiler], { cwd: path });
+  await runNode(path, [compiler]);
   const out = join(path, COMPILED);
   await bundlePrograms(join(ROOT, 'test/releases'), ['lenient-assert'], out);
   if (contains(release, LAUNCHER_RELEASE)) {
@@ -105,13 +109,23 @@ export async function createTree(
   return path;
 }
 
+/** Runs a script on `RELEASES_NODE`, which is also first on its `PATH`, and resolves with its stdout. */
+async function runNode(cwd: string, args: readonly string[]): Promise<string> {
+  const { command, env } = await openNode(RELEASES_NODE);
+  const { stdout } = await promisify(execFile)(command[0] as string, [SHORT_LIVED, ...args], {
+    cwd,
+    env: { ...env, NODE_V8_COVERAGE: '' },
+    maxBuffer: 2 ** 28,
+  });
+  return stdout;
+}
+
 /** Replaces the bundles that the tests start with the current programs. */
 async function replacePrograms(folder: string): Promise<void> {
   fs.writeFileSync(join(folder, 'package.json'), '{ "type": "commonjs" }\n');
-  for (const name of PROGRAMS) {
-    await bundleWithCache(name, folder);
+  await runNode(ROOT, [CACHE_BUILDER, folder, ...PROGRAMS]);
+  for (const name of PROGRAMS)
     fs.writeFileSync(join(folder, `${name}.js`), `require('./${name}.cjs');\n`);
-  }
 }
 
 /** Bundles the current client, `EventLog`, `Outbox` and `startLog` so that they share their classes. */
@@ -197,14 +211,8 @@ function replaceOnce(path: string, from: string | RegExp, to: string): void {
 /** Runs these files of a checkout in order, several at a time. */
 export async function runFiles(tree: string, files: readonly string[]): Promise<FileResult[]> {
   const compiled = files.map((file) => compiledPath(tree, file));
-  // Failures are identified by their lines in the release's sources. For the other flag, see
-  // `runtime.ts`.
-  const flags = ['--enable-source-maps', '--wasm-tiering-budget=1000000000'];
-  const { stdout } = await promisify(execFile)(process.execPath, [...flags, RUNNER, ...compiled], {
-    cwd: tree,
-    env: { ...inherited(), NODE_V8_COVERAGE: '' },
-    maxBuffer: 2 ** 28,
-  });
+  // Failures are identified by their lines in the release's sources.
+  const stdout = await runNode(tree, ['--enable-source-maps', RUNNER, ...compiled]);
   const lines = stdout.split('\n').filter((line) => line.startsWith('{"file"'));
   assert.equal(lines.length, files.length, stdout);
   return lines.map((line): FileResult => {
