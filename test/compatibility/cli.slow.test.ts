@@ -25,8 +25,6 @@ const CALLS = [
   'health --json',
   'append -',
 ];
-/** Optimizing the HTTP parser of `fetch` would take longer than a call runs. */
-const SHORT_LIVED = '--wasm-tiering-budget=1000000000';
 const INPUT = 'from a pipe\nline by line\n';
 
 /**
@@ -113,7 +111,7 @@ describe('the command', { skip: missingHistory }, () => {
     const after = await runAll(t, programOf('cli').command);
     for (const release of RELEASES_TO_RUN) {
       await t.test(`for scripts written for ${release}`, async (t) => {
-        const program = [process.execPath, SHORT_LIVED, await releasedProgram(release, 'cli')];
+        const program = [process.execPath, await releasedProgram(release, 'cli')];
         const before = await runAll(t, program);
         const changed = CALLS.flatMap((call, index) => {
           const lost = before[index]?.filter((part) => !after[index]?.includes(part)) ?? [];

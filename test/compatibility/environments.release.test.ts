@@ -14,7 +14,8 @@ import { describe, it, type TestContext } from 'node:test';
 import { build } from 'esbuild';
 import type { Receipt } from '../../src/client.ts';
 import { ROOT } from '../docs/pages.ts';
-import { releasedFolder } from '../releases/history.ts';
+import { openNode } from '../platforms/platforms.ts';
+import { RELEASES_NODE, releasedFolder } from '../releases/history.ts';
 import { type HasUrl, messages, request } from '../support/http/client.ts';
 import { startProxy } from '../support/http/http-proxy.ts';
 import { startRecovered } from '../support/nodes/local.ts';
@@ -42,6 +43,8 @@ const MESSAGES = [
 
 /** The environment of the program. */
 interface Setup {
+  /** The version of Node; by default that of this process. */
+  readonly nodeVersion?: string;
   /** The size of the connection pool of `fetch`. */
   readonly connections?: number;
   /** Jest's fake timers, or the APIs for `mock.timers` of `node:test`. */
@@ -84,9 +87,9 @@ async function runProgram(t: TestContext, { url }: HasUrl, setup: Setup = {}): P
   bundling ??= bundleClient(t);
   await bundling;
   const argument = JSON.stringify({ ...setup, client: CLIENT, url, token: TOKEN });
-  // Optimizing the HTTP parser of `fetch` would take longer than the program runs.
-  const args = ['--wasm-tiering-budget=1000000000', '--no-warnings', PROGRAM, argument];
-  const child = spawn(process.execPath, args, { env: {}, timeout: DEADLINE_MS });
+  const args = ['--no-warnings', PROGRAM, argument];
+  const [node] = setup.nodeVersion ? (await openNode(setup.nodeVersion)).command : [];
+  const child = spawn(node ?? process.execPath, args, { env: {}, timeout: DEADLINE_MS });
   const [[code], stdout, stderr] = await Promise.all([
     once(child, 'close'),
     text(child.stdout),
@@ -183,8 +186,12 @@ const FAKE_TIMERS: Record<string, Setup> = {
     timers: ['setTimeout', 'setInterval', 'Date'],
     fakesTimersBeforeImport: true,
   },
-  // With a mocked setImmediate, even a bare `fetch` keeps a process of Node 20 alive.
-  'all mock timers of node:test': { timers: ALL_MOCK_TIMERS, callsExit: true },
+  // With a mocked setImmediate, even a bare `fetch` keeps a process of Node 20 alive, and hangs on later versions.
+  'all mock timers of node:test': {
+    timers: ALL_MOCK_TIMERS,
+    callsExit: true,
+    nodeVersion: RELEASES_NODE,
+  },
   "Jest's fake timers": { timers: 'jest' },
   "Jest's fake timers, enabled before the import": {
     timers: 'jest',

@@ -39,6 +39,9 @@ export const RELEASED = RELEASES[0] as Release;
 
 export const NEWEST = RELEASES.at(-1) as Release;
 
+/** The releases were tested on this Node, whose `fetch` and `node:test` differ from later ones. */
+export const RELEASES_NODE = '20.20.2';
+
 /** Set by `make promises`. Without it, only the newest release's own tests and examples run. */
 export const isAllReleases = process.env.ALL_RELEASES === '1';
 

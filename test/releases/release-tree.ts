@@ -13,7 +13,14 @@ import { promisify } from 'node:util';
 import { build, type Plugin } from 'esbuild';
 import { ROOT, textOf } from '../docs/pages.ts';
 import { openNode } from '../platforms/platforms.ts';
-import { contains, type Release, releasedFolder, releasedPaths, releasedText } from './history.ts';
+import {
+  contains,
+  RELEASES_NODE,
+  type Release,
+  releasedFolder,
+  releasedPaths,
+  releasedText,
+} from './history.ts';
 import { withLaterResponses } from './later-responses.ts';
 import { REWORDINGS, reword } from './rewordings.ts';
 import { LAUNCHER_RELEASE } from './selection.ts';
@@ -22,9 +29,10 @@ const { besideSources, bundlePrograms, options } = await import(
   new URL('../support/bundle.mjs', import.meta.url).href
 );
 
-/** The tests of the releases were written for Node 20, whose `fetch` and `node:test` differ from later ones. */
-const RELEASES_NODE = '20.20.2';
-/** The tests pass this flag on to their nodes, so the code cache needs it too. `runtime.ts` explains it. */
+/**
+ * Optimizing the HTTP parser of `fetch` costs a short process of Node 20 more time than it saves. The
+ * tests pass this flag on to their nodes, so the code cache needs it too.
+ */
 const SHORT_LIVED = '--wasm-tiering-budget=1000000000';
 const CACHE_BUILDER = join(ROOT, 'test/releases/code-cache.mjs');
 const RUNNER = join(ROOT, 'test/releases/run-files.mjs');

@@ -34,7 +34,7 @@ export class OldRelease implements Runtime<NodeProcess> {
   }
 
   spawn(entry: Entry, environment: Environment): NodeProcess {
-    const command = [process.execPath, '--wasm-tiering-budget=1000000000', this.program(entry)];
+    const command = [process.execPath, this.program(entry)];
     const env = { ...inherited(), NODE_V8_COVERAGE: undefined };
     return new OldNode({ command, env }, environment);
   }
