@@ -1,9 +1,17 @@
 /** The Docker demo as users start it. `docker-variants.release.test.ts` has the less common ways. */
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import { promisify } from 'node:util';
+import { waitFor } from '../support/wait.ts';
+import { assertStartedFromCache } from './compile-cache.ts';
 import { appendAndRead, clone, requiresClusterToken, skip } from './docker-clone.ts';
+
+function runDocker(...args: string[]) {
+  return promisify(execFile)('docker', args, { maxBuffer: 16 * 1024 * 1024 });
+}
 
 describe('the Docker demo', { skip }, () => {
   it('starts with `docker compose up`, and make manages the same cluster', async (t) => {
@@ -21,5 +29,39 @@ describe('the Docker demo', { skip }, () => {
       'the logs include debug lines of s1',
     );
     await shell('make down');
+  });
+});
+
+describe('the compile cache', { skip }, () => {
+  it('is built into the image', async (suite) => {
+    const image = `replicated-log-cache-${process.pid}`;
+    await runDocker('build', '--quiet', '--tag', image, '.');
+    suite.after(() => runDocker('rmi', image));
+    const run = ['run', '--network=none', '--read-only'];
+
+    for (const uid of [1000, 1234]) {
+      await suite.test(`serves uid ${uid} on a read-only file system`, async (t) => {
+        const options = ['--detach', `--user=${uid}`, '--env=NODE_DEBUG_NATIVE=COMPILE_CACHE'];
+        const container = (await runDocker(...run, ...options, image)).stdout.trim();
+        t.after(() => runDocker('rm', '--force', container));
+        const readLogs = () => runDocker('logs', container);
+        await waitFor('the node to listen', async () =>
+          (await readLogs()).stdout.includes('listening'),
+        );
+        assertStartedFromCache((await readLogs()).stderr);
+      });
+    }
+
+    await suite.test('causes no warning if V8 flags make it unusable', async () => {
+      const { stderr } = await runDocker(
+        ...run,
+        '--rm',
+        image,
+        '--no-opt',
+        'src/cli.ts',
+        '--version',
+      );
+      assert.equal(stderr, '');
+    });
   });
 });
