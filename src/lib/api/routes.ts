@@ -94,10 +94,8 @@ export function nodeRoutes(
     openapiRoute(),
     ...membersRoutes(port, (master?.clusterToken ?? null) !== null),
     ...healthRoutes(port, nodeId, master && maxOnTimeMs(master.heartbeat)),
-    // These handlers parse the query or ignore it.
-    ...[...(hasMaster ? replicationRoutes(port) : []), repairRoute(port)].map(
-      (peerRoute): Route => ({ ...peerRoute, query: 'unchecked' }),
-    ),
+    ...(hasMaster ? replicationRoutes(port) : []),
+    repairRoute(port),
     ...(hasMaster && faultInjection ? faultRoutes(port) : []),
     ...(isMember ? [...adminRoutes(port), readIndexRoute(port)] : []),
   ];

@@ -9,7 +9,7 @@ import { FRAME_EPOCHS_MAX } from '../core/replication/outgoing-stream.ts';
 import type { Role } from '../core/role.ts';
 import type { Secondary } from '../core/secondary.ts';
 import { HttpProblem } from '../http/problems.ts';
-import { parseQuery, positiveParameter } from '../http/server/query.ts';
+import { positiveParameter } from '../http/server/query.ts';
 import { type RequestContext, readyForMore } from '../http/server/request-context.ts';
 import { encodeFrame } from '../wire/frame.ts';
 import { prefetch } from './prefetch.ts';
@@ -20,9 +20,9 @@ import { prefetch } from './prefetch.ts';
  */
 export async function exportLog(
   core: Secondary,
-  { req, res, query }: RequestContext,
+  { req, res, queryValues }: RequestContext,
 ): Promise<void> {
-  const from = positiveParameter(parseQuery(query, ['from']), 'from', 1);
+  const from = positiveParameter(queryValues, 'from', 1);
   const { logId, epoch, length } = core;
   // After a power failure, an unsynced disk may have nothing left but the log id.
   if (logId === null || epoch === 0) throw new HttpProblem('not-found', 'this node has no log yet');

@@ -9,7 +9,7 @@ import { copyMessages } from '../core/log/messages.ts';
 import type { Frame } from '../core/protocol.ts';
 import type { Role } from '../core/role.ts';
 import { HttpProblem } from '../http/problems.ts';
-import { parseQuery, positiveParameter } from '../http/server/query.ts';
+import { positiveParameter } from '../http/server/query.ts';
 import { type RequestContext, readyForMore } from '../http/server/request-context.ts';
 import { encodeFrame } from '../wire/frame.ts';
 import { fetchFrames } from './fetch-client.ts';
@@ -25,8 +25,11 @@ export interface RepairRange extends Ballot {
 /** How long the response may stall, in ms. */
 const IDLE_TIMEOUT_MS = 10_000;
 
-export async function exportRange(core: Role, { req, res, query }: RequestContext): Promise<void> {
-  const { logId, epoch, writer, from, to } = parseRange(query);
+export async function exportRange(
+  core: Role,
+  { req, res, queryValues }: RequestContext,
+): Promise<void> {
+  const { logId, epoch, writer, from, to } = parseRange(queryValues);
   const { log, keys } = core;
   const { start, truncations } = log;
   if (logId === core.logId && from < start)
@@ -49,8 +52,7 @@ export async function exportRange(core: Role, { req, res, query }: RequestContex
   if (!res.destroyed) res.end();
 }
 
-function parseRange(query: string): RepairRange {
-  const parameters = parseQuery(query, ['logId', 'epoch', 'writer', 'from', 'to']);
+function parseRange(parameters: ReadonlyMap<string, string>): RepairRange {
   const logId = parameters.get('logId');
   const writer = parameters.get('writer') ?? '';
   const number = (name: string) => positiveParameter(parameters, name, 0);

@@ -18,29 +18,39 @@ const NDJSON = ['application/x-ndjson'];
 
 /** `GET /repair`, which a fixed master serves too. It requires `CLUSTER_TOKEN`. */
 export function repairRoute(port: { readonly core: Role }): Route {
-  return route('GET', '/repair', 'cluster', NDJSON, (context) => exportRange(port.core, context));
+  return {
+    ...route('GET', '/repair', 'cluster', NDJSON, (context) => exportRange(port.core, context)),
+    query: ['logId', 'epoch', 'writer', 'from', 'to'],
+  };
 }
 
 /** The replication routes. They require `CLUSTER_TOKEN`. */
 export function replicationRoutes(port: ReplicationPort): Route[] {
+  const heartbeatRoute = route('GET', '/heartbeat', 'cluster', JSON_ONLY, (context) => {
+    const request = parseHeartbeatRequest(context.req.headers);
+    const clusterCheck = port.checkCluster(request?.sender, request?.list);
+    const respond = (rejection: Rejection | null) => {
+      const from = request?.port && callerUrl(context.req, request.port);
+      const heartbeat = rejection ?? port.heartbeat(request, from || null);
+      if ('kind' in heartbeat) throw toHttpProblem(heartbeat);
+      sendJson(context.res, 200, heartbeatJson(heartbeat));
+    };
+    return clusterCheck === null ? respond(null) : clusterCheck.then(respond);
+  });
   return [
-    route('GET', '/heartbeat', 'cluster', JSON_ONLY, (context) => {
-      const request = parseHeartbeatRequest(context.req.headers);
-      const clusterCheck = port.checkCluster(request?.sender, request?.list);
-      const respond = (rejection: Rejection | null) => {
-        const from = request?.port && callerUrl(context.req, request.port);
-        const heartbeat = rejection ?? port.heartbeat(request, from || null);
-        if ('kind' in heartbeat) throw toHttpProblem(heartbeat);
-        sendJson(context.res, 200, heartbeatJson(heartbeat));
-      };
-      return clusterCheck === null ? respond(null) : clusterCheck.then(respond);
-    }),
+    { ...heartbeatRoute, query: 'unchecked' },
     route('GET', '/replicate/consumers', 'cluster', JSON_ONLY, (context) =>
       exportTable(port.core.secondary, context),
     ),
-    route('POST', '/replicate', 'cluster', NDJSON, (context) => replicate(port, context)),
-    route('GET', '/replicate', 'cluster', NDJSON, (context) =>
-      exportLog(port.core.secondary, context),
-    ),
+    {
+      ...route('POST', '/replicate', 'cluster', NDJSON, (context) => replicate(port, context)),
+      query: 'unchecked',
+    },
+    {
+      ...route('GET', '/replicate', 'cluster', NDJSON, (context) =>
+        exportLog(port.core.secondary, context),
+      ),
+      query: ['from'],
+    },
   ];
 }

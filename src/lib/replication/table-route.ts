@@ -3,7 +3,6 @@ import { getTable } from '../consumers/replica.ts';
 import type { TableSnapshot } from '../consumers/table.ts';
 import type { Role } from '../core/role.ts';
 import { HttpProblem } from '../http/problems.ts';
-import { parseQuery } from '../http/server/query.ts';
 import { type RequestContext, sendJson } from '../http/server/request-context.ts';
 import { FRAME_LINE_BYTES_MAX } from '../wire/limits.ts';
 import { decodeTable, encodeTable, PLAIN_JSON } from '../wire/table-bytes.ts';
@@ -12,8 +11,7 @@ import { describeFailure, requestPeer } from './peer-rpc.ts';
 /** The largest table takes seconds on a slow link, unlike a heartbeat. */
 const TIMEOUT_MS_MIN = 5000;
 
-export function exportTable(node: Role, { res, query }: RequestContext): void {
-  parseQuery(query, []);
+export function exportTable(node: Role, { res }: RequestContext): void {
   const consumerTable = getTable(node);
   if (consumerTable.head === null) throw new HttpProblem('not-found', 'this node has no consumers');
   sendJson(res, 200, encodeTable(consumerTable.snapshot(), PLAIN_JSON));
