@@ -8,8 +8,7 @@ import { endTogether } from './end-together.mjs';
 
 // Tests and their nodes inherit it, and so compile each source only once.
 process.env.NODE_COMPILE_CACHE ??= resolve('node_modules/.cache/v8');
-// `test/support/runtime.ts` explains the flag.
-await endTogether(async () => [...(await chooseNode()), '--wasm-tiering-budget=1000000000']);
+await endTogether(chooseNode);
 await import('./main.ts');
 
 async function chooseNode() {

@@ -21,18 +21,9 @@ function importsOf(options: readonly string[]): string[] {
   });
 }
 
-/**
- * V8 flags that `npm test` sets for short-lived processes, passed on to their children. `fetch`
- * parses responses in WebAssembly, and optimizing that costs 0.1 s of CPU time, which pays off only
- * after thousands of responses.
- */
-const SHORT_LIVED_FLAGS = process.execArgv.filter((option) =>
-  option.startsWith('--wasm-tiering-budget='),
-);
-
 /** The command that runs the source file at this path. */
 export function commandOf(source: string): string[] {
-  return [...RUNTIME, ...(process.env.RUNTIME ? [] : SHORT_LIVED_FLAGS), source];
+  return [...RUNTIME, source];
 }
 
 /** A command line and its environment. */
