@@ -1,17 +1,22 @@
 /** Runs the web UI's modules in Node, with stubs for the browser globals. */
-import { register } from 'node:module';
+import module, { type ResolveHook } from 'node:module';
 import type { HealthBody } from '../../../src/lib/ui/data/responses.d.ts';
 
 /**
  * A resolve hook that gives each opened page its own module instances, by propagating `?page=N` to
  * all imports.
  */
-const NUMBERED = `export async function resolve(name, context, next) {
-  const found = await next(name, context);
-  const number = /\\?page=\\d+$/.exec(context.parentURL ?? '')?.[0] ?? '';
-  return { ...found, url: found.url + number };
-}`;
-register(`data:text/javascript,${encodeURIComponent(NUMBERED)}`);
+const resolve: ResolveHook = (name, context, next) => {
+  const number = /\?page=\d+$/.exec(context.parentURL ?? '')?.[0] ?? '';
+  return next(name + number, context);
+};
+// Node 20 has only `register`, which Node 26 deprecates.
+const registerHooks = Reflect.get(module, 'registerHooks');
+if (registerHooks) registerHooks({ resolve });
+else
+  module.register(
+    `data:text/javascript,export const resolve = ${encodeURIComponent(`${resolve}`)}`,
+  );
 
 interface Modules {
   'data/appends.js': typeof import('../../../src/lib/ui/data/appends.js');
