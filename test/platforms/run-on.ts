@@ -11,7 +11,7 @@ if (['bun', 'windows'].includes(name)) throw new Error(`${name} runs only the pl
 const { env, close } = await (name === 'pinned'
   ? openNode(PINNED_NODE)
   : PLATFORMS[parsePlatform(name)]());
-const options = { env: { ...process.env, ...env }, stdio: 'inherit' } as const;
+const options = { env: { ...process.env, ...env, TEST_THIS_NODE: '1' }, stdio: 'inherit' } as const;
 const { status, error } = spawnSync(program, args, options);
 close?.();
 if (error !== undefined) throw error;

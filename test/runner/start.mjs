@@ -1,6 +1,7 @@
 /**
- * Starts `main.ts` on a Node that can load TypeScript: this one from 22.18 on, otherwise the pinned one.
- * If that does not start, or with `TEST_TSX=1`, this one loads tsx.
+ * Starts `main.ts` on this Node from version 24 on, and otherwise on the pinned one: Node 20 cannot load TypeScript, and
+ * Node 22 strips the types again in each process. If the pinned Node does not start, or with `TEST_THIS_NODE=1`, it
+ * uses this one, with tsx if needed.
  */
 import { execFileSync } from 'node:child_process';
 import { resolve } from 'node:path';
@@ -12,19 +13,24 @@ await endTogether(chooseNode);
 await import('./main.ts');
 
 async function chooseNode() {
-  const withTsx = [process.execPath, '--import', import.meta.resolve('tsx')];
-  if (process.env.TEST_TSX === '1') return withTsx;
-  if (process.features.typescript) return [process.execPath];
+  const loader = process.features.typescript ? [] : ['--import', import.meta.resolve('tsx')];
+  const thisNode = [process.execPath, ...loader];
+  const isFast = Number.parseInt(process.versions.node, 10) >= 24;
+  if (isFast || process.env.TEST_THIS_NODE === '1') return thisNode;
   try {
     await import('tsx');
     const { openNode, PINNED_NODE } = await import('../platforms/platforms.ts');
     const { command, env } = await openNode(PINNED_NODE);
     execFileSync(command[0], ['--version'], { stdio: 'pipe' });
-    console.log(`Node ${process.versions.node} cannot load TypeScript: using ${PINNED_NODE}.`);
+    console.log(
+      `Using Node ${PINNED_NODE}, which is faster. TEST_THIS_NODE=1 uses ${process.versions.node}.`,
+    );
     Object.assign(process.env, env);
     return [command[0]];
   } catch (error) {
-    console.log(`Using tsx, which is slower. The pinned Node did not start: ${error.message}`);
-    return withTsx;
+    console.log(
+      `Using Node ${process.versions.node}, because the pinned one did not start: ${error.message}`,
+    );
+    return thisNode;
   }
 }
