@@ -13,6 +13,7 @@ import { ServerProcess } from '../../src/lib/launcher/server-process.ts';
 import { ROOT, textOf } from '../docs/pages.ts';
 import { missingHistory, RELEASES, releasedText } from '../releases/history.ts';
 import { inherited } from '../support/runtime.ts';
+import { USER_ENV } from '../support/user-env.ts';
 import { assertCompatible } from './guard.ts';
 
 /** The same folder for each image, because tsx caches compiled files by their path. */
@@ -74,8 +75,7 @@ function copy(text: string, ignored: string, at: (path: string) => string): void
 }
 
 function npm(args: readonly string[], cwd: string): void {
-  const { HOME, PATH } = process.env;
-  execFileSync('npm', args, { cwd, env: { HOME, PATH }, stdio: 'pipe' });
+  execFileSync('npm', args, { cwd, env: USER_ENV, stdio: 'pipe' });
 }
 
 describe('an image', () => {

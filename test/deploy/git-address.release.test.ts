@@ -7,6 +7,7 @@ import { ROOT } from '../docs/pages.ts';
 import { CommandRun } from '../support/command.ts';
 import { newDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/nodes/port.ts';
+import { USER_ENV } from '../support/user-env.ts';
 import { waitFor } from '../support/wait.ts';
 import { checkShop } from './shop.ts';
 import { noTerminal, runInTerminal } from './terminal.ts';
@@ -19,8 +20,7 @@ describe('npm install from a git URL', { skip }, () => {
   it('installs the CLI, the client and the shop', async (t) => {
     const cwd = newDirectory(t);
     fs.writeFileSync(join(cwd, 'package.json'), '{}');
-    const { PATH, HOME } = process.env;
-    const shell = (command: string) => runInTerminal(command, { cwd, env: { PATH, HOME } });
+    const shell = (command: string) => runInTerminal(command, { cwd, env: USER_ENV });
     await shell(`npm install --no-audit --no-fund ${ADDRESS}`);
 
     const port = await freePorts(3);

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { newDirectory } from '../support/directory.ts';
+import { USER_ENV } from '../support/user-env.ts';
 
 const MANIFEST = ['package.json', 'package-lock.json'];
 const BUILD_TOOLS = ['tools/package', 'tools/require-node.cjs'];
@@ -14,9 +15,8 @@ const BUILD_TOOLS = ['tools/package', 'tools/require-node.cjs'];
 function folderWith(t: TestContext, names: readonly string[]) {
   const path = newDirectory(t);
   for (const name of names) fs.cpSync(name, join(path, name), { recursive: true });
-  const { HOME, PATH } = process.env;
   const shell = (command: string, env = {}, cwd = path) => {
-    const options = { cwd, env: { HOME, PATH, ...env }, encoding: 'utf8', shell: true } as const;
+    const options = { cwd, env: { ...USER_ENV, ...env }, encoding: 'utf8', shell: true } as const;
     const { status, stdout, stderr } = spawnSync(command, options);
     assert.equal(status, 0, `${command}\n${stdout}${stderr}`);
     return stdout;

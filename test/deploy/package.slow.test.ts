@@ -13,6 +13,7 @@ import { newDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/nodes/port.ts';
 import { processes } from '../support/nodes/processes.ts';
 import { RUNTIME } from '../support/runtime.ts';
+import { USER_ENV } from '../support/user-env.ts';
 import { waitFor } from '../support/wait.ts';
 import { copyProject, copySources, packedTarball } from './tarball.ts';
 
@@ -78,10 +79,9 @@ const COMPILER = {
  * options.
  */
 function run(folder: string, program: string, ...args: string[]): string {
-  const { HOME, PATH } = process.env;
   return execFileSync(program, args, {
     cwd: folder,
-    env: { HOME, PATH },
+    env: USER_ENV,
     encoding: 'utf8',
     stdio: 'pipe',
   });

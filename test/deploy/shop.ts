@@ -3,15 +3,13 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { textOf } from '../docs/pages.ts';
+import { USER_ENV } from '../support/user-env.ts';
 
 /** The README's commands, up to the one that runs until it is stopped. */
 const [, STEPS = ''] = /```sh\n([^`]*)npm start\n/.exec(textOf('examples/shop/README.md')) ?? [];
 
-/** A nested npm would read the outer npm's variables as options, and a nested test its context. */
 export const NPM_ENV = {
-  HOME: process.env.HOME,
-  PATH: process.env.PATH,
-  NODE_V8_COVERAGE: '',
+  ...USER_ENV,
   npm_config_audit: 'false',
   npm_config_fund: 'false',
   npm_config_prefer_offline: 'true',

@@ -11,6 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { ROOT, textOf } from '../docs/pages.ts';
 import { createOnce } from '../support/create-once.ts';
+import { USER_ENV } from '../support/user-env.ts';
 
 const CACHE = join(ROOT, 'node_modules/.cache/package');
 const TARBALL = 'replicated-log.tgz';
@@ -143,9 +144,8 @@ async function packAndInstall(project: string): Promise<void> {
 }
 
 async function run(cwd: string, program: string, ...args: string[]): Promise<string> {
-  // A nested npm would read the outer npm's variables as options.
-  const env = { HOME: process.env.HOME, PATH: process.env.PATH, NODE_V8_COVERAGE: '' };
-  const { stdout } = await promisify(execFile)(program, args, { cwd, env }).catch((error) => {
+  const options = { cwd, env: USER_ENV };
+  const { stdout } = await promisify(execFile)(program, args, options).catch((error) => {
     // The compiler prints its errors to stdout.
     throw new Error(error.message + error.stdout);
   });

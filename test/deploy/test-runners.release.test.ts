@@ -8,11 +8,11 @@ import { build } from 'esbuild';
 import { ROOT } from '../docs/pages.ts';
 import { CommandRun } from '../support/command.ts';
 import { newDirectory } from '../support/directory.ts';
+import { USER_ENV } from '../support/user-env.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import { packedTarball } from './tarball.ts';
 
-/** A nested npm would read the outer npm's variables as options, and a nested test its context. */
-const ENV = { HOME: process.env.HOME, PATH: process.env.PATH, NODE_V8_COVERAGE: '', NO_COLOR: '1' };
+const ENV = { ...USER_ENV, NO_COLOR: '1' };
 const NPM_OPTIONS = ['--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund'];
 const TIMEOUT = String(DEADLINE_MS);
 /** TypeScript 7 no longer has the resolution `node10`, which many Jest projects use. */

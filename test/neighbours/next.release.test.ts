@@ -9,12 +9,11 @@ import { CommandRun } from '../support/command.ts';
 import { newDirectory } from '../support/directory.ts';
 import { freePort } from '../support/nodes/port.ts';
 import { processes } from '../support/nodes/processes.ts';
+import { USER_ENV } from '../support/user-env.ts';
 import { waitFor } from '../support/wait.ts';
 
 const ENV = {
-  HOME: process.env.HOME,
-  PATH: process.env.PATH,
-  NODE_V8_COVERAGE: '',
+  ...USER_ENV,
   NEXT_TELEMETRY_DISABLED: '1',
 };
 const NPM_OPTIONS = ['--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund'];
