@@ -22,7 +22,6 @@ export class Checkout {
     this.#ports = Object.fromEntries(variables);
     for (const name of [
       'node_modules',
-      'src',
       'package.json',
       'Makefile',
       'docker-compose.yml',
@@ -30,7 +29,8 @@ export class Checkout {
     ]) {
       fs.symlinkSync(join(process.cwd(), name), join(this.path, name));
     }
-    for (const name of ['deploy', 'tools/cluster', 'tools/require-node.cjs'])
+    // Copies, because tests overwrite files in these.
+    for (const name of ['src', 'deploy', 'tools/cluster', 'tools/require-node.cjs'])
       fs.cpSync(name, join(this.path, name), { recursive: true });
     fs.mkdirSync(join(this.path, 'bin'));
     fs.writeFileSync(join(this.path, 'bin/docker'), '#!/bin/sh\nexit 1\n', { mode: 0o755 });
