@@ -34,7 +34,8 @@ describe('MAX_LOG_BYTES', () => {
     it(`tracks resident memory: ${what}`, { skip, timeout: 4 * DEADLINE_MS }, async () => {
       const [command = '', ...filler] = commandOf(FILLER);
       const counts = [...shape, COUNTED_MEBIBYTES * MEBIBYTE].map(String);
-      const options = ['--expose-gc', ...filler, ...counts];
+      // V8's young generation holds no entries, and on Node 26 it would grow as large as this small log.
+      const options = ['--expose-gc', '--max-semi-space-size=16', ...filler, ...counts];
       const { stdout } = await promisify(execFile)(command, options, {
         // Coverage would add to the memory use.
         env: { PATH: process.env.PATH, NODE_V8_COVERAGE: '' },
