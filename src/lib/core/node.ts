@@ -78,7 +78,8 @@ export class Node extends Role {
     this.#applier = new Applier(replica, config.bootId, this.#logEvent);
     this.secondary = new Secondary(config, this.#logEvent, replica, this.#applier);
     this.#timer = config.election && new ElectionTimer(config.election);
-    this.#abdication = config.election && new Abdication(config.election.timeoutMs);
+    this.#abdication =
+      config.election && this.#timer && new Abdication(this.#timer, config.election.timeoutMs);
     const self = { id: config.nodeId, bootId: config.bootId };
     this.#membership =
       config.election && new Membership(config.election, self, replica, this.#logEvent);
@@ -641,10 +642,11 @@ export class Node extends Role {
   tick(now: number, random: () => number): void {
     this.#setClock(now, random);
     this.secondary.tick(now);
+    // Before the master's tick, because a last heartbeat would delay the election by a timeout.
+    this.#abdication?.tick(this.activeMaster, now);
     this.#master?.tick(now, random);
     this.replica.sealTrimmed(now);
     this.#handover?.tick(now);
-    this.#abdication?.tick(this.activeMaster, now);
     this.withoutMasterMs(now);
     if (this.#master === null && this.#timer !== null) this.#runElectionTimer(this.#timer);
   }

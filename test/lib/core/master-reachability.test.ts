@@ -111,4 +111,20 @@ describe('Node: a master that members connect to', () => {
     harness.reply('a', 1).reply('a', 1).is('master').reply('c', 1);
     for (let round = 0; round < 5; round += 1) beat(harness, unreachable, unreachable).is('master');
   });
+
+  it('sends no last heartbeat when it steps down, which would delay the election', () => {
+    const harness = master(unreachable, unreachable).skip();
+    harness
+      .tick(harness.now + 1000)
+      .is('secondary')
+      .did('abort a');
+  });
+
+  it('campaigns only after two timeouts, so that a reachable member wins', () => {
+    const harness = master(unreachable, unreachable);
+    const { now } = harness;
+    harness.tick(now).is('secondary');
+    harness.tick(now + 5999).is('secondary');
+    harness.tick(now + 6000).is('candidate');
+  });
 });

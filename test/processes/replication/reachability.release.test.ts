@@ -88,8 +88,10 @@ describe('a master whose certificate has expired', () => {
     const past = authority.issue('past', 'IP:127.0.0.1', 0);
     copyFileSync(past.certFile, pair.certFile);
     copyFileSync(past.keyFile, pair.keyFile);
+    const winsBefore = a.process.events('elected').length;
     a.process.signal('SIGHUP');
     await waitFor('another master', async () => ['b', 'c'].includes(await masterAt()));
+    assert.equal(a.process.events('elected').length, winsBefore, 'a was elected again');
     for (const node of [b, c]) {
       const reasons = node.process.events('master-not-reachable').map(({ reason }) => `${reason}`);
       assert.match(reasons.join(), /its certificate has expired/);

@@ -5,6 +5,7 @@
  */
 
 import type { Master } from '../master.ts';
+import type { ElectionTimer } from './election-timer.ts';
 
 /** The minimum interval between two abdications of a node, in election timeouts. */
 const COOLDOWN_TIMEOUTS = 10;
@@ -15,11 +16,13 @@ type ActiveMaster = Pick<
 >;
 
 export class Abdication {
+  readonly #timer: ElectionTimer;
   readonly #cooldownMs: number;
   /** The earliest time for the next abdication, in ms. */
   #allowedAt = 0;
 
-  constructor(electionTimeoutMs: number) {
+  constructor(timer: ElectionTimer, electionTimeoutMs: number) {
+    this.#timer = timer;
     this.#cooldownMs = COOLDOWN_TIMEOUTS * electionTimeoutMs;
   }
 
@@ -29,5 +32,7 @@ export class Abdication {
     // If no member is reachable either, the cooldown keeps leadership from rotating continuously.
     this.#allowedAt = now + this.#cooldownMs;
     master.stepDown(`too few members can reach this master: ${master.unreachableReason}`);
+    // This node can still request votes, so it could win again and stay for the whole cooldown.
+    this.#timer.campaignLast(now);
   }
 }

@@ -39,6 +39,8 @@ export type ProbeOutcome = { readonly bootId: string } | { readonly isDown: bool
 const MASTER_DOWN_FACTOR = 0.1;
 /** Scales the delay between campaigns while the cluster has no log yet. */
 const BOOTSTRAP_FACTOR = 0.1;
+/** Other members campaign within 1.5 timeouts. The rest is their time to win. */
+const LAST_CAMPAIGN_FACTOR = 2;
 
 export class ElectionTimer {
   readonly #config: ElectionConfig;
@@ -150,6 +152,11 @@ export class ElectionTimer {
   postpone(now: number, random: number): void {
     this.#forgetMaster();
     this.#campaignAt = now + (1 + random / 2) * this.#config.timeoutMs;
+  }
+
+  /** Delays the next campaign until the other members have had time to elect a master. */
+  campaignLast(now: number): void {
+    this.#campaignAt = now + LAST_CAMPAIGN_FACTOR * this.#config.timeoutMs;
   }
 
   /** Stops the timer because this node has become the master. */
