@@ -82,6 +82,12 @@ export class DocsCheckout extends Checkout {
     await waitFor('the shop', request, 3 * DEADLINE_MS);
   }
 
+  /** The pages start their streams gateway on port 8090. */
+  async untilGatewayIsReady(): Promise<void> {
+    const request = () => fetch(`http://127.0.0.1:${this.#port + 10}/readyz`).catch(() => null);
+    await waitFor('the streams gateway', async () => (await request())?.ok, 3 * DEADLINE_MS);
+  }
+
   /** Resolves when an append is blocked on the master. */
   async untilAppendWaits(): Promise<void> {
     await waitFor('an append to wait', async () => ((await this.#master())?.waiting ?? 0) > 0);

@@ -144,6 +144,8 @@ async function runExample(example: Example, shell: InteractiveShell, checkout: D
     const status = await shell.run(runsUntilStopped(command) ? inBackground : command);
     assert(status === 0 || READ_ONLY_COMMAND.test(command), `${command}\nexits with ${status}`);
     if (/^post .* &$/.test(command)) await checkout.untilAppendWaits();
+    // An interactive shell drops a SIGTERM that arrives before its job has started.
+    if (/^replicated-log streams .*--port /.test(command)) await checkout.untilGatewayIsReady();
   }
   if (/src\/master\.ts|replicated-log master &/.test(example.text)) await checkout.untilHealthy();
   const end = performance.now() + DEADLINE_MS;
