@@ -295,8 +295,11 @@ export class BusyApplication {
     const results = await read('result');
     const finished = listKind('work').filter((job) => !discarded.includes(job));
     assert.deepEqual(results.sort(), [...finished, ...repeated].sort());
-    const log = await client.read({ readConcern: 'linearizable' });
-    assert(log.start > 1, 'retention has trimmed the log');
+    // A trim waits for the consumers' next checkpoint, and a short test can end before it.
+    const log = await waitFor('retention to trim the log', async () => {
+      const page = await client.read({ readConcern: 'linearizable' });
+      return page.start > 1 && page;
+    });
     const all = withoutPadding(log.messages);
     for (const node of this.cluster.awake)
       await waitFor(
