@@ -60,7 +60,7 @@ endif
 platforms: node_modules ## test the package on every supported Node, on Bun, as simulated macOS and under Wine; PLATFORMS="node-22 windows"
 	@PLATFORMS="$(or $(PLATFORMS),all)" npm run --silent test -- --platforms
 
-release-check: node_modules ## run all checks before a release (about three hours); STEPS="storage chaos" selects steps; RESUME=1 omits those that have passed
+release-check: node_modules ## run all checks before a release (about 2.5 hours); STEPS="storage chaos" selects steps; RESUME=1 omits those that have passed
 	@.ci/release-check
 
 test-all: node_modules ## run all tests in depth, and enforce the coverage thresholds; report in coverage/index.html
