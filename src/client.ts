@@ -48,6 +48,7 @@ import type {
 } from './lib/client/consume/types.ts';
 import { consume } from './lib/client/consume/worker.ts';
 import { type DecideOptions, type Decider, decide } from './lib/client/decide.ts';
+import { DecisionWarnings } from './lib/client/decision-warnings.ts';
 import { OtherLogError } from './lib/client/errors.ts';
 import { checkOptionNames, type Method } from './lib/client/option-names.ts';
 import {
@@ -201,6 +202,7 @@ export class ReplicatedLogClient {
   readonly #appends: SendQueue;
   readonly #consumers: ConsumerRequests;
   readonly #signal: AbortSignal | undefined;
+  readonly #decisionWarnings = new DecisionWarnings();
   #written = NOTHING_WRITTEN;
 
   /**
@@ -264,6 +266,7 @@ export class ReplicatedLogClient {
    * Reads the committed entries that match `tags`, calls `decider` with them, and appends its result
    * unless another match has arrived meanwhile. After a conflict it backs off and starts over, so
    * `decider` may run many times. Retries without limit while no node can serve it, as `append` does.
+   * After a null or a throw, `decider` runs again if a linearizable read shows a newer match.
    * @returns the receipt, or null if `decider` returned null
    * @throws ConflictError after `maxAttempts` conflicts
    * @throws any error from `decider`, and the other errors of `append` and `read`
@@ -273,9 +276,14 @@ export class ReplicatedLogClient {
       transport: this.#transport,
       nodes: this.#nodes,
       written: this.#written,
+      warnings: this.#decisionWarnings,
       append: this.append.bind(this),
     };
-    return this.#call('decide', options, (scope) => decide(parts, scope, options, decider));
+    const outcome = await this.#call('decide', options, (scope) =>
+      decide(parts, scope, options, decider),
+    );
+    if ('error' in outcome) throw outcome.error;
+    return outcome.value;
   }
 
   /**

@@ -105,6 +105,7 @@ const OPTIONS = {
     readConcern: STRICT,
     key: STRICT,
     maxAttempts: STRICT,
+    allowTrimmed: LENIENT,
   }),
   read: listNames<ReadOptions>(READ),
   readAll: listNames<ReadOptions>(READ),

@@ -17,3 +17,14 @@ export function splitEventId(text: string): EventIdParts {
   const [, seq, log, ballots] = ID.exec(text) ?? [];
   return { seq: Number(seq), log, ballots };
 }
+
+/**
+ * Whether the log up to `later` is known to include the log up to `earlier`, because one master has
+ * written both entries. False after a failover, a restore or an accepted loss, and for a bare seq.
+ */
+export function continuesPosition(later: string, earlier: string): boolean {
+  const from = splitEventId(earlier);
+  const to = splitEventId(later);
+  const isSameWriter = from.log !== undefined && to.log === from.log && to.ballots === from.ballots;
+  return isSameWriter && to.seq >= from.seq;
+}

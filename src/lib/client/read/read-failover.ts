@@ -47,6 +47,17 @@ export interface Page {
   readonly position?: string;
 }
 
+/** The nodes of a read, and the router that orders them. */
+export type ReadNodes = Pick<NodePool, 'urls' | 'reads'>;
+
+/** The part of the log that a streamed read has covered. */
+export interface ReadEnd {
+  /** The position at which it ends; empty without a filter. */
+  readonly position: string;
+  /** The first seq that its node retains. */
+  readonly start: number;
+}
+
 interface HedgeTerms {
   /** Whether a node that lags would return an older result instead of waiting or failing. */
   readonly mayBeStale?: boolean;
@@ -59,7 +70,7 @@ interface HedgeTerms {
  * @throws the most informative failure if no node served the read; the reason of an abort
  */
 export function readFromAny<Result>(
-  nodes: NodePool,
+  nodes: ReadNodes,
   scope: CancelScope,
   send: (attempt: ReadAttempt) => Promise<Result>,
   terms: HedgeTerms = {},
@@ -69,7 +80,7 @@ export function readFromAny<Result>(
 
 /** As `readFromAny`, but the caller must close the scope of the winner. */
 async function hedgeRead<Result>(
-  nodes: NodePool,
+  nodes: ReadNodes,
   scope: CancelScope,
   send: (attempt: ReadAttempt) => Promise<Result>,
   { mayBeStale = false, triesNextNode = isRetryable }: HedgeTerms,
@@ -116,7 +127,7 @@ class WaitBudget {
   readonly #shareMs: number | null;
   readonly #deadline: number;
 
-  constructor(nodes: NodePool, waitMs: number, isSplit: boolean) {
+  constructor(nodes: ReadNodes, waitMs: number, isSplit: boolean) {
     this.#shareMs = isSplit ? Math.ceil(waitMs / nodes.urls.length) : null;
     this.#deadline = performance.now() + waitMs;
   }
@@ -140,7 +151,7 @@ class RangeRequest {
   readonly #query = new URLSearchParams();
   readonly terms: ReadTerms;
 
-  constructor(nodes: NodePool, range: Range) {
+  constructor(nodes: ReadNodes, range: Range) {
     this.#range = range;
     addFilter(this.#query, range.tags);
     const { minSeq, waitMs, readConcern, last = 0 } = range;
@@ -180,7 +191,7 @@ interface ReadTerms {
  */
 async function readWithConcern<Result>(
   transport: Transport,
-  nodes: NodePool,
+  nodes: ReadNodes,
   scope: CancelScope,
   { wait, concern, isFiltered, minSeq = 0 }: ReadTerms,
   send: (attempt: ReadAttempt) => Promise<Result>,
@@ -209,7 +220,7 @@ async function readWithConcern<Result>(
  */
 export function readOne(
   transport: Transport,
-  nodes: NodePool,
+  nodes: ReadNodes,
   scope: CancelScope,
   seq: number,
   waitMs: number,
@@ -240,7 +251,7 @@ function isNotFound(error: unknown): boolean {
 /** Reads one page from any node. */
 export async function readPage(
   transport: Transport,
-  nodes: NodePool,
+  nodes: ReadNodes,
   scope: CancelScope,
   range: Range,
 ): Promise<Page> {
@@ -269,21 +280,22 @@ export async function readPage(
 /**
  * Streams the entries from `range.from` to the end that the log had at the first request. An
  * interrupted response is resumed at another node that has the same log up to that end.
- * @returns the position of that end, if the range has a filter
  */
 export async function* readEntries(
   transport: Transport,
-  nodes: NodePool,
+  nodes: ReadNodes,
   scope: CancelScope,
   range: Range,
-): AsyncGenerator<Entry, string> {
+): AsyncGenerator<Entry, ReadEnd> {
   const cursor = createCursor(range);
   let attemptsWithoutProgress = 0;
+  let start = 1;
   for (let rest = cursor.nextRange(); rest !== null; rest = cursor.nextRange()) {
     const winner = await openEntries(transport, nodes, scope, rest);
     const { url } = winner;
     const { opened, extent } = winner.value;
     attemptsWithoutProgress += 1;
+    start = Math.max(start, extent.position.start);
     try {
       cursor.beginResponse(extent, url);
       for await (const entry of streamEntries(opened, transport.timeoutMs)) {
@@ -302,13 +314,13 @@ export async function* readEntries(
       winner.scope.close();
     }
   }
-  return cursor.endId;
+  return { position: cursor.endId, start };
 }
 
 /** Opens the NDJSON of a range at any node. The caller must close the response and the winner. */
 async function openEntries(
   transport: Transport,
-  nodes: NodePool,
+  nodes: ReadNodes,
   scope: CancelScope,
   range: Range,
 ) {

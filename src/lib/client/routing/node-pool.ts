@@ -17,6 +17,8 @@ import { MasterRouter } from './master-router.ts';
 export class NodePool {
   readonly urls: readonly string[];
   readonly reads: ReadRouter;
+  /** For reads that need the newest entries. They start at the master if it is known, and do not move `reads`. */
+  readonly masterReads: ReadRouter;
   readonly #transport: Transport;
   #router: MasterRouter;
   /** Whether `master` may return a member that forwards to the master. */
@@ -36,6 +38,7 @@ export class NodePool {
     this.#transport = transport;
     this.#router = new MasterRouter(this.urls, transport, signal);
     this.reads = new ReadRouter(this.urls, transport, signal, this.health.bind(this));
+    this.masterReads = new ReadRouter(this.urls, transport, signal, this.health.bind(this));
   }
 
   /** A view for requests that members do not forward. It shares the cached master with these nodes. */
@@ -98,10 +101,12 @@ export class NodePool {
     return this.#router.newestMaster(master);
   }
 
-  /** Records that the master has stored an append of this client. */
+  /** Records that the master has stored or rejected an append of this client. */
   noteAppend(): void {
     const master = this.urls.length > 1 ? this.#router.cached(false) : null;
-    if (master !== null) this.reads.noteAppend(master.url);
+    if (master === null) return;
+    this.reads.noteAppend(master.url);
+    this.masterReads.moveTo(master.url);
   }
 }
 
