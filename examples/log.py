@@ -79,6 +79,8 @@ class _Terms(TypedDict, total=False):
 
 class _DecideTerms(_Terms, total=False):
     key: str | uuid.UUID | None
+    readConcern: Literal["majority", "linearizable"] | None
+    allowTrimmed: bool
 
 
 class AppendTerms(_Terms, total=False):
@@ -277,6 +279,8 @@ def _path(query: str, tags: Any, route: str = "/messages") -> str:
             # A string would be taken for a list of characters, and a comma would split a tag.
             if isinstance(names, str) or not names or not all(isinstance(tag, str) and "," not in tag for tag in names):
                 raise ValueError(f"a filter must be a list of tags without commas, or several lists; got {tags!r}")
+            if any(" " in tag for tag in names):  # A node would read it as "+", and match another tag.
+                raise ValueError(f"a tag must not contain a space; got {tags!r}")
             parts.append("tags=" + quote(",".join(names), safe=":,"))
     return f"{route}?" + "&".join(parts)
 
@@ -386,6 +390,11 @@ STOP_GRACE_S: float = 5
 # A recurring warning is emitted at most this often, in seconds.
 WARNING_INTERVAL_S: float = 10
 LIMIT_WARNING_INTERVAL_S = 60  # A limit that stops the consumer may last for days.
+# How long a decision waits for a node to confirm its history, in seconds.
+_CONFIRM_S = 5
+# A client warns of a decision with this many conflicts, at most once in the interval.
+_CONFLICTS_BEFORE_WARNING = 10
+_CONFLICT_WARNING_INTERVAL_S = 60
 # A worker fails when this many of its handlers have timed out and are still running.
 ABANDONED_MAX = 100
 # The length of a nack's error, and of each cause or frame in it, in UTF-16 code units.
@@ -693,104 +702,6 @@ def _warn(text: str) -> None:
     warnings.warn(text, RuntimeWarning, stacklevel=level)
 
 
-# --- _responses.py ---
-
-
-def _events(response: HTTPResponse, after: str, is_filtered: bool) -> Iterator[tuple[str, _Json | None]]:
-    """Yields the server-sent events after `after` as (id, data). The data is None for a comment or a bare id.
-
-    With a filter, seqs have gaps, and a bare id shows how far the node has scanned. Its data is then an empty dict.
-    """
-    expected = int(after.partition("-")[0]) + 1 if after else None
-    event_id = ""
-    data: _Json | None = None
-    for line in response:
-        if not line.endswith(b"\n"):
-            return  # The response was interrupted.
-        name, _, value = line.partition(b":")
-        if name == b"id":
-            event_id = value.strip().decode("latin-1")
-            if is_filtered and int(event_id.partition("-")[0]) + 1 >= (expected or 0):
-                data = {}
-        elif name == b"data":
-            data = _parsed(value, dict)
-        elif line == b"\n":
-            entry, data = data, None
-            seq = entry.get("seq") if entry else None
-            if seq and expected and seq > expected and not is_filtered:
-                raise HTTPException(f"the node skipped seq {expected}")
-            if seq and expected and seq < expected:
-                continue  # A duplicate: a proxy may have dropped `Last-Event-ID`.
-            if entry:
-                expected = seq + 1 if seq else entry["from"]
-            yield event_id or str(expected - 1 if expected else ""), entry
-
-
-def _page(text: bytes, response: HTTPResponse, is_ndjson: bool) -> Page:
-    page = Page([_parsed(line, dict) for line in text.splitlines()] if is_ndjson else _parsed(text, list))
-    page.position = response.headers.get("Log-Position")
-    if is_ndjson and page.position is None:
-        raise HTTPException("the response is not from a node")
-    if is_ndjson:
-        last_seq = str(cast(_Json, page[-1]).get("seq")) if page else "0"
-        # `length` is what remains of `Content-Length`, which http.client does not enforce.
-        if response.length or response.headers.get("Log-Last-Seq", last_seq) != last_seq:
-            raise HTTPException("the response was interrupted")
-    return page
-
-
-def _parse_object(text: bytes, path: str) -> Any:
-    route = re.sub(r"^/consumers/[^/]+/|\?.*", "", path)
-    return _parsed(text, dict, {"pending": "messages", "retry": "retried"}.get(route, ""))
-
-
-def _parsed(text: bytes, kind: Any, marker: str = "") -> Any:
-    """Parses a body. A dict must have the field `marker`, or by default one of those that most responses have."""
-    markers = {marker} if marker else {"seq", "from", "epoch", "expired"}
-    content: Any = None
-    with suppress(ValueError):
-        content = json.loads(text)
-    if not isinstance(content, kind) or (kind is dict and not content.keys() & markers):
-        raise HTTPException("the response is not from a node")
-    return content
-
-
-# What nodes reject if they predate delays, pauses, resets or rate limits.
-_NEWER_ROUTES = re.compile(r"/consumers/[^/]+/(pause|resume|reset)")
-_NEWER_FIELDS = re.compile("unknown field '(delayMs|retryMs|maxPerMinute|maxPerKeyPerMinute)'")
-
-
-def _http_error(url: str, response: HTTPResponse) -> HTTPError:
-    """An HTTPError with the title and detail of the problem. The body can be read from the error."""
-    body = response.read(65536)
-    try:
-        problem = json.loads(body)
-        reason = f"{problem['title']}: {problem['detail']}"
-        is_unknown_route = problem.get("type") == "/problems/not-found" and _NEWER_ROUTES.search(url)
-        if is_unknown_route or _NEWER_FIELDS.match(str(problem["detail"])):
-            reason += "; the node runs an older version, so upgrade all nodes first"
-        if problem.get("type") == "/problems/conflict":
-            conflict = ConflictError(url, response.status, reason, response.headers, BytesIO(body))
-            conflict.reason, conflict.seq = problem["reason"], problem.get("seq")
-            return conflict
-    except (ValueError, KeyError, TypeError):
-        reason = response.headers.get("Location", response.reason)
-    return HTTPError(url, response.status, reason, response.headers, BytesIO(body))
-
-
-def _peek_problem(error: HTTPError) -> _Json:
-    """The problem in a result of `_http_error`, or an empty dict. The program can still read the body."""
-    with suppress(HTTPException):
-        return cast(_Json, _parsed(cast(BytesIO, error.fp).getvalue(), dict, "type"))
-    return {}
-
-
-def _create_conflict(url: str, kind: str, title: str, detail: str, **fields: str) -> HTTPError:
-    """A 409 that the client has detected itself, with a problem as a node would send it."""
-    problem = {"type": f"/problems/{kind}", "title": title, "status": 409, "detail": detail, **fields}
-    return HTTPError(url, 409, f"{title}: {detail}", HTTPMessage(), BytesIO(json.dumps(problem).encode()))
-
-
 # --- _positions.py ---
 
 
@@ -799,6 +710,7 @@ class _Position:
 
     def __init__(self, health: _Json, mismatch: str | None = None) -> None:
         self.log_id: str | None = health.get("logId")
+        self.is_master = health.get("role") == "master"
         self.end: tuple[int, int] = health.get("epoch", 0), health.get("length", 0)
         # The node reports that the cluster has a different log, as after a restore.
         # A stale candidate that reports `members` has only lost an election, and may have the right log.
@@ -919,6 +831,7 @@ class _Attempts:
         self.slow_node: str | None = None  # The first node that has timed out.
         self.next_node: str | None = None  # Starts a new round at this node.
         self.log_id: str | None = None  # The `Log-Id` of the successful response.
+        self.log_start = 1  # Its `Log-Start`.
         self.node_time: str | None = None  # Its `Node-Time`.
         self.succeeded()
 
@@ -1002,7 +915,7 @@ class _Attempts:
 
 def _is_retryable(error: Exception) -> bool:
     """Whether the request may succeed later or at another node. 507 (log full) is the only permanent 5xx."""
-    if not isinstance(error, HTTPError):
+    if not isinstance(error, HTTPError) or _needs_master(error):
         return True
     return error.code in _get_wrong_node_statuses() or error.code == 408 or (error.code >= 500 and error.code != 507)
 
@@ -1011,12 +924,250 @@ def _is_permanent(error: Exception) -> bool:
     """Whether the error is permanent for this node. The call gives up when every node has failed that way."""
     if isinstance(error, ssl.SSLError):
         return error.reason in TLS_HINTS
-    return isinstance(error, HTTPError) and error.code == 405
+    return (isinstance(error, HTTPError) and error.code == 405) or _needs_master(error)
+
+
+def _needs_master(error: Exception) -> bool:
+    """Whether a fixed master's secondary has rejected a linearizable read.
+
+    In all releases, only this quotation distinguishes that from an invalid query, which must not be retried.
+    """
+    return isinstance(error, HTTPError) and error.code == 400 and "'readConcern=linearizable'" in error.msg
 
 
 def _first_wait_s(query: str) -> int:
     """How long each node may wait for a read in the first round, in seconds. Only some queries ever wait."""
     return 1 if re.search("minSeq|last|linearizable", query) else 0
+
+
+# --- _history.py ---
+
+
+class _HistorySource(_Cluster, Protocol):
+    """The part of `Log` that a decision reads from, and the state that all its decisions share."""
+
+    _written: tuple[str | None, int]
+    _has_warned_of_trim: bool
+    _has_warned_of_outage: bool
+    _next_conflict_warning_at: float
+
+    def _read(self, attempts: _Attempts, path: str, headers: dict[str, str]) -> Page: ...
+    def _prefer(self, node: str) -> None: ...
+
+
+class _History:
+    """The matches of one call of `decide`. An update reads only the new ones, where that is safe."""
+
+    def __init__(self, log: _HistorySource, tags: Filter, concern: str | None, allows_trim: bool, end: float) -> None:
+        if concern not in (None, "majority", "linearizable"):
+            raise ValueError(f"readConcern must be majority or linearizable; got {concern!r}")
+        self.log = log
+        self.tags = () if tags is None else tags
+        self.concern = concern
+        self.allows_trim = allows_trim
+        self.end = end
+        self.entries: list[Any] = []
+        self.position = "0"
+        self.log_id: str | None = None
+        self.needs_confirmation = False
+        self.conflicts = 0
+
+    def copy_entries(self) -> Any:
+        """The decider may change the copies."""
+        copies: Any = [{**entry, "tags": entry["tags"][:]} if "tags" in entry else {**entry} for entry in self.entries]
+        page = Page(copies)
+        page.position = self.position
+        return page
+
+    def read(self) -> None:
+        """Updates the entries. They include the client's own appends, unless no node can confirm those."""
+        log_id, seq = self.log._written
+        self._update(self.concern or "majority", self.end)
+        self.needs_confirmation = self.concern is None
+        lacks_write = seq > 0 and (log_id != self.log_id or _split_position(self.position)[0] < seq)
+        # `minSeq` would wait in vain for an append that a failover or a restore has lost.
+        if lacks_write and self.concern != "linearizable":
+            self._confirm()
+
+    def refresh_if_stale(self) -> bool:
+        """For a decision that appends nothing, which the master does not check. Returns whether to decide again."""
+        return self.needs_confirmation and self._confirm()
+
+    def read_after_conflict(self, seq: int | None) -> None:
+        self.conflicts += 1
+        log, now = self.log, time.monotonic()
+        if self.conflicts >= _CONFLICTS_BEFORE_WARNING and now >= log._next_conflict_warning_at:
+            log._next_conflict_warning_at = now + _CONFLICT_WARNING_INTERVAL_S
+            last = f", the last with seq {seq}" if seq else ""
+            _warn(f"decide keeps retrying after {self.conflicts} conflicts{last}; narrow its filter, or set timeout")
+        # A member that forwards appends may always lag behind the newest match.
+        if self.conflicts > 1 and len(log.nodes) > 1:
+            log._prefer(next((node for node in log.nodes if log._position(node).is_master), log.nodes[0]))
+        self.read()
+
+    def _confirm(self) -> bool:
+        """Tries a linearizable update. Returns whether the entries have changed."""
+        self.needs_confirmation = False
+        end = min(self.end, time.monotonic() + _CONFIRM_S)
+        try:
+            has_changed = self._update("linearizable", end)
+        except (HTTPError, TimeoutError) as error:
+            if isinstance(error, TimeoutError) and time.monotonic() < end:
+                raise  # It comes from the program's signal handler.
+            if not self.log._has_warned_of_outage:
+                self.log._has_warned_of_outage = True
+                _warn(
+                    "decide could not confirm that its history is current, so a None or an exception may be based on "
+                    f'a stale one; pass readConcern="linearizable" to wait for a master instead. Cause: {error}'
+                )
+            return False
+        self.log._has_warned_of_outage = False
+        return has_changed
+
+    def _update(self, concern: str, end: float) -> bool:
+        """Returns whether the entries differ by more than a trim."""
+        query = f"readConcern={concern}"
+        attempts = _Attempts(self.log, end - time.monotonic(), first_wait_s=_first_wait_s(query))
+        added = self._read_new(attempts, query)
+        page = self._read_page(attempts, query) if added is None else added
+        retained = self.entries
+        if attempts.log_start > 1:
+            retained = [entry for entry in retained if entry["seq"] >= attempts.log_start]
+            self._warn_of_trim(attempts.log_start)
+        self.entries = page if added is None else retained + added
+        self.position, self.log_id = str(page.position), attempts.log_id
+        return self.entries != retained
+
+    def _read_new(self, attempts: _Attempts, query: str) -> Page | None:
+        """Returns None unless one master has written both positions: otherwise the earlier entries may differ."""
+        seq, writer = _split_position(self.position)
+        if not writer:
+            return None
+        try:
+            page = self._read_page(attempts, f"{query}&from={seq + 1}")
+        except HTTPError as error:
+            if error.code == 410:
+                return None
+            raise
+        new_seq, new_writer = _split_position(str(page.position))
+        return page if new_writer == writer and new_seq >= seq else None
+
+    def _read_page(self, attempts: _Attempts, query: str) -> Page:
+        """As NDJSON, a page has entries instead of strings."""
+        return self.log._read(attempts, _path(query, self.tags), {"Accept": NDJSON})
+
+    def _warn_of_trim(self, start: int) -> None:
+        if self.allows_trim or self.log._has_warned_of_trim:
+            return
+        self.log._has_warned_of_trim = True
+        _warn(
+            f"decide may get an incomplete history: the log is trimmed before seq {start}. Turn off retention and "
+            "trims, or pass allowTrimmed=True if the decision needs no older messages"
+        )
+
+
+def _split_position(position: str) -> tuple[int, str]:
+    """The seq, and the part that identifies the log and the entry's master. That is empty for a bare seq."""
+    seq, _, writer = position.partition("-")
+    return int(seq), writer
+
+
+# --- _responses.py ---
+
+
+def _events(response: HTTPResponse, after: str, is_filtered: bool) -> Iterator[tuple[str, _Json | None]]:
+    """Yields the server-sent events after `after` as (id, data). The data is None for a comment or a bare id.
+
+    With a filter, seqs have gaps, and a bare id shows how far the node has scanned. Its data is then an empty dict.
+    """
+    expected = int(after.partition("-")[0]) + 1 if after else None
+    event_id = ""
+    data: _Json | None = None
+    for line in response:
+        if not line.endswith(b"\n"):
+            return  # The response was interrupted.
+        name, _, value = line.partition(b":")
+        if name == b"id":
+            event_id = value.strip().decode("latin-1")
+            if is_filtered and int(event_id.partition("-")[0]) + 1 >= (expected or 0):
+                data = {}
+        elif name == b"data":
+            data = _parsed(value, dict)
+        elif line == b"\n":
+            entry, data = data, None
+            seq = entry.get("seq") if entry else None
+            if seq and expected and seq > expected and not is_filtered:
+                raise HTTPException(f"the node skipped seq {expected}")
+            if seq and expected and seq < expected:
+                continue  # A duplicate: a proxy may have dropped `Last-Event-ID`.
+            if entry:
+                expected = seq + 1 if seq else entry["from"]
+            yield event_id or str(expected - 1 if expected else ""), entry
+
+
+def _page(text: bytes, response: HTTPResponse, is_ndjson: bool) -> Page:
+    page = Page([_parsed(line, dict) for line in text.splitlines()] if is_ndjson else _parsed(text, list))
+    page.position = response.headers.get("Log-Position")
+    if is_ndjson and page.position is None:
+        raise HTTPException("the response is not from a node")
+    if is_ndjson:
+        last_seq = str(cast(_Json, page[-1]).get("seq")) if page else "0"
+        # `length` is what remains of `Content-Length`, which http.client does not enforce.
+        if response.length or response.headers.get("Log-Last-Seq", last_seq) != last_seq:
+            raise HTTPException("the response was interrupted")
+    return page
+
+
+def _parse_object(text: bytes, path: str) -> Any:
+    route = re.sub(r"^/consumers/[^/]+/|\?.*", "", path)
+    return _parsed(text, dict, {"pending": "messages", "retry": "retried"}.get(route, ""))
+
+
+def _parsed(text: bytes, kind: Any, marker: str = "") -> Any:
+    """Parses a body. A dict must have the field `marker`, or by default one of those that most responses have."""
+    markers = {marker} if marker else {"seq", "from", "epoch", "expired"}
+    content: Any = None
+    with suppress(ValueError):
+        content = json.loads(text)
+    if not isinstance(content, kind) or (kind is dict and not content.keys() & markers):
+        raise HTTPException("the response is not from a node")
+    return content
+
+
+# What nodes reject if they predate delays, pauses, resets or rate limits.
+_NEWER_ROUTES = re.compile(r"/consumers/[^/]+/(pause|resume|reset)")
+_NEWER_FIELDS = re.compile("unknown field '(delayMs|retryMs|maxPerMinute|maxPerKeyPerMinute)'")
+
+
+def _http_error(url: str, response: HTTPResponse) -> HTTPError:
+    """An HTTPError with the title and detail of the problem. The body can be read from the error."""
+    body = response.read(65536)
+    try:
+        problem = json.loads(body)
+        reason = f"{problem['title']}: {problem['detail']}"
+        is_unknown_route = problem.get("type") == "/problems/not-found" and _NEWER_ROUTES.search(url)
+        if is_unknown_route or _NEWER_FIELDS.match(str(problem["detail"])):
+            reason += "; the node runs an older version, so upgrade all nodes first"
+        if problem.get("type") == "/problems/conflict":
+            conflict = ConflictError(url, response.status, reason, response.headers, BytesIO(body))
+            conflict.reason, conflict.seq = problem["reason"], problem.get("seq")
+            return conflict
+    except (ValueError, KeyError, TypeError):
+        reason = response.headers.get("Location", response.reason)
+    return HTTPError(url, response.status, reason, response.headers, BytesIO(body))
+
+
+def _peek_problem(error: HTTPError) -> _Json:
+    """The problem in a result of `_http_error`, or an empty dict. The program can still read the body."""
+    with suppress(HTTPException):
+        return cast(_Json, _parsed(cast(BytesIO, error.fp).getvalue(), dict, "type"))
+    return {}
+
+
+def _create_conflict(url: str, kind: str, title: str, detail: str, **fields: str) -> HTTPError:
+    """A 409 that the client has detected itself, with a problem as a node would send it."""
+    problem = {"type": f"/problems/{kind}", "title": title, "status": 409, "detail": detail, **fields}
+    return HTTPError(url, 409, f"{title}: {detail}", HTTPMessage(), BytesIO(json.dumps(problem).encode()))
 
 
 # --- _operations.py ---
@@ -1884,6 +2035,10 @@ class Log:
     """
 
     _detour: _Detour | None = None
+    _written: tuple[str | None, int] = None, 0  # The log id and the highest seq of this client's appends.
+    _has_warned_of_trim = False
+    _has_warned_of_outage = False
+    _next_conflict_warning_at = 0.0
 
     def __init__(self, *nodes: str | int, token: str | None = None, proxy: str | None = None) -> None:
         self.nodes = [_url(node) for node in nodes if str(node).strip()]  # The last node to respond is first.
@@ -1931,6 +2086,7 @@ class Log:
         try:
             while True:
                 status, receipt = self._request(attempts, "/messages", headers, body)
+                self._record_write(attempts.log_id, receipt.get("seq", 0) + receipt.get("count", 1) - 1)
                 if status != 202 or (attempts.wait_s == 0 and not is_result):
                     return cast(Receipt, receipt)
                 if gives_up and gives_up():
@@ -1957,6 +2113,10 @@ class Log:
             error.args += (hint,)
             raise
 
+    def _record_write(self, log_id: str | None, seq: int) -> None:
+        if log_id != self._written[0] or seq > self._written[1]:
+            self._written = log_id, seq
+
     def read(self, query: str = "", *, tags: Filter | None = None, timeout: float | None = None) -> Page:
         """Reads messages from one node: the whole log, or the range of a query such as `last=10`.
 
@@ -1980,27 +2140,40 @@ class Log:
 
         `decider` returns `{"message": ..., "tags": [...]}`, the same with `messages`, or None to append nothing.
         Returns the receipt or None. Raises as `append` does, and ConflictError if conflicts last for `timeout` seconds.
+
+        After None or an exception, `decider` runs again if a linearizable read shows a newer match. If no node serves
+        that read within 5 s, the outcome stands, with a warning. `readConcern="linearizable"` waits instead, and
+        `"majority"` omits the check. `allowTrimmed=True` omits the warning that the log is trimmed.
         """
         end = time.monotonic() + (float("inf") if timeout is None else timeout)
-        path, pause_s = _path("readConcern=majority", () if tags is None else tags), 0.05
+        history = _History(self, tags, terms.pop("readConcern", None), terms.pop("allowTrimmed", False), end)
+        history.read()
+        pause_s = 0.05
         while True:
-            attempts = _Attempts(self, end - time.monotonic(), first_wait_s=0)
-            entries = self._read(attempts, path, {"Accept": NDJSON})
-            unless = {"tags": tags, "after": entries.position}
-            decision = decider(cast(Any, entries))  # As NDJSON, a page has entries instead of strings.
+            try:
+                decision = decider(history.copy_entries())
+            except Exception:
+                if history.refresh_if_stale():
+                    continue
+                raise
             if decision is None:
+                if history.refresh_if_stale():
+                    continue
                 return None
+            unless = {"tags": tags, "after": history.position}
             if "unless" in {**terms, **decision}:
                 _warn("decide ignores 'unless', because it sets its own condition")
             fields: _Json = {**terms, **decision, "unless": unless}
             message = fields.pop("messages" if "messages" in fields else "message")
             try:
                 return self.append(message, timeout=end - time.monotonic(), **fields)
-            except ConflictError:
+            except ConflictError as conflict:
                 if time.monotonic() + pause_s >= end:
                     raise
+                match_seq = conflict.seq
             time.sleep(random.uniform(0, pause_s))
             pause_s = min(2 * pause_s, 2)
+            history.read_after_conflict(match_seq)
 
     def follow(
         self, after: str | int | None = "", query: str = "", *, tags: Filter | None = None
@@ -2269,7 +2442,9 @@ class Log:
         Without `method`, it is a POST if it has a body, and otherwise the GET of a page.
         """
         for node in attempts:
-            preferences = filter(None, [f"wait={attempts.wait_s}", headers.get("Prefer")])
+            # Without a wait, a node has no time to confirm a read with the others.
+            wait_s = max(attempts.wait_s, 1 if "readConcern=linearizable" in path else 0)
+            preferences = filter(None, [f"wait={wait_s}", headers.get("Prefer")])
             all_headers = {**headers, "Prefer": ", ".join(preferences)}
             target = _extend_ages(path, attempts.elapsed_s)
             try:
@@ -2282,12 +2457,15 @@ class Log:
                 is_ndjson = headers.get("Accept") == NDJSON
                 content = _parse_object(text, path) if body or method else _page(text, response, is_ndjson)
             except (OSError, HTTPException) as error:
-                if isinstance(error, ConflictError) or getattr(error, "code", 0) in (400, 422):
+                if isinstance(error, ConflictError) or (
+                    getattr(error, "code", 0) in (400, 422) and not _needs_master(error)
+                ):
                     self._prefer(node)  # The next read goes to this node, because others may be stale.
                 attempts.failed(node, error)
                 continue
             attempts.succeeded()
             attempts.log_id = response.headers.get("Log-Id")
+            attempts.log_start = int(response.headers.get("Log-Start", 1))
             attempts.node_time = response.headers.get("Node-Time")
             self._prefer(node)
             return response.status, content

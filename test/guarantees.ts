@@ -26,6 +26,30 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     "An operator's move is not undone":
       'test/simulator/addresses/addresses.test.ts: keep the address of a member that an operator has moved, although its old name leads to it',
   },
+  'docs/reference/client.md#decide': {
+    'A `null` is not based on a stale history':
+      'test/client/decide/confirmation.test.ts: decides again after a null on a stale history, with the elected master',
+    "A decider's error is not based on a stale history":
+      'test/client/decide/confirmation.test.ts: decides again after a throw on a stale history, with the fixed master',
+    'An unconfirmed decision returns with a warning':
+      'test/client/decide/confirmation.test.ts: returns its null after 5 s, with a warning',
+    "A decision sees its client's appends":
+      "test/client/decide/options.test.ts: sees the client's own append in its first run",
+    'A decision waits for its `w`':
+      'test/client/decide/options.test.ts: waits for w, by default for DEFAULT_W',
+    'A decision reads at its `readConcern`':
+      'test/client/decide/options.test.ts: sees 1 of 1 matches at a stale node with readConcern linearizable',
+    'A decision on a trimmed log warns':
+      'test/client/decide/options.test.ts: warns once for each client on a trimmed log, except with allowTrimmed',
+    'After a conflict, a decision reads only the new matches':
+      'test/client/decide/history.test.ts: reads only the new matches',
+    'A history never mixes two logs':
+      'test/client/decide/history.test.ts: drops the matches of a replaced log after null',
+    'Python confirms a decision that appends nothing':
+      'test/client/python/decide.slow.test.ts: decides again after an exception on a stale history, with the fixed master',
+    "A Python decision sees its client's appends":
+      "test/client/python/decide.slow.test.ts: sees the client's own append in its first run",
+  },
   'docs/reference/jobs.md#work': {
     'The results of a job are appended exactly once':
       'test/client/events/work.slow.test.ts: appends the results of a job once, although it runs twice',

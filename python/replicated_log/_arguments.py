@@ -27,6 +27,8 @@ def _path(query: str, tags: Any, route: str = "/messages") -> str:
             # A string would be taken for a list of characters, and a comma would split a tag.
             if isinstance(names, str) or not names or not all(isinstance(tag, str) and "," not in tag for tag in names):
                 raise ValueError(f"a filter must be a list of tags without commas, or several lists; got {tags!r}")
+            if any(" " in tag for tag in names):  # A node would read it as "+", and match another tag.
+                raise ValueError(f"a tag must not contain a space; got {tags!r}")
             parts.append("tags=" + quote(",".join(names), safe=":,"))
     return f"{route}?" + "&".join(parts)
 

@@ -33,10 +33,11 @@ from ._compatibility import _get_tail_idle_s, _pending_result
 from ._connections import _connection, _idle
 from ._errors import ConflictError, _Stopped
 from ._frames import _warn
+from ._history import _History
 from ._operations import _discard_messages, _explain_older_node, _retry_messages, _send_change, _send_query
 from ._positions import _Position, _StaleNodeCheck
 from ._responses import _events, _http_error, _page, _parse_object, _parsed
-from ._retries import _Attempts, _Detour, _first_wait_s
+from ._retries import _Attempts, _Detour, _first_wait_s, _needs_master
 from ._runner import _cancellation, _Runner
 from ._settings import _RATE_LIMITS, JSON, NDJSON, TICK_S, WAIT_S
 from ._types import (
@@ -74,6 +75,10 @@ class Log:
     """
 
     _detour: _Detour | None = None
+    _written: tuple[str | None, int] = None, 0  # The log id and the highest seq of this client's appends.
+    _has_warned_of_trim = False
+    _has_warned_of_outage = False
+    _next_conflict_warning_at = 0.0
 
     def __init__(self, *nodes: str | int, token: str | None = None, proxy: str | None = None) -> None:
         self.nodes = [_url(node) for node in nodes if str(node).strip()]  # The last node to respond is first.
@@ -121,6 +126,7 @@ class Log:
         try:
             while True:
                 status, receipt = self._request(attempts, "/messages", headers, body)
+                self._record_write(attempts.log_id, receipt.get("seq", 0) + receipt.get("count", 1) - 1)
                 if status != 202 or (attempts.wait_s == 0 and not is_result):
                     return cast(Receipt, receipt)
                 if gives_up and gives_up():
@@ -147,6 +153,10 @@ class Log:
             error.args += (hint,)
             raise
 
+    def _record_write(self, log_id: str | None, seq: int) -> None:
+        if log_id != self._written[0] or seq > self._written[1]:
+            self._written = log_id, seq
+
     def read(self, query: str = "", *, tags: Filter | None = None, timeout: float | None = None) -> Page:
         """Reads messages from one node: the whole log, or the range of a query such as `last=10`.
 
@@ -170,27 +180,40 @@ class Log:
 
         `decider` returns `{"message": ..., "tags": [...]}`, the same with `messages`, or None to append nothing.
         Returns the receipt or None. Raises as `append` does, and ConflictError if conflicts last for `timeout` seconds.
+
+        After None or an exception, `decider` runs again if a linearizable read shows a newer match. If no node serves
+        that read within 5 s, the outcome stands, with a warning. `readConcern="linearizable"` waits instead, and
+        `"majority"` omits the check. `allowTrimmed=True` omits the warning that the log is trimmed.
         """
         end = time.monotonic() + (float("inf") if timeout is None else timeout)
-        path, pause_s = _path("readConcern=majority", () if tags is None else tags), 0.05
+        history = _History(self, tags, terms.pop("readConcern", None), terms.pop("allowTrimmed", False), end)
+        history.read()
+        pause_s = 0.05
         while True:
-            attempts = _Attempts(self, end - time.monotonic(), first_wait_s=0)
-            entries = self._read(attempts, path, {"Accept": NDJSON})
-            unless = {"tags": tags, "after": entries.position}
-            decision = decider(cast(Any, entries))  # As NDJSON, a page has entries instead of strings.
+            try:
+                decision = decider(history.copy_entries())
+            except Exception:
+                if history.refresh_if_stale():
+                    continue
+                raise
             if decision is None:
+                if history.refresh_if_stale():
+                    continue
                 return None
+            unless = {"tags": tags, "after": history.position}
             if "unless" in {**terms, **decision}:
                 _warn("decide ignores 'unless', because it sets its own condition")
             fields: _Json = {**terms, **decision, "unless": unless}
             message = fields.pop("messages" if "messages" in fields else "message")
             try:
                 return self.append(message, timeout=end - time.monotonic(), **fields)
-            except ConflictError:
+            except ConflictError as conflict:
                 if time.monotonic() + pause_s >= end:
                     raise
+                match_seq = conflict.seq
             time.sleep(random.uniform(0, pause_s))
             pause_s = min(2 * pause_s, 2)
+            history.read_after_conflict(match_seq)
 
     def follow(
         self, after: str | int | None = "", query: str = "", *, tags: Filter | None = None
@@ -459,7 +482,9 @@ class Log:
         Without `method`, it is a POST if it has a body, and otherwise the GET of a page.
         """
         for node in attempts:
-            preferences = filter(None, [f"wait={attempts.wait_s}", headers.get("Prefer")])
+            # Without a wait, a node has no time to confirm a read with the others.
+            wait_s = max(attempts.wait_s, 1 if "readConcern=linearizable" in path else 0)
+            preferences = filter(None, [f"wait={wait_s}", headers.get("Prefer")])
             all_headers = {**headers, "Prefer": ", ".join(preferences)}
             target = _extend_ages(path, attempts.elapsed_s)
             try:
@@ -472,12 +497,15 @@ class Log:
                 is_ndjson = headers.get("Accept") == NDJSON
                 content = _parse_object(text, path) if body or method else _page(text, response, is_ndjson)
             except (OSError, HTTPException) as error:
-                if isinstance(error, ConflictError) or getattr(error, "code", 0) in (400, 422):
+                if isinstance(error, ConflictError) or (
+                    getattr(error, "code", 0) in (400, 422) and not _needs_master(error)
+                ):
                     self._prefer(node)  # The next read goes to this node, because others may be stale.
                 attempts.failed(node, error)
                 continue
             attempts.succeeded()
             attempts.log_id = response.headers.get("Log-Id")
+            attempts.log_start = int(response.headers.get("Log-Start", 1))
             attempts.node_time = response.headers.get("Node-Time")
             self._prefer(node)
             return response.status, content

@@ -13,6 +13,7 @@ class _Position:
 
     def __init__(self, health: _Json, mismatch: str | None = None) -> None:
         self.log_id: str | None = health.get("logId")
+        self.is_master = health.get("role") == "master"
         self.end: tuple[int, int] = health.get("epoch", 0), health.get("length", 0)
         # The node reports that the cluster has a different log, as after a restore.
         # A stale candidate that reports `members` has only lost an election, and may have the right log.

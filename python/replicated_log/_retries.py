@@ -86,6 +86,7 @@ class _Attempts:
         self.slow_node: str | None = None  # The first node that has timed out.
         self.next_node: str | None = None  # Starts a new round at this node.
         self.log_id: str | None = None  # The `Log-Id` of the successful response.
+        self.log_start = 1  # Its `Log-Start`.
         self.node_time: str | None = None  # Its `Node-Time`.
         self.succeeded()
 
@@ -169,7 +170,7 @@ class _Attempts:
 
 def _is_retryable(error: Exception) -> bool:
     """Whether the request may succeed later or at another node. 507 (log full) is the only permanent 5xx."""
-    if not isinstance(error, HTTPError):
+    if not isinstance(error, HTTPError) or _needs_master(error):
         return True
     return error.code in _get_wrong_node_statuses() or error.code == 408 or (error.code >= 500 and error.code != 507)
 
@@ -178,7 +179,15 @@ def _is_permanent(error: Exception) -> bool:
     """Whether the error is permanent for this node. The call gives up when every node has failed that way."""
     if isinstance(error, ssl.SSLError):
         return error.reason in TLS_HINTS
-    return isinstance(error, HTTPError) and error.code == 405
+    return (isinstance(error, HTTPError) and error.code == 405) or _needs_master(error)
+
+
+def _needs_master(error: Exception) -> bool:
+    """Whether a fixed master's secondary has rejected a linearizable read.
+
+    In all releases, only this quotation distinguishes that from an invalid query, which must not be retried.
+    """
+    return isinstance(error, HTTPError) and error.code == 400 and "'readConcern=linearizable'" in error.msg
 
 
 def _first_wait_s(query: str) -> int:

@@ -31,6 +31,11 @@ STOP_GRACE_S: float = 5
 # A recurring warning is emitted at most this often, in seconds.
 WARNING_INTERVAL_S: float = 10
 LIMIT_WARNING_INTERVAL_S = 60  # A limit that stops the consumer may last for days.
+# How long a decision waits for a node to confirm its history, in seconds.
+_CONFIRM_S = 5
+# A client warns of a decision with this many conflicts, at most once in the interval.
+_CONFLICTS_BEFORE_WARNING = 10
+_CONFLICT_WARNING_INTERVAL_S = 60
 # A worker fails when this many of its handlers have timed out and are still running.
 ABANDONED_MAX = 100
 # The length of a nack's error, and of each cause or frame in it, in UTF-16 code units.

@@ -43,6 +43,8 @@ class _Terms(TypedDict, total=False):
 
 class _DecideTerms(_Terms, total=False):
     key: str | uuid.UUID | None
+    readConcern: Literal["majority", "linearizable"] | None
+    allowTrimmed: bool
 
 
 class AppendTerms(_Terms, total=False):

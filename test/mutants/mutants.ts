@@ -14,6 +14,7 @@ import { BACKUP_BUGS } from './backup-bugs.ts';
 import { COLD_LOG_BUGS } from './cold-log-bugs.ts';
 import { COMPLETENESS_BUGS } from './completeness-bugs.ts';
 import { CONSUMER_BUGS, CONSUMER_FAILOVER_BUGS } from './consumer-bugs.ts';
+import { DECISION_BUGS } from './decision-bugs.ts';
 import { DELAY_BUGS } from './delay-bugs.ts';
 import { ELECTION_BUGS } from './election-bugs.ts';
 import { MASTER_BUGS } from './master-bugs.ts';
@@ -56,6 +57,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...withSeeds(replaySeeds, mutantsFor('elections', REPLAY_BUGS)),
   ...withSeeds(rateSeeds, mutantsFor('elections', RATE_BUGS)),
   ...mutantsForFeature(ADDRESS_BUGS),
+  ...mutantsForFeature(DECISION_BUGS),
   ...mutantsForFeature(WORK_BUGS),
   ...mutantsForFeature(SCHEDULE_BUGS),
   ...mutantsForFeature(RATE_LIMIT_BUGS),

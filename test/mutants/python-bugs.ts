@@ -3,14 +3,9 @@ import type { FeatureBugs } from './mutant.ts';
 
 export const PYTHON_BUGS: FeatureBugs = {
   'python/replicated_log/_client.py': {
-    'python: decide reads at local': {
-      text: '_path("readConcern=majority", ()',
-      replacement: '_path("readConcern=local", ()',
-      guarantee: "Python's `decide` reads only committed entries",
-    },
     'python: the condition of decide names no log': {
-      text: '"after": entries.position}',
-      replacement: '"after": int(entries.position.split("-")[0])}',
+      text: '"after": history.position}',
+      replacement: '"after": int(history.position.split("-")[0])}',
       guarantee: "Python's `decide` appends only to the log that it has read",
     },
     'python: decide ignores w and key': {

@@ -1,0 +1,73 @@
+/** Bugs in `decide`: stale histories and dropped options. */
+import type { FeatureBugs } from './mutant.ts';
+
+export const DECISION_BUGS: FeatureBugs = {
+  'src/lib/client/decide.ts': {
+    'decide: a null is not confirmed': {
+      text: "'error' in outcome || outcome.value === null",
+      replacement: "'error' in outcome",
+      guarantee: 'A `null` is not based on a stale history',
+    },
+    'decide: a throw is not confirmed': {
+      text: "'error' in outcome || outcome.value === null",
+      replacement: 'outcome.value === null',
+      guarantee: "A decider's error is not based on a stale history",
+    },
+    'decide: an unconfirmed decision is silent': {
+      text: 'warnings.noteUnconfirmed(error);',
+      replacement: '',
+      guarantee: 'An unconfirmed decision returns with a warning',
+    },
+    "decide: the client's appends are not awaited": {
+      text: 'afterMyWrites: true }',
+      replacement: 'afterMyWrites: false }',
+      guarantee: "A decision sees its client's appends",
+    },
+    'decide: w is dropped': {
+      text: 'unless, w, waitMs,',
+      replacement: 'unless, waitMs,',
+      guarantee: 'A decision waits for its `w`',
+    },
+    'decide: a trimmed log is not reported': {
+      text: 'warnings.noteStart(history.end.start)',
+      replacement: 'warnings.noteStart(1)',
+      guarantee: 'A decision on a trimmed log warns',
+    },
+  },
+  'src/events.ts': {
+    'decide: EventLog drops readConcern': {
+      text: 'decide(plain as DecideOptions,',
+      replacement: 'decide({ ...plain, readConcern: undefined } as DecideOptions,',
+      guarantee: 'A decision reads at its `readConcern`',
+    },
+  },
+  'src/lib/client/read/match-history.ts': {
+    'decide: each attempt reads the whole history': {
+      text: "position.includes('-')",
+      replacement: 'false',
+      guarantee: 'After a conflict, a decision reads only the new matches',
+    },
+    'decide: a history survives a restore': {
+      text: ' && continuesPosition(added.end.position, position)',
+      replacement: '',
+      guarantee: 'A history never mixes two logs',
+    },
+  },
+  'python/replicated_log/_history.py': {
+    'decide: Python confirms nothing': {
+      text: 'self.needs_confirmation = self.concern is None',
+      replacement: 'self.needs_confirmation = False',
+      guarantee: 'Python confirms a decision that appends nothing',
+    },
+    'decide: Python ignores its own appends': {
+      text: 'lacks_write = seq > 0',
+      replacement: 'lacks_write = seq < 0',
+      guarantee: "A Python decision sees its client's appends",
+    },
+    'decide: Python reads at local': {
+      text: 'self.concern or "majority"',
+      replacement: 'self.concern or "local"',
+      guarantee: "Python's `decide` reads only committed entries",
+    },
+  },
+};
