@@ -3,17 +3,17 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { ProblemError } from '../../src/client.ts';
 import { request } from '../support/http/client.ts';
-import { startMaster } from '../support/nodes/local.ts';
 import { NEVER_MS } from '../support/time.ts';
 import { waitFor } from '../support/wait.ts';
+import { startNodes } from './layouts.ts';
 import { clientOf, collected, fakeNode, rejectWith, seqsOf, validateResponses } from './support.ts';
 
 validateResponses();
 
 /** Starts a single master with these messages, and a client of it. */
 async function startWith(t: TestContext, messages: readonly string[]) {
-  const master = await startMaster(t, []);
-  const client = clientOf([master]);
+  const { master, nodes } = await startNodes(t);
+  const client = clientOf(nodes);
   if (messages.length > 0) await client.append(messages);
   return { master, client };
 }

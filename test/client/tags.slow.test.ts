@@ -18,6 +18,7 @@ import { startProxy } from '../support/http/http-proxy.ts';
 import { startCluster, startMaster } from '../support/nodes/local.ts';
 import { range } from '../support/range.ts';
 import { waitFor } from '../support/wait.ts';
+import { startNodes } from './layouts.ts';
 import {
   accept,
   clientOf,
@@ -43,8 +44,8 @@ globalThis.fetch = (url, init) =>
 
 /** A master with five messages, and a client of it. */
 async function startWithOrders(t: TestContext) {
-  const master = await startMaster(t, []);
-  const client = clientOf([master]);
+  const { master, nodes } = await startNodes(t);
+  const client = clientOf(nodes);
   await client.append('new 17', { tags: ['order:17'] });
   await client.append('plain');
   await client.append(['paid 17', 'paid 18', 'refund'], {

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { NoAnswerError } from '../../../src/client.ts';
 import type { ScheduleOptions } from '../../../src/events.ts';
-import { startMaster } from '../../support/nodes/local.ts';
 import { waitFor } from '../../support/wait.ts';
+import { startNodes } from '../layouts.ts';
 import { clientOf } from '../support.ts';
 import {
   appendTick,
@@ -23,7 +23,7 @@ const since = new Date(timeAt('00:00'));
 
 async function setUp(t: TestContext, env: Record<string, number> = { RETAIN_MS: HOUR_MS / 2 }) {
   const setClock = stopClock(t, timeAt('00:00'));
-  const log = clientOf([await startMaster(t, [], env)], { signal: t.signal });
+  const log = clientOf((await startNodes(t, env)).nodes, { signal: t.signal });
   const warnings: string[] = [];
   const onWarning = (text: string) => warnings.push(text);
   const startAt = (
@@ -224,6 +224,6 @@ it('appends the ticks again that a restored log without any tick lacks', async (
     read: (options) => log.read(options),
   });
   await startAt('01:30', {}, moving).settle();
-  log = clientOf([await startMaster(t, [])], { signal: t.signal });
+  log = clientOf((await startNodes(t)).nodes, { signal: t.signal });
   assert.deepEqual(await waitForTick(log, timeAt('01:00')), await listTicks(original));
 });

@@ -2,8 +2,8 @@
 import type { TestContext } from 'node:test';
 import type { ReplicatedLogClient } from '../../../src/client.ts';
 import { EventLog, event, type ScheduleOptions } from '../../../src/events.ts';
-import { startMaster } from '../../support/nodes/local.ts';
 import { waitFor } from '../../support/wait.ts';
+import { startNodes } from '../layouts.ts';
 import { clientOf, collected } from '../support.ts';
 
 export const TICKS = { due: event<{ at: string; own?: string[] }>((e) => e.own ?? []) };
@@ -118,7 +118,7 @@ export function replaceMethods(log: Client, methods: Partial<Client>): Client {
 /** A node, and a clock at 00:30. */
 export async function setUpClock(t: TestContext, start = timeAt('00:30')) {
   const setClock = stopClock(t, start);
-  return { setClock, log: clientOf([await startMaster(t, [])], { signal: t.signal }) };
+  return { setClock, log: clientOf((await startNodes(t)).nodes, { signal: t.signal }) };
 }
 
 /** Appends a tick as an earlier run of the schedule would have. */
@@ -128,7 +128,9 @@ export function appendTick(log: ReplicatedLogClient, at: string) {
 }
 
 export async function listTicks(log: ReplicatedLogClient): Promise<string[]> {
-  const entries = await collected(log.readAll({ tags: ['due', 'schedule:s'] }));
+  const entries = await collected(
+    log.readAll({ tags: ['due', 'schedule:s'], afterMyWrites: true }),
+  );
   return entries.map(({ message }) => JSON.parse(message).at);
 }
 

@@ -3,8 +3,8 @@ import type { TestContext } from 'node:test';
 import { z } from 'zod';
 import type { ReplicatedLogClient } from '../../../src/client.ts';
 import { EventLog, type EventLogOptions, event } from '../../../src/events.ts';
-import { startMaster } from '../../support/nodes/local.ts';
 import { waitFor } from '../../support/wait.ts';
+import { startNodes } from '../layouts.ts';
 import { clientOf, collected } from '../support.ts';
 
 export const DEFINITIONS = {
@@ -18,7 +18,7 @@ export const PAID = { type: 'paid', order: 'o1' } as const;
 export const MAILED = { type: 'mailed', order: 'o1' } as const;
 
 export async function setUp(t: TestContext, options?: EventLogOptions) {
-  const log = clientOf([await startMaster(t, [])], { signal: t.signal });
+  const log = clientOf((await startNodes(t)).nodes, { signal: t.signal });
   return { log, events: new EventLog(log, DEFINITIONS, options) };
 }
 

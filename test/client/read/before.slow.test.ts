@@ -5,8 +5,8 @@ import type { ReadOptions } from '../../../src/client.ts';
 import { EventLog, event } from '../../../src/events.ts';
 import { runCommand } from '../../support/command.ts';
 import { request } from '../../support/http/client.ts';
-import { startRecovered } from '../../support/nodes/local.ts';
 import { range } from '../../support/range.ts';
+import { startNodes } from '../layouts.ts';
 import { python, skip } from '../python/support.ts';
 import {
   clientOf,
@@ -21,8 +21,8 @@ validateResponses();
 
 /** A master with one batch, whose messages share a time. Each message is its seq, and is tagged `odd` or `even`. */
 async function start(t: TestContext, count: number) {
-  const master = await startRecovered(t, []);
-  const client = clientOf([master]);
+  const { master, nodes } = await startNodes(t);
+  const client = clientOf(nodes);
   const seqs = range(1, count);
   await client.append(seqs.map(String), { tags: seqs.map((seq) => [seq % 2 ? 'odd' : 'even']) });
   /** The seqs that `read` and `readAll` return, which must agree. */

@@ -5,9 +5,9 @@ import { describe, it, type TestContext } from 'node:test';
 import type { TailBatch } from '../../../src/client.ts';
 import { CancelScope } from '../../../src/lib/client/cancel-scope.ts';
 import { collectBatches } from '../../../src/lib/client/read/tail-batches.ts';
-import { startMaster } from '../../support/nodes/local.ts';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';
+import { startNodes } from '../layouts.ts';
 import { clientOf, collected, fakeNode, seqsOf } from '../support.ts';
 
 const formatEntries = (...seqs: number[]) =>
@@ -40,7 +40,7 @@ function mockClock(t: TestContext): (ms: number) => void {
 
 describe('tailBatches()', () => {
   it('yields each entry once if the caller restarts after every batch', async (t) => {
-    const client = clientOf([await startMaster(t, [])]);
+    const client = clientOf((await startNodes(t)).nodes);
     await client.append(range(1, 2500).map(String));
     const seqs: number[] = [];
     let after: string | undefined;

@@ -1,11 +1,11 @@
 /** `since` and `until` as strings. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { startMaster } from '../../support/nodes/local.ts';
+import { startNodes } from '../layouts.ts';
 import { clientOf } from '../support.ts';
 
 it('reads and tails take an age or a time with a zone, and reject any other string', async (t) => {
-  const client = clientOf([await startMaster(t, [])], { signal: t.signal });
+  const client = clientOf((await startNodes(t)).nodes, { signal: t.signal });
   await client.append('a');
   assert.deepEqual((await client.read({ since: '1h', until: '2999-01-01T00:00Z' })).messages, [
     'a',

@@ -4,13 +4,13 @@ import { it } from 'node:test';
 import type { ReadOptions } from '../../../src/client.ts';
 import { runCommand } from '../../support/command.ts';
 import { request } from '../../support/http/client.ts';
-import { startCluster } from '../../support/nodes/local.ts';
 import { waitFor } from '../../support/wait.ts';
+import { startNodes } from '../layouts.ts';
 import { clientOf } from '../support.ts';
 
 it('returns the messages before `until`, also with since, last and tags, and 400 for a tail', async (t) => {
-  const { master } = await startCluster(t, { count: 1 });
-  const client = clientOf([master]);
+  const { master, nodes } = await startNodes(t);
+  const client = clientOf(nodes);
   const times: Date[] = [];
   for (const message of ['a', 'b', 'c', 'd']) {
     const { seq } = await client.append(message, { tags: [message === 'b' ? 'other' : 'some'] });
