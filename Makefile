@@ -68,7 +68,7 @@ test-all: node_modules ## run all tests in depth, and enforce the coverage thres
 
 coverage: test-all
 
-promises: node_modules ## check backward compatibility: run the tests, doc examples, programs and clients of all earlier releases
+promises: node_modules ## check backward compatibility: the types, doc examples, programs and data of all releases, and the tests of the newest
 	@npm run --silent promises
 
 soak: node_modules ## run long random checks, and all tests under coverage (hours): fresh seeds, fuzzing, chaos, mutants, Docker swarm; STEPS=regex

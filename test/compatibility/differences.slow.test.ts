@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { textOf } from '../docs/pages.ts';
 import { missingHistory, RELEASES, type Release, releasedPaths } from '../releases/history.ts';
-import { type Check, DIFFERENCES, type ExpectedFailure, HANGS } from './differences.ts';
+import { type Check, DIFFERENCES, type ExpectedFailure } from './differences.ts';
 import { type Broken, expectedOf, mismatches } from './guard.ts';
 
 it('the changelog or the upgrade guide mentions every difference that a user can notice', () => {
@@ -22,7 +22,7 @@ it('the changelog or the upgrade guide mentions every difference that a user can
 
 describe('an expected failure', () => {
   const release = '0.1.0-b';
-  const check = 'test/client/responses.test.ts';
+  const check = 'command';
   const known = { what: 'an append > retries', how: 'line 12: expected 1, got 2' };
   const report = (found: Broken[], how: ExpectedFailure['how'] = known.how) =>
     mismatches(release, check, found, [{ release, check, what: known.what, how }]);
@@ -51,11 +51,6 @@ describe('an expected failure', () => {
     assert.deepEqual(kindsIn(report([])), ['stale entry in differences.ts']);
   });
 
-  it('excuses no failure if its test is skipped', () => {
-    assert.deepEqual(report([], HANGS), []);
-    assert.deepEqual(kindsIn(report([known], HANGS)), ['unexpected failure']);
-  });
-
   it('applies only to its own release and check', () => {
     const found = [{ what: 'readMessage', how: 'the new field time' }];
     const isReported = (...place: [release: Release, check: Check]) =>
@@ -65,12 +60,12 @@ describe('an expected failure', () => {
     assert.equal(isReported('0.1.0-a', 'types'), true);
   });
 
-  // Most files of the releases run only in `make promises`, which would be the first to notice a typo.
-  it('of a test or an example names a file of its release', { skip: missingHistory }, () => {
+  // Most examples of the releases run only in `make promises`, which would be the first to notice a typo.
+  it('of an example names a page of its release', { skip: missingHistory }, () => {
     for (const release of RELEASES) {
       const paths = releasedPaths(release, '');
       for (const { check } of expectedOf(release)) {
-        const [path] = /^\S+\.(?:md|ts)/.exec(check) ?? [];
+        const [path] = /^\S+\.md/.exec(check) ?? [];
         assert(path === undefined || paths.includes(path), `${release} has no ${path}`);
       }
     }

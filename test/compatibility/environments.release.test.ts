@@ -15,7 +15,7 @@ import { build } from 'esbuild';
 import type { Receipt } from '../../src/client.ts';
 import { ROOT } from '../docs/pages.ts';
 import { openNode } from '../platforms/platforms.ts';
-import { RELEASES_NODE, releasedFolder } from '../releases/history.ts';
+import { releasedFolder } from '../releases/history.ts';
 import { type HasUrl, messages, request } from '../support/http/client.ts';
 import { startProxy } from '../support/http/http-proxy.ts';
 import { startRecovered } from '../support/nodes/local.ts';
@@ -190,7 +190,7 @@ const FAKE_TIMERS: Record<string, Setup> = {
   'all mock timers of node:test': {
     timers: ALL_MOCK_TIMERS,
     callsExit: true,
-    nodeVersion: RELEASES_NODE,
+    nodeVersion: '20.20.2',
   },
   "Jest's fake timers": { timers: 'jest' },
   "Jest's fake timers, enabled before the import": {

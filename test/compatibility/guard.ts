@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import type { Release } from '../releases/history.ts';
-import { type Check, DIFFERENCES, type ExpectedFailure, HANGS } from './differences.ts';
+import { type Check, DIFFERENCES, type ExpectedFailure } from './differences.ts';
 
 /** Something that worked in a release and fails with the current version. */
 export interface Broken {
-  /** The subject: a test, a type, a request, a setting. */
+  /** The subject: an example, a type, a request, a setting. */
   readonly what: string;
   /** The failure. It must be the same in every run, because it is compared too. */
   readonly how: string;
@@ -37,7 +37,7 @@ export function mismatches(
   found: readonly Broken[],
   expectedOfRelease: readonly ExpectedFailure[] = expectedOf(release),
 ): string[] {
-  const expected = expectedOfRelease.filter((one) => one.check === check && one.how !== HANGS);
+  const expected = expectedOfRelease.filter((one) => one.check === check);
   const unexpected = found.filter((broken) => !expected.some((one) => matches(one, broken)));
   const stale = expected.filter((one) => !found.some((broken) => matches(one, broken)));
   const format = ({ what, how }: Broken | ExpectedFailure) =>

@@ -28,6 +28,7 @@ const COMMITS = {
   '0.5.0': 'b3725a59',
   '0.6.0': '66931548',
   '0.7.0': '12dad72e',
+  '0.8.0': 'd1dc3d13',
 } as const;
 
 export type Release = keyof typeof COMMITS;
@@ -39,10 +40,7 @@ export const RELEASED = RELEASES[0] as Release;
 
 export const NEWEST = RELEASES.at(-1) as Release;
 
-/** The releases were tested on this Node, whose `fetch` and `node:test` differ from later ones. */
-export const RELEASES_NODE = '20.20.2';
-
-/** Set by `make promises`. Without it, only the newest release's own tests and examples run. */
+/** Set by `make promises`. Without it, only the newest release's examples run. */
 export const isAllReleases = process.env.ALL_RELEASES === '1';
 
 /** False in the gate, which leaves out the expensive checks of older versions. */

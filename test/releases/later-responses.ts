@@ -13,8 +13,6 @@ function readOpen(text: string): unknown {
   const isClosing = /^(?:additional|unevaluated)Properties$/;
   return JSON.parse(text, (name, value) => {
     if (name === 'schema' && value.oneOf !== undefined) return { anyOf: value.oneOf };
-    // The tests of 0.1.0 close every object that does not state otherwise.
-    if (value?.type === 'object') return { additionalProperties: true, ...value };
     return value === false && isClosing.test(name) ? undefined : value;
   });
 }

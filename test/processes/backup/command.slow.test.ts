@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import { missingHistory } from '../../releases/history.ts';
 import { runCommand } from '../../support/command.ts';
 import { newDirectory } from '../../support/directory.ts';
 import { SMALL_SEGMENTS, sealedSegments } from '../../support/disk/segment-files.ts';
@@ -242,7 +243,9 @@ describe('replicated-log backup', { concurrency: 2 }, () => {
     assert.deepEqual([code, fs.existsSync(path)], [69, false]);
   });
 
-  it('reports that a cluster of 0.3.0 must be upgraded first', async (t) => {
+  it('reports that a cluster of 0.3.0 must be upgraded first', {
+    skip: missingHistory,
+  }, async (t) => {
     const { starters } = await OldRelease.of(t, '0.3.0');
     const { master, s1 } = await starters.startCluster(t, { count: 1 });
     await assertRejected(t, [master, s1], newBackupPath(t), 1, /needs version 0.4.0/);
