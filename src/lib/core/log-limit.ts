@@ -40,9 +40,10 @@ const ESTIMATE_STEP_SHARE = 1 / 1024;
 /** An append is oversized if it exceeds this share of the limit, and twice the last accepted append. */
 const OVERSIZED_SHARE = 1 / 16;
 
+const ONLY_JOBS = 'if the log has only jobs (decisions and read models need every event)';
 const REMEDIES: Record<FullLogCause['cause'], string> = {
-  'no-retention': 'trim the log, or set RETAIN_BYTES, RETAIN_MESSAGES or RETAIN_MS',
-  retention: 'lower RETAIN_BYTES, RETAIN_MESSAGES or RETAIN_MS, or trim the log',
+  'no-retention': `trim the log or set RETAIN_BYTES, RETAIN_MESSAGES or RETAIN_MS ${ONLY_JOBS}`,
+  retention: `trim the log or lower RETAIN_BYTES, RETAIN_MESSAGES or RETAIN_MS ${ONLY_JOBS}`,
   hold:
     'finish the oldest messages of the consumers in heldBy (run their workers, and retry or discard ' +
     'dead, retrying and snoozed messages), or end their holdRetention',
@@ -172,7 +173,7 @@ export class LogLimit {
     const raise = this.#limits.isLogLimitDerived
       ? `raise the memory limit, from which ${setting} is derived, or set DATA_DIR`
       : `raise ${setting}`;
-    return `${remedy}; or ${raise}. ${BACKLOG_ADVICE}`;
+    return `${raise}; or ${remedy}. ${BACKLOG_ADVICE}`;
   }
 
   #logFull(fields: LogEvent['fields'], now: number): void {
@@ -187,7 +188,7 @@ export class LogLimit {
     this.#reportedBytes = used;
     const advice =
       'retention keeps more than the default of MAX_LOG_BYTES, and appends get 507 when the memory is used up: ' +
-      'lower RETAIN_*, raise the memory limit, or set DATA_DIR';
+      'raise the memory limit, set DATA_DIR, or lower RETAIN_* if the log has only jobs';
     const fields = { used, limit: this.#limits.logBytesMax, advice };
     this.#logEvent({ level: 'warn', event: 'log-over-limit', fields });
   }

@@ -244,7 +244,7 @@ function describeRejection(rejection: Rejection): string {
     case 'too-few-members':
       return `${rejection.available} members would be available, and ${rejection.required} are required`;
     case 'disk-full':
-      return 'this node is out of disk space or memory; nothing was written. Free some, or trim the log';
+      return 'this node is out of disk space or memory; nothing was written. Free some, or trim the log if it has only jobs';
     case 'log-damaged':
       return `this request needs seq ${rejection.from} to ${rejection.to}, which are damaged on this node's disk; use another node, or retry after the repair`;
     case 'boot-mismatch':

@@ -124,7 +124,7 @@ describe('the event `log-full`', () => {
   const causeOf = (harness: MasterHarness) => {
     const [{ used, limit, advice, ...cause } = assert.fail()] = listEvents(harness, 'log-full');
     assert.deepEqual([used, limit], [800, 800]);
-    assert.match(`${advice}`, /507: .+; or raise MAX_LOG_BYTES\. .* raise the limit first/);
+    assert.match(`${advice}`, /507: raise MAX_LOG_BYTES; or .+\. .* raise the limit first/);
     return cause;
   };
 

@@ -20,7 +20,10 @@ export const backup: Command = {
   summary: 'copy the log and its consumers from a running cluster into a directory',
   operands: 'DIR',
   options: {
-    trim: { value: null, help: 'also delete from DIR the messages that the cluster has trimmed' },
+    trim: {
+      value: null,
+      help: 'also delete from DIR the messages that the cluster has trimmed; for a log that has only jobs',
+    },
     timeout: { value: 'DURATION', help: 'fail after this long without progress; default: 60s' },
     ...NODES,
   },
@@ -106,5 +109,5 @@ function formatReport(path: string, report: BackupReport): string {
   const range = length < start ? 'no messages' : `seq ${start} to ${length}`;
   const text = `${path} has ${range} and ${formatCount(consumers, 'consumer')}; added ${formatCount(added, 'message')}`;
   if (clusterStart <= start) return text;
-  return `${text}; it keeps those before seq ${clusterStart}, which the cluster has trimmed (see --trim)`;
+  return `${text}; it keeps those before seq ${clusterStart}, which the cluster has trimmed (see --trim), and may be their only copy`;
 }

@@ -77,7 +77,9 @@ function damageLines({ node, damaged = [] }: NodeRow): string[] {
 }
 
 function diskLines({ node, diskFull }: NodeRow): string[] {
-  return diskFull ? [`disk full: ${node} cannot store messages; free space or trim the log`] : [];
+  return diskFull
+    ? [`disk full: ${node} cannot store messages; free space, or trim the log if it has only jobs`]
+    : [];
 }
 
 function staleLines({ node, stale }: NodeRow): string[] {

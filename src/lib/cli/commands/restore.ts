@@ -75,6 +75,6 @@ function formatResult(result: RestoreResult): string {
   const range = length < start ? 'no messages' : `seq ${start} to ${length}`;
   return `restored ${range} and ${formatCount(consumers, 'consumer')} to ${directories.join(', ')}
 the log has ${formatCount(bytes, 'byte')}, including any trimmed messages that the backup has kept
-RETAIN_MS counts their age from now, so above MAX_LOG_BYTES appends get 507 until you run trim --until AGE
+RETAIN_MS counts their age from now, so above MAX_LOG_BYTES appends get 507 until you raise it, or run trim --until AGE if the log has only jobs
 the next backup needs a new directory, because the log id is now ${logId}`;
 }

@@ -24,7 +24,7 @@ export const trim: Command = {
     ...YES,
     ...NODES,
   },
-  notes: `A trim cannot be undone. It deletes only committed messages, and seqs do not change. It prints to stderr how many unfinished messages each consumer loses; without a terminal, only losses and warnings. With --json: {"start":5001}.\n${TOKEN_NOTE}`,
+  notes: `A trim cannot be undone, and is for a log that has only jobs: decisions and read models need every event. It deletes only committed messages, and seqs do not change. It prints to stderr how many unfinished messages each consumer loses; without a terminal, only losses and warnings. With --json: {"start":5001}.\n${TOKEN_NOTE}`,
 
   async run(call) {
     call.requireAtMostOne('before', 'until');

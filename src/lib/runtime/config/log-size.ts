@@ -34,9 +34,9 @@ export function checkRetentionFits(
   for (const [name, bytes] of sizes) {
     if (bytes === 0 || logBytesMax === 0) continue;
     if (!isLogLimitDerived && bytes >= logBytesMax)
-      return `the log is full before ${name} trims it, and appends then get 507: lower ${name}, or raise MAX_LOG_BYTES`;
+      return `the log is full before ${name} trims it, and appends then get 507: raise MAX_LOG_BYTES, or lower ${name} if the log has only jobs`;
     if (isLogLimitDerived && estimateMemory(bytes) > (memoryLimitBytes as number))
-      return `the log may run out of memory before ${name} trims it, and appends then get 507: lower ${name}, raise the memory limit, or set DATA_DIR`;
+      return `the log may run out of memory before ${name} trims it, and appends then get 507: raise the memory limit, set DATA_DIR, or lower ${name} if the log has only jobs`;
   }
   return null;
 }

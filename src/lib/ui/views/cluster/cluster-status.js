@@ -173,7 +173,7 @@ function fullStatus(now) {
   }
   const ids = listFullReplicas(now);
   if (ids.length === 0) return null;
-  const detail = `Replication to ${listed(ids)} has stopped, and appends that depend on it wait. Free disk space, or trim the log.`;
+  const detail = `Replication to ${listed(ids)} has stopped, and appends that depend on it wait. Free disk space, or trim the log if it has only jobs.`;
   return { mode: 'replica-full', summary: `The disk is full on ${listed(ids)}`, detail };
 }
 

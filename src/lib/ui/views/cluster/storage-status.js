@@ -85,7 +85,7 @@ export function explainFullMaster({ nodeId, diskFull, logFull }) {
   const sentences = [];
   if (diskFull)
     sentences.push(
-      `Node ${nodeId} cannot store messages: free space on its disk, or trim the log.`,
+      `Node ${nodeId} cannot store messages: free space on its disk, or trim the log if it has only jobs.`,
     );
   if (logFull) {
     // The advice refers to JSON fields, whose values the cause has just listed.
