@@ -61,6 +61,7 @@ services:
       MAX_LOG_BYTES:
       MAX_OVERFLOW_BYTES:
       MAX_WAITING:
+      # For a log that has only jobs: decisions and read models need every event.
       RETAIN_MESSAGES:
       RETAIN_BYTES:
       RETAIN_MS:

@@ -20,15 +20,15 @@ import { copyProject } from './tarball.ts';
 
 const OPEN = `import { DatabaseSync } from 'node:sqlite';
 const db = new DatabaseSync(import.meta.dirname + '/model.db');`;
-const [, EXAMPLE] =
-  /```ts\n([^`]*)\}\n```/.exec(readSection('docs/build/events.md', 'Read models')) ??
+const [, EXAMPLE = ''] =
+  /```ts\n([^`]*)```/.exec(readSection('docs/build/events.md', 'Read models')) ??
   assert.fail('the page has no read model');
 const MODEL = `${OPEN}
 import { ReplicatedLogClient } from 'replicated-log';
 import { EventLog, event } from 'replicated-log/events';
 const log = new ReplicatedLogClient({ nodes: [process.argv[2]] });
 const events = new EventLog(log, { 'seat-booked': event() });
-${EXAMPLE} console.log('saved', position); }`;
+${EXAMPLE.replace('saved = position;', "$& console.log('saved', position);")}`;
 const DUMP = `${OPEN} console.log(db.prepare('SELECT group_concat(cents) AS list FROM sales').get().list);`;
 
 it('applies each event once despite kills, and restarts after retention has passed its last match', async (t) => {

@@ -8,9 +8,9 @@ import { clientOf } from '../client/support.ts';
 import { consumerOf } from '../lib/consumers/consumer-harness.ts';
 import { startMaster } from '../support/nodes/local.ts';
 import { waitFor } from '../support/wait.ts';
+import { findExcerpt, runCode } from './excerpts.ts';
 import { readSection } from './pages.ts';
 
-const AsyncFunction = (async () => {}).constructor as FunctionConstructor;
 const QUEUE = { tags: ['to:hooks'], orderBy: 'tenant:' };
 const Invoice = z.object({ tenant: z.string(), invoice: z.string() });
 const tagHook = (e: { tenant: string }) => ['to:hooks', `tenant:${e.tenant}`];
@@ -20,10 +20,7 @@ const sent = (tenant: string, invoice = 'i1') =>
 
 /** Runs the excerpt under a heading with these variables, and returns the expression `result`. */
 function runExcerpt(heading: string, scope: object, result = '') {
-  const section = readSection('docs/build/jobs.md', heading);
-  const [, code] = /```ts\n(.*?)```/s.exec(section) ?? assert.fail(`no excerpt under ${heading}`);
-  const run = new AsyncFunction(...Object.keys(scope), `${code}return ${result}`);
-  return run(...Object.values(scope));
+  return runCode(findExcerpt('docs/build/jobs.md', heading), scope, result);
 }
 
 async function setUp(t: TestContext) {

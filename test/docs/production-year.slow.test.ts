@@ -19,7 +19,7 @@ import { CommandRun } from '../support/command.ts';
 import { skipWithoutPostgres, startPostgres } from '../support/postgres.ts';
 import { range } from '../support/range.ts';
 import { DEADLINE_MS, explainWith, waitFor } from '../support/wait.ts';
-import { ROOT } from './pages.ts';
+import { ROOT, readSection } from './pages.ts';
 import { findBlock, growToThree, Machine, SERVICE_MS_MAX } from './production-machine.ts';
 import { SteppedClock } from './stepped-clock.mjs';
 
@@ -41,6 +41,10 @@ const JOB_BYTES = 4000;
 /** What one period adds to the log, without the overhead. */
 const PERIOD_BYTES = STEPS_PER_PERIOD * TENANTS.length * JOB_BYTES;
 
+const RETENTION_STEP = readSection('docs/operate/production.md', 'Retention, only for jobs');
+const [RETAIN_SETTING = '', TRIM_FLAG] = RETENTION_STEP.match(/(?<=add `)[^`]+/gi) ?? [];
+const BACKUP_SCRIPT = findBlock('#!/bin/sh').replace(/^replicated-log backup/m, `$& ${TRIM_FLAG}`);
+
 interface Invoice {
   readonly id: number;
   readonly tenant: string;
@@ -53,6 +57,7 @@ function compressTime(machines: readonly Machine[]): SteppedClock {
   const STEP_FILE = join(folder, 'step.json');
   const NODE_OPTIONS = `--import "${join(ROOT, 'test/docs/stepped-clock.mjs')}"`;
   for (const machine of machines) {
+    machine.set(RETAIN_SETTING);
     assert.equal(machine.settings.RETAIN_MS, '45d');
     machine.serviceEnv = { RETAIN_MS: String(PERIOD_MS), STEP_FILE, NODE_OPTIONS };
   }
@@ -177,7 +182,7 @@ it('runs for twelve retention periods, while an endpoint fails and the node grow
   }
 
   async function backUp() {
-    assert.equal(await a.complete(findBlock('#!/bin/sh')), '');
+    assert.equal(await a.complete(BACKUP_SCRIPT), '');
     recordSize(join(a.root, 'mnt/backup/replicated-log'));
   }
 

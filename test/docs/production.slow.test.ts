@@ -70,6 +70,19 @@ describe('docs/operate/production.md', { concurrency: 2 }, () => {
     assert.equal(await a.complete(findBlock('#!/bin/sh')), '');
   });
 
+  it('runs a node without retention, whose backup survives a trim by mistake', async (t) => {
+    const [a] = await Machine.create(t, folder);
+    a.start();
+    await a.waitForHealth();
+    assert.match(await a.call('health'), /retention: none$/m);
+    await a.call('append Kept');
+    await a.complete(findBlock('mkdir'));
+    await a.complete(findBlock('#!/bin/sh'));
+    await a.call('trim --before 2');
+    await a.complete(findBlock('#!/bin/sh'));
+    assert.match(await a.call('verify /mnt/backup/replicated-log'), /^ok: seq 1 to 1,/);
+  });
+
   it('has placeholder tokens that make a node exit with 78', async (t) => {
     const [a] = await Machine.create(t, folder);
     a.set(findBlock('NODE_ID='));

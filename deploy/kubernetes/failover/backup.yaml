@@ -33,7 +33,7 @@ spec:
             - name: backup
               image: replicated-log
               imagePullPolicy: IfNotPresent
-              # After a restore, change the directory to /backup/2, and so on. Without --trim it grows beyond the retention.
+              # After a restore, change the directory to /backup/2, and so on.
               args: [backup, /backup/1]
               env:
                 # With a fixed master, the first two variables are patched by index.

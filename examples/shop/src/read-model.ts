@@ -1,11 +1,11 @@
 /** The list of orders and the revenue, derived from the log. Deleting its file rebuilds it. */
 import { existsSync, readFileSync } from 'node:fs';
 import { LogResetError } from 'replicated-log';
+import type { InvalidEventError } from 'replicated-log/events';
 import type { Events, ShopEvent } from './events.ts';
 import { writeAtomically } from './files.ts';
 
 const types = ['order-placed', 'order-paid', 'order-cancelled', 'mail-sent'] as const;
-const onInvalid = (error: Error) => console.warn(`The read model skips a message: ${error}`);
 const ORDERS_SHOWN = 50;
 
 interface Order {
@@ -14,6 +14,12 @@ interface Order {
   cents: number;
   status: 'open' | 'paid' | 'cancelled';
   mails: string[];
+}
+
+/** A skip is permanent, so an event that a newer schema may accept stops the read model instead. */
+function onInvalid(error: InvalidEventError): void {
+  if (types.some((type) => type === error.type)) throw error;
+  console.warn(`The read model skips a message: ${error}`);
 }
 
 export class ReadModel {
@@ -28,10 +34,12 @@ export class ReadModel {
   constructor(file: string) {
     this.#file = file;
     if (!existsSync(file)) return;
-    const { position, orders, revenueCents } = JSON.parse(readFileSync(file, 'utf8'));
-    this.#position = position;
-    this.#orders = new Map(orders);
-    this.#revenueCents = revenueCents;
+    const saved = JSON.parse(readFileSync(file, 'utf8'));
+    // The position of another filter may be past events that this one matches, so rebuild.
+    if (saved.types?.join() !== types.join()) return;
+    this.#position = saved.position;
+    this.#orders = new Map(saved.orders);
+    this.#revenueCents = saved.revenueCents;
   }
 
   /** The revenue and the newest orders. */
@@ -80,7 +88,7 @@ export class ReadModel {
   /** One atomic write has both the data and the position, so a crash cannot apply an event twice. */
   #save(position: string | undefined): void {
     const data = { orders: [...this.#orders], revenueCents: this.#revenueCents };
-    writeAtomically(this.#file, JSON.stringify({ position, ...data }));
+    writeAtomically(this.#file, JSON.stringify({ position, types, ...data }));
     this.#position = position;
     this.version += 1;
   }

@@ -1,0 +1,81 @@
+/** Runs the manual's programs with a lagging secondary first in `nodes`. Their output must not change. */
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { EventLog, event } from '../../src/events.ts';
+import { clientOf } from '../client/support.ts';
+import { CommandRun } from '../support/command.ts';
+import { isInDepth } from '../support/depth.ts';
+import { setFaults } from '../support/http/client.ts';
+import { startCluster } from '../support/nodes/local.ts';
+import { type Example, examplesOf } from './examples.ts';
+import { findExcerpt, runCode } from './excerpts.ts';
+import { runPage } from './page-runner.ts';
+import { PAGES, ROOT, textOf } from './pages.ts';
+
+/** The other pages run only in depth. */
+const GATE_PAGES = ['docs/build/events.md'];
+const FAULTS = { delayMs: 500 };
+/** With the default of `all`, each append would wait until the lag is over. */
+const DEFAULT_W = 'majority';
+const DELAY_S1 = `curl -fs -o /dev/null -X PUT 127.0.0.1:8081/faults -H 'content-type: application/json' -d '${JSON.stringify(FAULTS)}'`;
+const NODE_LIST = /8080(['"]?, ?\S*?)8081/g;
+
+/** The arguments of each program in `examples/`, and the end of its output. */
+const EXAMPLES: [file: string, args: string[], output: RegExp][] = [
+  ['read-your-writes.ts', [], /(?:\w+ shows 'mine' at seq 1\n){3}$/],
+  ['survive-restart.ts', ['--count', '3'], /3 in the log, each once, in order\n$/],
+  ['webhooks.ts', [], /paid\nreplaying ann\n.ann received created\n.ann received paid\n$/],
+];
+
+const formatBlock = (language: string, text: string) => `\`\`\`${language}\n${text}\n\`\`\`\n\n`;
+const formatExample = ({ language, text, shown }: Example) =>
+  formatBlock(language, text) + (shown.length > 0 ? formatBlock('text', shown.join('\n')) : '');
+
+function runWithLag(t: TestContext, text: string): Promise<void> {
+  const changed = text
+    .replaceAll(/^.*replicated-log demo$/gm, `DEFAULT_W=${DEFAULT_W} $&\n${DELAY_S1}`)
+    .replaceAll(NODE_LIST, (_, between) => `8081${between}8080`);
+  return runPage(t, changed, 'sh', (_, run) => run());
+}
+
+async function startLaggingNodes(t: TestContext) {
+  const { master, s1, s2 } = await startCluster(t, { master: { DEFAULT_W } });
+  await setFaults(s1, FAULTS);
+  return [s1, master, s2];
+}
+
+describe('with a lagging secondary first', { concurrency: 2 }, () => {
+  for (const page of isInDepth ? PAGES : GATE_PAGES) {
+    const programs = examplesOf(textOf(page)).filter(
+      ({ language, text }) => language !== 'sh' && text.match(NODE_LIST),
+    );
+    if (programs.length === 0 && !GATE_PAGES.includes(page)) continue;
+    it(`the programs of ${page} print the same`, (t) => {
+      assert(programs.length > 0);
+      return runWithLag(
+        t,
+        formatBlock('sh', 'replicated-log demo') + programs.map(formatExample).join(''),
+      );
+    });
+  }
+
+  it("the history of docs/build/jobs.md has the client's newest job", async (t) => {
+    const log = clientOf(await startLaggingNodes(t));
+    const events = new EventLog(log, { sent: event(() => ['tenant:acme']) });
+    const code = findExcerpt('docs/build/jobs.md', 'Show a history');
+    await events.append({ type: 'sent' });
+    assert.equal((await runCode(code, { events }, "readHistory('acme')")).length, 1);
+  });
+
+  if (!isInDepth) return;
+
+  it("the guide's shop responds the same", (t) => runWithLag(t, textOf('docs/build/guide.md')));
+
+  for (const [file, args, output] of EXAMPLES) {
+    it(`examples/${file} prints the same`, async (t) => {
+      const NODES = (await startLaggingNodes(t)).map(({ url }) => url).join();
+      const command = [process.execPath, '--import', 'tsx', `${ROOT}examples/${file}`, ...args];
+      assert.match(await new CommandRun(t, command, { NODES }).succeeded(), output);
+    });
+  }
+});
