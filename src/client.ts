@@ -68,6 +68,11 @@ import {
 } from './lib/client/options.ts';
 import type { ReadAttempt } from './lib/client/read/hedge.ts';
 import {
+  type CurrentBatch,
+  type CurrentOptions,
+  readCurrent,
+} from './lib/client/read/read-current.ts';
+import {
   type Page,
   readEntries,
   readFromAny,
@@ -98,6 +103,7 @@ import {
 import { retryUntilAcked } from './lib/client/routing/master-retry.ts';
 import { NodePool, urlOfNode } from './lib/client/routing/node-pool.ts';
 import type { TagFilter } from './lib/client/tags.ts';
+import { copyFilter } from './lib/client/tags.ts';
 import { Transport } from './lib/client/transport.ts';
 import { READ_WAIT_MS, TAIL_COMMENT_MS } from './lib/wire/limits.ts';
 
@@ -173,6 +179,8 @@ export type {
 export type { AnyUse, Call, Widened, WithTimes } from './lib/client/released-programs.ts';
 export type { TagFilter, Tags, Unless } from './lib/client/tags.ts';
 export type {
+  CurrentBatch,
+  CurrentOptions,
   Entry,
   HeldEntry,
   LogReset,
@@ -339,6 +347,27 @@ export class ReplicatedLogClient {
       yield* readEntries(this.#transport, this.#nodes, scope, resolveRange(options, this.#written));
     } catch (error) {
       throw this.#noteError(error);
+    } finally {
+      scope.close();
+    }
+  }
+
+  /**
+   * Streams the matches of a linearizable read in at least one batch, from the master if the client
+   * knows it. Retries without limit, as `append` does. Entities are built on it.
+   * @throws TrimmedError if `from` is before the start of the log
+   */
+  readCurrent(options: CurrentOptions): AsyncGenerator<CurrentBatch, void> {
+    return checkIteration('readCurrent', options, () => {
+      const { tags, from, signal } = options;
+      return this.#readCurrent({ tags: copyFilter(tags), from, signal });
+    });
+  }
+
+  async *#readCurrent(options: CurrentOptions): AsyncGenerator<CurrentBatch, void> {
+    const scope = this.#newScope(options.signal);
+    try {
+      yield* readCurrent(this.#transport, this.#nodes, scope, options);
     } finally {
       scope.close();
     }

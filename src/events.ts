@@ -21,8 +21,10 @@ import type {
 } from './client.ts';
 import { WAITS_FOR_ROOM, WARNS_OF_HANG } from './lib/client/consume/work-options.ts';
 import { type Awaitable, mapInOrder } from './lib/events/awaitable.ts';
-import { Codec, toDecision } from './lib/events/codec.ts';
+import { Codec, isEmptyDecision, toDecision } from './lib/events/codec.ts';
 import type { EventDefinitions, EventInput, EventOf } from './lib/events/definition.ts';
+import { EntityKind } from './lib/events/entities/entities.ts';
+import type { Entities, EntityId, EntityOptions } from './lib/events/entities/types.ts';
 import { FinalHandler } from './lib/events/final-failure.ts';
 import {
   type AnyHandler,
@@ -44,6 +46,15 @@ import { checkWorkOptions, dispatchJobs } from './lib/events/work.ts';
 import { Writer } from './lib/events/writer.ts';
 
 export { type EventDefinition, event } from './lib/events/definition.ts';
+export type {
+  CommandOptions,
+  CommandReceipt,
+  Entities,
+  EntityDecision,
+  EntityId,
+  EntityOptions,
+  LoadedEntity,
+} from './lib/events/entities/types.ts';
 export { type EventIssue, InvalidEventError } from './lib/events/invalid-event.ts';
 export type {
   Awaitable,
@@ -181,6 +192,20 @@ export class EventLog<Definitions extends EventDefinitions> {
   }
 
   /**
+   * Defines a kind of entity, such as wallets, whose state is built from its events. Call it once for
+   * each kind, because the result caches the states and appends concurrent commands together.
+   * @throws TypeError or RangeError for an invalid option
+   */
+  entity<State, Id extends EntityId = string>(
+    options: EntityOptions<Definitions, State, Id>,
+  ): Entities<Definitions, State, Id> {
+    // As for `schedule`, released programs pass wrappers without this method.
+    const log = this.#log as Client & Pick<ReplicatedLogClient, 'readCurrent'>;
+    const parts = { log, codec: this.#codec, tracing: this.#tracing };
+    return new EntityKind(parts, options as never) as Entities<Definitions, State, Id>;
+  }
+
+  /**
    * Calls `decider` with the matching events, and appends its result unless another match has
    * arrived meanwhile. After a conflict it starts over, so `decider` may run many times.
    * @returns the receipt, or null if `decider` returned null or an empty array
@@ -202,9 +227,7 @@ export class EventLog<Definitions extends EventDefinitions> {
         const result = await decider(
           decoded.filter((_, at) => selected[at]).map(({ event }) => event),
         );
-        if (result === null || (Array.isArray(result) && result.length === 0)) return null;
-        if (result === undefined)
-          throw new TypeError('a decision must be an event, an array of events or null');
+        if (isEmptyDecision(result)) return null;
         return toDecision(addTrace(await codec.encode(result)));
       }),
     );

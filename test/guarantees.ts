@@ -50,6 +50,38 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     "A Python decision sees its client's appends":
       "test/client/python/decide.slow.test.ts: sees the client's own append in its first run",
   },
+  'docs/reference/entities.md#guarantees': {
+    'A command appends nothing on an outdated state':
+      'test/client/entities/commands.test.ts: appends nothing on an outdated state',
+    "A command's `null` or throw is linearizable":
+      'test/client/entities/commands.test.ts: reports no throw from an outdated state',
+    'A command is not decided at a lagging node':
+      "test/client/entities/commands.test.ts: sees another client's event although the first node lags behind the fixed master",
+    'A command is stored at `majority`':
+      'test/client/entities/commands.test.ts: waits for a majority, whatever DEFAULT_W is',
+    'An outcome is reported only after its round has committed':
+      'test/client/entities/commands.test.ts: report no outcome that depends on a command which is not stored',
+    'A repeated `commandId` runs no decider':
+      'test/client/entities/command-ids.test.ts: a repeated commandId runs no decider, with a current, an outdated or an empty cache',
+    'Racing commands with one id are stored once':
+      'test/client/entities/command-ids.test.ts: a commandId is stored once from one round, and from racing caches',
+    'A `commandId` belongs to one entity':
+      'test/client/entities/command-ids.test.ts: another entity can use the same id, even if the first event matches it',
+    'Each event matches an entity of its command':
+      'test/client/entities/commands.test.ts: throws and names the missing tag if an event matches none of its entities',
+    'An entity throws on a trimmed log':
+      'test/client/entities/cache.test.ts: throws with and without a cached state, and names the option',
+    'No cached state survives a restore':
+      'test/client/entities/cache.test.ts: is dropped after a restore to a copy that has grown by 5 messages',
+    'A decider cannot change the cached state':
+      'test/client/entities/cache.test.ts: is unaffected by changes in a decider or to a loaded copy',
+    'A command that is too large fails no other':
+      'test/client/entities/commands.test.ts: succeed beside one that is too large',
+    '`decideAcross` checks all its entities':
+      'test/client/entities/commands.test.ts: appends nothing if an entity that it has only read is outdated',
+    '`decideAcross` does not starve beside busy entities':
+      'test/client/entities/fairness.slow.test.ts: decideAcross finishes while two other clients append to its entities back to back',
+  },
   'docs/reference/jobs.md#work': {
     'The results of a job are appended exactly once':
       'test/client/events/work.slow.test.ts: appends the results of a job once, although it runs twice',

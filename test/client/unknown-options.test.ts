@@ -13,6 +13,7 @@ const CALLS: Record<Exclude<keyof ReplicatedLogClient, 'nodes' | 'lastWritten' |
   read: (client, options) => client.read(options),
   readAll: (client, options) => client.readAll(options).next(),
   get: (client, options) => client.get(1, options),
+  readCurrent: (client, options) => client.readCurrent({ tags: ['a'], ...options }).next(),
   tailBatches: (client, options) => client.tailBatches(options).next(),
   tail: (client, options) => client.tail(options).next(),
   consume: (client, options) => client.consume('jobs', options, () => {}),

@@ -17,6 +17,7 @@ import { CONSUMER_BUGS, CONSUMER_FAILOVER_BUGS } from './consumer-bugs.ts';
 import { DECISION_BUGS } from './decision-bugs.ts';
 import { DELAY_BUGS } from './delay-bugs.ts';
 import { ELECTION_BUGS } from './election-bugs.ts';
+import { ENTITY_BUGS } from './entity-bugs.ts';
 import { MASTER_BUGS } from './master-bugs.ts';
 import { MEMBERSHIP_BUGS } from './membership-bugs.ts';
 import { MESSAGE_STATUS_BUGS } from './message-status-bugs.ts';
@@ -58,6 +59,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...withSeeds(rateSeeds, mutantsFor('elections', RATE_BUGS)),
   ...mutantsForFeature(ADDRESS_BUGS),
   ...mutantsForFeature(DECISION_BUGS),
+  ...mutantsForFeature(ENTITY_BUGS),
   ...mutantsForFeature(WORK_BUGS),
   ...mutantsForFeature(SCHEDULE_BUGS),
   ...mutantsForFeature(RATE_LIMIT_BUGS),

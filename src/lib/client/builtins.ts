@@ -4,6 +4,7 @@
  */
 
 export const ASYNC_HOOKS = load(() => globalThis.process?.getBuiltinModule?.('node:async_hooks'));
+export const CRYPTO = load(() => globalThis.process?.getBuiltinModule?.('node:crypto'));
 export const EVENTS = load(() => globalThis.process?.getBuiltinModule?.('node:events'));
 
 function load<Module>(get: () => Module): Module | undefined {

@@ -188,18 +188,19 @@ class HistoryReader {
     const logId = reason === 'other-log' ? null : this.#range.logId;
     // The next read must include the match. Any other conflict shows that the read node is stale.
     this.#range = { ...this.#range, minSeq: seq ?? 0, logId };
-    if (reason !== 'match') this.#router.leave(this.#router.current);
+    if (reason !== 'match') nodes.reads.leave(nodes.reads.current);
     // A secondary may always lag behind the newest match.
-    nodes.noteAppend();
-    this.#router = nodes.masterReads;
+    this.#router = reason === 'match' ? nodes.masterReads : nodes.reads;
   }
 
   /** A deadline of `scope` does not apply to the download, which may be long. */
   #update(scope: CancelScope, reads: ReadRouter, range: Range): Promise<boolean> {
     const { transport, nodes } = this.#parts;
-    return this.history.update(
-      (from) => readEntries(transport, { urls: nodes.urls, reads }, scope, { ...range, from }),
-      () => scope.clearDeadline(),
+    return this.history.update((from, onResponse) =>
+      readEntries(transport, { urls: nodes.urls, reads }, scope, { ...range, from }, (end) => {
+        scope.clearDeadline();
+        onResponse(end);
+      }),
     );
   }
 }

@@ -27,6 +27,7 @@ import type {
   TrimOptions,
   WaitOptions,
 } from './options.ts';
+import type { CurrentOptions } from './read/read-current.ts';
 import { emitWarning } from './stall-warning.ts';
 
 /** An option with this many letters may be misspelled by one edit. Shorter names are too similar to other words. */
@@ -109,6 +110,7 @@ const OPTIONS = {
   }),
   read: listNames<ReadOptions>(READ),
   readAll: listNames<ReadOptions>(READ),
+  readCurrent: listNames<CurrentOptions>({ ...CALL, tags: STRICT, from: STRICT }),
   get: listNames<WaitOptions & ConcernOptions>({ ...WAIT, readConcern: STRICT }),
   tail: listNames<TailOptions>(TAIL),
   tailBatches: listNames<TailBatchOptions>({ ...TAIL, max: STRICT }),

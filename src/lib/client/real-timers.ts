@@ -15,6 +15,14 @@ export function afterRealMs(ms: number, work: () => void): void {
   else timeout(Math.ceil(ms)).addEventListener('abort', work, { once: true });
 }
 
+/** Resolves after `ms`, and keeps the process alive meanwhile. */
+export function sleepRealMs(ms: number): Promise<void> {
+  return new Promise((resolve) => {
+    setTimeout(resolve, ms);
+    afterRealMs(ms, resolve);
+  });
+}
+
 /** Calls `run` in the next turn of the event loop. */
 export function nextTurn(run: () => void): void {
   if (immediateState === 'works') {

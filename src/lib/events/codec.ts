@@ -145,6 +145,13 @@ export function toDecision(encoded: Encoded) {
   return { messages: encoded.map(({ message }) => message), tags: encoded.map(({ tags }) => tags) };
 }
 
+/** @throws TypeError if a decider has returned nothing, which is usually a mistake */
+export function isEmptyDecision(result: unknown): boolean {
+  if (result === undefined)
+    throw new TypeError('a decision must be an event, an array of events or null');
+  return result === null || (Array.isArray(result) && result.length === 0);
+}
+
 /** @throws InvalidEventError if the message is no event of any type, defined or not */
 export function parseEvent({ message, seq }: Entry, json: unknown = parseJson(message)): AnyEvent {
   if (json === undefined) throw new InvalidEventError('is not JSON', { seq });

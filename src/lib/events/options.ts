@@ -76,3 +76,17 @@ export function requireSignal(signal: AbortSignal | undefined): void {
 export function formatValue(value: unknown): string {
   return typeof value === 'string' ? `'${value}'` : String(value);
 }
+
+/** Options that are undefined are ignored. */
+export function rejectUnknownOptions(
+  call: string,
+  options: object,
+  known: readonly string[],
+): void {
+  if (typeof options !== 'object' || options === null)
+    throw new TypeError(`the options of ${call}() must be an object`);
+  for (const [name, value] of Object.entries(options)) {
+    if (value !== undefined && !known.includes(name))
+      throw new TypeError(`${call}() has no option '${name}'; its options are ${known.join(', ')}`);
+  }
+}

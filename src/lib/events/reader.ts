@@ -16,26 +16,34 @@ export function startRead<Options extends EventReadOptions<string>, Item>(
 ): AsyncGenerator<Item, void> {
   try {
     const { onInvalid, ...rest } = given;
-    if (onInvalid !== undefined && typeof onInvalid !== 'function')
-      throw new TypeError('onInvalid must be a function');
     const { types, options } = resolveFilter(codec, rest);
-    const skip = (error: unknown, entry: Entry) => {
-      if (onInvalid === undefined || !(error instanceof InvalidEventError)) throw error;
-      return chain(onInvalid(error, entry), () => false);
-    };
-    return start(options as Options, (entry) => {
-      try {
-        const decoded = codec.decode(entry, types);
-        return isPromise(decoded) ? decoded.then(null, (error) => skip(error, entry)) : decoded;
-      } catch (error) {
-        return skip(error, entry);
-      }
-    });
+    return start(options as Options, createDecoder(codec, onInvalid, types));
   } catch (error) {
     return (async function* () {
       yield await Promise.reject<Item>(error);
     })();
   }
+}
+
+export function createDecoder(
+  codec: Codec,
+  onInvalid: EventReadOptions<string>['onInvalid'],
+  types?: readonly string[],
+): Decode {
+  if (onInvalid !== undefined && typeof onInvalid !== 'function')
+    throw new TypeError('onInvalid must be a function');
+  const skip = (error: unknown, entry: Entry) => {
+    if (onInvalid === undefined || !(error instanceof InvalidEventError)) throw error;
+    return chain(onInvalid(error, entry), () => false);
+  };
+  return (entry) => {
+    try {
+      const decoded = codec.decode(entry, types);
+      return isPromise(decoded) ? decoded.then(null, (error) => skip(error, entry)) : decoded;
+    } catch (error) {
+      return skip(error, entry);
+    }
+  };
 }
 
 export async function* decodeEntries<Item extends Entry>(

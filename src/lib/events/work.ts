@@ -15,7 +15,7 @@ import {
 } from './handler.ts';
 import { InvalidEventError } from './invalid-event.ts';
 import { MissingHandlers } from './missing-handlers.ts';
-import { formatValue, requireFunction, requireSignal } from './options.ts';
+import { formatValue, rejectUnknownOptions, requireFunction, requireSignal } from './options.ts';
 import type { Span } from './tracing.ts';
 
 type JobHandler = (job: Delivery) => unknown;
@@ -33,11 +33,9 @@ export function checkWorkOptions(options: ConsumeOptions): void {
       `handlerTimeoutMs must be a number above 0; got ${formatValue(handlerTimeoutMs)}`,
     );
   requireSignal(signal);
-  const known = [...listOptionNames('consume'), 'onFinalFailure', 'types'];
+  rejectUnknownOptions('work', options, [...listOptionNames('consume'), 'onFinalFailure', 'types']);
   for (const [name, value] of Object.entries(options)) {
     if (value === undefined || name === 'handlerTimeoutMs') continue;
-    if (!known.includes(name))
-      throw new TypeError(`work() has no option '${name}'; its options are ${known.join(', ')}`);
     if (/^on[A-Z]/.test(name)) requireFunction(value, name);
     else if (typeof value === 'number' && !Number.isFinite(value))
       throw new TypeError(`${name} must be an integer; got ${value}`);

@@ -19,12 +19,24 @@ export function splitEventId(text: string): EventIdParts {
 }
 
 /**
- * Whether the log up to `later` is known to include the log up to `earlier`, because one master has
- * written both entries. False after a failover, a restore or an accepted loss, and for a bare seq.
+ * Whether the log up to `later` is known to include the log up to `earlier`. Logs that agree on the
+ * ballot of an entry agree on all earlier entries. A position names two ballots, so after two failovers
+ * the result is false, as it is after a restore or a loss.
  */
 export function continuesPosition(later: string, earlier: string): boolean {
   const from = splitEventId(earlier);
   const to = splitEventId(later);
-  const isSameWriter = from.log !== undefined && to.log === from.log && to.ballots === from.ballots;
-  return isSameWriter && to.seq >= from.seq;
+  if (from.seq === 0) return true;
+  if (from.ballots === undefined || to.ballots === undefined || to.log !== from.log) return false;
+  if (to.ballots === from.ballots) return to.seq >= from.seq;
+  const [, , firstSeq, previousEpoch, previousWriter] = to.ballots.split('.');
+  return (
+    from.ballots.startsWith(`${previousEpoch}.${previousWriter}.`) && Number(firstSeq) > from.seq
+  );
+}
+
+/** The position of a later entry in the same log; null if its epoch differs. */
+export function advancePosition(position: string, seq: number, epoch: number): string | null {
+  const { log, ballots } = splitEventId(position);
+  return ballots?.startsWith(`${epoch}.`) ? `${seq}-${log}.${ballots}` : null;
 }

@@ -89,7 +89,7 @@ it('a failover alone does not repeat a decider that returned null', async (t) =>
   assert.deepEqual(await listRuns(client, failOver, null), ['a']);
 });
 
-it('a position is continued only by a later one of the same log and master', () => {
+it('a position is continued only by a later one of a log that has its entry', () => {
   const earlier = '5-AAAAAAAA.2.aaaaa.3.1.bbbbb';
   const cases = {
     [earlier]: true,
@@ -97,6 +97,8 @@ it('a position is continued only by a later one of the same log and master', () 
     '4-AAAAAAAA.2.aaaaa.3.1.bbbbb': false,
     '9-BBBBBBBB.2.aaaaa.3.1.bbbbb': false,
     '9-AAAAAAAA.2.ccccc.3.1.bbbbb': false,
+    '9-AAAAAAAA.3.ccccc.6.2.aaaaa': true,
+    '9-AAAAAAAA.3.ccccc.6.2.ddddd': false,
     '9-AAAAAAAA.3.ccccc.5.2.aaaaa': false,
   };
   for (const [later, expected] of Object.entries(cases))

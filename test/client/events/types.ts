@@ -179,3 +179,25 @@ export async function rejectInvalidJobs() {
   // @ts-expect-error a field of another type
   await events.encode({ type: 'paid', order: 'o1', cents: 1 });
 }
+
+export async function useEntities(log: ReplicatedLogClient) {
+  const orders = new EventLog(log, definitions).entity({
+    tags: (id) => [`order:${id.trim()}`],
+    initial: () => ({ cents: 0 }),
+    evolve: (state, e) => (e.type === 'placed' ? { cents: state.cents + e.cents } : state),
+  });
+  const { state } = await orders.load('o1');
+  const isState: IsSame<typeof state, { cents: number }> = true;
+  await orders.decideAcross(['o1', 'o2'], ([first, second], [version]) =>
+    first.cents + second.cents > version ? { type: 'paid', order: 'o1' } : null,
+  );
+  // @ts-expect-error: a decider is synchronous
+  await orders.decide('o1', async () => null);
+  // @ts-expect-error: the event lacks a field
+  await orders.decide('o1', () => ({ type: 'paid' }));
+  // @ts-expect-error: these ids are strings
+  await orders.load(1);
+  // @ts-expect-error: evolve must return the state
+  new EventLog(log, definitions).entity({ tags: () => ['a'], initial: () => 0, evolve() {} });
+  return { orders, isState };
+}

@@ -382,6 +382,8 @@ export class SendAttempt implements Carrier {
 
   #onRejection(result: AppendResult): void {
     if (this.#scope.isOver) return;
+    // The read after a conflict must start at the master.
+    if (result.status === 412) this.#owner.nodes.noteAppend();
     for (const [offset, append] of this.plan.appends
       .slice(result.at, result.at + result.count)
       .entries()) {

@@ -5,7 +5,10 @@ import type { Entry } from '../responses.ts';
 import type { ReadEnd } from './read-failover.ts';
 
 /** Streams the matches from a seq on, or from the start of the log. */
-type ReadMatches = (from: number | null) => AsyncIterator<Entry, ReadEnd>;
+type ReadMatches = (
+  from: number | null,
+  onResponse: (end: ReadEnd) => void,
+) => AsyncIterable<Entry>;
 
 export class MatchHistory {
   #entries: readonly Entry[] = [];
@@ -22,18 +25,15 @@ export class MatchHistory {
     );
   }
 
-  /**
-   * Returns whether the matches differ by more than a trim. After an error, they are unchanged.
-   * @param onResponse called when a node has begun to serve the read
-   */
-  async update(read: ReadMatches, onResponse?: () => void): Promise<boolean> {
+  /** Returns whether the matches differ by more than a trim. After an error, they are unchanged. */
+  async update(read: ReadMatches): Promise<boolean> {
     const collect = async (from: number | null) => {
-      const reading = read(from);
-      const entries: Entry[] = [];
-      let step = await reading.next();
-      onResponse?.();
-      for (; !step.done; step = await reading.next()) entries.push(step.value);
-      return { entries, end: step.value };
+      const result = { entries: [] as Entry[], end: this.#end };
+      const reading = read(from, (end) => {
+        result.end = end;
+      });
+      for await (const entry of reading) result.entries.push(entry);
+      return result;
     };
     const { position } = this.#end;
     // A bare seq names no log, so no read could be shown to continue it.

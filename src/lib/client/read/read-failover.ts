@@ -50,7 +50,7 @@ export interface Page {
 /** The nodes of a read, and the router that orders them. */
 export type ReadNodes = Pick<NodePool, 'urls' | 'reads'>;
 
-/** The part of the log that a streamed read has covered. */
+/** The part of the log that a streamed read covers. */
 export interface ReadEnd {
   /** The position at which it ends; empty without a filter. */
   readonly position: string;
@@ -280,24 +280,25 @@ export async function readPage(
 /**
  * Streams the entries from `range.from` to the end that the log had at the first request. An
  * interrupted response is resumed at another node that has the same log up to that end.
+ * @param onResponse called before the entries of each response
  */
 export async function* readEntries(
   transport: Transport,
   nodes: ReadNodes,
   scope: CancelScope,
   range: Range,
-): AsyncGenerator<Entry, ReadEnd> {
+  onResponse?: (end: ReadEnd) => void,
+): AsyncGenerator<Entry, void> {
   const cursor = createCursor(range);
   let attemptsWithoutProgress = 0;
-  let start = 1;
   for (let rest = cursor.nextRange(); rest !== null; rest = cursor.nextRange()) {
     const winner = await openEntries(transport, nodes, scope, rest);
     const { url } = winner;
     const { opened, extent } = winner.value;
     attemptsWithoutProgress += 1;
-    start = Math.max(start, extent.position.start);
     try {
       cursor.beginResponse(extent, url);
+      onResponse?.({ position: cursor.endId, start: extent.position.start });
       for await (const entry of streamEntries(opened, transport.timeoutMs)) {
         if (!cursor.advance(entry.seq, url)) break;
         attemptsWithoutProgress = 0;
@@ -314,7 +315,6 @@ export async function* readEntries(
       winner.scope.close();
     }
   }
-  return { position: cursor.endId, start };
 }
 
 /** Opens the NDJSON of a range at any node. The caller must close the response and the winner. */

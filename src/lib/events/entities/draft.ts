@@ -1,0 +1,143 @@
+/** Runs the commands of a round in order, on copies of the states, and collects their events. It sends no request. */
+import { runInCopy } from '../../client/consume/async-context.ts';
+import { copyTags } from '../../client/tags.ts';
+import { type Codec, type EncodedEvent, isEmptyDecision } from '../codec.ts';
+import { setTraceFields } from '../trace-fields.ts';
+import type { Span, Tracing } from '../tracing.ts';
+import type { Command } from './command.ts';
+import { listCommandTags } from './command-tags.ts';
+import { copyState } from './copy-state.ts';
+import { type Entity, requireSynchronous } from './entity.ts';
+import type { LoadedEntity } from './types.ts';
+
+/** A draft takes no further command at either size, which is far below the limits of a batch. */
+const EVENTS_MAX = 1000;
+const CHARACTERS_MAX = 1_000_000;
+
+/** The events of one command within the batch. */
+interface Write {
+  readonly command: Command;
+  readonly offset: number;
+  readonly count: number;
+  readonly span: Span | undefined;
+}
+
+/** Settles a command, given the first seq of the batch. */
+type Report = (seq: number) => void;
+
+export class Draft {
+  readonly events: EncodedEvent[] = [];
+  readonly writes: Write[] = [];
+  /** The states after `events`. */
+  readonly states: Map<Entity, LoadedEntity<unknown>>;
+  readonly #reports: Report[] = [];
+  readonly #writesById = new Map<string, Write>();
+  readonly #codec: Codec;
+  readonly #tracing: Tracing | undefined;
+  #characters = 0;
+
+  constructor(codec: Codec, tracing: Tracing | undefined, entities: readonly Entity[]) {
+    this.#codec = codec;
+    this.#tracing = tracing;
+    this.states = new Map(entities.map((entity) => [entity, entity]));
+  }
+
+  async run(commands: readonly Command[]): Promise<void> {
+    for (const command of commands) {
+      if (this.events.length >= EVENTS_MAX || this.#characters >= CHARACTERS_MAX) return;
+      if (command.isSettled) continue;
+      try {
+        this.#reports.push(await runInCopy(command.context, () => this.#runCommand(command)));
+      } catch (error) {
+        this.#reports.push(() => command.reject(error));
+      }
+    }
+  }
+
+  /** Settles the commands. Any outcome may depend on the batch, so call this only once that is committed. */
+  report(seq: number): void {
+    for (const report of this.#reports) report(seq);
+  }
+
+  /** Changes the draft only after the last step that can throw. */
+  async #runCommand(command: Command): Promise<Report> {
+    const original = command.idTags.map((tag) => this.#writesById.get(tag)).find(Boolean);
+    if (original !== undefined) return buildReport(command, original);
+    const current = command.entities.map(
+      (entity) => this.states.get(entity) as LoadedEntity<unknown>,
+    );
+    const states = current.map(({ state }) => copyState(state));
+    const versions = current.map(({ version }) => version);
+    if (command.decider === null)
+      return () => command.resolve({ state: states[0], version: versions[0] });
+
+    const result = requireSynchronous(command.decider(states, versions), 'a decider');
+    if (isEmptyDecision(result)) return () => command.resolve(null);
+    const encoded = await this.#codec.encode(result);
+    const events = tagEvents(command, [encoded].flat());
+    const evolved = await this.#evolve(events);
+
+    const span = this.#tracing?.startProducer('send', encoded);
+    const write = { command, offset: this.events.length, count: events.length, span };
+    for (const [entity, next] of evolved) this.states.set(entity, next);
+    for (const event of setTraceFields(events, span?.fields ?? null) as EncodedEvent[]) {
+      this.events.push(event);
+      this.#characters += event.message.length;
+      for (const tag of command.idTags)
+        if (event.tags.includes(tag)) this.#writesById.set(tag, write);
+    }
+    this.writes.push(write);
+    return buildReport(command, write);
+  }
+
+  /** An event may also match an entity of another command in the round. */
+  async #evolve(events: readonly EncodedEvent[]) {
+    const evolved = new Map<Entity, LoadedEntity<unknown>>();
+    for (const [entity, current] of this.states) {
+      const matches = events.filter(({ tags }) => entity.matches(tags));
+      if (matches.length === 0) continue;
+      let state = copyState(current.state);
+      for (const { message } of matches) {
+        // `evolve` gets the event as a later load will: from its JSON, through its schema.
+        const entry = { seq: 0, message };
+        await this.#codec.decode(entry);
+        state = entity.evolve(state, entry);
+      }
+      // A state that cannot be copied must fail this command, and not all later ones.
+      evolved.set(entity, { state: copyState(state), version: current.version + matches.length });
+    }
+    return evolved;
+  }
+}
+
+function buildReport(command: Command, write: Write): Report {
+  const { offset, count, span } = write;
+  return (first) => {
+    const seq = first + offset;
+    span?.end(count === 1 ? seq : undefined);
+    command.resolve({ seq, count, isDuplicate: command !== write.command });
+  };
+}
+
+/** Checks the tags of the events, and adds those of the command's id. */
+function tagEvents({ entities, idTags }: Command, events: readonly EncodedEvent[]): EncodedEvent[] {
+  const firstMatches = entities.map((entity) =>
+    events.findIndex(({ tags }) => entity.matches(tags)),
+  );
+  return events.map((event, index) => {
+    if (!entities.some((entity) => entity.matches(event.tags))) {
+      const missing = entities.map(({ tags }) => tags.find((tag) => !event.tags.includes(tag)));
+      throw new TypeError(
+        `the event '${event.type}' matches no entity of its command: it lacks the tag '${missing.join("' or '")}'. Check its fields, and the tag function of its definition`,
+      );
+    }
+    const ownIdTags = idTags.filter((_, at) => firstMatches[at] === index);
+    const tags = [...event.tags, ...listCommandTags(ownIdTags, index, events.length)];
+    copyTags(
+      tags,
+      1,
+      `the event '${event.type}'${ownIdTags.length > 0 ? ' with its commandId' : ''}`,
+    );
+    return { ...event, tags };
+  });
+}

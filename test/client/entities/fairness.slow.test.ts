@@ -1,0 +1,65 @@
+/** Commands beside other clients that keep their entities busy. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { Streak } from '../../../src/lib/events/entities/streak.ts';
+import { range } from '../../support/range.ts';
+import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
+import { clientOf } from '../support.ts';
+import { change, charge, move, openWallets, setUp } from './support.ts';
+
+it('decideAcross finishes while two other clients append to its entities back to back', async (t) => {
+  const { nodes, log, wallets } = await setUp(t);
+  let isBusy = true;
+  const rivals = ['a', 'b'].map(async (id) => {
+    const rival = openWallets(clientOf(nodes));
+    while (isBusy) await rival.decide(id, () => change(1, id));
+  });
+  try {
+    await waitFor('busy rivals', async () => (await log.read({ last: 0 })).length > 200);
+    for (const _ of range(1, 3)) {
+      const signal = AbortSignal.timeout(DEADLINE_MS);
+      assert(await wallets.decideAcross(['a', 'b'], () => move(1, 'a', 'b'), { signal }));
+    }
+  } finally {
+    isBusy = false;
+    await Promise.all(rivals);
+  }
+});
+
+/** When the pauses of one process end, until the clock shows 2,200 ms. */
+function listPauseEnds(start: number, roundMs: number, gapMs: number): number[] {
+  const streak = new Streak();
+  const ends: number[] = [];
+  for (let now = start; now < 2200; now += gapMs) {
+    const pauseMs = streak.takePauseMs(now);
+    if (pauseMs > 0) ends.push(now + pauseMs);
+    now += pauseMs + roundMs;
+    streak.noteAppend(now);
+  }
+  return ends;
+}
+
+it('busy processes pause at the same times, and a process with gaps never pauses', () => {
+  assert.deepEqual(listPauseEnds(1260, 1, 0).slice(1), [1520, 1770, 2100]);
+  assert.deepEqual(listPauseEnds(1313, 7, 1).slice(1), [1520, 1770, 2100]);
+  assert.deepEqual(listPauseEnds(1000, 1, 20), []);
+});
+
+it('a pause ends under fake timers', async (t) => {
+  const { wallets } = await setUp(t);
+  t.mock.timers.enable({ apis: ['setTimeout', 'Date'], now: Date.now() });
+  for (const _ of range(1, 40)) await wallets.decide('a', charge(1));
+  t.mock.timers.reset();
+  assert.equal((await wallets.load('a')).version, 41);
+});
+
+it('a command warns once after 300 conflicts', async (t) => {
+  const { events, wallets } = await setUp(t);
+  const { mock } = t.mock.method(process, 'emitWarning', () => {});
+  await wallets.decide('a', (_, version) => {
+    if (version < 305) void events.append(change(1));
+    return change(1);
+  });
+  const warnings = mock.calls.map((call) => `${call.arguments[0]}`.match(/\d+ conflicts/)?.[0]);
+  assert.deepEqual(warnings.filter(Boolean), ['300 conflicts']);
+});

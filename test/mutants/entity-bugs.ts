@@ -1,0 +1,90 @@
+/** Bugs in the commands and the cache of entities. */
+import type { FeatureBugs } from './mutant.ts';
+
+export const ENTITY_BUGS: FeatureBugs = {
+  'src/lib/events/entities/round.ts': {
+    'entities: an append has no condition': {
+      text: '{ tags, unless, w:',
+      replacement: '{ tags, w:',
+      guarantee: 'A command appends nothing on an outdated state',
+    },
+    'entities: a rejection is not confirmed': {
+      text: '&& !readsFirst &&',
+      replacement: '&& false &&',
+      guarantee: "A command's `null` or throw is linearizable",
+    },
+    'entities: an append has the default w': {
+      text: "w: 'majority', ",
+      replacement: '',
+      guarantee: 'A command is stored at `majority`',
+    },
+    'entities: ids of cached events are not looked up': {
+      text: 'alternatives.push([tag]);',
+      replacement: ';',
+      guarantee: 'A repeated `commandId` runs no decider',
+    },
+    'entities: a trim before the cached position is ignored': {
+      text: 'batch.start > from',
+      replacement: 'batch.start > next',
+      guarantee: 'An entity throws on a trimmed log',
+    },
+    'entities: only a shorter log drops a state': {
+      text: '!continuesPosition(end, position)',
+      replacement: 'Number.parseInt(end) < Number.parseInt(position)',
+      guarantee: 'No cached state survives a restore',
+    },
+    'entities: a 413 fails the whole round': {
+      text: '[400, 413, 507]',
+      replacement: '[400, 507]',
+      guarantee: 'A command that is too large fails no other',
+    },
+    'entities: the condition has only the first entity': {
+      text: 'this.#entities.map((entity) => entity.tags)',
+      replacement: 'this.#entities[0].tags',
+      guarantee: '`decideAcross` checks all its entities',
+    },
+  },
+  'src/lib/client/read/read-current.ts': {
+    'entities: reads are not linearizable': {
+      text: "readConcern: 'linearizable'",
+      replacement: "readConcern: 'majority'",
+      guarantee: 'A command is not decided at a lagging node',
+    },
+  },
+  'src/lib/events/entities/draft.ts': {
+    'entities: a throw is reported at once': {
+      text: 'this.#reports.push(() => command.reject(error));',
+      replacement: 'command.reject(error);',
+      guarantee: 'An outcome is reported only after its round has committed',
+    },
+    'entities: a round stores one id twice': {
+      text: 'if (original !== undefined)',
+      replacement: 'if (false)',
+      guarantee: 'Racing commands with one id are stored once',
+    },
+    'entities: only the first event is checked': {
+      text: 'if (!entities.some(',
+      replacement: 'if (index === 0 && !entities.some(',
+      guarantee: 'Each event matches an entity of its command',
+    },
+    'entities: a decider gets the cached state': {
+      text: '({ state }) => copyState(state)',
+      replacement: '({ state }) => state',
+      guarantee: 'A decider cannot change the cached state',
+    },
+  },
+  'src/lib/events/entities/command-tags.ts': {
+    'entities: entities share their command ids': {
+      text: '[sortedTags, commandId]',
+      replacement: '[commandId]',
+      guarantee: 'A `commandId` belongs to one entity',
+    },
+  },
+  'src/lib/events/entities/scheduler.ts': {
+    'entities: a busy process never pauses': {
+      text: 'streak.takePauseMs(Date.now())',
+      replacement: '0',
+      guarantee: '`decideAcross` does not starve beside busy entities',
+    },
+  },
+};
