@@ -97,6 +97,15 @@ describe('a fast worker with onFinalFailure', () => {
     assert.deepEqual(listSizes().slice(0, 3), [1, 1, 1]);
   });
 
+  it('still runs the last attempt alone after it has read the settings again', async (t) => {
+    // Another id prefix, as after a replay, makes the worker read them.
+    const fields = { message: JSON.stringify(PAID), attempt: 3, timedOut: true };
+    const fetches = [deliverJobs([2]), deliver([9], 'd', fields)];
+    const node = await startWorker(t, { maxAttempts: 3, concurrency: 3 }, fetches);
+    await waitFor('a settlement', () => node.sent('release').length + node.sent('ack').length > 0);
+    assert.deepEqual(node.sent('release'), ['d.9.1']);
+  });
+
   for (const [kind, attempt] of Object.entries({ 'last attempt': 3, 'extra delivery': 4 })) {
     it(`holds no prefetched message beside the ${kind}`, async (t) => {
       const fetches = [deliverJobs([1]), deliverJobs([2, 3]), deliverJobs([4], { attempt })];
