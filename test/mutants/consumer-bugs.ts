@@ -36,6 +36,61 @@ export const CONSUMER_BUGS: Bugs = {
       breaks: ['matches-are-delivered'],
       test: ['consumers/access.test.ts', 'succeeds when a majority has its change'],
     },
+    'turns: a released last attempt loses its turn': {
+      text: '(hasFailed || wasPrefetched)',
+      replacement: 'this.#timedOut.has(message)',
+      breaks: [],
+      test: [
+        '../client/consume/turns.slow.test.ts',
+        'runs every attempt of a failing job soon, while it prefetches the backlogs of other keys',
+      ],
+    },
+    'turns: prefetched messages lose their turn': {
+      text: ' || wasPrefetched',
+      breaks: [],
+      test: ['consumers/turns.test.ts', 'keeps its turn if it was prefetched'],
+    },
+    'turns: a released retry follows the prefetched messages': {
+      text: 'timeoutPriority + message.attempts',
+      replacement: 'timeoutPriority',
+      breaks: [],
+      test: ['consumers/turns.test.ts', 'goes before those with fewer failed attempts'],
+    },
+    'turns: a released message never yields': {
+      text: 'releases > TURN_RELEASES_MAX',
+      replacement: 'false',
+      breaks: [],
+      test: ['consumers/turns.test.ts', 'does not stop the others if it is released for ever'],
+    },
+    'turns: a retry that was often released never keeps its turn again': {
+      text: 'releases % 2 === 1',
+      replacement: 'true',
+      breaks: [],
+      test: [
+        'consumers/turns.test.ts',
+        'gets two deliveries in each turn if it has failed, however often it was released',
+      ],
+    },
+    'turns: a retry waits for a round': {
+      text: 'this.#moveToDue(message, at)',
+      replacement: 'this.#move(message, READY, at)',
+      breaks: [],
+      test: ['consumers/turns.test.ts', 'goes before the waiting keys after a nack'],
+    },
+    'turns: the most keys leave no room for another': {
+      text: 'this.#ready.size + 1',
+      replacement: 'this.#ready.size',
+      breaks: [],
+      test: [
+        'consumers/turns.test.ts',
+        'starts within the bound if every key is finished before its next message is passed',
+      ],
+    },
+    'turns: each key loads the blocks that it searches': {
+      text: ', this.#host.blockTags',
+      breaks: [],
+      test: ['consumers/turns.test.ts', 'load each block at most once to find their next messages'],
+    },
   },
   'consumers/retention.ts': {
     'consumers: a trimmed open message is not counted as skipped': {
@@ -50,6 +105,14 @@ export const CONSUMER_BUGS: Bugs = {
       replacement: 'const tag',
       breaks: ['keys-in-order', 'backlog-is-exact'],
       test: ['consumers/consumer.test.ts', 'keeps the order after a failover'],
+    },
+    'turns: the earlier generation of freed keys is forgotten': {
+      text: ' || this.#freedEarlier.has(tag)',
+      breaks: [],
+      test: [
+        'consumers/turns.test.ts',
+        'starts within the bound if every key is finished before its next message is passed',
+      ],
     },
   },
   'consumers/cursor.ts': {
@@ -75,6 +138,50 @@ export const CONSUMER_BUGS: Bugs = {
       replacement: 'if (newest === null)',
       breaks: ['acks-are-final'],
       test: ['consumers/replication.test.ts', 'keeps the local table unless another is newer'],
+    },
+  },
+  'client/consume/worker.ts': {
+    'work: onFinalFailure forgets its limit when the settings are read again': {
+      text: 'const before = this.#info; this.#info = this.#limitAttempts(info);',
+      replacement: 'const before = this.#info; this.#info = info;',
+      breaks: [],
+      test: [
+        '../client/events/final-failure-crashes.slow.test.ts',
+        'still runs the last attempt alone after it has read the settings again',
+      ],
+    },
+  },
+  'consumers/ready-queue.ts': {
+    'turns: early turns have no limit': {
+      text: 'this.#earlyDebt += 1;',
+      breaks: [],
+      test: [
+        'consumers/turns.test.ts',
+        'starts within the bound if a few keys retry without a pause',
+      ],
+    },
+    'turns: a sweep reserves no early turns': {
+      text: 'EARLY_RESERVE_SHARE * this.size',
+      replacement: '0',
+      breaks: [],
+      test: ['consumers/turns.test.ts', 'goes first on disk, also late in a round'],
+    },
+    'turns: early turns run out': {
+      text: 'this.#earlyDebt - EARLY_TURN_RATIO',
+      replacement: 'this.#earlyDebt',
+      breaks: [],
+      test: [
+        'consumers/turns.test.ts',
+        'goes first in every round, if one of four deliveries is a retry',
+      ],
+    },
+    "turns: a message waits for a round after its key's rate": {
+      text: 'this.allowEarlyTurn(message);',
+      breaks: [],
+      test: [
+        'consumers/turns.test.ts',
+        "goes before the waiting keys after a wait for its key's rate",
+      ],
     },
   },
 };

@@ -9,9 +9,16 @@
  */
 
 import { DamagedError } from '../core/log/cold-log.ts';
+import type { BlockTags } from './block-tags.ts';
 import type { Delivery, DeliveryId, Settled, Settlement, Snooze } from './delivery.ts';
 import { DueTimes } from './due-times.ts';
-import { DEAD_MAX, ERROR_LENGTH_MAX, OPEN_MAX, TURN_KEYS_MAX } from './limits.ts';
+import {
+  DEAD_MAX,
+  ERROR_LENGTH_MAX,
+  OPEN_MAX,
+  TURN_KEYS_MAX,
+  TURN_RELEASES_MAX,
+} from './limits.ts';
 import { Matches } from './matches.ts';
 import type { MeteredLog } from './metered-log.ts';
 import { NO_SUCCESSOR } from './order-keys.ts';
@@ -34,6 +41,8 @@ import {
 
 /** The coordinator, as a consumer sees it. It applies the limits that all consumers share. */
 export interface ConsumerHost {
+  /** Absent for a copy, which only counts. */
+  readonly blockTags?: BlockTags;
   /** Called before each change of the replicated state. */
   changed(consumer: Consumer): void;
   /** See `deriveIdPrefix`. */
@@ -85,6 +94,8 @@ export class Consumer {
   #opensDue = 0;
   /** The messages whose last failed attempt has timed out. */
   readonly #timedOut = new WeakSet<OpenMessage>();
+  /** How often each message has been released since it last became due. */
+  readonly #releases = new WeakMap<OpenMessage, number>();
   #dead = 0;
   /** The open messages that have a pending ack. They do not time out. */
   readonly #acked = new Set<OpenMessage>();
@@ -175,6 +186,7 @@ export class Consumer {
         else {
           this.#postpone(message, delayMs, now, time);
           if (delayMs > 0) this.#setError(message, error);
+          else this.#markDue(message);
         }
       });
     }
@@ -188,18 +200,31 @@ export class Consumer {
       });
     }
     for (const id of extend) inFlight(id, (message) => this.#restartTimeout(message, now));
-    for (const id of release) {
-      inFlight(id, (message) => {
-        message.attempts -= 1;
-        this.#move(message, READY, now);
-        // The worker frees its slots to run it alone. In another turn, they would be busy again.
-        const keepsTurn = this.matches.orderKeys !== null && this.#timedOut.has(message);
-        if (keepsTurn) this.#ready.moveToFront(message);
-      });
-    }
+    const wasPrefetched = release.length > 1;
+    for (const id of release) inFlight(id, (message) => this.#release(message, wasPrefetched, now));
     if (ack.length + nack.length + release.length + snooze.length > 0) this.wake();
     settled.pendingAcks.sort((a, b) => b.seq - a.seq);
     return settled;
+  }
+
+  /**
+   * A worker that has no slot for a last or timed-out attempt releases it with all prefetched messages, and pulls
+   * again when it has a slot. That pull must get this attempt, because a round later the worker is busy again.
+   */
+  #release(message: OpenMessage, wasPrefetched: boolean, now: number): void {
+    const releases = (this.#releases.get(message) ?? 0) + 1;
+    this.#releases.set(message, releases);
+    message.attempts -= 1;
+    this.#move(message, READY, now);
+    const isOrdered = this.matches.orderKeys !== null;
+    const hasFailed = message.attempts > 0;
+    // A client may release a message for ever. Beyond the limit, a retry still gets two deliveries in each turn.
+    const mustYield = releases > TURN_RELEASES_MAX && (!hasFailed || releases % 2 === 1);
+    if (mustYield) this.#opensDue = isOrdered ? this.#roomForKeys : 1;
+    else if (isOrdered && (hasFailed || wasPrefetched)) {
+      const timeoutPriority = this.#timedOut.has(message) ? this.state.settings.maxAttempts : 0;
+      this.#ready.moveToFront(message, timeoutPriority + message.attempts);
+    }
   }
 
   /** Whether the id is of this generation of this consumer. */
@@ -294,7 +319,7 @@ export class Consumer {
     hasOthers = false,
   ): void {
     this.expire(now);
-    if (this.#dueTimes.advance(now, time, (message, at) => this.#move(message, READY, at)))
+    if (this.#dueTimes.advance(now, time, (message, at) => this.#moveToDue(message, at)))
       this.wake();
     log.countVisits(this.rates.prune(now));
     try {
@@ -369,8 +394,13 @@ export class Consumer {
   #countOpensDue({ seq, attempts, snoozedUntil }: OpenMessage): number {
     const { orderKeys } = this.matches;
     const isRepeat = orderKeys !== null && (attempts > 1 || orderKeys.hasRepeated(seq));
-    const count = isRepeat ? TURN_KEYS_MAX - this.#ready.size : this.#opensDue;
+    const count = isRepeat ? this.#roomForKeys : this.#opensDue;
     return Math.max(count, snoozedUntil > 0 ? 1 : 0);
+  }
+
+  /** One more than the limit, so that another key is found while all keys with a backlog are ready. */
+  get #roomForKeys(): number {
+    return TURN_KEYS_MAX - this.#ready.size + 1;
   }
 
   /** Makes the dead letters at `seqs` ready again. Returns how many. */
@@ -380,7 +410,7 @@ export class Consumer {
       const message = this.state.open.get(seq);
       if (message?.status !== DEAD) continue;
       message.attempts = 0;
-      this.#move(message, READY, now);
+      this.#moveToDue(message, now);
       count += 1;
     }
     this.wake();
@@ -395,7 +425,7 @@ export class Consumer {
       if (message?.status !== DELAYED) continue;
       message.snoozedUntil = Math.min(message.snoozedUntil, Math.ceil(time));
       const overdueMs = Math.max(0, this.readyLag.measureWait(message, now, time));
-      this.#move(message, READY, now - overdueMs);
+      this.#moveToDue(message, now - overdueMs);
       count += 1;
     }
     this.wake();
@@ -442,8 +472,11 @@ export class Consumer {
       this.#leave(message);
       this.#acked.delete(message);
     }
-    for (const [seq, message] of state.open)
-      if (previous.get(seq) !== message) this.#enter(message, now);
+    for (const [seq, message] of state.open) {
+      if (previous.get(seq) === message) continue;
+      this.#enter(message, now);
+      if (message.status === READY) this.#markDue(message);
+    }
     this.#host.addOpen(state.open.size - previous.size);
     this.#host.changed(this);
     this.changedSeqs.clear();
@@ -471,7 +504,7 @@ export class Consumer {
       if (this.#acked.has(message)) this.#restartTimeout(message, now);
       else if (this.#hasAttempts(message)) {
         this.#timedOut.add(message);
-        this.#move(message, READY, now);
+        this.#moveToDue(message, now);
       } else this.#moveToDead(message, TIMED_OUT, now);
     }
     this.#ready.release(now);
@@ -508,7 +541,8 @@ export class Consumer {
   #finish(message: OpenMessage, start: number, log: MeteredLog): number {
     const key = this.matches.orderKeys?.findKey(message.seq);
     const { successor, skipped } =
-      this.matches.orderKeys?.release(message.seq, start, log) ?? NO_SUCCESSOR;
+      this.matches.orderKeys?.release(message.seq, start, log, this.#host.blockTags) ??
+      NO_SUCCESSOR;
     this.#close(message);
     if (successor !== undefined) this.#open(successor, { isNewKey: false });
     else if (key !== undefined) this.readyLag.recordFreedKey(key, this.#now);
@@ -541,6 +575,17 @@ export class Consumer {
   #scheduleTick(): void {
     const at = Math.min(this.#dueTimes.timerAt, this.rates.timerAt, this.#ready.timerAt);
     this.#host.scheduleTick(at);
+  }
+
+  #moveToDue(message: OpenMessage, since: number): void {
+    this.#move(message, READY, since);
+    this.#markDue(message);
+  }
+
+  /** Lets a message that is ready again pass the keys that were opened ahead. */
+  #markDue(message: OpenMessage): void {
+    this.#releases.delete(message);
+    if (this.matches.orderKeys !== null) this.#ready.allowEarlyTurn(message);
   }
 
   #moveToDead(message: OpenMessage, error: string, now: number): void {

@@ -14,6 +14,7 @@ import type { Prepare } from '../core/protocol.ts';
 import { damageRejection, type Rejection } from '../core/rejection.ts';
 import { NO_VERSION } from '../core/side-table.ts';
 import { BackgroundWork } from './background-work.ts';
+import { BlockTags } from './block-tags.ts';
 import { Consumer, type ConsumerHost } from './consumer.ts';
 import type { Settlement, Snooze } from './delivery.ts';
 import { explainDifference } from './difference-text.ts';
@@ -72,6 +73,7 @@ export function getCoordinator({ service }: Master): Coordinator {
 export class Coordinator implements MasterService, ConsumerHost {
   readonly feed: TableFeed;
   readonly trimGate: TrimGate;
+  readonly blockTags: BlockTags;
   /** The pulls that have taken messages, and have not sent them yet. */
   readonly unsent = new Set<object>();
   readonly #replica: ConsumerReplica;
@@ -95,6 +97,7 @@ export class Coordinator implements MasterService, ConsumerHost {
     this.#replica = replica;
     this.#host = host;
     this.feed = new TableFeed(replica.table);
+    this.blockTags = new BlockTags(replica.log);
     this.#background = new BackgroundWork(replica);
     this.#warnings = new Warnings(host, replica.ages);
     this.trimGate = new TrimGate(replica, this.#consumers, this.feed, this.#background, (own) =>

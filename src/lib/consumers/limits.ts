@@ -12,6 +12,8 @@ export const TABLE_OPEN_MAX = 500_000;
 export const OPEN_GUARANTEED = 1000;
 /** This many order keys take turns in the ready queue. Further ones wait in the log, in log order. */
 export const TURN_KEYS_MAX = 1000;
+/** A message keeps its turn through this many releases in a row, because several busy workers may each get it. */
+export const TURN_RELEASES_MAX = 8;
 /** A backlog is counted up to this many messages. */
 export const BACKLOG_MAX = 100_000;
 /** An error is shortened to this many characters. */

@@ -9,6 +9,7 @@ import { DamagedError, unlessDamaged } from '../core/log/cold-log.ts';
 import type { Log } from '../core/log/log.ts';
 import { TagSearch } from '../core/tags/tag-search.ts';
 import type { TagFilter } from '../core/tags/tags.ts';
+import type { BlockTags } from './block-tags.ts';
 
 /** The work of one turn. Handling one message counts as 1. */
 export const WORK_MAX = 10_000;
@@ -111,20 +112,28 @@ export class MeteredLog {
   /**
    * Does one step of a search of `from..to`. Returns at most `limit` matches,
    * and the last seq that was searched. Entries that this log does not have never match.
+   * @param cache saves the load of a block that was searched before; only for a `KeyFilter`
    */
   search(
     filter: TagFilter,
     from: number,
     to: number,
     limit: number,
+    cache?: BlockTags,
   ): [seqs: number[], searchedTo: number] {
     const { log } = this;
     this.spend(WORK_MAX / STEPS_MAX);
     const search = new TagSearch(log, filter, Math.max(from, log.start), Math.min(to, log.length));
     if (search.isDone) return [[], to];
     const { span } = search;
-    if (span.mayMatch) this.#allowLoad(search.from);
-    const seqs = search.step(limit, span);
+    const first = search.from;
+    const needsLoad = cache !== undefined && span.mayMatch && !this.isLoaded(first);
+    let seqs = needsLoad ? cache.step(search, filter, span.to, limit) : undefined;
+    if (seqs === undefined) {
+      if (span.mayMatch) this.#allowLoad(first);
+      seqs = search.step(limit, span);
+      if (span.mayMatch) cache?.add(first);
+    }
     this.countVisits(search.visits);
     return [seqs, search.from - 1];
   }

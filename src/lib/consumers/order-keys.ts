@@ -6,6 +6,7 @@
 
 import { DueQueue } from '../core/due-queue.ts';
 import { TagFilter } from '../core/tags/tags.ts';
+import type { BlockTags } from './block-tags.ts';
 import { findKeyTag, KeyFilter } from './key-filter.ts';
 import { BACKLOG_MAX, TURN_KEYS_MAX } from './limits.ts';
 import type { MeteredLog } from './metered-log.ts';
@@ -137,7 +138,7 @@ export class OrderKeys {
    * one and open the other. Skips waiting messages before `start`, but only those that one step of the
    * search finds, so the successor may be before `start` too.
    */
-  release(seq: number, start: number, log: MeteredLog): Succession {
+  release(seq: number, start: number, log: MeteredLog, cache?: BlockTags): Succession {
     if (this.#unread.has(seq)) this.#readKey(seq, log);
     const key = this.#bySeq.get(seq);
     if (key === undefined) return NO_SUCCESSOR;
@@ -146,7 +147,7 @@ export class OrderKeys {
       [key.found, key.searchedTo] =
         from < start
           ? this.#search(key, from, Math.min(key.lastSeq, start - 1), BACKLOG_MAX, log)
-          : this.#search(key, from, key.lastSeq, SEARCH_FOUND_MAX, log);
+          : this.#search(key, from, key.lastSeq, SEARCH_FOUND_MAX, log, cache);
     }
     const earlier = this.#findEarlierMatch(key, log);
     // With two filters, skipping several matches of one could pass over a match of the other.
@@ -267,10 +268,17 @@ export class OrderKeys {
     return key;
   }
 
-  #search(key: OrderKey, from: number, to: number, limit: number, log: MeteredLog) {
+  #search(
+    key: OrderKey,
+    from: number,
+    to: number,
+    limit: number,
+    log: MeteredLog,
+    cache?: BlockTags,
+  ) {
     const filters = this.#filters;
     const filter = filters.get(key) ?? new KeyFilter(key.tag, this.#prefix, this.#filter);
     if (filters.size * filter.alternatives.length < KEPT_ALTERNATIVES_MAX) filters.set(key, filter);
-    return log.search(filter, from, to, limit);
+    return log.search(filter, from, to, limit, cache);
   }
 }

@@ -58,3 +58,19 @@ it('runs the last attempt of a job that has crashed a worker, although others ar
   await waitFor('the last attempt', () => countStarts() >= 0 || entries.length > BOUND);
   assert.ok(countStarts() >= 0, `${entries.length} other jobs have started`);
 });
+
+it('runs every attempt of a failing job soon, while it prefetches the backlogs of other keys', async (t) => {
+  const { client } = await start(t);
+  // More keys than the worker prefetches, so that some are always ready.
+  const keys = 200;
+  const tags = Array.from({ length: 10 * keys }, (_, index) => [`tenant:${index % keys}`]);
+  await client.append(new Array(tags.length).fill('job'), { tags });
+  const options = { orderBy: 'tenant:', concurrency: HANDLERS, retryMs: 0, onError() {} };
+  const { entries } = startWorker(t, client, options, async ({ seq, attempt }) => {
+    await setTimeout(10 + (seq % 23));
+    if (seq === 1 && attempt < 5) throw new Error('not yet');
+  });
+  const hasRun = () => entries.some(({ attempt }) => attempt === 5);
+  await waitFor('the last attempt', () => hasRun() || entries.length > 3 * keys);
+  assert.ok(hasRun(), `${entries.length} other jobs have started`);
+});

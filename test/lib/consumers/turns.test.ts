@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { TURN_KEYS_MAX } from '../../../src/lib/consumers/limits.ts';
+import { TURN_KEYS_MAX, TURN_RELEASES_MAX } from '../../../src/lib/consumers/limits.ts';
 import { WORK_MAX } from '../../../src/lib/consumers/metered-log.ts';
 import type { ConsumerSettings } from '../../../src/lib/consumers/settings.ts';
 import { DamagedError } from '../../../src/lib/core/log/cold-log.ts';
@@ -91,6 +91,23 @@ function listMixed(keys: number, length: number, random: () => number): string[]
   return Array.from({ length: keys * length }, () => `k:${Math.floor(random() * keys)}`);
 }
 
+/** Acknowledges one message at a time, and returns how many are delivered before `seq`. */
+function countAcksBefore(harness: ConsumerHarness, seq: number): number {
+  for (let count = 0; ; count += 1) {
+    const [delivery] = harness.pull(1) as [Delivery];
+    if (delivery.seq === seq) return count;
+    harness.ack(delivery.seq);
+  }
+}
+
+/** 100 keys with two messages each take turns. Seq 2 is in flight, 3 is finished, and 5, 7, 9 and so on are ready. */
+function beginTurns(): ConsumerHarness {
+  const harness = consumerOf(listImports(100, 2), { ...ORDERED, ackTimeoutMs: 1000 });
+  countAcksBefore(harness, 2);
+  countAcksBefore(harness, 3);
+  return harness.ack(3);
+}
+
 const BACKLOGS = [listImports, listAlternating, listMixed];
 
 interface Situation {
@@ -107,6 +124,7 @@ const SITUATIONS: Record<string, Situation> = {
   'at maxPerMinute': { settings: { maxPerMinute: 60 } },
   'at maxPerKeyPerMinute': { settings: { maxPerKeyPerMinute: 60 } },
   'while all other keys fail': { failureRate: 1 },
+  'while half of the attempts fail on disk': { isOnDisk: true, failureRate: 0.5 },
 };
 
 describe('the first message of another key', () => {
@@ -146,6 +164,21 @@ describe('the first message of another key', () => {
       const starts = handlers.countStartsBefore('k:small');
       assert.ok(starts <= 3 * (TURN_KEYS_MAX + 50), `${listBacklog.name}: ${starts} starts`);
     }
+  });
+
+  it('starts within the bound if every key is finished before its next message is passed', () => {
+    const harness = consumerOf([...listAlternating(TURN_KEYS_MAX, 5), 'k:small'], ORDERED);
+    assert.ok(countAcksBefore(harness, 5 * TURN_KEYS_MAX + 1) <= 3 * (TURN_KEYS_MAX + 1));
+  });
+
+  it('starts within the bound if a few keys retry without a pause', () => {
+    const harness = consumerOf(listImports(50, 1), { ...ORDERED, maxAttempts: 1000 });
+    const seqs = Array.from({ length: 3 * 50 }, () => {
+      const [{ seq }] = harness.pull(1) as [Delivery];
+      if (seq <= 2) harness.nack(seq, 0);
+      return seq;
+    });
+    assert.ok(seqs.includes(50));
   });
 
   it('is found behind a backlog of a million, in turns of bounded work', () => {
@@ -199,6 +232,22 @@ describe('keys with a backlog', () => {
     assert.ok(loadsPerBlock < 4, `${loadsPerBlock} loads for each block`);
   });
 
+  it('load each block at most once to find their next messages', () => {
+    const cold = new CachingColdLog(BLOCK, BLOCK, 2);
+    const harness = new ConsumerHarness(cold).put(ORDERED);
+    const tags = listMixed(12, 50, seededRandom(1));
+    new Handlers(harness, 1, seededRandom(1)).append(tags);
+    const countLoads = () => cold.work.prefetches + cold.work.syncLoads;
+    let loads = 0;
+    for (let ack = harness.pull(4); ack.length > 0; ack = harness.pull(4)) {
+      const before = countLoads();
+      harness.settle({ ack });
+      loads += countLoads() - before;
+    }
+    assert.equal(harness.consumer.state.acked, tags.length);
+    assert.ok(loads <= tags.length / BLOCK, `${loads} loads`);
+  });
+
   it('continue up to damage that lies ahead', () => {
     const cold = createColdLog();
     const handlers = new Handlers(new ConsumerHarness(cold).put(ORDERED), 1, seededRandom(1));
@@ -217,7 +266,102 @@ describe('keys with a backlog', () => {
   });
 });
 
+describe('a message that is due again', () => {
+  const CAUSES: Record<string, (harness: ConsumerHarness) => unknown> = {
+    'a nack': (harness) => harness.nack(2, 500).idle(500),
+    'a nack without a delay': (harness) => harness.nack(2, 0),
+    'a snooze': (harness) => harness.snooze(2, 500).idle(500),
+    'a timeout': (harness) => harness.idle(1000),
+    'a retry of a snoozed message': (harness) =>
+      harness.snooze(2, 500).retries({ delayed: true }, 1),
+    'a retry of a dead letter': (harness) =>
+      harness
+        .put({ ...ORDERED, maxAttempts: 1 })
+        .nack(2)
+        .retries({}, 1),
+    'a replay of its key': (harness) => harness.ack(2).replay({ from: 2, key: 'k:0' }),
+    "a wait for its key's rate": (harness) => {
+      harness.put({ ...ORDERED, maxPerKeyPerMinute: 60 }).nack(2, 0);
+      countAcksBefore(harness, 2);
+      harness.nack(2, 0).pull(1);
+      harness.idle(1000);
+    },
+  };
+  for (const [cause, makeDue] of Object.entries(CAUSES)) {
+    it(`goes before the waiting keys after ${cause}`, () => {
+      const harness = beginTurns();
+      makeDue(harness);
+      assert.equal(countAcksBefore(harness, 2), 0);
+    });
+  }
+
+  it('goes first in every round, if one of four deliveries is a retry', () => {
+    const harness = consumerOf(listImports(20, 50), { ...ORDERED, maxAttempts: 1000 });
+    harness.pull(1);
+    for (let count = 0; count < 100; count += 1) {
+      assert.equal(countAcksBefore(harness.nack(1, 0), 1), 0);
+      harness.settle({ ack: harness.pull(3) });
+    }
+  });
+
+  it('goes first on disk, also late in a round', () => {
+    const harness = new ConsumerHarness(createColdLog()).put({ ...ORDERED, maxAttempts: 1000 });
+    new Handlers(harness, 1, seededRandom(1)).append(listImports(50, 20));
+    harness.pull(1);
+    for (let count = 0; count < 400; count += 1) {
+      if (count % 30 === 0) assert.equal(countAcksBefore(harness.nack(1, 0), 1), 0);
+      harness.settle({ ack: harness.pull(1) });
+    }
+  });
+
+  it('waits for its turn after a snooze of 0 ms', () => {
+    assert.equal(countAcksBefore(beginTurns().snooze(2, 0), 2), 99);
+  });
+});
+
 describe('a released message', () => {
+  it('keeps its turn if it was prefetched', () => {
+    const harness = beginTurns();
+    harness.settle({ release: harness.pull(3) });
+    assert.deepEqual(seqsOf(harness.pull(4)), [5, 7, 9, 11]);
+  });
+
+  it('goes before those with fewer failed attempts', () => {
+    const harness = beginTurns();
+    const prefetched = harness.pull(2);
+    harness.settle({ release: [...prefetched, ...harness.nack(2, 0).pull(1)] });
+    assert.deepEqual(seqsOf(harness.pull(3)), [2, 5, 7]);
+  });
+
+  it('gets two deliveries in each turn if it has failed, however often it was released', () => {
+    const harness = beginTurns().nack(2, 0);
+    for (let count = 0; count <= TURN_RELEASES_MAX; count += 1)
+      harness.settle({ release: harness.pull(1) });
+    assert.equal(countAcksBefore(harness, 2), 99);
+    harness.settle({ release: [harness.id(2)] });
+    assert.equal(countAcksBefore(harness, 2), 0);
+  });
+
+  it('does not stop the others if it is released for ever', () => {
+    const histories: Record<string, (harness: ConsumerHarness) => unknown> = {
+      untried: (harness) => harness.settle({ release: [harness.id(1)] }),
+      nacked: (harness) => harness.nack(1, 0),
+      'timed out': (harness) => harness.idle(1000),
+    };
+    for (const orderBy of ['k:', null]) {
+      for (const [history, prepare] of Object.entries(histories)) {
+        const harness = consumerOf(listImports(21, 1), { orderBy, ackTimeoutMs: 1000 });
+        harness.pull(1);
+        prepare(harness);
+        for (let count = 0; count < TURN_RELEASES_MAX + 3 * 21; count += 1) {
+          const ids = harness.pull(1);
+          harness.settle(ids[0]?.seq === 1 ? { release: ids } : { ack: ids });
+        }
+        assert.equal(harness.consumer.state.acked, 20, `${history}, orderBy ${orderBy}`);
+      }
+    }
+  });
+
   it('keeps its turn if it has timed out, because the worker then frees its slots for it', () => {
     const harness = consumerOf(listImports(5, 1), { ...ORDERED, ackTimeoutMs: 1000 });
     harness.pull(1);
