@@ -6,7 +6,7 @@ import { clientOf } from '../client/support.ts';
 import { CommandRun } from '../support/command.ts';
 import { isInDepth } from '../support/depth.ts';
 import { setFaults } from '../support/http/client.ts';
-import { startCluster } from '../support/nodes/local.ts';
+import { startElected } from '../support/nodes/local.ts';
 import { type Example, examplesOf } from './examples.ts';
 import { findExcerpt, runCode } from './excerpts.ts';
 import { runPage } from './page-runner.ts';
@@ -15,10 +15,8 @@ import { PAGES, ROOT, textOf } from './pages.ts';
 /** The other pages run only in depth. */
 const GATE_PAGES = ['docs/build/events.md'];
 const FAULTS = { delayMs: 500 };
-/** With the default of `all`, each append would wait until the lag is over. */
-const DEFAULT_W = 'majority';
 const DELAY_S1 = `curl -fs -o /dev/null -X PUT 127.0.0.1:8081/faults -H 'content-type: application/json' -d '${JSON.stringify(FAULTS)}'`;
-const NODE_LIST = /8080(['"]?, ?\S*?)8081/g;
+const NODE_LIST = /8080['"], \S*8081/;
 
 /** The arguments of each program in `examples/`, and the end of its output. */
 const EXAMPLES: [file: string, args: string[], output: RegExp][] = [
@@ -31,17 +29,11 @@ const formatBlock = (language: string, text: string) => `\`\`\`${language}\n${te
 const formatExample = ({ language, text, shown }: Example) =>
   formatBlock(language, text) + (shown.length > 0 ? formatBlock('text', shown.join('\n')) : '');
 
-function runWithLag(t: TestContext, text: string): Promise<void> {
-  const changed = text
-    .replaceAll(/^.*replicated-log demo$/gm, `DEFAULT_W=${DEFAULT_W} $&\n${DELAY_S1}`)
-    .replaceAll(NODE_LIST, (_, between) => `8081${between}8080`);
-  return runPage(t, changed, 'sh', (_, run) => run());
-}
-
+/** A member forwards appends, so a client has no reason to leave it, unlike a fixed master's secondary. */
 async function startLaggingNodes(t: TestContext) {
-  const { master, s1, s2 } = await startCluster(t, { master: { DEFAULT_W } });
-  await setFaults(s1, FAULTS);
-  return [s1, master, s2];
+  const [, master, lagging, other] = await startElected(t, { FAULT_INJECTION: true });
+  await setFaults(lagging, FAULTS);
+  return [lagging, master, other];
 }
 
 describe('with a lagging secondary first', { concurrency: 2 }, () => {
@@ -50,12 +42,14 @@ describe('with a lagging secondary first', { concurrency: 2 }, () => {
       ({ language, text }) => language !== 'sh' && text.match(NODE_LIST),
     );
     if (programs.length === 0 && !GATE_PAGES.includes(page)) continue;
-    it(`the programs of ${page} print the same`, (t) => {
+    it(`the programs of ${page} print the same`, async (t) => {
       assert(programs.length > 0);
-      return runWithLag(
-        t,
-        formatBlock('sh', 'replicated-log demo') + programs.map(formatExample).join(''),
-      );
+      const ports = (await startLaggingNodes(t)).map(({ port }) => port);
+      const text = programs
+        .map(formatExample)
+        .join('')
+        .replaceAll(/\b808([012])\b/g, (_, index) => `${ports[index]}`);
+      await runPage(t, text, 'sh', (_, run) => run());
     });
   }
 
@@ -69,7 +63,13 @@ describe('with a lagging secondary first', { concurrency: 2 }, () => {
 
   if (!isInDepth) return;
 
-  it("the guide's shop responds the same", (t) => runWithLag(t, textOf('docs/build/guide.md')));
+  it("the guide's shop responds the same", (t) => {
+    // With the demo's default of `all`, an append would wait until the lag is over.
+    const text = textOf('docs/build/guide.md')
+      .replaceAll(/^.*replicated-log demo$/gm, `DEFAULT_W=majority $&\n${DELAY_S1}`)
+      .replaceAll('8080,8081', '8081,8080');
+    return runPage(t, text, 'sh', (_, run) => run());
+  });
 
   for (const [file, args, output] of EXAMPLES) {
     it(`examples/${file} prints the same`, async (t) => {
