@@ -52,7 +52,7 @@ it('a master whose log is full logs the remedy', async (t) => {
   for (const _ of range(1, 16)) await append(master, BATCH);
   assert.equal((await append(master, BATCH)).status, 507);
   const event = await waitFor('the warning', () => master.events('log-full')[0]);
-  assert.match(`${event.advice}`, /RETAIN_BYTES.*raise the memory limit/);
+  assert.match(`${event.advice}`, /raise the memory limit.*RETAIN_BYTES/);
 });
 
 it('streams of 30 MiB stay writable within a MAX_LOG_BYTES of 64 MiB, through a compaction', async (t) => {
