@@ -84,7 +84,9 @@ export class BlockReader {
   }
 
   #decode(segment: SealedSegment, block: number, raw: Buffer): DecodedBlock {
-    const decoded = new DecodedBlock(raw, segment.startOf(block));
+    // Such a block is never in the shared buffer.
+    const mayKeepRaw = raw.length > PRELOAD_BUFFER_BYTES;
+    const decoded = new DecodedBlock(raw, segment.startOf(block), mayKeepRaw);
     this.#blocks.set(segment.firstBlockId + block, decoded, decoded.bytes);
     this.reads += 1;
     return decoded;

@@ -51,8 +51,15 @@ export class DecodedBlock implements ColdBlock {
   readonly #keys: Uint8Array;
   readonly #keyEnds: Uint32Array;
 
-  /** Overwrites `raw`: moving the texts within it is faster than copying each of them out. */
-  constructor(raw: Buffer, { firstSeq, lastSeq, time: firstTime, timeBefore }: BlockStart) {
+  /**
+   * Overwrites `raw`: moving the texts within it is faster than copying each of them out.
+   * @param mayKeepRaw whether the caller does not reuse the memory of `raw`
+   */
+  constructor(
+    raw: Buffer,
+    { firstSeq, lastSeq, time: firstTime, timeBefore }: BlockStart,
+    mayKeepRaw = false,
+  ) {
     const count = lastSeq - firstSeq + 1;
     const ends = new Uint32Array(count);
     const keyEnds = new Uint32Array(count);
@@ -112,9 +119,11 @@ export class DecodedBlock implements ColdBlock {
       ends[index] = textEnd;
       keyEnds[index++] = keyEnd;
     }
+    const texts = new Uint8Array(raw.buffer, raw.byteOffset, textEnd);
+    const keepsRaw = mayKeepRaw && textEnd >= KEPT_SHARE_MIN * raw.buffer.byteLength;
     this.chunk = {
       firstSeq,
-      bytes: new Uint8Array(raw.subarray(0, textEnd)),
+      bytes: keepsRaw ? texts : texts.slice(),
       ends,
       times,
       tags,
@@ -157,6 +166,8 @@ export class DecodedBlock implements ColdBlock {
 
 /** Two offsets and, at worst, a timestamp. */
 const ENTRY_BYTES = 20;
+/** Texts that fill this share of their buffer stay in it, because a copy would save little memory. */
+const KEPT_SHARE_MIN = 0.9;
 const SCRATCH_BYTES_MAX = 1024 * 1024;
 
 /** Whether none of four ASCII bytes is a quote or a backslash. */
