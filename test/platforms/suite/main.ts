@@ -2,6 +2,7 @@
 import './responses.ts';
 import './workers.ts';
 import './events.ts';
+import './entities.ts';
 import './disks.ts';
 
 console.log(`runtime: ${process.versions.bun ?? process.version} on ${process.platform}`);
