@@ -9,6 +9,8 @@ import { consumers } from './consumers.ts';
 import { delays } from './delays.ts';
 import { disk } from './disk.ts';
 import { durable } from './durable.ts';
+import { entities } from './entities.ts';
+import { entityLoad } from './entity-load.ts';
 import { events } from './events.ts';
 import { failover } from './failover.ts';
 import { growth } from './growth.ts';
@@ -42,6 +44,8 @@ export const SCENARIOS: readonly Scenario[] = [
   tenants,
   outbox,
   outboxGrowth,
+  entities,
+  entityLoad,
   throughput,
   bun,
   programs,

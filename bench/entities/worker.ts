@@ -1,0 +1,22 @@
+/** The process of an `Application`. It responds to each call of its parent, and exits on any error. */
+import { CLIENTS, type SystemName } from './clients.ts';
+import { type CommandSlice, runCommands } from './commands.ts';
+import { verifyBalance, type Wallets } from './wallets.ts';
+
+const clients = {} as Record<SystemName, Wallets>;
+
+const CALLS = {
+  async connect(name: SystemName, url: string) {
+    clients[name] = await CLIENTS[name](url);
+  },
+  runCommands: (name: SystemName, slice: CommandSlice) => runCommands(clients[name].charge, slice),
+  verifyBalance: (name: SystemName, id: string, charges: number) =>
+    verifyBalance(clients[name], id, charges),
+};
+
+export type Calls = typeof CALLS;
+
+process.on('disconnect', () => process.exit(0));
+process.on('message', async ({ method, args }: { method: keyof Calls; args: unknown[] }) => {
+  process.send?.({ result: await Reflect.apply(CALLS[method], undefined, args) });
+});
