@@ -75,6 +75,7 @@ for (const owner of ['call', 'client'])
 
 for (const name of ['append', 'events.append', 'get with w', 'addMember', 'removeMember'] as const)
   it(`${name} keeps waiting for hours without waitMs`, async (t) => {
+    t.mock.method(process, 'emitWarning', () => {});
     const pause = mockPauses(t);
     const body = { ...RECEIPT, message: 'a', members: [], readers: [] };
     const { client } = await fakeNode(t, (res, _, index) => {
