@@ -1,4 +1,4 @@
-/** Runs the recipes of docs/build/events.md for schemas, decisions and deploys. */
+/** Runs the recipes of docs/build/events.md for schemas, entities, decisions and deploys. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { z } from 'zod';
@@ -53,6 +53,21 @@ describe('each schema for a time in the manual', () => {
         assert.throws(() => schema.parse(value));
     });
   }
+});
+
+it('the wallets apply a repeated request once, and reject an overdraft', async (t) => {
+  const { log } = await setUp(t);
+  const { topUp, transfer, readBalance } = await runCode(
+    findExcerpt(PAGE, 'Entities'),
+    { log, EventLog, event, z },
+    '({ topUp, transfer, readBalance })',
+  );
+  for (const _ of [1, 2]) {
+    await topUp('a', 100, 'r1');
+    await transfer('a', 'b', 80, 'r2');
+  }
+  await assert.rejects(transfer('a', 'b', 80, 'r3'), /insufficient funds/);
+  assert.deepEqual([await readBalance('a'), await readBalance('b')], [20, 80]);
 });
 
 describe('a decision', () => {

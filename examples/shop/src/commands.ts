@@ -3,11 +3,13 @@
  * unless those have changed. The caller chooses the ids, so repeating a command is harmless.
  */
 import { customerTag, type Events, emailTag, orderTag } from './events.ts';
+import type { Orders } from './orders.ts';
 import type { Vault } from './vault.ts';
 
 /** What a command needs, for one HTTP request or one delivery. */
 export interface Context {
   events: Events;
+  orders: Orders;
   vault: Vault;
   requestId: string;
   signal: AbortSignal;
@@ -62,6 +64,7 @@ export async function findEmail({ events, vault, signal }: Context, customer: st
   return null;
 }
 
+/** This rule spans an order and a customer, so it is no command of one kind of entity. */
 export async function placeOrder(
   { events, requestId, signal }: Context,
   order: string,
@@ -81,25 +84,30 @@ export async function placeOrder(
 
 /** An order is paid or cancelled, never both. */
 export async function closeOrder(
-  { events, requestId, signal }: Context,
+  { orders, requestId, signal }: Context,
   order: string,
   type: 'order-paid' | 'order-cancelled',
 ) {
-  const types = ['order-placed', 'order-paid', 'order-cancelled'] as const;
-  await events.decide({ types, tags: [orderTag(order)], ...CONSISTENT, signal }, (history) => {
-    const [placed, closing] = history;
-    if (placed?.type !== 'order-placed') throw new Rejection(404, 'no such order');
-    if (closing?.type === type) return null;
-    if (closing) throw new Rejection(409, `the order is already ${closing.type.slice(6)}`);
-    return { type, order, customer: placed.customer, requestId };
-  });
+  await orders.decide(
+    order,
+    (state) => {
+      if (state === null) throw new Rejection(404, 'no such order');
+      if (type === `order-${state.status}`) return null;
+      if (state.status !== 'open') throw new Rejection(409, `the order is already ${state.status}`);
+      return { type, order, customer: state.customer, requestId };
+    },
+    { signal },
+  );
 }
 
 /** A reminder is a decision too, so it cannot follow a payment that races with it. */
-export async function remind(context: Context, order: string, customer: string) {
-  const { events, requestId, signal } = context;
-  const types = ['order-paid', 'order-cancelled', 'order-reminded'] as const;
-  await events.decide({ types, tags: [orderTag(order)], ...CONSISTENT, signal }, (history) =>
-    history.length > 0 ? null : { type: 'order-reminded', order, customer, requestId },
+export async function remind({ orders, requestId, signal }: Context, order: string) {
+  await orders.decide(
+    order,
+    (state) => {
+      if (state?.status !== 'open' || state.isReminded) return null;
+      return { type: 'order-reminded', order, customer: state.customer, requestId };
+    },
+    { signal },
   );
 }

@@ -17,7 +17,7 @@ const UPDATE_EVERY_MS = 100;
 
 export async function serve(
   port: number,
-  parts: Pick<Context, 'events' | 'vault'>,
+  parts: Pick<Context, 'events' | 'orders' | 'vault'>,
   model: ReadModel,
 ) {
   const running = new Set<Promise<unknown>>();
@@ -46,7 +46,7 @@ export async function serve(
 }
 
 async function runRoute(
-  parts: Pick<Context, 'events' | 'vault'>,
+  parts: Pick<Context, 'events' | 'orders' | 'vault'>,
   target: string,
   request: IncomingMessage,
   response: ServerResponse,

@@ -5,6 +5,7 @@ import { EventLog } from 'replicated-log/events';
 import { definitions } from './events.ts';
 import { serve } from './http.ts';
 import { createOutbox, type SendMail } from './mail.ts';
+import { defineOrders } from './orders.ts';
 import { ReadModel } from './read-model.ts';
 import { Vault } from './vault.ts';
 import { runEraser, runMailer, runReminder } from './workers.ts';
@@ -20,11 +21,12 @@ export interface ShopOptions {
 
 export async function startShop({ log, directory, port, remindAfterMs, sendMail }: ShopOptions) {
   const events = new EventLog(log, definitions);
+  const orders = defineOrders(events);
   const vault = new Vault(join(directory, 'keys'));
   const model = new ReadModel(join(directory, 'orders.json'));
-  const server = await serve(port, { events, vault }, model);
+  const server = await serve(port, { events, orders, vault }, model);
   const stopping = new AbortController();
-  const parts = { events, vault, signal: stopping.signal };
+  const parts = { events, orders, vault, signal: stopping.signal };
   const tasks = [
     nameFailure('read model', model.follow(events, stopping.signal)),
     nameFailure('mailer', runMailer(parts, sendMail ?? createOutbox(join(directory, 'outbox')))),

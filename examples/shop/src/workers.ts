@@ -3,10 +3,12 @@ import { findEmail, remind } from './commands.ts';
 import { orEarlierFilter } from './earlier-filter.ts';
 import type { Events, ShopJob } from './events.ts';
 import type { SendMail } from './mail.ts';
+import type { Orders } from './orders.ts';
 import type { Vault } from './vault.ts';
 
 interface Parts {
   events: Events;
+  orders: Orders;
   vault: Vault;
   /** Stops the worker, after its running handlers have finished. */
   signal: AbortSignal;
@@ -14,11 +16,11 @@ interface Parts {
 
 const handlerTimeoutMs = 10_000;
 
-export function runMailer({ events, vault, signal }: Parts, sendMail: SendMail) {
+export function runMailer({ events, orders, vault, signal }: Parts, sendMail: SendMail) {
   const mail = async (job: ShopJob<'order-paid' | 'order-reminded'>, subject: string) => {
     const { event, idempotencyKey, signal, emit } = job;
     const { order, customer, requestId } = event;
-    const to = await findEmail({ events, vault, requestId, signal }, customer);
+    const to = await findEmail({ events, orders, vault, requestId, signal }, customer);
     if (to === null) return;
     await sendMail({ to, subject, requestId, idempotencyKey }, signal).catch((error) => {
       // A dead letter keeps the error and its causes, and a provider's error may quote the address.
@@ -37,11 +39,11 @@ export function runMailer({ events, vault, signal }: Parts, sendMail: SendMail) 
 
 // These two follow a single type, so its name is their fixed tag.
 
-export function runReminder({ events, vault, signal }: Parts, delayMs: number) {
+export function runReminder({ events, orders, vault, signal }: Parts, delayMs: number) {
   const options = { tags: ['order-placed'], delayMs, handlerTimeoutMs, signal };
   return events.work('reminder', options, {
-    'order-placed': ({ event: { order, customer, requestId }, signal }) =>
-      remind({ events, vault, requestId, signal }, order, customer),
+    'order-placed': ({ event: { order, requestId }, signal }) =>
+      remind({ events, orders, vault, requestId, signal }, order),
   });
 }
 
