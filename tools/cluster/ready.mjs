@@ -66,7 +66,8 @@ for (;;) {
     if (streams && master.length === 0) await markLog();
     printSummary(master, streams !== undefined || (await hasGatewayMessages(master)));
     if (master.logFull) console.error(`The log is full: ${master.logFull.advice}.`);
-    if (master.diskFull) console.error('The disk is full: free space, or trim the log.');
+    if (master.diskFull)
+      console.error('The disk is full: free space, or trim the log if it has only jobs.');
     for (const name of OMITTED)
       console.log(`${name} is not running. To start it: make start NODE=${name}`);
     break;
