@@ -15,7 +15,8 @@ export const TURN_BUGS: FeatureBugs = {
       guarantee: FIRST_MESSAGE,
     },
     'turns: a released message that has timed out loses its turn': {
-      text: 'this.#ready.moveToFront(message, timeoutPriority + message.attempts);',
+      text: 'hasFailed || wasPrefetched',
+      replacement: 'wasPrefetched',
       guarantee: 'A job that has crashed a worker gets its last attempt while keys take turns',
     },
     'turns: only half as many keys take turns': {

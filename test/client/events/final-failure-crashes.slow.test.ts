@@ -6,9 +6,9 @@ import { EventLog } from '../../../src/events.ts';
 import { CommandRun } from '../../support/command.ts';
 import { commandOf } from '../../support/runtime.ts';
 import { waitFor } from '../../support/wait.ts';
-import { deliver, scriptedNode } from '../consume/fake-node.ts';
+import { deliver, INFO, scriptedNode } from '../consume/fake-node.ts';
 import { gate } from '../consume/support.ts';
-import type { Handler } from '../support.ts';
+import { type Handler, json } from '../support.ts';
 import { FAILED, setUpJob, UNREPORTED } from './final-failure-support.ts';
 import { DEFINITIONS, PAID, PLACED } from './support.ts';
 
@@ -82,7 +82,8 @@ describe('a fast worker with onFinalFailure', () => {
     const now = performance.now();
     t.mock.method(performance, 'now', () => now);
     const info = { maxAttempts: options.maxAttempts + 1 };
-    const node = await scriptedNode(t, { info, fetches });
+    const other: Handler = (res) => json(res, 200, { ...INFO, ...info });
+    const node = await scriptedNode(t, { info, fetches, other });
     const run = ({ seq }: { seq: number }) => (seq === 2 ? gate().opened : null);
     new EventLog(node.client, DEFINITIONS)
       .work('jobs', { ...options, types: ['paid'], onFinalFailure: run }, { paid: run })
