@@ -38,6 +38,7 @@ import {
   type Filtered,
   requireFunction,
   resolveFilter,
+  toOwnOptions,
 } from './lib/events/options.ts';
 import { decodeBatches, decodeEntries, startRead } from './lib/events/reader.ts';
 import { runSchedule, type ScheduleOptions } from './lib/events/schedule.ts';
@@ -172,7 +173,7 @@ export class EventLog<Definitions extends EventDefinitions> {
   ): Promise<Receipt> {
     // Not `async`, which would cost another promise for each append.
     try {
-      return this.#writer.append(this.#codec.encode(events), options);
+      return this.#writer.append(this.#codec.encode(events), toOwnOptions('append', options));
     } catch (error) {
       return Promise.reject(error);
     }
@@ -219,7 +220,7 @@ export class EventLog<Definitions extends EventDefinitions> {
   ): Promise<Receipt | null> {
     requireArguments('decide', options, decider);
     const codec = this.#codec;
-    const { types, options: plain } = resolveFilter(codec, options);
+    const { types, options: plain } = resolveFilter(codec, toOwnOptions('decide', options));
     return this.#writer.write(options.signal, (addTrace) =>
       this.#log.decide(plain as DecideOptions, async (entries) => {
         const selected = await mapInOrder(entries, (entry) => codec.decode(entry, types));
@@ -341,7 +342,7 @@ export class EventLog<Definitions extends EventDefinitions> {
   readAll<Type extends TypeOf<Definitions> = TypeOf<Definitions>>(
     options: WithTimeStrings<ReadOptions> & EventReadOptions<Type> = {},
   ): AsyncGenerator<EventEntry<EventOf<Definitions, Type>>, void> {
-    return startRead(this.#codec, options, (plain, decode) =>
+    return startRead(this.#codec, toOwnOptions('readAll', options), (plain, decode) =>
       decodeEntries(this.#log.readAll(plain), decode),
     );
   }
@@ -350,7 +351,7 @@ export class EventLog<Definitions extends EventDefinitions> {
   tail<Type extends TypeOf<Definitions> = TypeOf<Definitions>>(
     options: WithTimeStrings<TailOptions> & EventReadOptions<Type> = {},
   ): AsyncGenerator<EventTailEntry<EventOf<Definitions, Type>>, void> {
-    return startRead(this.#codec, options, (plain, decode) =>
+    return startRead(this.#codec, toOwnOptions('tail', options), (plain, decode) =>
       decodeEntries(this.#log.tail(plain), decode),
     );
   }
@@ -362,7 +363,7 @@ export class EventLog<Definitions extends EventDefinitions> {
   tailBatches<Type extends TypeOf<Definitions> = TypeOf<Definitions>>(
     options: WithTimeStrings<TailBatchOptions> & EventReadOptions<Type> = {},
   ): AsyncGenerator<TailBatch<EventTailEntry<EventOf<Definitions, Type>>>, void> {
-    return startRead(this.#codec, options, (plain, decode) =>
+    return startRead(this.#codec, toOwnOptions('tailBatches', options), (plain, decode) =>
       decodeBatches(this.#log.tailBatches(plain), decode),
     );
   }

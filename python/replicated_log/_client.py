@@ -109,7 +109,7 @@ class Log:
         return self._append(message, key, terms, timeout)
 
     def _append(self, message: Any, key: Any, terms: Mapping[str, object], timeout: float | None) -> Receipt:
-        key = str(key or uuid.uuid4())
+        key = str(key if key or type(key) is int else uuid.uuid4())
         headers = {**JSON, "Idempotency-Key": json.dumps(key)}
         result = _pending_result.get()
         gives_up = result.gives_up if result else None

@@ -1,5 +1,6 @@
 /** The options that `EventLog` adds to those of the client, and their translation into tags. */
 import type { Entry, TagFilter, Tags } from '../../client.ts';
+import { listOptionNames, type Method } from '../client/option-names.ts';
 import type { Codec, Encoded, EncodedEvent } from './codec.ts';
 import type { InvalidEventError } from './invalid-event.ts';
 
@@ -18,6 +19,23 @@ export type Filtered<Options, Type> = Omit<Options, 'tags'> &
 export interface EventReadOptions<Type> extends EventFilter<Type> {
   /** Called for an invalid message, which is then skipped. Without it, the read throws that error. */
   readonly onInvalid?: ((error: InvalidEventError, entry: Entry) => unknown) | undefined;
+}
+
+/** Returns options that can be spread. That would drop getters and inherited options, which the client accepts. */
+export function toOwnOptions<Options extends object>(method: Method, options: Options): Options {
+  if (
+    typeof options !== 'object' ||
+    options === null ||
+    Object.getPrototypeOf(options) === Object.prototype
+  )
+    return options;
+  const names = [...listOptionNames(method), 'types', 'onInvalid'].filter(
+    (name) => name in options,
+  );
+  return {
+    ...options,
+    ...Object.fromEntries(names.map((name) => [name, Reflect.get(options, name)])),
+  };
 }
 
 /** Returns a copy of `types`, and the options for the client, whose filter includes the types. */

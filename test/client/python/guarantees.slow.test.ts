@@ -77,6 +77,14 @@ print(Log(*nodes).decide(["x"], lambda entries: decision, w=1, key="k")["w"])`;
   });
 });
 
+it('log.py de-duplicates the key 0 like any other number', { skip }, async (t) => {
+  const program = 'print([Log(*nodes).append("m", key)["seq"] for key in (0, 0, 1, 1)])';
+  assert.equal(
+    await python(t, [await startRecovered(t, [])], program).succeeded(),
+    '[1, 1, 2, 2]\n',
+  );
+});
+
 describe('the reads of log.py', { skip, concurrency: 2 }, () => {
   it('return an uncommitted entry only at local, also with a filter and in a tail', async (t) => {
     const master = await startWithUncommitted(t);
