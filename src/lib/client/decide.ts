@@ -193,12 +193,12 @@ class HistoryReader {
     this.#router = reason === 'match' ? nodes.masterReads : nodes.reads;
   }
 
-  /** A deadline of `scope` does not apply to the download, which may be long. */
+  /** A deadline of `scope` does not apply to the download of a whole history, which may be long. */
   #update(scope: CancelScope, reads: ReadRouter, range: Range): Promise<boolean> {
     const { transport, nodes } = this.#parts;
     return this.history.update((from, onResponse) =>
       readEntries(transport, { urls: nodes.urls, reads }, scope, { ...range, from }, (end) => {
-        scope.clearDeadline();
+        if (from === null) scope.clearDeadline();
         onResponse(end);
       }),
     );

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { startRecovered } from '../../support/nodes/local.ts';
 import { holdTimers, NEVER_MS } from '../../support/time.ts';
+import { DEADLINE_MS } from '../../support/wait.ts';
 import { MASTER_KINDS, startWithLag } from '../layouts.ts';
 import { clientOf, disableHedging, rejectWith } from '../support.ts';
 import { interceptConfirmations, joinMessages, recordWarnings, tags } from './support.ts';
@@ -69,6 +70,20 @@ describe('a decision that no node confirms', () => {
     const expire = holdTimers(t, 5000);
     assert.equal(await client.decide({ tags }, () => null), null);
     assert.match(warnings.join(), /could not confirm .* timed out after 5000 ms/);
+  });
+
+  it('returns its null after 5 s if the response stalls after its headers', async (t) => {
+    const master = await startRecovered(t, []);
+    await clientOf([master]).append('a', { tags });
+    const proxy = await interceptConfirmations(t, master, (res) => {
+      res.writeHead(200, { 'log-length': 2, 'log-epoch': 1, 'log-position': 2 }).flushHeaders();
+      setTimeout(expire, 200);
+    });
+    const expire = holdTimers(t, 5000);
+    const warnings = recordWarnings(t);
+    const signal = AbortSignal.timeout(DEADLINE_MS);
+    await clientOf([proxy], { timeoutMs: NEVER_MS }).decide({ tags, signal }, () => null);
+    assert.match(warnings.join(), /timed out after 5000 ms/);
   });
 
   it("throws the decider's error when the time limit of its signal passes", async (t) => {
