@@ -56,7 +56,12 @@ it('a call beyond maxWaiting is rejected until others have settled', async (t) =
 
 it('the copy of a state is equal, shares nothing, and keeps its inner references', () => {
   const item = { at: new Date(5), big: 1n, [Symbol.for('s')]: undefined };
-  const records = [Object.create(null), JSON.parse('{"__proto__":{"a":1},"constructor":2}')];
+  const records = [
+    Object.assign([], { 5: 'sparse' }),
+    Object.assign([1], { named: 2 }),
+    Object.create(null),
+    JSON.parse('{"__proto__":{"a":1},"constructor":2}'),
+  ];
   const state = { list: [item], map: new Map([[item, item]]), set: new Set([item]), records };
   const copy = copyState(Object.assign(state, { self: state }));
   assert.deepEqual(copy, state);

@@ -157,6 +157,16 @@ describe('the state', () => {
     assert.equal((await wallets.load('b')).state.cents, 0);
   });
 
+  it('is not shared if evolve returns the result of initial', async (t) => {
+    const empty = { cents: 0 };
+    const { events, wallets } = await setUp(t, {
+      initial: () => empty,
+      evolve: (state, event, id) => (event.cents === 0 ? empty : WALLET.evolve(state, event, id)),
+    });
+    await events.append([change(0), change(70)]);
+    assert.deepEqual([(await wallets.load('a')).state.cents, empty.cents], [70, 0]);
+  });
+
   it('is unaffected by an evolve that changes it and then throws', async (t) => {
     let failures = 2;
     const { events, wallets } = await setUp(t, {

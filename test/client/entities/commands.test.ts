@@ -236,6 +236,16 @@ describe('decideAcross', () => {
     });
   }
 
+  it('fails no other command if its filter is too long for a request', async (t) => {
+    const { wallets } = await setUp(t);
+    const ids = ['a', ...range(1, 31).map((at) => `${at}`.padEnd(240, '%'))];
+    const outcomes = await listOutcomes([
+      wallets.decideAcross(ids, () => null),
+      wallets.decide('a', charge(1)),
+    ]);
+    assert.match(outcomes.join(), /^431 .*,2$/);
+  });
+
   it('is overtaken by no later command of its entities', async (t) => {
     const { wallets } = await setUp(t);
     const outcomes = await listOutcomes([

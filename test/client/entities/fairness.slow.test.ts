@@ -39,10 +39,11 @@ function listPauseEnds(start: number, roundMs: number, gapMs: number): number[] 
   return ends;
 }
 
-it('busy processes pause at the same times, and a process with gaps never pauses', () => {
+it('busy processes pause at the same times, and a process with long gaps never pauses', () => {
   assert.deepEqual(listPauseEnds(1260, 1, 0).slice(1), [1520, 1770, 2100]);
   assert.deepEqual(listPauseEnds(1313, 7, 1).slice(1), [1520, 1770, 2100]);
-  assert.deepEqual(listPauseEnds(1000, 1, 20), []);
+  assert.deepEqual(listPauseEnds(1000, 1, 20), [2100]);
+  assert.deepEqual(listPauseEnds(0, 1, 100), []);
 });
 
 it('a pause ends under fake timers', async (t) => {
@@ -51,6 +52,16 @@ it('a pause ends under fake timers', async (t) => {
   for (const _ of range(1, 40)) await wallets.decide('a', charge(1));
   t.mock.timers.reset();
   assert.equal((await wallets.load('a')).version, 41);
+});
+
+it('a load does not wait for a command that keeps conflicting', async (t) => {
+  const { events, wallets } = await setUp(t);
+  const deciding = wallets.decide('a', (_, version) => {
+    if (version < 10) void events.append(change(1));
+    return change(1);
+  });
+  const [{ version }] = await Promise.all([wallets.load('a'), deciding]);
+  assert.equal(version, 4);
 });
 
 it('a command warns once after 300 conflicts', async (t) => {

@@ -16,6 +16,7 @@ type Call = (log: ReplicatedLogClient, options: CallOptions) => Promise<unknown>
 /** Does not compile if a new method is missing. Workers and decisions have their own tests. */
 const METHODS: Record<Exclude<Method, 'ReplicatedLogClient' | 'consume' | 'decide'>, Call> = {
   append: (log, options) => log.append('a', options),
+  readCurrent: (log, options) => log.readCurrent({ tags: ['a'], ...options }).next(),
   read: (log, options) => log.read(options),
   readAll: (log, options) => log.readAll(options).next(),
   get: (log, options) => log.get(1, options),

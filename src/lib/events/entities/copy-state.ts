@@ -19,7 +19,7 @@ function copyValue(value: unknown, copies: Map<object, unknown>, path: PropertyK
     path.pop();
     return result;
   };
-  if (Array.isArray(copy)) {
+  if (Array.isArray(copy) && isDense(value as unknown[])) {
     for (const item of value as unknown[]) copy.push(copyChild(item, copy.length));
     return copy;
   }
@@ -35,6 +35,11 @@ function copyValue(value: unknown, copies: Map<object, unknown>, path: PropertyK
     else Object.defineProperty(copy, key, { ...field, value: child });
   }
   return copy;
+}
+
+/** Whether it has neither holes nor named fields. */
+function isDense(array: unknown[]): boolean {
+  return Object.values(array).length === array.length && !array.includes(undefined);
 }
 
 /** Compares names, because the classes of another realm differ, as under Jest. */

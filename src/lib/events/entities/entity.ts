@@ -29,6 +29,8 @@ export class Entity {
   needsRead = true;
   readonly #id: EntityId;
   readonly #rules: EntityRules;
+  /** It may be a constant that `evolve` also returns, and then changes. */
+  #initial: unknown;
 
   constructor(key: string, id: EntityId, tags: readonly string[], rules: EntityRules) {
     this.key = key;
@@ -42,7 +44,8 @@ export class Entity {
   }
 
   reset(): void {
-    this.state = copyState(requireSynchronous(this.#rules.initial(this.#id), 'initial'));
+    this.#initial = requireSynchronous(this.#rules.initial(this.#id), 'initial');
+    this.state = copyState(this.#initial);
     this.version = 0;
     this.seq = this.#rules.from - 1;
   }
@@ -50,7 +53,8 @@ export class Entity {
   /** Returns the state after a decoded entry, and may change `state`. */
   evolve(state: unknown, { event }: Entry & { event?: unknown }): unknown {
     const next = requireSynchronous(this.#rules.evolve(state, event as never, this.#id), 'evolve');
-    if (next !== undefined || state === undefined) return next;
+    if (next !== undefined || state === undefined)
+      return next === this.#initial ? copyState(next) : next;
     const { type } = event as { type: string };
     throw new TypeError(
       `evolve returned undefined for '${type}'; return the state, or null for none`,

@@ -23,6 +23,8 @@ import type { Entity } from './entity.ts';
 
 /** Entities that are further apart first catch up separately, so that a long history is not read again. */
 const SHARED_READ_SEQS_MAX = 1000;
+/** A load then overtakes the commands before it, because it needs no append. */
+const LOAD_CONFLICTS_MAX = 3;
 /** A node has stored nothing, and may accept a part of the batch. */
 const CONTENT_STATUSES = [400, 413, 507];
 
@@ -61,6 +63,12 @@ export class Round {
       this.#commands.every(({ decider }) => decider === null);
     const lookups = (await this.#listIdFilters()).map((tags) => this.#lookUpIds(tags));
     await awaitAll(readsFirst ? [...lookups, this.#catchUp()] : lookups);
+    if (readsFirst) {
+      const loads = this.#commands.filter(
+        ({ decider, conflicts }) => !decider && conflicts >= LOAD_CONFLICTS_MAX,
+      );
+      if (loads.length > 0) (await this.#runDeciders(loads)).report(0);
+    }
     if (this.#commands.every(({ isSettled }) => isSettled)) return;
     let draft = await this.#runDeciders();
     if (draft.events.length === 0 && !readsFirst && (await this.#catchUp()))
@@ -69,9 +77,9 @@ export class Round {
     else await this.#commit(draft);
   }
 
-  async #runDeciders(): Promise<Draft> {
+  async #runDeciders(commands = this.#commands): Promise<Draft> {
     const draft = new Draft(this.#parts.codec, this.#parts.tracing, this.#entities);
-    await draft.run(this.#commands);
+    await draft.run(commands);
     return draft;
   }
 

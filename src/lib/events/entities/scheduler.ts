@@ -108,7 +108,7 @@ export class Scheduler {
         if (commands.size > 0 && (command.runsAlone || !fits)) break;
         commands.add(command);
         for (const other of added) entities.add(other);
-        if (command.runsAlone) limit = 1;
+        if (command.runsAlone || !fits) limit = 1;
       }
     }
     return { commands: [...commands], entities: [...entities] };
@@ -142,7 +142,7 @@ export class Scheduler {
       return;
     this.#nextWarningAt = performance.now() + WARNING_INTERVAL_MS;
     emitWarning(
-      `a command of an entity keeps retrying after ${command.conflicts} conflicts, the last with seq ${seq}. If plain appends add its events without a pause, turn them into commands`,
+      `a command of an entity keeps retrying after ${command.conflicts} conflicts, the last with seq ${seq}. Turn frequent plain appends of its events into commands, and keep deciders fast`,
     );
   }
 }

@@ -9,11 +9,12 @@ const PAUSE_MS = 20;
 /** Every eighth pause is long enough for a slow or distant process, or for clocks that differ. */
 const LONG_PAUSE_PERIODS = 8;
 const LONG_PAUSE_MS = 100;
-/** An entity is busy after this many rounds that began within `PAUSE_MS` of an append. */
+/** A pause is due after this many rounds without a gap of its length. */
 const BUSY_ROUNDS = 16;
 
 export class Streak {
-  #rounds = 0;
+  #roundsSinceGap = 0;
+  #roundsSinceLongGap = 0;
   #appendedAt = 0;
   #pausedPeriod = -1;
 
@@ -23,13 +24,16 @@ export class Streak {
 
   /** How long to pause before a round, in ms. A period has one pause, also if a test has stopped the clock. */
   takePauseMs(now: number): number {
+    const gapMs = now - this.#appendedAt;
+    this.#roundsSinceGap = gapMs < PAUSE_MS ? this.#roundsSinceGap + 1 : 0;
+    this.#roundsSinceLongGap = gapMs < LONG_PAUSE_MS ? this.#roundsSinceLongGap + 1 : 0;
     const period = Math.floor(now / PERIOD_MS);
-    this.#rounds = now - this.#appendedAt < PAUSE_MS ? this.#rounds + 1 : 0;
-    if (this.#rounds < BUSY_ROUNDS || period === this.#pausedPeriod) return 0;
+    const isLong = period % LONG_PAUSE_PERIODS === 0;
+    const rounds = isLong ? this.#roundsSinceLongGap : this.#roundsSinceGap;
+    if (rounds < BUSY_ROUNDS || period === this.#pausedPeriod) return 0;
     this.#pausedPeriod = period;
-    const pauseMs = period % LONG_PAUSE_PERIODS === 0 ? LONG_PAUSE_MS : PAUSE_MS;
     // A round that has outlasted the pause makes up for it.
-    const leftMs = pauseMs - (now % PERIOD_MS);
+    const leftMs = (isLong ? LONG_PAUSE_MS : PAUSE_MS) - (now % PERIOD_MS);
     return leftMs > 0 ? leftMs : PAUSE_MS;
   }
 }
