@@ -353,8 +353,8 @@ export class ReplicatedLogClient {
   }
 
   /**
-   * Streams the matches of a linearizable read in at least one batch, from the master if the client
-   * knows it. Retries without limit, as `append` does. Entities are built on it.
+   * Streams the matches of a linearizable read in at least one batch, preferably from the
+   * master. Retries without limit, as `append` does. Entities are built on it.
    * @throws TrimmedError if `from` is before the start of the log
    */
   readCurrent(options: CurrentOptions): AsyncGenerator<CurrentBatch, void> {

@@ -20,6 +20,7 @@ import type {
   WithTimeStrings,
 } from './client.ts';
 import { WAITS_FOR_ROOM, WARNS_OF_HANG } from './lib/client/consume/work-options.ts';
+import { emitWarning } from './lib/client/stall-warning.ts';
 import { type Awaitable, mapInOrder } from './lib/events/awaitable.ts';
 import { Codec, isEmptyDecision, toDecision } from './lib/events/codec.ts';
 import type { EventDefinitions, EventInput, EventOf } from './lib/events/definition.ts';
@@ -146,6 +147,7 @@ export class EventLog<Definitions extends EventDefinitions> {
   readonly #codec: Codec;
   readonly #tracing: Tracing | undefined;
   readonly #writer: Writer;
+  #hasWarnedOfCommandId = false;
 
   /** @param definitions the result of `event()` for each event type */
   constructor(log: Client, definitions: Definitions, options: EventLogOptions = {}) {
@@ -219,6 +221,8 @@ export class EventLog<Definitions extends EventDefinitions> {
     ) => Awaitable<OneOrMany<EventInput<Definitions>> | null>,
   ): Promise<Receipt | null> {
     requireArguments('decide', options, decider);
+    // biome-ignore lint/complexity/noArguments: a third parameter would hide this mistake from the compiler
+    if (arguments[2]?.commandId !== undefined) this.#warnOfCommandId();
     const codec = this.#codec;
     const { types, options: plain } = resolveFilter(codec, toOwnOptions('decide', options));
     return this.#writer.write(options.signal, (addTrace) =>
@@ -304,6 +308,14 @@ export class EventLog<Definitions extends EventDefinitions> {
     const parts = this.#buildParts(name, options);
     const wrapped = wrapHandler(parts, handler as AnyHandler, this.#log as StatusSource);
     return this.#log.consume(name, parts.options, wrapped as Handler);
+  }
+
+  #warnOfCommandId(): void {
+    if (this.#hasWarnedOfCommandId) return;
+    this.#hasWarnedOfCommandId = true;
+    emitWarning(
+      'decide() of EventLog ignores a third argument, so a retry may append twice; only entities have commandId',
+    );
   }
 
   #buildParts<Options extends EventFilter<string>>(consumer: string, options: Options) {

@@ -169,6 +169,7 @@ class HistoryReader {
     this.#range = { ...this.#range, minSeq: 0, logId: null };
     try {
       const range = { ...this.#range, readConcern: 'linearizable' } as const;
+      await nodes.locateMaster(scope);
       const hasChanged = await this.#update(scope, nodes.masterReads, range);
       warnings.noteConfirmed();
       return hasChanged;

@@ -48,6 +48,15 @@ describe('the confirmation of a decision', () => {
     });
   }
 
+  it("does not wait at a lagging member, even before the client's first append", async (t) => {
+    const { master, lagging, inSync } = await startWithLag(t, 'elected', NEVER_MS);
+    const respond = t.mock.fn(rejectWith(503, 'not-linearizable'));
+    const proxy = await interceptConfirmations(t, lagging, respond);
+    holdTimers(t, 200); // The limit of the search for the master.
+    await clientOf([proxy, master, inSync]).decide({ tags }, () => null);
+    assert.equal(respond.mock.callCount(), 0);
+  });
+
   it('leaves later reads at the preferred secondary', async (t) => {
     const { master, nodes } = await startWithLag(t, 'fixed', NEVER_MS);
     await clientOf([master]).append('top-up', { tags });

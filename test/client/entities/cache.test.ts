@@ -7,7 +7,10 @@ import { newDirectory } from '../../support/directory.ts';
 import { startProxy } from '../../support/http/http-proxy.ts';
 import { newDiskCluster, startElected, startRecovered } from '../../support/nodes/local.ts';
 import { range } from '../../support/range.ts';
+import { NEVER_MS } from '../../support/time.ts';
+import { DEADLINE_MS } from '../../support/wait.ts';
 import { listReadStarts } from '../decide/support.ts';
+import { drain } from '../events/support.ts';
 import { clientOf, collected, rejectWith } from '../support.ts';
 import {
   change,
@@ -131,6 +134,21 @@ describe('a stored event of an unknown type', () => {
       await assert.rejects(wallets.decide('a', charge(1)), { name: 'InvalidEventError', seq: 2 });
   });
 
+  it('costs a job one attempt, and makes no dead letter', async (t) => {
+    const { log, events, wallets } = await setUp(t);
+    await log.append(...appendUnknown);
+    const upgraded = openWallets(log, { onInvalid() {} });
+    const options = { types: ['changed'], retryMs: 1, onError() {} } as const;
+    await drain(log, (signal) =>
+      events.work(
+        'jobs',
+        { ...options, signal },
+        { changed: ({ attempt }) => (attempt === 1 ? wallets : upgraded).load('a') },
+      ),
+    );
+    assert.deepEqual(await log.deadLetters('jobs'), []);
+  });
+
   it('is skipped by onInvalid, but counts in the version', async (t) => {
     const skipped: number[] = [];
     const { log, wallets } = await setUp(t, { onInvalid: (_, { seq }) => skipped.push(seq) });
@@ -212,6 +230,17 @@ describe('readCurrent', () => {
       [1000, 1000, 500],
     );
     assert.equal(batches[0]?.end, (await log.read({ last: 0 })).position);
+  });
+
+  it('starts over without waiting for the timeout of a node that hangs', async (t) => {
+    const { nodes } = await setUp(t);
+    let requests = 0;
+    const proxy = await startProxy(t, (path) => (++requests === 1 ? null : nodes[0]?.url + path));
+    const wallets = openWallets(clientOf([proxy], { timeoutMs: NEVER_MS }));
+    assert.equal(
+      (await wallets.load('a', { signal: AbortSignal.timeout(DEADLINE_MS) })).version,
+      1,
+    );
   });
 
   it('outlasts the wait of a linearizable read', async (t) => {

@@ -5,6 +5,7 @@ import { it } from 'node:test';
 import { buildSync } from 'esbuild';
 import { ROOT } from '../../docs/pages.ts';
 import { range } from '../../support/range.ts';
+import { recordWarnings } from '../decide/support.ts';
 import { collected } from '../support.ts';
 import { change, charge, listOutcomes, move, openWallets, setUp } from './support.ts';
 
@@ -80,6 +81,14 @@ it('each changed entity of decideAcross remembers all seqs of the command', asyn
       ...first,
       isDuplicate: true,
     });
+});
+
+it('events.decide warns once that it ignores a commandId', async (t) => {
+  const warnings = recordWarnings(t);
+  const { events } = await setUp(t);
+  for (const _ of [1, 2])
+    await Reflect.apply(events.decide, events, [{ tags: ['a'] }, () => null, { commandId }]);
+  assert.equal(warnings.filter((text) => text.includes('only entities have commandId')).length, 1);
 });
 
 it('the stored tags keep their format', async (t) => {

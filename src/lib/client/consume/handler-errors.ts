@@ -40,7 +40,7 @@ export class PermanentError extends Error {
 
   constructor(message?: string, options?: { readonly cause?: unknown }) {
     super(message, options);
-    Object.defineProperty(this, KIND, { value: 'permanent' });
+    Object.defineProperty(this, KIND, { value: 'permanent', configurable: true });
   }
 }
 
@@ -73,6 +73,11 @@ export function replaceClass(value: unknown): unknown {
     'the handler used a class instead of an instance; throw new Snooze(ms) or new PermanentError(message)';
   // The frames would show only the worker.
   return Object.assign(new TypeError(message), { stack: `TypeError: ${message}` });
+}
+
+/** Makes a worker retry after this PermanentError, as after any other error. */
+export function markRetryable(error: PermanentError): PermanentError {
+  return Object.defineProperty(error, KIND, { value: 'retry' });
 }
 
 /** What a handler's error asks for. */

@@ -1,5 +1,5 @@
 /** A linearizable read of a filter's matches that waits through outages, for state that a program caches. */
-import type { CancelScope } from '../cancel-scope.ts';
+import { CancelScope } from '../cancel-scope.ts';
 import { isRetryable } from '../errors.ts';
 import { type CallOptions, resolveRange } from '../options.ts';
 import type { Entry } from '../responses.ts';
@@ -10,6 +10,9 @@ import { readEntries } from './read-failover.ts';
 
 const BATCH_ENTRIES_MAX = 1000;
 const BATCH_CHARACTERS_MAX = 1_000_000;
+/** Each attempt may wait this much longer. The first are short, because a master that hangs is soon replaced. */
+const WAIT_STEP_MS = 1000;
+const WAIT_MS_MAX = 60_000;
 
 export interface CurrentOptions extends CallOptions {
   /** Only the entries that match this filter. */
@@ -29,20 +32,26 @@ export interface CurrentBatch {
 /** Yields at least one batch. */
 export async function* readCurrent(
   transport: Transport,
-  { urls, masterReads }: NodePool,
+  nodes: NodePool,
   scope: CancelScope,
   { tags, from = 1 }: CurrentOptions,
 ): AsyncGenerator<CurrentBatch, void> {
+  const { urls, masterReads } = nodes;
+  await nodes.locateMaster(scope);
   const retries = transport.retries(urls, scope, 'readCurrent');
-  for (let next = from; ; ) {
+  let next = from;
+  for (let waitMs = WAIT_STEP_MS; ; waitMs = Math.min(waitMs + WAIT_STEP_MS, WAIT_MS_MAX)) {
+    const attempt = new CancelScope([scope]);
+    attempt.expireIn(waitMs + WAIT_STEP_MS);
     const range = resolveRange(
-      { tags, from: next, readConcern: 'linearizable' },
+      { tags, from: next, readConcern: 'linearizable', waitMs },
       { seq: 0, logId: null },
     );
     let extent = { end: '', start: 1 };
     let entries: Entry[] = [];
     let characters = 0;
-    const reading = readEntries(transport, { urls, reads: masterReads }, scope, range, (end) => {
+    const reading = readEntries(transport, { urls, reads: masterReads }, attempt, range, (end) => {
+      attempt.clearDeadline();
       retries.stallWarning?.suspend();
       extent = { end: end.position, start: end.start };
     });
@@ -60,7 +69,9 @@ export async function* readCurrent(
     } catch (error) {
       scope.throwIfOver();
       if (!isRetryable(error)) throw error;
-      await retries.pause(scope, error);
+      await retries.pause(scope, error, 0);
+    } finally {
+      attempt.close();
     }
   }
 }

@@ -8,11 +8,14 @@
  */
 import { BLOCKED_PORT_RULE, isBlockedPort } from '../../http/outbound/blocked-ports.ts';
 import type { Health, KnownMaster } from '../admin/health.ts';
-import type { CancelScope } from '../cancel-scope.ts';
+import { CancelScope } from '../cancel-scope.ts';
 import { ReadRouter } from '../read/read-router.ts';
 import type { Transport } from '../transport.ts';
 import type { AssumedMaster } from './master-discovery.ts';
 import { MasterRouter } from './master-router.ts';
+
+/** A read can do without the master's address, so it waits only this long for a search, in ms. */
+const READ_SEARCH_MS = 200;
 
 export class NodePool {
   readonly urls: readonly string[];
@@ -23,6 +26,7 @@ export class NodePool {
   #router: MasterRouter;
   /** Whether `master` may return a member that forwards to the master. */
   #mayForward = true;
+  #firstSearch: Promise<void> | undefined;
 
   /** @throws TypeError if `urls` is empty or contains an invalid URL */
   constructor(urls: readonly string[], transport: Transport, signal: AbortSignal | undefined) {
@@ -99,6 +103,19 @@ export class NodePool {
    */
   newestMaster(master: string): Promise<KnownMaster | null> {
     return this.#router.newestMaster(master);
+  }
+
+  /** Moves `masterReads` to the master before the client's first append has done so. Never rejects. */
+  locateMaster(outer: CancelScope): Promise<void> {
+    const search = async () => {
+      const scope = new CancelScope([outer]);
+      scope.expireIn(READ_SEARCH_MS);
+      const master = await this.masterWithin(scope).catch(() => null);
+      scope.close();
+      if (master?.isKnown) this.masterReads.moveTo(master.url);
+    };
+    this.#firstSearch ??= search();
+    return this.#firstSearch;
   }
 
   /** Records that the master has stored or rejected an append of this client. */

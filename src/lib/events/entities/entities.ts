@@ -1,9 +1,11 @@
 /** The calls of one kind of entity: their validation, their limits, and the cache. */
 import { listenTo } from '../../client/cancel-scope.ts';
 import { captureContext } from '../../client/consume/async-context.ts';
+import { markRetryable } from '../../client/consume/handler-errors.ts';
 import { copyFilter } from '../../client/tags.ts';
 import { ALTERNATIVES_MAX } from '../../core/tags/tags.ts';
 import type { EventDefinitions } from '../definition.ts';
+import type { InvalidEventError } from '../invalid-event.ts';
 import { formatValue, rejectUnknownOptions, requireFunction, requireSignal } from '../options.ts';
 import { createDecoder } from '../reader.ts';
 import type { Command } from './command.ts';
@@ -49,7 +51,12 @@ export class EntityKind {
         'entity() needs a client with readCurrent; a wrapper must forward that method',
       );
     this.#listTags = tags;
-    this.#rules = { initial, evolve, from, decodeStored: createDecoder(parts.codec, onInvalid) };
+    this.#rules = {
+      initial,
+      evolve,
+      from,
+      decodeStored: createDecoder(parts.codec, onInvalid ?? throwRetryable),
+    };
     this.#maxWaiting = maxWaiting;
     this.#scheduler = new Scheduler({ ...parts, from }, (entity) => {
       if (this.#idle.add(entity).size <= maxCached) return;
@@ -154,6 +161,11 @@ export class EntityKind {
     const key = JSON.stringify([id, tags]);
     return this.#cache.get(key) ?? new Entity(key, id, tags, this.#rules);
   }
+}
+
+/** A job whose command meets a newer event must not become a dead letter at once: newer code can run it. */
+function throwRetryable(error: InvalidEventError): never {
+  throw markRetryable(error);
 }
 
 function requireInteger(name: string, value: number, min: number): void {
