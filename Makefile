@@ -89,7 +89,7 @@ chaos: node_modules ## inject faults into real nodes, and check that nothing is 
 mutants: node_modules ## mutation testing: check that the simulator or a test finds each planted bug; ONLY=text filters by name
 	@npm run --silent mutants
 
-bench: node_modules ## run the benchmarks, with a bare node:http server as the baseline: ONLY="throughput disk"; PEERS=1 adds BullMQ, pg-boss, Redis, etcd, NATS and Bun; RUNTIME=...
+bench: node_modules ## run the benchmarks, with a bare node:http server as the baseline: ONLY="throughput disk"; PEERS=1 adds BullMQ, pg-boss, Emmett, Redis, etcd, NATS and Bun; RUNTIME=...
 	@$(BENCH_BUN) npm run --silent bench
 
 bench-quick: node_modules ## run the benchmarks on less data (about five minutes)
