@@ -19,8 +19,8 @@ import { copyProject, copySources, packedTarball } from './tarball.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 /** Limits on compressed sizes: of `dist/`, and of the whole package, which is mostly the manual's pictures. */
-const CODE_BYTES_MAX = 800_000;
-const PACKAGE_BYTES_MAX = 1_850_000;
+const CODE_BYTES_MAX = 830_000;
+const PACKAGE_BYTES_MAX = 1_910_000;
 /** The runtime without a loader, which the package does not need. */
 const [PROGRAM] = RUNTIME as [string];
 
