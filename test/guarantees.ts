@@ -56,7 +56,7 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     "A command's `null` or throw is linearizable":
       'test/client/entities/commands.test.ts: reports no throw from an outdated state',
     'A command is not decided at a lagging node':
-      "test/client/entities/commands.test.ts: sees another client's event although the first node lags behind the fixed master",
+      'test/client/entities/commands.test.ts: waits for the newest events if its only node is a member that lags',
     'A command is stored at `majority`':
       'test/client/entities/commands.test.ts: waits for a majority, whatever DEFAULT_W is',
     'An outcome is reported only after its round has committed':
@@ -79,8 +79,8 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
       'test/client/entities/commands.test.ts: succeed beside one that is too large',
     '`decideAcross` checks all its entities':
       'test/client/entities/commands.test.ts: appends nothing if an entity that it has only read is outdated',
-    '`decideAcross` does not starve beside busy entities':
-      'test/client/entities/fairness.slow.test.ts: decideAcross finishes while two other clients append to its entities back to back',
+    'A busy entity pauses for other processes':
+      'test/client/entities/fairness.slow.test.ts: a busy entity starts no round during its pause',
   },
   'docs/reference/jobs.md#work': {
     'The results of a job are appended exactly once':
@@ -182,7 +182,7 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     'An order key with a backlog keeps its turns on disk':
       'test/lib/consumers/turns.test.ts: each get a turn within 4 × (keys + handlers) starts on disk',
     'A job that has crashed a worker gets its last attempt while keys take turns':
-      'test/client/consume/turns.slow.test.ts: runs the last attempt of a job that has crashed a worker, although others are always ready',
+      'test/lib/consumers/turns.test.ts: keeps its turn if it has timed out, because the worker then frees its slots for it',
     'Turns keep the reads from the disk few':
       'test/lib/consumers/turns.test.ts: stay close together on disk, so that a block is loaded only a few times',
     '`readyLagMs` grows while too few workers take turns':

@@ -84,7 +84,7 @@ export const ENTITY_BUGS: FeatureBugs = {
     'entities: a busy process never pauses': {
       text: 'streak.takePauseMs(Date.now())',
       replacement: '0',
-      guarantee: '`decideAcross` does not starve beside busy entities',
+      guarantee: 'A busy entity pauses for other processes',
     },
   },
 };

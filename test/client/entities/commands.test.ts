@@ -63,6 +63,12 @@ describe('a command', () => {
     });
   }
 
+  it('waits for the newest events if its only node is a member that lags', async (t) => {
+    const { master, lagging } = await startWithLag(t, 'elected', 500);
+    await openWallets(clientOf([master])).decide('a', () => change(100));
+    assert.equal((await openWallets(clientOf([lagging])).decide('a', charge(100)))?.seq, 2);
+  });
+
   it('waits for a majority, whatever DEFAULT_W is', async (t) => {
     const { master, inSync } = await startWithLag(t, 'fixed', NEVER_MS, { DEFAULT_W: 1 });
     await setFaults(inSync, { delayMs: 300 });

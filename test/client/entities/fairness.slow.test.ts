@@ -46,6 +46,19 @@ it('busy processes pause at the same times, and a process with long gaps never p
   assert.deepEqual(listPauseEnds(0, 1, 100), []);
 });
 
+it('a busy entity starts no round during its pause', async (t) => {
+  const { wallets } = await setUp(t);
+  // The long pause has 97 ms left.
+  const now = Math.ceil(Date.now() / 2000) * 2000 + 3;
+  t.mock.method(Date, 'now', () => now);
+  for (const _ of range(1, 16)) await wallets.decide('a', charge(1));
+  const calledAt = performance.now();
+  await wallets.decide('a', () => {
+    assert(performance.now() - calledAt > 50);
+    return null;
+  });
+});
+
 it('a pause ends under fake timers', async (t) => {
   const { wallets } = await setUp(t);
   t.mock.timers.enable({ apis: ['setTimeout', 'Date'], now: Date.now() });
