@@ -6,7 +6,7 @@ import type { Route } from 'playwright-core';
 import { messages, mustAppend } from '../support/http/client.ts';
 import { startCluster } from '../support/nodes/local.ts';
 import { waitFor } from '../support/wait.ts';
-import { browserTest, open, skip } from './browser.ts';
+import { browserTest, MOCKED, open, skip } from './browser.ts';
 
 const LONG = 'long '.repeat(5000);
 
@@ -97,4 +97,18 @@ describe('the append form', { skip }, () => {
       assert.deepEqual(await messages(master), ['theirs', 'mine']);
     },
   );
+
+  browserTest('expects the length in a 412 that the health stream has not reported', async (t) => {
+    const { master } = await startCluster(t, { count: 1 });
+    const page = await open(t, master, { mode: 'ok', tolerated: /412/ });
+    await page.click('#more-open');
+    await page.check('#expected');
+    const json = { type: '/problems/length-differs', length: 7 };
+    await page.route('**/messages', (route) =>
+      route.fulfill({ status: 412, headers: { [MOCKED]: 'true' }, json }),
+    );
+    await page.submit('mine');
+    await page.until('#composer-note', 'Nothing was appended');
+    assert.equal(await page.textContent('#expected-length'), '7 messages');
+  });
 });

@@ -23,6 +23,8 @@ export class ResponseError extends Error {
     this.wasAppended = appended;
     /** The name of the parameter that is not a valid time, if any. */
     this.invalidTime = invalidTime;
+    /** The length of the log, if the response reports it. */
+    this.logLength = length;
     /** Whether the node lacks the route. A 404 for a missing message has the log's `length`. */
     this.isUnknownRoute = this.problem === 'not-found' && length === undefined;
   }

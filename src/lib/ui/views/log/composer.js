@@ -153,14 +153,14 @@ async function submitForm() {
     if (expectedLength !== null) expectedLength = tracked.seq;
     if (count > 1) showFormNote('good', `Appended ${number(count)} messages.`);
   } catch (error) {
-    const { message, status } = /** @type {ResponseError} */ (error);
+    const { message, status, logLength } = /** @type {ResponseError} */ (error);
     showFormNote('bad', `Nothing was appended. ${message}`);
     offerOtherToken(byId('composer-note'), error);
     if (status === 503) rejectedInMode = clusterStatus().mode;
     if (status === 507 && !isWritable()) rejectedInMode = 'full';
     if (input.value === '') input.value = text;
-    // The user can now see the conflicting messages, so expect the new length.
-    if (status === 412) expectLength();
+    // The user now knows of the conflict, so expect the new length. `health` may still have the old one.
+    if (status === 412 && expectedLength !== null) expectedLength = logLength ?? expectedLength;
   } finally {
     showForm();
   }
