@@ -33,7 +33,9 @@ export function logPage(page: Page) {
       return until(`#rows tr${shown.join('')}`, text);
     },
     row: (hasText: string | RegExp) => page.locator('#rows tr:not(.space)', { hasText }),
-    button: (name: string | RegExp) => page.getByRole('button', { name }),
+    /** A name that ends with a digit must match exactly: "message 3" is also a part of "message 30". */
+    button: (name: string | RegExp) =>
+      page.getByRole('button', { name, exact: typeof name === 'string' && /\d$/.test(name) }),
     async compose(text: string, w?: string, state?: string) {
       await submit(text, w);
       await untilAppend(text, state);
