@@ -10,7 +10,7 @@ import { once } from 'node:events';
 import { request as httpRequest, type ServerResponse } from 'node:http';
 import { join } from 'node:path';
 import { buffer, text } from 'node:stream/consumers';
-import { describe, it, type TestContext } from 'node:test';
+import { before, describe, it, type TestContext } from 'node:test';
 import { build } from 'esbuild';
 import type { Receipt } from '../../src/client.ts';
 import { ROOT } from '../docs/pages.ts';
@@ -27,6 +27,7 @@ const { options } = await import(new URL('../support/bundle.mjs', import.meta.ur
 const { RELEASE } = process.env;
 const PROGRAM = join(ROOT, 'test/compatibility/environments/program.mjs');
 const CLIENT = join(ROOT, 'node_modules/.cache/environments/client.cjs');
+const NODE_20 = '20.20.2';
 const TOKEN = 'a-secret-of-clients';
 /** A random UUID: version 4, with the variant of RFC 9562. */
 const UUID = /^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/;
@@ -190,7 +191,7 @@ const FAKE_TIMERS: Record<string, Setup> = {
   'all mock timers of node:test': {
     timers: ALL_MOCK_TIMERS,
     callsExit: true,
-    nodeVersion: '20.20.2',
+    nodeVersion: NODE_20,
   },
   "Jest's fake timers": { timers: 'jest' },
   "Jest's fake timers, enabled before the import": {
@@ -200,6 +201,9 @@ const FAKE_TIMERS: Record<string, Setup> = {
 };
 
 describe('a program appends sequentially and concurrently, and exits', { concurrency: 4 }, () => {
+  // The download blocks this process, and with it the nodes and proxies of concurrent tests.
+  before(() => openNode(NODE_20));
+
   for (const [name, reject] of Object.entries(REJECTIONS)) {
     it(`behind a proxy that ${name} except for /messages, /health and /members`, (t) =>
       checkWithNode(t, {}, (node) =>
