@@ -33,7 +33,7 @@ describe('the message table', { skip, concurrency: 2 }, () => {
     assert.equal(await page.row('live').count(), 0);
     // New messages do not move the rows in view.
     await mustAppend(master, { message: 'later' });
-    await page.button('Jump to latest, 12,002').waitFor();
+    await page.button('↓ Jump to latest, 12,002').waitFor();
     await page.row('m4000.').waitFor();
     await go('1m');
     await page.until('#found', 'Seq 1 is the first message since 1m.');
