@@ -29,6 +29,7 @@ const COMMITS = {
   '0.6.0': '66931548',
   '0.7.0': '12dad72e',
   '0.8.0': 'd1dc3d13',
+  '0.9.0': '38f12ce3',
 } as const;
 
 export type Release = keyof typeof COMMITS;
