@@ -1,6 +1,6 @@
 /** Programs written against the types of a release compile with the current types. */
 import assert from 'node:assert/strict';
-import { cpSync, existsSync, readdirSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { ROOT } from '../docs/pages.ts';
@@ -27,8 +27,21 @@ function declareAll(folder: string): void {
     .filter((path) => existsSync(join(folder, path)));
   const emit = { declaration: true, emitDeclarationOnly: true, noCheck: true };
   assert.deepEqual(compile(folder, entries, { ...emit, rootDir: '.', outDir: 'types' }), []);
+  for (const release of RELEASES) removePrivateMarkers(join(folder, 'types', release));
   for (const version of versions)
     cpSync(join(ROOT, PROGRAMS), join(folder, 'types', version, PROGRAMS), { recursive: true });
+}
+
+/**
+ * Makes the classes of a release structural. Otherwise a wrapper could not pass a current `EventLog`
+ * to the release's `follow`, even if that class is unchanged.
+ */
+function removePrivateMarkers(folder: string): void {
+  const names = readdirSync(folder, { recursive: true, encoding: 'utf8' });
+  for (const name of names.filter((one) => one.endsWith('.d.ts'))) {
+    const path = join(folder, name);
+    writeFileSync(path, readFileSync(path, 'utf8').replaceAll('#private;', ''));
+  }
 }
 
 /** Writes `<release>/made.ts`, with one generated program per line. Returns their descriptions. */
