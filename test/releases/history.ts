@@ -80,6 +80,8 @@ export const FORMATS = {
   'streams/2': '619f9a8',
   'streams/3': '54d685af',
   'outbox tables 1': 'f212ee3e',
+  'command ids': '23b222cc',
+  'read model checkpoints 1': '3e8f631c',
 } as const;
 
 export type Format = keyof typeof FORMATS;
@@ -118,6 +120,13 @@ export function contains(revision: string, ancestor: string): boolean {
 
 export function supports(revision: string, format: Format): boolean {
   return contains(revision, FORMATS[format]);
+}
+
+/** The revision of a format in `FORMATS`, and each release that supports it. None without the history. */
+export function listRevisionsWith(format: Format): string[] {
+  if (missingHistory) return [];
+  const releases = RELEASES.filter((release) => supports(release, format));
+  return [...new Set([FORMATS[format], ...releases])];
 }
 
 /** The content of a file in a release. */

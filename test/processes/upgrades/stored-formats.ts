@@ -7,8 +7,11 @@ import { type Format, supports } from '../../releases/history.ts';
 /** The tests of `old-data.slow.test.ts`. */
 export type Scenario = 'fixed' | 'elected' | 'rare' | 'backup' | 'restore';
 
-/** `old-outbox.slow.test.ts` checks the formats that are stored in Postgres. */
-type FileFormat = Exclude<Format, `outbox tables ${number}`>;
+/** The other `old-*.slow.test.ts` files check the formats that the libraries write. */
+type FileFormat = Exclude<
+  Format,
+  `outbox tables ${number}` | 'command ids' | `read model checkpoints ${number}`
+>;
 
 interface Signature {
   /** The test that writes the format. */
