@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { basename } from 'node:path';
 import { after, it, type TestContext } from 'node:test';
+import pg from 'pg';
 import { ReplicatedLogClient } from '../../src/client.ts';
 import { type Driver, Outbox, type RelayOptions } from '../../src/postgres.ts';
 import { startPostgres } from '../support/postgres.ts';
@@ -18,6 +19,8 @@ const PAST = new Date('2000-01-01');
 const FUTURE = new Date('3000-01-01');
 /** A closed client of these reconnects, or fails as it would in an outage. */
 const OUTLIVED_BY_RELAY = /^(prisma-7|typeorm|bun-sql)/;
+/** These return a connection to the pool although its ROLLBACK has timed out. */
+const LEAKS_TRANSACTIONS = /^(prisma-7|typeorm|drizzle-pg)/;
 
 const { LIBRARY = '', LOG_URL = '' } = process.env;
 const { open }: { open: Open } = await import(LIBRARY);
@@ -26,8 +29,8 @@ const log = new ReplicatedLogClient({ nodes: [LOG_URL] });
 
 type Work = (tx: Driver) => Promise<unknown>;
 
-async function setUp(t: TestContext, table = 'outbox') {
-  const library = await open(postgres.url);
+async function setUp(t: TestContext, table = 'outbox', url = postgres.url) {
+  const library = await open(url);
   const stop = new AbortController();
   const relays: Promise<void>[] = [];
   t.after(async () => {
@@ -247,3 +250,42 @@ it('a client that lacks its adapter is a TypeError that names the adapters', asy
   assert.throws(() => new Outbox(library.unwrapped as never, log), expected);
   await assert.rejects(outbox.add(library.unwrapped as never, job), expected);
 });
+
+/** Runs a transaction that adds a job, and then fails behind a lock. */
+async function failBehindLock(t: TestContext, settings: string) {
+  const rig = await setUp(t, 'outbox', `${postgres.url}?${settings}`);
+  const admin = new pg.Client(postgres.url);
+  await admin.connect();
+  await admin.query('SELECT pg_advisory_lock(1)');
+  const work: Work = async (tx) => {
+    await rig.outbox.add(tx, rig.job);
+    await tx.query('SELECT pg_advisory_xact_lock(1)::text', []);
+  };
+  await assert.rejects(rig.commit(work)).finally(() => admin.end());
+  return rig;
+}
+
+if (LEAKS_TRANSACTIONS.test(basename(LIBRARY))) {
+  for (const [settings, expected] of [
+    ['query_timeout=1500', [MESSAGE]],
+    ['query_timeout=1500&statement_timeout=1000', []],
+  ] as const)
+    it(`the next transaction commits ${expected.length} jobs of a failed one, with ${settings}`, async (t) => {
+      const { commit, relay } = await failBehindLock(t, settings);
+      await commit(async () => {});
+      assert.deepEqual(await relay(), expected);
+    });
+
+  it('a relay ends a transaction whose ROLLBACK has timed out', async (t) => {
+    const { outbox, job, commit, startRelay, relay, errors } = await failBehindLock(
+      t,
+      'query_timeout=1500',
+    );
+    startRelay();
+    await waitFor('the report', () => /inside a transaction/.test(errors.join()));
+    const add = () => commit((tx) => outbox.add(tx, { ...job, message: 'next' }));
+    // The pool may not have noticed the end of the session yet.
+    await add().catch(add);
+    assert.deepEqual(await relay(), ['next']);
+  });
+}

@@ -4,7 +4,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { formatError } from '../client/consume/error-text.ts';
-import { extractRows, isPrisma8, listCauses, type Queryable } from './database.ts';
+import { type Driver, extractRows, isPrisma8, listCauses, type Queryable } from './database.ts';
 
 // biome-ignore lint/suspicious/noExplicitAny: the type is a class or a brand that only its library can name
 type LibraryValue = any;
@@ -40,6 +40,14 @@ const CLOSED_POOL_ERRORS = new Set<unknown>([
   'Postgres client is closed', // Prisma 8, whose code also stands for a lost connection
 ]);
 
+/** The client behind an adapter, for the checks of `pool.ts`. */
+const clients = new WeakMap<Driver, unknown>();
+
+/** Returns the client of `pg`, postgres.js or Prisma 7 behind an adapter, and otherwise `pool`. */
+export function unwrapAdapter(pool: Driver): unknown {
+  return clients.get(pool) ?? pool;
+}
+
 /**
  * Adapts a Prisma client, or the `tx` of an interactive transaction.
  * @throws TypeError for any other argument
@@ -47,7 +55,7 @@ const CLOSED_POOL_ERRORS = new Set<unknown>([
 export function fromPrisma(prisma: Prisma7 | Prisma8): Queryable {
   if (isPrisma8(prisma)) return fromPrisma8(prisma as Prisma8);
   requireMethods(prisma, ['$queryRawUnsafe'], 'fromPrisma', 'Prisma');
-  return adapt((text, values) => (prisma as Prisma7).$queryRawUnsafe(text, ...values));
+  return adapt((text, values) => (prisma as Prisma7).$queryRawUnsafe(text, ...values), prisma);
 }
 
 function fromPrisma8(prisma: Prisma8): Queryable {
@@ -65,7 +73,7 @@ function fromPrisma8(prisma: Prisma8): Queryable {
  */
 export function fromDrizzle(db: Drizzle): Queryable {
   requireMethods(db, ['execute', 'select'], 'fromDrizzle', 'Drizzle');
-  return adapt(async (sql, params) => {
+  const run = async (sql: string, params: unknown[]) => {
     try {
       return await db.execute({ getSQL: () => ({ toQuery: () => ({ sql, params }) }) });
     } catch (error) {
@@ -74,7 +82,8 @@ export function fromDrizzle(db: Drizzle): Queryable {
       if (query === sql && cause) Object(error).message = formatError(cause, { hasFrame: false });
       throw error;
     }
-  });
+  };
+  return adapt(run, Reflect.get(db, '$client'));
 }
 
 /**
@@ -96,7 +105,7 @@ export function fromKysely(db: Kysely): Queryable {
  */
 export function fromPostgresJs(sql: PostgresJs): Queryable {
   requireMethods(sql, ['unsafe'], 'fromPostgresJs', 'postgres.js or Bun.sql');
-  return adapt((text, values) => sql.unsafe(text, values));
+  return adapt((text, values) => sql.unsafe(text, values), sql);
 }
 
 function requireMethods(value: unknown, methods: string[], adapter: string, library: string): void {
@@ -106,7 +115,10 @@ function requireMethods(value: unknown, methods: string[], adapter: string, libr
   throw new TypeError(`${expected}; its argument has no method ${missing}()`);
 }
 
-function adapt(run: (text: string, values: unknown[]) => PromiseLike<unknown>): Queryable {
+function adapt(
+  run: (text: string, values: unknown[]) => PromiseLike<unknown>,
+  client?: unknown,
+): Queryable {
   const adapter = {
     /** Stops a relay, as on a pool of `pg`. */
     ending: false,
@@ -119,6 +131,7 @@ function adapt(run: (text: string, values: unknown[]) => PromiseLike<unknown>): 
       }
     },
   };
+  clients.set(adapter, client);
   return adapter;
 }
 

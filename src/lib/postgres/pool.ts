@@ -1,4 +1,5 @@
-/** The life cycle of the application's pool, as the relay and a read model's follower observe it. */
+/** The life cycle and the settings of the application's pool, as the relay and a read model observe them. */
+import { unwrapAdapter } from './adapters.ts';
 import type { Driver } from './database.ts';
 
 /**
@@ -14,4 +15,24 @@ export function listenToErrors(pool: Driver, onError: (error: unknown) => void):
 /** An ended pool never recovers, and retries would keep the process alive. `pg` and the adapters have this field. */
 export function isPoolEnded(pool: Driver): boolean {
   return Object(pool).ending === true;
+}
+
+/** The `query_timeout` of a pool of `pg`, also behind Drizzle or TypeORM; undefined if none is visible. */
+export function findQueryTimeoutMs(pool: Driver): number | undefined {
+  const client = Object(unwrapAdapter(pool));
+  const { connectionString, query_timeout } = Object((client.driver?.master ?? client).options);
+  const inUrl = /[?&]query_timeout=(\d+)/.exec(connectionString)?.[1];
+  return Number(inUrl ?? query_timeout) || undefined;
+}
+
+/** Prisma 7 hides its pool of `pg`, which may have a `query_timeout`. */
+export function canRollbackTimeOut(pool: Driver): boolean {
+  const isPrisma7 = typeof Object(unwrapAdapter(pool)).$queryRawUnsafe === 'function';
+  return isPrisma7 || findQueryTimeoutMs(pool) !== undefined;
+}
+
+/** postgres.js has no version field. `Bun.sql` has no `largeObject`, and version 4 is disposable. */
+export function isPostgresJs3(pool: Driver): boolean {
+  const client = Object(unwrapAdapter(pool));
+  return 'largeObject' in client && !(Symbol.asyncDispose in client);
 }

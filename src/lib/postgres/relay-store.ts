@@ -6,8 +6,8 @@
  * settled in the log `log_id`, and all later ones are still to be sent. Every write that depends on those two
  * columns checks that they are unchanged, so a statement that arrives late does no harm.
  */
-import { buildStateQuery, type Driver, parseState } from './database.ts';
-import { LOCK_TIMEOUT_MS, RelayDatabase } from './relay-database.ts';
+import { buildStateQuery, parseState } from './database.ts';
+import { LOCK_TIMEOUT_MS, type RelayDatabase } from './relay-database.ts';
 import { buildRepair, isOutdated } from './repair.ts';
 import type { Tables } from './table.ts';
 
@@ -85,8 +85,8 @@ export class RelayStore {
   readonly #keepMs: number;
 
   /** @param holder identifies this relay in the lease */
-  constructor(pool: Driver, tables: Tables, holder: string, keepMs: number) {
-    this.#db = new RelayDatabase(pool, tables);
+  constructor(db: RelayDatabase, tables: Tables, holder: string, keepMs: number) {
+    this.#db = db;
     this.#tables = tables;
     this.#holder = holder;
     this.#keepMs = keepMs;

@@ -13,7 +13,8 @@ import { encodeText } from './content.ts';
 import { type Driver, explainTimeout, findSqlState, SERIALIZATION_FAILURE } from './database.ts';
 import { findInheritedSeq, type LogState, planLogChange } from './log-change.ts';
 import { PollTimer } from './poll-timer.ts';
-import { isPoolEnded, listenToErrors } from './pool.ts';
+import { canRollbackTimeOut, isPoolEnded, listenToErrors } from './pool.ts';
+import { RelayDatabase } from './relay-database.ts';
 import {
   BATCH_ROWS_MAX,
   LEASE_MS,
@@ -87,7 +88,8 @@ export class Relay {
     this.#sizeLimit = new SizeLimit(log);
     const query: Driver['query'] = (text, values) =>
       this.#limit('the database', async () => pool.query(text, values));
-    this.#store = new RelayStore({ query }, tables, randomUUID(), keepMs);
+    const db = new RelayDatabase({ query }, tables, canRollbackTimeOut(pool));
+    this.#store = new RelayStore(db, tables, randomUUID(), keepMs);
   }
 
   /** Polls sooner, because this process has added a due row. */
