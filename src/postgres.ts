@@ -28,6 +28,7 @@ export { ReadModelError, type ReadModelErrorReason } from './lib/postgres/read-m
 export { ReadModel } from './lib/postgres/read-model/read-model.ts';
 export type {
   FollowOptions,
+  ProjectTransaction,
   ReadModelOptions,
   ReadModelStatus,
   Take,

@@ -50,7 +50,19 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     "A Python decision sees its client's appends":
       "test/client/python/decide.slow.test.ts: sees the client's own append in its first run",
   },
-  'docs/reference/read-models.md#follow': {
+  'docs/reference/read-models.md#project': {
+    '`tx` ends with its handler':
+      'test/processes/postgres/read-model/project.slow.test.ts: rejects a statement on the tx of an earlier event, and warns once',
+    '`tx` cannot end the transaction':
+      'test/processes/postgres/read-model/project.slow.test.ts: rejects a COMMIT, also behind another statement',
+    '`project` closes the connection of a failed handler':
+      'test/processes/postgres/read-model/project.slow.test.ts: closes the connection of each handler that hangs, and rejects its later statements',
+    'A caught `query_timeout` fails the event':
+      'test/processes/postgres/read-model/project.slow.test.ts: fails an event whose handler has caught a query_timeout',
+    '`follow` ends a transaction whose ROLLBACK has timed out':
+      'test/processes/postgres/read-model/rollback-timeout.slow.test.ts: ends the transaction if the handler rethrows',
+    'Read models do not conflict':
+      'test/processes/postgres/read-model/exactly-once.slow.test.ts: project does not conflict with another read model under SERIALIZABLE',
     'A read model applies each event once':
       'test/processes/postgres/read-model/exactly-once.slow.test.ts: gives no entries to a copy that was frozen before its transaction',
     'A checkpoint advances only in a transaction':

@@ -2,9 +2,43 @@
 import type { FeatureBugs } from './mutant.ts';
 
 export const READ_MODEL_BUGS: FeatureBugs = {
+  'src/lib/postgres/read-model/statement-guard.ts': {
+    'read models: tx outlives its handler': {
+      text: "this.#state !== 'running' || ",
+      replacement: '',
+      guarantee: '`tx` ends with its handler',
+    },
+    'read models: tx can commit': {
+      text: 'keyword === undefined',
+      replacement: 'true',
+      guarantee: '`tx` cannot end the transaction',
+    },
+    'read models: a query_timeout counts as an SQL error': {
+      text: 'findSqlState(error) === undefined',
+      replacement: 'false',
+      guarantee: 'A caught `query_timeout` fails the event',
+    },
+  },
+  'src/lib/postgres/read-model/projector.ts': {
+    'read models: a hung handler keeps its connection': {
+      text: 'scope.within(this.#applyBatch(client, take, scope))',
+      replacement: 'this.#applyBatch(client, take, scope)',
+      guarantee: '`project` closes the connection of a failed handler',
+    },
+  },
   'src/lib/postgres/read-model/checkpoint-store.ts': {
+    'read models: a failed transaction stays open': {
+      text: 'if (id === null) return false;',
+      replacement: 'return false;',
+      guarantee: '`follow` ends a transaction whose ROLLBACK has timed out',
+    },
+    'read models: the table of checkpoints is scanned': {
+      text: "'enable_seqscan', 'off'",
+      replacement: "'enable_seqscan', 'on'",
+      guarantee: 'Read models do not conflict',
+    },
     'read models: the checkpoint is not compared': {
-      text: "Object(row).moved === '1'",
+      text: "row.moved === '1'",
       replacement: 'true',
       guarantee: 'A read model applies each event once',
     },

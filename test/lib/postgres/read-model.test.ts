@@ -1,12 +1,13 @@
 /** The parts of a read model that need no database. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import pg from 'pg';
 import { type Entry, ReplicatedLogClient } from '../../../src/client.ts';
 import { EventLog, event } from '../../../src/events.ts';
 import { CancelScope } from '../../../src/lib/client/cancel-scope.ts';
 import { collectBatches } from '../../../src/lib/postgres/read-model/batches.ts';
 import { SharedCall } from '../../../src/lib/postgres/read-model/shared-call.ts';
-import { ReadModel } from '../../../src/postgres.ts';
+import { type Driver, ReadModel } from '../../../src/postgres.ts';
 
 const pool = { query: () => assert.fail('no statement is expected') };
 const log = new ReplicatedLogClient({ nodes: ['8080'], signal: AbortSignal.abort() });
@@ -14,6 +15,8 @@ const events = new EventLog(log, { counted: event<{ n: number }>() });
 const valid = { name: 'a', tags: ['a'] };
 const open = (options: object = {}) => new ReadModel(pool, log, { ...valid, ...options });
 const follow = (options: object) => open().follow(events, options, async () => {});
+const project = (db: Driver, options = {}) =>
+  new ReadModel(db, log, valid).project(events, options, () => {});
 
 for (const [name, call, message] of [
   ['a pool without query', () => new ReadModel({} as never, log, valid), /pool must/],
@@ -25,6 +28,13 @@ for (const [name, call, message] of [
   ['an invalid table', () => open({ table: 'a.b.c' }), /table must/],
   ['a client as the events', () => open().follow(log as never, {}, async () => {}), /events must/],
   ['no handler', () => open().follow(events, {}, undefined as never), /last argument/],
+  ['another kind of pool for project', () => project(pool), /pass a pg.Pool.*or use follow/],
+  ['a single client for project', () => project(new pg.Client()), /needs a Pool of pg/],
+  [
+    'an unknown option of project',
+    () => project(new pg.Pool(), { batch: 1 }),
+    /project.* no option/,
+  ],
   ['max 0', () => follow({ max: 0 }), /max must/],
   ['no time limit', () => follow({ handlerTimeoutMs: Infinity }), /handlerTimeoutMs must/],
   ['a logger as onError', () => follow({ onError: console }), /onError must/],
@@ -38,6 +48,21 @@ for (const [name, call, message] of [
   ['a string for decode', () => events.decode('{}' as never), /takes an entry/],
 ] as const)
   test(`rejects ${name}`, () => assert.rejects(async () => call(), message));
+
+for (const [call, config, handlerTimeoutMs, warnings] of [
+  ['follow', { query_timeout: 5000 }, undefined, 1],
+  ['follow', { connectionString: 'postgres://a/b?query_timeout=5000' }, undefined, 1],
+  ['follow', { query_timeout: 5000 }, 4000, 0],
+  ['follow', { query_timeout: 0 }, undefined, 0],
+  ['project', { query_timeout: 5000 }, undefined, 0],
+] as const)
+  test(`${call} emits ${warnings} warnings for ${JSON.stringify({ ...config, handlerTimeoutMs })}`, async (t) => {
+    const emitWarning = t.mock.method(process, 'emitWarning', () => {});
+    const model = new ReadModel(new pg.Pool(config), log, valid);
+    const run: ReadModel['follow'] = model[call].bind(model) as never;
+    await run(events, { signal: AbortSignal.abort(), handlerTimeoutMs }, async () => {});
+    assert.equal(emitWarning.mock.callCount(), warnings);
+  });
 
 test('decode returns a copy of the entry with its event', async () => {
   const entry = Object.freeze({ seq: 1, message: '{"type":"counted","n":2}' });

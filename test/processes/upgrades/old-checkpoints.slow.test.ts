@@ -39,8 +39,11 @@ const follow: Call = ({ model, events, pool }, options) =>
     }
   });
 
+const project: Call = ({ model, events }, options) =>
+  model.project(events, options, ({ event }, tx) => tx.query(INSERT, [event.n]));
+
 /** The current calls that continue a checkpoint. */
-const CALLS: Readonly<Record<string, Call>> = { follow };
+const CALLS: Readonly<Record<string, Call>> = { follow, project };
 
 function openCopy(pool: pg.Pool, log: ReplicatedLogClient, libraries: Partial<Libraries>) {
   assert(libraries.events !== undefined && libraries.postgres !== undefined);

@@ -5,6 +5,7 @@ import type { TagLists } from '../../client/tags.ts';
 import { encodeName, encodeText } from '../content.ts';
 import { type Driver, explainTimeout, extractRows, findSqlState } from '../database.ts';
 import { SET_LOCK_TIMEOUT } from '../relay-database.ts';
+import { CURRENT_TRANSACTION, END_TRANSACTION, IS_PGLITE, routeToPrimary } from '../sessions.ts';
 import { buildMigrationStart, quoteText, type Tables } from '../table.ts';
 import { ReadModelError } from './error.ts';
 import { SharedCall } from './shared-call.ts';
@@ -31,6 +32,16 @@ export interface Checkpoint {
   readonly position: string;
 }
 
+/** A transaction that `prepare` has set up. */
+export interface Transaction {
+  /** Its `CURRENT_TRANSACTION`. */
+  readonly id: string | null;
+  readonly xid: string;
+  readonly marker: string;
+  /** The application's value of `enable_seqscan`. */
+  readonly seqscan: string;
+}
+
 interface StoreOptions {
   readonly name: string;
   readonly tags: TagLists;
@@ -39,6 +50,7 @@ interface StoreOptions {
 }
 
 type Row = Record<'format' | 'filter' | 'seq' | 'position' | 'marker', string>;
+type AdvanceRow = Record<'moved' | 'open', string>;
 
 export class CheckpointStore {
   readonly sql: string;
@@ -101,27 +113,48 @@ END
   }
 
   /**
-   * Compares and sets the checkpoint in the application's transaction, and returns whether it was at `from`.
+   * Sets up the handler's transaction for `advance`.
    * @param timeoutMs Postgres ends the transaction if it hangs this long, so that a frozen process loses the row's lock
    */
-  async advance(tx: Driver, from: Checkpoint, to: Checkpoint, timeoutMs: number): Promise<boolean> {
-    const marker = randomUUID();
+  async prepare(tx: Driver, timeoutMs: number): Promise<Transaction> {
     // PGlite hangs after a timeout, and has no other session that could wait.
-    const limit = `CASE WHEN version() ~ 'PGlite|emcc' THEN '0' ELSE '${timeoutMs}' END`;
+    const limit = `CASE WHEN ${IS_PGLITE} THEN '0' ELSE '${timeoutMs}' END`;
     const settings = ['statement', 'idle_in_transaction_session'].map(
       (kind) => `set_config('${kind}_timeout', ${limit}, true)`,
     );
-    const setup = `SELECT set_config(${MARKER}, $1, true) || ${settings.join(' || ')} AS settings`;
-    await this.#query(tx, routeToPrimary(setup), [marker]);
+    // Under SERIALIZABLE, a scan of the table would conflict with every other read model.
+    settings.push("set_config('enable_seqscan', 'off', true)");
+    const text = `WITH earlier AS MATERIALIZED (SELECT current_setting('enable_seqscan') AS seqscan)
+      SELECT ${CURRENT_TRANSACTION} AS id, txid_current()::text AS xid, seqscan,
+        set_config(${MARKER}, $1, true) AS marker, ${settings.join(' || ')} AS settings FROM earlier`;
+    const [row] = extractRows(await this.#query(tx, routeToPrimary(text), [randomUUID()]));
+    return row as Transaction;
+  }
+
+  /** Sets the checkpoint in the handler's transaction, if it is still at `from`. */
+  async advance(
+    tx: Driver,
+    { marker, seqscan }: Transaction,
+    from: Checkpoint,
+    to: Checkpoint,
+  ): Promise<'advanced' | 'too-late' | 'no-transaction'> {
     // Otherwise the checkpoint would commit alone, as when `tx` is the pool, or has ended because `take` was not awaited.
     const isOpen = `current_setting(${MARKER}, true) = $7`;
     const text = `WITH moved AS (${this.#buildUpdate(isOpen)} RETURNING name)
-      SELECT count(*)::text AS moved, (${isOpen})::text AS open FROM moved`;
-    const [row] = extractRows(await this.#query(tx, text, [...this.#listValues(from, to), marker]));
-    if (Object(row).open === 'true') return Object(row).moved === '1';
-    throw new TypeError(
-      `${this.label}: await take(tx) between BEGIN and COMMIT, and never with the pool`,
-    );
+      SELECT count(*)::text AS moved, (${isOpen})::text AS open, set_config('enable_seqscan', $8, true) FROM moved`;
+    const values = [...this.#listValues(from, to), marker, seqscan];
+    const [row] = extractRows(await this.#query(tx, text, values)) as readonly AdvanceRow[];
+    if (row?.open !== 'true') return 'no-transaction';
+    return row.moved === '1' ? 'advanced' : 'too-late';
+  }
+
+  /** Ends the transaction if it is still open, and returns whether it has committed instead. */
+  async endTransaction({ id, xid }: Transaction): Promise<boolean> {
+    if (id === null) return false;
+    // One of the two may get that transaction's connection, and wait behind its statement.
+    await Promise.any([1, 2].map(() => this.#queryPool(END_TRANSACTION, [id])));
+    const text = "SELECT 'true' AS committed WHERE txid_status($1::bigint) = 'committed'";
+    return extractRows(await this.#queryPool(routeToPrimary(text), [xid])).length > 0;
   }
 
   /** Ends the session that has locked the checkpoint, if its client has frozen within a statement. No timeout covers that. */
@@ -200,9 +233,4 @@ END
       throw advice === undefined ? cause : new Error(`${this.label}: ${advice}`, { cause });
     }
   }
-}
-
-/** This FOR SHARE locks no row, but a pooler that balances reads sends it to the primary. */
-function routeToPrimary(query: string): string {
-  return `WITH result AS (${query}) SELECT * FROM result FOR SHARE`;
 }

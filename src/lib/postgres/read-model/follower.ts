@@ -1,6 +1,6 @@
 /**
- * The loop of `follow`. A pass loads the checkpoint, and applies the entries up to the end of the log. There is no
- * lease: a transaction gets its entries only by advancing the checkpoint, and a copy that was too late stands by.
+ * The loop of `project` and `follow`. A pass loads the checkpoint, and applies the entries up to the end of the log.
+ * There is no lease: a transaction gets its entries only by advancing the checkpoint, and a copy that was too late stands by.
  */
 
 import { CancelScope } from '../../client/cancel-scope.ts';
@@ -24,6 +24,7 @@ const BACKOFF_MAX_MS = 5000;
 const WARNING_INTERVAL_MS = 60_000;
 
 interface FollowerParts extends Pick<FollowOptions, 'signal' | 'onError'> {
+  readonly call: 'project' | 'follow';
   readonly pool: Driver;
   readonly store: CheckpointStore;
   readonly source: Source;
@@ -128,7 +129,7 @@ export class Follower {
   }
 
   async #report(cause: unknown): Promise<void> {
-    const { onError, store } = this.#parts;
+    const { call, onError, store } = this.#parts;
     let text =
       cause instanceof ReadModelError ? cause.message : formatError(cause, { hasFrame: false });
     try {
@@ -141,7 +142,7 @@ export class Follower {
     if (subject === this.#warning.subject && performance.now() < this.#warning.repeatAt) return;
     this.#warning = { subject, repeatAt: performance.now() + WARNING_INTERVAL_MS };
     emitWarning(
-      `follow() keeps retrying: ${text.startsWith(store.label) ? '' : `${store.label}: `}${text}`,
+      `${call}() keeps retrying: ${text.startsWith(store.label) ? '' : `${store.label}: `}${text}`,
     );
   }
 }

@@ -1,28 +1,28 @@
 /** The public calls of a read model, with the checks of their arguments. */
-import type { CallOptions, Entry, ReplicatedLogClient } from '../../../client.ts';
+import type { CallOptions, ReplicatedLogClient } from '../../../client.ts';
 import type { EventDefinitions, EventEntry, EventLog, EventOf } from '../../../events.ts';
-import {
-  requireFunction,
-  requireInteger,
-  requireOptions,
-  requireSignal,
-} from '../../client/arguments.ts';
+import { requireInteger, requireOptions, requireSignal } from '../../client/arguments.ts';
 import { CancelScope } from '../../client/cancel-scope.ts';
 import { emitWarning } from '../../client/stall-warning.ts';
 import { copyFilter } from '../../client/tags.ts';
-import { InvalidEventError } from '../../events/invalid-event.ts';
 import { type Driver, explainTimeout, requireDriver } from '../database.ts';
+import { findQueryTimeoutMs, isPostgresJs3 } from '../pool.ts';
 import { nameTables } from '../table.ts';
-import { Applier } from './applier.ts';
+import { type Application, Applier } from './applier.ts';
 import { CheckpointStore } from './checkpoint-store.ts';
+import { type FollowSettings, parseFollowArguments } from './follow-settings.ts';
 import { Follower } from './follower.ts';
+import { Projector } from './projector.ts';
 import { SharedCall } from './shared-call.ts';
 import { Source } from './source.ts';
-import type { FollowOptions, ReadModelOptions, ReadModelStatus, Take } from './types.ts';
+import type {
+  FollowOptions,
+  ProjectTransaction,
+  ReadModelOptions,
+  ReadModelStatus,
+  Take,
+} from './types.ts';
 
-const FOLLOW_OPTIONS = ['signal', 'max', 'handlerTimeoutMs', 'onError', 'onInvalid'];
-const EVENTS_MAX = 100_000;
-const HANDLER_TIMEOUT_MS_MAX = 86_400_000;
 const STATUS_TIMEOUT_MS = 5000;
 /** `caughtUp` polls after a quarter of the time that it has waited, within these bounds. */
 const POLL_MS_MIN = 1;
@@ -72,8 +72,23 @@ export class ReadModel {
   }
 
   /**
-   * Calls `handler` for each batch, until `signal` aborts or the pool is ended. Run it in every copy of the application.
-   * The handler runs one transaction, in which it applies all entries of `take(tx)`. Each failure is reported and retried.
+   * Calls `handler` for each event, until `signal` aborts or the pool is ended. Run it in every copy of the application.
+   * The handler's statements on `tx` commit together with the checkpoint. Each failure is reported and retried.
+   * @throws TypeError unless the pool is a `Pool` of `pg`; TypeError or RangeError for an invalid argument
+   */
+  async project<Definitions extends EventDefinitions>(
+    events: EventLog<Definitions>,
+    options: FollowOptions,
+    handler: (entry: EventEntry<EventOf<Definitions>>, tx: ProjectTransaction) => unknown,
+  ): Promise<void> {
+    const settings = parseFollowArguments('project', events, options, handler);
+    const projector = new Projector(this.#pool, this.#store.label, handler as never);
+    await this.#runFollower(settings, (take, scope) => projector.transact(take, scope));
+  }
+
+  /**
+   * As `project`, for any driver. `handler` is called for each batch, and runs one transaction in which it applies all
+   * entries of `take(tx)`. It must meet the conditions in docs/reference/read-models.md.
    * @throws TypeError or RangeError for an invalid argument
    */
   async follow<Definitions extends EventDefinitions>(
@@ -81,24 +96,18 @@ export class ReadModel {
     options: FollowOptions,
     handler: (take: Take<EventEntry<EventOf<Definitions>>>) => PromiseLike<unknown>,
   ): Promise<void> {
-    if (typeof events?.decode !== 'function') throw new TypeError('events must be an EventLog');
-    requireOptions('follow', options, FOLLOW_OPTIONS);
-    const { signal, max = 100, handlerTimeoutMs: timeoutMs = 15_000, onError, onInvalid } = options;
-    requireSignal(signal);
-    requireInteger('max', max, 1, EVENTS_MAX);
-    requireInteger('handlerTimeoutMs', timeoutMs, 1, HANDLER_TIMEOUT_MS_MAX);
-    if (onError !== undefined) requireFunction(onError, 'onError');
-    if (onInvalid !== undefined) requireFunction(onInvalid, 'onInvalid');
-    requireFunction(handler, 'the last argument of follow()');
-    const decode = (entry: Entry) =>
-      events.decode(entry).catch(async (error) => {
-        if (onInvalid === undefined || !(error instanceof InvalidEventError)) throw error;
-        await onInvalid(error, entry);
-        return null;
-      });
-    const applier = new Applier(this.#store, { decode, handler: handler as never, timeoutMs });
+    const settings = parseFollowArguments('follow', events, options, handler);
+    this.#warnOfUnsafePool(settings.timeoutMs);
+    await this.#runFollower(settings, (take) => handler(take as never));
+  }
+
+  async #runFollower(
+    { decode, timeoutMs, ...settings }: FollowSettings,
+    transact: Application['transact'],
+  ): Promise<void> {
+    const applier = new Applier(this.#store, { decode, transact, timeoutMs });
     const parts = { pool: this.#pool, store: this.#store, source: this.#source, applier };
-    const follower = new Follower({ ...parts, max, signal, onError });
+    const follower = new Follower({ ...parts, ...settings });
     this.#followers.add(follower);
     await follower.run();
     this.#followers.delete(follower);
@@ -161,11 +170,23 @@ export class ReadModel {
     }
   }
 
+  #warnOfUnsafePool(handlerTimeoutMs: number): void {
+    const { label } = this.#store;
+    if (isPostgresJs3(this.#pool))
+      emitWarning(`${label}: postgres.js 3 can apply an event twice; use version 4`);
+    const queryTimeoutMs = findQueryTimeoutMs(this.#pool);
+    if (queryTimeoutMs === undefined || queryTimeoutMs >= handlerTimeoutMs) return;
+    const cause = `the pool's query_timeout (${queryTimeoutMs} ms) is below handlerTimeoutMs (${handlerTimeoutMs} ms)`;
+    emitWarning(
+      `${label}: ${cause}, so a ROLLBACK can time out, and events can be skipped; raise query_timeout, or use project()`,
+    );
+  }
+
   #warnOfStall(seq: number): void {
     if (this.#warnedSeq === seq) return;
     this.#warnedSeq = seq;
     const advice =
-      'follow() is not running, is failing, or hangs in a copy until its handlerTimeoutMs';
+      'project() or follow() is not running, is failing, or hangs in a copy until its handlerTimeoutMs';
     emitWarning(
       `caughtUp() is waiting for ${this.#store.label}, which stays at seq ${seq}; ${advice}`,
     );

@@ -14,18 +14,27 @@ export interface ReadModelOptions {
   readonly from?: number | undefined;
 }
 
+/** The options of `project` and `follow`. */
 export interface FollowOptions {
   /** Stops the follower, which awaits its running transaction and resolves. */
   readonly signal?: AbortSignal | undefined;
   /** The events in one transaction; default 100. A transaction exceeds it to complete an atomic append. */
   readonly max?: number | undefined;
-  /** How long the handler may take for one event of its `for…of` loop, or outside that loop; default 15,000. */
+  /** How long the handler may take for one event; default 15,000. In `follow`, that is a step of its `for…of` loop. */
   readonly handlerTimeoutMs?: number | undefined;
   /** Called for each failure, before the retry. By default the follower emits a warning. */
   readonly onError?: ((error: Error) => unknown) | undefined;
   /** Returning skips an invalid or unknown event for good. By default, the follower waits for code that accepts it. */
   readonly onInvalid?: ((error: InvalidEventError, entry: Entry) => unknown) | undefined;
 }
+
+/**
+ * The `tx` of `project`. It has the type of a `PoolClient`, which Drizzle requires, but only `query`,
+ * `escapeIdentifier`, `escapeLiteral`, and a `release` that does nothing.
+ */
+// biome-ignore lint/suspicious/noTsIgnore: the import fails only in some projects
+/** @ts-ignore Without `@types/pg`, this is `any`. */
+export type ProjectTransaction = import('pg').PoolClient;
 
 /** Advances the checkpoint in the transaction `tx`, and returns the entries to apply; none if another copy was faster. */
 export type Take<Item> = (tx: Driver) => Promise<Item[]>;

@@ -1,6 +1,7 @@
 /** Each event is applied once, in order and with its whole append. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import type pg from 'pg';
 import { sharePostgres } from '../../../support/outbox.ts';
 import {
   skipWithoutPgBouncer,
@@ -20,13 +21,14 @@ describe('a read model', { skip: skipWithoutPostgres, concurrency: 2 }, () => {
     ['READ COMMITTED', 'read\\ committed'],
     ['REPEATABLE READ', 'repeatable\\ read'],
   ])
-    test(`applies each event once and in order while three copies race under ${level}`, async (t) => {
+    test(`applies each event once and in order while five copies race under ${level}`, async (t) => {
       const rig = await startRig(t, postgres.url, {
         pool: { options: `-c default_transaction_isolation=${setting}` },
       });
       const numbers = listNumbers(40);
       await rig.append(...numbers.slice(0, 20));
       for (const max of [1, 3, 100]) rig.follow({ max });
+      for (const max of [2, 100]) rig.project(undefined, { max });
       await rig.append(...numbers.slice(20));
       assert.deepEqual(await rig.catchUp(), numbers);
       assert.deepEqual(rig.errors, []);
@@ -126,17 +128,54 @@ describe('a read model', { skip: skipWithoutPostgres, concurrency: 2 }, () => {
     await assert.rejects(rig.model.caughtUp(), /still open/);
   });
 
-  test('warns if the handler leaves its loop early and commits', async (t) => {
-    const rig = await startRig(t, postgres.url);
-    await rig.append(1, 2);
-    rig.follow({
-      handler: (take) =>
-        rig.transact(async (tx) => {
-          for (const { event } of await take(tx)) if (event.n === 1) return;
-        }),
+  for (const method of [Symbol.iterator, 'entries', 'keys', 'values'] as const)
+    test(`warns if the handler leaves a loop over ${String(method)} early and commits`, async (t) => {
+      const rig = await startRig(t, postgres.url);
+      await rig.append(1, 2);
+      rig.follow({
+        handler: (take) =>
+          rig.transact(async (tx) => {
+            const entries = await take(tx);
+            assert.deepEqual([...entries[method]()], [...entries.slice()[method]()]);
+            for (const _ of entries[method]()) return;
+          }),
+      });
+      assert.match(
+        await waitFor('a warning', () => rig.base.warnings[0]),
+        /left its loop at seq 1/,
+      );
     });
-    assert.match(await waitFor('a warning', () => rig.base.warnings[0]), /left its loop at seq 1/);
-  });
+
+  for (const call of ['project', 'follow'])
+    test(`${call} does not conflict with another read model under SERIALIZABLE`, async (t) => {
+      const gate = createGate(t);
+      const rig = await startRig(t, postgres.url, {
+        pool: { options: '-c default_transaction_isolation=serializable' },
+      });
+      await rig.append(1);
+      // The planner now knows that the table is small.
+      await rig.pool.query(`VACUUM ANALYZE ${rig.table}`);
+      const models = [rig.open({ name: 'a' }), rig.open({ name: 'b' })];
+      const settings: string[] = [];
+      const before = async (_: number, tx: pg.PoolClient) => {
+        settings.push((await tx.query('SHOW enable_seqscan')).rows[0].enable_seqscan);
+        await gate.opened;
+      };
+      for (const model of models) {
+        // Inserts the checkpoint, and leaves the event.
+        const onError = t.mock.fn();
+        const stop = rig.project(failAt(1), { model, onError });
+        await waitFor('the checkpoint', () => onError.mock.callCount() > 0);
+        await stop();
+      }
+      for (const model of models)
+        if (call === 'project') rig.project(before, { model });
+        else rig.follow({ model, before });
+      await waitFor('both transactions', () => settings.length >= 2);
+      gate.open();
+      for (const model of models) await rig.catchUp(model);
+      assert.deepEqual([rig.errors, settings], [[], ['on', 'on']]);
+    });
 
   test('stays exact behind PgBouncer, through a crash of Postgres that loses commits', {
     skip: skipWithoutPgBouncer,

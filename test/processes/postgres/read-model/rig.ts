@@ -76,10 +76,25 @@ export async function startRig(
     handler,
     ...rest
   }: Copy = {}) {
+    return start((options) =>
+      copy.follow(known, { ...options, ...rest }, handler ?? ((take) => apply(take, before))),
+    );
+  }
+
+  /** As `follow`. The default handler inserts the event. */
+  function project(
+    handle: NonNullable<Copy['before']> = (n, tx) => insert(tx, [n]),
+    { model: copy = open(), ...rest }: FollowOptions & Pick<Copy, 'model'> = {},
+  ) {
+    return start((options) =>
+      copy.project(events, { ...options, ...rest }, ({ event }, tx) => handle(event.n, tx)),
+    );
+  }
+
+  function start(run: (options: FollowOptions) => Promise<void>) {
     const controller = new AbortController();
     const onError = (error: Error) => errors.push(error as ReadModelError);
-    const all = { signal: controller.signal, onError, ...rest };
-    const ended = copy.follow(known, all, handler ?? ((take) => apply(take, before)));
+    const ended = run({ signal: controller.signal, onError });
     const stop = () => {
       controller.abort();
       return ended;
@@ -111,7 +126,7 @@ export async function startRig(
   const awaitError = (count = 1) => waitFor('an error', () => errors[count - 1]);
   const parts = { base, log, pool, table, applied, events, errors, settings, model };
   const queries = { list, listTransactions, catchUp, awaitError };
-  return { ...parts, ...queries, open, transact, insert, apply, follow, append };
+  return { ...parts, ...queries, open, transact, insert, apply, follow, project, append };
 }
 
 /** A promise that a handler can hang on. Create it before the rig, so that it opens before the pool ends. */

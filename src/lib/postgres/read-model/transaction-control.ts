@@ -1,0 +1,58 @@
+/** Finds the statements that begin or end a transaction, before Postgres runs them. */
+
+/** The tokens that can contain a semicolon or a keyword. An unclosed quote extends to the end. */
+const TOKENS = {
+  lineComment: /--[^\r\n]*/,
+  blockCommentStart: /\/\*/,
+  escapeString: /[Ee]'(?:[^'\\]+|\\.|'')*'?/,
+  string: /'[^']*'?/,
+  quotedName: /"[^"]*"?/,
+  dollarString: /(\$(?!\d)[\w\u0080-\uffff]*\$).*?(?:\1|$)/,
+  word: /[\w\u0080-\uffff][\w\u0080-\uffff$]*/,
+  semicolon: /;/,
+};
+const TOKEN_SOURCES = Object.values(TOKENS).map(({ source }) => source);
+const TOKEN = new RegExp(TOKEN_SOURCES.join('|'), 'gs');
+/** Matches the first tokens of a statement, each followed by a space. */
+const CONTROL =
+  /^(BEGIN|START|COMMIT|END|ABORT|PREPARE TRANSACTION|ROLLBACK(?!( WORK| TRANSACTION)? TO )) /i;
+const LEADING_TOKENS = 3;
+
+/** Returns the keyword of the first such statement in `sql`, which may have several. Savepoints do not count. */
+export function findTransactionControl(sql: string): string | undefined {
+  for (const tokens of listLeadingTokens(sql)) {
+    const keyword = CONTROL.exec(`${tokens.join(' ')} `)?.[1];
+    if (keyword !== undefined) return keyword.toUpperCase();
+  }
+  return undefined;
+}
+
+/** Returns the first tokens of each statement, without comments. */
+function listLeadingTokens(sql: string): string[][] {
+  const lastSemicolon = sql.lastIndexOf(';');
+  let tokens: string[] = [];
+  const statements = [tokens];
+  TOKEN.lastIndex = 0;
+  while (tokens.length < LEADING_TOKENS || TOKEN.lastIndex <= lastSemicolon) {
+    const token = TOKEN.exec(sql)?.[0];
+    if (token === undefined) break;
+    if (token === ';') {
+      tokens = [];
+      statements.push(tokens);
+    } else if (token === '/*') TOKEN.lastIndex = findCommentEnd(sql, TOKEN.lastIndex);
+    else if (!token.startsWith('--') && tokens.length < LEADING_TOKENS) tokens.push(token);
+  }
+  return statements;
+}
+
+/** Block comments nest in Postgres. */
+function findCommentEnd(sql: string, from: number): number {
+  const delimiters = /\/\*|\*\//g;
+  delimiters.lastIndex = from;
+  for (let depth = 1; depth > 0; ) {
+    const delimiter = delimiters.exec(sql)?.[0];
+    if (delimiter === undefined) return sql.length;
+    depth += delimiter === '/*' ? 1 : -1;
+  }
+  return delimiters.lastIndex;
+}
