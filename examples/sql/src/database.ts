@@ -7,6 +7,8 @@ export interface Transaction {
 }
 
 interface Database extends Transaction {
+  /** PGlite has none. */
+  readonly pool?: pg.Pool;
   /** Commits if `work` resolves, and rolls back if it rejects. */
   transaction(work: (tx: Transaction) => Promise<void>): Promise<void>;
   close(): Promise<void>;
@@ -18,6 +20,7 @@ function connect(connectionString: string): Database {
   pool.on('connect', (client) => client.on('error', () => {}));
   pool.on('error', (error) => console.error(`Postgres: ${error.message}`));
   return {
+    pool,
     query: (text, values) => pool.query(text, values),
     async transaction(work) {
       const tx = await pool.connect();

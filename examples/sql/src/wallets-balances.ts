@@ -1,14 +1,14 @@
 /** The read side of the wallet service. For a rebuild, copy this file with a new name and table. */
 import type { ReplicatedLogClient } from 'replicated-log';
 import { ReadModel } from 'replicated-log/postgres';
-import { db } from './database.ts';
-import { computeChange, type WalletEvents } from './wallets.ts';
+import { db, type Transaction } from './database.ts';
+import { computeChange, type WalletEvent, type WalletEvents } from './wallets.ts';
 
 const NAME = 'balances-v1';
 const TABLE = 'example_balances_v1';
 
 export async function openBalances(log: ReplicatedLogClient, events: WalletEvents) {
-  const model = new ReadModel(db, log, {
+  const model = new ReadModel(db.pool ?? db, log, {
     name: NAME,
     tags: ['of:wallets'],
     table: 'example_read_models',
@@ -21,16 +21,20 @@ export async function openBalances(log: ReplicatedLogClient, events: WalletEvent
       (wallet text PRIMARY KEY, cents bigint NOT NULL)`);
   });
 
+  async function apply(event: WalletEvent, tx: Transaction) {
+    await tx.query(
+      `INSERT INTO ${TABLE} AS stored VALUES ($1, $2)
+        ON CONFLICT (wallet) DO UPDATE SET cents = stored.cents + excluded.cents`,
+      [event.wallet, computeChange(event)],
+    );
+  }
+
   function follow(signal: AbortSignal) {
+    if (db.pool) return model.project(events, { signal }, ({ event }, tx) => apply(event, tx));
+    // Without a pool of pg, the application runs the transaction.
     return model.follow(events, { signal }, (take) =>
       db.transaction(async (tx) => {
-        for (const { event } of await take(tx)) {
-          await tx.query(
-            `INSERT INTO ${TABLE} AS stored VALUES ($1, $2)
-              ON CONFLICT (wallet) DO UPDATE SET cents = stored.cents + excluded.cents`,
-            [event.wallet, computeChange(event)],
-          );
-        }
+        for (const { event } of await take(tx)) await apply(event, tx);
       }),
     );
   }

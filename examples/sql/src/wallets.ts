@@ -23,10 +23,11 @@ const definitions = {
   'payout-requested': event<Payout>((e) => [...tagWallet(e), 'to:payouts']),
   'payout-refunded': event<Payout>(tagWallet),
 };
+export type WalletEvent = EventOf<typeof definitions>;
 export type WalletEvents = EventLog<typeof definitions>;
 
 /** The cents that an event adds to its wallet. The compiler reports a type without a case. */
-export function computeChange(event: EventOf<typeof definitions>): number {
+export function computeChange(event: WalletEvent): number {
   switch (event.type) {
     case 'topped-up':
     case 'transfer-received':
