@@ -1,7 +1,7 @@
 /** The outbox and read models with the real libraries of docs/build/sql.md, which orm-app/ installs and compiles, and a real Postgres. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { cpSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
@@ -9,12 +9,11 @@ import pg from 'pg';
 import { ReplicatedLogClient } from '../../src/client.ts';
 import { Outbox, ReadModel } from '../../src/postgres.ts';
 import { NPM_ENV, runIn } from '../deploy/shop.ts';
-import { packedTarball } from '../deploy/tarball.ts';
 import { ROOT } from '../docs/pages.ts';
 import { PLATFORMS, type Platform } from '../platforms/platforms.ts';
-import { newDirectory } from '../support/directory.ts';
 import { processes } from '../support/nodes/processes.ts';
 import { skipWithoutPostgres as skip, startPostgres } from '../support/postgres.ts';
+import { installOrmApp } from './orm-install.ts';
 
 /** The modules of orm-app/ that run under Node. */
 const LIBRARIES = [
@@ -33,22 +32,12 @@ const LIBRARIES = [
 ];
 const CASES = { 'the outbox': 'orm-cases.ts', 'a read model': 'read-model-cases.ts' };
 const CASES_TIMEOUT_MS = 300_000;
-/** Prisma would check for updates, and download an engine that only its migrations need. */
-const PRISMA_OFFLINE = 'CHECKPOINT_DISABLE=1 PRISMA_SCHEMA_ENGINE_BINARY=/usr/bin/false';
 const DRIZZLE_SCHEMA = `import { integer, pgTable } from 'drizzle-orm/pg-core';
 export const orders = pgTable('orders', { id: integer(), total: integer() });`;
 
 it('replicated-log/postgres', { skip }, async (suite) => {
   const node = await PLATFORMS['node-22']();
-  const project = newDirectory(suite);
-  cpSync(join(ROOT, 'test/neighbours/orm-app'), project, { recursive: true });
-  await runIn(
-    project,
-    `npm ci --ignore-scripts
-    npm install --no-save --ignore-scripts '${await packedTarball()}'
-    ${PRISMA_OFFLINE} node_modules/.bin/prisma generate
-    '${ROOT}node_modules/.bin/tsc'`,
-  );
+  const project = await installOrmApp(suite);
   const { url } = await processes.startRecovered(suite, []);
 
   const runCases = async (

@@ -8,7 +8,12 @@ export const open: Open = (url) => {
   return {
     pool: fromPostgresJs(sql),
     unwrapped: sql,
-    transact: (work) => sql.begin((tx) => work(fromPostgresJs(tx))),
+    transact: (work) =>
+      sql.begin((tx) =>
+        work(fromPostgresJs(tx), {
+          nest: (inner) => tx.savepoint((nested) => inner(fromPostgresJs(nested))),
+        }),
+      ),
     close: () => sql.close(),
   };
 };

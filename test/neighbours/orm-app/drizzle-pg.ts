@@ -1,14 +1,27 @@
 /** Drizzle on `pg`. */
 import { drizzle } from 'drizzle-orm/node-postgres';
 import { fromDrizzle } from 'replicated-log/postgres';
-import { type Open, openPool } from './library.js';
+import { type Open, openPool, type Wrap } from './library.js';
 
 export const open: Open = (url) => {
   const db = drizzle({ client: openPool(url) });
   return {
     pool: fromDrizzle(db),
     unwrapped: db,
-    transact: (work) => db.transaction((tx) => work(fromDrizzle(tx))),
+    transact: (work) =>
+      db.transaction((tx) =>
+        work(fromDrizzle(tx), {
+          nest: (inner) => tx.transaction((nested) => inner(fromDrizzle(nested))),
+        }),
+      ),
     close: () => db.$client.end(),
   };
+};
+
+export const wrap: Wrap = (tx) => {
+  const db = drizzle({ client: tx });
+  return [
+    fromDrizzle(db),
+    { nest: (inner) => db.transaction((nested) => inner(fromDrizzle(nested))) },
+  ];
 };

@@ -1,13 +1,30 @@
-/** What ../orm-cases.ts and ../read-model-cases.ts call in each library. */
+/** What the tests call in each library. */
 import pg from 'pg';
-import type { Driver } from 'replicated-log/postgres';
+import type { Driver, ProjectTransaction } from 'replicated-log/postgres';
+
+export type Work = (tx: Driver) => Promise<unknown>;
+
+/** The calls of a library's transaction that are more than one statement. */
+export interface NativeCalls {
+  /** Runs `work` in the library's own nested transaction. */
+  nest?(work: Work): Promise<unknown>;
+  /** Increments `totals`, and inserts into `applied`, as one nested write. */
+  count?(seq: string): Promise<unknown>;
+}
+
+export type Transact = (
+  work: (tx: Driver, native?: NativeCalls) => Promise<unknown>,
+) => Promise<unknown>;
+
+/** Runs a library on the `tx` of `project`. */
+export type Wrap = (tx: ProjectTransaction) => [tx: Driver, native?: NativeCalls];
 
 export interface Library {
   readonly pool: Driver;
   /** The library's own client, if it needs an adapter. */
   readonly unwrapped?: object;
   /** Commits if `work` resolves, and rolls back if it rejects. */
-  transact(work: (tx: Driver) => Promise<unknown>): Promise<unknown>;
+  readonly transact: Transact;
   close(): Promise<unknown>;
 }
 

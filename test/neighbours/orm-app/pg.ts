@@ -1,5 +1,5 @@
 /** `pg`, which needs no adapter. */
-import { type Open, openPool } from './library.js';
+import { type Open, openPool, type Wrap } from './library.js';
 
 export const open: Open = (url) => {
   const pool = openPool(url);
@@ -22,3 +22,5 @@ export const open: Open = (url) => {
     close: () => pool.end(),
   };
 };
+
+export const wrap: Wrap = (tx) => [tx];

@@ -25,3 +25,10 @@ balances.follow(events, { signal }, (take) =>
 );
 await balances.caughtUp({ signal });
 (await balances.status()) satisfies { nextSeq: number | null; lagMs: number };
+balances.project(events, { signal }, async ({ event }, tx) => {
+  const { rows } = await tx.query<{ cents: number }>('SELECT $1::int AS cents', [event.cents]);
+  // @ts-expect-error no row has this field
+  rows[0]?.euros;
+  // @ts-expect-error no event has this field
+  event.euros;
+});

@@ -6,7 +6,10 @@ export const open: Open = async (url) => {
   const dataSource = await new DataSource({ type: 'postgres', url }).initialize();
   return {
     pool: dataSource,
-    transact: (work) => dataSource.transaction((manager) => work(manager)),
+    transact: (work) =>
+      dataSource.transaction((manager) =>
+        work(manager, { nest: (inner) => manager.transaction(inner) }),
+      ),
     close: () => dataSource.destroy(),
   };
 };

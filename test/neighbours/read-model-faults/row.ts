@@ -1,0 +1,150 @@
+/**
+ * A program that runs one row of the table, and prints the `Outcome` of each fault as JSON. Its arguments are
+ * `project` or `follow`, the installed orm-app/, the name of one of its modules, and the URLs of a node and of Postgres.
+ */
+import { randomUUID } from 'node:crypto';
+import { EventEmitter, once } from 'node:events';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import pg from 'pg';
+import { ReplicatedLogClient } from '../../../src/client.ts';
+import { EventLog, event } from '../../../src/events.ts';
+import { extractRows } from '../../../src/lib/postgres/database.ts';
+import type * as Postgres from '../../../src/postgres.ts';
+import { DEADLINE_MS } from '../../support/wait.ts';
+import {
+  type Library,
+  type NativeCalls,
+  type Open,
+  openPool,
+  type Wrap,
+} from '../orm-app/library.ts';
+import { FAULTS, type Fault, QUERY_TIMEOUT_MS } from './faults.ts';
+
+export interface Outcome {
+  /** The numbers of the events, in the order of their rows. */
+  readonly applied: number[];
+  readonly errors: string[];
+  readonly warnings: string[];
+}
+
+const TABLES = [
+  'DROP TABLE IF EXISTS applied, totals',
+  'CREATE TABLE totals AS SELECT 1 AS id, 0 AS count',
+  'CREATE TABLE applied (id serial, seq text, total int)',
+];
+
+const [call, app = '', module = '', logUrl = '', serverUrl = ''] = process.argv.slice(2);
+const path = join(app, `${module}.js`);
+const { wrap }: { wrap: Wrap } = await import(path);
+const { open }: { open: Open } = await import(call === 'project' ? join(app, 'pg.js') : path);
+const { ReadModel }: typeof Postgres = createRequire(path)('replicated-log/postgres');
+const log = new ReplicatedLogClient({ nodes: [logUrl] });
+const warnings: string[] = [];
+process.on('warning', ({ message }) => warnings.push(message));
+
+async function runCell(fault: Fault, library: Library, admin: Postgres.Driver): Promise<Outcome> {
+  const name = randomUUID();
+  const settings = { name, tags: [name] };
+  const events = new EventLog(log, { counted: event<{ n: number }>(() => [name]) });
+  const observer = new ReadModel(admin, log, settings);
+  for (const text of [...TABLES, observer.sql]) await admin.query(text, []);
+  await events.append([1, 2, 3].map((n) => ({ type: 'counted' as const, n })));
+
+  const caughtUp = observer.caughtUp({ signal: AbortSignal.timeout(DEADLINE_MS) });
+  const steps = new EventEmitter();
+  const errors: string[] = [];
+  const detached: Promise<unknown>[] = [];
+  let isInjected = false;
+  const handle = async (n: number, tx: Postgres.Driver, native: NativeCalls = {}) => {
+    const insert = async (db = tx) => db.query('INSERT INTO applied (seq) VALUES ($1)', [`${n}`]);
+    if (n !== 2 || isInjected) return insert();
+    isInjected = true;
+    const apply = async (db = tx) => {
+      if (db === tx && native.count) return native.count(`${n}`);
+      await db.query('UPDATE totals SET count = count + 1', []);
+      return insert(db);
+    };
+    return fault.inject({
+      tx,
+      native,
+      pool: library.pool,
+      admin,
+      apply,
+      serveRequest: () => library.transact(async (other) => other.query('SELECT 1 AS one', [])),
+      detach: (work) => detached.push(work.catch(() => {})),
+      ended: once(steps, 'ended'),
+      reported: once(steps, 'reported'),
+      caughtUp,
+    });
+  };
+
+  const stop = new AbortController();
+  const onError = (error: Error) => {
+    errors.push(error.message);
+    steps.emit('reported');
+  };
+  const options = { signal: stop.signal, onError };
+  const model = new ReadModel(library.pool, log, settings);
+  const project = () => {
+    (library.pool as pg.Pool).on('release', () => setImmediate(() => steps.emit('ended')));
+    return model.project(events, options, ({ event }, tx) => handle(event.n, ...wrap(tx)));
+  };
+  const follow = () =>
+    model.follow(events, options, async (take) => {
+      try {
+        await library.transact(async (tx, native) => {
+          for (const { event } of await take(tx)) await handle(event.n, tx, native);
+        });
+      } finally {
+        steps.emit('ended');
+        if (fault.isPoolBusy) await Promise.all(detached);
+      }
+    });
+  const running = call === 'project' ? project() : follow();
+  await caughtUp;
+  await Promise.all(detached);
+  stop.abort();
+  await running;
+  const rows = extractRows(await admin.query('SELECT seq FROM applied ORDER BY id', []));
+  const applied = rows.map((row) => Number(Object(row).seq));
+  return { applied, errors, warnings: warnings.filter((text) => text.includes(name)) };
+}
+
+/** Each cell has its own database, because Prisma's tables have fixed names. */
+async function runOnServer(fault: Fault): Promise<Outcome> {
+  const server = openPool(serverUrl);
+  const database = `cell_${randomUUID().slice(0, 8)}`;
+  await server.query(`CREATE DATABASE ${database}`);
+  const url = new URL(database, serverUrl).href;
+  const admin = new pg.Client(url);
+  await admin.connect();
+  const library = await open(
+    fault.hasQueryTimeout ? `${url}?query_timeout=${QUERY_TIMEOUT_MS}` : url,
+  );
+  const outcome = await runCell(fault, library, admin);
+  await Promise.all([library.close(), admin.end()]);
+  await server.query(`DROP DATABASE ${database} WITH (FORCE)`);
+  return outcome;
+}
+
+function applies(fault: Fault): boolean {
+  // It is not supported, and may never settle a late statement.
+  if (module === 'postgres-js-3') return fault === FAULTS['a killed session'];
+  if (module === 'pglite') return !fault.needsSessions;
+  return !(fault.hasQueryTimeout && /postgres-js|bun-sql/.test(module));
+}
+
+const faults = Object.entries<Fault>(FAULTS).filter(([, fault]) => applies(fault));
+const outcomes: Record<string, Outcome> = {};
+if (module === 'pglite') {
+  const library = await open('memory://');
+  for (const [name, fault] of faults) outcomes[name] = await runCell(fault, library, library.pool);
+} else
+  await Promise.all(
+    faults.map(async ([name, fault]) => {
+      outcomes[name] = await runOnServer(fault);
+    }),
+  );
+// postgres.js prints notices, so the result is the last line.
+process.stdout.write(`\n${JSON.stringify(outcomes)}`, () => process.exit(0));
