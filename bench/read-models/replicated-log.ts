@@ -30,19 +30,23 @@ export async function connectProjectedLog(
       await tx.query('COMMIT');
       tx.release();
     });
+  const project: typeof follow = (model, options, apply) =>
+    model.project(events, { ...options, onError: exitWithError }, (entry, tx) =>
+      apply(tx, [entry.event]),
+    );
   const spending = new ReadModel(pool, log, { name: 'spending', tags: TAGS });
   await spending.migrate();
-  if (isFollowing) void follow(spending, {}, applyEach);
+  if (isFollowing) void project(spending, {}, applyEach);
   return {
     async create(id, count) {
       for (const batch of generateHistory(id, count)) await events.append(batch);
     },
     charge: (id) => wallets.decide(id, (wallet) => decideCharge(id, wallet)),
     caughtUp: () => spending.caughtUp(),
-    async rebuild(max, apply) {
+    async rebuild(max, apply, call = 'follow') {
       const model = new ReadModel(pool, log, { name: randomUUID(), tags: TAGS });
       const stopping = new AbortController();
-      const following = follow(model, { max, signal: stopping.signal }, apply);
+      const following = { project, follow }[call](model, { max, signal: stopping.signal }, apply);
       await model.caughtUp();
       stopping.abort();
       await following;

@@ -15,12 +15,15 @@ export interface Database {
 
 export type Apply = (tx: Database, charges: readonly Charge[]) => Promise<void>;
 
+/** The method of `ReadModel`; `follow` by default. */
+export type Call = 'project' | 'follow';
+
 /** One system's client. */
 export interface ProjectedWallets extends Omit<Wallets, 'readCents'> {
   /** An inline projection has no such call. */
   caughtUp?(): Promise<void>;
-  /** Applies all events under a new name, with `batchSize` in each transaction. */
-  rebuild(batchSize: number, apply: Apply): Promise<void>;
+  /** Applies all events under a new name, with `batchSize` in each transaction. Emmett ignores `call`. */
+  rebuild(batchSize: number, apply: Apply, call?: Call): Promise<void>;
 }
 
 export const applyEach: Apply = async (tx, charges) => {

@@ -6,7 +6,13 @@ import pg from 'pg';
 import { serveCalls } from '../measure/application.ts';
 import { connectProjectedEmmett } from './emmett.ts';
 import { connectProjectedLog } from './replicated-log.ts';
-import { applyEach, applySet, type ProjectedWallets, verifySpending } from './spending.ts';
+import {
+  applyEach,
+  applySet,
+  type Call,
+  type ProjectedWallets,
+  verifySpending,
+} from './spending.ts';
 
 const HANDLERS = { each: applyEach, set: applySet };
 
@@ -49,9 +55,9 @@ const CALLS = {
   },
 
   /** Returns seconds. */
-  async timeRebuild(batchSize: number, handler: keyof typeof HANDLERS) {
+  async timeRebuild(batchSize: number, handler: keyof typeof HANDLERS, call?: Call) {
     const start = performance.now();
-    await wallets.rebuild(batchSize, HANDLERS[handler]);
+    await wallets.rebuild(batchSize, HANDLERS[handler], call);
     return (performance.now() - start) / 1000;
   },
 

@@ -18,16 +18,30 @@ export const readModelRebuild: Scenario = {
     const runEmmett = await prepareRebuilds('Emmett', EVENTS, HISTORY_LENGTH);
     const rows: Cell[][] = [];
     for (const size of BATCH_SIZES) {
-      const ours = await runOurs((application) => application.call('timeRebuild', size, 'each'));
+      const project = await runOurs((application) =>
+        application.call('timeRebuild', size, 'each', 'project'),
+      );
+      const follow = await runOurs((application) =>
+        application.call('timeRebuild', size, 'each', 'follow'),
+      );
       const emmett = await runEmmett((application) =>
         application.call('timeRebuild', size, 'each'),
       );
-      rows.push([`${numberText(size)} per transaction`, ours, emmett, emmett / ours]);
+      rows.push([
+        `${numberText(size)} per transaction`,
+        project,
+        follow,
+        emmett,
+        follow / project,
+        emmett / project,
+      ]);
     }
     const columns = [
       `a rebuild of ${numberText(EVENTS)} events, s`,
-      'replicated-log',
+      '`project`',
+      '`follow`',
       'Emmett',
+      'to `follow`',
       'to Emmett',
     ];
     return { tables: [{ title: readModelRebuild.shows, columns, rows }] };
