@@ -476,9 +476,11 @@ export class ReplicatedLogClient {
   ): Promise<void>;
   async consume(name: string, options: ConsumeOptions, handler: AbortableHandler): Promise<void> {
     checkOptionNames('consume', options);
-    return this.#withScope(undefined, (scope) =>
-      consume(this.#consumers, this, scope, name, options, handler),
-    );
+    return this.#withScope(undefined, (scope) => {
+      // A worker outlives a render that has started it.
+      scope.call = undefined;
+      return consume(this.#consumers, this, scope, name, options, handler);
+    });
   }
 
   /**
@@ -766,7 +768,9 @@ export class ReplicatedLogClient {
   }
 
   #newScope(signal: AbortSignal | undefined): CancelScope {
-    return new CancelScope([this.#signal, signal]);
+    const scope = new CancelScope([this.#signal, signal]);
+    scope.call = scope;
+    return scope;
   }
 
   #call<Value>(

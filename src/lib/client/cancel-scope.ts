@@ -45,6 +45,8 @@ const startGlobalTimer: StartTimer = (ms, run) => {
 };
 
 export class CancelScope {
+  /** The scope of the client call that has started this work; undefined for background work. Inner scopes inherit it. */
+  call: CancelScope | undefined;
   readonly #outer: readonly (AbortSignal | CancelScope)[];
   /** Called once when the scope ends. */
   readonly #listeners = new Set<() => void>();
@@ -61,8 +63,10 @@ export class CancelScope {
   constructor(outer: readonly (AbortSignal | CancelScope | undefined)[]) {
     this.#outer = outer.filter((parent) => parent !== undefined);
     for (const parent of this.#outer) {
-      if (parent instanceof CancelScope) parent.#listeners.add(this.#onOuterEnd);
-      else listenTo(parent, this.#onOuterEnd);
+      if (parent instanceof CancelScope) {
+        parent.#listeners.add(this.#onOuterEnd);
+        this.call ??= parent.call;
+      } else listenTo(parent, this.#onOuterEnd);
     }
     this.#onOuterEnd();
   }
@@ -158,6 +162,11 @@ export class CancelScope {
       else parent.removeEventListener('abort', this.#onOuterEnd);
     }
     this.#end(CLOSED);
+  }
+
+  /** Ends the scope as an outer signal would. Its owner must still close it. */
+  abort(reason: unknown): void {
+    this.#end(reason);
   }
 
   #end(reason: unknown): void {

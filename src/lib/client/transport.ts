@@ -19,6 +19,7 @@ import {
   ProblemError,
 } from './errors.ts';
 import { StallWarning } from './stall-warning.ts';
+import { fetchInScope, isRenderEnd } from './static-render.ts';
 
 /** How much of an error body is read; a proxy may send a whole HTML page. */
 const ERROR_BODY_BYTES_MAX = 64 * 1024;
@@ -116,9 +117,11 @@ export class Transport {
     const { method = 'GET', path, body, logId = null } = request;
     const headers = { ...this.#headers, ...request.headers };
     try {
-      const send = method === 'GET' || method === 'HEAD' ? fetchUncached : fetch;
+      const send = method === 'GET' || method === 'HEAD' ? fetchUncached : fetchInScope;
       const response = await scope.within(
-        sendRequest(url + path, { method, headers, body, signal: scope.signal }, send),
+        sendRequest(url + path, { method, headers, body, signal: scope.signal }, (to, init) =>
+          send(to, init, scope),
+        ),
       );
       const rejection = response.ok ? null : await readRejection(response, scope);
       if (rejection === null || LOG_SPECIFIC_PROBLEMS.includes(rejection.problem))
@@ -196,7 +199,7 @@ interface RawRequest {
 export function sendRequest(
   url: string,
   { method, headers: allHeaders, body, signal }: RawRequest,
-  fetch: (url: string, init: RequestInit) => Promise<Response> = globalThis.fetch,
+  fetch: (url: string, init: RequestInit) => Promise<Response> = fetchInScope,
 ): Promise<Response> {
   const send = (headers: RawRequest['headers']) =>
     fetch(url, { method, headers, redirect: 'error', signal, ...oneShotBody(body) });
@@ -207,13 +210,17 @@ export function sendRequest(
  * Sends a read with `cache: 'no-store'`. Without it, the `fetch` of Next.js 14 repeats the first response, whatever its
  * `Cache-Control`. Some runtimes reject the field, such as older Cloudflare Workers, and get the request without it.
  */
-async function fetchUncached(url: string, init: RequestInit): Promise<Response> {
+async function fetchUncached(
+  url: string,
+  init: RequestInit,
+  scope: CancelScope,
+): Promise<Response> {
   const uncached = { ...init, cache: 'no-store' } as const;
   try {
-    return await fetch(url, uncached);
+    return await fetchInScope(url, uncached, scope);
   } catch (error) {
-    if (!/\bcache\b/i.test(String(error).replaceAll(url, ''))) throw error;
-    return fetch(url, init);
+    if (isRenderEnd(error) || !/\bcache\b/i.test(String(error).replaceAll(url, ''))) throw error;
+    return fetchInScope(url, init, scope);
   }
 }
 

@@ -10,6 +10,7 @@
  * A master at its limit of waiters rejects an append that would wait, which then has no position, and holds up all later
  * ones. So the queue sends it again without a wait, which the master accepts, and a poll waits for the write concern.
  */
+
 import { BATCH_MESSAGES_MAX } from '../../wire/limits.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { type NoAnswerError, ProblemError, retryAfterMs } from '../errors.ts';
@@ -20,6 +21,7 @@ import type { Receipt } from '../responses.ts';
 import type { AssumedMaster } from '../routing/master-discovery.ts';
 import { CallRetries, NO_MASTER } from '../routing/master-retry.ts';
 import type { NodePool } from '../routing/node-pool.ts';
+import { fetchInScope } from '../static-render.ts';
 import type { Transport } from '../transport.ts';
 import { Backlog } from './backlog.ts';
 import { BulkSender, FallbackError } from './bulk-sender.ts';
@@ -282,8 +284,7 @@ export class SendQueue implements AppendOwner, AttemptOwner {
         mayPause: isProcessKeptAlive,
         silenceMs: timeoutMs + 1000,
       };
-      // The global `fetch` is looked up for each request, because tests replace it.
-      sender = new BulkSender({ url, headers, fetch: (...request) => fetch(...request), ...times });
+      sender = new BulkSender({ url, headers, fetch: fetchInScope, ...times });
       this.#senders.set(url, sender);
     }
     return sender;

@@ -89,7 +89,7 @@ export class MasterRouter {
     if (cached !== null) return cached;
     let search = this.#searches.get(mayForward);
     if (search === undefined) {
-      search = this.search(this.#signal, mayForward).finally(() =>
+      search = this.search(this.#signal, mayForward, scope.call).finally(() =>
         this.#searches.delete(mayForward),
       );
       this.#searches.set(mayForward, search);
@@ -109,12 +109,17 @@ export class MasterRouter {
     return this.#urls.length === 1 ? { url: only, isKnown: false, epoch: null } : null;
   }
 
-  /** Searches for a route and caches it; the search ends with `outer`. Throws as `route` does. */
+  /**
+   * Searches for a route and caches it; the search ends with `outer`. Throws as `route` does.
+   * @param call the call in whose async context a shared search runs
+   */
   async search(
     outer: CancelScope | AbortSignal | undefined,
     mayForward: boolean,
+    call?: CancelScope,
   ): Promise<AssumedMaster> {
     const scope = new CancelScope([outer]);
+    scope.call ??= call;
     try {
       // A pooled connection may still lead to a node that has since left this address, so each
       // search uses new connections.
