@@ -19,8 +19,8 @@ export const ENTITY_BUGS: FeatureBugs = {
       guarantee: 'A command is stored at `majority`',
     },
     'entities: ids of cached events are not looked up': {
-      text: 'alternatives.push([tag]);',
-      replacement: ';',
+      text: 'this.#lookUpIds(await this.#ids.register(this.#commands))',
+      replacement: '(await this.#ids.register(this.#commands), [])',
       guarantee: 'A repeated `commandId` runs no decider',
     },
     'entities: a trim before the cached position is ignored': {
@@ -68,8 +68,8 @@ export const ENTITY_BUGS: FeatureBugs = {
       guarantee: 'Each event matches an entity of its command',
     },
     'entities: a decider gets the cached state': {
-      text: '({ state }) => copyState(state)',
-      replacement: '({ state }) => state',
+      text: '(entity) => this.#takeCopy(entity)',
+      replacement: '(entity) => this.#states.get(entity)',
       guarantee: 'A decider cannot change the cached state',
     },
   },

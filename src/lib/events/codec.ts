@@ -36,6 +36,10 @@ export class Codec {
     return this.#definitions.has(type as string);
   }
 
+  hasSchema(type: string): boolean {
+    return this.#definitions.get(type)?.schema !== undefined;
+  }
+
   /** Serializes all events before it waits for a schema, because the caller may then change them. */
   encode(events: unknown): Awaitable<Encoded> {
     if (!Array.isArray(events)) return this.#check(this.#serialize(events));

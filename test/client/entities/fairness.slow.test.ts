@@ -1,6 +1,6 @@
 /** Commands beside other clients that keep their entities busy. */
 import assert from 'node:assert/strict';
-import { it } from 'node:test';
+import { it, type TestContext } from 'node:test';
 import { Streak } from '../../../src/lib/events/entities/streak.ts';
 import { range } from '../../support/range.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
@@ -86,4 +86,55 @@ it('a command warns once after 300 conflicts', async (t) => {
   });
   const warnings = mock.calls.map((call) => `${call.arguments[0]}`.match(/\d+ conflicts/)?.[0]);
   assert.deepEqual(warnings.filter(Boolean), ['300 conflicts']);
+});
+
+/** Returns a function that advances `performance.now`, which otherwise stands still. */
+function stopClock(t: TestContext) {
+  let now = Math.ceil(performance.now());
+  t.mock.method(performance, 'now', () => now);
+  return (ms: number) => {
+    now += ms;
+  };
+}
+
+it('a burst of slow commands finishes beside a writer that appends regularly', async (t) => {
+  const { events, wallets } = await setUp(t);
+  const advance = stopClock(t);
+  let runs = 0;
+  const decider = () => {
+    assert(++runs < 2000, 'the burst starves');
+    advance(1);
+    if (runs % 30 === 0) void events.append(change(0));
+    return change(1);
+  };
+  await Promise.all(range(1, 200).map(() => wallets.decide('a', decider)));
+  assert.equal((await wallets.load('a')).state.cents, 300);
+});
+
+it('a batch takes no further command after 50 ms of deciders', async (t) => {
+  const { log, wallets } = await setUp(t);
+  const advance = stopClock(t);
+  const { mock } = t.mock.method(log, 'append');
+  const decider = () => {
+    advance(10);
+    return change(1);
+  };
+  await Promise.all(range(1, 12).map(() => wallets.decide('a', decider)));
+  assert.deepEqual(
+    mock.calls.map((call) => call.arguments[0].length),
+    [5, 5, 2],
+  );
+});
+
+it('a slow command warns after 10 s of conflicts', async (t) => {
+  const { events, wallets } = await setUp(t);
+  const advance = stopClock(t);
+  const { mock } = t.mock.method(process, 'emitWarning', () => {});
+  await wallets.decide('a', (_, version) => {
+    advance(2000);
+    if (version < 10) void events.append(change(1));
+    return change(1);
+  });
+  const warnings = mock.calls.map((call) => `${call.arguments[0]}`.match(/\d+ conflicts/)?.[0]);
+  assert.deepEqual(warnings.filter(Boolean), ['6 conflicts']);
 });

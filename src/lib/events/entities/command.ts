@@ -11,7 +11,10 @@ export interface Command {
   readonly context: AsyncContext;
   /** The tag of `commandId` for each entity, from its first round on. */
   idTags: readonly string[];
+  /** How many of its rounds in a row have conflicted. */
   conflicts: number;
+  /** When the first of those rounds ended. */
+  firstConflictAt: number;
   /** Set when a node has rejected a batch that it shared, to find the command that is the cause. */
   runsAlone: boolean;
   isSettled: boolean;

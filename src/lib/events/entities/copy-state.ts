@@ -1,40 +1,80 @@
-/** Deep copies of an entity's state. `structuredClone` would silently drop prototypes and getters. */
+/** Deep copies of states and events. `structuredClone` would silently drop prototypes and getters. */
 import { formatPath } from '../invalid-event.ts';
+
+type Fields = Record<PropertyKey, unknown>;
 
 /** @throws TypeError if a copy would behave differently */
 export function copyState<State>(state: State): State {
-  return copyValue(state, new Map(), []) as State;
+  return new StrictCopier().copy(state) as State;
 }
 
-/** @param copies preserves shared references and cycles */
-function copyValue(value: unknown, copies: Map<object, unknown>, path: PropertyKey[]): unknown {
-  if (typeof value === 'function') throw buildError('a function', path);
-  if (typeof value !== 'object' || value === null) return value;
-  if (copies.has(value)) return copies.get(value);
-  const copy = createEmptyCopy(value, path);
-  copies.set(value, copy);
-  const copyChild = (child: unknown, key: PropertyKey = '*') => {
-    path.push(key);
-    const result = copyValue(child, copies, path);
-    path.pop();
-    return result;
-  };
-  if (Array.isArray(copy) && isDense(value as unknown[])) {
-    for (const item of value as unknown[]) copy.push(copyChild(item, copy.length));
+/** Makes one deep copy. The copy shares the values that cannot be copied, such as instances of classes. */
+export class Copier {
+  /** The number of fields and items so far. */
+  size = 0;
+  /** By original. It preserves inner references and cycles. */
+  protected copies = new Map<object, object>();
+  protected readonly path: PropertyKey[] = [];
+
+  copy(value: unknown): unknown {
+    if (typeof value === 'function') this.noteUnsupported('a function');
+    if (typeof value !== 'object' || value === null) return value;
+    return this.copies.get(value) ?? this.copyObject(value);
+  }
+
+  protected noteUnsupported(_found: string, ..._keys: PropertyKey[]): void {}
+
+  protected copyObject(value: object): object {
+    const copy = createEmptyCopy(value);
+    if (copy === null) {
+      this.noteUnsupported(`an instance of ${readClassName(value) || 'a class'}`);
+      return value;
+    }
+    this.copies.set(value, copy);
+    if (Array.isArray(copy) && isDense(value as unknown[])) {
+      for (const item of value as unknown[]) copy.push(this.#copyChild(item, copy.length));
+      return copy;
+    }
+    if (copy instanceof Set)
+      for (const item of value as typeof copy) copy.add(this.#copyChild(item));
+    if (copy instanceof Map)
+      for (const [key, item] of value as typeof copy)
+        copy.set(this.#copyChild(key), this.#copyChild(item));
+    // Together, these are faster than `Reflect.ownKeys`.
+    for (const key of Object.getOwnPropertyNames(value)) this.#copyField(value, copy, key);
+    for (const key of Object.getOwnPropertySymbols(value)) this.#copyField(value, copy, key);
     return copy;
   }
-  if (copy instanceof Set) for (const item of value as typeof copy) copy.add(copyChild(item));
-  if (copy instanceof Map)
-    for (const [key, item] of value as typeof copy) copy.set(copyChild(key), copyChild(item));
-  for (const key of Reflect.ownKeys(value)) {
+
+  #copyField(value: object, copy: object, key: PropertyKey): void {
+    if (key === 'constructor' && isDate(value)) return;
     const field = Object.getOwnPropertyDescriptor(value, key) as PropertyDescriptor;
-    if (!('value' in field)) throw buildError('a getter or a setter', [...path, key]);
-    const child = copyChild(field.value, key);
-    if (field.enumerable && key !== '__proto__')
-      (copy as Record<PropertyKey, unknown>)[key] = child;
-    else Object.defineProperty(copy, key, { ...field, value: child });
+    if (!('value' in field)) {
+      this.noteUnsupported('a getter or a setter', key);
+      Object.defineProperty(copy, key, field);
+      return;
+    }
+    const child = this.#copyChild(field.value, key);
+    if (field.enumerable && key !== '__proto__') (copy as Fields)[key] = child;
+    else Object.defineProperty(copy, key, { ...field, value: child, writable: true });
   }
-  return copy;
+
+  #copyChild(child: unknown, key: PropertyKey = '*'): unknown {
+    this.size += 1;
+    if (typeof child !== 'object' && typeof child !== 'function') return child;
+    this.path.push(key);
+    const copy = this.copy(child);
+    this.path.pop();
+    return copy;
+  }
+}
+
+class StrictCopier extends Copier {
+  protected override noteUnsupported(found: string, ...keys: PropertyKey[]): never {
+    throw new TypeError(
+      `the state of an entity cannot be copied: it has ${found} at ${formatPath([...this.path, ...keys])}. Use only primitives, plain objects, arrays, Map, Set and Date`,
+    );
+  }
 }
 
 /** Whether it has neither holes nor named fields. */
@@ -42,22 +82,31 @@ function isDense(array: unknown[]): boolean {
   return Object.values(array).length === array.length && !array.includes(undefined);
 }
 
-/** Compares names, because the classes of another realm differ, as under Jest. */
-function createEmptyCopy(value: object, path: PropertyKey[]): object {
+/** Compares names, because the classes of another realm differ, as under Jest. Null for any other class. */
+function createEmptyCopy(value: object): object | null {
   const prototype = Object.getPrototypeOf(value);
+  if (prototype === Object.prototype) return {};
+  if (prototype === Array.prototype) return [];
   if (prototype === null) return Object.create(null);
-  const name = Object.hasOwn(prototype, 'constructor') ? prototype.constructor.name : '';
+  const name = readClassName(value);
   if (name === 'Object') return {};
   if (name === 'Array') return [];
   if (name === 'Map') return new Map();
   if (name === 'Set') return new Set();
-  // Fake timers replace the class.
-  if (name === 'Date' || prototype === Date.prototype) return new Date(+value);
-  throw buildError(`an instance of ${name || 'a class'}`, path);
+  return isDate(value) ? new Date(+value) : null;
 }
 
-function buildError(found: string, path: PropertyKey[]): TypeError {
-  return new TypeError(
-    `the state of an entity cannot be copied: it has ${found} at ${formatPath(path)}. Use only primitives, plain objects, arrays, Map, Set and Date`,
-  );
+/**
+ * The fake timers of Jest and Vitest replace `Date` with a subclass, whose instances have their own field
+ * `constructor`. A cached state may keep them after those timers are removed.
+ */
+function isDate(value: object): boolean {
+  const prototype = Object.getPrototypeOf(value);
+  if (prototype === null) return false;
+  return prototype === Date.prototype || ['Date', 'ClockDate'].includes(readClassName(value));
+}
+
+function readClassName(value: object): string {
+  const prototype = Object.getPrototypeOf(value);
+  return Object.hasOwn(prototype, 'constructor') ? prototype.constructor.name : '';
 }

@@ -1,13 +1,13 @@
 /** Runs the commands of a round in order, on copies of the states, and collects their events. It sends no request. */
 import { runInCopy } from '../../client/consume/async-context.ts';
 import { copyTags } from '../../client/tags.ts';
-import { type Codec, type EncodedEvent, isEmptyDecision } from '../codec.ts';
+import { type AnyEvent, type Codec, type EncodedEvent, isEmptyDecision } from '../codec.ts';
 import { setTraceFields } from '../trace-fields.ts';
 import type { Span, Tracing } from '../tracing.ts';
 import type { Command } from './command.ts';
 import { listCommandTags } from './command-tags.ts';
 import { copyState } from './copy-state.ts';
-import { type Entity, requireSynchronous } from './entity.ts';
+import { type DecodedEntry, type Entity, requireSynchronous } from './entity.ts';
 import type { LoadedEntity } from './types.ts';
 
 /** A draft takes no further command at either size, which is far below the limits of a batch. */
@@ -28,8 +28,11 @@ type Report = (seq: number) => void;
 export class Draft {
   readonly events: EncodedEvent[] = [];
   readonly writes: Write[] = [];
-  /** The states after `events`. */
-  readonly states: Map<Entity, LoadedEntity<unknown>>;
+  /** The states after `events`. They may have shared objects, so only their copies leave the draft. */
+  readonly #states: Map<Entity, LoadedEntity<unknown>>;
+  /** The copy that has validated a state, until its first use. */
+  readonly #spareCopies = new Map<Entity, unknown>();
+  readonly #limitMs: number;
   readonly #reports: Report[] = [];
   readonly #writesById = new Map<string, Write>();
   readonly #codec: Codec;
@@ -39,10 +42,13 @@ export class Draft {
   constructor(codec: Codec, tracing: Tracing | undefined, entities: readonly Entity[]) {
     this.#codec = codec;
     this.#tracing = tracing;
-    this.states = new Map(entities.map((entity) => [entity, entity]));
+    this.#limitMs = Math.min(...entities.map(({ draftLimit }) => draftLimit.ms));
+    this.#states = new Map(entities.map((entity) => [entity, entity]));
   }
 
+  /** Runs at least one command. Those beyond a limit stay unsettled. */
   async run(commands: readonly Command[]): Promise<void> {
+    const deadline = performance.now() + this.#limitMs;
     for (const command of commands) {
       if (this.events.length >= EVENTS_MAX || this.#characters >= CHARACTERS_MAX) return;
       if (command.isSettled) continue;
@@ -51,7 +57,22 @@ export class Draft {
       } catch (error) {
         this.#reports.push(() => command.reject(error));
       }
+      if (performance.now() >= deadline) return;
     }
+  }
+
+  /** Moves an entity to its state after `events`, once those are committed. */
+  applyTo(entity: Entity): void {
+    if (this.#states.get(entity) === entity) return;
+    Object.assign(entity, this.#takeCopy(entity));
+    for (const { tags } of this.events) if (entity.matches(tags)) entity.seenIds.add(tags);
+  }
+
+  #takeCopy(entity: Entity): LoadedEntity<unknown> {
+    const { state, version } = this.#states.get(entity) as LoadedEntity<unknown>;
+    const copy = this.#spareCopies.get(entity) ?? copyState(state);
+    this.#spareCopies.delete(entity);
+    return { state: copy, version };
   }
 
   /** Settles the commands. Any outcome may depend on the batch, so call this only once that is committed. */
@@ -63,10 +84,8 @@ export class Draft {
   async #runCommand(command: Command): Promise<Report> {
     const original = command.idTags.map((tag) => this.#writesById.get(tag)).find(Boolean);
     if (original !== undefined) return buildReport(command, original);
-    const current = command.entities.map(
-      (entity) => this.states.get(entity) as LoadedEntity<unknown>,
-    );
-    const states = current.map(({ state }) => copyState(state));
+    const current = command.entities.map((entity) => this.#takeCopy(entity));
+    const states = current.map(({ state }) => state);
     const versions = current.map(({ version }) => version);
     if (command.decider === null)
       return () => command.resolve({ state: states[0], version: versions[0] });
@@ -79,7 +98,10 @@ export class Draft {
 
     const span = this.#tracing?.startProducer('send', encoded);
     const write = { command, offset: this.events.length, count: events.length, span };
-    for (const [entity, next] of evolved) this.states.set(entity, next);
+    for (const [entity, { state, version, copy }] of evolved) {
+      this.#states.set(entity, { state, version });
+      this.#spareCopies.set(entity, copy);
+    }
     for (const event of setTraceFields(events, span?.fields ?? null) as EncodedEvent[]) {
       this.events.push(event);
       this.#characters += event.message.length;
@@ -92,19 +114,25 @@ export class Draft {
 
   /** An event may also match an entity of another command in the round. */
   async #evolve(events: readonly EncodedEvent[]) {
-    const evolved = new Map<Entity, LoadedEntity<unknown>>();
-    for (const [entity, current] of this.states) {
+    const evolved = new Map<Entity, LoadedEntity<unknown> & { copy: unknown }>();
+    for (const entity of this.#states.keys()) {
       const matches = events.filter(({ tags }) => entity.matches(tags));
       if (matches.length === 0) continue;
-      let state = copyState(current.state);
+      const decoded: AnyEvent[] = [];
       for (const { message } of matches) {
         // `evolve` gets the event as a later load will: from its JSON, through its schema.
         const entry = { seq: 0, message };
         await this.#codec.decode(entry);
-        state = entity.evolve(state, entry);
+        decoded.push((entry as DecodedEntry).event);
       }
+      const current = this.#takeCopy(entity);
+      const state = entity.evolveAll(current.state, decoded);
       // A state that cannot be copied must fail this command, and not all later ones.
-      evolved.set(entity, { state: copyState(state), version: current.version + matches.length });
+      evolved.set(entity, {
+        state,
+        copy: copyState(state),
+        version: current.version + matches.length,
+      });
     }
     return evolved;
   }

@@ -17,8 +17,10 @@ import type { InvalidEventError } from '../invalid-event.ts';
 import { createDecoder } from '../reader.ts';
 import type { Command } from './command.ts';
 import { Entity, type EntityRules } from './entity.ts';
+import { EvolveProfile } from './evolve-profile.ts';
 import type { RoundParts } from './round.ts';
 import { Scheduler } from './scheduler.ts';
+import { SEEN_IDS_BYTES_MAX } from './seen-ids.ts';
 import type { CommandOptions, EntityId, EntityOptions } from './types.ts';
 
 type Options = EntityOptions<EventDefinitions, unknown, EntityId>;
@@ -63,6 +65,9 @@ export class EntityKind {
       evolve,
       from,
       decodeStored: createDecoder(parts.codec, onInvalid ?? throwRetryable),
+      hasSchema: (type) => parts.codec.hasSchema(type),
+      profile: new EvolveProfile(),
+      seenIdsBudget: { bytes: SEEN_IDS_BYTES_MAX },
     };
     this.#maxWaiting = maxWaiting;
     this.#scheduler = new Scheduler({ ...parts, from }, (entity) => {
@@ -70,6 +75,7 @@ export class EntityKind {
       const [oldest = entity] = this.#idle;
       this.#idle.delete(oldest);
       this.#cache.delete(oldest.key);
+      oldest.seenIds.clear();
     });
   }
 
@@ -144,6 +150,7 @@ export class EntityKind {
         context: captureContext(),
         idTags: [],
         conflicts: 0,
+        firstConflictAt: 0,
         runsAlone: false,
         isSettled: false,
         resolve: settleWith(resolve),

@@ -1,8 +1,13 @@
 /** The cached state of one entity. It includes only committed events. */
 import type { Entry } from '../../../client.ts';
 import { type Awaitable, isPromise } from '../awaitable.ts';
+import type { AnyEvent } from '../codec.ts';
 import type { EventDefinitions } from '../definition.ts';
-import { copyState } from './copy-state.ts';
+import { Copier, copyState } from './copy-state.ts';
+import { DraftLimit } from './draft-limit.ts';
+import type { EvolveProfile } from './evolve-profile.ts';
+import { Replay } from './replay.ts';
+import { type MemoryBudget, SeenIds } from './seen-ids.ts';
 import { Streak } from './streak.ts';
 import type { EntityId, EntityOptions } from './types.ts';
 
@@ -11,7 +16,12 @@ export interface EntityRules
   readonly from: number;
   /** Sets `entry.event`; false if `onInvalid` has skipped it. */
   readonly decodeStored: (entry: Entry) => Awaitable<boolean>;
+  readonly hasSchema: (type: string) => boolean;
+  readonly profile: EvolveProfile;
+  readonly seenIdsBudget: MemoryBudget;
 }
+
+export type DecodedEntry = Entry & { event: AnyEvent };
 
 export class Entity {
   /** Identifies it in the cache. */
@@ -19,6 +29,10 @@ export class Entity {
   /** Sorted. */
   readonly tags: readonly string[];
   readonly streak = new Streak();
+  readonly draftLimit = new DraftLimit();
+  /** Has the command ids of all events up to `seq`. */
+  readonly seenIds: SeenIds;
+  /** It shares no object with the application. Unusable between `apply` and `finishRead`. */
   state: unknown;
   version = 0;
   /** `state` has all events up to this seq. */
@@ -29,14 +43,15 @@ export class Entity {
   needsRead = true;
   readonly #id: EntityId;
   readonly #rules: EntityRules;
-  /** It may be a constant that `evolve` also returns, and then changes. */
-  #initial: unknown;
+  /** Has the state while a read is unfinished. */
+  #replay: Replay | null = null;
 
   constructor(key: string, id: EntityId, tags: readonly string[], rules: EntityRules) {
     this.key = key;
     this.tags = tags;
     this.#id = id;
     this.#rules = rules;
+    this.seenIds = new SeenIds(rules.seenIdsBudget);
   }
 
   matches(tags: readonly string[] = []): boolean {
@@ -44,18 +59,34 @@ export class Entity {
   }
 
   reset(): void {
-    this.#initial = requireSynchronous(this.#rules.initial(this.#id), 'initial');
-    this.state = copyState(this.#initial);
+    this.state = copyState(requireSynchronous(this.#rules.initial(this.#id), 'initial'));
+    this.#replay = null;
+    this.seenIds.clear();
     this.version = 0;
     this.seq = this.#rules.from - 1;
   }
 
-  /** Returns the state after a decoded entry, and may change `state`. */
-  evolve(state: unknown, { event }: Entry & { event?: unknown }): unknown {
+  /** Returns the state after a command's events, which may have shared objects. It may modify `state`. */
+  evolveAll(state: unknown, events: readonly AnyEvent[]): unknown {
+    if (events.length === 1) return this.#evolve(state, events[0] as AnyEvent);
+    const replay = this.#startReplay(state);
+    for (const event of events) replay.apply(event);
+    return replay.finish();
+  }
+
+  #startReplay(state: unknown): Replay {
+    return new Replay(state, this.#evolve.bind(this), this.#rules.profile);
+  }
+
+  #evolve(state: unknown, decoded: AnyEvent): unknown {
+    const { type } = decoded;
+    // A schema may put the same object into many events, as Zod does with a nested default.
+    const mayShare =
+      this.#rules.hasSchema(type) &&
+      Object.values(decoded).some((field) => typeof field === 'object');
+    const event = mayShare ? new Copier().copy(decoded) : decoded;
     const next = requireSynchronous(this.#rules.evolve(state, event as never, this.#id), 'evolve');
-    if (next !== undefined || state === undefined)
-      return next === this.#initial ? copyState(next) : next;
-    const { type } = event as { type: string };
+    if (next !== undefined || state === undefined) return next;
     throw new TypeError(
       `evolve returned undefined for '${type}'; return the state, or null for none`,
     );
@@ -67,8 +98,9 @@ export class Entity {
       if (entry.seq <= this.seq || !this.matches(entry.tags)) continue;
       const decoding = this.#rules.decodeStored(entry);
       const isValid = decoding === true || (await decoding);
+      this.#replay ??= this.#startReplay(this.state);
       try {
-        if (isValid) this.state = this.evolve(this.state, entry);
+        if (isValid) this.#replay.apply((entry as DecodedEntry).event);
       } catch (error) {
         // It may have changed a part of the state.
         this.position = null;
@@ -77,7 +109,15 @@ export class Entity {
       // Skipped events count, so that older and newer code agree on a version.
       this.version += 1;
       this.seq = entry.seq;
+      this.seenIds.add(entry.tags);
     }
+  }
+
+  /** Call it when `apply` has had all matches up to `seq`. */
+  finishRead(seq: number): void {
+    if (this.#replay !== null) this.state = this.#replay.finish();
+    this.#replay = null;
+    this.seq = seq;
   }
 }
 

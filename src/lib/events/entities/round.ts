@@ -5,19 +5,16 @@
  */
 import {
   ConflictError,
-  type Entry,
   ProblemError,
   type Receipt,
   type ReplicatedLogClient,
   TrimmedError,
 } from '../../../client.ts';
-import { ALTERNATIVES_MAX } from '../../core/tags/tags.ts';
 import { advancePosition, continuesPosition } from '../../wire/event-id-format.ts';
-import { mapInOrder } from '../awaitable.ts';
 import { type Codec, type EncodedEvent, toDecision } from '../codec.ts';
 import type { Tracing } from '../tracing.ts';
 import type { Command } from './command.ts';
-import { buildIdTag, readDuplicateReceipt } from './command-tags.ts';
+import { buildIdFilters, CommandIds, noteSentIds } from './command-ids.ts';
 import { Draft } from './draft.ts';
 import type { Entity } from './entity.ts';
 
@@ -39,7 +36,7 @@ export class Round {
   readonly #parts: RoundParts;
   readonly #commands: readonly Command[];
   readonly #signal: AbortSignal | undefined;
-  readonly #commandsById = new Map<string, Command[]>();
+  readonly #ids = new CommandIds();
   /** Without those that have failed to load. */
   #entities: readonly Entity[];
 
@@ -61,7 +58,7 @@ export class Round {
     const readsFirst =
       this.#entities.some((entity) => entity.needsRead || entity.position !== position) ||
       this.#commands.every(({ decider }) => decider === null);
-    const lookups = (await this.#listIdFilters()).map((tags) => this.#lookUpIds(tags));
+    const lookups = this.#lookUpIds(await this.#ids.register(this.#commands));
     await awaitAll(readsFirst ? [...lookups, this.#catchUp()] : lookups);
     if (readsFirst) {
       const loads = this.#commands.filter(
@@ -83,36 +80,11 @@ export class Round {
     return draft;
   }
 
-  /** A lookup covers the cached events. Later ones are read by `#catchUp`, or cause a conflict. */
-  async #listIdFilters(): Promise<string[][][]> {
-    const alternatives: string[][] = [];
-    for (const command of this.#commands) {
-      const { commandId, entities } = command;
-      if (commandId === undefined) continue;
-      if (command.idTags.length === 0)
-        command.idTags = await mapInOrder(entities, ({ tags }) => buildIdTag(tags, commandId));
-      for (const [at, tag] of command.idTags.entries()) {
-        const others = this.#commandsById.get(tag) ?? [];
-        this.#commandsById.set(tag, [...others, command]);
-        if (others.length === 0 && entities[at]?.position !== null) alternatives.push([tag]);
-      }
-    }
-    const filters: string[][][] = [];
-    while (alternatives.length > 0) filters.push(alternatives.splice(0, ALTERNATIVES_MAX));
-    return filters;
-  }
-
-  async #lookUpIds(tags: string[][]): Promise<void> {
-    for await (const { entries } of this.#read(tags, this.#parts.from))
-      this.#settleDuplicates(entries);
-  }
-
-  #settleDuplicates(entries: readonly Entry[]): void {
-    if (this.#commandsById.size === 0) return;
-    for (const entry of entries)
-      for (const tag of entry.tags ?? [])
-        for (const command of this.#commandsById.get(tag) ?? [])
-          command.resolve(readDuplicateReceipt(entry));
+  #lookUpIds(idTags: readonly string[]): Promise<void>[] {
+    return buildIdFilters(idTags).map(async (filter) => {
+      for await (const { entries } of this.#read(filter, this.#parts.from))
+        this.#ids.settleDuplicates(entries);
+    });
   }
 
   /** Brings all entities to the same, current position. Returns whether their states may have changed. */
@@ -151,12 +123,11 @@ export class Round {
       for (const entity of outdated) entity.position = null;
       if (outdated.length > 0) return false;
       for (const entity of entities) entity.position = end;
-      this.#settleDuplicates(entries);
+      this.#ids.settleDuplicates(entries);
       if (!(await this.#tryEach(entities, (entity) => entity.apply(entries)))) return false;
       endSeq = Number.parseInt(end, 10);
     }
-    for (const entity of entities) entity.seq = endSeq;
-    return true;
+    return this.#tryEach(entities, (entity) => entity.finishRead(endSeq));
   }
 
   /** Returns false after an error, which rejects only the commands of its entity. */
@@ -204,12 +175,16 @@ export class Round {
     try {
       // A command was aborted after its decider ran, so the others run again without it.
       if (writes.some(({ command }) => command.isSettled)) return;
+      for (const { command } of writes) noteSentIds(command);
       const receipt = await this.#parts.log.append(messages ?? message, options);
-      cacheStates(draft, after, receipt);
+      cacheStates(this.#entities, draft, after, receipt);
       draft.report(receipt.seq);
     } catch (error) {
       for (const entity of this.#entities) entity.needsRead = true;
       if (error instanceof ConflictError) throw error;
+      // A node may reject the append before it checks the condition, which would have revealed a repeat.
+      if (error instanceof ProblemError)
+        await Promise.allSettled(this.#lookUpIds(writes.flatMap(({ command }) => command.idTags)));
       const isContent = error instanceof ProblemError && CONTENT_STATUSES.includes(error.status);
       for (const { command, span } of writes) {
         command.runsAlone = isContent && this.#commands.length > 1;
@@ -223,13 +198,22 @@ export class Round {
   }
 }
 
-function cacheStates({ states }: Draft, after: string, receipt: Receipt): void {
+function cacheStates(
+  entities: readonly Entity[],
+  draft: Draft,
+  after: string,
+  receipt: Receipt,
+): void {
   const seq = receipt.seq + receipt.count - 1;
   const position = advancePosition(after, seq, receipt.epoch);
-  for (const [entity, { state, version }] of states) {
+  for (const entity of entities) {
+    entity.draftLimit.noteAppend();
     entity.streak.noteAppend(Date.now());
     if (position === null) entity.needsRead = true;
-    else Object.assign(entity, { state, version, seq, position });
+    else {
+      draft.applyTo(entity);
+      Object.assign(entity, { seq, position });
+    }
   }
 }
 

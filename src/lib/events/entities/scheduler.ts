@@ -8,6 +8,7 @@ import { ConflictError } from '../../../client.ts';
 import { ConflictThrottle } from '../../client/decision-warnings.ts';
 import { nextTurn, sleepRealMs } from '../../client/real-timers.ts';
 import { emitWarning } from '../../client/stall-warning.ts';
+import { isRenderEnd } from '../../client/static-render.ts';
 import { ALTERNATIVES_MAX } from '../../core/tags/tags.ts';
 import type { Command } from './command.ts';
 import type { Entity } from './entity.ts';
@@ -21,6 +22,9 @@ const ROUND_FILTER_BYTES_MAX = 8000;
 /** Short, so that an attempt falls into each pause of a busy process. */
 const BACKOFF_MS_MAX = 8;
 const CONFLICTS_BEFORE_WARNING = 300;
+/** Slow rounds warn after this time, but not at the first conflicts, which an outage may separate. */
+const CONFLICTING_MS_BEFORE_WARNING = 10_000;
+const SLOW_CONFLICTS_BEFORE_WARNING = 3;
 
 interface RunningRound {
   readonly commands: Set<Command>;
@@ -124,10 +128,16 @@ export class Scheduler {
       const delayMs = takeDelayMs(commands, entities);
       if (delayMs > 0) await sleepRealMs(delayMs);
       await new Round(this.#parts, commands, entities, controller?.signal).run();
+      // Commands that did not fit into the draft are advancing in their queues.
+      for (const command of commands) command.conflicts = 0;
     } catch (error) {
-      for (const command of commands) {
-        if (error instanceof ConflictError) this.#noteConflict(command, error);
-        else command.reject(error);
+      if (error instanceof ConflictError) {
+        for (const { draftLimit } of entities) draftLimit.noteConflict();
+        for (const command of commands) this.#noteConflict(command, error);
+      } else {
+        // The round ran in the async context of its first command. The others may belong to other requests.
+        const failed = isRenderEnd(error) ? commands.slice(0, 1) : commands;
+        for (const command of failed) command.reject(error);
       }
     }
     this.#roundCount -= 1;
@@ -138,10 +148,14 @@ export class Scheduler {
   }
 
   #noteConflict(command: Command, { seq }: ConflictError): void {
+    const now = performance.now();
+    if (command.conflicts === 0) command.firstConflictAt = now;
     command.conflicts += 1;
-    if (command.conflicts < CONFLICTS_BEFORE_WARNING || !this.#throttle.admit()) return;
+    const isSlow = now - command.firstConflictAt >= CONFLICTING_MS_BEFORE_WARNING;
+    const limit = isSlow ? SLOW_CONFLICTS_BEFORE_WARNING : CONFLICTS_BEFORE_WARNING;
+    if (command.conflicts < limit || !this.#throttle.admit()) return;
     emitWarning(
-      `a command of an entity keeps retrying after ${command.conflicts} conflicts, the last with seq ${seq}. Turn frequent plain appends of its events into commands, and keep deciders fast`,
+      `a command of an entity keeps retrying after ${command.conflicts} conflicts, the last with seq ${seq}. Turn frequent plain appends of its events into commands, and keep deciders fast and states small`,
     );
   }
 }

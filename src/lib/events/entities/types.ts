@@ -28,7 +28,7 @@ export interface EntityOptions<Definitions, State, Id extends EntityId = string>
 }
 
 export interface CommandOptions extends CallOptions {
-  /** Any non-empty string. If the entity has stored a command with this id, the decider does not run. */
+  /** Any non-empty string. If the entity has stored a command with this id, the call stores nothing and returns its receipt. */
   readonly commandId?: string | undefined;
 }
 

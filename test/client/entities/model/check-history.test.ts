@@ -2,10 +2,15 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { checkHistory } from './check-history.ts';
-import type { Call, Outcome } from './model.ts';
+import { applyChange, type Call, createWallet, type Outcome } from './model.ts';
 
-const BEFORE = [{ state: { cents: 0, digest: 0 }, version: 0 }];
-const AFTER = [{ state: { cents: 5, digest: 10 }, version: 1 }];
+const BEFORE = [{ state: createWallet('a'), version: 0 }];
+const AFTER = [
+  {
+    state: applyChange(createWallet('a'), { type: 'changed', call: 10, cents: { a: 5 } }, 'a'),
+    version: 1,
+  },
+];
 
 function buildReceipt(seq: number, isDuplicate: boolean): Outcome {
   return { kind: 'receipt', receipt: { seq, count: 1, isDuplicate } };

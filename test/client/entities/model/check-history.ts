@@ -17,7 +17,7 @@ import {
 
 type Wallets = Readonly<Record<string, View[number]>>;
 
-const EMPTY = { state: createWallet(), version: 0 };
+const createEmpty = (id: string) => ({ state: createWallet(id), version: 0 });
 
 /** The log, run one call at a time. A point is the number of events before it. */
 class SequentialRun {
@@ -67,7 +67,7 @@ class SequentialRun {
   }
 
   #readView({ ids }: Call, point: number): View {
-    return ids.map((id) => this.#walletsByPoint.get(point)?.[id] ?? EMPTY);
+    return ids.map((id) => this.#walletsByPoint.get(point)?.[id] ?? createEmpty(id));
   }
 
   #store(call: Call, point: number): void {
@@ -84,8 +84,11 @@ class SequentialRun {
     const wallets = { ...this.#walletsByPoint.get(point) };
     for (const change of changes) {
       for (const id of Object.keys(change.cents)) {
-        const { state, version } = wallets[id] ?? EMPTY;
-        wallets[id] = { state: applyChange({ ...state }, change, id), version: version + 1 };
+        const { state, version } = wallets[id] ?? createEmpty(id);
+        wallets[id] = {
+          state: applyChange(structuredClone(state), change, id),
+          version: version + 1,
+        };
         if (commandId !== undefined) this.#writersById.set(`${id} ${commandId}`, call);
       }
     }

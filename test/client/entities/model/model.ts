@@ -13,6 +13,10 @@ export interface Wallet {
   cents: number;
   /** Differs between histories with the same balance. */
   digest: number;
+  /** The calls since the wallet was last reopened or cleared. */
+  recent: { calls: number[] };
+  /** The last call with each remainder. */
+  slots: number[];
 }
 
 export type View = readonly LoadedEntity<Wallet>[];
@@ -42,13 +46,30 @@ export const DEFINITIONS = {
   ),
 };
 
-export const createWallet = (): Wallet => ({ cents: 0, digest: 0 });
+/** These states are too large to be copied after each event. */
+const LARGE_IDS = ['a', 'c'];
+const LARGE_SLOTS = 200;
 
-/** Changes `wallet`. */
-export function applyChange(wallet: Wallet, { call, cents }: Change, id: string): Wallet {
+export function createWallet(id: string): Wallet {
+  const slots = new Array(LARGE_IDS.includes(id) ? LARGE_SLOTS : 1).fill(0);
+  return { cents: 0, digest: 0, recent: { calls: [] }, slots };
+}
+
+export const createConstants = () => ({ reopened: { recent: { calls: [] } }, noCalls: [] });
+
+/** Changes `wallet`, and may store `constants` in it. The clients share those, whereas the checker does not. */
+export function applyChange(
+  wallet: Wallet,
+  { call, cents }: Change,
+  id: string,
+  constants = createConstants(),
+): Wallet {
   wallet.cents += cents[id] ?? 0;
   wallet.digest = (wallet.digest * 31 + call) % 1_000_000_007;
-  return wallet;
+  wallet.slots[call % wallet.slots.length] = call;
+  wallet.recent.calls.push(call);
+  if (call % 5 === 0) wallet.recent.calls = constants.noCalls;
+  return call % 5 === 1 ? { ...wallet, ...constants.reopened } : wallet;
 }
 
 export function wouldOverdraw({ ids, changes }: Call, view: View): boolean {

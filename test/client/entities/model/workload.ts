@@ -6,6 +6,7 @@ import { range } from '../../../support/range.ts';
 import {
   applyChange,
   type Call,
+  createConstants,
   createWallet,
   DEFINITIONS,
   type Outcome,
@@ -28,6 +29,7 @@ const METHODS = [
 ] as const;
 const ABORTS = ['before its round', 'in its decider', 'after its decider'] as const;
 const CALLERS_PER_CLIENT = 4;
+const CONSTANTS = createConstants();
 
 export type Client = ReturnType<typeof openClient>;
 
@@ -39,9 +41,9 @@ export function openClient(log: ReplicatedLogClient, maxCached?: number) {
     tags: (id: string) => [`wallet:${id}`],
     initial(id) {
       loadedIds.push(id);
-      return createWallet();
+      return createWallet(id);
     },
-    evolve: applyChange,
+    evolve: (wallet, change, id) => applyChange(wallet, change, id, CONSTANTS),
     maxCached,
   });
   return { events, wallets, loadedIds };
@@ -104,7 +106,7 @@ export class Workload {
     const rejection = new Error('overdrawn');
     const decider: Decider = (states, versions) => {
       call.view = states.map((state, at) => ({
-        state: { ...state },
+        state: structuredClone(state),
         version: versions[at] as number,
       }));
       for (const state of states) state.digest = -1;
