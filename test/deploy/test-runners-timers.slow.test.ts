@@ -17,17 +17,33 @@ const VERSIONS: PlatformName[] = isInDepth ? ['node-22', 'node-26'] : ['node-22'
 const quote = (heading: string, pattern: RegExp) =>
   pattern.exec(readSection('docs/build/testing.md', heading))?.[1] ?? assert.fail(heading);
 
+const FAKE_TIMERS = quote('Use fake timers', /`(vi\.useFakeTimers.*?)`/);
 const SPEC = `${quote("Run a schedule's tick", /```ts\n(.*?)```/s)}
 test('appends', async () => {
-  ${quote('Use fake timers', /`(vi\.useFakeTimers.*?)`/)};
+  ${FAKE_TIMERS};
   const server = await startLog();
   onTestFinished(server.stop);
   for (const seq of [1, 2, 3]) expect((await server.client.append('Hello')).seq).toBe(seq);
 });
+test('keeps a Date in a state, also after the timers are real again', async () => {
+  const { EventLog, event } = await import('replicated-log/events');
+  const server = await startLog();
+  onTestFinished(server.stop);
+  const payments = new EventLog(server.client, { paid: event() }).entity({
+    tags: () => ['paid'],
+    initial: () => [],
+    evolve: (dates, { at }) => [...dates, new Date(at)],
+  });
+  ${FAKE_TIMERS};
+  await payments.decide('a', () => ({ type: 'paid', at: 1 }));
+  vi.useRealTimers();
+  await payments.decide('a', () => ({ type: 'paid', at: 2 }));
+  expect((await payments.load('a')).state).toEqual([new Date(1), new Date(2)]);
+});
 `;
 
 for (const version of VERSIONS) {
-  it(`appends, and runs a schedule's tick, under Vitest's fake timers on ${version}`, async (t) => {
+  it(`appends, and runs a schedule's tick and an entity's commands, under Vitest's fake timers on ${version}`, async (t) => {
     const project = await copyProject(newDirectory(t));
     const vitest = join(ROOT, 'node_modules/vitest');
     fs.symlinkSync(vitest, join(project, 'node_modules/vitest'));
@@ -37,6 +53,6 @@ for (const version of VERSIONS) {
     const command = [node, join(vitest, 'vitest.mjs'), 'run', ...options];
     const { code, output, errors } = await new CommandRun(t, command, { NO_COLOR: '1' }).ended;
     assert.equal(code, 0, output + errors);
-    assert.match(output, /2 passed/);
+    assert.match(output, /3 passed/);
   });
 }

@@ -59,18 +59,18 @@ it('startLog works in a project that has installed the tarball', async (suite) =
   fs.writeFileSync(join(project, '.env'), 'API_TOKEN=from-the-project\n');
 
   const runners = [
-    ['node:test', [node, '--test', '--test-reporter=spec', 'node.spec.mjs'], /pass 3\n/],
+    ['node:test', [node, '--test', '--test-reporter=spec', 'node.spec.mjs'], /pass 4\n/],
     [
       'Vitest',
       [node, 'node_modules/.bin/vitest', 'run', 'vitest.spec', '--testTimeout', TIMEOUT],
-      /3 passed/,
+      /4 passed/,
     ],
     [
       'Jest',
       [node, 'node_modules/.bin/jest', '--testTimeout', TIMEOUT, '--testMatch', '**/jest.spec.cjs'],
-      /3 passed/,
+      /4 passed/,
     ],
-    ['Bun', [bun, 'test', './bun.spec.mjs', '--timeout', TIMEOUT], /3 pass\n/],
+    ['Bun', [bun, 'test', './bun.spec.mjs', '--timeout', TIMEOUT], /4 pass\n/],
   ] as const;
   for (const [name, command, passed] of runners) {
     await suite.test(`under ${name}, with timers faked before and after the import`, async (t) => {

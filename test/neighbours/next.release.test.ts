@@ -31,7 +31,8 @@ it('a Next.js application that has installed the tarball', async (suite) => {
   cpSync(join(ROOT, 'test/neighbours/next-app'), project, { recursive: true });
   await start(['npm', 'ci', ...NPM_OPTIONS]).succeeded();
   await start(['npm', 'install', '--no-save', ...NPM_OPTIONS, await packedTarball()]).succeeded();
-  const build = start([...NEXT, 'build']);
+  // No node runs during the build.
+  const build = start([...NEXT, 'build'], { LOG_URL: `http://127.0.0.1:${await freePort()}` });
   await build.succeeded();
 
   const master = await processes.startRecovered(suite, []);
@@ -72,4 +73,25 @@ it('a Next.js application that has installed the tarball', async (suite) => {
   await suite.test('appends and reads in the edge runtime', async () => {
     assert.deepEqual(await call('/edge', 7), { runtime: 'edge', messages: ['7'] });
   });
+
+  const render = async (path: string) => (await fetch(`http://127.0.0.1:${port}${path}`)).text();
+
+  await suite.test('renders a page that loads an entity for each request', async () => {
+    for (const count of [1, 2]) {
+      await call('/likes', 'home');
+      assert.match(await render('/post'), new RegExp(`<p>${count} likes`));
+    }
+  });
+
+  await suite.test('renders a page that calls the master for each request', async () => {
+    assert.match(await render('/consumers'), /<p>tickets/);
+  });
+
+  await suite.test(
+    'runs commands during and after a static render that loads their entity',
+    async () => {
+      await Promise.all([render('/post/new'), call('/likes', 'new')]);
+      assert.deepEqual(await call('/likes', 'new'), { state: 2, version: 2 });
+    },
+  );
 });

@@ -5,7 +5,7 @@
  */
 const assert = require('node:assert/strict');
 
-/** @param runner its `it`, its fake timers, and `load`, which returns the exports of both entry points */
+/** @param runner its `it`, its fake timers, and `load`, which returns the exports of the entry points */
 module.exports = function defineCases({ it, useFakeTimers, useRealTimers, load }) {
   const define = (name, run) =>
     it(name, async () => {
@@ -51,6 +51,18 @@ module.exports = function defineCases({ it, useFakeTimers, useRealTimers, load }
     assert.equal((await cluster.client.get(2)).message, 'after');
     await master.start();
     await cluster.stop();
+  });
+
+  define('keeps a Date in the state of an entity', async ({ startLog, EventLog, event }) => {
+    const server = await startLog();
+    const payments = new EventLog(server.client, { paid: event() }).entity({
+      tags: () => ['paid'],
+      initial: () => [],
+      evolve: (dates, { at }) => [...dates, new Date(at)],
+    });
+    for (const at of [1, 2]) await payments.decide('a', () => ({ type: 'paid', at }));
+    assert.equal((await payments.load('a')).state.map((date) => date.getTime()).join(), '1,2');
+    await server.stop();
   });
 
   define("rejects with the node's reason", async ({ startLog }) => {

@@ -5,5 +5,9 @@ require('./cases.cjs')({
   it,
   useFakeTimers: () => timers.useFakeTimers(),
   useRealTimers: () => timers.useRealTimers(),
-  load: () => ({ ...require('replicated-log/testing'), ...require('replicated-log') }),
+  load: () => ({
+    ...require('replicated-log/testing'),
+    ...require('replicated-log/events'),
+    ...require('replicated-log'),
+  }),
 });

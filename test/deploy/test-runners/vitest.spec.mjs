@@ -8,6 +8,7 @@ defineCases({
   useRealTimers: () => vi.useRealTimers(),
   load: async () => ({
     ...(await import('replicated-log/testing')),
+    ...(await import('replicated-log/events')),
     ...(await import('replicated-log')),
   }),
 });

@@ -1,0 +1,8 @@
+/** The layout that pages require. */
+export default function Layout({ children }) {
+  return (
+    <html lang="en">
+      <body>{children}</body>
+    </html>
+  );
+}
