@@ -1,5 +1,6 @@
 /** The parts of a read model that need no database. */
 import assert from 'node:assert/strict';
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { test } from 'node:test';
 import pg from 'pg';
 import { type Entry, ReplicatedLogClient } from '../../../src/client.ts';
@@ -111,4 +112,12 @@ test('a shared call cancels its run when the last caller leaves', async () => {
   caller.close();
   await assert.rejects(first);
   assert.equal(await shared.join(), 2);
+});
+
+test('a shared call throws the end of a static render only in that render', async () => {
+  const render = new AsyncLocalStorage<boolean>();
+  const end = Object.assign(new Error('not static'), { digest: 'DYNAMIC_SERVER_USAGE' });
+  const shared = new SharedCall(async () => (render.getStore() ? Promise.reject(end) : 'result'));
+  const inRender = render.run(true, () => shared.join().catch((error) => error));
+  assert.deepEqual(await Promise.all([inRender, shared.join()]), [end, 'result']);
 });

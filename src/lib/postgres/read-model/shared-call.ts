@@ -1,5 +1,6 @@
 /** Coalesces concurrent calls. One run is in flight, and a caller joins the next, so no result predates its call. */
 import { CancelScope } from '../../client/cancel-scope.ts';
+import { isRenderEnd } from '../../client/static-render.ts';
 
 export class SharedCall<Result> {
   readonly #run: (scope: CancelScope) => Promise<Result>;
@@ -23,6 +24,10 @@ export class SharedCall<Result> {
     if (this.#running === null) void this.#drain();
     try {
       return await scope.within(result);
+    } catch (error) {
+      if (!isRenderEnd(error)) throw error;
+      // The shared run had the async context of one caller. The others may belong to other requests.
+      return await scope.within(this.#run(scope));
     } finally {
       this.#waiting.delete(settle);
       this.#callers -= 1;
