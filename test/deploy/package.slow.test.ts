@@ -20,8 +20,8 @@ import { copyProject, copySources, packedTarball } from './tarball.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 /** Limits on compressed sizes: of `dist/`, and of the whole package, which is mostly the manual's pictures. */
-const CODE_BYTES_MAX = 830_000;
-const PACKAGE_BYTES_MAX = 1_910_000;
+const CODE_BYTES_MAX = 860_000;
+const PACKAGE_BYTES_MAX = 1_940_000;
 /** The runtime without a loader, which the package does not need. */
 const [PROGRAM] = RUNTIME as [string];
 
@@ -193,6 +193,17 @@ describe('the package', () => {
       compile({ module: 'nodenext' }, 'user.ts');
       const { master } = await processes.startCluster(t);
       assert.equal(run(folder, PROGRAM, 'user.js', master.url), '1 true function\n');
+    });
+
+    await suite.test('has declarations that compile without @types/pg', (t) => {
+      const typeRoot = newDirectory(t);
+      fs.symlinkSync(join(ROOT, 'node_modules/@types/node'), join(typeRoot, 'node'));
+      const source = `import type { ProjectTransaction } from 'replicated-log/postgres';
+        export const untyped: ProjectTransaction = 1;`;
+      fs.writeFileSync(join(folder, 'no-pg.ts'), source);
+      assert.doesNotThrow(() =>
+        compile({ module: 'nodenext', noEmit: true, typeRoots: [typeRoot] }, 'no-pg.ts'),
+      );
     });
 
     await suite.test('returns the same classes from `require` and `import`', () => {

@@ -96,6 +96,17 @@ describe('a read model behind Pgpool-II', { skip: skipWithoutPgpool }, () => {
     assert.deepEqual(ports, [{ port: new URL(postgres.url).port }]);
   });
 
+  test('project rolls back a failed event, and applies it once', async (t) => {
+    const { append, project, insert, caughtUp, listApplied, errors } = await setUp(t, '1h');
+    const seqs = await append(3);
+    project(async (tx, seq) => {
+      await insert(tx, seq);
+      if (seq === seqs[1] && errors.length === 0) throw new Error('injected');
+    });
+    await caughtUp();
+    assert.deepEqual(await listApplied(), seqs);
+  });
+
   test('another copy continues when a handler hangs', async (t) => {
     const { append, follow, insert, caughtUp, listApplied } = await setUp(t, '1h');
     const seqs = await append(2);

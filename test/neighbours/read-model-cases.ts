@@ -74,6 +74,11 @@ it('take rejects the pool, and keeps the checkpoint', async (t) => {
   assert.deepEqual([await listApplied(), (await model.status()).nextSeq], [[], seq]);
 });
 
+if (!LIBRARY.endsWith('/pg.js') || LIBRARY.includes('drizzle'))
+  it('project rejects this pool, and advises a pool of pg', async (t) => {
+    await assert.rejects((await setUp(t)).project(), /^TypeError.*pass a pg.Pool/);
+  });
+
 it('a missing table is an error that advises migrate', async (t) => {
   const { schema, model, follow, runSql, errors } = await setUp(t);
   const advice = /does not exist; call migrate\(\)/;

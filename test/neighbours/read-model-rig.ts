@@ -60,6 +60,14 @@ export async function setUpReadModel(
       followers.push(following);
       return following;
     },
+    /** As `follow`, for a pool of `pg`. */
+    project(apply = insert) {
+      const settings = { signal: stop.signal, onError: (error: Error) => errors.push(error) };
+      const copy = new ReadModel(library.pool, log, options);
+      const projecting = copy.project(events, settings, ({ seq }, tx) => apply(tx, seq));
+      followers.push(projecting.catch(() => {}));
+      return projecting;
+    },
     /** Appends events one at a time, and returns their seqs. */
     async append(count: number) {
       const seqs: number[] = [];

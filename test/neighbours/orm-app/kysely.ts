@@ -23,9 +23,9 @@ export const wrap: Wrap = (tx) => {
   return adapt(new Kysely({ dialect: new PostgresDialect({ pool }) }));
 };
 
-function adapt(db: Kysely<Tables>): ReturnType<Wrap> {
+function adapt(tx: Kysely<Tables>): ReturnType<Wrap> {
   return [
-    fromKysely(db),
-    { nest: (inner) => db.transaction().execute((nested) => inner(fromKysely(nested))) },
+    fromKysely(tx),
+    { nest: (inner) => tx.transaction().execute((nested) => inner(fromKysely(nested))) },
   ];
 }

@@ -62,7 +62,7 @@ function listConditions(library: string): Set<string> {
   const conditions = new Set<string>();
   for (const [, condition = '', names = ''] of rows)
     if (names === 'every library' || names.split(', ').includes(library))
-      conditions.add(condition.split(' ', 3).join(' '));
+      conditions.add(condition.split(/,? /, 3).join(' '));
   return conditions;
 }
 
@@ -79,9 +79,9 @@ it('a read model beside real libraries', { skip, concurrency: 2 }, async (t) => 
   const postgres = await startPostgres(t, { max_connections: '300' });
   const master = await processes.startRecovered(t, []);
 
-  const run = async (args: string[], { command: [program = '', ...flags] } = node) => {
+  const run = async (args: string[], { command: [program = ''] } = node) => {
     const options = { env: USER_ENV, timeout: PROGRAM_TIMEOUT_MS };
-    const all = [...flags, ...args, master.url, postgres.url];
+    const all = [...args, master.url, postgres.url];
     const { stdout } = await promisify(execFile)(program, all, options);
     return JSON.parse(stdout.slice(stdout.lastIndexOf('\n') + 1));
   };
