@@ -115,6 +115,28 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
       'test/client/entities/commands.test.ts: appends nothing if an entity that it has only read is outdated',
     'A busy entity pauses for other processes':
       'test/client/entities/fairness.slow.test.ts: a busy entity starts no round during its pause',
+    "Entities do not share a schema's default":
+      "test/client/entities/shared-objects.test.ts: evolve may modify a schema's default in the event that has it",
+    'A small state shares no constant':
+      'test/client/entities/shared-objects.test.ts: copies a constant that any event stores in a small state',
+    'A large state shares no constant of an unfamiliar event':
+      'test/client/entities/shared-objects.test.ts: a constant in a nested field after 500 events is not shared in a batch, a catch-up or a first load',
+    'A large state shares no constant that it often stores':
+      'test/client/entities/shared-objects.test.ts: copies a constant that is often stored in a large state, and modified',
+    "Another process's `commandId` is remembered":
+      'test/client/entities/seen-ids.test.ts: runs no decider once its event is cached',
+    'An old `commandId` is remembered':
+      'test/client/entities/seen-ids.test.ts: a repeat is a duplicate after 21,000 other commands',
+    "A repeat's run on an outdated state is discarded":
+      'test/client/entities/seen-ids.test.ts: is a duplicate if its decider returns too large an event on an outdated state',
+    'A burst finishes beside another writer':
+      'test/client/entities/fairness.slow.test.ts: a burst of slow commands finishes beside a writer that appends regularly',
+    'A command warns after 10 s of conflicts':
+      'test/client/entities/fairness.slow.test.ts: a slow command warns after 10 s of conflicts',
+    "A static render fails no other request's command":
+      'test/client/read/static-render.test.ts: fails no command that shares the round of its load',
+    '`load` ends a static render':
+      "test/client/read/static-render.test.ts: gets its own error from load, beside another request's append",
   },
   'docs/reference/jobs.md#work': {
     'The results of a job are appended exactly once':

@@ -43,6 +43,11 @@ export const ENTITY_BUGS: FeatureBugs = {
       replacement: 'this.#entities[0].tags',
       guarantee: '`decideAcross` checks all its entities',
     },
+    'entities: a rejected append hides a repeat': {
+      text: 'if (error instanceof ProblemError)',
+      replacement: 'if (false)',
+      guarantee: "A repeat's run on an outdated state is discarded",
+    },
   },
   'src/lib/client/read/read-current.ts': {
     'entities: reads are not linearizable': {
@@ -72,6 +77,11 @@ export const ENTITY_BUGS: FeatureBugs = {
       replacement: '(entity) => this.#states.get(entity)',
       guarantee: 'A decider cannot change the cached state',
     },
+    'entities: ids of appended events are forgotten': {
+      text: 'entity.seenIds.add(tags);',
+      replacement: ';',
+      guarantee: 'An old `commandId` is remembered',
+    },
   },
   'src/lib/events/entities/command-tags.ts': {
     'entities: entities share their command ids': {
@@ -85,6 +95,57 @@ export const ENTITY_BUGS: FeatureBugs = {
       text: 'streak.takePauseMs(Date.now())',
       replacement: '0',
       guarantee: 'A busy entity pauses for other processes',
+    },
+    'entities: conflicts do not shorten a draft': {
+      text: 'draftLimit.noteConflict();',
+      replacement: ';',
+      guarantee: 'A burst finishes beside another writer',
+    },
+    'entities: only the number of conflicts warns': {
+      text: 'isSlow ?',
+      replacement: 'false ?',
+      guarantee: 'A command warns after 10 s of conflicts',
+    },
+    "entities: a render's end fails the whole round": {
+      text: 'commands.slice(0, 1)',
+      replacement: 'commands',
+      guarantee: "A static render fails no other request's command",
+    },
+  },
+  'src/lib/events/entities/entity.ts': {
+    "entities: events share a schema's default": {
+      text: 'new Copier().copy(decoded)',
+      replacement: 'decoded',
+      guarantee: "Entities do not share a schema's default",
+    },
+    'entities: ids of read events are forgotten': {
+      text: 'this.seenIds.add(entry.tags);',
+      replacement: '',
+      guarantee: "Another process's `commandId` is remembered",
+    },
+  },
+  'src/lib/events/entities/replay.ts': {
+    'entities: a small state keeps a constant': {
+      text: 'this.#size <= SMALL_STATE_SIZE_MAX',
+      replacement: 'false',
+      guarantee: 'A small state shares no constant',
+    },
+    'entities: a new type of event is not checked': {
+      text: 'this.#profile.noteEvent(event)',
+      replacement: 'false',
+      guarantee: 'A large state shares no constant of an unfamiliar event',
+    },
+    'entities: modified constants count as harmless': {
+      text: 'this.#profile.modifiesShared ||',
+      replacement: '',
+      guarantee: 'A large state shares no constant that it often stores',
+    },
+  },
+  'src/lib/client/static-render.ts': {
+    "entities: a render's end does not end its call": {
+      text: 'scope?.call?.abort(error);',
+      replacement: '',
+      guarantee: '`load` ends a static render',
     },
   },
 };

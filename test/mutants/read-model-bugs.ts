@@ -77,7 +77,7 @@ export const READ_MODEL_BUGS: FeatureBugs = {
       guarantee: 'A failing event is reported after the earlier appends are applied',
     },
   },
-  'src/lib/postgres/read-model/read-model.ts': {
+  'src/lib/postgres/read-model/follow-settings.ts': {
     'read models: an unknown type is skipped': {
       text: 'InvalidEventError)) throw error;',
       replacement: 'InvalidEventError)) return null;',
