@@ -52,7 +52,9 @@ describe('the option last', () => {
     assert.deepEqual(await messagesOf(2), ['b', 'c']);
     assert.deepEqual(await messagesOf(9), ['a', 'b', 'c']);
     assert.deepEqual(await messagesOf(0), []);
-    const entries = await collected(client.readAll({ last: 2, readConcern: 'majority' }));
+    const entries = await collected(
+      client.readAll({ last: 2, readConcern: 'majority', minSeq: 3 }),
+    );
     assert.deepEqual(seqsOf(entries), [2, 3]);
     assert.deepEqual(await collected(client.readAll({ last: 0 })), []);
     const badRange = { problem: 'bad-range', status: 400 };

@@ -151,5 +151,6 @@ it('a worker appends valid results, and never an unvalidated one', async (t) => 
   const letters = await log.deadLetters('jobs');
   assert.deepEqual(seqsOf(letters), [1, 2, 3, 4]);
   for (const { error } of letters) assert.match(error, /^the handler has finished, but/);
-  assert.deepEqual(await listEvents(events.readAll({ from: 13 })), [MAILED, PAID, MAILED, PAID]);
+  const appended = events.readAll({ from: 13, readConcern: 'linearizable' });
+  assert.deepEqual(await listEvents(appended), [MAILED, PAID, MAILED, PAID]);
 });
