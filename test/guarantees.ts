@@ -62,7 +62,7 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     '`follow` ends a transaction whose ROLLBACK has timed out':
       'test/processes/postgres/read-model/rollback-timeout.slow.test.ts: ends the transaction if the handler rethrows',
     'Read models do not conflict':
-      'test/processes/postgres/read-model/exactly-once.slow.test.ts: project does not conflict with another read model under SERIALIZABLE',
+      'test/processes/postgres/read-model/exactly-once.slow.test.ts: follow does not conflict with another read model under SERIALIZABLE',
     'A read model applies each event once':
       'test/processes/postgres/read-model/exactly-once.slow.test.ts: gives no entries to a copy that was frozen before its transaction',
     'A checkpoint advances only in a transaction':

@@ -40,12 +40,12 @@ const CLOSED_POOL_ERRORS = new Set<unknown>([
   'Postgres client is closed', // Prisma 8, whose code also stands for a lost connection
 ]);
 
-/** The client behind an adapter, for the checks of `pool.ts`. */
-const clients = new WeakMap<Driver, unknown>();
+/** The key of an adapter's client. It is registered, because a bundler may load this module twice. */
+const CLIENT = Symbol.for('replicated-log.client');
 
 /** Returns the client of `pg`, postgres.js or Prisma 7 behind an adapter, and otherwise `pool`. */
 export function unwrapAdapter(pool: Driver): unknown {
-  return clients.get(pool) ?? pool;
+  return Reflect.get(pool, CLIENT) ?? pool;
 }
 
 /**
@@ -131,8 +131,7 @@ function adapt(
       }
     },
   };
-  clients.set(adapter, client);
-  return adapter;
+  return Object.defineProperty(adapter, CLIENT, { value: client });
 }
 
 function isClosedPoolError(error: unknown): boolean {

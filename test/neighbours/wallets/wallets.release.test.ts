@@ -160,7 +160,7 @@ it('the wallet service, as two copies on three nodes and Postgres', {
     await waitFor('the new log to pass the checkpoint', () =>
       load.oracle.accepted.some(({ seq }) => seq > checkpoints.rows[0].seq),
     );
-    const report = /follow\(\).*balances-v2: the log was restored.*rebuild it under a new name/;
+    const report = /project\(\).*balances-v2: the log was restored.*rebuild it under a new name/;
     for (const copy of service.copies) {
       await waitFor('the cause and the remedy', () => report.test(copy.run.errors));
       assert.equal(await scrapeLag(copy, 'balances-v2'), '+Inf');

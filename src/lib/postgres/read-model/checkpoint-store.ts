@@ -5,7 +5,12 @@ import type { TagLists } from '../../client/tags.ts';
 import { encodeName, encodeText } from '../content.ts';
 import { type Driver, explainTimeout, extractRows, findSqlState } from '../database.ts';
 import { SET_LOCK_TIMEOUT } from '../relay-database.ts';
-import { CURRENT_TRANSACTION, END_TRANSACTION, IS_PGLITE, routeToPrimary } from '../sessions.ts';
+import {
+  CURRENT_TRANSACTION,
+  END_FAILED_TRANSACTION,
+  IS_PGLITE,
+  routeToPrimary,
+} from '../sessions.ts';
 import { buildMigrationStart, quoteText, type Tables } from '../table.ts';
 import { ReadModelError } from './error.ts';
 import { SharedCall } from './shared-call.ts';
@@ -152,9 +157,9 @@ END
   async endTransaction({ id, xid }: Transaction): Promise<boolean> {
     if (id === null) return false;
     // One of the two may get that transaction's connection, and wait behind its statement.
-    await Promise.any([1, 2].map(() => this.#queryPool(END_TRANSACTION, [id])));
+    await Promise.any([1, 2].map(() => this.#queryInTime(END_FAILED_TRANSACTION, [id, xid])));
     const text = "SELECT 'true' AS committed WHERE txid_status($1::bigint) = 'committed'";
-    return extractRows(await this.#queryPool(routeToPrimary(text), [xid])).length > 0;
+    return extractRows(await this.#queryInTime(routeToPrimary(text), [xid])).length > 0;
   }
 
   /** Ends the session that has locked the checkpoint, if its client has frozen within a statement. No timeout covers that. */
@@ -206,19 +211,29 @@ END
     throw new Error(`${this.label} ${problem}; upgrade replicated-log`);
   }
 
+  /** Runs a statement on the table of checkpoints. */
   async #queryPool(text: string, values: string[]): Promise<unknown> {
+    // An abandoned statement keeps its session while the table is locked, so no other may join it.
+    if (this.#hasTimedOut) {
+      const probe = `BEGIN LOCK ${this.#table} IN ACCESS SHARE MODE NOWAIT; END`;
+      await this.#queryInTime(`DO ${quoteText(probe)}`, []);
+      this.#hasTimedOut = false;
+    }
+    try {
+      return await this.#queryInTime(text, values);
+    } catch (error) {
+      // The pool's own `query_timeout` may have come first.
+      this.#hasTimedOut ||= findSqlState(error) === undefined;
+      throw error;
+    }
+  }
+
+  async #queryInTime(text: string, values: string[]): Promise<unknown> {
     const scope = new CancelScope([]);
     scope.expireIn(STATEMENT_MS);
     try {
-      // An abandoned statement keeps its connection while the table is locked, so no other may join it.
-      if (this.#hasTimedOut) {
-        const probe = `BEGIN LOCK ${this.#table} IN ACCESS SHARE MODE NOWAIT; END`;
-        await scope.within(this.#query(this.#pool, `DO ${quoteText(probe)}`, []));
-        this.#hasTimedOut = false;
-      }
       return await scope.within(this.#query(this.#pool, text, values));
     } catch (error) {
-      this.#hasTimedOut ||= scope.isOver;
       throw explainTimeout(error, 'the database');
     } finally {
       scope.close();

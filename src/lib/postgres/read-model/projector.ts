@@ -65,8 +65,8 @@ export class Projector {
   #warnOfRejection(seq: number, { message }: Error): void {
     if (this.#hasWarned) return;
     this.#hasWarned = true;
-    const problem = `the handler of seq ${seq} has returned, but one of its statements did not run`;
-    emitWarning(`${this.#label} may need a rebuild: ${problem}: ${message}`);
+    const problem = `the handler of seq ${seq} has returned, but a statement on its tx did not run`;
+    emitWarning(`${this.#label}: ${problem}: ${message}. Rebuild if the tables lack its effect`);
   }
 }
 
@@ -81,7 +81,8 @@ async function begin(client: ProjectTransaction): Promise<void> {
     wasOpen ||= code === ACTIVE_TRANSACTION;
   };
   client.on('notice', onNotice);
-  await client.query('BEGIN');
+  // The checkpoint's lock already serializes a read model. SERIALIZABLE would abort it while any long transaction runs.
+  await client.query('BEGIN ISOLATION LEVEL READ COMMITTED');
   client.off('notice', onNotice);
   if (wasOpen) throw new Error(LEAKED_TRANSACTION);
 }

@@ -4,7 +4,8 @@ import { findSqlState } from '../database.ts';
 import { findTransactionControl } from './transaction-control.ts';
 import type { ProjectTransaction } from './types.ts';
 
-const ENDED = 'tx has ended with its handler; await each statement before the handler returns';
+const ENDED =
+  'tx has ended with its handler; await each statement, and keep no tx for a later event';
 
 /** The argument of `query` in `pg`, unless that is a string. */
 interface QueryConfig {

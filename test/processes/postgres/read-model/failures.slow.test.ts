@@ -26,6 +26,15 @@ describe('a failing read model', { skip: skipWithoutPostgres, concurrency: 3 }, 
     assert.deepEqual(await rig.catchUp(), [1]);
   });
 
+  test('keeps only one session waiting for a locked table after query_timeouts', async (t) => {
+    const rig = await startRig(t, postgres.url);
+    await (await rig.base.begin()).query(`LOCK ${rig.table}`);
+    const pool = rig.base.openPool({ query_timeout: 1000 });
+    rig.project(undefined, { model: new ReadModel(pool, rig.log, rig.settings) });
+    await rig.awaitError(3);
+    assert.equal(await rig.base.countLockWaits(), 1);
+  });
+
   test('reports the seq of a failing event after it has applied the earlier appends, and retries', async (t) => {
     const rig = await startRig(t, postgres.url);
     await rig.append(1, 2, [3, 4, 5], 6);

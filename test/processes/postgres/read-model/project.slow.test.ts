@@ -44,6 +44,17 @@ describe('project', { skip: skipWithoutPostgres, concurrency: 3 }, () => {
     assert.deepEqual(await rig.listTransactions(), [[1, 2], [3, 4, 5], [6]]);
   });
 
+  test('runs at READ COMMITTED if the default is SERIALIZABLE', async (t) => {
+    const rig = await startRig(t, postgres.url, {
+      pool: { options: '-c default_transaction_isolation=serializable' },
+    });
+    await rig.append(1);
+    const rows: unknown[] = [];
+    rig.project(async (_, tx) => rows.push(...(await tx.query('SHOW transaction_isolation')).rows));
+    await rig.catchUp();
+    assert.deepEqual(rows, [{ transaction_isolation: 'read committed' }]);
+  });
+
   for (const [name, [mistake, expected]] of Object.entries(MISTAKES))
     test(`fails an event whose handler ${name}, and applies the earlier events`, async (t) => {
       const rig = await startRig(t, postgres.url);

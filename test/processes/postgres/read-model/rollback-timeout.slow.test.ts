@@ -1,9 +1,10 @@
 /** A handler of `follow` whose connection returns to the pool with half a batch in an open transaction. */
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
-import type { Take } from '../../../../src/postgres.ts';
+import { ReadModel, type Take } from '../../../../src/postgres.ts';
 import { sharePostgres } from '../../../support/outbox.ts';
 import { skipWithoutPostgres } from '../../../support/postgres.ts';
+import { waitFor } from '../../../support/wait.ts';
 import { type Counted, startRig } from './rig.ts';
 
 type Rig = Awaited<ReturnType<typeof startRig>>;
@@ -48,6 +49,26 @@ describe('follow, after a lost ROLLBACK,', { skip: skipWithoutPostgres, concurre
       assert.deepEqual(await rig.catchUp(), [1, 2]);
       assert.doesNotMatch(rig.base.warnings.join(), /rebuild/);
     });
+
+  test('spares an idle session whose transaction ends just after the failure', async (t) => {
+    const rig = await startRig(t, postgres.url);
+    await rig.append(1);
+    // A longer grace period keeps this test independent of the machine's speed.
+    const query = (text: string, values: unknown[]) =>
+      rig.pool.query(text.replace('ELSE 0.1', 'ELSE 3'), values);
+    const model = new ReadModel({ query }, rig.log, rig.settings);
+    const tx = await rig.base.begin();
+    const stop = rig.follow({ model, handler: (take) => take(tx).then(fail) });
+    const sleeping =
+      "SELECT FROM pg_stat_activity WHERE application_name = $1 AND wait_event = 'PgSleep'";
+    await waitFor(
+      'the grace period',
+      async () => (await rig.pool.query(sleeping, [rig.base.table])).rows.length > 0,
+    );
+    await tx.query('ROLLBACK');
+    await stop();
+    await assert.doesNotReject(tx.query('SELECT 1'));
+  });
 
   test('warns if another request has committed the transaction first', async (t) => {
     const rig = await leaveOpen(t, (rig) => commitOther(rig).then(fail));
