@@ -142,7 +142,7 @@ describe('a long replay', () => {
       new EvolveProfile(),
     );
     for (const at of range(0, count - 1)) {
-      replay.apply({ type: 'changed', at, action: selectAction(at) });
+      replay.apply(JSON.parse(JSON.stringify({ type: 'changed', at, action: selectAction(at) })));
       step(expected, at, []);
     }
     assert.deepEqual(blank, []);
@@ -179,7 +179,24 @@ describe('a long replay', () => {
     );
   });
 
+  for (const missing of [undefined, null])
+    it(`copies a constant that replaces a rare ${missing} in a large state`, () => {
+      const isRare = (at: number) => at === 500;
+      checkReplay(
+        600,
+        ({ cards }, at, blank) =>
+          at % 2 === 0 ? cards.push(isRare(at) ? blank : []) : cards.at(-1)?.push(at),
+        (at) => (isRare(at) ? missing : at),
+      );
+    });
+
+  it('copies a constant that a familiar event first modifies after 400 uses', () => {
+    checkReplay(401, ({ cards }, at, blank) =>
+      at < 400 ? cards.push(blank) : cards.at(-1)?.push(at),
+    );
+  });
+
   it('rarely copies a large state whose constants are never modified', () => {
-    assert(checkReplay(5000, ({ cards }, _, blank) => cards.push(blank)) < 200);
+    assert(checkReplay(20_000, ({ cards }, _, blank) => cards.push(blank)) < 800);
   });
 });

@@ -7,10 +7,18 @@ const CHECKS_PER_VALUE = 3;
 const VALUES_PER_FIELD_MAX = 8;
 const FIELDS_PER_TYPE_MAX = 64;
 const VALUE_CHARACTERS_MAX = 100;
+const SHAPES_PER_TYPE_MAX = 32;
 const OUTCOMES_MAX = 1000;
 
 /** How often each value has occurred. */
 type Counts = Map<unknown, number>;
+
+interface TypeProfile {
+  /** Each field has a number from 1, and the counts of its values. */
+  readonly fields: Map<string, { readonly id: number; readonly values: Counts }>;
+  /** By a hash of the fields that are set, because a constant often replaces a missing one. */
+  readonly shapes: Counts;
+}
 
 export class EvolveProfile {
   /** Objects that a copy has replaced. Only a reference from outside can bring one into a state again. */
@@ -19,24 +27,30 @@ export class EvolveProfile {
   readonly sharingTypes = new Set<string>();
   /** Whether `evolve` has modified the copy of a shared object. */
   modifiesShared = false;
-  readonly #fieldsByType = new Map<string, Map<string, Counts>>();
+  readonly #types = new Map<string, TypeProfile>();
   readonly #outcomes: Counts = new Map();
 
-  /** Returns whether the event may take a new branch: its type, a field or a value is among the first of its kind. */
+  /** Returns whether the event may take a new branch: its type, its shape or a value is among the first of its kind. */
   noteEvent(event: AnyEvent): boolean {
-    const fields = this.#fieldsByType.get(event.type) ?? new Map<string, Counts>();
-    if (fields.size === 0) this.#fieldsByType.set(event.type, fields);
-    let isNew = false;
+    const { fields, shapes }: TypeProfile = this.#types.get(event.type) ?? {
+      fields: new Map(),
+      shapes: new Map(),
+    };
+    if (fields.size === 0) this.#types.set(event.type, { fields, shapes });
+    let hasNewValue = false;
+    let shape = 0;
     for (const name in event) {
-      let counts = fields.get(name);
-      if (counts === undefined) {
+      let field = fields.get(name);
+      if (field === undefined) {
         if (fields.size === FIELDS_PER_TYPE_MAX) continue;
-        counts = new Map();
-        fields.set(name, counts);
+        field = { id: fields.size + 1, values: new Map() };
+        fields.set(name, field);
       }
-      if (countValue(counts, classifyValue(event[name]), VALUES_PER_FIELD_MAX)) isNew = true;
+      if (event[name]) shape = (shape * (FIELDS_PER_TYPE_MAX + 1) + field.id) | 0;
+      if (countValue(field.values, classifyValue(event[name]), VALUES_PER_FIELD_MAX))
+        hasNewValue = true;
     }
-    return isNew;
+    return countValue(shapes, shape, SHAPES_PER_TYPE_MAX) || hasNewValue;
   }
 
   /** Returns whether this description of an event's effect is among the first of its kind. */

@@ -19,8 +19,9 @@ const SMALL_STATE_SIZE_MAX = 32;
 const INITIAL_COPIES_SIZE = 10_000;
 /** A root with more fields is a collection, which is too slow to compare at each event. */
 const ROOT_FIELDS_MAX = 32;
-/** A replay copies this often for shared objects that `evolve` has never modified. */
+/** For shared objects that `evolve` has never modified, a replay copies until it has passed both limits. */
 const PRECAUTIONS_MAX = 16;
+const PRECAUTION_COPIES_SIZE = 200_000;
 
 type Evolve = (state: unknown, event: AnyEvent) => unknown;
 
@@ -74,7 +75,9 @@ export class Replay {
   #takePrecaution(type: string): boolean {
     if (!this.#profile.sharingTypes.has(type)) return false;
     this.#precautions += 1;
-    return this.#profile.modifiesShared || this.#precautions <= PRECAUTIONS_MAX;
+    const isAffordable =
+      this.#precautions <= PRECAUTIONS_MAX || this.#copiedSize < PRECAUTION_COPIES_SIZE;
+    return this.#profile.modifiesShared || isAffordable;
   }
 
   /** Returns the event's type, whether the root is new, and the positions of its new objects. */
