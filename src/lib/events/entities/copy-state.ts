@@ -22,6 +22,11 @@ export class Copier {
     return this.copies.get(value) ?? this.copyObject(value);
   }
 
+  /** The objects that the copy consists of. */
+  listCopies(): object[] {
+    return [...this.copies.values()];
+  }
+
   protected noteUnsupported(_found: string, ..._keys: PropertyKey[]): void {}
 
   protected copyObject(value: object): object {

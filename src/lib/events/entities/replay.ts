@@ -2,8 +2,8 @@
  * Applies consecutive events to a state, and keeps `evolve` from modifying a shared object, such as a
  * constant that an earlier event has put into the state. A copy of the state between two events prevents that.
  *
- * A small state is copied after every event. For a large state that would take quadratic time, and a
- * `Proxy` that reports writes would slow down every search and spread. So a large state is copied:
+ * A small state is copied after every event that adds an object. For a large state that would take quadratic time,
+ * and a `Proxy` that reports writes would slow down every search and spread. So a large state is copied:
  * - before and after an event that is new to the `EvolveProfile`;
  * - after an event that replaces the root or its objects in a new way;
  * - after each event of a type that has shared an object, unless that is frequent and has been harmless.
@@ -31,6 +31,8 @@ export class Replay {
   #state: unknown;
   /** At the last copy. */
   #size = 0;
+  /** The objects of the last copy, if that was small. */
+  #owned: unknown[] = [];
   #copiedSize = 0;
   #eventsSinceCopy = 0;
   #typesSinceCopy: string[] = [];
@@ -61,8 +63,9 @@ export class Replay {
       this.#copyAndProfile();
     } else if (this.#size <= SMALL_STATE_SIZE_MAX) {
       this.#state = this.#evolve(this.#state, event);
-      if (this.#watched === undefined) this.#copy(new Copier());
-      else this.#copyAndProfile();
+      if (this.#watched !== undefined) this.#copyAndProfile();
+      else if (this.#isSmallAndOwned()) this.#markCopied();
+      else this.#copy(new Copier());
     } else if (this.#profile.noteOutcome(this.#evolveAndDescribe(event))) this.#copyAndProfile();
   }
 
@@ -70,6 +73,20 @@ export class Replay {
   finish(): unknown {
     this.#copyAndProfile();
     return this.#state;
+  }
+
+  /** Whether a copy would change nothing. This check is several times faster. */
+  #isSmallAndOwned(): boolean {
+    const isOwned = (value: unknown) =>
+      typeof value !== 'object' || value === null || this.#owned.includes(value);
+    if (!isOwned(this.#state)) return false;
+    let size = 0;
+    for (const object of this.#owned as object[]) {
+      const values = isCollection(object) ? listContents(object) : Object.values(object);
+      if (!values.every(isOwned) || Object.getOwnPropertySymbols(object).length > 0) return false;
+      size += values.length;
+    }
+    return size <= SMALL_STATE_SIZE_MAX;
   }
 
   #takePrecaution(type: string): boolean {
@@ -116,9 +133,15 @@ export class Replay {
     this.#state = copier.copy(this.#state);
     this.#copiedSize += copier.size;
     this.#size = copier.size;
+    const isSmall = copier.size <= SMALL_STATE_SIZE_MAX;
+    this.#owned = isSmall ? copier.listCopies() : [];
+    if (isSmall) this.#hasWideRoot = false;
+    this.#markCopied();
+  }
+
+  #markCopied(): void {
     this.#eventsSinceCopy = 0;
     this.#typesSinceCopy = [];
-    if (copier.size <= SMALL_STATE_SIZE_MAX) this.#hasWideRoot = false;
   }
 }
 
@@ -168,9 +191,13 @@ class SharingCopier extends Copier {
   }
 }
 
+function isCollection(object: object): object is Map<unknown, unknown> | Set<unknown> {
+  return object instanceof Map || object instanceof Set;
+}
+
 function listContents(object: object): unknown[] {
   if (object instanceof Date) return [+object];
-  if (object instanceof Map || object instanceof Set) return [...object.keys(), ...object.values()];
+  if (isCollection(object)) return [...object.keys(), ...object.values()];
   return [...Object.keys(object), ...Object.values(object)];
 }
 
