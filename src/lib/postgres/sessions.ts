@@ -20,7 +20,7 @@ export const END_TRANSACTION = routeToPrimary(`SELECT pg_terminate_backend(pid) 
 
 /**
  * The same for a failed transaction with the xid `$2`. An idle session first gets 100 ms, because its client may be
- * closing it, and would report the termination as an error of the pool.
+ * closing it, and would report the termination as an error of the pool. The first branch only sleeps, and is never taken.
  */
 export const END_FAILED_TRANSACTION = routeToPrimary(`SELECT CASE
   WHEN pg_sleep(CASE state WHEN 'active' THEN 0 ELSE 0.1 END) IS NULL THEN NULL

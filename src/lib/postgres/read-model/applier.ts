@@ -3,7 +3,7 @@ import type { Entry } from '../../../client.ts';
 import { CancelScope } from '../../client/cancel-scope.ts';
 import { formatError } from '../../client/consume/error-text.ts';
 import { emitWarning } from '../../client/stall-warning.ts';
-import { type Driver, findSqlState, requireDriver } from '../database.ts';
+import { type Driver, findSqlState, listCauses, requireDriver } from '../database.ts';
 import { END_TRANSACTION } from '../sessions.ts';
 import type { Batch } from './batches.ts';
 import type { Checkpoint, CheckpointStore, Transaction } from './checkpoint-store.ts';
@@ -83,7 +83,7 @@ export class Applier {
       // A handler that has timed out may never settle.
       if (!scope.isOver) await ending;
       const { timeoutMs } = this.#application;
-      if (attempt.isTaking && (scope.isOver || TIMEOUTS.has(findSqlState(error)))) {
+      if (attempt.isTaking && (scope.isOver || isTimeout(error))) {
         await this.#store.endFrozenSession(timeoutMs);
         const problem =
           'the transaction timed out; another transaction has locked the checkpoint, or the connection hangs';
@@ -198,6 +198,12 @@ export class Applier {
     const message = `${this.#store.label} failed at ${place}: ${formatError(cause, { hasFrame: false })}`;
     return new ReadModelError('event-failed', message, { seq, cause });
   }
+}
+
+/** The error for the `query_timeout` of `pg` has no code. */
+function isTimeout(error: unknown): boolean {
+  const isQueryTimeout = listCauses(error).some(({ message }) => message === 'Query read timeout');
+  return isQueryTimeout || TIMEOUTS.has(findSqlState(error));
 }
 
 /** Whether the handler has stopped within `take` or its loop. */

@@ -114,23 +114,25 @@ describe('a failing read model', { skip: skipWithoutPostgres, concurrency: 3 }, 
       assert.deepEqual(await rig.list(), [1, 2]);
     });
 
-  test('ends the session of a copy that has frozen within a statement', async (t) => {
-    const gate = createGate(t);
-    const rig = await startRig(t, postgres.url);
-    await rig.append(1);
-    await new Promise((resolve) => {
-      const before = (_: number, tx: pg.PoolClient) => {
-        // postgres.js sends each statement in two round trips; this is the first.
-        Object(tx).connection.parse({ text: 'SELECT 1' });
-        resolve(stop());
-        return gate.opened;
-      };
-      const stop = rig.follow({ before, handlerTimeoutMs: 500 });
+  for (const query_timeout of [0, 1000])
+    test(`ends the session of a copy that has frozen within a statement, with a query_timeout of ${query_timeout}`, async (t) => {
+      const gate = createGate(t);
+      const rig = await startRig(t, postgres.url);
+      await rig.append(1);
+      await new Promise((resolve) => {
+        const before = (_: number, tx: pg.PoolClient) => {
+          // postgres.js sends each statement in two round trips; this is the first.
+          Object(tx).connection.parse({ text: 'SELECT 1' });
+          resolve(stop());
+          return gate.opened;
+        };
+        const stop = rig.follow({ before, handlerTimeoutMs: 500 });
+      });
+      const model = new ReadModel(rig.base.openPool({ query_timeout }), rig.log, rig.settings);
+      rig.project(undefined, { model, handlerTimeoutMs: 500 });
+      assert.deepEqual(await rig.catchUp(), [1]);
+      assert.match(rig.errors.join(), /another transaction has locked the checkpoint/);
     });
-    rig.follow({ handlerTimeoutMs: 500 });
-    assert.deepEqual(await rig.catchUp(), [1]);
-    assert.match(rig.errors.join(), /another transaction has locked the checkpoint/);
-  });
 
   test('limits the time of each event, and not of a large append', async (t) => {
     const rig = await startRig(t, postgres.url);
