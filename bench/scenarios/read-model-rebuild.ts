@@ -1,4 +1,4 @@
-/** The time of a rebuild, beside Emmett's projector. Rebuilds are long, so each is measured once. */
+/** The time of a rebuild, beside Emmett's projector. Ours is the mean of two rebuilds, and Emmett's is measured once. */
 import { prepareRebuilds } from '../read-models/systems.ts';
 import { type Cell, numberText } from '../report/table.ts';
 import { settings } from '../settings.ts';
@@ -8,6 +8,8 @@ const EVENTS = settings.isQuick ? 2000 : 100_000;
 const HISTORY_LENGTH = 100;
 /** The first is the default of both systems. */
 const BATCH_SIZES = [100, 1000];
+/** This order cancels a steady drift of the machine's speed. */
+const CALLS = ['project', 'follow', 'follow', 'project'] as const;
 
 export const readModelRebuild: Scenario = {
   name: 'read-model-rebuild',
@@ -18,12 +20,14 @@ export const readModelRebuild: Scenario = {
     const runEmmett = await prepareRebuilds('Emmett', EVENTS, HISTORY_LENGTH);
     const rows: Cell[][] = [];
     for (const size of BATCH_SIZES) {
-      const project = await runOurs((application) =>
-        application.call('timeRebuild', size, 'each', 'project'),
-      );
-      const follow = await runOurs((application) =>
-        application.call('timeRebuild', size, 'each', 'follow'),
-      );
+      const means = { project: 0, follow: 0 };
+      for (const call of CALLS) {
+        const seconds = await runOurs((application) =>
+          application.call('timeRebuild', size, 'each', call),
+        );
+        means[call] += seconds / 2;
+      }
+      const { project, follow } = means;
       const emmett = await runEmmett((application) =>
         application.call('timeRebuild', size, 'each'),
       );
