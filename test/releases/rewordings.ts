@@ -13,7 +13,21 @@ export interface Rewording {
   readonly texts: Readonly<Record<string, string>>;
 }
 
-export const REWORDINGS: readonly Rewording[] = [...DIFFERENCES.flatMap(({ masks = [] }) => masks)];
+export const REWORDINGS: readonly Rewording[] = [
+  // These two reads race with a lagging secondary, also on the release's own code.
+  {
+    file: 'test/client/conditional-and-ranges.test.ts',
+    texts: {
+      "readAll({ last: 2, readConcern: 'majority' })":
+        "readAll({ last: 2, readConcern: 'majority', minSeq: 3 })",
+    },
+  },
+  {
+    file: 'test/client/events/calls.test.ts',
+    texts: { 'readAll({ from: 13 })': "readAll({ from: 13, readConcern: 'linearizable' })" },
+  },
+  ...DIFFERENCES.flatMap(({ masks = [] }) => masks),
+];
 
 /** Applies the rewordings to the source of a test file. Throws if one of them matches nothing. */
 export function reword(file: string, source: string, rewordings = REWORDINGS): string {
