@@ -166,7 +166,8 @@ describe('a long replay', () => {
   });
 
   it('copies a constant that is often stored in a large state, and modified', () => {
-    checkReplay(600, ({ cards }, at, blank) =>
+    // Beyond the copies that an unmodified constant gets too.
+    checkReplay(1400, ({ cards }, at, blank) =>
       at % 2 === 0 ? cards.push(blank) : cards.at(-1)?.push(at),
     );
   });
