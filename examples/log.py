@@ -15,6 +15,7 @@ import builtins
 import importlib
 import inspect
 import json
+import logging
 import math
 import os
 import random
@@ -32,7 +33,7 @@ from concurrent.futures import Future
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar, copy_context
 from datetime import datetime, timedelta, timezone
-from functools import partial
+from functools import cached_property, partial
 from http.client import HTTPConnection, HTTPException, HTTPMessage, HTTPResponse, HTTPSConnection
 from io import BytesIO
 from queue import SimpleQueue
@@ -40,6 +41,77 @@ from types import FrameType
 from typing import Any, Dict, List, Literal, Protocol, TYPE_CHECKING, TypeVar, TypedDict, Union, cast, final
 from urllib.error import HTTPError
 from urllib.parse import quote, unquote_plus, urlencode, urlsplit
+from weakref import WeakSet
+
+# --- _settings.py ---
+
+# The wait of one long poll, in seconds. Short polls let the client detect a dead connection.
+WAIT_S: float = 3
+# The idle timeout of a tail, in seconds. Nodes send a keep-alive comment every 15 s.
+TAIL_IDLE_S: float = 40
+# Statuses after which another node is tried: 405 from a secondary of a fixed master, 421 from a non-master member.
+WRONG_NODE: tuple[int, ...] = (405, 421)
+# After reads have left a slow node: the timeout of a probe of that node, how long a read waits for a probe that it has
+# started, and the pause before the next probe if the node responds but lags, in seconds.
+PROBE_TIMEOUT_S: float = 10
+PROBE_WAIT_S = 0.1
+PROBE_INTERVAL_S: float = 1
+# How long a stopping worker tries to settle its last message, in seconds.
+SETTLE_S: float = 10
+# The wait of a worker's long poll, in seconds. It is short because a stopping worker waits for the response.
+POLL_S: float = 1
+# How often a waiting worker checks its `stop` event and its deadlines, in seconds.
+TICK_S = 0.05
+# While a handler runs, the consumer's ack timeout is read again after the first delay, and then at this interval.
+FIRST_REFRESH_S = 0.25
+REFRESH_S: float = 1
+# An extension tries the next node after a sixth of the ack timeout, but not sooner than this, in seconds.
+NODE_TIMEOUT_S_MIN = 0.5
+# Without a handler timeout, a stopping worker warns about its handler and cancels it after this long, in seconds.
+STOP_GRACE_S: float = 5
+# A recurring warning is emitted at most this often, in seconds.
+WARNING_INTERVAL_S: float = 10
+LIMIT_WARNING_INTERVAL_S = 60  # A limit that stops the consumer may last for days.
+# How many warnings of one calling module Python may remember, to show each only once.
+_REMEMBERED_WARNINGS_MAX = 1000
+# How long a decision waits for a node to confirm its history, in seconds.
+_CONFIRM_S = 5
+# A client warns of a decision with this many conflicts, at most once in the interval.
+_CONFLICTS_BEFORE_WARNING = 10
+_CONFLICT_WARNING_INTERVAL_S = 60
+# A worker fails when this many of its handlers have timed out and are still running.
+ABANDONED_MAX = 100
+# The length of a nack's error, and of each cause or frame in it, in UTF-16 code units.
+ERROR_LENGTH_MAX = 1000
+DETAIL_LENGTH_MAX = 160
+# The most causes in a nack's error. It also ends a cycle.
+CAUSES_MAX = 3
+# How far down a chain of causes a worker looks for a Snooze or a PermanentError.
+WRAPPERS_MAX = 10
+# The longest delay of a nack, and the longest snooze.
+RETRY_MS_MAX = 24 * 60 * 60 * 1000
+SNOOZE_MS_MAX = 366 * RETRY_MS_MAX
+# A snooze of more than 50 years is a Unix time that was passed by mistake.
+UNIX_TIME_MS_MIN = 50 * 365 * RETRY_MS_MAX
+# The settings that limit a consumer's rate.
+_RATE_LIMITS = ("maxPerMinute", "maxPerKeyPerMinute")
+# The fields of a handler's result. A value with other fields was probably returned by accident.
+RESULT_FIELDS = {"message", "messages", "tags", "unless", "expectedLength", "w", "timeout"}
+# The statuses with which every result would be rejected, whatever its content.
+FATAL_STATUSES = (401, 403, 405, 507)
+STOP_SIGNALS = [getattr(signal, name) for name in ("SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT") if hasattr(signal, name)]
+JSON = {"Content-Type": "application/json"}
+NDJSON = "application/x-ndjson"
+# Hints for permanent TLS failures, by OpenSSL reason code.
+TLS_HINTS = {
+    "CERTIFICATE_VERIFY_FAILED": (
+        'to trust your own CA, use Log(..., ssl_context=ssl.create_default_context(cafile="ca.crt")); '
+        "SSL_CERT_FILE would replace the trusted CAs of the whole process"
+    ),
+    "WRONG_VERSION_NUMBER": "if the node does not use TLS, address it as http://",
+    "RECORD_LAYER_FAILURE": "if the node does not use TLS, address it as http://",
+}
+
 
 # --- _types.py ---
 
@@ -261,6 +333,184 @@ class Page(List[str]):
     position: str | None = None  # None if the node is of an older version.
 
 
+# --- _compatibility.py ---
+
+# Former names of settings. If a program assigns to both names, the current name takes precedence.
+
+SILENCE_S: float = TAIL_IDLE_S
+ELSEWHERE: tuple[int, ...] = WRONG_NODE
+_DEFAULT_TAIL_IDLE_S = TAIL_IDLE_S
+_DEFAULT_WRONG_NODE = WRONG_NODE
+
+
+def _get_tail_idle_s() -> float:
+    return SILENCE_S if TAIL_IDLE_S == _DEFAULT_TAIL_IDLE_S else TAIL_IDLE_S
+
+
+def _get_wrong_node_statuses() -> tuple[int, ...]:
+    return ELSEWHERE if WRONG_NODE == _DEFAULT_WRONG_NODE else WRONG_NODE
+
+
+# Star imports.
+
+# A star import replaces only these names of a program. Do not add any: existing programs may use them for other things.
+_REPLACING_NAMES = """
+    Cancelled ConflictError Log Page PermanentError Snooze main
+    ELSEWHERE JSON NDJSON SETTLE_S SILENCE_S TAIL_IDLE_S TLS_HINTS WAIT_S WRONG_NODE
+    Any BytesIO Callable HTTPConnection HTTPError HTTPException HTTPResponse HTTPSConnection Iterator
+    annotations atexit contextmanager json os quote random re ssl suppress sys threading time urlsplit uuid warnings
+"""
+# Earlier versions imported these names, so a star import provided them.
+_FORMER_IMPORTS = {"Request": "urllib.request", "Sequence": "collections.abc", "urlopen": "urllib.request"}
+
+
+def _create_module_getattr(namespace: Mapping[str, object]) -> Callable[[str], object]:
+    """The `__getattr__` of the module with these globals."""
+
+    def get_attribute(name: str) -> object:
+        # Each importer gets its own `__all__`: one has its own `datetime`, and another relies on this module's.
+        if name == "__all__":
+            taken = sys._getframe(1).f_globals.keys() - _REPLACING_NAMES.split()
+            return [one for one in (*namespace, *_FORMER_IMPORTS) if not one.startswith("_") and one not in taken]
+        if name in _FORMER_IMPORTS:
+            return getattr(importlib.import_module(_FORMER_IMPORTS[name]), name)
+        raise AttributeError(f"module {namespace['__name__']!r} has no attribute {name!r}")
+
+    return get_attribute
+
+
+# Overrides of `append`. A handler's result passes through an override that forwards the idempotency key.
+
+# The thread that completes an override's `Future` may be blocked by the worker itself.
+_FUTURE_WAIT_S = 5
+# The usual names of `*args`. Others, such as `*tags`, may give the arguments another meaning.
+_GENERIC_VARIADIC = re.compile(r"_*(\w|\w*arg(s|v|uments)?|rest|pos|positionals?|params|extras?|more|others?)")
+
+
+class _Appender(Protocol):
+    """The part of `Log` that appends results. An override of `append` may have any signature."""
+
+    nodes: list[str]
+
+    def append(self, *args: Any, **terms: Any) -> object: ...
+    def _append(self, message: Any, key: Any, terms: Mapping[str, object], timeout: float | None) -> object: ...
+
+
+class _KeyNotForwarded(BaseException):
+    """Stops an override that uses its second argument for something else. `except Exception` must not catch it."""
+
+
+class _PendingResult:
+    """A result on its way through `append`. It is no argument, because an override would take it for a term."""
+
+    def __init__(self, key: str, preferences: str, gives_up: Callable[[], bool]) -> None:
+        self.key = key
+        self.preferences = preferences  # For `Prefer`; they name the result's input.
+        self.gives_up = gives_up
+        self.nodes: list[str] = []  # Those of the worker's client.
+        self.must_come_first = False
+        self.arguments: tuple[object, ...] = ()  # The message and the key, if the override takes them in `*args`.
+        self.has_arrived = False
+
+    def claim(self, nodes: list[str], message: object, key: str) -> bool:
+        """Whether an append is this result. An override may add a prefix to the key, and may append other messages."""
+        # Another cluster would reject a result of this one's input.
+        is_own_cluster = any(node in self.nodes for node in nodes)
+        if self.key in key:
+            self.has_arrived = True
+            return is_own_cluster
+        parts = [message, *message] if isinstance(message, list) else [message]
+        lacks_key = is_own_cluster and any(part in self.arguments for part in parts)
+        if (self.must_come_first or lacks_key) and not self.has_arrived:
+            raise _KeyNotForwarded
+        return False
+
+
+_pending_result: ContextVar[_PendingResult | None] = ContextVar("pending_result", default=None)
+
+
+class _ResultWriter:
+    """Appends the results of one worker."""
+
+    def __init__(self, log: _Appender) -> None:
+        self.log = log
+        self.forwards_key: bool | None = None  # None until a call has shown it.
+        self.sets_w = False
+
+    def append(self, message: Any, fields: _Json, result: _PendingResult) -> None:
+        result.nodes = self.log.nodes
+        token = _pending_result.set(result)
+        try:
+            if self.forwards_key is False or not self._try_override(message, fields, result):
+                timeout = fields.pop("timeout", None)
+                self.log._append(message, result.key, fields, timeout)
+        finally:
+            _pending_result.reset(token)
+
+    def _try_override(self, message: Any, fields: _Json, result: _PendingResult) -> bool:
+        """Calls `append`. Returns False if it does not take results, and has stored nothing."""
+        terms = {**fields, "w": "majority"}
+        if self.sets_w:
+            del terms["w"]
+        try:
+            arguments = inspect.signature(self.log.append).bind(message, result.key, **terms).arguments
+        except TypeError:
+            return False
+        # Only a call distinguishes `append(message, k)` from `append(topic, text)`.
+        is_trial = not (self.forwards_key or _names_key(arguments, result.key))
+        result.must_come_first = is_trial
+        if any(isinstance(bound, tuple) and result.key in bound for bound in arguments.values()):
+            result.arguments = (message, result.key)
+        try:
+            value: object = self.log.append(message, result.key, **terms)
+        except _KeyNotForwarded:
+            self.forwards_key = False
+            return False
+        except Exception as error:
+            repeated = _find_repeated_keyword(error)
+            if result.has_arrived or not (is_trial or repeated):
+                raise
+            if repeated != "w" or self.sets_w:
+                return False
+            self.sets_w = True
+            return self._try_override(message, fields, result)
+        if result.has_arrived:
+            self.forwards_key = True
+            return True
+        if isinstance(value, Future) and not is_trial:
+            return _wait_for_future(value)
+        if inspect.iscoroutine(value):
+            value.close()  # It may need the program's event loop.
+        is_deferred = inspect.isawaitable(value) or inspect.isgenerator(value) or inspect.isasyncgen(value)
+        return not (is_trial or is_deferred)
+
+
+def _wait_for_future(future: Future[object]) -> bool:
+    """Whether an append in another thread has finished in time. Raises its error."""
+    done = threading.Event()
+    future.add_done_callback(lambda _: done.set())
+    if not done.wait(_FUTURE_WAIT_S):
+        return False
+    future.result()
+    return True
+
+
+def _names_key(arguments: Mapping[str, object], key: str) -> bool:
+    """Whether the key is bound as in `Log.append`, or as in a generic wrapper such as `(*args, **kwargs)`."""
+    names, values = list(arguments), list(arguments.values())
+    if isinstance(values[0], tuple) and key in values[0]:
+        return True
+    if isinstance(values[1], tuple) and _GENERIC_VARIADIC.fullmatch(names[1]):
+        return True
+    return names[1] in ("key", "idempotency_key", "args")
+
+
+def _find_repeated_keyword(error: Exception) -> str | None:
+    """The term that an override passes twice, as in `super().append(message, key, w=2, **terms)`."""
+    match = isinstance(error, TypeError) and re.search(r"multiple values for keyword argument '(\w+)'", str(error))
+    return match[1] if match else None
+
+
 # --- _arguments.py ---
 
 # One part of an age, as the nodes parse it. Except for ms, the first letter identifies the unit.
@@ -361,281 +611,6 @@ def _authorization(token: str | None) -> dict[str, str]:
     return {"Authorization": f"Bearer {text}"} if text else {}
 
 
-# --- _settings.py ---
-
-# The wait of one long poll, in seconds. Short polls let the client detect a dead connection.
-WAIT_S: float = 3
-# The idle timeout of a tail, in seconds. Nodes send a keep-alive comment every 15 s.
-TAIL_IDLE_S: float = 40
-# Statuses after which another node is tried: 405 from a secondary of a fixed master, 421 from a non-master member.
-WRONG_NODE: tuple[int, ...] = (405, 421)
-# After reads have left a slow node: the timeout of a probe of that node, how long a read waits for a probe that it has
-# started, and the pause before the next probe if the node responds but lags, in seconds.
-PROBE_TIMEOUT_S: float = 10
-PROBE_WAIT_S = 0.1
-PROBE_INTERVAL_S: float = 1
-# How long a stopping worker tries to settle its last message, in seconds.
-SETTLE_S: float = 10
-# The wait of a worker's long poll, in seconds. It is short because a stopping worker waits for the response.
-POLL_S: float = 1
-# How often a waiting worker checks its `stop` event and its deadlines, in seconds.
-TICK_S = 0.05
-# While a handler runs, the consumer's ack timeout is read again after the first delay, and then at this interval.
-FIRST_REFRESH_S = 0.25
-REFRESH_S: float = 1
-# An extension tries the next node after a sixth of the ack timeout, but not sooner than this, in seconds.
-NODE_TIMEOUT_S_MIN = 0.5
-# Without a handler timeout, a stopping worker warns about its handler and cancels it after this long, in seconds.
-STOP_GRACE_S: float = 5
-# A recurring warning is emitted at most this often, in seconds.
-WARNING_INTERVAL_S: float = 10
-LIMIT_WARNING_INTERVAL_S = 60  # A limit that stops the consumer may last for days.
-# How long a decision waits for a node to confirm its history, in seconds.
-_CONFIRM_S = 5
-# A client warns of a decision with this many conflicts, at most once in the interval.
-_CONFLICTS_BEFORE_WARNING = 10
-_CONFLICT_WARNING_INTERVAL_S = 60
-# A worker fails when this many of its handlers have timed out and are still running.
-ABANDONED_MAX = 100
-# The length of a nack's error, and of each cause or frame in it, in UTF-16 code units.
-ERROR_LENGTH_MAX = 1000
-DETAIL_LENGTH_MAX = 160
-# The most causes in a nack's error. It also ends a cycle.
-CAUSES_MAX = 3
-# How far down a chain of causes a worker looks for a Snooze or a PermanentError.
-WRAPPERS_MAX = 10
-# The longest delay of a nack, and the longest snooze.
-RETRY_MS_MAX = 24 * 60 * 60 * 1000
-SNOOZE_MS_MAX = 366 * RETRY_MS_MAX
-# A snooze of more than 50 years is a Unix time that was passed by mistake.
-UNIX_TIME_MS_MIN = 50 * 365 * RETRY_MS_MAX
-# The settings that limit a consumer's rate.
-_RATE_LIMITS = ("maxPerMinute", "maxPerKeyPerMinute")
-# The fields of a handler's result. A value with other fields was probably returned by accident.
-RESULT_FIELDS = {"message", "messages", "tags", "unless", "expectedLength", "w", "timeout"}
-# The statuses with which every result would be rejected, whatever its content.
-FATAL_STATUSES = (401, 403, 405, 507)
-STOP_SIGNALS = [getattr(signal, name) for name in ("SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT") if hasattr(signal, name)]
-JSON = {"Content-Type": "application/json"}
-NDJSON = "application/x-ndjson"
-# Hints for permanent TLS failures, by OpenSSL reason code.
-TLS_HINTS = {
-    "CERTIFICATE_VERIFY_FAILED": "set SSL_CERT_FILE to the certificate of the CA to trust",
-    "WRONG_VERSION_NUMBER": "if the node does not use TLS, address it as http://",
-    "RECORD_LAYER_FAILURE": "if the node does not use TLS, address it as http://",
-}
-
-
-# --- _compatibility.py ---
-
-# Former names of settings. If a program assigns to both names, the current name takes precedence.
-
-SILENCE_S: float = TAIL_IDLE_S
-ELSEWHERE: tuple[int, ...] = WRONG_NODE
-_DEFAULT_TAIL_IDLE_S = TAIL_IDLE_S
-_DEFAULT_WRONG_NODE = WRONG_NODE
-
-
-def _get_tail_idle_s() -> float:
-    return SILENCE_S if TAIL_IDLE_S == _DEFAULT_TAIL_IDLE_S else TAIL_IDLE_S
-
-
-def _get_wrong_node_statuses() -> tuple[int, ...]:
-    return ELSEWHERE if WRONG_NODE == _DEFAULT_WRONG_NODE else WRONG_NODE
-
-
-# Star imports.
-
-# A star import replaces only these names of a program. Do not add any: existing programs may use them for other things.
-_REPLACING_NAMES = """
-    Cancelled ConflictError Log Page PermanentError Snooze main
-    ELSEWHERE JSON NDJSON SETTLE_S SILENCE_S TAIL_IDLE_S TLS_HINTS WAIT_S WRONG_NODE
-    Any BytesIO Callable HTTPConnection HTTPError HTTPException HTTPResponse HTTPSConnection Iterator
-    annotations atexit contextmanager json os quote random re ssl suppress sys threading time urlsplit uuid warnings
-"""
-# Earlier versions imported these names, so a star import provided them.
-_FORMER_IMPORTS = {"Request": "urllib.request", "Sequence": "collections.abc", "urlopen": "urllib.request"}
-
-
-def _create_module_getattr(namespace: Mapping[str, object]) -> Callable[[str], object]:
-    """The `__getattr__` of the module with these globals."""
-
-    def get_attribute(name: str) -> object:
-        # Each importer gets its own `__all__`: one has its own `datetime`, and another relies on this module's.
-        if name == "__all__":
-            taken = sys._getframe(1).f_globals.keys() - _REPLACING_NAMES.split()
-            return [one for one in (*namespace, *_FORMER_IMPORTS) if not one.startswith("_") and one not in taken]
-        if name in _FORMER_IMPORTS:
-            return getattr(importlib.import_module(_FORMER_IMPORTS[name]), name)
-        raise AttributeError(f"module {namespace['__name__']!r} has no attribute {name!r}")
-
-    return get_attribute
-
-
-# Overrides of `append`. A handler's result passes through an override that forwards the idempotency key.
-
-# The thread that completes an override's `Future` may be blocked by the worker itself.
-_FUTURE_WAIT_S = 5
-# The usual names of `*args`. Others, such as `*tags`, may give the arguments another meaning.
-_GENERIC_VARIADIC = re.compile(r"_*(\w|\w*arg(s|v|uments)?|rest|pos|positionals?|params|extras?|more|others?)")
-
-
-class _Appender(Protocol):
-    """The part of `Log` that appends results. An override of `append` may have any signature."""
-
-    nodes: list[str]
-
-    def append(self, *args: Any, **terms: Any) -> object: ...
-    def _append(self, message: Any, key: Any, terms: Mapping[str, object], timeout: float | None) -> object: ...
-
-
-class _KeyNotForwarded(BaseException):
-    """Stops an override that uses its second argument for something else. `except Exception` must not catch it."""
-
-
-class _PendingResult:
-    """A result on its way through `append`. It is no argument, because an override would take it for a term."""
-
-    def __init__(self, key: str, preferences: str, gives_up: Callable[[], bool]) -> None:
-        self.key = key
-        self.preferences = preferences  # For `Prefer`; they name the result's input.
-        self.gives_up = gives_up
-        self.nodes: list[str] = []  # Those of the worker's client.
-        self.must_come_first = False
-        self.arguments: tuple[object, ...] = ()  # The message and the key, if the override takes them in `*args`.
-        self.has_arrived = False
-
-    def claim(self, log: _Appender, message: object, key: str) -> bool:
-        """Whether an append is this result. An override may add a prefix to the key, and may append other messages."""
-        # Another cluster would reject a result of this one's input.
-        is_own_cluster = any(node in self.nodes for node in log.nodes)
-        if self.key in key:
-            self.has_arrived = True
-            return is_own_cluster
-        parts = [message, *message] if isinstance(message, list) else [message]
-        lacks_key = is_own_cluster and any(part in self.arguments for part in parts)
-        if (self.must_come_first or lacks_key) and not self.has_arrived:
-            raise _KeyNotForwarded
-        return False
-
-
-_pending_result: ContextVar[_PendingResult | None] = ContextVar("pending_result", default=None)
-
-
-class _ResultWriter:
-    """Appends the results of one worker."""
-
-    def __init__(self, log: _Appender) -> None:
-        self.log = log
-        self.forwards_key: bool | None = None  # None until a call has shown it.
-        self.sets_w = False
-
-    def append(self, message: Any, fields: _Json, result: _PendingResult) -> None:
-        result.nodes = self.log.nodes
-        token = _pending_result.set(result)
-        try:
-            if self.forwards_key is False or not self._try_override(message, fields, result):
-                timeout = fields.pop("timeout", None)
-                self.log._append(message, result.key, fields, timeout)
-        finally:
-            _pending_result.reset(token)
-
-    def _try_override(self, message: Any, fields: _Json, result: _PendingResult) -> bool:
-        """Calls `append`. Returns False if it does not take results, and has stored nothing."""
-        terms = {**fields, "w": "majority"}
-        if self.sets_w:
-            del terms["w"]
-        try:
-            arguments = inspect.signature(self.log.append).bind(message, result.key, **terms).arguments
-        except TypeError:
-            return False
-        # Only a call distinguishes `append(message, k)` from `append(topic, text)`.
-        is_trial = not (self.forwards_key or _names_key(arguments, result.key))
-        result.must_come_first = is_trial
-        if any(isinstance(bound, tuple) and result.key in bound for bound in arguments.values()):
-            result.arguments = (message, result.key)
-        try:
-            value: object = self.log.append(message, result.key, **terms)
-        except _KeyNotForwarded:
-            self.forwards_key = False
-            return False
-        except Exception as error:
-            repeated = _find_repeated_keyword(error)
-            if result.has_arrived or not (is_trial or repeated):
-                raise
-            if repeated != "w" or self.sets_w:
-                return False
-            self.sets_w = True
-            return self._try_override(message, fields, result)
-        if result.has_arrived:
-            self.forwards_key = True
-            return True
-        if isinstance(value, Future) and not is_trial:
-            return _wait_for_future(value)
-        if inspect.iscoroutine(value):
-            value.close()  # It may need the program's event loop.
-        is_deferred = inspect.isawaitable(value) or inspect.isgenerator(value) or inspect.isasyncgen(value)
-        return not (is_trial or is_deferred)
-
-
-def _wait_for_future(future: Future[object]) -> bool:
-    """Whether an append in another thread has finished in time. Raises its error."""
-    done = threading.Event()
-    future.add_done_callback(lambda _: done.set())
-    if not done.wait(_FUTURE_WAIT_S):
-        return False
-    future.result()
-    return True
-
-
-def _names_key(arguments: Mapping[str, object], key: str) -> bool:
-    """Whether the key is bound as in `Log.append`, or as in a generic wrapper such as `(*args, **kwargs)`."""
-    names, values = list(arguments), list(arguments.values())
-    if isinstance(values[0], tuple) and key in values[0]:
-        return True
-    if isinstance(values[1], tuple) and _GENERIC_VARIADIC.fullmatch(names[1]):
-        return True
-    return names[1] in ("key", "idempotency_key", "args")
-
-
-def _find_repeated_keyword(error: Exception) -> str | None:
-    """The term that an override passes twice, as in `super().append(message, key, w=2, **terms)`."""
-    match = isinstance(error, TypeError) and re.search(r"multiple values for keyword argument '(\w+)'", str(error))
-    return match[1] if match else None
-
-
-# --- _connections.py ---
-
-# Idle connections, by node and proxy.
-_idle: dict[tuple[str, str | None], list[HTTPConnection]] = {}
-
-
-def _connection(node: str, proxy: str | None) -> HTTPConnection:
-    """An idle connection, or a new one."""
-    try:
-        return _idle[node, proxy].pop()
-    except (KeyError, IndexError):
-        pass
-    is_secure = node.startswith("https:")
-    kind = HTTPSConnection if is_secure else HTTPConnection
-    target, via = urlsplit(node), urlsplit(proxy or node)
-    connection = kind(str(via.hostname), via.port or (443 if via.scheme == "https" else 80))
-    if proxy and is_secure:
-        connection.set_tunnel(str(target.hostname), target.port or 443)
-    return connection
-
-
-def _close_idle() -> None:
-    while _idle:
-        for connection in _idle.popitem()[1]:
-            connection.close()
-
-
-atexit.register(_close_idle)
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_close_idle)  # The parent's connections stay open.
-
-
 # --- _errors.py ---
 
 
@@ -694,11 +669,26 @@ def _is_own_frame(frame: FrameType) -> bool:
     return any(frame.f_globals is namespace for namespace in _namespaces)
 
 
+# --- _reports.py ---
+
+_logger = logging.getLogger("replicated_log")
+_logger.addHandler(logging.NullHandler())  # A program that configures no logging gets only the warnings.
+
+
 def _warn(text: str) -> None:
+    _logger.warning(text)
+    _emit_warning(text)
+
+
+def _emit_warning(text: str) -> None:
     """Emits a RuntimeWarning attributed to the caller of the client."""
     frame, level = sys._getframe(1), 2
     while frame.f_back and _is_own_frame(frame):
         frame, level = frame.f_back, level + 1
+    # Python keeps each distinct text to show it only once, and most of these texts include a seq.
+    registry = frame.f_globals.get("__warningregistry__", {})
+    if len(registry) >= _REMEMBERED_WARNINGS_MAX:
+        registry.clear()
     warnings.warn(text, RuntimeWarning, stacklevel=level)
 
 
@@ -759,6 +749,77 @@ class _StaleNodeCheck:
         return not now.has_mismatch and now.log_id == self.before.log_id and now.end > self.before.end
 
 
+# --- _connections.py ---
+
+
+class _ConnectionPool:
+    """The connections of one TLS context. A client that trusts other CAs must not reuse them."""
+
+    def __init__(self, context: ssl.SSLContext | None) -> None:
+        self.context = context
+        self.idle: dict[tuple[str, str | None], list[HTTPConnection]] = {}  # By node and proxy.
+        _pools.add(self)
+
+    def acquire(self, node: str, proxy: str | None) -> HTTPConnection:
+        """Returns an idle connection, or a new one."""
+        try:
+            return self.idle[node, proxy].pop()
+        except (KeyError, IndexError):
+            pass
+        target, via = urlsplit(node), urlsplit(proxy or node)
+        host, port = str(via.hostname), via.port or (443 if via.scheme == "https" else 80)
+        if target.scheme != "https":
+            return HTTPConnection(host, port)
+        connection = HTTPSConnection(host, port, context=self.context) if self.context else HTTPSConnection(host, port)
+        if proxy:
+            connection.set_tunnel(str(target.hostname), target.port or 443)
+        return connection
+
+    def release(self, node: str, proxy: str | None, connection: HTTPConnection) -> None:
+        self.idle.setdefault((node, proxy), []).append(connection)
+
+    def close_idle(self) -> None:
+        while self.idle:
+            for connection in self.idle.popitem()[1]:
+                connection.close()
+
+    __del__ = close_idle
+
+
+_pools: WeakSet[_ConnectionPool] = WeakSet()
+_default_pool = _ConnectionPool(None)
+
+
+def _close_idle() -> None:
+    for pool in list(_pools):
+        pool.close_idle()
+
+
+atexit.register(_close_idle)
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_close_idle)  # The parent's connections stay open.
+
+
+# --- _state.py ---
+
+
+class _ClientState:
+    """Put new private state here, because any new attribute of `Log` can collide with one of a program's subclass."""
+
+    def __init__(self) -> None:
+        self.raises_on_timeout = False
+        self.pool: _ConnectionPool | None = None  # None for the process's default pool.
+        self.written: tuple[str | None, int] = None, 0  # The log id and the highest seq of this client's appends.
+        self.has_warned_of_trim = False
+        self.has_warned_of_stale_history = False
+        self.next_conflict_warning_at = 0.0
+        self.next_outage_record_at = 0.0
+
+    def record_write(self, log_id: str | None, seq: int) -> None:
+        if log_id != self.written[0] or seq > self.written[1]:
+            self.written = log_id, seq
+
+
 # --- _retries.py ---
 
 
@@ -767,6 +828,8 @@ class _Cluster(Protocol):
 
     nodes: list[str]  # In the order in which a call tries them.
 
+    @property
+    def _replicated_log_state(self) -> _ClientState: ...
     def _position(self, node: str) -> _Position: ...
     def _fetch_position(self, node: str, timeout_s: float) -> _Position | None: ...
     def _request(
@@ -817,8 +880,10 @@ class _Attempts:
         asked_wait_s: float = float("inf"),
         is_stopping: Callable[[], bool] | None = None,
         node_timeout_s: float = float("inf"),
+        is_append: bool = False,
     ) -> None:
         self.log = log
+        self.is_append = is_append
         self.node_timeout_s = node_timeout_s  # A node that exceeds it is tried last by later calls.
         self.asked_wait_s = asked_wait_s  # Limits the wait of a request without shortening its timeout.
         self.is_stopping = is_stopping
@@ -844,9 +909,13 @@ class _Attempts:
         return max(0, self.end - time.monotonic())
 
     @property
-    def wait_s(self) -> int:
-        """How long a node may wait before it responds, in whole seconds."""
-        return round(min(self.max_wait_s, self.asked_wait_s, self.left_s))
+    def wait_s(self) -> float:
+        """How long a node may wait before it responds, in seconds."""
+        limit_s = min(self.max_wait_s, self.asked_wait_s)
+        if not self.is_append:
+            return round(min(limit_s, self.left_s))
+        # Without a wait, an append returns before its write concern is met, so no fraction is rounded to 0.
+        return min(round(limit_s) or round(limit_s, 3), round(self.left_s, 3))
 
     def touch(self) -> None:
         """Restarts the idle timer. Raises TimeoutError if the deadline passed more than 1 s ago."""
@@ -879,11 +948,20 @@ class _Attempts:
         self.errors[node] = error
         reasons = "; ".join(f"{node}: {error}" for node, error in self.errors.items())
         if now >= self.end:
+            # Otherwise an unresponsive or partitioned first node would use up every short timeout.
+            self.log.nodes = sorted(self.log.nodes, key=lambda node: node in self.errors)
             raise TimeoutError(f"no response in time: {reasons}")
         self.failing_since = self.failing_since or (self.active_at if has_timed_out else now)
         if now - self.failing_since >= 3 and not self.has_warned:
             self.has_warned = True
-            _warn(f"no response for 3 s, still retrying: {reasons}")
+            self._report_outage(f"no response for 3 s, still retrying: {reasons}")
+
+    def _report_outage(self, text: str) -> None:
+        state = self.log._replicated_log_state
+        if time.monotonic() >= state.next_outage_record_at:  # Every thread of the client meets the same outage.
+            state.next_outage_record_at = time.monotonic() + WARNING_INTERVAL_S
+            _logger.warning(text)
+        _emit_warning(text)
 
     def update_detour(self, detour: _Detour | None, node: str) -> _Detour | None:
         """Returns the detour that is in progress after `node` has responded."""
@@ -913,6 +991,13 @@ class _Attempts:
                 self.pause_s = min(2 * self.pause_s, 2)
 
 
+def _format_wait(wait_s: float) -> str:
+    """For `Prefer`. A node uses the first wait that it can parse, and the first release parses only whole seconds."""
+    if wait_s % 1 == 0:
+        return f"wait={wait_s:.0f}"
+    return f"wait={wait_s}, wait={0 if wait_s < 0.1 else math.ceil(wait_s)}"
+
+
 def _is_retryable(error: Exception) -> bool:
     """Whether the request may succeed later or at another node. 507 (log full) is the only permanent 5xx."""
     if not isinstance(error, HTTPError) or _needs_master(error):
@@ -940,16 +1025,87 @@ def _first_wait_s(query: str) -> int:
     return 1 if re.search("minSeq|last|linearizable", query) else 0
 
 
+# --- _appends.py ---
+
+# Whether `decide` is calling `append`. It is no argument, because an override would take it for a term.
+_is_deciding: ContextVar[bool] = ContextVar("is_deciding", default=False)
+
+
+def _send_append(log: _Cluster, message: Any, key: Any, terms: Mapping[str, object], timeout: float | None) -> Receipt:
+    key = str(key if key or type(key) is int else uuid.uuid4())
+    headers = {**JSON, "Idempotency-Key": json.dumps(key)}
+    result = _pending_result.get()
+    is_result = False
+    if result and result.claim(log.nodes, message, key):
+        is_result = True
+        terms, headers["Prefer"] = {**terms, "w": "majority"}, result.preferences
+    if not re.fullmatch("[ -~]{1,255}", key):
+        raise ValueError(f"a key must be 1 to 255 printable ASCII characters; got {key!r}")
+    body = json.dumps({"messages" if isinstance(message, (list, tuple)) else "message": message, **terms}).encode()
+    attempts = _Attempts(log, timeout, len(body), is_stopping=result.gives_up if result else None, is_append=True)
+    hint = f"the message may have been appended: retry with key={key!r} to avoid a duplicate"
+    try:
+        status, receipt = _await_write_concern(attempts, headers, body, is_result)
+        if status == 202 and WAIT_S != 0:
+            _report_pending(log, receipt, key, is_decision=_is_deciding.get() and "unless" in terms)
+        return receipt
+    except HTTPError as error:
+        if any(getattr(earlier, "code", 500) >= 500 for earlier in attempts.errors.values()):
+            error.msg += f"; {hint}"
+        raise
+    except TimeoutError as error:
+        raise TimeoutError(f"{error}; {hint}") from None
+    except BaseException as error:  # Interrupted by Ctrl-C or by the program's signal handler.
+        error.args += (hint,)
+        raise
+
+
+def _await_write_concern(
+    attempts: _Attempts, headers: dict[str, str], body: bytes, is_result: bool
+) -> tuple[int, Receipt]:
+    """Returns the status and the receipt. The status is 202 if the timeout has passed, or if `WAIT_S` is 0."""
+    log = attempts.log
+    has_warned = False
+    while True:
+        status, receipt = log._request(attempts, "/messages", headers, body, "")
+        log._replicated_log_state.record_write(attempts.log_id, receipt.get("seq", 0) + receipt.get("count", 1) - 1)
+        if status != 202 or (attempts.wait_s == 0 and not is_result):
+            return status, cast(Receipt, receipt)
+        if attempts.is_stopping and attempts.is_stopping():
+            raise _Stopped
+        if is_result:
+            # The ack follows, so a stored result waits for its commit despite `timeout` or a `WAIT_S` of 0.
+            has_waited = attempts.wait_s > 0
+            attempts.end = float("inf")
+            if not has_waited:
+                time.sleep(TICK_S)
+                if attempts.elapsed_s < 3:
+                    continue  # No warning yet: without a wait, a healthy cluster also returns 202.
+        is_about_to_end = attempts.left_s <= 0.5
+        if not (has_warned or is_about_to_end):
+            has_warned = True
+            names = ", ".join(receipt["pending"])
+            _warn(f"message {receipt['seq']} is stored, but append waits for {names}; lower w to avoid this")
+
+
+def _report_pending(log: _Cluster, receipt: Receipt, key: str, is_decision: bool) -> None:
+    """Raises or warns for an append whose timeout has passed before `w` nodes have stored it."""
+    can_be_lost = len(receipt["acked"]) <= len(receipt["pending"])
+    text = f"only {len(receipt['acked'])} of {receipt['w']} required nodes stored message {receipt['seq']} in time"
+    if can_be_lost:
+        text += ", so a failover can still lose it"
+    if log._replicated_log_state.raises_on_timeout or (is_decision and can_be_lost):
+        raise TimeoutError(text)
+    if can_be_lost:
+        with suppress(Warning):  # Under `-W error`, the caller would lose the receipt.
+            _warn(f"{text}; retry with key={key!r}. With Log(..., raise_on_timeout=True), this raises TimeoutError")
+
+
 # --- _history.py ---
 
 
 class _HistorySource(_Cluster, Protocol):
-    """The part of `Log` that a decision reads from, and the state that all its decisions share."""
-
-    _written: tuple[str | None, int]
-    _has_warned_of_trim: bool
-    _has_warned_of_outage: bool
-    _next_conflict_warning_at: float
+    """The part of `Log` that a decision reads from."""
 
     def _read(self, attempts: _Attempts, path: str, headers: dict[str, str]) -> Page: ...
     def _prefer(self, node: str) -> None: ...
@@ -962,6 +1118,7 @@ class _History:
         if concern not in (None, "majority", "linearizable"):
             raise ValueError(f"readConcern must be majority or linearizable; got {concern!r}")
         self.log = log
+        self.state = log._replicated_log_state
         self.tags = () if tags is None else tags
         self.concern = concern
         self.allows_trim = allows_trim
@@ -981,7 +1138,7 @@ class _History:
 
     def read(self) -> None:
         """Updates the entries. They include the client's own appends, unless no node can confirm those."""
-        log_id, seq = self.log._written
+        log_id, seq = self.state.written
         self._update(self.concern or "majority", self.end)
         self.needs_confirmation = self.concern is None
         lacks_write = seq > 0 and (log_id != self.log_id or _split_position(self.position)[0] < seq)
@@ -996,8 +1153,8 @@ class _History:
     def read_after_conflict(self, seq: int | None) -> None:
         self.conflicts += 1
         log, now = self.log, time.monotonic()
-        if self.conflicts >= _CONFLICTS_BEFORE_WARNING and now >= log._next_conflict_warning_at:
-            log._next_conflict_warning_at = now + _CONFLICT_WARNING_INTERVAL_S
+        if self.conflicts >= _CONFLICTS_BEFORE_WARNING and now >= self.state.next_conflict_warning_at:
+            self.state.next_conflict_warning_at = now + _CONFLICT_WARNING_INTERVAL_S
             last = f", the last with seq {seq}" if seq else ""
             _warn(f"decide keeps retrying after {self.conflicts} conflicts{last}; narrow its filter, or set timeout")
         # A member that forwards appends may always lag behind the newest match.
@@ -1014,14 +1171,14 @@ class _History:
         except (HTTPError, TimeoutError) as error:
             if isinstance(error, TimeoutError) and time.monotonic() < end:
                 raise  # It comes from the program's signal handler.
-            if not self.log._has_warned_of_outage:
-                self.log._has_warned_of_outage = True
+            if not self.state.has_warned_of_stale_history:
+                self.state.has_warned_of_stale_history = True
                 _warn(
                     "decide could not confirm that its history is current, so a None or an exception may be based on "
                     f'a stale one; pass readConcern="linearizable" to wait for a master instead. Cause: {error}'
                 )
             return False
-        self.log._has_warned_of_outage = False
+        self.state.has_warned_of_stale_history = False
         return has_changed
 
     def _update(self, concern: str, end: float) -> bool:
@@ -1057,9 +1214,9 @@ class _History:
         return self.log._read(attempts, _path(query, self.tags), {"Accept": NDJSON})
 
     def _warn_of_trim(self, start: int) -> None:
-        if self.allows_trim or self.log._has_warned_of_trim:
+        if self.allows_trim or self.state.has_warned_of_trim:
             return
-        self.log._has_warned_of_trim = True
+        self.state.has_warned_of_trim = True
         _warn(
             f"decide may get an incomplete history: the log is trimmed before seq {start}. Turn off retention and "
             "trims, or pass allowTrimmed=True if the decision needs no older messages"
@@ -1149,12 +1306,25 @@ def _http_error(url: str, response: HTTPResponse) -> HTTPError:
         if is_unknown_route or _NEWER_FIELDS.match(str(problem["detail"])):
             reason += "; the node runs an older version, so upgrade all nodes first"
         if problem.get("type") == "/problems/conflict":
-            conflict = ConflictError(url, response.status, reason, response.headers, BytesIO(body))
-            conflict.reason, conflict.seq = problem["reason"], problem.get("seq")
-            return conflict
+            fields = {"reason": problem["reason"], "seq": problem.get("seq")}
+            return _create_error(ConflictError, url, response.status, reason, response.headers, body, fields)
     except (ValueError, KeyError, TypeError):
         reason = response.headers.get("Location", response.reason)
-    return HTTPError(url, response.status, reason, response.headers, BytesIO(body))
+    return _create_error(HTTPError, url, response.status, reason, response.headers, body, {})
+
+
+def _create_error(
+    kind: type[HTTPError], url: str, status: int, text: str, headers: HTTPMessage, body: bytes, fields: _Json
+) -> HTTPError:
+    """An error that can be pickled, as for a process pool. A subclass would change the type that programs see."""
+    error = kind(url, status, text, headers, BytesIO(body))
+    vars(error).update(fields, __reduce_ex__=partial(_reduce_error, error, body))
+    return error
+
+
+def _reduce_error(error: HTTPError, body: bytes, _protocol: int) -> tuple[object, ...]:
+    fields = {name: value for name, value in vars(error).items() if name in ("reason", "seq", "__notes__")}
+    return _create_error, (type(error), error.url, error.code, error.msg, error.headers, body, fields)
 
 
 def _peek_problem(error: HTTPError) -> _Json:
@@ -1167,7 +1337,7 @@ def _peek_problem(error: HTTPError) -> _Json:
 def _create_conflict(url: str, kind: str, title: str, detail: str, **fields: str) -> HTTPError:
     """A 409 that the client has detected itself, with a problem as a node would send it."""
     problem = {"type": f"/problems/{kind}", "title": title, "status": 409, "detail": detail, **fields}
-    return HTTPError(url, 409, f"{title}: {detail}", HTTPMessage(), BytesIO(json.dumps(problem).encode()))
+    return _create_error(HTTPError, url, 409, f"{title}: {detail}", HTTPMessage(), json.dumps(problem).encode(), {})
 
 
 # --- _operations.py ---
@@ -1911,7 +2081,7 @@ class _Worker:
 
     def _would_receive_again(self, entry: Delivery, message: object, tags: Any) -> bool:
         """Whether the result has the entry's text, sets no other tags, and matches the consumer's filter."""
-        messages = message if isinstance(message, list) else [message]
+        messages = message if isinstance(message, (list, tuple)) else [message]
         return any(
             one == entry["message"] and (tags is None or _has_same_tags(entry, its_tags)) and self._matches(its_tags)
             for one, its_tags in zip(messages, tags if _is_nested(tags or ()) else [tags] * len(messages))
@@ -2032,15 +2202,21 @@ class Log:
 
     Calls retry until a node responds, and warn after 3 s. Errors that a retry cannot fix are raised at once, such as an
     HTTPError for a rejected request. Proxy environment variables are ignored; pass `proxy` to use an HTTP proxy.
+
+    `ssl_context` applies to https nodes, for example to trust your own CA. With `raise_on_timeout`, an append or a
+    decision raises TimeoutError if fewer than `w` nodes have stored it within its timeout.
     """
 
     _detour: _Detour | None = None
-    _written: tuple[str | None, int] = None, 0  # The log id and the highest seq of this client's appends.
-    _has_warned_of_trim = False
-    _has_warned_of_outage = False
-    _next_conflict_warning_at = 0.0
 
-    def __init__(self, *nodes: str | int, token: str | None = None, proxy: str | None = None) -> None:
+    def __init__(
+        self,
+        *nodes: str | int,
+        token: str | None = None,
+        proxy: str | None = None,
+        ssl_context: ssl.SSLContext | None = None,
+        raise_on_timeout: bool = False,
+    ) -> None:
         self.nodes = [_url(node) for node in nodes if str(node).strip()]  # The last node to respond is first.
         if not self.nodes:
             raise ValueError("a Log needs the address of a node, such as http://127.0.0.1:8080")
@@ -2049,73 +2225,42 @@ class Log:
             raise ValueError(f'each node must be its own argument, as in Log(*nodes.split(",")); got {nodes[0]!r}')
         self.headers = _authorization(token)
         self.proxy = _url(proxy) if proxy else None
+        if not isinstance(raise_on_timeout, bool):
+            raise TypeError(f"raise_on_timeout must be True or False; got {raise_on_timeout!r}")
+        self._replicated_log_state.raises_on_timeout = raise_on_timeout
+        if ssl_context is not None:
+            if not hasattr(ssl_context, "wrap_socket"):  # Libraries such as truststore replace the class.
+                raise TypeError(f"ssl_context must be an ssl.SSLContext; got {ssl_context!r}")
+            self._replicated_log_state.pool = _ConnectionPool(ssl_context)
+
+    @cached_property
+    def _replicated_log_state(self) -> _ClientState:
+        """Created at its first use, because a subclass may not call `__init__`."""
+        return _ClientState()
 
     def append(
         self,
-        message: str | list[str],
+        message: str | list[str] | tuple[str, ...],
         key: str | uuid.UUID | None = None,
         *,
         timeout: float | None = None,
         **terms: Unpack[AppendTerms],
     ) -> Receipt:
-        """Appends a message, or a list as an atomic batch, exactly once.
+        """Appends a message, or a list or tuple as an atomic batch, exactly once.
 
         `terms` are request fields, such as `w=2`, `tags=["order:17"]` or `unless={"tags": ["order:17"], "after": 42}`.
 
-        Returns the receipt when `w` nodes have stored the message, or after `timeout` seconds with fewer in `acked`.
-        Raises TimeoutError if no node has responded by then, and HTTPError for a permanent rejection, such as 412 when
-        the log's length differs from `expectedLength`. An unmet `unless` raises ConflictError, an HTTPError.
+        Returns the receipt when `w` nodes have stored the message. After `timeout` seconds, raises TimeoutError if the
+        client has `raise_on_timeout` or no node has responded. Otherwise it returns with fewer nodes in `acked`, and
+        warns if a failover can still lose the message.
+
+        Raises HTTPError for a permanent rejection, such as 412 when the log's length differs from `expectedLength`.
+        An unmet `unless` raises ConflictError, an HTTPError.
         """
         return self._append(message, key, terms, timeout)
 
     def _append(self, message: Any, key: Any, terms: Mapping[str, object], timeout: float | None) -> Receipt:
-        key = str(key if key or type(key) is int else uuid.uuid4())
-        headers = {**JSON, "Idempotency-Key": json.dumps(key)}
-        result = _pending_result.get()
-        gives_up = result.gives_up if result else None
-        is_result = False
-        if result and result.claim(self, message, key):
-            is_result = True
-            terms, headers["Prefer"] = {**terms, "w": "majority"}, result.preferences
-        if not re.fullmatch("[ -~]{1,255}", key):
-            raise ValueError(f"a key must be 1 to 255 printable ASCII characters; got {key!r}")
-        body = json.dumps({"messages" if isinstance(message, list) else "message": message, **terms}).encode()
-        attempts = _Attempts(self, timeout, len(body), is_stopping=gives_up)
-        hint = f"the message may have been appended: retry with key={key!r} to avoid a duplicate"
-        has_warned = False
-        try:
-            while True:
-                status, receipt = self._request(attempts, "/messages", headers, body)
-                self._record_write(attempts.log_id, receipt.get("seq", 0) + receipt.get("count", 1) - 1)
-                if status != 202 or (attempts.wait_s == 0 and not is_result):
-                    return cast(Receipt, receipt)
-                if gives_up and gives_up():
-                    raise _Stopped
-                if is_result:
-                    # The ack follows, so a stored result waits for its commit despite `timeout` or a `WAIT_S` of 0.
-                    has_waited = attempts.wait_s > 0
-                    attempts.end = float("inf")
-                    if not has_waited:
-                        time.sleep(TICK_S)
-                        if attempts.elapsed_s < 3:
-                            continue  # No warning yet: without a wait, a healthy cluster also returns 202.
-                if not has_warned:
-                    has_warned = True
-                    names = ", ".join(receipt["pending"])
-                    _warn(f"message {receipt['seq']} is stored, but append waits for {names}; lower w to avoid this")
-        except HTTPError as error:
-            if any(getattr(earlier, "code", 500) >= 500 for earlier in attempts.errors.values()):
-                error.msg += f"; {hint}"
-            raise
-        except TimeoutError as error:
-            raise TimeoutError(f"{error}; {hint}") from None
-        except BaseException as error:  # Interrupted by Ctrl-C or by the program's signal handler.
-            error.args += (hint,)
-            raise
-
-    def _record_write(self, log_id: str | None, seq: int) -> None:
-        if log_id != self._written[0] or seq > self._written[1]:
-            self._written = log_id, seq
+        return _send_append(self, message, key, terms, timeout)
 
     def read(self, query: str = "", *, tags: Filter | None = None, timeout: float | None = None) -> Page:
         """Reads messages from one node: the whole log, or the range of a query such as `last=10`.
@@ -2140,6 +2285,7 @@ class Log:
 
         `decider` returns `{"message": ..., "tags": [...]}`, the same with `messages`, or None to append nothing.
         Returns the receipt or None. Raises as `append` does, and ConflictError if conflicts last for `timeout` seconds.
+        Always raises TimeoutError if that time ends before a majority, or a lower `w`, has stored the append.
 
         After None or an exception, `decider` runs again if a linearizable read shows a newer match. If no node serves
         that read within 5 s, the outcome stands, with a warning. `readConcern="linearizable"` waits instead, and
@@ -2165,12 +2311,15 @@ class Log:
                 _warn("decide ignores 'unless', because it sets its own condition")
             fields: _Json = {**terms, **decision, "unless": unless}
             message = fields.pop("messages" if "messages" in fields else "message")
+            token = _is_deciding.set(True)
             try:
                 return self.append(message, timeout=end - time.monotonic(), **fields)
             except ConflictError as conflict:
                 if time.monotonic() + pause_s >= end:
                     raise
                 match_seq = conflict.seq
+            finally:
+                _is_deciding.reset(token)
             time.sleep(random.uniform(0, pause_s))
             pause_s = min(2 * pause_s, 2)
             history.read_after_conflict(match_seq)
@@ -2410,7 +2559,14 @@ class Log:
 
     def _read(self, attempts: _Attempts, path: str, headers: dict[str, str]) -> Page:
         self._end_detour()
-        page: Page = self._request(attempts, path, headers)[1]
+        first = self.nodes[0]
+        try:
+            page: Page = self._request(attempts, path, headers)[1]
+        except TimeoutError:
+            # A partitioned node would seem to have recovered, but cannot serve a linearizable read.
+            if attempts.slow_node or "readConcern=linearizable" not in path:
+                self._detour = self._detour or _Detour(first)
+            raise
         self._detour = attempts.update_detour(self._detour, self.nodes[0])
         return page
 
@@ -2444,7 +2600,7 @@ class Log:
         for node in attempts:
             # Without a wait, a node has no time to confirm a read with the others.
             wait_s = max(attempts.wait_s, 1 if "readConcern=linearizable" in path else 0)
-            preferences = filter(None, [f"wait={wait_s}", headers.get("Prefer")])
+            preferences = filter(None, [_format_wait(wait_s), headers.get("Prefer")])
             all_headers = {**headers, "Prefer": ", ".join(preferences)}
             target = _extend_ages(path, attempts.elapsed_s)
             try:
@@ -2463,11 +2619,13 @@ class Log:
                     self._prefer(node)  # The next read goes to this node, because others may be stale.
                 attempts.failed(node, error)
                 continue
+            # A read must not restore a first node that another thread has just left, because writes fail there.
+            if body or attempts.errors:
+                self._prefer(node)
             attempts.succeeded()
             attempts.log_id = response.headers.get("Log-Id")
             attempts.log_start = int(response.headers.get("Log-Start", 1))
             attempts.node_time = response.headers.get("Node-Time")
-            self._prefer(node)
             return response.status, content
         raise AssertionError("unreachable: attempts end only by raising")
 
@@ -2489,8 +2647,9 @@ class Log:
 
         Raises HTTPError for a non-2xx status. The connection is reused if the whole response has been read.
         """
+        pool = self._replicated_log_state.pool or _default_pool
         while True:
-            connection = _connection(node, self.proxy)
+            connection = pool.acquire(node, self.proxy)
             is_reused = connection.sock is not None
             connection.timeout = timeout_s
             if is_reused:
@@ -2513,7 +2672,7 @@ class Log:
             yield response
         finally:
             if response.isclosed() and connection.sock:
-                _idle.setdefault((node, self.proxy), []).append(connection)
+                pool.release(node, self.proxy, connection)
             else:
                 response.close()
                 connection.close()

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import os
 import random
 import re
@@ -14,11 +13,12 @@ import uuid
 from collections.abc import Callable, Generator, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from datetime import datetime, timedelta
+from functools import cached_property
 from http.client import HTTPException, HTTPResponse
 from typing import TYPE_CHECKING, Any, Literal, cast
-from urllib.error import HTTPError
 from urllib.parse import urlencode, urlsplit
 
+from ._appends import _is_deciding, _send_append
 from ._arguments import (
     _authorization,
     _consumer_path,
@@ -29,17 +29,18 @@ from ._arguments import (
     _path,
     _url,
 )
-from ._compatibility import _get_tail_idle_s, _pending_result
-from ._connections import _connection, _idle
-from ._errors import ConflictError, _Stopped
-from ._frames import _warn
+from ._compatibility import _get_tail_idle_s
+from ._connections import _ConnectionPool, _default_pool
+from ._errors import ConflictError
 from ._history import _History
 from ._operations import _discard_messages, _explain_older_node, _retry_messages, _send_change, _send_query
 from ._positions import _Position, _StaleNodeCheck
+from ._reports import _warn
 from ._responses import _events, _http_error, _page, _parse_object, _parsed
-from ._retries import _Attempts, _Detour, _first_wait_s, _needs_master
+from ._retries import _Attempts, _Detour, _first_wait_s, _format_wait, _needs_master
 from ._runner import _cancellation, _Runner
-from ._settings import _RATE_LIMITS, JSON, NDJSON, TICK_S, WAIT_S
+from ._settings import _RATE_LIMITS, NDJSON, WAIT_S
+from ._state import _ClientState
 from ._types import (
     AppendTerms,
     ConsumerInfo,
@@ -72,15 +73,21 @@ class Log:
 
     Calls retry until a node responds, and warn after 3 s. Errors that a retry cannot fix are raised at once, such as an
     HTTPError for a rejected request. Proxy environment variables are ignored; pass `proxy` to use an HTTP proxy.
+
+    `ssl_context` applies to https nodes, for example to trust your own CA. With `raise_on_timeout`, an append or a
+    decision raises TimeoutError if fewer than `w` nodes have stored it within its timeout.
     """
 
     _detour: _Detour | None = None
-    _written: tuple[str | None, int] = None, 0  # The log id and the highest seq of this client's appends.
-    _has_warned_of_trim = False
-    _has_warned_of_outage = False
-    _next_conflict_warning_at = 0.0
 
-    def __init__(self, *nodes: str | int, token: str | None = None, proxy: str | None = None) -> None:
+    def __init__(
+        self,
+        *nodes: str | int,
+        token: str | None = None,
+        proxy: str | None = None,
+        ssl_context: ssl.SSLContext | None = None,
+        raise_on_timeout: bool = False,
+    ) -> None:
         self.nodes = [_url(node) for node in nodes if str(node).strip()]  # The last node to respond is first.
         if not self.nodes:
             raise ValueError("a Log needs the address of a node, such as http://127.0.0.1:8080")
@@ -89,73 +96,42 @@ class Log:
             raise ValueError(f'each node must be its own argument, as in Log(*nodes.split(",")); got {nodes[0]!r}')
         self.headers = _authorization(token)
         self.proxy = _url(proxy) if proxy else None
+        if not isinstance(raise_on_timeout, bool):
+            raise TypeError(f"raise_on_timeout must be True or False; got {raise_on_timeout!r}")
+        self._replicated_log_state.raises_on_timeout = raise_on_timeout
+        if ssl_context is not None:
+            if not hasattr(ssl_context, "wrap_socket"):  # Libraries such as truststore replace the class.
+                raise TypeError(f"ssl_context must be an ssl.SSLContext; got {ssl_context!r}")
+            self._replicated_log_state.pool = _ConnectionPool(ssl_context)
+
+    @cached_property
+    def _replicated_log_state(self) -> _ClientState:
+        """Created at its first use, because a subclass may not call `__init__`."""
+        return _ClientState()
 
     def append(
         self,
-        message: str | list[str],
+        message: str | list[str] | tuple[str, ...],
         key: str | uuid.UUID | None = None,
         *,
         timeout: float | None = None,
         **terms: Unpack[AppendTerms],
     ) -> Receipt:
-        """Appends a message, or a list as an atomic batch, exactly once.
+        """Appends a message, or a list or tuple as an atomic batch, exactly once.
 
         `terms` are request fields, such as `w=2`, `tags=["order:17"]` or `unless={"tags": ["order:17"], "after": 42}`.
 
-        Returns the receipt when `w` nodes have stored the message, or after `timeout` seconds with fewer in `acked`.
-        Raises TimeoutError if no node has responded by then, and HTTPError for a permanent rejection, such as 412 when
-        the log's length differs from `expectedLength`. An unmet `unless` raises ConflictError, an HTTPError.
+        Returns the receipt when `w` nodes have stored the message. After `timeout` seconds, raises TimeoutError if the
+        client has `raise_on_timeout` or no node has responded. Otherwise it returns with fewer nodes in `acked`, and
+        warns if a failover can still lose the message.
+
+        Raises HTTPError for a permanent rejection, such as 412 when the log's length differs from `expectedLength`.
+        An unmet `unless` raises ConflictError, an HTTPError.
         """
         return self._append(message, key, terms, timeout)
 
     def _append(self, message: Any, key: Any, terms: Mapping[str, object], timeout: float | None) -> Receipt:
-        key = str(key if key or type(key) is int else uuid.uuid4())
-        headers = {**JSON, "Idempotency-Key": json.dumps(key)}
-        result = _pending_result.get()
-        gives_up = result.gives_up if result else None
-        is_result = False
-        if result and result.claim(self, message, key):
-            is_result = True
-            terms, headers["Prefer"] = {**terms, "w": "majority"}, result.preferences
-        if not re.fullmatch("[ -~]{1,255}", key):
-            raise ValueError(f"a key must be 1 to 255 printable ASCII characters; got {key!r}")
-        body = json.dumps({"messages" if isinstance(message, list) else "message": message, **terms}).encode()
-        attempts = _Attempts(self, timeout, len(body), is_stopping=gives_up)
-        hint = f"the message may have been appended: retry with key={key!r} to avoid a duplicate"
-        has_warned = False
-        try:
-            while True:
-                status, receipt = self._request(attempts, "/messages", headers, body)
-                self._record_write(attempts.log_id, receipt.get("seq", 0) + receipt.get("count", 1) - 1)
-                if status != 202 or (attempts.wait_s == 0 and not is_result):
-                    return cast(Receipt, receipt)
-                if gives_up and gives_up():
-                    raise _Stopped
-                if is_result:
-                    # The ack follows, so a stored result waits for its commit despite `timeout` or a `WAIT_S` of 0.
-                    has_waited = attempts.wait_s > 0
-                    attempts.end = float("inf")
-                    if not has_waited:
-                        time.sleep(TICK_S)
-                        if attempts.elapsed_s < 3:
-                            continue  # No warning yet: without a wait, a healthy cluster also returns 202.
-                if not has_warned:
-                    has_warned = True
-                    names = ", ".join(receipt["pending"])
-                    _warn(f"message {receipt['seq']} is stored, but append waits for {names}; lower w to avoid this")
-        except HTTPError as error:
-            if any(getattr(earlier, "code", 500) >= 500 for earlier in attempts.errors.values()):
-                error.msg += f"; {hint}"
-            raise
-        except TimeoutError as error:
-            raise TimeoutError(f"{error}; {hint}") from None
-        except BaseException as error:  # Interrupted by Ctrl-C or by the program's signal handler.
-            error.args += (hint,)
-            raise
-
-    def _record_write(self, log_id: str | None, seq: int) -> None:
-        if log_id != self._written[0] or seq > self._written[1]:
-            self._written = log_id, seq
+        return _send_append(self, message, key, terms, timeout)
 
     def read(self, query: str = "", *, tags: Filter | None = None, timeout: float | None = None) -> Page:
         """Reads messages from one node: the whole log, or the range of a query such as `last=10`.
@@ -180,6 +156,7 @@ class Log:
 
         `decider` returns `{"message": ..., "tags": [...]}`, the same with `messages`, or None to append nothing.
         Returns the receipt or None. Raises as `append` does, and ConflictError if conflicts last for `timeout` seconds.
+        Always raises TimeoutError if that time ends before a majority, or a lower `w`, has stored the append.
 
         After None or an exception, `decider` runs again if a linearizable read shows a newer match. If no node serves
         that read within 5 s, the outcome stands, with a warning. `readConcern="linearizable"` waits instead, and
@@ -205,12 +182,15 @@ class Log:
                 _warn("decide ignores 'unless', because it sets its own condition")
             fields: _Json = {**terms, **decision, "unless": unless}
             message = fields.pop("messages" if "messages" in fields else "message")
+            token = _is_deciding.set(True)
             try:
                 return self.append(message, timeout=end - time.monotonic(), **fields)
             except ConflictError as conflict:
                 if time.monotonic() + pause_s >= end:
                     raise
                 match_seq = conflict.seq
+            finally:
+                _is_deciding.reset(token)
             time.sleep(random.uniform(0, pause_s))
             pause_s = min(2 * pause_s, 2)
             history.read_after_conflict(match_seq)
@@ -450,7 +430,14 @@ class Log:
 
     def _read(self, attempts: _Attempts, path: str, headers: dict[str, str]) -> Page:
         self._end_detour()
-        page: Page = self._request(attempts, path, headers)[1]
+        first = self.nodes[0]
+        try:
+            page: Page = self._request(attempts, path, headers)[1]
+        except TimeoutError:
+            # A partitioned node would seem to have recovered, but cannot serve a linearizable read.
+            if attempts.slow_node or "readConcern=linearizable" not in path:
+                self._detour = self._detour or _Detour(first)
+            raise
         self._detour = attempts.update_detour(self._detour, self.nodes[0])
         return page
 
@@ -484,7 +471,7 @@ class Log:
         for node in attempts:
             # Without a wait, a node has no time to confirm a read with the others.
             wait_s = max(attempts.wait_s, 1 if "readConcern=linearizable" in path else 0)
-            preferences = filter(None, [f"wait={wait_s}", headers.get("Prefer")])
+            preferences = filter(None, [_format_wait(wait_s), headers.get("Prefer")])
             all_headers = {**headers, "Prefer": ", ".join(preferences)}
             target = _extend_ages(path, attempts.elapsed_s)
             try:
@@ -503,11 +490,13 @@ class Log:
                     self._prefer(node)  # The next read goes to this node, because others may be stale.
                 attempts.failed(node, error)
                 continue
+            # A read must not restore a first node that another thread has just left, because writes fail there.
+            if body or attempts.errors:
+                self._prefer(node)
             attempts.succeeded()
             attempts.log_id = response.headers.get("Log-Id")
             attempts.log_start = int(response.headers.get("Log-Start", 1))
             attempts.node_time = response.headers.get("Node-Time")
-            self._prefer(node)
             return response.status, content
         raise AssertionError("unreachable: attempts end only by raising")
 
@@ -529,8 +518,9 @@ class Log:
 
         Raises HTTPError for a non-2xx status. The connection is reused if the whole response has been read.
         """
+        pool = self._replicated_log_state.pool or _default_pool
         while True:
-            connection = _connection(node, self.proxy)
+            connection = pool.acquire(node, self.proxy)
             is_reused = connection.sock is not None
             connection.timeout = timeout_s
             if is_reused:
@@ -553,7 +543,7 @@ class Log:
             yield response
         finally:
             if response.isclosed() and connection.sock:
-                _idle.setdefault((node, self.proxy), []).append(connection)
+                pool.release(node, self.proxy, connection)
             else:
                 response.close()
                 connection.close()

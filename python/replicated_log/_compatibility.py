@@ -99,10 +99,10 @@ class _PendingResult:
         self.arguments: tuple[object, ...] = ()  # The message and the key, if the override takes them in `*args`.
         self.has_arrived = False
 
-    def claim(self, log: _Appender, message: object, key: str) -> bool:
+    def claim(self, nodes: list[str], message: object, key: str) -> bool:
         """Whether an append is this result. An override may add a prefix to the key, and may append other messages."""
         # Another cluster would reject a result of this one's input.
-        is_own_cluster = any(node in self.nodes for node in log.nodes)
+        is_own_cluster = any(node in self.nodes for node in nodes)
         if self.key in key:
             self.has_arrived = True
             return is_own_cluster

@@ -7,19 +7,14 @@ from typing import Any, Protocol
 from urllib.error import HTTPError
 
 from ._arguments import _path
-from ._frames import _warn
+from ._reports import _warn
 from ._retries import _Attempts, _Cluster, _first_wait_s
 from ._settings import _CONFIRM_S, _CONFLICT_WARNING_INTERVAL_S, _CONFLICTS_BEFORE_WARNING, NDJSON
 from ._types import Filter, Page
 
 
 class _HistorySource(_Cluster, Protocol):
-    """The part of `Log` that a decision reads from, and the state that all its decisions share."""
-
-    _written: tuple[str | None, int]
-    _has_warned_of_trim: bool
-    _has_warned_of_outage: bool
-    _next_conflict_warning_at: float
+    """The part of `Log` that a decision reads from."""
 
     def _read(self, attempts: _Attempts, path: str, headers: dict[str, str]) -> Page: ...
     def _prefer(self, node: str) -> None: ...
@@ -32,6 +27,7 @@ class _History:
         if concern not in (None, "majority", "linearizable"):
             raise ValueError(f"readConcern must be majority or linearizable; got {concern!r}")
         self.log = log
+        self.state = log._replicated_log_state
         self.tags = () if tags is None else tags
         self.concern = concern
         self.allows_trim = allows_trim
@@ -51,7 +47,7 @@ class _History:
 
     def read(self) -> None:
         """Updates the entries. They include the client's own appends, unless no node can confirm those."""
-        log_id, seq = self.log._written
+        log_id, seq = self.state.written
         self._update(self.concern or "majority", self.end)
         self.needs_confirmation = self.concern is None
         lacks_write = seq > 0 and (log_id != self.log_id or _split_position(self.position)[0] < seq)
@@ -66,8 +62,8 @@ class _History:
     def read_after_conflict(self, seq: int | None) -> None:
         self.conflicts += 1
         log, now = self.log, time.monotonic()
-        if self.conflicts >= _CONFLICTS_BEFORE_WARNING and now >= log._next_conflict_warning_at:
-            log._next_conflict_warning_at = now + _CONFLICT_WARNING_INTERVAL_S
+        if self.conflicts >= _CONFLICTS_BEFORE_WARNING and now >= self.state.next_conflict_warning_at:
+            self.state.next_conflict_warning_at = now + _CONFLICT_WARNING_INTERVAL_S
             last = f", the last with seq {seq}" if seq else ""
             _warn(f"decide keeps retrying after {self.conflicts} conflicts{last}; narrow its filter, or set timeout")
         # A member that forwards appends may always lag behind the newest match.
@@ -84,14 +80,14 @@ class _History:
         except (HTTPError, TimeoutError) as error:
             if isinstance(error, TimeoutError) and time.monotonic() < end:
                 raise  # It comes from the program's signal handler.
-            if not self.log._has_warned_of_outage:
-                self.log._has_warned_of_outage = True
+            if not self.state.has_warned_of_stale_history:
+                self.state.has_warned_of_stale_history = True
                 _warn(
                     "decide could not confirm that its history is current, so a None or an exception may be based on "
                     f'a stale one; pass readConcern="linearizable" to wait for a master instead. Cause: {error}'
                 )
             return False
-        self.log._has_warned_of_outage = False
+        self.state.has_warned_of_stale_history = False
         return has_changed
 
     def _update(self, concern: str, end: float) -> bool:
@@ -127,9 +123,9 @@ class _History:
         return self.log._read(attempts, _path(query, self.tags), {"Accept": NDJSON})
 
     def _warn_of_trim(self, start: int) -> None:
-        if self.allows_trim or self.log._has_warned_of_trim:
+        if self.allows_trim or self.state.has_warned_of_trim:
             return
-        self.log._has_warned_of_trim = True
+        self.state.has_warned_of_trim = True
         _warn(
             f"decide may get an incomplete history: the log is trimmed before seq {start}. Turn off retention and "
             "trims, or pass allowTrimmed=True if the decision needs no older messages"

@@ -11,7 +11,7 @@ from typing import Any
 from urllib.error import HTTPError
 
 from ._arguments import _consumer_path, _list_items, _parse_age_s
-from ._frames import _warn
+from ._reports import _warn
 from ._responses import _create_conflict, _peek_problem
 from ._retries import _Attempts
 from ._settings import JSON

@@ -6,6 +6,7 @@ import json
 import re
 from collections.abc import Iterator
 from contextlib import suppress
+from functools import partial
 from http.client import HTTPException, HTTPMessage, HTTPResponse
 from io import BytesIO
 from typing import Any, cast
@@ -89,12 +90,25 @@ def _http_error(url: str, response: HTTPResponse) -> HTTPError:
         if is_unknown_route or _NEWER_FIELDS.match(str(problem["detail"])):
             reason += "; the node runs an older version, so upgrade all nodes first"
         if problem.get("type") == "/problems/conflict":
-            conflict = ConflictError(url, response.status, reason, response.headers, BytesIO(body))
-            conflict.reason, conflict.seq = problem["reason"], problem.get("seq")
-            return conflict
+            fields = {"reason": problem["reason"], "seq": problem.get("seq")}
+            return _create_error(ConflictError, url, response.status, reason, response.headers, body, fields)
     except (ValueError, KeyError, TypeError):
         reason = response.headers.get("Location", response.reason)
-    return HTTPError(url, response.status, reason, response.headers, BytesIO(body))
+    return _create_error(HTTPError, url, response.status, reason, response.headers, body, {})
+
+
+def _create_error(
+    kind: type[HTTPError], url: str, status: int, text: str, headers: HTTPMessage, body: bytes, fields: _Json
+) -> HTTPError:
+    """An error that can be pickled, as for a process pool. A subclass would change the type that programs see."""
+    error = kind(url, status, text, headers, BytesIO(body))
+    vars(error).update(fields, __reduce_ex__=partial(_reduce_error, error, body))
+    return error
+
+
+def _reduce_error(error: HTTPError, body: bytes, _protocol: int) -> tuple[object, ...]:
+    fields = {name: value for name, value in vars(error).items() if name in ("reason", "seq", "__notes__")}
+    return _create_error, (type(error), error.url, error.code, error.msg, error.headers, body, fields)
 
 
 def _peek_problem(error: HTTPError) -> _Json:
@@ -107,4 +121,4 @@ def _peek_problem(error: HTTPError) -> _Json:
 def _create_conflict(url: str, kind: str, title: str, detail: str, **fields: str) -> HTTPError:
     """A 409 that the client has detected itself, with a problem as a node would send it."""
     problem = {"type": f"/problems/{kind}", "title": title, "status": 409, "detail": detail, **fields}
-    return HTTPError(url, 409, f"{title}: {detail}", HTTPMessage(), BytesIO(json.dumps(problem).encode()))
+    return _create_error(HTTPError, url, 409, f"{title}: {detail}", HTTPMessage(), json.dumps(problem).encode(), {})

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import re
 import ssl
 import threading
@@ -12,9 +13,10 @@ from urllib.error import HTTPError
 
 from ._compatibility import _get_wrong_node_statuses
 from ._errors import _Stopped
-from ._frames import _warn
 from ._positions import _Position
-from ._settings import PROBE_INTERVAL_S, PROBE_TIMEOUT_S, PROBE_WAIT_S, TLS_HINTS, WAIT_S
+from ._reports import _emit_warning, _logger
+from ._settings import PROBE_INTERVAL_S, PROBE_TIMEOUT_S, PROBE_WAIT_S, TLS_HINTS, WAIT_S, WARNING_INTERVAL_S
+from ._state import _ClientState
 
 
 class _Cluster(Protocol):
@@ -22,6 +24,8 @@ class _Cluster(Protocol):
 
     nodes: list[str]  # In the order in which a call tries them.
 
+    @property
+    def _replicated_log_state(self) -> _ClientState: ...
     def _position(self, node: str) -> _Position: ...
     def _fetch_position(self, node: str, timeout_s: float) -> _Position | None: ...
     def _request(
@@ -72,8 +76,10 @@ class _Attempts:
         asked_wait_s: float = float("inf"),
         is_stopping: Callable[[], bool] | None = None,
         node_timeout_s: float = float("inf"),
+        is_append: bool = False,
     ) -> None:
         self.log = log
+        self.is_append = is_append
         self.node_timeout_s = node_timeout_s  # A node that exceeds it is tried last by later calls.
         self.asked_wait_s = asked_wait_s  # Limits the wait of a request without shortening its timeout.
         self.is_stopping = is_stopping
@@ -99,9 +105,13 @@ class _Attempts:
         return max(0, self.end - time.monotonic())
 
     @property
-    def wait_s(self) -> int:
-        """How long a node may wait before it responds, in whole seconds."""
-        return round(min(self.max_wait_s, self.asked_wait_s, self.left_s))
+    def wait_s(self) -> float:
+        """How long a node may wait before it responds, in seconds."""
+        limit_s = min(self.max_wait_s, self.asked_wait_s)
+        if not self.is_append:
+            return round(min(limit_s, self.left_s))
+        # Without a wait, an append returns before its write concern is met, so no fraction is rounded to 0.
+        return min(round(limit_s) or round(limit_s, 3), round(self.left_s, 3))
 
     def touch(self) -> None:
         """Restarts the idle timer. Raises TimeoutError if the deadline passed more than 1 s ago."""
@@ -134,11 +144,20 @@ class _Attempts:
         self.errors[node] = error
         reasons = "; ".join(f"{node}: {error}" for node, error in self.errors.items())
         if now >= self.end:
+            # Otherwise an unresponsive or partitioned first node would use up every short timeout.
+            self.log.nodes = sorted(self.log.nodes, key=lambda node: node in self.errors)
             raise TimeoutError(f"no response in time: {reasons}")
         self.failing_since = self.failing_since or (self.active_at if has_timed_out else now)
         if now - self.failing_since >= 3 and not self.has_warned:
             self.has_warned = True
-            _warn(f"no response for 3 s, still retrying: {reasons}")
+            self._report_outage(f"no response for 3 s, still retrying: {reasons}")
+
+    def _report_outage(self, text: str) -> None:
+        state = self.log._replicated_log_state
+        if time.monotonic() >= state.next_outage_record_at:  # Every thread of the client meets the same outage.
+            state.next_outage_record_at = time.monotonic() + WARNING_INTERVAL_S
+            _logger.warning(text)
+        _emit_warning(text)
 
     def update_detour(self, detour: _Detour | None, node: str) -> _Detour | None:
         """Returns the detour that is in progress after `node` has responded."""
@@ -166,6 +185,13 @@ class _Attempts:
                     raise next(iter(self.errors.values()))
                 time.sleep(min(self.pause_s, self.left_s))
                 self.pause_s = min(2 * self.pause_s, 2)
+
+
+def _format_wait(wait_s: float) -> str:
+    """For `Prefer`. A node uses the first wait that it can parse, and the first release parses only whole seconds."""
+    if wait_s % 1 == 0:
+        return f"wait={wait_s:.0f}"
+    return f"wait={wait_s}, wait={0 if wait_s < 0.1 else math.ceil(wait_s)}"
 
 
 def _is_retryable(error: Exception) -> bool:

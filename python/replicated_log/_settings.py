@@ -31,6 +31,8 @@ STOP_GRACE_S: float = 5
 # A recurring warning is emitted at most this often, in seconds.
 WARNING_INTERVAL_S: float = 10
 LIMIT_WARNING_INTERVAL_S = 60  # A limit that stops the consumer may last for days.
+# How many warnings of one calling module Python may remember, to show each only once.
+_REMEMBERED_WARNINGS_MAX = 1000
 # How long a decision waits for a node to confirm its history, in seconds.
 _CONFIRM_S = 5
 # A client warns of a decision with this many conflicts, at most once in the interval.
@@ -61,7 +63,10 @@ JSON = {"Content-Type": "application/json"}
 NDJSON = "application/x-ndjson"
 # Hints for permanent TLS failures, by OpenSSL reason code.
 TLS_HINTS = {
-    "CERTIFICATE_VERIFY_FAILED": "set SSL_CERT_FILE to the certificate of the CA to trust",
+    "CERTIFICATE_VERIFY_FAILED": (
+        'to trust your own CA, use Log(..., ssl_context=ssl.create_default_context(cafile="ca.crt")); '
+        "SSL_CERT_FILE would replace the trusted CAs of the whole process"
+    ),
     "WRONG_VERSION_NUMBER": "if the node does not use TLS, address it as http://",
     "RECORD_LAYER_FAILURE": "if the node does not use TLS, address it as http://",
 }

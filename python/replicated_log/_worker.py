@@ -18,8 +18,8 @@ from ._arguments import _consumer_path, _convert_to_ms
 from ._compatibility import _Appender, _PendingResult, _ResultWriter
 from ._errors import PermanentError, Snooze, _Fatal, _InputExpired, _Stopped
 from ._failures import _find_outcome, _format_error, _is_cancellation, _is_interrupt
-from ._frames import _warn
 from ._gate import _find_gate
+from ._reports import _warn
 from ._responses import _peek_problem
 from ._retries import _Attempts, _Cluster
 from ._runner import _Runner
@@ -380,7 +380,7 @@ class _Worker:
 
     def _would_receive_again(self, entry: Delivery, message: object, tags: Any) -> bool:
         """Whether the result has the entry's text, sets no other tags, and matches the consumer's filter."""
-        messages = message if isinstance(message, list) else [message]
+        messages = message if isinstance(message, (list, tuple)) else [message]
         return any(
             one == entry["message"] and (tags is None or _has_same_tags(entry, its_tags)) and self._matches(its_tags)
             for one, its_tags in zip(messages, tags if _is_nested(tags or ()) else [tags] * len(messages))
