@@ -79,6 +79,12 @@ _CONFIRM_S = 5
 # A client warns of a decision with this many conflicts, at most once in the interval.
 _CONFLICTS_BEFORE_WARNING = 10
 _CONFLICT_WARNING_INTERVAL_S = 60
+# The largest `concurrency`. Each unit has a connection and up to four threads.
+_CONCURRENCY_MAX = 256
+# After a fatal error in one handler's worker, the other handlers are interrupted after this long, in seconds.
+_FATAL_GRACE_S: float = 10
+# How long an interrupted handler in another thread may clean up before its message is released, in seconds.
+_CLEANUP_S: float = 1
 # A worker fails when this many of its handlers have timed out and are still running.
 ABANDONED_MAX = 100
 # The length of a nack's error, and of each cause or frame in it, in UTF-16 code units.
@@ -659,6 +665,10 @@ class _InputExpired(Exception):
     """The master has rejected a result, because its log does not have the result's input."""
 
 
+class _LoopBlocked(Exception):
+    """An async handler could not start within its timeout, so its message is not at fault."""
+
+
 # --- _frames.py ---
 
 # The globals of the client's modules. As a single file, it has only these.
@@ -1101,6 +1111,156 @@ def _report_pending(log: _Cluster, receipt: Receipt, key: str, is_decision: bool
             _warn(f"{text}; retry with key={key!r}. With Log(..., raise_on_timeout=True), this raises TimeoutError")
 
 
+# --- _consumer.py ---
+
+
+class _WorkerClient(_Cluster, _Appender, Protocol):
+    """The part of `Log` that a worker uses."""
+
+
+class _Consumer:
+    """The state that the workers of one call of `consume` share."""
+
+    def __init__(self, log: _WorkerClient, name: str, stop: threading.Event) -> None:
+        self.log = log
+        self.name = name
+        self.stop = stop
+        self.fatal_errors: list[BaseException] = []  # Oldest first. Any of them stops all workers.
+        self.filter: list[list[str]] = []  # Its alternatives.
+        self.ack_timeout_s = 0.0
+        self.max_attempts = 0
+        self.master_log_id: str | None = None  # The log of the master's last response.
+        self.warned_at: dict[str, float] = {}  # By the kind of recurring warning.
+        self.has_reported_stop = False
+
+    def is_stopping(self) -> bool:
+        return bool(self.fatal_errors) or self.stop.is_set()
+
+    def create(self, settings: _Json) -> None:
+        if settings.get("holdRetention") is not None:
+            info = self.send("PUT", settings)
+        else:
+            try:
+                info = self.send("PUT", {**settings, "holdRetention": "keep"})
+            except HTTPError as error:
+                if error.code != 400:
+                    raise
+                info = {}
+            # Nodes of an older version reject "keep". If another setting is invalid, this raises the 400 again.
+            info = info or self.send("PUT", {**settings, "holdRetention": self._read_hold()})
+            if info.get("holdRetention"):
+                self.warn(
+                    "it holds retention, and this worker leaves that unchanged; "
+                    "set holdRetention to True to confirm the hold, or to False to end it"
+                )
+        if info.get("paused"):
+            with suppress(Warning):  # Under `-W error`, a pause would keep the worker from starting.
+                self.warn("it is paused, so this worker gets no messages until it is resumed")
+        if info.get("delayMs") and "delayMs" not in settings:
+            with suppress(Warning):
+                self.warn(
+                    f"it delays messages by {info['delayMs']} ms, and this worker leaves that unchanged; "
+                    "set delayMs to that value to confirm the delay, or to 0 to end it"
+                )
+        for setting in _RATE_LIMITS:
+            if info.get(setting) and setting not in settings:
+                with suppress(Warning):
+                    self.warn(
+                        f"it has a {setting} of {info[setting]}, and this worker leaves that unchanged; "
+                        f"set {setting} to confirm it, or to 0 to end it"
+                    )
+        self.filter = _read_filter(info)
+
+    def refresh(self, timeout: float | None = None) -> None:
+        """Reads the consumer's status, and adopts a new filter."""
+        info = self.send("GET", None, timeout)
+        previous, self.filter = self.filter, _read_filter(info)
+        if self.filter != previous:
+            with suppress(Warning):  # Under `-W error`, the worker would end.
+                self.warn(
+                    f"its filter is now {info['tags']}; this worker continues, but needs these tags to start again"
+                )
+
+    def matches(self, tags: Iterable[str] | None) -> bool:
+        return any(set(wanted) <= set(tags or ()) for wanted in self.filter)
+
+    def _read_hold(self) -> bool:
+        try:
+            return bool(self.send("GET")["holdRetention"])
+        except HTTPError as error:
+            if error.code != 404:
+                raise
+            return False
+
+    def send(self, method: str, fields: _Json | None = None, timeout: float | None = None, wait_s: float = 0) -> _Json:
+        """Sends the consumer's PUT or GET, or a pull (POST). Without `timeout`, retries until the worker stops.
+
+        A response with messages gets the id of their log in `logId`.
+        """
+        is_stopping = None if timeout else self.is_stopping
+        # An unresponsive node must leave time for the others before a delivery expires.
+        has_others = timeout and len(self.log.nodes) > 1
+        node_timeout_s = max(NODE_TIMEOUT_S_MIN, self.ack_timeout_s / 6) if has_others else float("inf")
+        attempts = _Attempts(
+            self.log, timeout, asked_wait_s=wait_s, is_stopping=is_stopping, node_timeout_s=node_timeout_s
+        )
+        path = _consumer_path(self.name) + ("/pull" if method == "POST" else "")
+        body = None if fields is None else json.dumps(fields).encode()
+        response: _Json = self.log._request(attempts, path, JSON if body else {}, body, method)[1]
+        if response.get("messages"):
+            response["logId"] = attempts.log_id
+        if method != "GET" and attempts.log_id:  # A node that still has the old log may serve a GET.
+            self._note_log_id(attempts.log_id)
+        if "ackTimeoutMs" in response:
+            self.ack_timeout_s = response["ackTimeoutMs"] / 1000
+            self.max_attempts = response.get("maxAttempts", 1)
+        return response
+
+    def _note_log_id(self, log_id: str) -> None:
+        previous, self.master_log_id = self.master_log_id, log_id
+        if previous not in (None, log_id):
+            with suppress(Warning):  # Under `-W error`, a restore would end the worker.
+                self.warn(
+                    "the log was replaced, as by a restore, so the consumer may have lost newer settings, "
+                    "such as a rate limit or a hold on retention; restart this worker to apply its settings again"
+                )
+
+    def report(self, response: _Json) -> None:
+        """Warns about the skipped messages, the stop and the limit in the response to a pull."""
+        had_stopped, self.has_reported_stop = self.has_reported_stop, "stopped" in response
+        if response.get("skipped"):
+            self.warn(
+                f"retention removed {response['skipped']} unprocessed messages; "
+                "holdRetention prevents that, but with it "
+                "one stuck message can fill the log and stop appends"
+            )
+        if response.get("stopped") and not had_stopped:
+            self.warn(response["stopped"])
+        if response.get("warning"):
+            with suppress(Warning):  # Under `-W error`, the worker would end.
+                self.warn_throttled("limit", response["warning"], LIMIT_WARNING_INTERVAL_S)
+
+    def warn_once(self, kind: str, text: str) -> None:
+        self.warn_throttled(kind, text, float("inf"))
+
+    def warn_throttled(self, kind: str, text: str, interval_s: float = WARNING_INTERVAL_S) -> None:
+        if kind not in self.warned_at or time.monotonic() >= self.warned_at[kind] + interval_s:
+            self.warned_at[kind] = time.monotonic()
+            self.warn(text)
+
+    def warn(self, text: str) -> None:
+        _warn(f"consumer {self.name}: {text}")
+
+
+def _is_nested(tags: Iterable[object]) -> bool:
+    return any(isinstance(item, (list, tuple)) for item in tags)
+
+
+def _read_filter(info: _Json) -> list[list[str]]:
+    tags: list[Any] = info.get("tags") or []
+    return tags if _is_nested(tags) else [tags]
+
+
 # --- _history.py ---
 
 
@@ -1427,6 +1587,181 @@ def _split_list(items: list[Any]) -> list[list[Any]]:
     return [items[start : start + _LIST_MAX] for start in range(0, len(items) or 1, _LIST_MAX)]
 
 
+# --- _event_loops.py ---
+
+
+class _EventLoop:
+    """One asyncio loop for all calls of an async handler, so that it can keep its connections."""
+
+    def __init__(self) -> None:
+        self.loop: Any = None
+        self.task: Any = None
+        self.is_queued = False  # Whether the call still waits for its first turn in a shared loop.
+
+    def run(self, awaitable: Any) -> object:
+        import asyncio
+
+        own_loop = awaitable.get_loop() if asyncio.isfuture(awaitable) else None
+        if _is_in_event_loop():
+            raise _reject_awaitable(awaitable)
+        if own_loop and own_loop.is_running():
+            return None  # The handler has passed its work to the loop of another thread.
+        if not own_loop:
+            self.loop = self.loop or asyncio.new_event_loop()
+        self.task = asyncio.ensure_future(awaitable, loop=own_loop or self.loop)
+        try:
+            return self.task.get_loop().run_until_complete(self.task)
+        finally:
+            self.task.cancel()  # A signal handler's exception leaves it pending.
+
+    def cancel(self) -> None:
+        """Cancels the running call, from another thread."""
+        if self.task:
+            with suppress(RuntimeError):  # The loop is closed.
+                self.task.get_loop().call_soon_threadsafe(self.task.cancel)
+
+    def close(self) -> None:
+        if self.loop:
+            _close_loop(self.loop)
+
+
+class _SharedEventLoop(_EventLoop):
+    """Runs one worker's calls in the loop of `thread`."""
+
+    def __init__(self, thread: _LoopThread, blocks_caller_loop: bool) -> None:
+        super().__init__()
+        self.thread = thread
+        self.blocks_caller_loop = blocks_caller_loop
+        self.is_cancelled = False
+
+    def run(self, awaitable: Any) -> object:
+        import asyncio
+
+        if self.blocks_caller_loop:
+            raise _reject_awaitable(awaitable)
+        loop = self.thread.ensure_loop()
+        if asyncio.isfuture(awaitable) and awaitable.get_loop() is not loop:
+            return super().run(awaitable)
+        done = threading.Event()
+        self.is_queued = True
+        try:
+            loop.call_soon_threadsafe(self._start, loop, awaitable, done)
+            while not done.wait(TICK_S):  # A signal may not interrupt a wait.
+                pass
+        except BaseException:
+            super().cancel()
+            done.wait(_CLEANUP_S)
+            raise
+        return self.task.result()
+
+    def _start(self, loop: Any, awaitable: Any, done: threading.Event) -> None:
+        import asyncio
+
+        # Other handlers can block the loop between this callback and the task's first step.
+        loop.call_soon(self._leave_queue)
+        self.task = asyncio.ensure_future(awaitable)
+        self.task.add_done_callback(lambda _: done.set())
+
+    def _leave_queue(self) -> None:
+        self.is_queued = False
+        if self.is_cancelled:
+            self.task.cancel()
+
+    def cancel(self) -> None:
+        self.is_cancelled = True
+        super().cancel()
+
+
+class _LoopThread:
+    """A process's shared loop. It runs from the first async handler until its last call of `consume` ends."""
+
+    def __init__(self) -> None:
+        self.lock = threading.Lock()
+        self.users = 0
+        self.loop: Any = None
+        self.thread: threading.Thread | None = None
+
+    def enter(self) -> None:
+        with self.lock:
+            self.users += 1
+
+    def ensure_loop(self) -> Any:
+        import asyncio
+
+        with self.lock:
+            if not self.loop:
+                self.loop = asyncio.new_event_loop()
+                self.thread = threading.Thread(target=self._run, args=(self.loop,), daemon=True)
+                self.thread.start()
+            return self.loop
+
+    def leave(self) -> None:
+        with self.lock:
+            self.users -= 1
+            if self.users > 0 or not self.thread:
+                return
+            self.loop.call_soon_threadsafe(self.loop.stop)
+            thread, self.thread, self.loop = self.thread, None, None
+        thread.join(WAIT_S + 1)  # A handler may block the loop forever.
+
+    def _run(self, loop: Any) -> None:
+        while True:
+            # These leave the loop, but also end their task, whose worker raises them.
+            with suppress(SystemExit, KeyboardInterrupt):
+                loop.run_forever()
+                with self.lock:
+                    if self.loop is not loop:
+                        break
+        _close_loop(loop)
+
+
+# By process. The child of a fork has none of its parent's threads.
+_loop_threads: dict[int, _LoopThread] = {}
+
+
+@contextmanager
+def _share_event_loop() -> Iterator[Callable[[], _EventLoop]]:
+    """Yields a factory. All consumers share the loop, because their handlers may use the same clients and locks."""
+    process = os.getpid()
+    thread = _loop_threads.setdefault(process, _LoopThread())
+    thread.enter()
+    try:
+        yield partial(_SharedEventLoop, thread, _is_in_event_loop())
+    finally:
+        if os.getpid() == process:
+            thread.leave()
+
+
+def _is_in_event_loop() -> bool:
+    if "asyncio" not in sys.modules:
+        return False
+    import asyncio
+
+    with suppress(RuntimeError):
+        return bool(asyncio.get_running_loop())
+    return False
+
+
+def _reject_awaitable(awaitable: object) -> _Fatal:
+    if inspect.iscoroutine(awaitable):
+        awaitable.close()
+    return _Fatal(TypeError("consume blocks this event loop, so it cannot await a handler; call it in a thread"))
+
+
+def _close_loop(loop: Any) -> None:
+    import asyncio
+
+    try:
+        tasks = asyncio.all_tasks(loop)
+        for task in tasks:
+            task.cancel()
+        if tasks:
+            loop.run_until_complete(asyncio.wait(tasks, timeout=WAIT_S))
+        loop.run_until_complete(loop.shutdown_asyncgens())
+    finally:
+        loop.close()
+
+
 # --- _threads.py ---
 
 
@@ -1446,10 +1781,15 @@ class _Call:
             self.error = error
         self.done.set()
 
-    def wait(self, timeout: float = float("inf")) -> bool:
-        """Returns whether the call has ended. It waits in steps, because a signal may not interrupt a wait."""
+    def wait(self, timeout: float = float("inf"), interrupt: threading.Event | None = None) -> bool:
+        """Returns whether the call has ended. It waits in steps, because a signal may not interrupt a wait.
+
+        Raises KeyboardInterrupt when `interrupt` is set.
+        """
         end = time.monotonic() + timeout
         while not self.done.wait(max(0, min(TICK_S, end - time.monotonic()))):
+            if interrupt and interrupt.is_set():
+                raise KeyboardInterrupt
             if time.monotonic() >= end:
                 return False
         return True
@@ -1491,8 +1831,8 @@ _cancellation: ContextVar[threading.Event] = ContextVar("cancellation")
 _GENERATOR_TEXT = "a handler must not be or return a generator, whose body would not run; use return instead of yield"
 
 
-class _Runner:
-    """Calls a handler, awaits its value if necessary, and applies its timeout."""
+class _Handler:
+    """The handler of one call of `consume`, with its timeout."""
 
     def __init__(self, handler: Callable[[Any], object], timeout_ms: float | None) -> None:
         if not callable(handler):
@@ -1501,33 +1841,56 @@ class _Runner:
             raise TypeError(_GENERATOR_TEXT)
         if timeout_ms is not None and not (isinstance(timeout_ms, (int, float)) and timeout_ms > 0):
             raise ValueError(f"handlerTimeoutMs must be a number above 0; got {timeout_ms!r}")
-        self.handler = handler
+        self.function = handler
         self.timeout_ms = timeout_ms
-        self.thread, self.loop = _Thread(), _EventLoop()
-        self.abandoned: list[_Call] = []
+        self.abandoned: set[_Call] = set()  # The calls that have timed out, and may still run.
 
-    def run(self, entry: Delivery, cancellation: threading.Event) -> object:
-        if self.timeout_ms is None:
-            return self._call(self.loop, entry, cancellation)
-        self.abandoned = [call for call in self.abandoned if not call.done.is_set()]
+    def check_abandoned(self) -> None:
+        self.abandoned.difference_update([call for call in self.abandoned.copy() if call.done.is_set()])
         if len(self.abandoned) >= ABANDONED_MAX:
             raise _Fatal(RuntimeError(f"{ABANDONED_MAX} handlers have timed out and still run; restart the process"))
+
+
+class _Runner:
+    """Calls a handler, awaits its value if necessary, and applies its timeout.
+
+    Signals reach only the main thread. In another thread, setting `interrupt` has the effect of Ctrl-C.
+    """
+
+    def __init__(
+        self, handler: _Handler, create_loop: Callable[[], _EventLoop], interrupt: threading.Event | None = None
+    ) -> None:
+        self.handler = handler
+        self.create_loop = create_loop
+        self.interrupt = interrupt
+        self.is_inline = handler.timeout_ms is None and interrupt is None
+        self.thread, self.loop = _Thread(), create_loop()
+
+    def run(self, entry: Delivery, cancellation: threading.Event) -> object:
+        if self.is_inline:
+            return self._call(self.loop, entry, cancellation)
+        self.handler.check_abandoned()
+        timeout_ms = self.handler.timeout_ms or float("inf")
         call = self.thread.submit(self._call, self.loop, entry, cancellation)
         try:
-            if not call.wait(self.timeout_ms / 1000):
-                raise TimeoutError(f"the handler timed out after {self.timeout_ms} ms")
+            if not call.wait(timeout_ms / 1000, self.interrupt):
+                if self.loop.is_queued:
+                    raise _LoopBlocked
+                raise TimeoutError(f"the handler timed out after {timeout_ms} ms")
         except BaseException:
             # A thread cannot be killed, so the next message gets another.
             cancellation.set()
             self.loop.cancel()
+            if self.interrupt and self.interrupt.is_set():
+                call.wait(_CLEANUP_S)
             self.close()
-            self.abandoned.append(call)
-            self.thread, self.loop = _Thread(), _EventLoop()
+            self.handler.abandoned.add(call)
+            self.thread, self.loop = _Thread(), self.create_loop()
             raise
         return call.result()
 
     def close(self) -> None:
-        if self.timeout_ms is None:
+        if self.is_inline:
             self.loop.close()
         else:
             self.thread.close(self.loop.close)
@@ -1536,7 +1899,7 @@ class _Runner:
         token = _cancellation.set(cancellation)
         try:
             # Only the value shows what is behind a lambda or a decorator.
-            value: Any = self.handler(entry)
+            value: Any = self.handler.function(entry)
             while inspect.isawaitable(value):
                 value = loop.run(value)
             is_new = inspect.isgenerator(value) and inspect.getgeneratorstate(value) == inspect.GEN_CREATED
@@ -1548,57 +1911,6 @@ class _Runner:
             return value
         finally:
             _cancellation.reset(token)
-
-
-class _EventLoop:
-    """One asyncio loop for all calls of an async handler, so that it can keep its connections."""
-
-    def __init__(self) -> None:
-        self.loop: Any = None
-        self.task: Any = None
-
-    def run(self, awaitable: Any) -> object:
-        import asyncio  # Importing it takes longer than all other modules together.
-
-        own_loop = awaitable.get_loop() if asyncio.isfuture(awaitable) else None
-        try:
-            blocked_loop = asyncio.get_running_loop()
-        except RuntimeError:
-            blocked_loop = None
-        if blocked_loop:
-            if inspect.iscoroutine(awaitable):
-                awaitable.close()
-            raise _Fatal(TypeError("consume blocks this event loop, so it cannot await a handler; call it in a thread"))
-        if own_loop and own_loop.is_running():
-            return None  # The handler has passed its work to the loop of another thread.
-        if not own_loop:
-            self.loop = self.loop or asyncio.new_event_loop()
-        self.task = asyncio.ensure_future(awaitable, loop=own_loop or self.loop)
-        try:
-            return self.task.get_loop().run_until_complete(self.task)
-        finally:
-            self.task.cancel()  # A signal handler's exception leaves it pending.
-
-    def cancel(self) -> None:
-        """Cancels the running call, from another thread."""
-        if self.task:
-            with suppress(RuntimeError):  # The loop is closed.
-                self.task.get_loop().call_soon_threadsafe(self.task.cancel)
-
-    def close(self) -> None:
-        if not self.loop:
-            return
-        import asyncio
-
-        try:
-            tasks = asyncio.all_tasks(self.loop)
-            for task in tasks:
-                task.cancel()
-            if tasks:
-                self.loop.run_until_complete(asyncio.wait(tasks, timeout=WAIT_S))
-            self.loop.run_until_complete(self.loop.shutdown_asyncgens())
-        finally:
-            self.loop.close()
 
 
 # --- _failures.py ---
@@ -1745,50 +2057,30 @@ def _find_gate(name: str) -> _Gate:
 # --- _worker.py ---
 
 
-class _WorkerClient(_Cluster, _Appender, Protocol):
-    """The part of `Log` that a worker uses."""
-
-
 class _Worker:
-    """One call of `consume`. It holds at most one message, so it has no prefetched message to lose in a crash."""
+    """It holds at most one message, so it has no prefetched message to lose in a crash."""
 
-    def __init__(self, log: _WorkerClient, name: str, runner: _Runner, stop: threading.Event) -> None:
-        self.log = log
-        self.name = name
+    def __init__(self, consumer: _Consumer, runner: _Runner) -> None:
+        self.consumer = consumer
         self.runner = runner
-        self.results = _ResultWriter(log)
-        self.stop = stop
-        self.is_failing = False
-        self.gate = _find_gate(name)
+        self.results = _ResultWriter(consumer.log)
+        self.gate = _find_gate(consumer.name)
         self.puller = _Thread()  # Ctrl-C does not interrupt this thread, so it cannot lose a response.
         self.pull: _Call | None = None  # The pull whose response has not been processed yet.
         self.due: dict[str, list[Any]] = {}  # The settlement that the next pull carries.
-        self.filter: list[list[str]] = []  # Its alternatives.
-        self.ack_timeout_s = 0.0
         self.renewed_at = 0.0  # The current delivery's ack timeout began no earlier than this wall-clock time.
         self.was_replaced = False  # Whether an extension has found it expired before its ack timeout.
         self.log_id: str | None = None  # The log that the current delivery comes from.
-        self.master_log_id: str | None = None  # The log of the master's last response.
-        self.max_attempts = 0
-        self.warned_at: dict[str, float] = {}  # By the kind of recurring warning.
-        self.has_reported_stop = False
-        self.has_reported_accident = False
-        self.has_reported_ignored_work = False
-        self.has_reported_old_node = False
 
-    def is_stopping(self) -> bool:
-        return self.is_failing or self.stop.is_set()
-
-    def run(self, settings: _Json) -> None:
+    def run(self) -> None:
         process = os.getpid()
         try:
-            self._create(settings)
-            while not self.is_stopping():
+            while not self.consumer.is_stopping():
                 self._step()
         except _Stopped:
             pass
-        except BaseException:
-            self.is_failing = True
+        except BaseException as error:
+            self.consumer.fatal_errors.append(error)
             if os.getpid() == process:  # The child of a handler's fork must not settle its parent's message.
                 self._finish_pull()
                 with suppress(OSError):
@@ -1802,62 +2094,6 @@ class _Worker:
                 self.runner.close()
         self._settle(SETTLE_S)
 
-    def _create(self, settings: _Json) -> None:
-        if settings.get("holdRetention") is not None:
-            info = self._send("PUT", settings)
-        else:
-            try:
-                info = self._send("PUT", {**settings, "holdRetention": "keep"})
-            except HTTPError as error:
-                if error.code != 400:
-                    raise
-                info = {}
-            # Nodes of an older version reject "keep". If another setting is invalid, this raises the 400 again.
-            info = info or self._send("PUT", {**settings, "holdRetention": self._read_hold()})
-            if info.get("holdRetention"):
-                self._warn(
-                    "it holds retention, and this worker leaves that unchanged; "
-                    "set holdRetention to True to confirm the hold, or to False to end it"
-                )
-        if info.get("paused"):
-            with suppress(Warning):  # Under `-W error`, a pause would keep the worker from starting.
-                self._warn("it is paused, so this worker gets no messages until it is resumed")
-        if info.get("delayMs") and "delayMs" not in settings:
-            with suppress(Warning):
-                self._warn(
-                    f"it delays messages by {info['delayMs']} ms, and this worker leaves that unchanged; "
-                    "set delayMs to that value to confirm the delay, or to 0 to end it"
-                )
-        for setting in _RATE_LIMITS:
-            if info.get(setting) and setting not in settings:
-                with suppress(Warning):
-                    self._warn(
-                        f"it has a {setting} of {info[setting]}, and this worker leaves that unchanged; "
-                        f"set {setting} to confirm it, or to 0 to end it"
-                    )
-        self.filter = _read_filter(info)
-
-    def _refresh(self, timeout: float | None = None) -> None:
-        """Reads the consumer's status, and adopts a new filter."""
-        info = self._send("GET", None, timeout)
-        previous, self.filter = self.filter, _read_filter(info)
-        if self.filter != previous:
-            with suppress(Warning):  # Under `-W error`, the worker would end.
-                self._warn(
-                    f"its filter is now {info['tags']}; this worker continues, but needs these tags to start again"
-                )
-
-    def _matches(self, tags: Iterable[str] | None) -> bool:
-        return any(set(wanted) <= set(tags or ()) for wanted in self.filter)
-
-    def _read_hold(self) -> bool:
-        try:
-            return bool(self._send("GET")["holdRetention"])
-        except HTTPError as error:
-            if error.code != 404:
-                raise
-            return False
-
     def _step(self) -> None:
         """Pulls at most one message, and handles it."""
         if not self.gate.enter(self, 0 if self.due else TICK_S):
@@ -1865,7 +2101,8 @@ class _Worker:
             self.gate.leave(self)
             return
         sent_at, sent_at_wall = time.monotonic(), time.time()
-        self.pull = self.puller.submit(self._send, "POST", self.due, None, 0 if self.gate.owner is self else POLL_S)
+        wait_s = 0 if self.gate.owner is self else POLL_S
+        self.pull = self.puller.submit(self.consumer.send, "POST", self.due, None, wait_s)
         self.pull.wait()
         if self._fall_back_to_nack(self.pull.error):
             self.pull = None
@@ -1874,18 +2111,18 @@ class _Worker:
         self.due, self.pull = _release_all(response), None
         self._report(response, sent)
         for entry in response["messages"]:
-            self.renewed_at, self.was_replaced = sent_at_wall, False
-            if not self._matches(entry.get("tags")):  # A pull does not report a new filter.
-                self._refresh()
+            self.log_id, self.renewed_at, self.was_replaced = response["logId"], sent_at_wall, False
+            if not self.consumer.matches(entry.get("tags")):  # A pull does not report a new filter.
+                self.consumer.refresh()
             # This message may have crashed a process, and must not take the messages of other threads with it.
-            must_run_alone = entry.get("timedOut") and entry["attempt"] >= self.max_attempts
-            if must_run_alone and not self.gate.claim(self, self.ack_timeout_s + POLL_S):
+            must_run_alone = entry.get("timedOut") and entry["attempt"] >= self.consumer.max_attempts
+            if must_run_alone and not self.gate.claim(self, self.consumer.ack_timeout_s + POLL_S):
                 return  # It is released, because a crash of another handler would make it a dead letter meanwhile.
             # The process may have been suspended since the delivery, and the monotonic clock may have paused with it.
             age_s = max(time.monotonic() - sent_at, time.time() - sent_at_wall)
-            if age_s > min(self.ack_timeout_s / 3, 2 * POLL_S) and not self._extend(entry):
+            if age_s > min(self.consumer.ack_timeout_s / 3, 2 * POLL_S) and not self._extend(entry):
                 self.due = {}
-            elif not self.is_stopping():
+            elif not self.consumer.is_stopping():
                 copy_context().run(self._handle, entry)  # The context variables of one handler must not reach the next.
         if self.gate.owner is self:
             self._settle()
@@ -1899,7 +2136,7 @@ class _Worker:
     def _settle(self, timeout: float | None = None) -> None:
         while self.due:
             try:
-                response = self._send("POST", {**self.due, "max": 0}, timeout)
+                response = self.consumer.send("POST", {**self.due, "max": 0}, timeout)
             except HTTPError as error:
                 if self._fall_back_to_nack(error):
                     continue
@@ -1918,19 +2155,18 @@ class _Worker:
             self.due = {"nack": [{**snooze, "retryMs": min(snooze["retryMs"], RETRY_MS_MAX), "error": text}]}
         elif not ("nack" in self.due and self.due["nack"][0].pop("permanent", False)):
             return False
-        if not self.has_reported_old_node:
-            self.has_reported_old_node = True
-            with suppress(Warning):  # Under `-W error`, the worker would end.
-                self._warn(
-                    "a node runs an older version, so snoozes and permanent errors count as ordinary failed attempts, "
-                    "and a snooze lasts at most a day; upgrade all nodes"
-                )
+        with suppress(Warning):  # Under `-W error`, the worker would end.
+            self.consumer.warn_once(
+                "old node",
+                "a node runs an older version, so snoozes and permanent errors count as ordinary failed attempts, "
+                "and a snooze lasts at most a day; upgrade all nodes",
+            )
         return True
 
     def _extend(self, entry: Delivery, timeout: float | None = None) -> bool:
         """Restarts the ack timeout. Returns False if the delivery has expired."""
         sent_at = time.time()
-        response = self._send("POST", {"extend": [entry["id"]], "max": 0}, timeout)
+        response = self.consumer.send("POST", {"extend": [entry["id"]], "max": 0}, timeout)
         if response["expired"]:
             self.was_replaced = self._is_in_time()
         else:
@@ -1939,7 +2175,7 @@ class _Worker:
         return not response["expired"]
 
     def _is_in_time(self) -> bool:
-        return time.time() < self.renewed_at + self.ack_timeout_s
+        return time.time() < self.renewed_at + self.consumer.ack_timeout_s
 
     def _handle(self, entry: Delivery) -> None:
         """Runs the handler and appends its result. Replaces the release in `due` with an ack, a nack or a snooze."""
@@ -1958,26 +2194,31 @@ class _Worker:
                     raise TypeError(f"the handler returned the class {value.__name__}; raise {value.__name__}(...)")
                 if isinstance(value, dict) and value.keys() & {"message", "messages"}:
                     self._append_result(dict(value), entry)
-                elif not self.has_reported_ignored_work and (ignored := _describe_ignored_work(value)):
-                    self.has_reported_ignored_work = True
+                elif ignored := _describe_ignored_work(value):
                     with suppress(Warning):  # Under `-W error`, a nack would repeat the handler's work.
-                        self._warn(f"the handler of message {entry['seq']} returned {ignored}")
+                        self.consumer.warn_once("ignored", f"the handler of message {entry['seq']} returned {ignored}")
                 self.due = {"ack": [entry["id"]]}
             except _InputExpired:
                 with suppress(Warning):  # Under `-W error`, a restore would end the worker.
-                    self._warn_throttled(
+                    self.consumer.warn_throttled(
                         "dropped",
                         f"message {entry['seq']} has expired, so its result is dropped: "
                         "the log was replaced, or retention removed the message during a replay",
                     )
+            except _LoopBlocked:
+                self.consumer.warn_throttled(
+                    "blocked",
+                    f"message {entry['seq']} is released, because another handler blocks the event loop; "
+                    "move blocking calls to a thread",
+                )
             except _Fatal as fatal:
                 raise fatal.args[0] from None
             except BaseException as error:
-                is_clean_exit = isinstance(error, SystemExit) and not error.code and self.is_stopping()
+                is_clean_exit = isinstance(error, SystemExit) and not error.code and self.consumer.is_stopping()
                 if is_clean_exit or _is_interrupt(error):
                     raise
                 is_cancelled = _is_cancellation(error)
-                if not (is_cancelled and self.is_stopping()):
+                if not (is_cancelled and self.consumer.is_stopping()):
                     self._settle_raised(entry, error)
                 if not (is_cancelled or isinstance(error, Exception)):
                     raise
@@ -1996,7 +2237,17 @@ class _Worker:
         if outcome is not None:
             nack["permanent"] = True
         self.due = {"nack": [nack]}
-        self._warn(f"attempt {entry['attempt']} of message {entry['seq']} failed: {nack['error']}")
+        self._report_failure(entry, error, nack)
+
+    def _report_failure(self, entry: Delivery, error: BaseException, nack: _Json) -> None:
+        name, seq, attempt = self.consumer.name, entry["seq"], entry["attempt"]
+        if "permanent" in nack or attempt >= self.consumer.max_attempts:
+            log, text = _logger.error, "consumer %s: attempt %d of message %d failed, so it becomes a dead letter"
+        else:
+            log, text = _logger.warning, "consumer %s: attempt %d of message %d failed, and will be retried"
+        with suppress(Exception):  # A fault in the program's logging must not end the worker.
+            log(text, name, attempt, seq, exc_info=error, extra={"consumer": name, "seq": seq, "attempt": attempt})
+        _emit_warning(f"consumer {name}: attempt {attempt} of message {seq} failed: {nack['error']}")
 
     def _watch(
         self, entry: Delivery, cancellation: threading.Event, returned: threading.Event, done: threading.Event
@@ -2006,31 +2257,31 @@ class _Worker:
         refresh_at = began_at + FIRST_REFRESH_S
         cancel_at = float("inf")
         has_warned = False
-        while not done.wait(min(TICK_S, self.ack_timeout_s / 6)):
+        while not done.wait(min(TICK_S, self.consumer.ack_timeout_s / 6)):
             now = time.monotonic()
             # The next pull raises a lasting error. A filter may turn a warning into an exception.
             with suppress(OSError, Warning):
-                if self.runner.timeout_ms is None and not returned.is_set():
-                    if self.is_stopping():
+                if self.runner.handler.timeout_ms is None and not returned.is_set():
+                    if self.consumer.is_stopping():
                         cancel_at = min(cancel_at, now + STOP_GRACE_S)
                     if now >= cancel_at:
                         cancellation.set()
-                    if not has_warned and now >= min(began_at + self.ack_timeout_s, cancel_at):
+                    if not has_warned and now >= min(began_at + self.consumer.ack_timeout_s, cancel_at):
                         has_warned = True
-                        self._warn_throttled(
+                        self.consumer.warn_throttled(
                             "slow",
                             f"the handler of message {entry['seq']} is still running after "
                             f"{(now - began_at) * 1000:.0f} ms, and may hang; handlerTimeoutMs sets a limit",
                         )
-                if now >= extended_at + self.ack_timeout_s / 3:
-                    extended_at = now - self.ack_timeout_s / 4  # If it fails, it is soon due again.
-                    is_extended = self._extend(entry, self.ack_timeout_s / 3)
+                if now >= extended_at + self.consumer.ack_timeout_s / 3:
+                    extended_at = now - self.consumer.ack_timeout_s / 4  # If it fails, it is soon due again.
+                    is_extended = self._extend(entry, self.consumer.ack_timeout_s / 3)
                     extended_at = now if is_extended else float("inf")
                     if not is_extended and not returned.is_set():
                         cancellation.set()
                 if now >= refresh_at:
                     refresh_at = now + REFRESH_S
-                    self._refresh(min(REFRESH_S, self.ack_timeout_s / 3))
+                    self.consumer.refresh(min(REFRESH_S, self.consumer.ack_timeout_s / 3))
 
     def _append_result(self, fields: _Json, entry: Delivery) -> None:
         """Returns when this result, or that of an earlier attempt, is committed, or when it is not to be appended."""
@@ -2040,12 +2291,12 @@ class _Worker:
             del fields["unless"]
         if extra:
             fields = {name: fields[name] for name in ("message", "messages", "tags", "unless") if name in fields}
-            if is_accident and not self.has_reported_accident:
-                self.has_reported_accident = True
-                self._warn(
+            if is_accident:
+                self.consumer.warn_once(
+                    "accident",
                     f"the handler of message {entry['seq']} returned an object with fields that no result has "
                     f"({', '.join(extra[:5])}). It is appended, unless it is invalid or this consumer would receive "
-                    "the same message again; return a dict with only message and tags, or None"
+                    "the same message again; return a dict with only message and tags, or None",
                 )
         message = fields.pop("messages" if "messages" in fields else "message")
         if isinstance(message, (list, tuple)) and not message and "message" not in fields:
@@ -2054,7 +2305,7 @@ class _Worker:
 
         def gives_up() -> bool:
             nonlocal give_up_at
-            if self.is_stopping():
+            if self.consumer.is_stopping():
                 give_up_at = min(give_up_at, time.monotonic() + SETTLE_S)
             return time.monotonic() >= give_up_at
 
@@ -2083,80 +2334,24 @@ class _Worker:
         """Whether the result has the entry's text, sets no other tags, and matches the consumer's filter."""
         messages = message if isinstance(message, (list, tuple)) else [message]
         return any(
-            one == entry["message"] and (tags is None or _has_same_tags(entry, its_tags)) and self._matches(its_tags)
+            one == entry["message"]
+            and (tags is None or _has_same_tags(entry, its_tags))
+            and self.consumer.matches(its_tags)
             for one, its_tags in zip(messages, tags if _is_nested(tags or ()) else [tags] * len(messages))
         )
 
-    def _send(self, method: str, fields: _Json | None = None, timeout: float | None = None, wait_s: float = 0) -> _Json:
-        """Sends the consumer's PUT or GET, or a pull (POST). Without `timeout`, retries until the worker stops."""
-        is_stopping = None if timeout else self.is_stopping
-        # An unresponsive node must leave time for the others before a delivery expires.
-        has_others = timeout and len(self.log.nodes) > 1
-        node_timeout_s = max(NODE_TIMEOUT_S_MIN, self.ack_timeout_s / 6) if has_others else float("inf")
-        attempts = _Attempts(
-            self.log, timeout, asked_wait_s=wait_s, is_stopping=is_stopping, node_timeout_s=node_timeout_s
-        )
-        path = _consumer_path(self.name) + ("/pull" if method == "POST" else "")
-        body = None if fields is None else json.dumps(fields).encode()
-        response: _Json = self.log._request(attempts, path, JSON if body else {}, body, method)[1]
-        if response.get("messages"):
-            self.log_id = attempts.log_id
-        if method != "GET" and attempts.log_id:  # A node that still has the old log may serve a GET.
-            self._note_log_id(attempts.log_id)
-        if "ackTimeoutMs" in response:
-            self.ack_timeout_s = response["ackTimeoutMs"] / 1000
-            self.max_attempts = response.get("maxAttempts", 1)
-        return response
-
-    def _note_log_id(self, log_id: str) -> None:
-        previous, self.master_log_id = self.master_log_id, log_id
-        if previous not in (None, log_id):
-            with suppress(Warning):  # Under `-W error`, a restore would end the worker.
-                self._warn(
-                    "the log was replaced, as by a restore, so the consumer may have lost newer settings, "
-                    "such as a rate limit or a hold on retention; restart this worker to apply its settings again"
-                )
-
     def _report(self, response: _Json, sent: _Json) -> None:
-        """Warns about the skipped messages, the stop and the expired ack in the response to a pull."""
-        had_stopped, self.has_reported_stop = self.has_reported_stop, "stopped" in response
-        if response.get("skipped"):
-            self._warn(
-                f"retention removed {response['skipped']} unprocessed messages; "
-                "holdRetention prevents that, but with it "
-                "one stuck message can fill the log and stop appends"
-            )
-        if response.get("stopped") and not had_stopped:
-            self._warn(response["stopped"])
-        if response.get("warning"):
-            with suppress(Warning):  # Under `-W error`, the worker would end.
-                self._warn_throttled("limit", response["warning"], LIMIT_WARNING_INTERVAL_S)
+        """Warns about the problems in the response to a pull, such as an expired ack."""
+        self.consumer.report(response)
         # After a reset, earlier deliveries are expired too, but their acks were not late.
         if set(sent.get("ack", ())) & (set(response["expired"]) - set(response.get("superseded", ()))):
             if self.was_replaced or self._is_in_time():
                 text = "a delivery expired early, as after a replay of its key, so its message may be processed twice"
                 with suppress(Warning):  # Under `-W error`, a replay would end the worker.
-                    self._warn_throttled("replaced", text)
+                    self.consumer.warn_throttled("replaced", text)
             else:
                 text = "a message was acknowledged after the ack timeout, and may be processed twice"
-                self._warn_throttled("expired", text)
-
-    def _warn_throttled(self, kind: str, text: str, interval_s: float = WARNING_INTERVAL_S) -> None:
-        if time.monotonic() >= self.warned_at.get(kind, float("-inf")) + interval_s:
-            self.warned_at[kind] = time.monotonic()
-            self._warn(text)
-
-    def _warn(self, text: str) -> None:
-        _warn(f"consumer {self.name}: {text}")
-
-
-def _is_nested(tags: Iterable[object]) -> bool:
-    return any(isinstance(item, (list, tuple)) for item in tags)
-
-
-def _read_filter(info: _Json) -> list[list[str]]:
-    tags: list[Any] = info.get("tags") or []
-    return tags if _is_nested(tags) else [tags]
+                self.consumer.warn_throttled("expired", text)
 
 
 def _release_all(response: _Json) -> dict[str, list[Any]]:
@@ -2187,6 +2382,60 @@ def _is_retagged(result: _Json, entry: Delivery) -> bool:
 
 def _has_same_tags(entry: Delivery, tags: object) -> bool:
     return isinstance(tags, (list, tuple)) and set(map(str, tags)) == set(entry.get("tags", ()))
+
+
+# --- _supervisor.py ---
+
+
+def _run_workers(consumer: _Consumer, settings: _Json, handler: _Handler, concurrency: int | None) -> None:
+    if concurrency is not None and not (type(concurrency) is int and 1 <= concurrency <= _CONCURRENCY_MAX):
+        raise ValueError(f"concurrency must be an integer from 1 to {_CONCURRENCY_MAX}; got {concurrency!r}")
+    try:
+        consumer.create(settings)
+    except _Stopped:
+        return
+    if concurrency is None:
+        _Worker(consumer, _Runner(handler, _EventLoop)).run()
+        return
+    with _share_event_loop() as create_loop:
+        if concurrency == 1:
+            _Worker(consumer, _Runner(handler, create_loop)).run()
+        else:
+            _run_in_threads(consumer, handler, create_loop, concurrency)
+
+
+def _run_in_threads(consumer: _Consumer, handler: _Handler, create_loop: Callable[[], _EventLoop], count: int) -> None:
+    """Ends after all workers have settled their messages, or at a second interrupt. Raises the first fatal error."""
+    interrupt = threading.Event()
+    runs: list[_Call] = []
+    try:
+        for _ in range(count):
+            run = _Call(_Worker(consumer, _Runner(handler, create_loop, interrupt)).run)
+            threading.Thread(target=run.run, daemon=True).start()
+            runs.append(run)
+        _await_workers(consumer, runs)
+    except BaseException as error:  # Ctrl-C, or an exception from the program's signal handler.
+        consumer.fatal_errors.append(error)
+        raise
+    finally:
+        interrupt.set()
+        for run in runs:
+            run.wait()
+    if consumer.fatal_errors:
+        raise consumer.fatal_errors[0]
+    for run in runs:
+        run.result()  # The last ack of a stopping worker may have failed.
+
+
+def _await_workers(consumer: _Consumer, runs: list[_Call]) -> None:
+    """Returns early if a handler that hangs would hide a fatal error. After `stop`, handlers always finish."""
+    give_up_at = float("inf")
+    for run in runs:
+        while not run.wait(TICK_S):
+            if consumer.fatal_errors and not consumer.stop.is_set():
+                give_up_at = min(give_up_at, time.monotonic() + _FATAL_GRACE_S)
+            if time.monotonic() >= give_up_at:
+                return
 
 
 # --- _client.py ---
@@ -2381,24 +2630,25 @@ class Log:
         *,
         stop: threading.Event | None = None,
         handlerTimeoutMs: float | timedelta | None = None,
+        concurrency: int | None = None,
         **settings: Unpack[ConsumerSettings],
     ) -> None:
         """Runs a worker of the consumer `name`, which it creates with `settings` such as `tags=["paid"]`,
-        `orderBy="order:"`, `delayMs=60_000` or `from_="end"`. Calls `handler` with one entry at a time; call `consume`
-        in several threads for more.
+        `orderBy="order:"`, `delayMs=60_000` or `from_="end"`. Calls `handler` with one entry at a time, or with up to
+        `concurrency` entries in as many threads. With `concurrency`, async handlers share one event loop.
 
         Returning acknowledges the entry, after a returned `{"message": ..., "tags": [...]}` has been appended exactly
-        once. An exception is a nack, with a warning. SystemExit is a nack too, and propagates. KeyboardInterrupt,
-        SystemExit from the handler of a signal such as SIGTERM, and `sys.exit(0)` after `stop` release the entry.
-        Snooze postpones the entry, and PermanentError makes it a dead letter.
+        once. An exception is a nack, with a warning and a record in the logger `replicated_log`. SystemExit is a nack
+        too, and propagates. KeyboardInterrupt, SystemExit from the handler of a signal such as SIGTERM, and
+        `sys.exit(0)` after `stop` release the entry. Snooze postpones it, and PermanentError makes it a dead letter.
 
         `handler` may be async, but not a generator. With `handlerTimeoutMs` it runs in another thread, and a call that
         takes longer is a nack.
 
-        Returns within a second of `stop` being set, once the running handler has finished and is acknowledged.
+        Returns within a second of `stop` being set, once the running handlers have finished and are acknowledged.
         Raises HTTPError if the consumer is deleted (404) or has other settings (409).
         """
-        runner = _Runner(handler, _convert_to_ms(handlerTimeoutMs))
+        checked_handler = _Handler(handler, _convert_to_ms(handlerTimeoutMs))
         fields = {key: _convert_to_ms(value) if key.endswith("Ms") else value for key, value in settings.items()}
         if "from_" in fields and "from" not in fields:
             fields["from"] = fields.pop("from_")
@@ -2409,7 +2659,7 @@ class Log:
             # The node checks the range, but cannot name a value that is no JSON, such as infinity.
             if not isinstance(fields.get(setting, 0), int):
                 raise TypeError(f"{setting} must be an integer, or 0 for no limit; got {fields[setting]!r}")
-        _Worker(self, name, runner, stop or threading.Event()).run(fields)
+        _run_workers(_Consumer(self, name, stop or threading.Event()), fields, checked_handler, concurrency)
 
     def pause_consumer(self, name: str, *, timeout: float | None = None) -> ConsumerInfo:
         """Stops the deliveries of a consumer, and returns its status. Its workers keep waiting, and acks count."""

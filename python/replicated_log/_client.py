@@ -31,6 +31,7 @@ from ._arguments import (
 )
 from ._compatibility import _get_tail_idle_s
 from ._connections import _ConnectionPool, _default_pool
+from ._consumer import _Consumer
 from ._errors import ConflictError
 from ._history import _History
 from ._operations import _discard_messages, _explain_older_node, _retry_messages, _send_change, _send_query
@@ -38,9 +39,10 @@ from ._positions import _Position, _StaleNodeCheck
 from ._reports import _warn
 from ._responses import _events, _http_error, _page, _parse_object, _parsed
 from ._retries import _Attempts, _Detour, _first_wait_s, _format_wait, _needs_master
-from ._runner import _cancellation, _Runner
+from ._runner import _cancellation, _Handler
 from ._settings import _RATE_LIMITS, NDJSON, WAIT_S
 from ._state import _ClientState
+from ._supervisor import _run_workers
 from ._types import (
     AppendTerms,
     ConsumerInfo,
@@ -60,7 +62,6 @@ from ._types import (
     _Entry,
     _Json,
 )
-from ._worker import _Worker
 
 if sys.version_info >= (3, 11):
     from typing import Unpack
@@ -252,24 +253,25 @@ class Log:
         *,
         stop: threading.Event | None = None,
         handlerTimeoutMs: float | timedelta | None = None,
+        concurrency: int | None = None,
         **settings: Unpack[ConsumerSettings],
     ) -> None:
         """Runs a worker of the consumer `name`, which it creates with `settings` such as `tags=["paid"]`,
-        `orderBy="order:"`, `delayMs=60_000` or `from_="end"`. Calls `handler` with one entry at a time; call `consume`
-        in several threads for more.
+        `orderBy="order:"`, `delayMs=60_000` or `from_="end"`. Calls `handler` with one entry at a time, or with up to
+        `concurrency` entries in as many threads. With `concurrency`, async handlers share one event loop.
 
         Returning acknowledges the entry, after a returned `{"message": ..., "tags": [...]}` has been appended exactly
-        once. An exception is a nack, with a warning. SystemExit is a nack too, and propagates. KeyboardInterrupt,
-        SystemExit from the handler of a signal such as SIGTERM, and `sys.exit(0)` after `stop` release the entry.
-        Snooze postpones the entry, and PermanentError makes it a dead letter.
+        once. An exception is a nack, with a warning and a record in the logger `replicated_log`. SystemExit is a nack
+        too, and propagates. KeyboardInterrupt, SystemExit from the handler of a signal such as SIGTERM, and
+        `sys.exit(0)` after `stop` release the entry. Snooze postpones it, and PermanentError makes it a dead letter.
 
         `handler` may be async, but not a generator. With `handlerTimeoutMs` it runs in another thread, and a call that
         takes longer is a nack.
 
-        Returns within a second of `stop` being set, once the running handler has finished and is acknowledged.
+        Returns within a second of `stop` being set, once the running handlers have finished and are acknowledged.
         Raises HTTPError if the consumer is deleted (404) or has other settings (409).
         """
-        runner = _Runner(handler, _convert_to_ms(handlerTimeoutMs))
+        checked_handler = _Handler(handler, _convert_to_ms(handlerTimeoutMs))
         fields = {key: _convert_to_ms(value) if key.endswith("Ms") else value for key, value in settings.items()}
         if "from_" in fields and "from" not in fields:
             fields["from"] = fields.pop("from_")
@@ -280,7 +282,7 @@ class Log:
             # The node checks the range, but cannot name a value that is no JSON, such as infinity.
             if not isinstance(fields.get(setting, 0), int):
                 raise TypeError(f"{setting} must be an integer, or 0 for no limit; got {fields[setting]!r}")
-        _Worker(self, name, runner, stop or threading.Event()).run(fields)
+        _run_workers(_Consumer(self, name, stop or threading.Event()), fields, checked_handler, concurrency)
 
     def pause_consumer(self, name: str, *, timeout: float | None = None) -> ConsumerInfo:
         """Stops the deliveries of a consumer, and returns its status. Its workers keep waiting, and acks count."""

@@ -53,3 +53,7 @@ class _Stopped(Exception):
 
 class _InputExpired(Exception):
     """The master has rejected a result, because its log does not have the result's input."""
+
+
+class _LoopBlocked(Exception):
+    """An async handler could not start within its timeout, so its message is not at fault."""

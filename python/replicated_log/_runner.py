@@ -5,12 +5,12 @@ from __future__ import annotations
 import inspect
 import threading
 from collections.abc import Callable
-from contextlib import suppress
 from contextvars import ContextVar
 from typing import Any, cast
 
-from ._errors import _Fatal
-from ._settings import ABANDONED_MAX, WAIT_S
+from ._errors import _Fatal, _LoopBlocked
+from ._event_loops import _EventLoop
+from ._settings import _CLEANUP_S, ABANDONED_MAX
 from ._threads import _Call, _Thread
 from ._types import Delivery
 
@@ -18,8 +18,8 @@ _cancellation: ContextVar[threading.Event] = ContextVar("cancellation")
 _GENERATOR_TEXT = "a handler must not be or return a generator, whose body would not run; use return instead of yield"
 
 
-class _Runner:
-    """Calls a handler, awaits its value if necessary, and applies its timeout."""
+class _Handler:
+    """The handler of one call of `consume`, with its timeout."""
 
     def __init__(self, handler: Callable[[Any], object], timeout_ms: float | None) -> None:
         if not callable(handler):
@@ -28,33 +28,56 @@ class _Runner:
             raise TypeError(_GENERATOR_TEXT)
         if timeout_ms is not None and not (isinstance(timeout_ms, (int, float)) and timeout_ms > 0):
             raise ValueError(f"handlerTimeoutMs must be a number above 0; got {timeout_ms!r}")
-        self.handler = handler
+        self.function = handler
         self.timeout_ms = timeout_ms
-        self.thread, self.loop = _Thread(), _EventLoop()
-        self.abandoned: list[_Call] = []
+        self.abandoned: set[_Call] = set()  # The calls that have timed out, and may still run.
 
-    def run(self, entry: Delivery, cancellation: threading.Event) -> object:
-        if self.timeout_ms is None:
-            return self._call(self.loop, entry, cancellation)
-        self.abandoned = [call for call in self.abandoned if not call.done.is_set()]
+    def check_abandoned(self) -> None:
+        self.abandoned.difference_update([call for call in self.abandoned.copy() if call.done.is_set()])
         if len(self.abandoned) >= ABANDONED_MAX:
             raise _Fatal(RuntimeError(f"{ABANDONED_MAX} handlers have timed out and still run; restart the process"))
+
+
+class _Runner:
+    """Calls a handler, awaits its value if necessary, and applies its timeout.
+
+    Signals reach only the main thread. In another thread, setting `interrupt` has the effect of Ctrl-C.
+    """
+
+    def __init__(
+        self, handler: _Handler, create_loop: Callable[[], _EventLoop], interrupt: threading.Event | None = None
+    ) -> None:
+        self.handler = handler
+        self.create_loop = create_loop
+        self.interrupt = interrupt
+        self.is_inline = handler.timeout_ms is None and interrupt is None
+        self.thread, self.loop = _Thread(), create_loop()
+
+    def run(self, entry: Delivery, cancellation: threading.Event) -> object:
+        if self.is_inline:
+            return self._call(self.loop, entry, cancellation)
+        self.handler.check_abandoned()
+        timeout_ms = self.handler.timeout_ms or float("inf")
         call = self.thread.submit(self._call, self.loop, entry, cancellation)
         try:
-            if not call.wait(self.timeout_ms / 1000):
-                raise TimeoutError(f"the handler timed out after {self.timeout_ms} ms")
+            if not call.wait(timeout_ms / 1000, self.interrupt):
+                if self.loop.is_queued:
+                    raise _LoopBlocked
+                raise TimeoutError(f"the handler timed out after {timeout_ms} ms")
         except BaseException:
             # A thread cannot be killed, so the next message gets another.
             cancellation.set()
             self.loop.cancel()
+            if self.interrupt and self.interrupt.is_set():
+                call.wait(_CLEANUP_S)
             self.close()
-            self.abandoned.append(call)
-            self.thread, self.loop = _Thread(), _EventLoop()
+            self.handler.abandoned.add(call)
+            self.thread, self.loop = _Thread(), self.create_loop()
             raise
         return call.result()
 
     def close(self) -> None:
-        if self.timeout_ms is None:
+        if self.is_inline:
             self.loop.close()
         else:
             self.thread.close(self.loop.close)
@@ -63,7 +86,7 @@ class _Runner:
         token = _cancellation.set(cancellation)
         try:
             # Only the value shows what is behind a lambda or a decorator.
-            value: Any = self.handler(entry)
+            value: Any = self.handler.function(entry)
             while inspect.isawaitable(value):
                 value = loop.run(value)
             is_new = inspect.isgenerator(value) and inspect.getgeneratorstate(value) == inspect.GEN_CREATED
@@ -75,54 +98,3 @@ class _Runner:
             return value
         finally:
             _cancellation.reset(token)
-
-
-class _EventLoop:
-    """One asyncio loop for all calls of an async handler, so that it can keep its connections."""
-
-    def __init__(self) -> None:
-        self.loop: Any = None
-        self.task: Any = None
-
-    def run(self, awaitable: Any) -> object:
-        import asyncio  # Importing it takes longer than all other modules together.
-
-        own_loop = awaitable.get_loop() if asyncio.isfuture(awaitable) else None
-        try:
-            blocked_loop = asyncio.get_running_loop()
-        except RuntimeError:
-            blocked_loop = None
-        if blocked_loop:
-            if inspect.iscoroutine(awaitable):
-                awaitable.close()
-            raise _Fatal(TypeError("consume blocks this event loop, so it cannot await a handler; call it in a thread"))
-        if own_loop and own_loop.is_running():
-            return None  # The handler has passed its work to the loop of another thread.
-        if not own_loop:
-            self.loop = self.loop or asyncio.new_event_loop()
-        self.task = asyncio.ensure_future(awaitable, loop=own_loop or self.loop)
-        try:
-            return self.task.get_loop().run_until_complete(self.task)
-        finally:
-            self.task.cancel()  # A signal handler's exception leaves it pending.
-
-    def cancel(self) -> None:
-        """Cancels the running call, from another thread."""
-        if self.task:
-            with suppress(RuntimeError):  # The loop is closed.
-                self.task.get_loop().call_soon_threadsafe(self.task.cancel)
-
-    def close(self) -> None:
-        if not self.loop:
-            return
-        import asyncio
-
-        try:
-            tasks = asyncio.all_tasks(self.loop)
-            for task in tasks:
-                task.cancel()
-            if tasks:
-                self.loop.run_until_complete(asyncio.wait(tasks, timeout=WAIT_S))
-            self.loop.run_until_complete(self.loop.shutdown_asyncgens())
-        finally:
-            self.loop.close()

@@ -38,6 +38,12 @@ _CONFIRM_S = 5
 # A client warns of a decision with this many conflicts, at most once in the interval.
 _CONFLICTS_BEFORE_WARNING = 10
 _CONFLICT_WARNING_INTERVAL_S = 60
+# The largest `concurrency`. Each unit has a connection and up to four threads.
+_CONCURRENCY_MAX = 256
+# After a fatal error in one handler's worker, the other handlers are interrupted after this long, in seconds.
+_FATAL_GRACE_S: float = 10
+# How long an interrupted handler in another thread may clean up before its message is released, in seconds.
+_CLEANUP_S: float = 1
 # A worker fails when this many of its handlers have timed out and are still running.
 ABANDONED_MAX = 100
 # The length of a nack's error, and of each cause or frame in it, in UTF-16 code units.

@@ -30,10 +30,15 @@ class _Call:
             self.error = error
         self.done.set()
 
-    def wait(self, timeout: float = float("inf")) -> bool:
-        """Returns whether the call has ended. It waits in steps, because a signal may not interrupt a wait."""
+    def wait(self, timeout: float = float("inf"), interrupt: threading.Event | None = None) -> bool:
+        """Returns whether the call has ended. It waits in steps, because a signal may not interrupt a wait.
+
+        Raises KeyboardInterrupt when `interrupt` is set.
+        """
         end = time.monotonic() + timeout
         while not self.done.wait(max(0, min(TICK_S, end - time.monotonic()))):
+            if interrupt and interrupt.is_set():
+                raise KeyboardInterrupt
             if time.monotonic() >= end:
                 return False
         return True

@@ -3,33 +3,27 @@
 from __future__ import annotations
 
 import inspect
-import json
 import os
 import sys
 import threading
 import time
-from collections.abc import Iterable
 from contextlib import suppress
 from contextvars import copy_context
-from typing import Any, Protocol
+from typing import Any
 from urllib.error import HTTPError
 
-from ._arguments import _consumer_path, _convert_to_ms
-from ._compatibility import _Appender, _PendingResult, _ResultWriter
-from ._errors import PermanentError, Snooze, _Fatal, _InputExpired, _Stopped
+from ._arguments import _convert_to_ms
+from ._compatibility import _PendingResult, _ResultWriter
+from ._consumer import _Consumer, _is_nested
+from ._errors import PermanentError, Snooze, _Fatal, _InputExpired, _LoopBlocked, _Stopped
 from ._failures import _find_outcome, _format_error, _is_cancellation, _is_interrupt
 from ._gate import _find_gate
-from ._reports import _warn
+from ._reports import _emit_warning, _logger
 from ._responses import _peek_problem
-from ._retries import _Attempts, _Cluster
 from ._runner import _Runner
 from ._settings import (
-    _RATE_LIMITS,
     FATAL_STATUSES,
     FIRST_REFRESH_S,
-    JSON,
-    LIMIT_WARNING_INTERVAL_S,
-    NODE_TIMEOUT_S_MIN,
     POLL_S,
     REFRESH_S,
     RESULT_FIELDS,
@@ -38,56 +32,35 @@ from ._settings import (
     STOP_GRACE_S,
     TICK_S,
     WAIT_S,
-    WARNING_INTERVAL_S,
 )
 from ._threads import _Call, _Thread
 from ._types import Delivery, _Json
 
 
-class _WorkerClient(_Cluster, _Appender, Protocol):
-    """The part of `Log` that a worker uses."""
-
-
 class _Worker:
-    """One call of `consume`. It holds at most one message, so it has no prefetched message to lose in a crash."""
+    """It holds at most one message, so it has no prefetched message to lose in a crash."""
 
-    def __init__(self, log: _WorkerClient, name: str, runner: _Runner, stop: threading.Event) -> None:
-        self.log = log
-        self.name = name
+    def __init__(self, consumer: _Consumer, runner: _Runner) -> None:
+        self.consumer = consumer
         self.runner = runner
-        self.results = _ResultWriter(log)
-        self.stop = stop
-        self.is_failing = False
-        self.gate = _find_gate(name)
+        self.results = _ResultWriter(consumer.log)
+        self.gate = _find_gate(consumer.name)
         self.puller = _Thread()  # Ctrl-C does not interrupt this thread, so it cannot lose a response.
         self.pull: _Call | None = None  # The pull whose response has not been processed yet.
         self.due: dict[str, list[Any]] = {}  # The settlement that the next pull carries.
-        self.filter: list[list[str]] = []  # Its alternatives.
-        self.ack_timeout_s = 0.0
         self.renewed_at = 0.0  # The current delivery's ack timeout began no earlier than this wall-clock time.
         self.was_replaced = False  # Whether an extension has found it expired before its ack timeout.
         self.log_id: str | None = None  # The log that the current delivery comes from.
-        self.master_log_id: str | None = None  # The log of the master's last response.
-        self.max_attempts = 0
-        self.warned_at: dict[str, float] = {}  # By the kind of recurring warning.
-        self.has_reported_stop = False
-        self.has_reported_accident = False
-        self.has_reported_ignored_work = False
-        self.has_reported_old_node = False
 
-    def is_stopping(self) -> bool:
-        return self.is_failing or self.stop.is_set()
-
-    def run(self, settings: _Json) -> None:
+    def run(self) -> None:
         process = os.getpid()
         try:
-            self._create(settings)
-            while not self.is_stopping():
+            while not self.consumer.is_stopping():
                 self._step()
         except _Stopped:
             pass
-        except BaseException:
-            self.is_failing = True
+        except BaseException as error:
+            self.consumer.fatal_errors.append(error)
             if os.getpid() == process:  # The child of a handler's fork must not settle its parent's message.
                 self._finish_pull()
                 with suppress(OSError):
@@ -101,62 +74,6 @@ class _Worker:
                 self.runner.close()
         self._settle(SETTLE_S)
 
-    def _create(self, settings: _Json) -> None:
-        if settings.get("holdRetention") is not None:
-            info = self._send("PUT", settings)
-        else:
-            try:
-                info = self._send("PUT", {**settings, "holdRetention": "keep"})
-            except HTTPError as error:
-                if error.code != 400:
-                    raise
-                info = {}
-            # Nodes of an older version reject "keep". If another setting is invalid, this raises the 400 again.
-            info = info or self._send("PUT", {**settings, "holdRetention": self._read_hold()})
-            if info.get("holdRetention"):
-                self._warn(
-                    "it holds retention, and this worker leaves that unchanged; "
-                    "set holdRetention to True to confirm the hold, or to False to end it"
-                )
-        if info.get("paused"):
-            with suppress(Warning):  # Under `-W error`, a pause would keep the worker from starting.
-                self._warn("it is paused, so this worker gets no messages until it is resumed")
-        if info.get("delayMs") and "delayMs" not in settings:
-            with suppress(Warning):
-                self._warn(
-                    f"it delays messages by {info['delayMs']} ms, and this worker leaves that unchanged; "
-                    "set delayMs to that value to confirm the delay, or to 0 to end it"
-                )
-        for setting in _RATE_LIMITS:
-            if info.get(setting) and setting not in settings:
-                with suppress(Warning):
-                    self._warn(
-                        f"it has a {setting} of {info[setting]}, and this worker leaves that unchanged; "
-                        f"set {setting} to confirm it, or to 0 to end it"
-                    )
-        self.filter = _read_filter(info)
-
-    def _refresh(self, timeout: float | None = None) -> None:
-        """Reads the consumer's status, and adopts a new filter."""
-        info = self._send("GET", None, timeout)
-        previous, self.filter = self.filter, _read_filter(info)
-        if self.filter != previous:
-            with suppress(Warning):  # Under `-W error`, the worker would end.
-                self._warn(
-                    f"its filter is now {info['tags']}; this worker continues, but needs these tags to start again"
-                )
-
-    def _matches(self, tags: Iterable[str] | None) -> bool:
-        return any(set(wanted) <= set(tags or ()) for wanted in self.filter)
-
-    def _read_hold(self) -> bool:
-        try:
-            return bool(self._send("GET")["holdRetention"])
-        except HTTPError as error:
-            if error.code != 404:
-                raise
-            return False
-
     def _step(self) -> None:
         """Pulls at most one message, and handles it."""
         if not self.gate.enter(self, 0 if self.due else TICK_S):
@@ -164,7 +81,8 @@ class _Worker:
             self.gate.leave(self)
             return
         sent_at, sent_at_wall = time.monotonic(), time.time()
-        self.pull = self.puller.submit(self._send, "POST", self.due, None, 0 if self.gate.owner is self else POLL_S)
+        wait_s = 0 if self.gate.owner is self else POLL_S
+        self.pull = self.puller.submit(self.consumer.send, "POST", self.due, None, wait_s)
         self.pull.wait()
         if self._fall_back_to_nack(self.pull.error):
             self.pull = None
@@ -173,18 +91,18 @@ class _Worker:
         self.due, self.pull = _release_all(response), None
         self._report(response, sent)
         for entry in response["messages"]:
-            self.renewed_at, self.was_replaced = sent_at_wall, False
-            if not self._matches(entry.get("tags")):  # A pull does not report a new filter.
-                self._refresh()
+            self.log_id, self.renewed_at, self.was_replaced = response["logId"], sent_at_wall, False
+            if not self.consumer.matches(entry.get("tags")):  # A pull does not report a new filter.
+                self.consumer.refresh()
             # This message may have crashed a process, and must not take the messages of other threads with it.
-            must_run_alone = entry.get("timedOut") and entry["attempt"] >= self.max_attempts
-            if must_run_alone and not self.gate.claim(self, self.ack_timeout_s + POLL_S):
+            must_run_alone = entry.get("timedOut") and entry["attempt"] >= self.consumer.max_attempts
+            if must_run_alone and not self.gate.claim(self, self.consumer.ack_timeout_s + POLL_S):
                 return  # It is released, because a crash of another handler would make it a dead letter meanwhile.
             # The process may have been suspended since the delivery, and the monotonic clock may have paused with it.
             age_s = max(time.monotonic() - sent_at, time.time() - sent_at_wall)
-            if age_s > min(self.ack_timeout_s / 3, 2 * POLL_S) and not self._extend(entry):
+            if age_s > min(self.consumer.ack_timeout_s / 3, 2 * POLL_S) and not self._extend(entry):
                 self.due = {}
-            elif not self.is_stopping():
+            elif not self.consumer.is_stopping():
                 copy_context().run(self._handle, entry)  # The context variables of one handler must not reach the next.
         if self.gate.owner is self:
             self._settle()
@@ -198,7 +116,7 @@ class _Worker:
     def _settle(self, timeout: float | None = None) -> None:
         while self.due:
             try:
-                response = self._send("POST", {**self.due, "max": 0}, timeout)
+                response = self.consumer.send("POST", {**self.due, "max": 0}, timeout)
             except HTTPError as error:
                 if self._fall_back_to_nack(error):
                     continue
@@ -217,19 +135,18 @@ class _Worker:
             self.due = {"nack": [{**snooze, "retryMs": min(snooze["retryMs"], RETRY_MS_MAX), "error": text}]}
         elif not ("nack" in self.due and self.due["nack"][0].pop("permanent", False)):
             return False
-        if not self.has_reported_old_node:
-            self.has_reported_old_node = True
-            with suppress(Warning):  # Under `-W error`, the worker would end.
-                self._warn(
-                    "a node runs an older version, so snoozes and permanent errors count as ordinary failed attempts, "
-                    "and a snooze lasts at most a day; upgrade all nodes"
-                )
+        with suppress(Warning):  # Under `-W error`, the worker would end.
+            self.consumer.warn_once(
+                "old node",
+                "a node runs an older version, so snoozes and permanent errors count as ordinary failed attempts, "
+                "and a snooze lasts at most a day; upgrade all nodes",
+            )
         return True
 
     def _extend(self, entry: Delivery, timeout: float | None = None) -> bool:
         """Restarts the ack timeout. Returns False if the delivery has expired."""
         sent_at = time.time()
-        response = self._send("POST", {"extend": [entry["id"]], "max": 0}, timeout)
+        response = self.consumer.send("POST", {"extend": [entry["id"]], "max": 0}, timeout)
         if response["expired"]:
             self.was_replaced = self._is_in_time()
         else:
@@ -238,7 +155,7 @@ class _Worker:
         return not response["expired"]
 
     def _is_in_time(self) -> bool:
-        return time.time() < self.renewed_at + self.ack_timeout_s
+        return time.time() < self.renewed_at + self.consumer.ack_timeout_s
 
     def _handle(self, entry: Delivery) -> None:
         """Runs the handler and appends its result. Replaces the release in `due` with an ack, a nack or a snooze."""
@@ -257,26 +174,31 @@ class _Worker:
                     raise TypeError(f"the handler returned the class {value.__name__}; raise {value.__name__}(...)")
                 if isinstance(value, dict) and value.keys() & {"message", "messages"}:
                     self._append_result(dict(value), entry)
-                elif not self.has_reported_ignored_work and (ignored := _describe_ignored_work(value)):
-                    self.has_reported_ignored_work = True
+                elif ignored := _describe_ignored_work(value):
                     with suppress(Warning):  # Under `-W error`, a nack would repeat the handler's work.
-                        self._warn(f"the handler of message {entry['seq']} returned {ignored}")
+                        self.consumer.warn_once("ignored", f"the handler of message {entry['seq']} returned {ignored}")
                 self.due = {"ack": [entry["id"]]}
             except _InputExpired:
                 with suppress(Warning):  # Under `-W error`, a restore would end the worker.
-                    self._warn_throttled(
+                    self.consumer.warn_throttled(
                         "dropped",
                         f"message {entry['seq']} has expired, so its result is dropped: "
                         "the log was replaced, or retention removed the message during a replay",
                     )
+            except _LoopBlocked:
+                self.consumer.warn_throttled(
+                    "blocked",
+                    f"message {entry['seq']} is released, because another handler blocks the event loop; "
+                    "move blocking calls to a thread",
+                )
             except _Fatal as fatal:
                 raise fatal.args[0] from None
             except BaseException as error:
-                is_clean_exit = isinstance(error, SystemExit) and not error.code and self.is_stopping()
+                is_clean_exit = isinstance(error, SystemExit) and not error.code and self.consumer.is_stopping()
                 if is_clean_exit or _is_interrupt(error):
                     raise
                 is_cancelled = _is_cancellation(error)
-                if not (is_cancelled and self.is_stopping()):
+                if not (is_cancelled and self.consumer.is_stopping()):
                     self._settle_raised(entry, error)
                 if not (is_cancelled or isinstance(error, Exception)):
                     raise
@@ -295,7 +217,17 @@ class _Worker:
         if outcome is not None:
             nack["permanent"] = True
         self.due = {"nack": [nack]}
-        self._warn(f"attempt {entry['attempt']} of message {entry['seq']} failed: {nack['error']}")
+        self._report_failure(entry, error, nack)
+
+    def _report_failure(self, entry: Delivery, error: BaseException, nack: _Json) -> None:
+        name, seq, attempt = self.consumer.name, entry["seq"], entry["attempt"]
+        if "permanent" in nack or attempt >= self.consumer.max_attempts:
+            log, text = _logger.error, "consumer %s: attempt %d of message %d failed, so it becomes a dead letter"
+        else:
+            log, text = _logger.warning, "consumer %s: attempt %d of message %d failed, and will be retried"
+        with suppress(Exception):  # A fault in the program's logging must not end the worker.
+            log(text, name, attempt, seq, exc_info=error, extra={"consumer": name, "seq": seq, "attempt": attempt})
+        _emit_warning(f"consumer {name}: attempt {attempt} of message {seq} failed: {nack['error']}")
 
     def _watch(
         self, entry: Delivery, cancellation: threading.Event, returned: threading.Event, done: threading.Event
@@ -305,31 +237,31 @@ class _Worker:
         refresh_at = began_at + FIRST_REFRESH_S
         cancel_at = float("inf")
         has_warned = False
-        while not done.wait(min(TICK_S, self.ack_timeout_s / 6)):
+        while not done.wait(min(TICK_S, self.consumer.ack_timeout_s / 6)):
             now = time.monotonic()
             # The next pull raises a lasting error. A filter may turn a warning into an exception.
             with suppress(OSError, Warning):
-                if self.runner.timeout_ms is None and not returned.is_set():
-                    if self.is_stopping():
+                if self.runner.handler.timeout_ms is None and not returned.is_set():
+                    if self.consumer.is_stopping():
                         cancel_at = min(cancel_at, now + STOP_GRACE_S)
                     if now >= cancel_at:
                         cancellation.set()
-                    if not has_warned and now >= min(began_at + self.ack_timeout_s, cancel_at):
+                    if not has_warned and now >= min(began_at + self.consumer.ack_timeout_s, cancel_at):
                         has_warned = True
-                        self._warn_throttled(
+                        self.consumer.warn_throttled(
                             "slow",
                             f"the handler of message {entry['seq']} is still running after "
                             f"{(now - began_at) * 1000:.0f} ms, and may hang; handlerTimeoutMs sets a limit",
                         )
-                if now >= extended_at + self.ack_timeout_s / 3:
-                    extended_at = now - self.ack_timeout_s / 4  # If it fails, it is soon due again.
-                    is_extended = self._extend(entry, self.ack_timeout_s / 3)
+                if now >= extended_at + self.consumer.ack_timeout_s / 3:
+                    extended_at = now - self.consumer.ack_timeout_s / 4  # If it fails, it is soon due again.
+                    is_extended = self._extend(entry, self.consumer.ack_timeout_s / 3)
                     extended_at = now if is_extended else float("inf")
                     if not is_extended and not returned.is_set():
                         cancellation.set()
                 if now >= refresh_at:
                     refresh_at = now + REFRESH_S
-                    self._refresh(min(REFRESH_S, self.ack_timeout_s / 3))
+                    self.consumer.refresh(min(REFRESH_S, self.consumer.ack_timeout_s / 3))
 
     def _append_result(self, fields: _Json, entry: Delivery) -> None:
         """Returns when this result, or that of an earlier attempt, is committed, or when it is not to be appended."""
@@ -339,12 +271,12 @@ class _Worker:
             del fields["unless"]
         if extra:
             fields = {name: fields[name] for name in ("message", "messages", "tags", "unless") if name in fields}
-            if is_accident and not self.has_reported_accident:
-                self.has_reported_accident = True
-                self._warn(
+            if is_accident:
+                self.consumer.warn_once(
+                    "accident",
                     f"the handler of message {entry['seq']} returned an object with fields that no result has "
                     f"({', '.join(extra[:5])}). It is appended, unless it is invalid or this consumer would receive "
-                    "the same message again; return a dict with only message and tags, or None"
+                    "the same message again; return a dict with only message and tags, or None",
                 )
         message = fields.pop("messages" if "messages" in fields else "message")
         if isinstance(message, (list, tuple)) and not message and "message" not in fields:
@@ -353,7 +285,7 @@ class _Worker:
 
         def gives_up() -> bool:
             nonlocal give_up_at
-            if self.is_stopping():
+            if self.consumer.is_stopping():
                 give_up_at = min(give_up_at, time.monotonic() + SETTLE_S)
             return time.monotonic() >= give_up_at
 
@@ -382,80 +314,24 @@ class _Worker:
         """Whether the result has the entry's text, sets no other tags, and matches the consumer's filter."""
         messages = message if isinstance(message, (list, tuple)) else [message]
         return any(
-            one == entry["message"] and (tags is None or _has_same_tags(entry, its_tags)) and self._matches(its_tags)
+            one == entry["message"]
+            and (tags is None or _has_same_tags(entry, its_tags))
+            and self.consumer.matches(its_tags)
             for one, its_tags in zip(messages, tags if _is_nested(tags or ()) else [tags] * len(messages))
         )
 
-    def _send(self, method: str, fields: _Json | None = None, timeout: float | None = None, wait_s: float = 0) -> _Json:
-        """Sends the consumer's PUT or GET, or a pull (POST). Without `timeout`, retries until the worker stops."""
-        is_stopping = None if timeout else self.is_stopping
-        # An unresponsive node must leave time for the others before a delivery expires.
-        has_others = timeout and len(self.log.nodes) > 1
-        node_timeout_s = max(NODE_TIMEOUT_S_MIN, self.ack_timeout_s / 6) if has_others else float("inf")
-        attempts = _Attempts(
-            self.log, timeout, asked_wait_s=wait_s, is_stopping=is_stopping, node_timeout_s=node_timeout_s
-        )
-        path = _consumer_path(self.name) + ("/pull" if method == "POST" else "")
-        body = None if fields is None else json.dumps(fields).encode()
-        response: _Json = self.log._request(attempts, path, JSON if body else {}, body, method)[1]
-        if response.get("messages"):
-            self.log_id = attempts.log_id
-        if method != "GET" and attempts.log_id:  # A node that still has the old log may serve a GET.
-            self._note_log_id(attempts.log_id)
-        if "ackTimeoutMs" in response:
-            self.ack_timeout_s = response["ackTimeoutMs"] / 1000
-            self.max_attempts = response.get("maxAttempts", 1)
-        return response
-
-    def _note_log_id(self, log_id: str) -> None:
-        previous, self.master_log_id = self.master_log_id, log_id
-        if previous not in (None, log_id):
-            with suppress(Warning):  # Under `-W error`, a restore would end the worker.
-                self._warn(
-                    "the log was replaced, as by a restore, so the consumer may have lost newer settings, "
-                    "such as a rate limit or a hold on retention; restart this worker to apply its settings again"
-                )
-
     def _report(self, response: _Json, sent: _Json) -> None:
-        """Warns about the skipped messages, the stop and the expired ack in the response to a pull."""
-        had_stopped, self.has_reported_stop = self.has_reported_stop, "stopped" in response
-        if response.get("skipped"):
-            self._warn(
-                f"retention removed {response['skipped']} unprocessed messages; "
-                "holdRetention prevents that, but with it "
-                "one stuck message can fill the log and stop appends"
-            )
-        if response.get("stopped") and not had_stopped:
-            self._warn(response["stopped"])
-        if response.get("warning"):
-            with suppress(Warning):  # Under `-W error`, the worker would end.
-                self._warn_throttled("limit", response["warning"], LIMIT_WARNING_INTERVAL_S)
+        """Warns about the problems in the response to a pull, such as an expired ack."""
+        self.consumer.report(response)
         # After a reset, earlier deliveries are expired too, but their acks were not late.
         if set(sent.get("ack", ())) & (set(response["expired"]) - set(response.get("superseded", ()))):
             if self.was_replaced or self._is_in_time():
                 text = "a delivery expired early, as after a replay of its key, so its message may be processed twice"
                 with suppress(Warning):  # Under `-W error`, a replay would end the worker.
-                    self._warn_throttled("replaced", text)
+                    self.consumer.warn_throttled("replaced", text)
             else:
                 text = "a message was acknowledged after the ack timeout, and may be processed twice"
-                self._warn_throttled("expired", text)
-
-    def _warn_throttled(self, kind: str, text: str, interval_s: float = WARNING_INTERVAL_S) -> None:
-        if time.monotonic() >= self.warned_at.get(kind, float("-inf")) + interval_s:
-            self.warned_at[kind] = time.monotonic()
-            self._warn(text)
-
-    def _warn(self, text: str) -> None:
-        _warn(f"consumer {self.name}: {text}")
-
-
-def _is_nested(tags: Iterable[object]) -> bool:
-    return any(isinstance(item, (list, tuple)) for item in tags)
-
-
-def _read_filter(info: _Json) -> list[list[str]]:
-    tags: list[Any] = info.get("tags") or []
-    return tags if _is_nested(tags) else [tags]
+                self.consumer.warn_throttled("expired", text)
 
 
 def _release_all(response: _Json) -> dict[str, list[Any]]:

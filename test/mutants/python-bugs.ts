@@ -18,6 +18,8 @@ export const PYTHON_BUGS: FeatureBugs = {
       replacement: 'path = _path("" if tags else query, tags)',
       guarantee: 'A Python read or tail has the read concern of its query',
     },
+  },
+  'python/replicated_log/_appends.py': {
     'python: an append returns before w is met': {
       text: 'status != 202 or',
       replacement: 'status < 300 or',

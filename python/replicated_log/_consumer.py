@@ -1,0 +1,165 @@
+"""The consumer of one call of `consume`: its requests, its settings, and its warnings."""
+
+from __future__ import annotations
+
+import json
+import threading
+import time
+from collections.abc import Iterable
+from contextlib import suppress
+from typing import Any, Protocol
+from urllib.error import HTTPError
+
+from ._arguments import _consumer_path
+from ._compatibility import _Appender
+from ._reports import _warn
+from ._retries import _Attempts, _Cluster
+from ._settings import _RATE_LIMITS, JSON, LIMIT_WARNING_INTERVAL_S, NODE_TIMEOUT_S_MIN, WARNING_INTERVAL_S
+from ._types import _Json
+
+
+class _WorkerClient(_Cluster, _Appender, Protocol):
+    """The part of `Log` that a worker uses."""
+
+
+class _Consumer:
+    """The state that the workers of one call of `consume` share."""
+
+    def __init__(self, log: _WorkerClient, name: str, stop: threading.Event) -> None:
+        self.log = log
+        self.name = name
+        self.stop = stop
+        self.fatal_errors: list[BaseException] = []  # Oldest first. Any of them stops all workers.
+        self.filter: list[list[str]] = []  # Its alternatives.
+        self.ack_timeout_s = 0.0
+        self.max_attempts = 0
+        self.master_log_id: str | None = None  # The log of the master's last response.
+        self.warned_at: dict[str, float] = {}  # By the kind of recurring warning.
+        self.has_reported_stop = False
+
+    def is_stopping(self) -> bool:
+        return bool(self.fatal_errors) or self.stop.is_set()
+
+    def create(self, settings: _Json) -> None:
+        if settings.get("holdRetention") is not None:
+            info = self.send("PUT", settings)
+        else:
+            try:
+                info = self.send("PUT", {**settings, "holdRetention": "keep"})
+            except HTTPError as error:
+                if error.code != 400:
+                    raise
+                info = {}
+            # Nodes of an older version reject "keep". If another setting is invalid, this raises the 400 again.
+            info = info or self.send("PUT", {**settings, "holdRetention": self._read_hold()})
+            if info.get("holdRetention"):
+                self.warn(
+                    "it holds retention, and this worker leaves that unchanged; "
+                    "set holdRetention to True to confirm the hold, or to False to end it"
+                )
+        if info.get("paused"):
+            with suppress(Warning):  # Under `-W error`, a pause would keep the worker from starting.
+                self.warn("it is paused, so this worker gets no messages until it is resumed")
+        if info.get("delayMs") and "delayMs" not in settings:
+            with suppress(Warning):
+                self.warn(
+                    f"it delays messages by {info['delayMs']} ms, and this worker leaves that unchanged; "
+                    "set delayMs to that value to confirm the delay, or to 0 to end it"
+                )
+        for setting in _RATE_LIMITS:
+            if info.get(setting) and setting not in settings:
+                with suppress(Warning):
+                    self.warn(
+                        f"it has a {setting} of {info[setting]}, and this worker leaves that unchanged; "
+                        f"set {setting} to confirm it, or to 0 to end it"
+                    )
+        self.filter = _read_filter(info)
+
+    def refresh(self, timeout: float | None = None) -> None:
+        """Reads the consumer's status, and adopts a new filter."""
+        info = self.send("GET", None, timeout)
+        previous, self.filter = self.filter, _read_filter(info)
+        if self.filter != previous:
+            with suppress(Warning):  # Under `-W error`, the worker would end.
+                self.warn(
+                    f"its filter is now {info['tags']}; this worker continues, but needs these tags to start again"
+                )
+
+    def matches(self, tags: Iterable[str] | None) -> bool:
+        return any(set(wanted) <= set(tags or ()) for wanted in self.filter)
+
+    def _read_hold(self) -> bool:
+        try:
+            return bool(self.send("GET")["holdRetention"])
+        except HTTPError as error:
+            if error.code != 404:
+                raise
+            return False
+
+    def send(self, method: str, fields: _Json | None = None, timeout: float | None = None, wait_s: float = 0) -> _Json:
+        """Sends the consumer's PUT or GET, or a pull (POST). Without `timeout`, retries until the worker stops.
+
+        A response with messages gets the id of their log in `logId`.
+        """
+        is_stopping = None if timeout else self.is_stopping
+        # An unresponsive node must leave time for the others before a delivery expires.
+        has_others = timeout and len(self.log.nodes) > 1
+        node_timeout_s = max(NODE_TIMEOUT_S_MIN, self.ack_timeout_s / 6) if has_others else float("inf")
+        attempts = _Attempts(
+            self.log, timeout, asked_wait_s=wait_s, is_stopping=is_stopping, node_timeout_s=node_timeout_s
+        )
+        path = _consumer_path(self.name) + ("/pull" if method == "POST" else "")
+        body = None if fields is None else json.dumps(fields).encode()
+        response: _Json = self.log._request(attempts, path, JSON if body else {}, body, method)[1]
+        if response.get("messages"):
+            response["logId"] = attempts.log_id
+        if method != "GET" and attempts.log_id:  # A node that still has the old log may serve a GET.
+            self._note_log_id(attempts.log_id)
+        if "ackTimeoutMs" in response:
+            self.ack_timeout_s = response["ackTimeoutMs"] / 1000
+            self.max_attempts = response.get("maxAttempts", 1)
+        return response
+
+    def _note_log_id(self, log_id: str) -> None:
+        previous, self.master_log_id = self.master_log_id, log_id
+        if previous not in (None, log_id):
+            with suppress(Warning):  # Under `-W error`, a restore would end the worker.
+                self.warn(
+                    "the log was replaced, as by a restore, so the consumer may have lost newer settings, "
+                    "such as a rate limit or a hold on retention; restart this worker to apply its settings again"
+                )
+
+    def report(self, response: _Json) -> None:
+        """Warns about the skipped messages, the stop and the limit in the response to a pull."""
+        had_stopped, self.has_reported_stop = self.has_reported_stop, "stopped" in response
+        if response.get("skipped"):
+            self.warn(
+                f"retention removed {response['skipped']} unprocessed messages; "
+                "holdRetention prevents that, but with it "
+                "one stuck message can fill the log and stop appends"
+            )
+        if response.get("stopped") and not had_stopped:
+            self.warn(response["stopped"])
+        if response.get("warning"):
+            with suppress(Warning):  # Under `-W error`, the worker would end.
+                self.warn_throttled("limit", response["warning"], LIMIT_WARNING_INTERVAL_S)
+
+    def warn_once(self, kind: str, text: str) -> None:
+        self.warn_throttled(kind, text, float("inf"))
+
+    def warn_throttled(self, kind: str, text: str, interval_s: float = WARNING_INTERVAL_S) -> None:
+        if kind not in self.warned_at or time.monotonic() >= self.warned_at[kind] + interval_s:
+            self.warned_at[kind] = time.monotonic()
+            self.warn(text)
+
+    def warn(self, text: str) -> None:
+        _warn(f"consumer {self.name}: {text}")
+
+
+def _is_nested(tags: Iterable[object]) -> bool:
+    return any(isinstance(item, (list, tuple)) for item in tags)
+
+
+def _read_filter(info: _Json) -> list[list[str]]:
+    tags: list[Any] = info.get("tags") or []
+    return tags if _is_nested(tags) else [tags]
