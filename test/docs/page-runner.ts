@@ -33,6 +33,7 @@ const NOT_RUNNABLE: readonly [RegExp, string][] = [
   ],
   [/^replicated-log append -$/, 'a changelog only mentions it; it would wait for the end of stdin'],
   [/^pip install /, 'test/deploy/python-package.slow.test.ts installs the Python package'],
+  [/^import (?:django|pytest)$/m, 'test/client/python/production.slow.test.ts runs it'],
   [/^prom/, 'test/deploy/monitoring.slow.test.ts runs it where Prometheus is installed'],
   [/\/\/(?!127\.0\.0\.1|localhost)\w|(?<![\d.])(?!127\.)(?:\d+\.){3}\d/, 'it names other machines'],
   [
