@@ -13,6 +13,7 @@ import { waitFor } from '../../support/wait.ts';
 
 /** No node notices the partition, so the master accepts writes however slow the machine is. */
 const NO_TIMEOUTS = {
+  HEARTBEAT_INTERVAL_MS: 500,
   ELECTION_TIMEOUT_MS: NEVER_MS,
   HEARTBEAT_TIMEOUT_MS: NEVER_MS,
   REPLICATION_TIMEOUT_MS: NEVER_MS,

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import { skip as skipWithoutBrowser } from '../../browser/browser.ts';
 import { EXAMPLES, skip as skipWithoutPython } from '../../client/python/support.ts';
 import { missingHistory, releasedFolder } from '../../releases/history.ts';
 import { describeAll, findFailedWrites, findFalseSuccesses } from './harness.ts';
@@ -17,7 +18,7 @@ import { OUTBOX_ROW } from './rows/outbox.ts';
 import { buildCallRows, PYTHON_ROWS } from './rows/python.ts';
 import { WEB_UI_ROWS } from './rows/web-ui.ts';
 
-/** The rows with the longest waits start first, and the web UI late, because open pages slow the others down. */
+/** The rows with the longest waits start first. */
 const ROWS = [
   OUTBOX_ROW,
   ...PYTHON_ROWS,
@@ -30,12 +31,20 @@ const ROWS = [
   ...HTTP_ROWS,
 ];
 
-describe('every way to write at majority', { concurrency: true }, () => {
+describe('every way to write at majority', { concurrency: 3 }, () => {
   const rows = ROWS.filter(({ skip }) => !skip);
   for (const { name, skip } of ROWS) if (skip) it(name, { skip });
 
   it('reports no success for a write that a failover loses', async (t) => {
-    assert.deepEqual(describeAll(await findFalseSuccesses(t, rows)), []);
+    const others = rows.filter((row) => !WEB_UI_ROWS.includes(row));
+    assert.deepEqual(describeAll(await findFalseSuccesses(t, others)), []);
+  });
+
+  // It has its own cluster, because each page would render again for every write of the other rows.
+  it('shows no lost append as acknowledged in the web UI', {
+    skip: skipWithoutBrowser,
+  }, async (t) => {
+    assert.deepEqual(describeAll(await findFalseSuccesses(t, WEB_UI_ROWS)), []);
   });
 
   it('reports success on a healthy cluster', async (t) => {

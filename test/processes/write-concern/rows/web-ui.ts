@@ -8,7 +8,7 @@ import { type Cell, limitBy, type Report, type Row } from '../table.ts';
 /** The form offers no fraction of a second. */
 const columns = limitBy('Wait for acks', [0, 5000]);
 
-/** The gateways share this log, so the form may ask for a confirmation at any time. */
+/** A gateway may share this log, so the form may ask for a confirmation at any time. */
 const CONFIRM_AND_SUBMIT = `{
   document.querySelector('#composer-anyway:not(:checked)')?.click();
   if (document.querySelector('#text').value !== '') document.querySelector('#append').click();
