@@ -26,6 +26,10 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     "An operator's move is not undone":
       'test/simulator/addresses/addresses.test.ts: keep the address of a member that an operator has moved, although its old name leads to it',
   },
+  'docs/guarantees.md#time-limits-and-shutdowns': {
+    'A write that reports success survives a failover, whatever ends its wait':
+      'test/processes/write-concern/table.slow.test.ts: reports no success for a write that a failover loses',
+  },
   'docs/reference/client.md#decide': {
     'A `null` is not based on a stale history':
       'test/client/decide/confirmation.test.ts: decides again after a null on a stale history, with the elected master',

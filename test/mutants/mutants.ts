@@ -39,6 +39,7 @@ import { TAG_BUGS } from './tag-bugs.ts';
 import { TAIL_BUGS } from './tail-bugs.ts';
 import { TURN_BUGS } from './turn-bugs.ts';
 import { WORK_BUGS } from './work-bugs.ts';
+import { WRITE_CONCERN_BUGS } from './write-concern-bugs.ts';
 
 export const MUTANTS: readonly Mutant[] = [
   ...mutantsFor(
@@ -59,6 +60,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...withSeeds(replaySeeds, mutantsFor('elections', REPLAY_BUGS)),
   ...withSeeds(rateSeeds, mutantsFor('elections', RATE_BUGS)),
   ...mutantsForFeature(ADDRESS_BUGS),
+  ...mutantsForFeature(WRITE_CONCERN_BUGS),
   ...mutantsForFeature(DECISION_BUGS),
   ...mutantsForFeature(ENTITY_BUGS),
   ...mutantsForFeature(READ_MODEL_BUGS),
