@@ -34,6 +34,8 @@ const machine = describeMachine();
 const peers = preparePeers();
 const libraries = Object.keys(peers).length > 0 ? installLibraries() : {};
 print(`${machine.runtime}, ${machine.cores} cores of ${machine.cpu}, ${machine.memoryGiB} GiB`);
+const peerVersions = Object.entries(peers).map((pair) => pair.join(' '));
+if (peerVersions.length > 0) print(peerVersions.join(', '));
 
 const start = performance.now();
 const scenarios: ScenarioResult[] = [];

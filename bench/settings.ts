@@ -27,7 +27,7 @@ export const settings = {
   isQuick,
   /** Names of the scenarios to run; empty for all. */
   only: (env.ONLY ?? '').split(/[\s,]+/).filter((name) => name !== ''),
-  /** Whether to benchmark Redis, Postgres, etcd, NATS and Bun as well. */
+  /** Whether to benchmark Redis, Postgres, etcd, NATS, Celery and Bun as well. */
   withPeers: isOn('PEERS'),
   /** Whether `large-log` also measures a log with ten times as many messages. */
   withTenfold: isOn('TENFOLD'),
@@ -35,6 +35,8 @@ export const settings = {
   withPackage: isOn('PACKAGE'),
   /** The command of the `bun` scenario. */
   bun: env.BUN || 'bun',
+  /** The interpreter of the `python` scenario, for our client and for Celery. */
+  python: env.PYTHON || 'python3',
   /** The Node options of the processes that generate load. */
   execArgv: runsTypeScript ? [] : process.execArgv,
   /** The command that runs the servers: node, or Bun. */

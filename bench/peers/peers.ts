@@ -4,16 +4,17 @@ import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { temporaryDirectory } from '../measure/cleanup.ts';
 import { settings } from '../settings.ts';
+import { findCelery } from './python.ts';
 import { canNatsSync, isOlder, type Peer } from './versions.ts';
 
-/** The command of each peer, and how to install it. */
+/** The command of each peer that is a program, and how to install it. */
 const SERVERS = {
   redis: ['redis-server', 'apt install redis-server'],
   postgres: ['postgres', 'apt install postgresql'],
   nats: ['nats-server', 'apt install nats-server'],
   etcd: ['etcd', 'apt install etcd-server'],
   bun: [settings.bun, 'npm install -g bun'],
-} as const satisfies Record<Peer, unknown>;
+} as const satisfies Record<Exclude<Peer, 'celery'>, unknown>;
 
 /** The versions of the peers that can run, and a hint for each other peer. */
 export function findPeers(path = settings.path, nodeVersion = process.versions.node) {
@@ -30,6 +31,12 @@ export function findPeers(path = settings.path, nodeVersion = process.versions.n
   }
   if (versions.nats !== undefined && !canNatsSync(versions.nats))
     skip('nats in durable', `${versions.nats} cannot sync each write; install 2.10 or later`);
+  const celery = findCelery(path);
+  if (celery === undefined) {
+    const fix = 'try pip install celery redis hiredis, or set PYTHON to another interpreter';
+    skip('celery', `${settings.python} cannot import celery and redis; ${fix}`);
+  } else if (versions.redis === undefined) skip('celery', 'it needs redis-server');
+  else Object.assign(versions, celery);
   return { versions, hints };
 }
 

@@ -56,6 +56,10 @@ export async function fillRedis({ port }: MeasuredProcess, messages: number): Pr
   for (let added = 0; added < messages; added += BATCH) await sendOnce(port, batch);
 }
 
+export async function clearRedis(port: number): Promise<void> {
+  await redis(port, 'FLUSHALL');
+}
+
 /** Appends that wait for both replicas. */
 export function redisAppending(
   { port, pids }: Redis,

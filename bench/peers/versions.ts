@@ -1,6 +1,6 @@
 /** The peers that a run compares the log with, and the versions that it needs. */
 
-const PEERS = ['redis', 'postgres', 'nats', 'etcd', 'bun'] as const;
+const PEERS = ['redis', 'postgres', 'nats', 'etcd', 'bun', 'celery'] as const;
 
 export type Peer = (typeof PEERS)[number];
 

@@ -6,7 +6,7 @@ import { startCluster } from '../measure/cluster.ts';
 import { settings } from '../settings.ts';
 import { JOB, type JobQueue, QUEUE } from './job-queue.ts';
 
-export async function startLogQueue(): Promise<JobQueue> {
+export async function startLogQueue(): Promise<JobQueue & { readonly port: number }> {
   const disks = temporaryDirectory(settings.diskDirectory);
   const { master } = await startCluster(0, { disks, environment: { FSYNC: 'always' } });
   const producer = createClient(master.port);
@@ -18,6 +18,7 @@ export async function startLogQueue(): Promise<JobQueue> {
   const enqueue = () => producer.append(JSON.stringify(JOB), { tags });
   return {
     name: 'replicated-log',
+    port: master.port,
     enqueue,
     readId: ({ seq }) => seq,
     add: (count) => Promise.all(Array.from({ length: count }, enqueue)),

@@ -10,7 +10,7 @@ export async function startSystems(
   peers: ReadonlyMap<Peer, string>,
   { pgBossNotifies = false } = {},
 ): Promise<JobQueue[]> {
-  const systems = [await startLogQueue()];
+  const systems: JobQueue[] = [await startLogQueue()];
   if (peers.has('redis')) systems.push(await startBullMq());
   if (peers.has('postgres')) systems.push(await startPgBoss({ notifies: pgBossNotifies }));
   return systems;

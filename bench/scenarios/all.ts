@@ -20,6 +20,7 @@ import { outbox } from './outbox.ts';
 import { outboxGrowth } from './outbox-growth.ts';
 import { pausedReaders } from './paused-readers.ts';
 import { programs } from './programs.ts';
+import { python } from './python.ts';
 import { queues } from './queues.ts';
 import { rateLimits } from './rate-limits.ts';
 import { readModelLatency } from './read-model-latency.ts';
@@ -45,6 +46,7 @@ export const SCENARIOS: readonly Scenario[] = [
   queues,
   traffic,
   tenants,
+  python,
   outbox,
   outboxGrowth,
   entities,

@@ -18,7 +18,14 @@ function createResult(name: string, rate: number): ScenarioResult {
 const tls = createResult('tls', 1000);
 const disk = createResult('disk', 20);
 const machine = { cpu: 'CPU', cores: 2, memoryGiB: 4, kernel: '6', runtime: 'Node', date: 'today' };
-const peers = { redis: '8.8.0', postgres: '15.18', nats: '2.10.27', etcd: '3.4.23', bun: '1.4.5' };
+const peers = {
+  redis: '8.8.0',
+  postgres: '15.18',
+  nats: '2.10.27',
+  etcd: '3.4.23',
+  bun: '1.4.5',
+  celery: '5.6.3',
+};
 const run: Results = { machine, isQuick: false, peers, scenarios: [disk, tls] };
 
 test('replaces the text between markers with one table, without the columns for tuning', () => {
