@@ -1325,12 +1325,18 @@ class _History:
     def _confirm(self) -> bool:
         """Tries a linearizable update. Returns whether the entries have changed."""
         self.needs_confirmation = False
-        end = min(self.end, time.monotonic() + _CONFIRM_S)
+        # The caller of such a client takes every return for final, and handles a TimeoutError.
+        if self.state.raises_on_timeout and self.end < float("inf"):
+            end, is_required = self.end, True
+        else:
+            end, is_required = min(self.end, time.monotonic() + _CONFIRM_S), False
         try:
             has_changed = self._update("linearizable", end)
         except (HTTPError, TimeoutError) as error:
             if isinstance(error, TimeoutError) and time.monotonic() < end:
                 raise  # It comes from the program's signal handler.
+            if isinstance(error, TimeoutError) and is_required:
+                raise TimeoutError(f"decide could not confirm that its history is current: {error}") from None
             if not self.state.has_warned_of_stale_history:
                 self.state.has_warned_of_stale_history = True
                 _warn(
@@ -2537,8 +2543,9 @@ class Log:
         Always raises TimeoutError if that time ends before a majority, or a lower `w`, has stored the append.
 
         After None or an exception, `decider` runs again if a linearizable read shows a newer match. If no node serves
-        that read within 5 s, the outcome stands, with a warning. `readConcern="linearizable"` waits instead, and
-        `"majority"` omits the check. `allowTrimmed=True` omits the warning that the log is trimmed.
+        that read within 5 s or `timeout`, the outcome stands, with a warning. With `raise_on_timeout` and a `timeout`,
+        or with `readConcern="linearizable"`, it waits for that read and raises TimeoutError instead. `"majority"` omits
+        the check. `allowTrimmed=True` omits the warning that the log is trimmed.
         """
         end = time.monotonic() + (float("inf") if timeout is None else timeout)
         history = _History(self, tags, terms.pop("readConcern", None), terms.pop("allowTrimmed", False), end)

@@ -160,8 +160,9 @@ class Log:
         Always raises TimeoutError if that time ends before a majority, or a lower `w`, has stored the append.
 
         After None or an exception, `decider` runs again if a linearizable read shows a newer match. If no node serves
-        that read within 5 s, the outcome stands, with a warning. `readConcern="linearizable"` waits instead, and
-        `"majority"` omits the check. `allowTrimmed=True` omits the warning that the log is trimmed.
+        that read within 5 s or `timeout`, the outcome stands, with a warning. With `raise_on_timeout` and a `timeout`,
+        or with `readConcern="linearizable"`, it waits for that read and raises TimeoutError instead. `"majority"` omits
+        the check. `allowTrimmed=True` omits the warning that the log is trimmed.
         """
         end = time.monotonic() + (float("inf") if timeout is None else timeout)
         history = _History(self, tags, terms.pop("readConcern", None), terms.pop("allowTrimmed", False), end)

@@ -74,12 +74,18 @@ class _History:
     def _confirm(self) -> bool:
         """Tries a linearizable update. Returns whether the entries have changed."""
         self.needs_confirmation = False
-        end = min(self.end, time.monotonic() + _CONFIRM_S)
+        # The caller of such a client takes every return for final, and handles a TimeoutError.
+        if self.state.raises_on_timeout and self.end < float("inf"):
+            end, is_required = self.end, True
+        else:
+            end, is_required = min(self.end, time.monotonic() + _CONFIRM_S), False
         try:
             has_changed = self._update("linearizable", end)
         except (HTTPError, TimeoutError) as error:
             if isinstance(error, TimeoutError) and time.monotonic() < end:
                 raise  # It comes from the program's signal handler.
+            if isinstance(error, TimeoutError) and is_required:
+                raise TimeoutError(f"decide could not confirm that its history is current: {error}") from None
             if not self.state.has_warned_of_stale_history:
                 self.state.has_warned_of_stale_history = True
                 _warn(

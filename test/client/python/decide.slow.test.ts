@@ -80,6 +80,21 @@ describe("Python's decide", { skip, concurrency: 3 }, () => {
     assert.deepEqual(await run(t, [proxy], program), ['saw', UNCONFIRMED, 'None', 'saw', 'None']);
   });
 
+  for (const outcome of ['None', '1 / 0']) {
+    it(`raises TimeoutError with raise_on_timeout if no node confirms ${outcome} in time`, async (t) => {
+      const master = await startRecovered(t, []);
+      const proxy = await interceptConfirmations(t, master, rejectWith(503, 'not-linearizable'));
+      const program = `
+while True:
+    try: print(Log(*nodes, raise_on_timeout=True).decide(tags, lambda _: ${outcome}, timeout=1))
+    except TimeoutError as error:
+        if "could not confirm" not in str(error): continue  # A busy machine has delayed the first read.
+        print("raised")
+    break`;
+      assert.deepEqual(await run(t, [proxy], program), ['raised']);
+    });
+  }
+
   it("raises the decider's exception if it has only a fixed master's secondary", async (t) => {
     const program =
       'try: log.decide(tags, lambda entries: entries[0])\nexcept IndexError: print("raised")';
