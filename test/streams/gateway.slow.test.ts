@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { startCluster } from '../support/nodes/local.ts';
 import { waitFor } from '../support/wait.ts';
-import { runStreams, senderTo, startGateway } from './gateway.ts';
+import { readReadiness, runStreams, senderTo, startGateway, untilLogged } from './gateway.ts';
 
 async function startAndConnect(t: TestContext, args: readonly string[] = [], variables = {}) {
   const { master } = await startCluster(t, { count: 1 });
@@ -95,6 +95,8 @@ const STEPS: readonly (readonly [string, string | null, object, string, string?]
   ['POST /a', null, { ...CLOSE, 'content-type': 'malformed' }, '204', 'stream-closed: true'],
   ['POST /a', 'x', {}, '409 closed', 'stream-closed: true'],
   ['GET /a?offset=now&live=long-poll', null, {}, '204', 'stream-closed: true'],
+  ['GET /a?offset=now&live=sse', null, {}, '200', 'stream-closed: true'],
+  ['GET /a?offset=now&live=sse', null, {}, '200', 'stream-up-to-date: true'],
   ['DELETE /a', null, {}, '204'],
   ['GET /a', null, {}, '410 gone'],
   ['DELETE /c', null, {}, '204'],
@@ -163,6 +165,30 @@ describe('replicated-log streams', () => {
       assert.equal((await send(method, path, body)).summary, summary, `${method} ${path}`);
     }
     assert.equal((await send('GET', '/a')).text, text);
+  });
+
+  it('warns and is degraded from 90% of --max-bytes, until streams are deleted', async (t) => {
+    const { master } = await startCluster(t, { count: 0 });
+    const gateway = await startGateway(t, [master], ['--max-bytes', '100000']);
+    await senderTo(gateway)('PUT', '/a', 'x'.repeat(90_000));
+    await untilLogged(gateway, 'streams-nearly-full');
+    assert.equal((await readReadiness(gateway)).status, 'degraded');
+    await senderTo(gateway)('DELETE', '/a');
+    await waitFor('the warning to end', async () => (await readReadiness(gateway)).status === 'ok');
+  });
+
+  it('accepts an offset that is one byte past an append only for a binary stream', async (t) => {
+    const send = await startAndConnect(t);
+    const readPast = async (path: string, type: string, bytes: number) => {
+      const headers = { 'content-type': type };
+      const end = `${(await send('PUT', path, 'old', headers)).headers.get('stream-next-offset')}`;
+      await send('POST', path, 'later', headers);
+      const { summary, text } = await send('GET', `${path}?offset=${end.slice(0, -1)}${3 + bytes}`);
+      return summary === '200' ? text : summary;
+    };
+    assert.equal(await readPast('/a', 'application/octet-stream', 1), 'later');
+    assert.equal(await readPast('/b', 'application/octet-stream', 2), '400 bad-offset');
+    assert.equal(await readPast('/c', 'text/plain', 1), '400 bad-offset');
   });
 
   it('returns a long stream whole, paginates it for long polls, and has caches revalidate both', async (t) => {

@@ -58,3 +58,25 @@ export async function startGateway(...all: Parameters<typeof runStreams>): Promi
   await waitFor('the gateway to load the streams', () => run.output.includes('streams-loaded'));
   return { url: /"url":"([^"]+)"/.exec(run.output)?.[1] as string, run };
 }
+
+export async function stopGateway({ run }: Pick<GatewayRun, 'run'>): Promise<void> {
+  run.child.kill('SIGTERM');
+  await run.succeeded();
+}
+
+/** The lines that the gateway has logged for this event. */
+export function listEvents({ run }: Pick<GatewayRun, 'run'>, event: string) {
+  const lines = run.output.split('\n').slice(0, -1);
+  return lines.map((line) => JSON.parse(line)).filter((line) => line.event === event);
+}
+
+export async function readReadiness({ url }: Pick<GatewayRun, 'url'>) {
+  const response = await fetch(`${url}/readyz`);
+  return (await response.json()) as { status: string; reason: string; streams: number };
+}
+
+/** The variables of a process whose wall clock is this many days ahead. */
+export function daysLater(days: number): Record<string, string> {
+  const preload = new URL('days-later.mjs', import.meta.url);
+  return { NODE_OPTIONS: `--import ${preload}`, DAYS_LATER: `${days}` };
+}

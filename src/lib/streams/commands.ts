@@ -56,10 +56,17 @@ export interface Delete extends Preconditions {
   readonly path: string;
 }
 
+/** Gives every stream without its own expiry this idle timeout, counted from now; 0 for none. */
+export interface Renew {
+  readonly op: 'renew';
+  readonly lifetimeMs: number;
+}
+
 export type Command =
   | Create
   | Append
   | Delete
+  | Renew
   /** `use` records a read, which renews the stream; `look` only checks whether it has expired. */
   | { readonly op: 'use' | 'look'; readonly path: string }
   /**
@@ -99,9 +106,9 @@ export type LoggedCommand = Write &
 
 /**
  * Format 1 has a single command instead of a list, and is only read. Format 3 is format 2 with the
- * fields of `needsFormat3`.
+ * fields of `needsFormat3`, and format 4 adds the command `renew`.
  */
-const KNOWN_PREFIX = /^streams\/[123][ <|>]/;
+const KNOWN_PREFIX = /^streams\/[1-4][ <|>]/;
 const PREFIX_LENGTH = 'streams/2'.length;
 /** The marker after the prefix if the message is a whole group. */
 const WHOLE = ' ';
@@ -135,7 +142,7 @@ export function encode({ id, known, writes }: Group): string | string[] {
   const encoding = plain === null ? 'base64' : undefined;
   const head = JSON.stringify(encoding ? [id, known, list, encoding] : [id, known, list]);
   const text = `${head}\n${plain ?? bytes.toString('base64')}`;
-  const prefix = writes.some(needsFormat3) ? 'streams/3' : 'streams/2';
+  const prefix = selectFormat(writes);
   if (text.length <= PIECE_LENGTH + 1) return prefix + WHOLE + text;
   const pieces: string[] = [];
   for (let start = 0, end = 0; start < text.length; start = end) {
@@ -149,9 +156,14 @@ export function encode({ id, known, writes }: Group): string | string[] {
 }
 
 /**
- * Whether a gateway that only knows format 2 would apply the command differently. Other commands
- * stay in format 2, so that such gateways keep running during an upgrade.
+ * The oldest format whose gateways apply these commands correctly. Older gateways exit at a newer
+ * format instead of diverging, and keep running during an upgrade until a command needs one.
  */
+function selectFormat(writes: readonly Write[]): string {
+  if (writes.some(({ command }) => command.op === 'renew')) return 'streams/4';
+  return writes.some(needsFormat3) ? 'streams/3' : 'streams/2';
+}
+
 function needsFormat3({ command }: Write): boolean {
   const { hasOwnOrigin, ifMatch, ifNoneMatch } = command as Partial<Create>;
   return (hasOwnOrigin ?? ifMatch ?? ifNoneMatch) !== undefined;
@@ -169,6 +181,11 @@ function tryDecodeText(bytes: Buffer): string | null {
 /** The size of a message on a node, which stores it as JSON. */
 export function storedBytes(message: string): number {
   return Buffer.byteLength(JSON.stringify(message));
+}
+
+/** Whether a message, given as JSON text, has the prefix of a gateway's commands. */
+export function isGatewayMessage(json: Uint8Array): boolean {
+  return KNOWN_PREFIX.test(String.fromCharCode(...json.subarray(1, PREFIX_LENGTH + 2)));
 }
 
 /** The log contains commands from a newer version, which this version would misinterpret. */

@@ -5,55 +5,40 @@
  * needs one.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { hasRetention } from '../client/admin/health.ts';
 import { PIECE_LENGTH } from './commands.ts';
+import { type ExpiryOptions, Sweeper } from './expiry.ts';
 import { LogSpace, type SpaceOptions } from './log-space.ts';
 import type { LogTailer } from './log-tailer.ts';
 import type { Replay } from './replay.ts';
 import { takeSnapshot } from './snapshot.ts';
 import { STREAM_BYTES, type StateMachine } from './state-machine.ts';
+import { Warnings } from './warnings.ts';
 
-type LogFunction = (event: string, fields: Readonly<Record<string, unknown>>) => void;
-export type StreamsLog = Record<'debug' | 'info' | 'warn' | 'error', LogFunction>;
-
-export interface CompactionOptions extends SpaceOptions {
+export interface CompactionOptions extends SpaceOptions, ExpiryOptions {
   /** Whether messages that no gateway wrote may be trimmed. */
   readonly dropsForeign: boolean;
-  readonly log: StreamsLog;
 }
 
 /** The mean interval between checks. It is jittered, so that gateways rarely write the same command. */
 const CHECK_INTERVAL_MS = 100;
-/** The minimum time between two sweeps. */
-const SWEEP_INTERVAL_MS = 500;
 /** The delay after a sweep, snapshot or trim has failed. */
 const FAILURE_DELAY_MS = 2000;
 /** A trimmed snapshot is replaced no sooner than this multiple of the time that writing it took. */
 const REWRITE_PAUSE_FACTOR = 10;
 
-/** The states that need an operator, by log event. */
-const WARNINGS = {
-  'streams-foreign-message':
-    'the log contains a message that no gateway wrote, so it is not trimmed; give the streams their own cluster, or use --drop-foreign',
-  'streams-retention-set':
-    'the nodes have RETAIN_* set, which deletes what a starting gateway needs; remove it',
-  'streams-snapshot-trimmed':
-    'the log was trimmed past its last snapshot, so only the running gateways have the streams; remove RETAIN_* from the nodes, and keep a gateway up until it has written a snapshot',
-  'streams-log-full':
-    'MAX_LOG_BYTES has no room for further writes and a snapshot, so writes get 507; raise it. Deleting streams helps only once the rest fit into the free part of the log',
-} as const;
-
 export class Compactor {
   readonly space: LogSpace;
+  readonly warnings: Warnings;
   readonly #tailer: LogTailer;
   readonly #machine: StateMachine;
   readonly #options: CompactionOptions;
-  readonly #warnings = new Set<keyof typeof WARNINGS>();
+  readonly #sweeper: Sweeper;
   /** The snapshot that this gateway is writing, or wrote last. */
   #writing: Promise<unknown> = Promise.resolve();
   #isStopped = false;
   #reportedLimit: number;
-  /** The earliest times of the next sweep, and of the next replacement of a trimmed snapshot. */
-  #sweepAt = 0;
+  /** The earliest time of the next replacement of a trimmed snapshot. */
   #rewriteAt = 0;
 
   constructor(tailer: LogTailer, machine: StateMachine, options: CompactionOptions) {
@@ -61,12 +46,9 @@ export class Compactor {
     this.#machine = machine;
     this.#options = options;
     this.space = new LogSpace(tailer, machine, options);
+    this.warnings = new Warnings(options.log);
+    this.#sweeper = new Sweeper(tailer, machine, this.warnings, options);
     this.#reportedLimit = options.limits[1];
-  }
-
-  /** The messages of the warnings that currently apply. */
-  get warnings(): string[] {
-    return [...this.#warnings].map((event) => WARNINGS[event]);
   }
 
   /** Sweeps, snapshots and trims until it is stopped or the tailer is closed. */
@@ -85,6 +67,7 @@ export class Compactor {
   /** Finishes the snapshot in progress, and writes another if the streams would otherwise be lost. */
   async stop(): Promise<void> {
     this.#isStopped = true;
+    this.#sweeper.report();
     try {
       await this.#writing;
       if (!this.#isRetentionSet && !this.#seemsTrimmedPastSnapshot) return;
@@ -104,12 +87,9 @@ export class Compactor {
     if (floor > tailer.start && floor < this.#firstForeign) await tailer.trim(floor);
     this.#inspect();
     space.admitWaiters();
-    if (performance.now() >= this.#sweepAt && machine.hasExpired(Date.now())) {
-      await tailer.write({ op: 'sweep' });
-      this.#sweepAt = performance.now() + SWEEP_INTERVAL_MS;
-    }
+    await this.#sweeper.step();
     const isTrimmed = await this.#isTrimmedPastSnapshot();
-    this.#setWarning('streams-snapshot-trimmed', isTrimmed, { start: tailer.start });
+    this.warnings.set('streams-snapshot-trimmed', isTrimmed, { start: tailer.start });
     if (this.#isStopped || !machine.canStartSnapshot(Date.now())) return;
     // An abandoned snapshot may have timed out since `#inspect`, so the room is checked again.
     const isDue = isTrimmed
@@ -130,26 +110,20 @@ export class Compactor {
     const isIdle = this.#machine.canStartSnapshot(Date.now()) && this.#machine.untrimmedBytes === 0;
     const isFull = isIdle && !space.fitsSnapshot;
     space.isCompactable = !isFull && !Number.isFinite(seq);
-    this.#setWarning('streams-foreign-message', Number.isFinite(seq), { seq });
-    this.#setWarning('streams-log-full', isFull || space.isOversized, {
+    this.warnings.set('streams-foreign-message', Number.isFinite(seq), { seq });
+    this.warnings.set('streams-log-full', isFull || space.isOversized, {
       ...limits,
       ...space.usage,
     });
-    this.#setWarning('streams-retention-set', this.#isRetentionSet, limits);
+    this.warnings.set('streams-retention-set', this.#isRetentionSet, limits);
     const [, maxBytes] = space.limits;
+    const bytes = this.#machine.size;
+    this.warnings.set('streams-nearly-full', space.isNearlyFull, { bytes, maxBytes });
     if (maxBytes !== this.#reportedLimit) {
       const reason = 'the streams and their snapshot must fit into MAX_LOG_BYTES';
       this.#options.log.info('streams-limit-changed', { maxBytes, reason });
     }
     this.#reportedLimit = maxBytes;
-  }
-
-  /** Logs a warning when it begins to apply. */
-  #setWarning(event: keyof typeof WARNINGS, applies: boolean, fields: object): void {
-    if (!applies) this.#warnings.delete(event);
-    if (!applies || this.#warnings.has(event)) return;
-    this.#warnings.add(event);
-    this.#options.log.warn(event, { ...fields, reason: WARNINGS[event] });
   }
 
   #logFailure(error: unknown): void {
@@ -163,8 +137,7 @@ export class Compactor {
   }
 
   get #isRetentionSet(): boolean {
-    const { retainMessages, retainBytes, retainMs } = this.#tailer.limits;
-    return (retainMessages ?? retainBytes ?? retainMs) !== undefined;
+    return hasRetention(this.#tailer.limits);
   }
 
   get #seemsTrimmedPastSnapshot(): boolean {
@@ -174,7 +147,7 @@ export class Compactor {
   async #isTrimmedPastSnapshot(): Promise<boolean> {
     if (!this.#seemsTrimmedPastSnapshot) return false;
     // Another gateway may have trimmed to a snapshot that this one has not applied yet.
-    if (!this.#warnings.has('streams-snapshot-trimmed')) await this.#tailer.current();
+    if (!this.warnings.has('streams-snapshot-trimmed')) await this.#tailer.current();
     return this.#seemsTrimmedPastSnapshot;
   }
 

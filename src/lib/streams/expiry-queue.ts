@@ -1,6 +1,6 @@
 /**
- * Finds expired streams without visiting the others: a min-heap by expiry time. A stream's expiry
- * only moves later, so its entry is corrected when it reaches the top, and not on every use.
+ * Finds expired streams without visiting the others: a min-heap by expiry time. A use only moves
+ * a stream's expiry later, so its entry is corrected when it reaches the top, and not on every use.
  */
 import { DueQueue } from '../core/due-queue.ts';
 import { expiryTime, type Stream } from './stream.ts';
@@ -18,7 +18,7 @@ export class ExpiryQueue {
     for (const stream of streams.values()) this.#schedule(stream);
   }
 
-  /** Call it after the stream was added to the map. */
+  /** Call it after the stream was added to the map, and after its idle timeout has changed. */
   add(stream: Stream): void {
     this.#schedule(stream);
     if (this.#queue.size <= 2 * this.#streams.size + SPARE_ENTRIES) return;

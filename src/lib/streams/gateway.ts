@@ -18,6 +18,7 @@ import {
   UnsupportedFormatError,
 } from './commands.ts';
 import { type CompactionOptions, Compactor } from './compaction.ts';
+import { renewLifetimes, warnOfOverdueStreams } from './expiry.ts';
 import type { LogSpace } from './log-space.ts';
 import { type Connect, LogTailer, NO_SNAPSHOT } from './log-tailer.ts';
 import { type Outcome, RequestError, rejectionError } from './outcome.ts';
@@ -34,8 +35,8 @@ import {
 } from './requests.ts';
 
 export interface StreamsOptions extends CompactionOptions {
-  /** The idle timeout of streams that have no TTL or expiry time; 0 for none. */
-  readonly lifetimeMs: number;
+  /** Whether the stored streams get `lifetimeMs` whenever the gateway loads them. */
+  readonly renewsLifetimes: boolean;
   readonly longPollMs: number;
   /** The allowed CORS origins; `*` for all. */
   readonly origins: readonly string[];
@@ -93,11 +94,17 @@ export class Gateway {
     const { log } = this.#options;
     for (;;) {
       const tailer = this.#tailer;
-      const tailing = tailer.run((machine) => {
-        if (machine === null) return log.error('streams-no-snapshot', { reason: NO_SNAPSHOT });
-        log.info('streams-loaded', { streams: machine.streams.size, seq: tailer.replay?.seq });
-        this.#compactor = new Compactor(tailer, machine, this.#options);
-        this.#compactor.run();
+      const tailing = tailer.run({
+        prepare: async (machine, write) => {
+          if (this.#options.renewsLifetimes) await renewLifetimes(machine, write, this.#options);
+          else warnOfOverdueStreams(machine, log);
+        },
+        onLoaded: (machine) => {
+          log.info('streams-loaded', { streams: machine.streams.size, seq: tailer.replay?.seq });
+          this.#compactor = new Compactor(tailer, machine, this.#options);
+          this.#compactor.run();
+        },
+        onNoSnapshot: () => log.error('streams-no-snapshot', { reason: NO_SNAPSHOT }),
       });
       const error: Error = await tailing.catch((thrown) => thrown);
       const isUnauthorized = error instanceof ProblemError && error.status === 401;
@@ -179,7 +186,7 @@ export class Gateway {
   async #probe({ path, res }: RequestContext, isRead: boolean): Promise<void> {
     if (!isRead) throw notAllowed('GET, HEAD');
     const machine = path === '/readyz' ? await this.#tailer.current() : null;
-    const warnings = (machine && this.#compactor?.warnings) ?? [];
+    const warnings = (machine && this.#compactor?.warnings.messages) ?? [];
     const status =
       warnings.length === 0
         ? { status: 'ok' }

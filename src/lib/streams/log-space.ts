@@ -40,6 +40,8 @@ const CROWDED_GARBAGE_BYTES = 1.25 * MIB;
  * writes too.
  */
 const PENDING_WEIGHT = 4;
+/** The share of their limit from which the streams count as nearly full. */
+const NEARLY_FULL = 0.9;
 /** The approximate log bytes of a command without its path and data. */
 const COMMAND_BYTES = 256;
 /** The approximate log bytes of a snapshot without streams. */
@@ -96,6 +98,14 @@ export class LogSpace {
   /** Whether the streams are too large for any write, even after a compaction. */
   get isOversized(): boolean {
     return this.#isCrowded(0) && this.#measureSnapshot(STREAM_BYTES) > this.#snapshotBytesMax;
+  }
+
+  /** Whether the streams are close to `--max-bytes`, or to what `MAX_LOG_BYTES` allows for their encoding. */
+  get isNearlyFull(): boolean {
+    const { size } = this.machine;
+    const isNearlyCrowded = size >= NEARLY_FULL * this.#uncrowdedSize;
+    const isSnapshotLarge = this.#measureSnapshot() >= NEARLY_FULL * this.#snapshotBytesMax;
+    return size >= NEARLY_FULL * this.#options.limits[1] || (isNearlyCrowded && isSnapshotLarge);
   }
 
   /** Whether a snapshot should be written now. */

@@ -9,6 +9,7 @@ import { onImmediate } from '../http/server/immediate-queue.ts';
 import { type Command, encode, NO_DATA } from './commands.ts';
 import { type Outcome, RequestError } from './outcome.ts';
 import { CLUSTER_TIMEOUT_MS, PendingCommands } from './pending-commands.ts';
+import { LAG_MS, ReadRoute } from './read-route.ts';
 import { Replay } from './replay.ts';
 import type { StateMachine } from './state-machine.ts';
 
@@ -27,6 +28,15 @@ export const NO_SNAPSHOT =
  */
 export type Connect = (signal: AbortSignal, nodes?: readonly string[]) => ReplicatedLogClient;
 
+export interface LoadHooks {
+  /** Runs when the replay has reached the end of the log. Reads and all other writes wait for it. */
+  prepare(machine: StateMachine, write: (command: Command) => Promise<Outcome>): Promise<void>;
+  /** Called once, when the streams can be served. */
+  onLoaded(machine: StateMachine): void;
+  /** Called if the replay has reached the end of a trimmed log without a snapshot. */
+  onNoSnapshot(): void;
+}
+
 export class LogTailer {
   readonly client: ReplicatedLogClient;
   /** Null until the first read has identified the log. */
@@ -35,16 +45,17 @@ export class LogTailer {
   start = 1;
   /** The limits that the master last reported. */
   limits: NonNullable<MasterHealth['limits']> = {};
-  readonly #connect: Connect;
+  readonly #route: ReadRoute;
   readonly #end = new AbortController();
   #logId: string | null = null;
   #epoch = 0;
-  /** Aborts the tail, so that it reconnects to the master of a newer epoch. */
-  #reconnect = new AbortController();
   #isLoaded = false;
+  #isCheckingLag = false;
   readonly #pendingCommands = new PendingCommands(async (id, writes) => {
     const messages = encode({ id, known: (this.replay as Replay).seq, writes });
-    this.#observeEpoch((await this.client.append(messages, { w: 'majority', key: id })).epoch);
+    const { epoch, seq } = await this.client.append(messages, { w: 'majority', key: id });
+    this.#observeEpoch(epoch);
+    this.#checkLag(seq);
   });
   /** The callbacks of the readers that wait for a stream to change, by path. */
   readonly #watchers = new Map<string, Set<(isChanged: boolean) => void>>();
@@ -55,8 +66,10 @@ export class LogTailer {
   #nextRead: Promise<StateMachine> | null = null;
 
   constructor(connect: Connect) {
-    this.#connect = connect;
-    this.client = connect(this.#end.signal);
+    const { signal } = this.#end;
+    this.client = connect(signal);
+    const connectTo = (nodes: readonly string[]) => connect(signal, nodes);
+    this.#route = new ReadRoute(this.client, connectTo, (url) => this.#probe(url));
   }
 
   get isClosed(): boolean {
@@ -64,54 +77,51 @@ export class LogTailer {
   }
 
   /**
-   * Tails the log. Rejects if the log is trimmed past this gateway's position, or is replaced by
-   * another log.
-   * @param onLoaded called when the replay has reached the end of the log: with null if it found no
-   *   snapshot, and once with the streams
+   * Tails the log. Rejects if the log is trimmed past this gateway's position, if it is replaced by
+   * another log, or if `prepare` fails.
    */
-  async run(onLoaded: (machine: StateMachine | null) => void): Promise<never> {
+  async run(hooks: LoadHooks): Promise<never> {
     const { start, length, logId, epoch } = await this.client.read(READ_INDEX);
     const replay = new Replay(start, this.#pendingCommands.onApplied.bind(this.#pendingCommands));
     this.replay = replay;
     this.#logId = logId;
     this.start = start;
     this.#epoch = epoch;
-    // The first write must already respect the master's limits.
-    await this.#masterFirst();
+    // Its probes also fetch the master's limits, which the first write must respect.
+    await this.#route.reset();
     for (const url of this.client.nodes) this.#poll(url);
+    let hasReplayed = false;
     const checkProgress = () => {
-      if (!this.#isLoaded && replay.seq >= length && replay.machine !== null) {
-        this.#isLoaded = true;
-        replay.machine.onChange = (path) => this.#wake(path, true);
-        onLoaded(replay.machine);
-      } else if (replay.seq === length && replay.machine === null) onLoaded(null);
-      if (this.#pendingCatchUp !== null && this.#hasApplied(this.#pendingCatchUp.seq))
-        this.#pendingCatchUp.go();
+      if (!hasReplayed && replay.seq >= length && replay.machine !== null) {
+        hasReplayed = true;
+        this.#finishLoading(replay.machine, hooks).catch((error) => this.end(error));
+      } else if (replay.seq === length && replay.machine === null) hooks.onNoSnapshot();
+      this.#checkCatchUp();
     };
     checkProgress();
-    for (let after = `${start - 1}`; ; this.#reconnect = new AbortController()) {
-      const { signal } = this.#reconnect;
-      const reader = this.#connect(this.#end.signal, await this.#masterFirst());
-      try {
-        for await (const entry of reader.tail({ after, readConcern: 'majority', signal })) {
-          after = entry.id;
-          replay.consume(entry.message, entry.time === undefined ? 0 : Date.parse(entry.time));
-          checkProgress();
-        }
-      } catch (error) {
-        if (!signal.aborted || error !== signal.reason) throw error;
+    let after = `${start - 1}`;
+    return this.#route.use(async (client, signal) => {
+      for await (const entry of client.tail({ after, readConcern: 'majority', signal })) {
+        after = entry.id;
+        replay.consume(entry.message, entry.time === undefined ? 0 : Date.parse(entry.time));
+        checkProgress();
       }
-    }
+      throw new Error('the tail has ended');
+    });
   }
 
-  /** The URLs of the nodes, with the master first if it responds. */
-  #masterFirst(): Promise<readonly string[]> {
-    const { nodes } = this.client;
-    const probes = nodes.map(async (url) => {
-      if (!(await this.#probe(url))) throw new Error('not the master');
-      return [url, ...nodes.filter((other) => other !== url)];
-    });
-    return Promise.any(probes).catch(() => nodes);
+  async #finishLoading(machine: StateMachine, { prepare, onLoaded }: LoadHooks): Promise<void> {
+    await prepare(machine, (command) => this.#pendingCommands.add({ command, data: NO_DATA }));
+    if (this.isClosed) return;
+    this.#isLoaded = true;
+    machine.onChange = (path) => this.#wake(path, true);
+    onLoaded(machine);
+    this.#checkCatchUp();
+  }
+
+  #checkCatchUp(): void {
+    if (this.#pendingCatchUp !== null && this.#hasApplied(this.#pendingCatchUp.seq))
+      this.#pendingCatchUp.go();
   }
 
   /** Each node has its own loop, so that an unresponsive node does not delay the others. */
@@ -131,7 +141,18 @@ export class LogTailer {
     if (health.role !== 'master' || health.epoch < this.#epoch) return false;
     this.limits = health.limits ?? {};
     this.#observeEpoch(health.epoch);
+    this.#checkLag(health.committed);
     return true;
+  }
+
+  /** Reports a lag if the tail does not deliver this committed entry soon. Checks one entry at a time. */
+  #checkLag(seq: number): void {
+    if (this.#isCheckingLag || !this.#isLoaded || this.#hasApplied(seq)) return;
+    this.#isCheckingLag = true;
+    setTimeout(() => {
+      this.#isCheckingLag = false;
+      if (!this.#hasApplied(seq)) this.#route.reportLag();
+    }, LAG_MS);
   }
 
   /** Trims the log that this gateway has replayed, and never a log that has replaced it. */
@@ -168,8 +189,13 @@ export class LogTailer {
   }
 
   async #catchUp(): Promise<StateMachine> {
-    const { start, length, logId, epoch } = await this.client.read(READ_INDEX);
+    const beganAt = performance.now();
+    const { start, length, logId, epoch } = await this.#route.use((client, signal) =>
+      client.read({ ...READ_INDEX, signal }),
+    );
+    if (performance.now() - beganAt > LAG_MS) this.#route.reportLag();
     this.#observeEpoch(epoch);
+    this.#checkLag(length);
     if (logId === this.#logId) this.start = Math.max(this.start, start);
     if (!this.#hasApplied(length) && (this.#logId ?? logId) === logId) {
       let timer: NodeJS.Timeout | undefined;
@@ -194,10 +220,11 @@ export class LogTailer {
     return replay !== null && replay.seq >= seq && (this.#isLoaded || replay.machine === null);
   }
 
-  /** Moves the tail to the new master after a failover, because the master sees commits first. */
+  /** Moves the reads after a failover. An unresponsive master would keep them waiting until their timeout. */
   #observeEpoch(epoch: number): void {
-    if (epoch > this.#epoch) this.#reconnect.abort();
-    this.#epoch = Math.max(this.#epoch, epoch);
+    if (epoch <= this.#epoch) return;
+    this.#epoch = epoch;
+    this.#route.reset();
   }
 
   /**

@@ -3,6 +3,7 @@
 import { matchesEtag } from '../http/headers.ts';
 import { whenClosed } from '../http/server/closed.ts';
 import type { RequestContext } from '../http/server/request-context.ts';
+import type { Offset } from './commands.ts';
 import type { LogTailer } from './log-tailer.ts';
 import { badRequest, rejectionError } from './outcome.ts';
 import { buildEtag, meetsPreconditions, parsePreconditions } from './preconditions.ts';
@@ -76,8 +77,9 @@ export class Reads {
       throw badRequest("'live' must be long-poll or sse");
     if (live !== null && given === undefined)
       throw badRequest("'live' requires an 'offset'; use -1 for the start of the stream");
-    const offset = given === 'now' ? null : parseOffset(given ?? '-1');
+    const parsed = given === 'now' ? null : parseOffset(given ?? '-1');
     const stream = requireLive(await this.#find(context.path, 'use'));
+    const offset = parsed && undoIncrement(stream, parsed);
     const rejection = offset && this.#machine.checkOffset(stream, offset);
     if (rejection !== null) throw rejectionError(rejection);
     requireMatch(context, stream);
@@ -225,6 +227,8 @@ export class Reads {
     const { res } = context;
     const headers = ['Content-Type', 'text/event-stream', 'X-Accel-Buffering', 'no'];
     if (!isText(stream)) headers.push('Stream-SSE-Data-Encoding', 'base64');
+    if (start === stream.content.length && stream.state === 'closed')
+      headers.push(...this.#endHeaders(stream, start), 'Stream-Up-To-Date', 'true');
     res.writeHead(200, [...SAFE_HEADERS, ...headers, 'Cache-Control', 'no-cache, no-transform']);
     const until = performance.now() + SSE_DURATION_MS;
     const shouldContinue = () => !res.destroyed && !this.isStopping && !this.#tailer.isClosed;
@@ -246,6 +250,15 @@ export class Reads {
     }
     res.end();
   }
+}
+
+/**
+ * The protocol's Yjs server (0.2.7) adds 1 to the offset of its snapshot to read the later updates.
+ * Its updates have at least two bytes, so that offset is never the boundary of an append.
+ */
+function undoIncrement(stream: Stream, [origin, at]: Offset): Offset {
+  const isIncremented = !isText(stream) && at > 1 && !stream.content.isBoundary(at);
+  return [origin, isIncremented ? at - 1 : at];
 }
 
 /** Throws a 404 or 410 for a stream that is missing or deleted. Call it in the turn that uses the stream. */

@@ -15,10 +15,17 @@ import type {
 import { APPEND_BYTES, Content } from './content.ts';
 import { EncodingOverhead } from './encoding-overhead.ts';
 import { ExpiryQueue } from './expiry-queue.ts';
+import { LifetimeCounts } from './lifetime-counts.ts';
 import type { Outcome, RejectionName } from './outcome.ts';
 import { PathAliases } from './paths.ts';
 import { meetsPreconditions } from './preconditions.ts';
-import { isExpired, isJson, normalizeMediaType, type Stream } from './stream.ts';
+import {
+  hasDefaultLifetime,
+  isExpired,
+  isJson,
+  normalizeMediaType,
+  type Stream,
+} from './stream.ts';
 
 /** The overhead charged per stream, in addition to its strings. */
 export const STREAM_BYTES = 1024;
@@ -67,6 +74,9 @@ export class StateMachine {
    * them again.
    */
   copiedBytes = 0;
+  readonly lifetimes = new LifetimeCounts();
+  /** The number of streams that have expired in this state machine. */
+  expiredCount = 0;
   /** Called when a stream is appended to, closed or removed. */
   onChange: (path: string) => void = () => {};
   readonly #expiries: ExpiryQueue;
@@ -80,6 +90,7 @@ export class StateMachine {
       this.#aliases.add(stream.path);
       this.size += stream.size;
       this.overhead.measure(stream);
+      this.lifetimes.add(stream);
     }
   }
 
@@ -135,6 +146,8 @@ export class StateMachine {
         return this.#create(command, data, seq);
       case 'sweep':
         return this.#sweep();
+      case 'renew':
+        return this.#renew(command.lifetimeMs);
       case 'begin':
         if (!this.canStartSnapshot(metadata.now)) return { result: 'repeated' };
         metadata.snapshot = { of: seq, at: metadata.now, logBytes: metadata.logBytes };
@@ -158,8 +171,21 @@ export class StateMachine {
     for (;;) {
       const stream = this.#expiries.firstExpired(this.metadata.now);
       if (stream === null) return DONE;
-      this.#remove(stream);
+      this.#expire(stream);
     }
+  }
+
+  /** Includes streams that are overdue, because only a command removes them. */
+  #renew(lifetimeMs: number): Outcome {
+    for (const stream of this.streams.values()) {
+      if (!hasDefaultLifetime(stream)) continue;
+      this.lifetimes.remove(stream);
+      stream.idleMs = lifetimeMs;
+      stream.usedAt = this.metadata.now;
+      this.lifetimes.add(stream);
+      this.#expiries.add(stream);
+    }
+    return DONE;
   }
 
   #delete(stream: Stream, command: Delete): Outcome {
@@ -185,8 +211,13 @@ export class StateMachine {
   #find(path: string): Stream | undefined {
     const stream = this.streams.get(path);
     if (stream === undefined || !isExpired(stream, this.metadata.now)) return stream;
-    this.#remove(stream);
+    this.#expire(stream);
     return this.streams.get(path);
+  }
+
+  #expire(stream: Stream): void {
+    this.expiredCount += 1;
+    this.#remove(stream);
   }
 
   /**
@@ -195,6 +226,7 @@ export class StateMachine {
    */
   #remove(first: Stream): void {
     this.#grow(first, -first.content.size);
+    this.lifetimes.remove(first);
     first.state = 'gone';
     first.content = new Content();
     this.overhead.measure(first);
@@ -278,6 +310,7 @@ export class StateMachine {
     this.streams.set(path, stream);
     this.#aliases.add(path);
     this.#expiries.add(stream);
+    this.lifetimes.add(stream);
     this.size += size;
     this.overhead.measure(stream);
     return this.#buildOutcome('done', stream);

@@ -21,7 +21,7 @@ export interface Stream {
   readonly ttl: number | null;
   readonly expiresAt: number | null;
   /** The idle timeout; 0 for none. */
-  readonly idleMs: number;
+  idleMs: number;
   /** The path of the stream that this one was forked from. */
   readonly source: string | null;
   readonly producers: Map<string, readonly [epoch: number, seq: number]>;
@@ -46,6 +46,11 @@ const SLACK = 0.1;
 export function expiryTime({ expiresAt, idleMs, usedAt, state }: Stream): number {
   if (state === 'gone') return Number.POSITIVE_INFINITY;
   return expiresAt ?? (idleMs > 0 ? usedAt + idleMs * (1 + SLACK) : Number.POSITIVE_INFINITY);
+}
+
+/** Whether the stream exists and has no expiry of its own, so that `--lifetime` decides it. */
+export function hasDefaultLifetime({ ttl, expiresAt, state }: Stream): boolean {
+  return ttl === null && expiresAt === null && state !== 'gone';
 }
 
 export function isExpired(stream: Stream, now: number): boolean {

@@ -26,6 +26,7 @@ it('starts no snapshot that cannot fit, even if an abandoned one times out withi
     limits: [64 * MIB, 512 * MIB],
     garbageBytes: 16 * MIB,
     dropsForeign: true,
+    lifetimeMs: 0,
     log: { debug: ignore, info: ignore, warn: warnings.set.bind(warnings), error: ignore },
   });
   void compactor.run();

@@ -51,3 +51,21 @@ it('keeps the room for a snapshot with 507 while it cannot compact, and still ac
   assert.deepEqual([written, space.fitsSnapshot], [['delete'], true]);
   assert.equal(crowdedSpace({ maxLogBytes: 25 * MIB }).space.fitsSnapshot, false);
 });
+
+for (const [streams, sizeMib, overheadMib, maxLogMib, expected] of [
+  ['below 90% of --max-bytes', 89.9, 0, undefined, false],
+  ['at 90% of --max-bytes', 90, 0, undefined, true],
+  ['of text, below 90% of what MAX_LOG_BYTES allows', 27, 0, 64, false],
+  ['of text, above 90% of what MAX_LOG_BYTES allows', 28, 0, 64, true],
+  ['of binary data, above 90% of what MAX_LOG_BYTES allows', 21, 7, 64, true],
+  ['far below a third of a small MAX_LOG_BYTES', 0.01, 0, 1, false],
+] as const) {
+  it(`reports streams ${streams} as ${expected ? '' : 'not '}nearly full`, () => {
+    const machine = new StateMachine();
+    [machine.size, machine.overhead.bytes] = [sizeMib * MIB, overheadMib * MIB];
+    const limits = maxLogMib === undefined ? {} : { maxLogBytes: maxLogMib * MIB };
+    const options = { limits: [MIB, 100 * MIB], garbageBytes: MIB } as const;
+    const space = new LogSpace({ limits, write: () => assert.fail() }, machine, options);
+    assert.equal(space.isNearlyFull, expected);
+  });
+}

@@ -2,8 +2,10 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { it, type TestContext } from 'node:test';
 import type { ReplicatedLogClient, TailOptions } from '../../../src/client.ts';
-import { LogTailer } from '../../../src/lib/streams/log-tailer.ts';
+import { type Connect, LogTailer } from '../../../src/lib/streams/log-tailer.ts';
 import { waitFor } from '../../support/wait.ts';
+
+const HOOKS = { prepare: async () => {}, onLoaded: () => {}, onNoSnapshot: () => {} };
 
 /** Runs a tailer on a fake cluster with an empty log. */
 async function consumerOn(t: TestContext, log: { logId: string; epoch: number }) {
@@ -20,7 +22,7 @@ async function consumerOn(t: TestContext, log: { logId: string; epoch: number })
   };
   const tailer = new LogTailer(() => client as unknown as ReplicatedLogClient);
   t.after(() => tailer.end(new Error('the test is over')));
-  tailer.run(() => {});
+  tailer.run(HOOKS);
   await waitFor('the tail', () => tails.length === 1);
   return { tailer, tails, trims };
 }
@@ -30,6 +32,7 @@ it('reconnects its tail when the first response after the start has a newer epoc
   const { tailer, tails } = await consumerOn(t, log);
   log.epoch = 2;
   await tailer.current();
+  await waitFor('the second tail', () => tails.length === 2);
   assert.equal(tails[0]?.aborted, true);
 });
 
@@ -40,4 +43,36 @@ it('names its log in a trim, and sends none once the cluster has another log', a
   log.logId = 'two';
   await assert.rejects(tailer.trim(6), { status: 503 });
   assert.deepEqual(trims, [[5, { logId: 'one' }]]);
+});
+
+it('sends a pending read to the new master as soon as a node reports it', async (t) => {
+  const cluster = { master: 'old', epoch: 1, frozen: '' };
+  const hang = async (signal: AbortSignal): Promise<never> => {
+    await once(signal, 'abort');
+    throw signal.reason;
+  };
+  const connect: Connect = (end, nodes = ['old', 'new']) => {
+    const log = () => ({ start: 1, length: 0, committed: 0, logId: 'one', epoch: cluster.epoch });
+    const client = {
+      nodes,
+      read: async ({ signal = end }) => (nodes[0] === cluster.frozen ? hang(signal) : log()),
+      health: async (url: string) =>
+        url === cluster.frozen
+          ? hang(end)
+          : { ...log(), role: url === cluster.master ? 'master' : 'secondary' },
+      tail: ({ signal = end }) => ({
+        [Symbol.asyncIterator]: () => ({ next: () => hang(signal) }),
+      }),
+    };
+    return client as unknown as ReplicatedLogClient;
+  };
+  const tailer = new LogTailer(connect);
+  t.after(() => tailer.end(new Error('the test is over')));
+  await new Promise((onLoaded) => tailer.run({ ...HOOKS, onLoaded }));
+  Object.assign(cluster, { master: 'new', epoch: 2, frozen: 'old' });
+  let isCurrent = false;
+  tailer.current().then(() => {
+    isCurrent = true;
+  });
+  await waitFor('the read', () => isCurrent);
 });

@@ -124,6 +124,7 @@ class World {
       'use',
       'sweep',
     ] as const);
+    if (dice.chance(0.02)) return [{ op: 'renew', lifetimeMs: dice.pick([0, 30_000]) }];
     if (op === 'create') {
       const until = dice.pick([
         {},

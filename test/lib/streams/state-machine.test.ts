@@ -1,20 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type Command, type Create, encode } from '../../../src/lib/streams/commands.ts';
+import { type Command, encode } from '../../../src/lib/streams/commands.ts';
 import { Content } from '../../../src/lib/streams/content.ts';
 import { StateMachine } from '../../../src/lib/streams/state-machine.ts';
 import { isExpired, type Stream } from '../../../src/lib/streams/stream.ts';
 import { range } from '../../support/range.ts';
 import { Dice, seeds } from '../support.ts';
-
-function create(path: string, more: Partial<Create> = {}): Create {
-  return { op: 'create', path, lifetimeMs: 0, limits: [10_000, 1e9], ...more };
-}
-
-function apply(machine: StateMachine, command: Command, text = '', time = 1) {
-  const position = { id: '', index: 0, known: 0, seq: 1, bytes: 0 };
-  return machine.apply({ ...position, command, data: Buffer.from(text), time })?.result;
-}
+import { apply, create } from './support.ts';
 
 describe('a fork', () => {
   it('is not copied if it exceeds a limit', (t) => {

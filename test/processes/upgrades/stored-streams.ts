@@ -21,7 +21,7 @@ const FOLDERS = ['/in-snapshot', '/after-snapshot'] as const;
 /** The responses of the earlier gateway, by target. */
 export type StoredStreams = ReadonlyMap<string, object>;
 
-async function startOldGateway(t: TestContext, revision: string, nodes: readonly HasUrl[]) {
+export async function startOldGateway(t: TestContext, revision: string, nodes: readonly HasUrl[]) {
   const program = [process.execPath, await releasedProgram(revision, 'cli'), 'streams'];
   const urls = nodes.map(({ url }) => url).join();
   const flags = ['--nodes', urls, '--port', '0', '--garbage-bytes', `${GARBAGE_BYTES}`];

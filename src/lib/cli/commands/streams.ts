@@ -33,7 +33,11 @@ export const streams: Command = {
     },
     lifetime: {
       value: 'DURATION',
-      help: 'the idle time after which a stream without its own expiry is deleted; default 7d, 0: never',
+      help: 'the idle time after which a new stream without its own expiry is deleted; default 7d, 0: never',
+    },
+    'renew-lifetimes': {
+      value: null,
+      help: 'at the start, give --lifetime, counted from now, to all stored streams without their own expiry; use it after a restore',
     },
     'long-poll': { value: 'DURATION', help: 'how long a long poll waits; default 3s' },
     'max-stream-bytes': { value: 'N', help: 'the maximum size of one stream; default 64 MiB' },
@@ -44,7 +48,7 @@ export const streams: Command = {
     },
     'drop-foreign': {
       value: null,
-      help: 'compact even if that deletes messages of other applications',
+      help: 'compact even if that deletes messages of other applications, including events and unfinished jobs',
     },
     ...NODES,
   },
@@ -112,6 +116,7 @@ function parseOptions(call: Call): Omit<StreamsOptions, 'log'> {
   return {
     limits: [call.positiveInt('max-stream-bytes') ?? 64 * MIB, totalBytes],
     lifetimeMs: call.duration('lifetime', Number.POSITIVE_INFINITY) ?? 604_800_000,
+    renewsLifetimes: call.has('renew-lifetimes'),
     longPollMs: call.seconds('long-poll') ?? 3000,
     garbageBytes: call.nonNegativeInt('garbage-bytes') ?? 16 * MIB,
     dropsForeign: call.has('drop-foreign'),

@@ -198,3 +198,8 @@ export function readKnownMaster(value: any): KnownMaster | null {
     typeof id === 'string' && typeof url === 'string' && Number.isSafeInteger(epoch) && epoch >= 0;
   return isValid ? { id, url, epoch } : null;
 }
+
+/** Whether a master's limits include a `RETAIN_*` setting. */
+export function hasRetention(limits: MasterHealth['limits'] = {}): boolean {
+  return (limits.retainMessages ?? limits.retainBytes ?? limits.retainMs) !== undefined;
+}
