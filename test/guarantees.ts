@@ -26,6 +26,18 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     "An operator's move is not undone":
       'test/simulator/addresses/addresses.test.ts: keep the address of a member that an operator has moved, although its old name leads to it',
   },
+  'docs/build/streams.md#lifetimes': {
+    'A gateway logs how many streams expire':
+      'test/streams/lifetimes.slow.test.ts: logs how many streams expire, but not those that expired before its start',
+    'A gateway warns if streams expire sooner than its `--lifetime` says':
+      'test/streams/lifetimes.slow.test.ts: is degraded while streams expire sooner than its --lifetime says',
+    'Older gateways reject the format of a renewal':
+      'test/lib/streams/lifetimes.test.ts: is written in format 4',
+  },
+  'docs/build/streams.md#restore': {
+    'A restore with `--renew-lifetimes` keeps every stream without its own expiry':
+      'test/streams/backups.slow.test.ts: that is eight days old restores whole with --renew-lifetimes',
+  },
   'docs/guarantees.md#time-limits-and-shutdowns': {
     'A write that reports success survives a failover, whatever ends its wait':
       'test/processes/write-concern/table.slow.test.ts: reports no success for a write that a failover loses',

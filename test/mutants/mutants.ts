@@ -35,6 +35,7 @@ import { RESTORE_BUGS } from './restore-bugs.ts';
 import { CONSUMER_TRIM_BUGS, RETENTION_BUGS } from './retention-bugs.ts';
 import { SCHEDULE_BUGS } from './schedule-bugs.ts';
 import { SECONDARY_BUGS } from './secondary-bugs.ts';
+import { STREAMS_BUGS } from './streams-bugs.ts';
 import { TAG_BUGS } from './tag-bugs.ts';
 import { TAIL_BUGS } from './tail-bugs.ts';
 import { TURN_BUGS } from './turn-bugs.ts';
@@ -74,6 +75,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...mutantsForFeature(OUTBOX_BUGS),
   ...mutantsForFeature(METRIC_BUGS),
   ...mutantsForFeature(PYTHON_BUGS),
+  ...mutantsForFeature(STREAMS_BUGS),
 ];
 
 function mutantsForFeature(list: FeatureBugs): Mutant[] {

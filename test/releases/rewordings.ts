@@ -26,6 +26,10 @@ export const REWORDINGS: readonly Rewording[] = [
     file: 'test/client/events/calls.test.ts',
     texts: { 'readAll({ from: 13 })': "readAll({ from: 13, readConcern: 'linearizable' })" },
   },
+  {
+    file: 'test/processes/backup/command.slow.test.ts',
+    texts: { '/retention has overtaken .* seq 1': '/a trim has overtaken .* seq 1' },
+  },
   ...DIFFERENCES.flatMap(({ masks = [] }) => masks),
 ];
 

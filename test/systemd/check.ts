@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
-import { readSection } from '../docs/pages.ts';
+import { readSection, textOf } from '../docs/pages.ts';
 import { findBlock, PAGE } from '../docs/production-machine.ts';
 import { missingHistory, releasedText } from '../releases/history.ts';
 import { waitFor } from '../support/wait.ts';
@@ -185,6 +185,39 @@ it('the production page, from one node to three', async (t) => {
     await a.call('append --w all Again');
     for (const machine of [a, b, c]) await assertLog(machine, ...messages, 'Again');
   });
+});
+
+it('a gateway for streams, with its backup and restore', async (t) => {
+  t.after(removeContainers);
+  const machine = await Container.boot();
+  const send = (method: string, body = 'null') => {
+    const headers = "{ authorization: 'Bearer for-streams' }";
+    const request = `fetch('http://localhost:8090/chat', { method: '${method}', headers: ${headers}, body: ${body} })`;
+    const script = `${request}.then(async (r) => console.log(r.status, await r.text()))`;
+    return waitFor('the gateway', async () => {
+      const { code, output } = await machine.attempt(`node -e "${script}"`);
+      return code === 0 && !output.startsWith('503') && output.trim();
+    });
+  };
+  await setUp(machine, 'STREAMS_TOKEN=for-streams');
+  await machine.run(findBlock('replicated-log-streams.service'));
+  assert.equal(await send('PUT', "'Kept'"), '201');
+  await machine.run(`mkdir -p /mnt/backup; ${findBlock('mkdir')}`);
+  await machine.write(CRON_FILE, findBlock('#!/bin/sh', textOf('docs/build/streams.md')));
+  assert.equal(
+    await machine.run(`chmod +x ${CRON_FILE}; env -i PATH=/usr/bin:/bin ${CRON_FILE} 2>&1`),
+    '',
+  );
+  assert.equal(await send('POST', "'Lost'"), '204');
+
+  await machine.run(`systemctl stop replicated-log-streams\n${MOVE_AWAY}`);
+  await machine.run(`${RESTORE.replace('backup/replicated-log', '$&/2*')}\n${START}`);
+  await machine.run(`set -a; . ${ENV_FILE}
+    replicated-log streams --renew-lifetimes >renewal.log &
+    timeout 60 sh -c 'until grep streams-renewed renewal.log; do sleep 0.2; done'
+    kill $!; wait $!`);
+  await machine.reboot();
+  assert.equal(await send('GET'), '200 Kept');
 });
 
 it('mistakes in the env file', async (t) => {

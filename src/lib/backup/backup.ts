@@ -3,6 +3,7 @@
  * response that a master has confirmed, and accepts any other only if no master is available.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { hasRetention } from '../client/admin/health.ts';
 import { CancelScope } from '../client/cancel-scope.ts';
 import { allNodesUnreachable, NoAnswerError, ProblemError } from '../client/errors.ts';
 import type { Transport } from '../client/transport.ts';
@@ -17,7 +18,7 @@ import { canConfirm, fetchBackup, listSources, reportStored, type Source } from 
 const MASTER_WAIT_MS = 10_000;
 /** How long it retries if no node has ever responded, in ms. */
 const UNREACHABLE_MS = 5000;
-/** How often a first backup starts again because retention has overtaken it. */
+/** How often a first backup starts again because a trim has overtaken it. */
 const RESTARTS_MAX = 10;
 
 export interface BackupOptions {
@@ -82,6 +83,7 @@ class BackupRun {
   #added = 0;
   #restarts = 0;
   #hasReachedNode = false;
+  #hasRetention = false;
   #progressAt = performance.now();
 
   constructor(options: BackupOptions) {
@@ -101,7 +103,8 @@ class BackupRun {
       if (!(outcome instanceof Error)) return outcome;
       this.#scope.throwIfOver();
       if (this.#isOvertaken(outcome)) this.#restart();
-      else if (isPermanent(outcome)) throw explainRejection(outcome, path, this.#end);
+      else if (isPermanent(outcome))
+        throw explainRejection(outcome, path, this.#end, this.#hasRetention);
       if (this.#progressAt !== progressAt) failures = 1;
       const limitMs = this.#hasReachedNode ? timeoutMs : Math.min(timeoutMs, UNREACHABLE_MS);
       if (this.#stalledMs >= limitMs) throw outcome;
@@ -125,6 +128,9 @@ class BackupRun {
     const { sources, failures } = await listSources(transport, this.#scope, nodes);
     if (sources.length === 0) return allNodesUnreachable(nodes, failures[0] as NoAnswerError);
     this.#hasReachedNode = true;
+    this.#hasRetention = sources.some(
+      ({ health }) => health.role === 'master' && hasRetention(health.limits),
+    );
     const confirming = sources.filter(canConfirm);
     const errors: Error[] = [];
     for (const source of confirming) {

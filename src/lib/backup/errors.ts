@@ -8,8 +8,19 @@ export class BackupRejection extends Error {}
 
 const ADVICE = 'Keep this directory, and back up into a new one';
 
-/** Words a node's rejection of a backup that ends at `end`. Returns any other error unchanged. */
-export function explainRejection(error: unknown, path: string, end: BackupEnd | null): unknown {
+const STREAMS_ADVICE =
+  'Streams gateways trim the log, so a cluster for streams needs the script in docs/build/streams.md#backups';
+
+/**
+ * Words a node's rejection of a backup that ends at `end`. Returns any other error unchanged.
+ * @param hasRetention whether the master reports a `RETAIN_*` setting
+ */
+export function explainRejection(
+  error: unknown,
+  path: string,
+  end: BackupEnd | null,
+  hasRetention: boolean,
+): unknown {
   if (!(error instanceof ProblemError)) return error;
   const { problem, fields } = error;
   const reject = (message: string) => new BackupRejection(message, { cause: error });
@@ -26,7 +37,8 @@ export function explainRejection(error: unknown, path: string, end: BackupEnd | 
   }
   if (problem === 'trimmed') {
     const gap = `it ends at seq ${end.length}, and the cluster has trimmed all messages before seq ${fields.start}`;
-    return reject(`retention has overtaken ${path}: ${gap}. ${ADVICE}`);
+    if (hasRetention) return reject(`retention has overtaken ${path}: ${gap}. ${ADVICE}`);
+    return reject(`a trim has overtaken ${path}: ${gap}. ${ADVICE}. ${STREAMS_ADVICE}`);
   }
   if (problem !== 'diverged') return error;
   const cause = 'the cluster has been restored from an older backup, or has lost messages';

@@ -20,7 +20,16 @@ import {
   UNFINISHED_NAME,
 } from '../storage/unfinished-backup.ts';
 import { RESTORING_NAME } from '../storage/unfinished-restore.ts';
+import { isGatewayMessage } from '../streams/commands.ts';
 import { assertEmpty, listFiles } from './restore-paths.ts';
+
+export interface AdoptedLog {
+  readonly consumers: number;
+  /** The size of the log, as `MAX_LOG_BYTES` counts it. */
+  readonly bytes: number;
+  /** Whether a streams gateway has written its last message. */
+  readonly hasStreams: boolean;
+}
 
 export class RestoreDirectory {
   readonly directory: Directory;
@@ -52,10 +61,9 @@ export class RestoreDirectory {
 
   /**
    * Opens the copied log as a node does, which drops a torn tail and builds the missing indexes. Then marks
-   * it as complete, which an election needs, and moves the consumers to it. Returns their number, and the
-   * size of the log.
+   * it as complete, which an election needs, and moves the consumers to it.
    */
-  async adoptLog(backupLogId: string): Promise<{ consumers: number; bytes: number }> {
+  async adoptLog(backupLogId: string): Promise<AdoptedLog> {
     const { directory } = this;
     const failures: Error[] = [];
     const { journal, restored, close } = openLocked(directory, this.#lock, {
@@ -69,17 +77,19 @@ export class RestoreDirectory {
     // A node that has changed its log may still have the table of the earlier one, which is ignored.
     const table = store.restored?.logId === backupLogId ? store.restored : null;
     let isWritten: boolean;
-    let bytes: number;
+    let adopted: AdoptedLog;
     try {
       const replica = new Replica(journal, restored);
-      bytes = replica.bytes;
-      const moved = table && restoreTable(table, replica.logId as string, replica.log.length);
+      const { log, bytes } = replica;
+      const hasStreams = log.length >= log.start && isGatewayMessage(log.textAt(log.length));
+      adopted = { consumers: table?.consumers.length ?? 0, bytes, hasStreams };
+      const moved = table && restoreTable(table, replica.logId as string, log.length);
       isWritten = (moved === null || store.save(moved)) && replica.becomeComplete();
     } finally {
       await close();
     }
     if (failures.length > 0 || !isWritten) throw this.explain(failures[0] ?? 'ENOSPC');
-    return { consumers: table?.consumers.length ?? 0, bytes };
+    return adopted;
   }
 
   finish(): void {

@@ -22,18 +22,16 @@ import { tryParseObject } from '../wire/fields.ts';
 import type { BackupContents } from './backup-directory.ts';
 import { BackupRejection } from './errors.ts';
 import { readNewestSegment } from './inspect.ts';
-import { RestoreDirectory } from './restore-directory.ts';
+import { type AdoptedLog, RestoreDirectory } from './restore-directory.ts';
 import { assertEmpty, assertSeparate, assertUnused, listFiles } from './restore-paths.ts';
 
-export interface RestoreResult extends BackupContents {
+export interface RestoreResult extends BackupContents, AdoptedLog {
   readonly backupLogId: string;
   readonly directories: readonly string[];
-  /** The size of the log, as `MAX_LOG_BYTES` counts it. */
-  readonly bytes: number;
 }
 
 /** What all directories of one restore have in common. */
-type Plan = Omit<RestoreResult, 'consumers' | 'directories' | 'bytes'>;
+type Plan = Omit<RestoreResult, keyof AdoptedLog | 'directories'>;
 
 export interface RestoreRequest {
   readonly backup: string;
@@ -91,7 +89,7 @@ export async function writeRestore(
   const source = viewDirectory(request.backup);
   const targets = paths.map((path) => new RestoreDirectory(path));
   let copied = 0;
-  let adopted = { consumers: 0, bytes: 0 };
+  let adopted = { consumers: 0, bytes: 0, hasStreams: false };
   try {
     await forEachTarget(targets, (target) => target.begin(JSON.stringify(plan)));
     // A change of the backup also explains any error.

@@ -98,17 +98,27 @@ describe('replicated-log backup', { concurrency: 2 }, () => {
     assert.equal((await append(restored, { message: 'c' }, key)).body.seq, 3);
   });
 
-  it('changes nothing if retention has overtaken the directory, or it has another log', async (t) => {
+  it('changes nothing if a trim has overtaken the directory, or it has another log', async (t) => {
     const { master } = await startCluster(t, { count: 0 });
     const path = newBackupPath(t);
     await mustAppend(master, { message: 'a' });
     await backUp(t, [master], path);
     await mustAppend(master, { messages: ['b', 'c'] });
     await trim(master, 3);
-    await assertRejected(t, [master], path, 1, /retention has overtaken .* seq 1, .* before seq 3/);
+    await assertRejected(t, [master], path, 1, /a trim has overtaken .* seq 1, .* before seq 3/);
     const other = await startCluster(t, { count: 1 });
     await assertRejected(t, [other.master], path, 1, /is a backup of another log/);
     await assertRejected(t, [other.s1], path, 1, /is a backup of another log/);
+  });
+
+  it('blames retention for a gap only if the master has it', async (t) => {
+    const { master } = await startCluster(t, { count: 0, master: { RETAIN_MS: '45d' } });
+    const path = newBackupPath(t);
+    await mustAppend(master, { message: 'a' });
+    await backUp(t, [master], path);
+    await mustAppend(master, { messages: ['b', 'c'] });
+    await trim(master, 3);
+    await assertRejected(t, [master], path, 1, /retention has overtaken .* a new one$/m);
   });
 
   it('starts a first backup again if retention overtakes it', async (t) => {

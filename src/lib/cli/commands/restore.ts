@@ -11,6 +11,8 @@ import { formatCount, printResult, StatusLine } from '../output.ts';
 
 /** Such an id needs no encoding in a header or a file name. */
 const LOG_ID = /^[\w.-]{1,100}$/;
+const STREAMS_NOTE =
+  'streams have aged in this backup, so stop all gateways before you start the nodes, and start the first one with --renew-lifetimes; see docs/build/streams.md#restore';
 
 export const restore: Command = {
   name: 'restore',
@@ -40,8 +42,10 @@ The restored log has a new log id, so nodes that still have the old log cannot c
     // A failed shell substitution leaves only the prefix, which every later restore would reuse.
     if (logId === RESTORED_PREFIX)
       throw new UsageError(`--log-id needs a unique part after '${logId}'`);
-    const { bytes, ...result } = await runRestore({ backup, paths, logId }, call.isJson);
-    await printResult(call, result, formatResult({ ...result, bytes }));
+    const restored = await runRestore({ backup, paths, logId }, call.isJson);
+    const { bytes, hasStreams, ...result } = restored;
+    await printResult(call, result, formatResult(restored));
+    if (hasStreams && !call.isJson) note(STREAMS_NOTE);
     if (paths.length === 1 && logId === undefined && !call.isJson)
       note(`all nodes need the same log id, so restore the others with --log-id ${result.logId}`);
     return EXIT.done;

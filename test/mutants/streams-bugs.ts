@@ -1,0 +1,38 @@
+/** Bugs with which a streams gateway loses streams, or hides that it is about to. */
+import type { FeatureBugs } from './mutant.ts';
+
+const RENEWS = 'A restore with `--renew-lifetimes` keeps every stream without its own expiry';
+
+export const STREAMS_BUGS: FeatureBugs = {
+  'src/lib/streams/state-machine.ts': {
+    'streams: a renewal counts from the last use': {
+      text: 'stream.idleMs = lifetimeMs;\n      stream.usedAt = this.metadata.now;',
+      replacement: 'stream.idleMs = lifetimeMs;',
+      guarantee: RENEWS,
+    },
+    'streams: an expiry is not counted': {
+      text: 'this.expiredCount += 1;',
+      guarantee: 'A gateway logs how many streams expire',
+    },
+  },
+  'src/lib/streams/gateway.ts': {
+    'streams: the flag renews nothing': {
+      text: 'if (this.#options.renewsLifetimes)',
+      replacement: 'if (false)',
+      guarantee: RENEWS,
+    },
+  },
+  'src/lib/streams/commands.ts': {
+    'streams: a renewal is written in an older format': {
+      text: "return 'streams/4';",
+      replacement: "return 'streams/3';",
+      guarantee: 'Older gateways reject the format of a renewal',
+    },
+  },
+  'src/lib/streams/lifetime-counts.ts': {
+    'streams: no lifetime counts as shorter than 0': {
+      text: 'otherMs === 0 || ',
+      guarantee: 'A gateway warns if streams expire sooner than its `--lifetime` says',
+    },
+  },
+};
