@@ -79,6 +79,7 @@ export const FORMATS = {
   'streams/1': '6efd741',
   'streams/2': '619f9a8',
   'streams/3': '54d685af',
+  'streams/4': '19be1b23',
   'outbox tables 1': 'f212ee3e',
   'command ids': '23b222cc',
   'read model checkpoints 1': '3e8f631c',

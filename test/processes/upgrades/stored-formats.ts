@@ -89,6 +89,7 @@ const SIGNATURES: Readonly<Record<FileFormat, Signature>> = {
   'streams/1': { scenario: 'elected', file: LOG, text: '"message":"streams/1', until: 'streams/2' },
   'streams/2': { scenario: 'elected', file: LOG, text: '"message":"streams/2' },
   'streams/3': { scenario: 'elected', file: LOG, text: '"message":"streams/3' },
+  'streams/4': { scenario: 'elected', file: LOG, text: '"message":"streams/4' },
 };
 
 export function listFormats(scenario: Scenario): FileFormat[] {

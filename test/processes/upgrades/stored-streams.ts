@@ -2,7 +2,13 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import { releasedProgram, supports } from '../../releases/history.ts';
-import { type GatewayRun, senderTo, startGateway, untilLogged } from '../../streams/gateway.ts';
+import {
+  type GatewayRun,
+  senderTo,
+  startGateway,
+  stopGateway,
+  untilLogged,
+} from '../../streams/gateway.ts';
 import { CommandRun } from '../../support/command.ts';
 import { type HasUrl, messages } from '../../support/http/client.ts';
 
@@ -21,11 +27,16 @@ const FOLDERS = ['/in-snapshot', '/after-snapshot'] as const;
 /** The responses of the earlier gateway, by target. */
 export type StoredStreams = ReadonlyMap<string, object>;
 
-export async function startOldGateway(t: TestContext, revision: string, nodes: readonly HasUrl[]) {
+export async function startOldGateway(
+  t: TestContext,
+  revision: string,
+  nodes: readonly HasUrl[],
+  ...args: string[]
+) {
   const program = [process.execPath, await releasedProgram(revision, 'cli'), 'streams'];
   const urls = nodes.map(({ url }) => url).join();
   const flags = ['--nodes', urls, '--port', '0', '--garbage-bytes', `${GARBAGE_BYTES}`];
-  const run = new CommandRun(t, [...program, ...flags], { NODE_V8_COVERAGE: '' });
+  const run = new CommandRun(t, [...program, ...flags, ...args], { NODE_V8_COVERAGE: '' });
   await untilLogged({ run }, 'streams-loaded');
   return { url: /"url":"([^"]+)"/.exec(run.output)?.[1] as string, run };
 }
@@ -87,6 +98,8 @@ export async function writeStreams(
   for (const target of targets) stored.set(target, await readStream(gateway, target));
   gateway.run.child.kill('SIGKILL');
   await gateway.run.ended;
+  if (supports(revision, 'streams/4'))
+    await stopGateway(await startOldGateway(t, revision, nodes, '--renew-lifetimes'));
   const log = await messages(nodes[0]);
   assert(!isFormat3 || log.some((message) => message.startsWith('streams/3 ')));
   return stored;
@@ -103,6 +116,5 @@ export async function assertSameStreams(
   for (const [target, before] of stored)
     assert.deepEqual({ target, ...(await readStream(gateway, target)) }, { target, ...before });
   assert.doesNotMatch(gateway.run.output, /streams-foreign-message/);
-  gateway.run.child.kill('SIGTERM');
-  await gateway.run.ended;
+  await stopGateway(gateway);
 }
