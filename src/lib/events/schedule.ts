@@ -155,8 +155,7 @@ class Schedule {
     // A copy that keeps losing to another is not failing.
     if (state.time !== (this.#lastRead?.time ?? null)) this.#resetFailures();
     // A restored log may lack the ticks that this copy remembers.
-    const isNewLog = this.#lastRead === null || this.#lastRead.logId !== state.logId;
-    if (isNewLog && this.#since !== null) this.#fallback = this.#since;
+    if (this.#isNewLog(state) && this.#since !== null) this.#fallback = this.#since;
     if (state.time !== null) {
       this.#noteTick(state.time);
       this.#warnings.checkNewestTick(state.time);
@@ -172,6 +171,11 @@ class Schedule {
     return state;
   }
 
+  /** Whether this is the first read of this log, after a start or a restore. */
+  #isNewLog({ logId }: TickState): boolean {
+    return this.#lastRead === null || this.#lastRead.logId !== logId;
+  }
+
   #noteTick(time: number): void {
     this.#fallback = Math.max(this.#fallback, time);
   }
@@ -185,7 +189,7 @@ class Schedule {
     this.#warnings.reportSkipped(first, until);
   }
 
-  /** With `since`, each start meets trimmed ticks, so this allows for clock skew, and warns selectively. */
+  /** With `since`, each start or restore meets trimmed ticks, so this allows for clock skew, and warns selectively. */
   async #skipTrimmedWithSince(state: TickState, trimmedTime: number): Promise<void> {
     const now = Date.now();
     const first = this.#next(this.#findResumeTime(state));
@@ -202,7 +206,7 @@ class Schedule {
     this.#noteTick(last);
     this.#ticks.advanceTo(last);
     const isOrdinaryStart =
-      this.#lastRead === null && !hasTick && isExpired(last, trimmedTime, this.#limits);
+      this.#isNewLog(state) && !hasTick && isExpired(last, trimmedTime, this.#limits);
     if (!isOrdinaryStart) this.#warnings.reportSkipped(first, last);
   }
 

@@ -227,3 +227,28 @@ it('appends the ticks again that a restored log without any tick lacks', async (
   log = clientOf((await startNodes(t)).nodes, { signal: t.signal });
   assert.deepEqual(await waitForTick(log, timeAt('01:00')), await listTicks(original));
 });
+
+for (const [age, now, warningCount] of [
+  ['older', '04:45', 0],
+  ['younger', '04:20', 1],
+] as const) {
+  it(`gives ${warningCount} warnings at a restored log whose trimmed tick is ${age} than the retention`, async (t) => {
+    const { log: restored, trimUntil } = await setUp(t);
+    await trimUntil(timeAt('04:10'));
+    const { log: original, setClock, startAt, warnings } = await setUp(t);
+    let log = original;
+    const moving = replaceMethods(log, {
+      append: (messages, options) => log.append(messages, options),
+      readAll: (options) => log.readAll(options),
+      read: (options) => log.read(options),
+    });
+    const schedule = startAt(now, { missed: 'latest' }, moving);
+    await waitForTick(original, timeAt('04:00'));
+    await schedule.settle();
+    log = restored;
+    await schedule.settle();
+    setClock(timeAt('05:00'));
+    assert.deepEqual(await waitForTick(restored, timeAt('05:00')), [timeAt('05:00')]);
+    assert.equal(warnings.length, warningCount, warnings.join());
+  });
+}
