@@ -17,7 +17,7 @@ export const STREAMS_BUGS: FeatureBugs = {
   },
   'src/lib/streams/gateway.ts': {
     'streams: the flag renews nothing': {
-      text: 'if (this.#options.renewsLifetimes)',
+      text: 'if (options.renewsLifetimes)',
       replacement: 'if (false)',
       guarantee: RENEWS,
     },

@@ -57,12 +57,18 @@ describe('a gateway without --renew-lifetimes', { concurrency: 2 }, () => {
     assert.doesNotMatch(second.run.output, /streams-expired|streams-overdue/);
   });
 
-  it('warns about streams that have expired while no gateway was running', async (t) => {
+  it('is degraded if streams have expired while no gateway was running', async (t) => {
     const master = await storeStreams(t, '7d');
     const gateway = await startGateway(t, [master], [], daysLater(8));
     const [warning] = listEvents(gateway, 'streams-overdue');
     assert.deepEqual([warning?.level, warning?.streams], ['warn', 2]);
-    assert.match(warning?.reason, /--renew-lifetimes/);
+    assert.match((await readReadiness(gateway)).reason, /restore it again.*--renew-lifetimes/);
+  });
+
+  it('does not warn about streams that have expired during its restart', async (t) => {
+    const master = await storeStreams(t, '7d');
+    const gateway = await startGateway(t, [master], [], daysLater(7.7 + 1 / 1440));
+    assert.equal((await readReadiness(gateway)).status, 'ok');
   });
 });
 
@@ -79,7 +85,7 @@ describe('a gateway with --renew-lifetimes', { concurrency: 2 }, () => {
     assert.match(`${(await messages(master))[stored]}`, /^streams\/4 .*\[\[\{"op":"renew"/);
   });
 
-  it('warns if it shortens lifetimes', async (t) => {
+  it('is degraded if it has shortened lifetimes', async (t) => {
     const gateway = await startGateway(t, [await storeStreams(t, '0')], ['--renew-lifetimes']);
     const events = ['streams-renewed', 'streams-lifetimes-shortened'].flatMap((event) =>
       listEvents(gateway, event).map(({ level, streams }) => [level, streams]),
@@ -88,6 +94,7 @@ describe('a gateway with --renew-lifetimes', { concurrency: 2 }, () => {
       ['info', 2],
       ['warn', 2],
     ]);
+    assert.equal((await readReadiness(gateway)).status, 'degraded');
   });
 
   it('makes an older gateway exit with 1 instead of diverging', {

@@ -3,15 +3,13 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { type HasUrl, setFaults } from '../support/http/client.ts';
 import { startProxy } from '../support/http/http-proxy.ts';
-import { startMembers } from '../support/nodes/local.ts';
+import { startElected } from '../support/nodes/local.ts';
 import { waitFor } from '../support/wait.ts';
 import { senderTo, startGateway } from './gateway.ts';
 
 /** Three members behind proxies. The first in `proxies` lags, and the second is the master's. */
 async function startLaggingFirst(t: TestContext) {
-  const members = await startMembers(t);
-  const master = await members.master();
-  const [lagging, other] = members.others(master) as [typeof master, typeof master];
+  const [, master, lagging, other] = await startElected(t);
   await setFaults(lagging, { delayMs: 700 });
   const start = (node: HasUrl) => startProxy(t, node);
   const proxies = [await start(lagging), await start(master), await start(other)] as const;
@@ -29,10 +27,10 @@ describe('a gateway with a lagging secondary first in --nodes', { concurrency: 2
   it('confirms its reads at the master', async (t) => {
     const { proxies } = await startLaggingFirst(t);
     const send = senderTo(await startGateway(t, proxies));
-    const before = countReads(proxies[0]);
+    const before = countReads(proxies[1]);
     await send('PUT', '/a', 'text');
     assert.equal((await send('GET', '/a')).text, 'text');
-    assert.equal(countReads(proxies[0]), before);
+    assert(countReads(proxies[1]) > before);
   });
 
   for (const writer of ['itself', 'another gateway']) {

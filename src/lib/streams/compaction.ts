@@ -13,7 +13,7 @@ import type { LogTailer } from './log-tailer.ts';
 import type { Replay } from './replay.ts';
 import { takeSnapshot } from './snapshot.ts';
 import { STREAM_BYTES, type StateMachine } from './state-machine.ts';
-import { Warnings } from './warnings.ts';
+import type { Warnings } from './warnings.ts';
 
 export interface CompactionOptions extends SpaceOptions, ExpiryOptions {
   /** Whether messages that no gateway wrote may be trimmed. */
@@ -29,7 +29,7 @@ const REWRITE_PAUSE_FACTOR = 10;
 
 export class Compactor {
   readonly space: LogSpace;
-  readonly warnings: Warnings;
+  readonly #warnings: Warnings;
   readonly #tailer: LogTailer;
   readonly #machine: StateMachine;
   readonly #options: CompactionOptions;
@@ -41,13 +41,18 @@ export class Compactor {
   /** The earliest time of the next replacement of a trimmed snapshot. */
   #rewriteAt = 0;
 
-  constructor(tailer: LogTailer, machine: StateMachine, options: CompactionOptions) {
+  constructor(
+    tailer: LogTailer,
+    machine: StateMachine,
+    warnings: Warnings,
+    options: CompactionOptions,
+  ) {
     this.#tailer = tailer;
     this.#machine = machine;
     this.#options = options;
     this.space = new LogSpace(tailer, machine, options);
-    this.warnings = new Warnings(options.log);
-    this.#sweeper = new Sweeper(tailer, machine, this.warnings, options);
+    this.#warnings = warnings;
+    this.#sweeper = new Sweeper(tailer, machine, warnings, options);
     this.#reportedLimit = options.limits[1];
   }
 
@@ -89,7 +94,7 @@ export class Compactor {
     space.admitWaiters();
     await this.#sweeper.step();
     const isTrimmed = await this.#isTrimmedPastSnapshot();
-    this.warnings.set('streams-snapshot-trimmed', isTrimmed, { start: tailer.start });
+    this.#warnings.set('streams-snapshot-trimmed', isTrimmed, { start: tailer.start });
     if (this.#isStopped || !machine.canStartSnapshot(Date.now())) return;
     // An abandoned snapshot may have timed out since `#inspect`, so the room is checked again.
     const isDue = isTrimmed
@@ -110,15 +115,15 @@ export class Compactor {
     const isIdle = this.#machine.canStartSnapshot(Date.now()) && this.#machine.untrimmedBytes === 0;
     const isFull = isIdle && !space.fitsSnapshot;
     space.isCompactable = !isFull && !Number.isFinite(seq);
-    this.warnings.set('streams-foreign-message', Number.isFinite(seq), { seq });
-    this.warnings.set('streams-log-full', isFull || space.isOversized, {
+    this.#warnings.set('streams-foreign-message', Number.isFinite(seq), { seq });
+    this.#warnings.set('streams-log-full', isFull || space.isOversized, {
       ...limits,
       ...space.usage,
     });
-    this.warnings.set('streams-retention-set', this.#isRetentionSet, limits);
+    this.#warnings.set('streams-retention-set', this.#isRetentionSet, limits);
     const [, maxBytes] = space.limits;
     const bytes = this.#machine.size;
-    this.warnings.set('streams-nearly-full', space.isNearlyFull, { bytes, maxBytes });
+    this.#warnings.set('streams-nearly-full', space.isNearlyFull, { bytes, maxBytes });
     if (maxBytes !== this.#reportedLimit) {
       const reason = 'the streams and their snapshot must fit into MAX_LOG_BYTES';
       this.#options.log.info('streams-limit-changed', { maxBytes, reason });
@@ -147,7 +152,7 @@ export class Compactor {
   async #isTrimmedPastSnapshot(): Promise<boolean> {
     if (!this.#seemsTrimmedPastSnapshot) return false;
     // Another gateway may have trimmed to a snapshot that this one has not applied yet.
-    if (!this.warnings.has('streams-snapshot-trimmed')) await this.#tailer.current();
+    if (!this.#warnings.has('streams-snapshot-trimmed')) await this.#tailer.current();
     return this.#seemsTrimmedPastSnapshot;
   }
 

@@ -2,7 +2,7 @@
 import type { Command } from './commands.ts';
 import type { LogTailer } from './log-tailer.ts';
 import type { StateMachine } from './state-machine.ts';
-import { hasDefaultLifetime, isExpired } from './stream.ts';
+import { hasDefaultLifetime, isExpired, type Stream } from './stream.ts';
 import type { StreamsLog, Warnings } from './warnings.ts';
 
 export interface ExpiryOptions {
@@ -15,8 +15,13 @@ export interface ExpiryOptions {
 const SWEEP_INTERVAL_MS = 500;
 /** The minimum time between two log lines that count expired streams. */
 const REPORT_INTERVAL_MS = 1000;
-/** A running gateway would have swept a stream that expired this long ago. */
-const OVERDUE_MS = 1000;
+/**
+ * A stream is overdue this share of its lifetime after its expiry: ten minutes for a week. Streams that
+ * expire during an ordinary restart cause no warning.
+ */
+const OVERDUE_SHARE = 0.001;
+/** Even a running gateway may take this long to sweep a stream. */
+const OVERDUE_MS_MIN = 1000;
 
 export class Sweeper {
   readonly #tailer: Pick<LogTailer, 'write'>;
@@ -67,25 +72,22 @@ export class Sweeper {
 export async function renewLifetimes(
   { lifetimes }: StateMachine,
   write: (command: Command) => Promise<unknown>,
+  warnings: Warnings,
   { lifetimeMs, log }: ExpiryOptions,
 ): Promise<void> {
-  const shortened = lifetimes.countLongerThan(lifetimeMs);
+  const streams = lifetimes.countLongerThan(lifetimeMs);
   await write({ op: 'renew', lifetimeMs });
   log.info('streams-renewed', { streams: lifetimes.total, lifetimeMs });
-  if (shortened === 0) return;
-  const reason =
-    'these streams had a longer lifetime, or never expired; to undo that, start again with --renew-lifetimes and the longer --lifetime';
-  log.warn('streams-lifetimes-shortened', { streams: shortened, lifetimeMs, reason });
+  warnings.set('streams-lifetimes-shortened', streams > 0, { streams, lifetimeMs });
 }
 
 /** Warns about the streams that a gateway without `--renew-lifetimes` deletes as soon as it has loaded them. */
-export function warnOfOverdueStreams({ streams }: StateMachine, log: StreamsLog): void {
-  const time = Date.now() - OVERDUE_MS;
-  const overdue = [...streams.values()].filter(
-    (stream) => hasDefaultLifetime(stream) && isExpired(stream, time),
+export function warnOfOverdueStreams(machine: StateMachine, warnings: Warnings): void {
+  const now = Date.now();
+  const expired = [...machine.streams.values()].filter(
+    (stream) => hasDefaultLifetime(stream) && isExpired(stream, now),
   );
-  if (overdue.length === 0) return;
-  const reason =
-    'these streams have expired while no gateway was running, and are deleted now; if the log is from a backup, restore it again, and start the first gateway with --renew-lifetimes';
-  log.warn('streams-overdue', { streams: overdue.length, reason });
+  const isOverdue = (stream: Stream) =>
+    isExpired(stream, now - Math.max(OVERDUE_MS_MIN, stream.idleMs * OVERDUE_SHARE));
+  warnings.set('streams-overdue', expired.some(isOverdue), { streams: expired.length });
 }

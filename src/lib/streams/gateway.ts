@@ -33,6 +33,7 @@ import {
   requireUncompressed,
   toStoredData,
 } from './requests.ts';
+import { Warnings } from './warnings.ts';
 
 export interface StreamsOptions extends CompactionOptions {
   /** Whether the stored streams get `lifetimeMs` whenever the gateway loads them. */
@@ -64,6 +65,7 @@ export class Gateway {
   readonly http: NodeServer;
   readonly #options: StreamsOptions;
   readonly #connect: Connect;
+  readonly #warnings: Warnings;
   #tailer!: LogTailer;
   #reads!: Reads;
   /** Null until the streams are loaded. */
@@ -73,6 +75,7 @@ export class Gateway {
   constructor(connect: Connect, options: StreamsOptions) {
     this.#options = options;
     this.#connect = connect;
+    this.#warnings = new Warnings(options.log);
     this.#resetTailer();
     const server = { routes: [], apiToken: null, clusterToken: null, logger: options.log };
     this.http = createServer(server, (context) =>
@@ -91,17 +94,19 @@ export class Gateway {
    * the log has a newer format.
    */
   async run(): Promise<never> {
-    const { log } = this.#options;
+    const options = this.#options;
+    const warnings = this.#warnings;
+    const { log } = options;
     for (;;) {
       const tailer = this.#tailer;
       const tailing = tailer.run({
         prepare: async (machine, write) => {
-          if (this.#options.renewsLifetimes) await renewLifetimes(machine, write, this.#options);
-          else warnOfOverdueStreams(machine, log);
+          if (options.renewsLifetimes) await renewLifetimes(machine, write, warnings, options);
+          else warnOfOverdueStreams(machine, warnings);
         },
         onLoaded: (machine) => {
           log.info('streams-loaded', { streams: machine.streams.size, seq: tailer.replay?.seq });
-          this.#compactor = new Compactor(tailer, machine, this.#options);
+          this.#compactor = new Compactor(tailer, machine, warnings, options);
           this.#compactor.run();
         },
         onNoSnapshot: () => log.error('streams-no-snapshot', { reason: NO_SNAPSHOT }),
@@ -186,7 +191,7 @@ export class Gateway {
   async #probe({ path, res }: RequestContext, isRead: boolean): Promise<void> {
     if (!isRead) throw notAllowed('GET, HEAD');
     const machine = path === '/readyz' ? await this.#tailer.current() : null;
-    const warnings = (machine && this.#compactor?.warnings.messages) ?? [];
+    const warnings = machine === null ? [] : this.#warnings.messages;
     const status =
       warnings.length === 0
         ? { status: 'ok' }

@@ -189,11 +189,10 @@ export class LogTailer {
   }
 
   async #catchUp(): Promise<StateMachine> {
-    const beganAt = performance.now();
-    const { start, length, logId, epoch } = await this.#route.use((client, signal) =>
-      client.read({ ...READ_INDEX, signal }),
-    );
-    if (performance.now() - beganAt > LAG_MS) this.#route.reportLag();
+    const lagTimer = setTimeout(() => this.#route.reportLag(), LAG_MS);
+    const { start, length, logId, epoch } = await this.#route
+      .use((client, signal) => client.read({ ...READ_INDEX, signal }))
+      .finally(() => clearTimeout(lagTimer));
     this.#observeEpoch(epoch);
     this.#checkLag(length);
     if (logId === this.#logId) this.start = Math.max(this.start, start);

@@ -7,13 +7,16 @@ import type { ReplicatedLogClient } from '../../client.ts';
 
 /** A read or a committed entry that takes longer than this may be waiting for a lagging node, in ms. */
 export const LAG_MS = 200;
-/** The minimum time between two returns to the master, because a busy gateway is slow there too. */
-const RETURN_INTERVAL_MS = 5000;
+/** The pause after a return to the master. It doubles while the lag lasts, because a busy gateway is slow there too. */
+const PAUSE_MS_MIN = 500;
+const PAUSE_MS_MAX = 8000;
 
 export class ReadRoute {
   client: ReplicatedLogClient;
   #replaced = new AbortController();
+  /** The earliest time of the next return to the master, and the pause before it. */
   #returnAt = 0;
+  #pauseMs = 0;
   readonly #connect: (nodes: readonly string[]) => ReplicatedLogClient;
   readonly #nodes: readonly string[];
   readonly #probe: (url: string) => Promise<boolean>;
@@ -54,8 +57,11 @@ export class ReadRoute {
 
   /** Returns to the master, if it responds. */
   async reportLag(): Promise<void> {
-    if (this.#nodes.length === 1 || performance.now() < this.#returnAt) return;
-    this.#returnAt = performance.now() + RETURN_INTERVAL_MS;
+    const now = performance.now();
+    if (this.#nodes.length === 1 || now < this.#returnAt) return;
+    const hasLasted = now < this.#returnAt + this.#pauseMs;
+    this.#pauseMs = hasLasted ? Math.min(2 * this.#pauseMs, PAUSE_MS_MAX) : PAUSE_MS_MIN;
+    this.#returnAt = now + this.#pauseMs;
     const master = await this.#findMaster();
     if (master !== null) this.#replace(master);
   }

@@ -4,6 +4,7 @@ import type { Command } from '../../../src/lib/streams/commands.ts';
 import { Compactor } from '../../../src/lib/streams/compaction.ts';
 import type { LogTailer } from '../../../src/lib/streams/log-tailer.ts';
 import { StateMachine } from '../../../src/lib/streams/state-machine.ts';
+import { Warnings } from '../../../src/lib/streams/warnings.ts';
 import { waitFor } from '../../support/wait.ts';
 
 const MIB = 1024 * 1024;
@@ -22,12 +23,13 @@ it('starts no snapshot that cannot fit, even if an abandoned one times out withi
   };
   const warnings = new Map<string, Readonly<Record<string, unknown>>>();
   const ignore = () => {};
-  const compactor = new Compactor(tailer as unknown as LogTailer, machine, {
+  const log = { debug: ignore, info: ignore, warn: warnings.set.bind(warnings), error: ignore };
+  const compactor = new Compactor(tailer as unknown as LogTailer, machine, new Warnings(log), {
     limits: [64 * MIB, 512 * MIB],
     garbageBytes: 16 * MIB,
     dropsForeign: true,
     lifetimeMs: 0,
-    log: { debug: ignore, info: ignore, warn: warnings.set.bind(warnings), error: ignore },
+    log,
   });
   void compactor.run();
   t.after(() => compactor.stop());

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { it, type TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReplicatedLogClient, TailOptions } from '../../../src/client.ts';
 import { type Connect, LogTailer } from '../../../src/lib/streams/log-tailer.ts';
+import { LAG_MS } from '../../../src/lib/streams/read-route.ts';
 import { waitFor } from '../../support/wait.ts';
 
 const HOOKS = { prepare: async () => {}, onLoaded: () => {}, onNoSnapshot: () => {} };
@@ -45,17 +47,22 @@ it('names its log in a trim, and sends none once the cluster has another log', a
   assert.deepEqual(trims, [[5, { logId: 'one' }]]);
 });
 
-it('sends a pending read to the new master as soon as a node reports it', async (t) => {
-  const cluster = { master: 'old', epoch: 1, frozen: '' };
+/** Runs a tailer on the fake nodes a and b. Reads at `stalled` hang, and so does the health of `frozen`. */
+async function tailTwoNodes(t: TestContext) {
+  const cluster = { master: 'a', epoch: 1, stalled: '', frozen: '' };
   const hang = async (signal: AbortSignal): Promise<never> => {
     await once(signal, 'abort');
     throw signal.reason;
   };
-  const connect: Connect = (end, nodes = ['old', 'new']) => {
+  /** The nodes of each client, in the order in which it tries them. */
+  const orders: string[][] = [];
+  const connect: Connect = (end, configured = ['a', 'b']) => {
+    const order = [...configured];
+    orders.push(order);
     const log = () => ({ start: 1, length: 0, committed: 0, logId: 'one', epoch: cluster.epoch });
     const client = {
-      nodes,
-      read: async ({ signal = end }) => (nodes[0] === cluster.frozen ? hang(signal) : log()),
+      nodes: configured,
+      read: async ({ signal = end }) => (order[0] === cluster.stalled ? hang(signal) : log()),
       health: async (url: string) =>
         url === cluster.frozen
           ? hang(end)
@@ -69,10 +76,27 @@ it('sends a pending read to the new master as soon as a node reports it', async 
   const tailer = new LogTailer(connect);
   t.after(() => tailer.end(new Error('the test is over')));
   await new Promise((onLoaded) => tailer.run({ ...HOOKS, onLoaded }));
-  Object.assign(cluster, { master: 'new', epoch: 2, frozen: 'old' });
-  let isCurrent = false;
-  tailer.current().then(() => {
-    isCurrent = true;
-  });
-  await waitFor('the read', () => isCurrent);
+  const read = () => {
+    const reading = tailer.current();
+    return waitFor('the read', () => reading);
+  };
+  return { cluster, orders, read };
+}
+
+it('sends a pending read to the new master as soon as a node reports it', async (t) => {
+  const { cluster, orders, read } = await tailTwoNodes(t);
+  Object.assign(cluster, { stalled: 'a', frozen: 'a' });
+  const reading = read();
+  await sleep(2 * LAG_MS);
+  Object.assign(cluster, { master: 'b', epoch: 2 });
+  await reading;
+  assert.deepEqual(orders.at(-1), ['b', 'a']);
+});
+
+it('sends a read that waits at a lagging secondary to the master', async (t) => {
+  const { cluster, orders, read } = await tailTwoNodes(t);
+  orders.at(-1)?.reverse();
+  cluster.stalled = 'b';
+  await read();
+  assert.deepEqual(orders.at(-1), ['a', 'b']);
 });
