@@ -5,6 +5,9 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { ReplicatedLogClient } from '../../src/client.ts';
+import { readSection } from '../docs/pages.ts';
+import { findCommands } from '../kubernetes/manual.ts';
+import { backUp } from '../processes/backup/support.ts';
 import { freePorts } from '../support/nodes/port.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';
 import {
@@ -98,6 +101,38 @@ describe('the Docker demo', { skip }, () => {
     const summary = /127\.0\.0\.1:\d+, s1 at :\d+, s2 at :\d+, reader1 at :\d+\./;
     assert.match(await shell('make up READERS=1'), summary);
     await shell('make down');
+  });
+
+  it("restores streams by the manual's steps for Compose, and renews them first", async (t) => {
+    const { shell, nodes, cwd, image } = await clone(t);
+    const port = await freePorts(1);
+    const url = `http://127.0.0.1:${port}/chat`;
+    const heading = 'Restore with Compose';
+    const run = (commands: string, streams = 0) =>
+      shell(
+        `export COMPOSE_FILE=docker-compose.failover.yml STREAMS=${streams} STREAMS_PORT=${port}\n${commands}`,
+      );
+    const start = findCommands('backups', heading, 'up -d --wait');
+    await run(start, 1);
+    assert.equal((await fetch(url, { method: 'PUT', body: 'Kept' })).status, 201);
+    await backUp(
+      t,
+      nodes.map((node) => ({ url: node })),
+      join(cwd, 'backup'),
+    );
+
+    await run(findCommands('backups', heading, 'down -v'), 1);
+    await run(start);
+    const section = readSection('docs/operate/backups.md', heading);
+    const [, renew = ''] = /`(docker compose run .*--renew-lifetimes)`/.exec(section) ?? [];
+    const name = `${image}-renewal`;
+    await run(renew.replace('--rm', `--rm -d --name ${name}`));
+    await waitFor('the renewal', async () =>
+      /streams-renewed.*streams\W+1\b/.test(await shell(`docker logs ${name}`)),
+    );
+    await shell(`docker stop ${name}`);
+    await run(start, 1);
+    assert.equal(await (await fetch(url)).text(), 'Kept');
   });
 
   it('starts the streams gateway with STREAMS=yes', async (t) => {

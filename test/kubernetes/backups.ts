@@ -25,6 +25,7 @@ export async function checkBackups(
     const commands = findCommands('backups', 'Back up on Kubernetes', 'first-backup');
     const output = await namespace.run(commands.replaceAll('first-backup', job));
     assert.match(output, /has seq 1 to \d+/);
+    return output;
   };
 
   await step('a backup whose pod cannot start fails at its deadline', async () => {
@@ -62,6 +63,12 @@ export async function checkBackups(
     await members.startWriter();
     await backUp('next-backup');
     return members.assertNothingLost();
+  });
+
+  await step("back up into a new directory with the CronJob's line for streams", async () => {
+    namespace.edit('failover/backup.yaml', /args: \[backup, .*\n.*\n *# /, '');
+    await namespace.run('kubectl apply -k deploy/kubernetes/failover');
+    assert.match(await backUp('streams-backup'), /^\/backup\/streams\/2\S+-restored-\d+ has /m);
   });
 }
 
