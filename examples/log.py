@@ -1326,10 +1326,8 @@ class _History:
         """Tries a linearizable update. Returns whether the entries have changed."""
         self.needs_confirmation = False
         # The caller of such a client takes every return for final, and handles a TimeoutError.
-        if self.state.raises_on_timeout and self.end < float("inf"):
-            end, is_required = self.end, True
-        else:
-            end, is_required = min(self.end, time.monotonic() + _CONFIRM_S), False
+        is_required = self.state.raises_on_timeout and self.end < float("inf")
+        end = self.end if is_required else min(self.end, time.monotonic() + _CONFIRM_S)
         try:
             has_changed = self._update("linearizable", end)
         except (HTTPError, TimeoutError) as error:

@@ -37,7 +37,7 @@ const NOT_RUNNABLE: readonly [RegExp, string][] = [
   [/^prom/, 'test/deploy/monitoring.slow.test.ts runs it where Prometheus is installed'],
   [/\/\/(?!127\.0\.0\.1|localhost)\w|(?<![\d.])(?!127\.)(?:\d+\.){3}\d/, 'it names other machines'],
   [
-    /^sudo |^replicated-log append World\nreplicated-log read$|^systemctl |\/(?:etc|var\/lib|mnt\/backup)\/replicated-log/,
+    /^sudo |^replicated-log append World\nreplicated-log read$|^systemctl |\/(?:etc|var\/lib|mnt\/backup)\/replicated-log|\/etc\/systemd/,
     'it needs systemd; test/systemd/check.ts covers it',
   ],
   [

@@ -87,7 +87,7 @@ describe("the manual's production worker", { skip: skip || skipWithoutPostgres }
     worker.child.kill('SIGTERM');
     worker.child.stdin?.end();
     await worker.succeeded();
-    const { backlog, inFlight } = await client.consumer('receipts');
+    const { backlog, inFlight } = await client.consumer('send-receipts');
     assert.deepEqual([backlog, inFlight, await query('TABLE shop_receipt')], [0, 0, '1\n']);
   });
 
@@ -106,7 +106,10 @@ describe("the manual's production worker", { skip: skip || skipWithoutPostgres }
     await waitFor('the event', () => events.includes('"function":"send_receipt"'));
     worker.child.kill('SIGTERM');
     await worker.succeeded();
-    assert.match(worker.errors, /^ERROR:replicated_log:consumer receipts: .*in send_receipt/ms);
+    assert.match(
+      worker.errors,
+      /^ERROR:replicated_log:consumer send-receipts: .*in send_receipt/ms,
+    );
     assert.equal(worker.errors.match(/message 1 failed/g)?.length, 1);
   });
 
