@@ -35,7 +35,7 @@ log.decide(["a"], lambda entries: {"message": entries[0]["text"]})  # type: igno
 log.consume("a", takes_text)  # type: ignore[type-var]
 log.consume("a", lambda delivery: print(delivery["mesage"]))  # type: ignore[typeddict-item]
 log.consume("a", handle, order_by="order:")  # type: ignore[call-arg]
-log.consume("a", handle, concurrency=4)  # type: ignore[call-arg]
+log.consume("a", handle, concurrency="4")  # type: ignore[arg-type]
 log.consume("a", handle, delayMs="30m")  # type: ignore[arg-type]
 log.reset_consumer("a", from_="start")  # type: ignore[arg-type]
 print(log.pause_consumer("a")["in_flight"])  # type: ignore[typeddict-item]
