@@ -79,7 +79,7 @@ async def index(delivery: dict[str, Any]) -> None:
 
 log.consume("mailer", mail, stop=stop, tags=["paid"], orderBy="order:", ackTimeoutMs=timedelta(minutes=1))
 stop.clear()
-log.consume("index", index, stop=stop, from_=2, handlerTimeoutMs=60_000, concurrency=4)
+log.consume("index", index, stop=stop, from_=2, handlerTimeoutMs=60_000, concurrency=1)
 log.consume("idle", lambda delivery: print(delivery["idempotencyKey"]), stop=stop, from_="end")
 print(log.read(tags=["mailed"]))
 

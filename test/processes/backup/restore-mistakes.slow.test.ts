@@ -31,7 +31,7 @@ it('restore prints the size that causes a 507, and the trim of the manual ends i
   await request(`${source.url}/messages?before=21`, { method: 'DELETE' });
   await backUp(t, [source], path);
 
-  const cluster = await createCluster(t, ['master'], { MAX_LOG_BYTES: 150_000, RETAIN_MS: '7d' });
+  const cluster = await createCluster(t, ['master'], { MAX_LOG_BYTES: 150_000, RETAIN_MS: '45d' });
   const restoring = runCommand(t, [], ['restore', path, cluster.directory('master')]);
   const output = await restoring.succeeded();
   const master = await cluster.startRecovered();
@@ -41,7 +41,7 @@ it('restore prints the size that causes a 507, and the trim of the manual ends i
 
   const [, command = ''] =
     /`replicated-log (trim .*?)`/.exec(textOf('docs/operate/backups.md')) ?? [];
-  const args = command.replace('7d', new Date(until).toISOString()).split(' ');
+  const args = command.replace('45d', new Date(until).toISOString()).split(' ');
   await runCommand(t, [master], args).succeeded();
   await mustAppend(master, { message: 'accepted' });
   assert.deepEqual(await messages(master), ['retained', 'accepted']);

@@ -31,7 +31,8 @@ const ROWS = [
   ...HTTP_ROWS,
 ];
 
-describe('every way to write at majority', { concurrency: 3 }, () => {
+// One at a time: on a busy machine, a write with a short time limit must still reach the master.
+describe('every way to write at majority', () => {
   const rows = ROWS.filter(({ skip }) => !skip);
   for (const { name, skip } of ROWS) if (skip) it(name, { skip });
 
