@@ -13,6 +13,60 @@ const PAGE = 'docs/internals/architecture.md';
 const IMPORT =
   /^(?:import|export)( type)?\b(?:[^'";]*?\bfrom)? *'(\.[^']+)'|\bimport\( *'(\.[^']+)'/gm;
 
+const LIBRARIES = /^(?:lib\/)?(?:client|events|postgres)(?:\/|\.ts$)/;
+/** These programs use the client as an application does, so they may import both sides. */
+const TOOLS = /^(?:lib\/)?(?:streams|ui|backup|launcher|testing|cli)(?:\/|\.ts$)/;
+
+/**
+ * The shared protocol: all that the libraries may import from `src/lib/` outside their own folders,
+ * directly or not. Add a file only if both sides must agree on its contents, and it has no server state.
+ */
+const SHARED = [
+  // What requests and responses may contain.
+  'consumers/difference-text.ts',
+  'consumers/filter-preview.ts',
+  'consumers/limits.ts',
+  'consumers/settings.ts',
+  'core/concerns/read-concern.ts',
+  'core/concerns/write-concern-value.ts',
+  'core/features.ts',
+  'core/keys/key-encoding.ts',
+  'core/keys/key-rules.ts',
+  'core/log-id.ts',
+  'core/replication/secondary-health.ts',
+  'core/tags/tags.ts',
+  'core/tags/validation.ts',
+  'http/problems.ts',
+  // Their encodings.
+  'http/parse-time.ts',
+  'http/quoted-string.ts',
+  'wire/append-result.ts',
+  'wire/bulk-request.ts',
+  'wire/event-id-format.ts',
+  'wire/limits.ts',
+  'wire/lines.ts',
+  'wire/older-versions.ts',
+  'wire/pull-stream.ts',
+  'wire/result-of.ts',
+  // Helpers for sending requests, which nodes do too.
+  'core/replication/backoff.ts',
+  'http/outbound/bearer-token.ts',
+  'http/outbound/blocked-ports.ts',
+  'http/outbound/chunks.ts',
+  'http/outbound/one-shot-body.ts',
+  'http/outbound/tls-errors.ts',
+  // Used by `wire/lines.ts` and `core/tags/tags.ts`.
+  'core/keys/half-sip-hash.ts',
+  'http/byte-buffer.ts',
+];
+
+/** A member is a client of its master when it forwards an append. */
+const CLIENT_FILES_OF_SERVER = [
+  'client/append/bulk-sender.ts',
+  'client/append/idempotency-key.ts',
+  'client/cancel-scope.ts',
+];
+
 /** The modules that one module imports: for values (and possibly types), or only for types. */
 interface Imports {
   readonly values: Set<string>;
@@ -71,6 +125,8 @@ function reachableFrom(from: string, next: (at: string) => Iterable<string>): Se
 }
 
 const FILES = importsInSources();
+const listImportsOf = (file: string) => (FILES.get(file) ?? []).map((imported) => imported.file);
+const inLib = (files: readonly string[]) => files.map((file) => `lib/${file}`).sort();
 
 describe(PAGE, () => {
   const modules = importsByModule();
@@ -94,6 +150,18 @@ describe(PAGE, () => {
     assert.deepEqual([listImports('core'), listImports('consumers')], [[], ['core']]);
   });
 
+  it('the libraries import nothing of the server but the shared protocol, including types', () => {
+    const libraries = [...FILES.keys()].filter((file) => LIBRARIES.test(file));
+    const imported = new Set(libraries.flatMap((file) => [...reachableFrom(file, listImportsOf)]));
+    assert.deepEqual([...imported].filter((file) => !LIBRARIES.test(file)).sort(), inLib(SHARED));
+  });
+
+  it('the server imports from the libraries only to forward appends', () => {
+    const server = [...FILES.keys()].filter((file) => !LIBRARIES.test(file) && !TOOLS.test(file));
+    const imported = new Set(server.flatMap(listImportsOf).filter((file) => LIBRARIES.test(file)));
+    assert.deepEqual([...imported].sort(), inLib(CLIENT_FILES_OF_SERVER));
+  });
+
   it('the deterministic rules import no Node module and no package', () => {
     const lib = join(SOURCES, 'lib');
     for (const file of readdirSync(lib, { recursive: true, encoding: 'utf8' })) {
@@ -105,9 +173,8 @@ describe(PAGE, () => {
   });
 
   it('the sources have no import cycle, including type-only imports', () => {
-    const next = (file: string) => (FILES.get(file) ?? []).map((imported) => imported.file);
     for (const file of FILES.keys())
-      assert(!reachableFrom(file, next).has(file), `${file} is part of an import cycle`);
+      assert(!reachableFrom(file, listImportsOf).has(file), `${file} is part of an import cycle`);
   });
 
   it('every source file starts with a doc comment', () => {

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as apiLimits from '../../src/lib/api/limits.ts';
 import * as readLimits from '../../src/lib/api/read/limits.ts';
-import { KEY_LENGTH_MAX } from '../../src/lib/core/keys/idempotency.ts';
+import { KEY_LENGTH_MAX } from '../../src/lib/core/keys/key-rules.ts';
 import { mayTakeOver } from '../../src/lib/core/recovery/completeness.ts';
 import * as httpLimits from '../../src/lib/http/limits.ts';
 import { PROBLEMS } from '../../src/lib/http/problems.ts';

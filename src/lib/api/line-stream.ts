@@ -2,7 +2,9 @@
  * A request whose body stays open, and whose lines are requests of their own: a bulk stream or a pull
  * stream. Each result is a line of the response, and is written as soon as it is known.
  */
-import { BODY_TIMEOUT_MS, BUFFER_FREE_BYTES } from '../http/limits.ts';
+
+import { BUFFER_FREE_BYTES } from '../http/byte-buffer.ts';
+import { BODY_TIMEOUT_MS } from '../http/limits.ts';
 import { memoryBudget } from '../http/memory-budget.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { tooSlow } from '../http/server/body.ts';

@@ -1,7 +1,7 @@
 /** The options of the client and its calls, with their validation and defaults. */
 
 import type { ReadConcern as ShownConcern } from '../core/concerns/read-concern.ts';
-import { isIdempotencyKey } from '../core/keys/idempotency.ts';
+import { isIdempotencyKey } from '../core/keys/key-rules.ts';
 import { READ_WAIT_MS } from '../wire/limits.ts';
 import type { Retry } from './backoff.ts';
 import type { LogReset, WriteConcern } from './responses.ts';

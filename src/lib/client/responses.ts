@@ -1,7 +1,7 @@
 /** Types and parsers for the responses about entries: receipts, entries and tail resets. */
+import type { WriteConcern } from '../core/concerns/write-concern-value.ts';
 
-/** How many nodes, including the master, must store a message before it is acknowledged. */
-export type WriteConcern = number | 'majority' | 'all';
+export type { WriteConcern };
 
 /**
  * `pending`: the wait ended before the write concern was met. The message is stored and continues

@@ -6,9 +6,9 @@
 import { backoffMs } from '../core/replication/backoff.ts';
 import { sendWithToken } from '../http/outbound/bearer-token.ts';
 import { readChunks } from '../http/outbound/chunks.ts';
+import { oneShotBody } from '../http/outbound/one-shot-body.ts';
+import { describeTlsError } from '../http/outbound/tls-errors.ts';
 import { withoutQuotes } from '../http/quoted-string.ts';
-import { oneShotBody } from '../replication/one-shot-body.ts';
-import { describeTlsError } from '../replication/tls-errors.ts';
 import { Backoff, type RetryOptions } from './backoff.ts';
 import { CancelScope } from './cancel-scope.ts';
 import {

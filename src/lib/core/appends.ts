@@ -4,14 +4,10 @@
  * if `w` nodes have stored its entries, and otherwise waits for their acks.
  */
 
-import type {
-  WaitEnd,
-  Waiter,
-  WriteConcern,
-  WriteConcernTracker,
-} from './concerns/write-concern.ts';
-import { bytesOfKey } from './keys/idempotency.ts';
+import type { WaitEnd, Waiter, WriteConcernTracker } from './concerns/write-concern.ts';
+import type { WriteConcern } from './concerns/write-concern-value.ts';
 import { compareWithRun, type KeyLookup, type Original } from './keys/key-lookup.ts';
+import { bytesOfKey } from './keys/key-rules.ts';
 import { measureMessages } from './log/log.ts';
 import type { PackedMessages } from './log/messages.ts';
 import type { Replica } from './log/replica.ts';

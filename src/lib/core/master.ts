@@ -25,9 +25,9 @@ import {
   nodesRequired,
   type WaitEnd,
   type Waiter,
-  type WriteConcern,
   WriteConcernTracker,
 } from './concerns/write-concern.ts';
+import type { WriteConcern } from './concerns/write-concern-value.ts';
 import { Drain } from './drain.ts';
 import { withSafeWriteConcern } from './election/append-admission.ts';
 import { ListedVoters } from './election/listed-voters.ts';

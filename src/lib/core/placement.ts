@@ -7,12 +7,8 @@
 import type { AppendLookup, LookupRequest } from './append-lookup.ts';
 import type { Accepted, AppendRequest } from './appends.ts';
 import type { ConfirmEnd } from './concerns/read-index.ts';
-import {
-  nodesRequired,
-  type WaitEnd,
-  type Waiter,
-  type WriteConcern,
-} from './concerns/write-concern.ts';
+import { nodesRequired, type WaitEnd, type Waiter } from './concerns/write-concern.ts';
+import type { WriteConcern } from './concerns/write-concern-value.ts';
 import { messageText, type PackedMessages, sliceMessages } from './log/messages.ts';
 import type { Master } from './master.ts';
 import type { Node } from './node.ts';

@@ -3,9 +3,13 @@
  * chunk costs about 300 bytes: 16 MiB sent byte by byte would take 5 GB. So chunks are copied into
  * one buffer that grows by doubling. Buffers of the same kind also share a memory budget.
  */
-import { BUFFER_FREE_BYTES } from './limits.ts';
 import { HttpProblem } from './problems.ts';
 
+/**
+ * The bytes that each body, line or response may buffer even if the budget is exhausted, so that
+ * small bodies are always accepted and every response proceeds.
+ */
+export const BUFFER_FREE_BYTES = 16 * 1024;
 const EMPTY = new Uint8Array(0);
 const INITIAL_CAPACITY_BYTES = 4096;
 /** The smallest buffer that is kept for reuse. */

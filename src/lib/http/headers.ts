@@ -1,7 +1,7 @@
 /** Parses request headers as their RFCs define them. No header is assumed to be well-formed. */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
-import { isIdempotencyKey, KEY_LENGTH_MAX } from '../core/keys/idempotency.ts';
+import { isIdempotencyKey, KEY_LENGTH_MAX } from '../core/keys/key-rules.ts';
 import { HttpProblem } from './problems.ts';
 import { unquote, withoutQuotes } from './quoted-string.ts';
 

@@ -32,11 +32,6 @@ export const BODIES_BYTES_MAX = 256 * 1024 * 1024;
 export const RESPONSES_BYTES_MAX = 64 * 1024 * 1024;
 /** The share of the large blocks that readers are in. */
 export const BLOCKS_BYTES_MAX = 64 * 1024 * 1024;
-/**
- * The bytes that each body, line or response may buffer even if the budget is exhausted, so that
- * small bodies are always accepted and every response proceeds.
- */
-export const BUFFER_FREE_BYTES = 16 * 1024;
 /** How long the rest of a rejected body is read and discarded, in ms. */
 export const DISCARD_MS = 10_000;
 /** The number of in-flight requests at which the server stops accepting pipelined requests. */

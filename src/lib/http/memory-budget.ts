@@ -2,11 +2,10 @@
  * The memory that the requests of this process may use together. It has three fixed shares, so that
  * paused readers cannot take the memory of uploads or of the blocks that other readers need.
  */
-import { ByteBudget } from './byte-buffer.ts';
+import { BUFFER_FREE_BYTES, ByteBudget } from './byte-buffer.ts';
 import {
   BLOCKS_BYTES_MAX,
   BODIES_BYTES_MAX,
-  BUFFER_FREE_BYTES,
   FULL_BUDGET_MEMORY_BYTES,
   RESPONSES_BYTES_MAX,
 } from './limits.ts';

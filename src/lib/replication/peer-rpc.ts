@@ -6,9 +6,9 @@ import { EPOCH_MAX } from '../core/ballot.ts';
 import { REQUEST_TIMED_OUT } from '../core/replication/peer-ports.ts';
 import { sendWithToken } from '../http/outbound/bearer-token.ts';
 import { readChunks } from '../http/outbound/chunks.ts';
+import { describeTlsError } from '../http/outbound/tls-errors.ts';
 import { PEER_RESPONSE_BYTES_MAX } from './limits.ts';
 import { discardConnection, fetchPeer, findDnsError } from './peer-fetch.ts';
-import { describeTlsError } from './tls-errors.ts';
 
 type Call = Omit<RequestInit, 'headers'> & {
   headers?: Readonly<Record<string, string>>;

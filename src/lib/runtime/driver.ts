@@ -14,12 +14,8 @@ import type { Accepted, AppendRequest } from '../core/appends.ts';
 import { ReadBarrier, type ReadEnd } from '../core/concerns/read-barrier.ts';
 import { type ReadConcern, visibleLengthFor } from '../core/concerns/read-concern.ts';
 import type { ConfirmEnd } from '../core/concerns/read-index.ts';
-import {
-  nodesRequired,
-  type WaitEnd,
-  type Waiter,
-  type WriteConcern,
-} from '../core/concerns/write-concern.ts';
+import { nodesRequired, type WaitEnd, type Waiter } from '../core/concerns/write-concern.ts';
+import type { WriteConcern } from '../core/concerns/write-concern-value.ts';
 import { ClusterGuard } from '../core/election/cluster-guard.ts';
 import { FEATURES } from '../core/features.ts';
 import type { Master } from '../core/master.ts';

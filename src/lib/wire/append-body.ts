@@ -3,8 +3,8 @@
  * bytes (`json-fast-path.ts`). Any other body is parsed in full, with the same result.
  */
 
-import type { WriteConcern } from '../core/concerns/write-concern.ts';
-import { isIdempotencyKey } from '../core/keys/idempotency.ts';
+import type { WriteConcern } from '../core/concerns/write-concern-value.ts';
+import { isIdempotencyKey } from '../core/keys/key-rules.ts';
 import { type PackedMessages, packMessages } from '../core/log/messages.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { findDuplicateWithin } from './duplicate-keys.ts';

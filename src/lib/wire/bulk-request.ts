@@ -2,7 +2,7 @@
  * An outgoing bulk request and its three encodings: `POST /messages` for a single append, the JSON body of `POST /appends`,
  * and a line of a bulk stream. `append-body.ts` decodes them.
  */
-import type { WriteConcern } from '../core/concerns/write-concern.ts';
+import type { WriteConcern } from '../core/concerns/write-concern-value.ts';
 import { quote } from '../http/quoted-string.ts';
 
 /** Names an idempotency key that the log must have, or the request is rejected with 412 `out-of-order`. */

@@ -4,7 +4,7 @@
  * properties.
  */
 
-import { KEY_LENGTH_MAX } from '../core/keys/idempotency.ts';
+import { KEY_LENGTH_MAX } from '../core/keys/key-rules.ts';
 import type { LogKeys } from '../core/keys/log-keys.ts';
 import { FRAME_MESSAGES_ACCEPTED_MAX } from './limits.ts';
 

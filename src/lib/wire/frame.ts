@@ -6,7 +6,8 @@
 
 import type { TableUpdate } from '../consumers/table.ts';
 import { EPOCH_MAX, isEpoch } from '../core/ballot.ts';
-import { type EntryKeys, isIdempotencyKey } from '../core/keys/idempotency.ts';
+import type { EntryKeys } from '../core/keys/idempotency.ts';
+import { isIdempotencyKey } from '../core/keys/key-rules.ts';
 import { isTime, type PackedMessages, packMessages, type TimeRun } from '../core/log/messages.ts';
 import type { EntryTrace, Frame, OutgoingFrame } from '../core/protocol.ts';
 import { parsePosition } from '../http/server/query.ts';

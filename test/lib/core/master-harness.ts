@@ -12,11 +12,8 @@ import assert from 'node:assert/strict';
 import { Coordinator } from '../../../src/lib/consumers/coordinator.ts';
 import { ConsumerReplica } from '../../../src/lib/consumers/replica.ts';
 import type { Accepted } from '../../../src/lib/core/appends.ts';
-import type {
-  WaitEnd,
-  Waiter,
-  WriteConcern,
-} from '../../../src/lib/core/concerns/write-concern.ts';
+import type { WaitEnd, Waiter } from '../../../src/lib/core/concerns/write-concern.ts';
+import type { WriteConcern } from '../../../src/lib/core/concerns/write-concern-value.ts';
 import type { EpochStart } from '../../../src/lib/core/log/epochs.ts';
 import type { Journal } from '../../../src/lib/core/log/journal.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';

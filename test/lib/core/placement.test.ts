@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { AppendLookup } from '../../../src/lib/core/append-lookup.ts';
 import type { ConfirmEnd } from '../../../src/lib/core/concerns/read-index.ts';
-import type { WriteConcern } from '../../../src/lib/core/concerns/write-concern.ts';
+import type { WriteConcern } from '../../../src/lib/core/concerns/write-concern-value.ts';
 import type { ColdLog } from '../../../src/lib/core/log/cold-log.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import type { Master } from '../../../src/lib/core/master.ts';

@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { ByteBudget, ByteBuffer, TooManyBytes } from '../../../src/lib/http/byte-buffer.ts';
-import { BUFFER_FREE_BYTES } from '../../../src/lib/http/limits.ts';
+import {
+  BUFFER_FREE_BYTES,
+  ByteBudget,
+  ByteBuffer,
+  TooManyBytes,
+} from '../../../src/lib/http/byte-buffer.ts';
 import { Dice, seeds } from '../support.ts';
 
 describe('ByteBuffer', () => {

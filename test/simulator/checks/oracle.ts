@@ -4,7 +4,7 @@
  */
 
 import type { Ballot } from '../../../src/lib/core/ballot.ts';
-import type { WriteConcern } from '../../../src/lib/core/concerns/write-concern.ts';
+import type { WriteConcern } from '../../../src/lib/core/concerns/write-concern-value.ts';
 import type { EpochStart } from '../../../src/lib/core/log/epochs.ts';
 
 /** The smallest number of nodes that is more than half. */

@@ -6,11 +6,8 @@ import type { AppendLookup } from '../../../src/lib/core/append-lookup.ts';
 import type { Disposition } from '../../../src/lib/core/append-queue.ts';
 import type { Accepted, AppendRequest } from '../../../src/lib/core/appends.ts';
 import type { ConfirmEnd } from '../../../src/lib/core/concerns/read-index.ts';
-import type {
-  WaitEnd,
-  Waiter,
-  WriteConcern,
-} from '../../../src/lib/core/concerns/write-concern.ts';
+import type { WaitEnd, Waiter } from '../../../src/lib/core/concerns/write-concern.ts';
+import type { WriteConcern } from '../../../src/lib/core/concerns/write-concern-value.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
 import type { Node } from '../../../src/lib/core/node.ts';

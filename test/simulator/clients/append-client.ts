@@ -6,7 +6,7 @@
  * With workloads, some requests are pipelined behind another, and some reuse the key of another.
  */
 import type { Accepted } from '../../../src/lib/core/appends.ts';
-import type { WriteConcern } from '../../../src/lib/core/concerns/write-concern.ts';
+import type { WriteConcern } from '../../../src/lib/core/concerns/write-concern-value.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
 import { isResult } from '../checks/consumer-checks.ts';

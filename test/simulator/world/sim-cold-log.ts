@@ -3,7 +3,7 @@
  * tests of the core decide when a prefetch completes and which blocks are damaged.
  */
 import assert from 'node:assert/strict';
-import { bytesOfKey } from '../../../src/lib/core/keys/idempotency.ts';
+import { bytesOfKey } from '../../../src/lib/core/keys/key-rules.ts';
 import type { LogKeys } from '../../../src/lib/core/keys/log-keys.ts';
 import {
   type Chunk,

@@ -1,6 +1,6 @@
 /** The one form in which a node handles appends. Every route decodes its request into it; a single append has one key. */
-import type { WriteConcern } from '../../core/concerns/write-concern.ts';
-import { isIdempotencyKey } from '../../core/keys/idempotency.ts';
+import type { WriteConcern } from '../../core/concerns/write-concern-value.ts';
+import { isIdempotencyKey } from '../../core/keys/key-rules.ts';
 import type { PackedMessages } from '../../core/log/messages.ts';
 import { parsePrefer, type WaitPreference } from '../../http/headers.ts';
 import { HttpProblem } from '../../http/problems.ts';

@@ -8,7 +8,8 @@
 import type { ServerResponse } from 'node:http';
 import type { Chunk } from '../../core/log/chunk.ts';
 import type { Log } from '../../core/log/log.ts';
-import { BUFFER_FREE_BYTES, JOINED_BYTES_MAX } from '../../http/limits.ts';
+import { BUFFER_FREE_BYTES } from '../../http/byte-buffer.ts';
+import { JOINED_BYTES_MAX } from '../../http/limits.ts';
 import { memoryBudget, responseAllowance } from '../../http/memory-budget.ts';
 import { isClosed } from '../../http/server/closed.ts';
 import {

@@ -5,7 +5,7 @@
  */
 
 import { readLines } from '../../http/outbound/chunks.ts';
-import { IS_BROWSER } from '../../replication/one-shot-body.ts';
+import { IS_BROWSER } from '../../http/outbound/one-shot-body.ts';
 import {
   type AppendResult,
   parseProblemName,

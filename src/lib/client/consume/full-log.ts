@@ -1,5 +1,5 @@
 /** Lets a worker of `work` wait for room in a full log. If it ended, each restart would run its handlers again. */
-import { bytesOfKey } from '../../core/keys/idempotency.ts';
+import { bytesOfKey } from '../../core/keys/key-rules.ts';
 import { backoffMs } from '../../core/replication/backoff.ts';
 import { sizeOfTags } from '../../core/tags/tags.ts';
 import type { CancelScope } from '../cancel-scope.ts';

@@ -6,9 +6,7 @@
  */
 import { majorityOf } from '../quorum.ts';
 import { WaitQueue } from './wait-queue.ts';
-
-/** How many nodes must store a message, including the master. */
-export type WriteConcern = number | 'majority' | 'all';
+import type { WriteConcern } from './write-concern-value.ts';
 
 /** The number of nodes that `w` requires in a cluster of `nodes`. */
 export function nodesRequired(w: WriteConcern, nodes: number): number {

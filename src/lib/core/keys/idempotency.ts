@@ -19,7 +19,6 @@ import { firstWhere } from '../binary-search.ts';
 import { type HashKey, halfSipHash } from './half-sip-hash.ts';
 import { BLOCK_RUNS, type Block, doubled, growKeys, newBlock } from './key-block.ts';
 import {
-  encodedLength,
   encodeKey,
   haveSameStem,
   isRangeStart,
@@ -29,33 +28,15 @@ import {
   UUID_LENGTH,
   UuidText,
 } from './key-encoding.ts';
+import { KEY_LENGTH_MAX, RUN_BYTES } from './key-rules.ts';
 import { KeyTable } from './key-table.ts';
 import { KeyTail } from './key-tail.ts';
-
-/** The maximum length of a key. Keys are printable ASCII. */
-export const KEY_LENGTH_MAX = 255;
-
-/**
- * The overhead of a run beyond its key, in bytes: 16 in its block, 5 to 11 in the tables, and some
- * spare capacity.
- */
-export const RUN_BYTES = 28;
 
 /** The key length assumed for the first block. Later blocks use the average so far. */
 const USUAL_KEY_LENGTH = 16;
 
 const ascii = new TextDecoder();
 const uuidText = new UuidText();
-
-/** Whether `key` is 1 to 255 printable ASCII characters. */
-export function isIdempotencyKey(key: string): boolean {
-  return key.length <= KEY_LENGTH_MAX && /^[\x20-\x7e]+$/.test(key);
-}
-
-/** An upper bound on the memory that a key uses, in bytes. A key that extends a range uses none. */
-export function bytesOfKey(key: string): number {
-  return encodedLength(key) + RUN_BYTES;
-}
 
 /** The idempotency keys of some entries, as (seq, key), ascending. */
 export type EntryKeys = readonly (readonly [seq: number, key: string])[];

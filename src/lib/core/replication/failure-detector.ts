@@ -6,9 +6,7 @@
  * Every failure counts as one miss, whether it is a refused connection, a reset, a timeout or a
  * malformed response.
  */
-
-export const STATUSES = ['Healthy', 'Suspected', 'Unhealthy'] as const;
-export type Status = (typeof STATUSES)[number];
+import type { Status } from './secondary-health.ts';
 
 export interface FailureDetectorConfig {
   /** Consecutive misses that make a secondary Suspected; at least 1. */

@@ -15,12 +15,12 @@ import {
 } from '../log/epochs.ts';
 import type { OutgoingFrame, Prepare } from '../protocol.ts';
 import type { TableSource } from '../side-table.ts';
-import type { Status } from './failure-detector.ts';
 import { frameEnd } from './frame-end.ts';
 import { LINGER, lingerMs } from './linger.ts';
 import { PauseDetector } from './pause-detector.ts';
 import type { PeerContext } from './peer-ports.ts';
 import type { Progress, ProgressAtSend } from './progress.ts';
+import type { Status } from './secondary-health.ts';
 
 /**
  * The maximum number of epochs in a frame. A longer list is split across frames, and only the last

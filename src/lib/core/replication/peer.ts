@@ -22,7 +22,7 @@ import type {
 import { newestReportedBallot } from '../recovery/best-log.ts';
 import { type LogEvent, seqFields } from '../rejection.ts';
 import { extractClaim } from '../voters.ts';
-import { FailureDetector, type Status } from './failure-detector.ts';
+import { FailureDetector } from './failure-detector.ts';
 import { HeartbeatScheduler, NEVER_CONFIRMED } from './heartbeat.ts';
 import { lacksTable, OutgoingStream } from './outgoing-stream.ts';
 import type { PeerContext } from './peer-ports.ts';
@@ -34,7 +34,7 @@ import {
   validateHeartbeat,
 } from './response-validation.ts';
 import { RetryState } from './retry-state.ts';
-import type { SecondaryHealth } from './secondary-health.ts';
+import type { SecondaryHealth, Status } from './secondary-health.ts';
 
 /**
  * The variable part of a heartbeat request. `handover` is the ballot of the master that transfers

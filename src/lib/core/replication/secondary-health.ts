@@ -1,8 +1,7 @@
-/**
- * A secondary as reported by `GET /health`. The client's public types refer to this file, so keep
- * its imports minimal.
- */
-import type { Status } from './failure-detector.ts';
+/** A secondary as reported by `GET /health`. */
+
+export const STATUSES = ['Healthy', 'Suspected', 'Unhealthy'] as const;
+export type Status = (typeof STATUSES)[number];
 
 /** A failed replication attempt that left entries undelivered. */
 export interface DeliveryFailure {

@@ -5,7 +5,8 @@
  */
 import type { TagSpan } from '../log/cold-log.ts';
 import type { Log } from '../log/log.ts';
-import { placesMatching, type TagFilter } from './tags.ts';
+import { placesMatching } from './index-match.ts';
+import type { TagFilter } from './tags.ts';
 
 /** Comparing the tags of this many messages is cheaper than listing the messages of a common tag. */
 const FEW_CANDIDATES = 32;

@@ -4,7 +4,7 @@
  */
 
 import { totalmem } from 'node:os';
-import type { WriteConcern } from '../../core/concerns/write-concern.ts';
+import type { WriteConcern } from '../../core/concerns/write-concern-value.ts';
 import type { Faults } from '../../core/faults.ts';
 import type { MasterConfig } from '../../core/master-ports.ts';
 import { readCertificateFiles } from '../certificate.ts';

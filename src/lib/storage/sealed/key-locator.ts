@@ -4,7 +4,7 @@
  */
 import { firstWhere } from '../../core/binary-search.ts';
 import { type HashKey, halfSipHash } from '../../core/keys/half-sip-hash.ts';
-import { KEY_LENGTH_MAX } from '../../core/keys/idempotency.ts';
+import { KEY_LENGTH_MAX } from '../../core/keys/key-rules.ts';
 import type { IndexReader } from './index-reader.ts';
 import { computeShard, keyPrefixLength, NO_COUNTER, parseCounter, RANGE_ROW } from './key-parts.ts';
 import type { Place } from './lookup-table.ts';

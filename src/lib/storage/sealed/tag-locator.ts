@@ -3,7 +3,8 @@
 import { firstWhere } from '../../core/binary-search.ts';
 import type { HashKey } from '../../core/keys/half-sip-hash.ts';
 import { type TagSpan, unlessDamaged } from '../../core/log/cold-log.ts';
-import { placesMatching, type TagFilter } from '../../core/tags/tags.ts';
+import { placesMatching } from '../../core/tags/index-match.ts';
+import type { TagFilter } from '../../core/tags/tags.ts';
 import { BLOCK_MAX, TAG_SHARD } from './hash-rows.ts';
 import type { BlockWindow, LookupTable } from './lookup-table.ts';
 import type { LookupTables, Membership } from './lookup-tables.ts';

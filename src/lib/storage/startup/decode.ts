@@ -4,7 +4,7 @@
  * people edit files, so a checksum alone guarantees nothing.
  */
 import { isUtf8 } from 'node:buffer';
-import { isIdempotencyKey } from '../../core/keys/idempotency.ts';
+import { isIdempotencyKey } from '../../core/keys/key-rules.ts';
 import { isTime } from '../../core/log/messages.ts';
 import { NO_TEXT, TextScanner } from '../../core/log/text-scanner.ts';
 import { isTagString } from '../../core/tags/tags.ts';

@@ -1,9 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import {
-  type WriteConcern,
-  WriteConcernTracker,
-} from '../../../../src/lib/core/concerns/write-concern.ts';
+import { WriteConcernTracker } from '../../../../src/lib/core/concerns/write-concern.ts';
+import type { WriteConcern } from '../../../../src/lib/core/concerns/write-concern-value.ts';
 import { Dice, seeds } from '../../support.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { halfSipHash } from '../../../../src/lib/core/keys/half-sip-hash.ts';
 import {
-  bytesOfKey,
   type EntryKeys,
   type KeyedRun,
   KeyIndex,
 } from '../../../../src/lib/core/keys/idempotency.ts';
+import { bytesOfKey } from '../../../../src/lib/core/keys/key-rules.ts';
 import { Dice, seeds } from '../../support.ts';
 import { withoutMemory } from '../log/out-of-memory.ts';
 

@@ -1,11 +1,11 @@
 /** The rules for tags, their sizes, and the evaluation of filters. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { placesMatching } from '../../../../src/lib/core/tags/index-match.ts';
 import {
   brokenTagRule,
   haveSameTags,
   isTagString,
-  placesMatching,
   sizeOfTags,
 } from '../../../../src/lib/core/tags/tags.ts';
 import { range } from '../../../support/range.ts';

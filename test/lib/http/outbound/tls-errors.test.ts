@@ -1,8 +1,8 @@
 /** The messages for TLS errors. test/processes/http/tls.slow.test.ts provokes the real errors. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { describeFailure } from '../../../src/lib/replication/peer-rpc.ts';
-import { describeTlsError } from '../../../src/lib/replication/tls-errors.ts';
+import { describeTlsError } from '../../../../src/lib/http/outbound/tls-errors.ts';
+import { describeFailure } from '../../../../src/lib/replication/peer-rpc.ts';
 
 const coded = (code: string, more = {}) => Object.assign(new Error(code), { code, ...more });
 const failed = (cause: unknown) => new TypeError('fetch failed', { cause });
