@@ -109,12 +109,12 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
       'test/client/entities/commands.test.ts: waits for the newest events if its only node is a member that lags',
     'A command is stored at `majority`':
       'test/client/entities/commands.test.ts: waits for a majority, whatever DEFAULT_W is',
-    'An outcome is reported only after its round has committed':
+    'An outcome is reported only after its cycle has committed':
       'test/client/entities/commands.test.ts: report no outcome that depends on a command which is not stored',
     'A repeated `commandId` runs no decider':
       'test/client/entities/command-ids.test.ts: a repeated commandId runs no decider, with a current, an outdated or an empty cache',
     'Racing commands with one id are stored once':
-      'test/client/entities/command-ids.test.ts: a commandId is stored once from one round, and from racing caches',
+      'test/client/entities/command-ids.test.ts: a commandId is stored once from one cycle, and from racing caches',
     'A `commandId` belongs to one entity':
       'test/client/entities/command-ids.test.ts: another entity can use the same id, even if the first event matches it',
     'Each event matches an entity of its command':
@@ -130,7 +130,7 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     '`decideAcross` checks all its entities':
       'test/client/entities/commands.test.ts: appends nothing if an entity that it has only read is outdated',
     'A busy entity pauses for other processes':
-      'test/client/entities/fairness.slow.test.ts: a busy entity starts no round during its pause',
+      'test/client/entities/fairness.slow.test.ts: a busy entity starts no cycle during its pause',
     "Entities do not share a schema's default":
       "test/client/entities/shared-objects.test.ts: evolve may modify a schema's default in the event that has it",
     'A small state shares no constant':
@@ -150,7 +150,7 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     'A command warns after 10 s of conflicts':
       'test/client/entities/fairness.slow.test.ts: a slow command warns after 10 s of conflicts',
     "A static render fails no other request's command":
-      'test/client/read/static-render.test.ts: fails no command that shares the round of its load',
+      'test/client/read/static-render.test.ts: fails no command that shares the cycle of its load',
     '`load` ends a static render':
       "test/client/read/static-render.test.ts: gets its own error from load, beside another request's append",
   },

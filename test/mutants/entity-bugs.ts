@@ -2,45 +2,51 @@
 import type { FeatureBugs } from './mutant.ts';
 
 export const ENTITY_BUGS: FeatureBugs = {
-  'src/lib/events/entities/round.ts': {
+  'src/lib/events/entities/run-cycle.ts': {
+    'entities: a rejection is not confirmed': {
+      text: '&& !readsFirst;',
+      replacement: '&& false;',
+      guarantee: "A command's `null` or throw is linearizable",
+    },
+    'entities: ids of cached events are not looked up': {
+      text: 'ids.lookUp(await ids.register())',
+      replacement: '(await ids.register(), [])',
+      guarantee: 'A repeated `commandId` runs no decider',
+    },
+  },
+  'src/lib/events/entities/reads.ts': {
+    'entities: a trim before the cached position is ignored': {
+      text: 'batch.start > from',
+      replacement: 'batch.start > next',
+      guarantee: 'An entity throws on a trimmed log',
+    },
+  },
+  'src/lib/events/entities/catch-up.ts': {
+    'entities: only a shorter log drops a state': {
+      text: '!continuesPosition(end, position)',
+      replacement: 'Number.parseInt(end) < Number.parseInt(position)',
+      guarantee: 'No cached state survives a restore',
+    },
+  },
+  'src/lib/events/entities/commit.ts': {
     'entities: an append has no condition': {
       text: '{ tags, unless, w:',
       replacement: '{ tags, w:',
       guarantee: 'A command appends nothing on an outdated state',
-    },
-    'entities: a rejection is not confirmed': {
-      text: '&& !readsFirst &&',
-      replacement: '&& false &&',
-      guarantee: "A command's `null` or throw is linearizable",
     },
     'entities: an append has the default w': {
       text: "w: 'majority', ",
       replacement: '',
       guarantee: 'A command is stored at `majority`',
     },
-    'entities: ids of cached events are not looked up': {
-      text: 'this.#lookUpIds(await this.#ids.register(this.#commands))',
-      replacement: '(await this.#ids.register(this.#commands), [])',
-      guarantee: 'A repeated `commandId` runs no decider',
-    },
-    'entities: a trim before the cached position is ignored': {
-      text: 'batch.start > from',
-      replacement: 'batch.start > next',
-      guarantee: 'An entity throws on a trimmed log',
-    },
-    'entities: only a shorter log drops a state': {
-      text: '!continuesPosition(end, position)',
-      replacement: 'Number.parseInt(end) < Number.parseInt(position)',
-      guarantee: 'No cached state survives a restore',
-    },
-    'entities: a 413 fails the whole round': {
+    'entities: a 413 fails the whole cycle': {
       text: '[400, 413, 507]',
       replacement: '[400, 507]',
       guarantee: 'A command that is too large fails no other',
     },
     'entities: the condition has only the first entity': {
-      text: 'this.#entities.map((entity) => entity.tags)',
-      replacement: 'this.#entities[0].tags',
+      text: 'entities.map((entity) => entity.tags)',
+      replacement: 'entities[0].tags',
       guarantee: '`decideAcross` checks all its entities',
     },
     'entities: a rejected append hides a repeat': {
@@ -60,9 +66,9 @@ export const ENTITY_BUGS: FeatureBugs = {
     'entities: a throw is reported at once': {
       text: 'this.#reports.push(() => command.reject(error));',
       replacement: 'command.reject(error);',
-      guarantee: 'An outcome is reported only after its round has committed',
+      guarantee: 'An outcome is reported only after its cycle has committed',
     },
-    'entities: a round stores one id twice': {
+    'entities: a cycle stores one id twice': {
       text: 'if (original !== undefined)',
       replacement: 'if (false)',
       guarantee: 'Racing commands with one id are stored once',
@@ -106,7 +112,7 @@ export const ENTITY_BUGS: FeatureBugs = {
       replacement: 'false ?',
       guarantee: 'A command warns after 10 s of conflicts',
     },
-    "entities: a render's end fails the whole round": {
+    "entities: a render's end fails the whole cycle": {
       text: 'commands.slice(0, 1)',
       replacement: 'commands',
       guarantee: "A static render fails no other request's command",

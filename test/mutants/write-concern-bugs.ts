@@ -11,7 +11,7 @@ export const WRITE_CONCERN_BUGS: FeatureBugs = {
       guarantee,
     },
   },
-  'src/lib/events/entities/round.ts': {
+  'src/lib/events/entities/commit.ts': {
     'false success: an entity waits only a second for a majority': {
       text: "unless, w: 'majority',",
       replacement: "unless, w: 'majority', waitMs: 1000,",

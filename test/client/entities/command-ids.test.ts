@@ -28,7 +28,7 @@ it('a repeated commandId runs no decider, with a current, an outdated or an empt
   assert.equal(decider.mock.callCount(), 0);
 });
 
-it('a commandId is stored once from one round, and from racing caches', async (t) => {
+it('a commandId is stored once from one cycle, and from racing caches', async (t) => {
   const { log, wallets } = await setUp(t);
   const rival = openWallets(log);
   const receipts = await Promise.all(

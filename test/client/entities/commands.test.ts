@@ -1,4 +1,4 @@
-/** The outcomes of commands: beside other writers, and beside other commands of their round. */
+/** The outcomes of commands: beside other writers, and beside other commands of their cycle. */
 import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { describe, it } from 'node:test';
@@ -165,7 +165,7 @@ describe('concurrent commands', () => {
     });
   }
 
-  it('keep their order across rounds of limited size', async (t) => {
+  it('keep their order across cycles of limited size', async (t) => {
     const { wallets } = await setUp(t);
     const calls = range(0, 299).map(() =>
       wallets.decide('a', () => range(1, 10).map(() => change(1))),

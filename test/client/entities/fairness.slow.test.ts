@@ -27,13 +27,13 @@ it('decideAcross finishes while two other clients append to its entities back to
 });
 
 /** When the pauses of one process end, until the clock shows 2,200 ms. */
-function listPauseEnds(start: number, roundMs: number, gapMs: number): number[] {
+function listPauseEnds(start: number, cycleMs: number, gapMs: number): number[] {
   const streak = new Streak();
   const ends: number[] = [];
   for (let now = start; now < 2200; now += gapMs) {
     const pauseMs = streak.takePauseMs(now);
     if (pauseMs > 0) ends.push(now + pauseMs);
-    now += pauseMs + roundMs;
+    now += pauseMs + cycleMs;
     streak.noteAppend(now);
   }
   return ends;
@@ -46,7 +46,7 @@ it('busy processes pause at the same times, and a process with long gaps never p
   assert.deepEqual(listPauseEnds(0, 1, 100), []);
 });
 
-it('a busy entity starts no round during its pause', async (t) => {
+it('a busy entity starts no cycle during its pause', async (t) => {
   const { wallets } = await setUp(t);
   // The long pause has 97 ms left.
   const now = Math.ceil(Date.now() / 2000) * 2000 + 3;

@@ -59,7 +59,7 @@ for (const urlCount of [1, 2]) {
       });
     }
 
-    it('fails no command that shares the round of its load', async (t) => {
+    it('fails no command that shares the cycle of its load', async (t) => {
       const { connect, assertEnds } = await setUp(t, urlCount);
       const wallets = openWallets(connect());
       await Promise.all([

@@ -48,7 +48,7 @@ check('two caches of entities store each funded transfer once, across a failover
   for (const wallets of caches) assert.deepEqual(await wallets.load('a'), { state, version: 2525 });
 });
 
-check('commands that share a round keep their async contexts and their ids', async (t) => {
+check('commands that share a cycle keep their async contexts and their ids', async (t) => {
   const { client } = await start(t);
   const wallets = openWallets(client);
   const storage = new AsyncLocalStorage<number>();

@@ -1,5 +1,5 @@
 /**
- * Finds the commands of a round whose `commandId` is already stored. An id among an entity's cached events
+ * Finds the commands of a cycle whose `commandId` is already stored. An id among an entity's cached events
  * is in its `SeenIds`, and is looked up. An id in a later event is found by the read that catches up, and
  * no outcome is reported without that read or an append that such an event would have rejected.
  */
@@ -8,6 +8,8 @@ import { ALTERNATIVES_MAX } from '../../core/tags/tags.ts';
 import { isPromise, mapInOrder } from '../awaitable.ts';
 import type { Command } from './command.ts';
 import { buildIdTag, readDuplicateReceipt, readHashWord } from './command-tags.ts';
+import type { Cycle } from './cycle.ts';
+import { readBatches } from './reads.ts';
 
 /** For each of the two generations. */
 const SENT_IDS_MAX = 10_000;
@@ -30,11 +32,16 @@ function wasSent(idTag: string): boolean {
 
 export class CommandIds {
   readonly #commandsByTag = new Map<string, Command[]>();
+  readonly #cycle: Cycle;
+
+  constructor(cycle: Cycle) {
+    this.#cycle = cycle;
+  }
 
   /** Sets the `idTags` of the commands, and returns those that need a lookup. */
-  async register(commands: readonly Command[]): Promise<string[]> {
+  async register(): Promise<string[]> {
     const possibleRepeats = new Set<string>();
-    for (const command of commands) {
+    for (const command of this.#cycle.commands) {
       const { commandId, entities } = command;
       if (commandId === undefined) continue;
       if (command.idTags.length === 0) {
@@ -52,6 +59,17 @@ export class CommandIds {
     return [...possibleRepeats];
   }
 
+  /** Starts the reads that search the log for these tags, and resolve the commands whose ids they find. */
+  lookUp(idTags: readonly string[]): Promise<void>[] {
+    const alternatives = idTags.map((tag) => [tag]);
+    const filters: string[][][] = [];
+    while (alternatives.length > 0) filters.push(alternatives.splice(0, ALTERNATIVES_MAX));
+    return filters.map(async (filter) => {
+      for await (const { entries } of readBatches(this.#cycle, filter, this.#cycle.parts.from))
+        this.settleDuplicates(entries);
+    });
+  }
+
   /** Resolves the commands whose ids these entries have. */
   settleDuplicates(entries: readonly Entry[]): void {
     if (this.#commandsByTag.size === 0) return;
@@ -60,12 +78,4 @@ export class CommandIds {
         for (const command of this.#commandsByTag.get(tag) ?? [])
           command.resolve(readDuplicateReceipt(entry));
   }
-}
-
-/** The filters that together match these tags. */
-export function buildIdFilters(idTags: readonly string[]): string[][][] {
-  const alternatives = idTags.map((tag) => [tag]);
-  const filters: string[][][] = [];
-  while (alternatives.length > 0) filters.push(alternatives.splice(0, ALTERNATIVES_MAX));
-  return filters;
 }

@@ -9,11 +9,11 @@ export interface Command {
   readonly commandId: string | undefined;
   readonly signal: AbortSignal | undefined;
   readonly context: AsyncContext;
-  /** The tag of `commandId` for each entity, from its first round on. */
+  /** The tag of `commandId` for each entity, from its first cycle on. */
   idTags: readonly string[];
-  /** How many of its rounds in a row have conflicted. */
+  /** How many of its cycles in a row have conflicted. */
   conflicts: number;
-  /** When the first of those rounds ended. */
+  /** When the first of those cycles ended. */
   firstConflictAt: number;
   /** Set when a node has rejected a batch that it shared, to find the command that is the cause. */
   runsAlone: boolean;

@@ -1,4 +1,4 @@
-/** Runs the commands of a round in order, on copies of the states, and collects their events. It sends no request. */
+/** Runs the commands of a cycle in order, on copies of the states, and collects their events. It sends no request. */
 import { runInCopy } from '../../client/consume/async-context.ts';
 import { copyTags } from '../../client/tags.ts';
 import { type AnyEvent, type Codec, type EncodedEvent, isEmptyDecision } from '../codec.ts';
@@ -112,7 +112,7 @@ export class Draft {
     return buildReport(command, write);
   }
 
-  /** An event may also match an entity of another command in the round. */
+  /** An event may also match an entity of another command in the cycle. */
   async #evolve(events: readonly EncodedEvent[]) {
     const evolved = new Map<Entity, LoadedEntity<unknown> & { copy: unknown }>();
     for (const entity of this.#states.keys()) {

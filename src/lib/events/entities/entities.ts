@@ -16,9 +16,9 @@ import type { EventDefinitions } from '../definition.ts';
 import type { InvalidEventError } from '../invalid-event.ts';
 import { createDecoder } from '../reader.ts';
 import type { Command } from './command.ts';
+import type { CycleParts } from './cycle.ts';
 import { Entity, type EntityRules } from './entity.ts';
 import { EvolveProfile } from './evolve-profile.ts';
-import type { RoundParts } from './round.ts';
 import { Scheduler } from './scheduler.ts';
 import { SEEN_IDS_BYTES_MAX } from './seen-ids.ts';
 import type { CommandOptions, EntityId, EntityOptions } from './types.ts';
@@ -39,7 +39,7 @@ export class EntityKind {
   readonly #idle = new Set<Entity>();
   #waiting = 0;
 
-  constructor(parts: Omit<RoundParts, 'from'>, options: Options) {
+  constructor(parts: Omit<CycleParts, 'from'>, options: Options) {
     requireOptions('entity', options, OPTIONS);
     const {
       tags,

@@ -1,6 +1,6 @@
 /**
- * Groups waiting commands into rounds. An entity is in one round at a time, and its commands run in call
- * order. A command joins the queues of all its entities at once, so the oldest is first in each of them:
+ * Groups waiting commands into decision cycles. An entity is in one cycle at a time, and its commands run in
+ * call order. A command joins the queues of all its entities at once, so the oldest is first in each of them:
  * there is no deadlock, and no starvation within a process.
  */
 
@@ -11,41 +11,42 @@ import { emitWarning } from '../../client/stall-warning.ts';
 import { isRenderEnd } from '../../client/static-render.ts';
 import { ALTERNATIVES_MAX } from '../../core/tags/tags.ts';
 import type { Command } from './command.ts';
+import type { CycleParts } from './cycle.ts';
 import type { Entity } from './entity.ts';
-import { Round, type RoundParts } from './round.ts';
+import { runCycle } from './run-cycle.ts';
 
 /** Limits the connections that a burst opens. */
-const ROUNDS_MAX = 64;
-const ROUND_COMMANDS_MAX = 256;
+const CYCLES_MAX = 64;
+const CYCLE_COMMANDS_MAX = 256;
 /** Keeps the filter of merged commands within the limit of a request's headers. */
-const ROUND_FILTER_BYTES_MAX = 8000;
+const CYCLE_FILTER_BYTES_MAX = 8000;
 /** Short, so that an attempt falls into each pause of a busy process. */
 const BACKOFF_MS_MAX = 8;
 const CONFLICTS_BEFORE_WARNING = 300;
-/** Slow rounds warn after this time, but not at the first conflicts, which an outage may separate. */
+/** Slow cycles warn after this time, but not at the first conflicts, which an outage may separate. */
 const CONFLICTING_MS_BEFORE_WARNING = 10_000;
 const SLOW_CONFLICTS_BEFORE_WARNING = 3;
 
-interface RunningRound {
+interface RunningCycle {
   readonly commands: Set<Command>;
   /** Ends the requests once all commands are aborted; undefined if one has no signal. */
   readonly controller: AbortController | undefined;
 }
 
 export class Scheduler {
-  readonly #parts: RoundParts;
+  readonly #parts: CycleParts;
   readonly #onIdle: (entity: Entity) => void;
   /** The unsettled commands of each entity that is not idle. */
   readonly #queues = new Map<Entity, Set<Command>>();
-  readonly #running = new Map<Entity, RunningRound>();
+  readonly #running = new Map<Entity, RunningCycle>();
   /** The entities whose first command may be able to start. */
   readonly #candidates = new Set<Entity>();
-  #roundCount = 0;
+  #cycleCount = 0;
   #isStartDue = false;
   readonly #throttle = new ConflictThrottle();
 
-  /** @param onIdle called when an entity has neither a command nor a round */
-  constructor(parts: RoundParts, onIdle: (entity: Entity) => void) {
+  /** @param onIdle called when an entity has neither a command nor a cycle */
+  constructor(parts: CycleParts, onIdle: (entity: Entity) => void) {
     this.#parts = parts;
     this.#onIdle = onIdle;
   }
@@ -61,9 +62,9 @@ export class Scheduler {
   remove(command: Command): void {
     for (const entity of command.entities) {
       this.#queues.get(entity)?.delete(command);
-      const round = this.#running.get(entity);
-      const wasLast = round?.commands.delete(command) && round.commands.size === 0;
-      if (wasLast && command.signal?.aborted) round?.controller?.abort();
+      const cycle = this.#running.get(entity);
+      const wasLast = cycle?.commands.delete(command) && cycle.commands.size === 0;
+      if (wasLast && command.signal?.aborted) cycle?.controller?.abort();
       this.#wake(entity);
     }
   }
@@ -78,14 +79,14 @@ export class Scheduler {
     }
     if (this.#isStartDue || this.#candidates.size === 0) return;
     this.#isStartDue = true;
-    // The callers of the last round can add their next commands first.
-    nextTurn(() => this.#startRounds());
+    // The callers of the last cycle can add their next commands first.
+    nextTurn(() => this.#startCycles());
   }
 
-  #startRounds(): void {
+  #startCycles(): void {
     this.#isStartDue = false;
     for (const entity of this.#candidates) {
-      if (this.#roundCount === ROUNDS_MAX) return;
+      if (this.#cycleCount === CYCLES_MAX) return;
       this.#candidates.delete(entity);
       const { commands, entities } = this.#collect(entity);
       void commands[0]?.context.runInAsyncScope(() => this.#run(commands, entities));
@@ -101,7 +102,7 @@ export class Scheduler {
         if (!commands.has(other)) return other === command;
       return false;
     };
-    let limit = ROUND_COMMANDS_MAX;
+    let limit = CYCLE_COMMANDS_MAX;
     for (const entity of entities) {
       for (const command of this.#queues.get(entity) ?? []) {
         if (commands.has(command)) continue;
@@ -123,11 +124,11 @@ export class Scheduler {
     const controller = commands.every(({ signal }) => signal) ? new AbortController() : undefined;
     const running = { commands: new Set(commands), controller };
     for (const entity of entities) this.#running.set(entity, running);
-    this.#roundCount += 1;
+    this.#cycleCount += 1;
     try {
       const delayMs = takeDelayMs(commands, entities);
       if (delayMs > 0) await sleepRealMs(delayMs);
-      await new Round(this.#parts, commands, entities, controller?.signal).run();
+      await runCycle({ parts: this.#parts, commands, entities, signal: controller?.signal });
       // Commands that did not fit into the draft are advancing in their queues.
       for (const command of commands) command.conflicts = 0;
     } catch (error) {
@@ -135,12 +136,12 @@ export class Scheduler {
         for (const { draftLimit } of entities) draftLimit.noteConflict();
         for (const command of commands) this.#noteConflict(command, error);
       } else {
-        // The round ran in the async context of its first command. The others may belong to other requests.
+        // The cycle ran in the async context of its first command. The others may belong to other requests.
         const failed = isRenderEnd(error) ? commands.slice(0, 1) : commands;
         for (const command of failed) command.reject(error);
       }
     }
-    this.#roundCount -= 1;
+    this.#cycleCount -= 1;
     for (const entity of entities) {
       this.#running.delete(entity);
       this.#wake(entity);
@@ -164,10 +165,10 @@ function fitsFilter(entities: readonly Entity[]): boolean {
   const bytes = String(
     new URLSearchParams({ tags: entities.map(({ tags }) => tags).join() }),
   ).length;
-  return entities.length <= ALTERNATIVES_MAX && bytes <= ROUND_FILTER_BYTES_MAX;
+  return entities.length <= ALTERNATIVES_MAX && bytes <= CYCLE_FILTER_BYTES_MAX;
 }
 
-/** A round that has lost a race backs off. Any other may pause for processes that keep losing. */
+/** A cycle that has lost a race backs off. Any other may pause for processes that keep losing. */
 function takeDelayMs(commands: readonly Command[], entities: readonly Entity[]): number {
   const conflicts = Math.max(...commands.map((command) => command.conflicts));
   if (conflicts > 0) return Math.random() * Math.min(2 * (conflicts - 1), BACKOFF_MS_MAX);

@@ -9,12 +9,12 @@ const PAUSE_MS = 20;
 /** Every eighth pause is long enough for a slow or distant process, or for clocks that differ. */
 const LONG_PAUSE_PERIODS = 8;
 const LONG_PAUSE_MS = 100;
-/** A pause is due after this many rounds without a gap of its length. */
-const BUSY_ROUNDS = 16;
+/** A pause is due after this many cycles without a gap of its length. */
+const BUSY_CYCLES = 16;
 
 export class Streak {
-  #roundsSinceGap = 0;
-  #roundsSinceLongGap = 0;
+  #cyclesSinceGap = 0;
+  #cyclesSinceLongGap = 0;
   #appendedAt = 0;
   #pausedPeriod = -1;
 
@@ -22,17 +22,17 @@ export class Streak {
     this.#appendedAt = now;
   }
 
-  /** How long to pause before a round, in ms. A period has one pause, also if a test has stopped the clock. */
+  /** How long to pause before a cycle, in ms. A period has one pause, also if a test has stopped the clock. */
   takePauseMs(now: number): number {
     const gapMs = now - this.#appendedAt;
-    this.#roundsSinceGap = gapMs < PAUSE_MS ? this.#roundsSinceGap + 1 : 0;
-    this.#roundsSinceLongGap = gapMs < LONG_PAUSE_MS ? this.#roundsSinceLongGap + 1 : 0;
+    this.#cyclesSinceGap = gapMs < PAUSE_MS ? this.#cyclesSinceGap + 1 : 0;
+    this.#cyclesSinceLongGap = gapMs < LONG_PAUSE_MS ? this.#cyclesSinceLongGap + 1 : 0;
     const period = Math.floor(now / PERIOD_MS);
     const isLong = period % LONG_PAUSE_PERIODS === 0;
-    const rounds = isLong ? this.#roundsSinceLongGap : this.#roundsSinceGap;
-    if (rounds < BUSY_ROUNDS || period === this.#pausedPeriod) return 0;
+    const cycles = isLong ? this.#cyclesSinceLongGap : this.#cyclesSinceGap;
+    if (cycles < BUSY_CYCLES || period === this.#pausedPeriod) return 0;
     this.#pausedPeriod = period;
-    // A round that has outlasted the pause makes up for it.
+    // A cycle that has outlasted the pause makes up for it.
     const leftMs = (isLong ? LONG_PAUSE_MS : PAUSE_MS) - (now % PERIOD_MS);
     return leftMs > 0 ? leftMs : PAUSE_MS;
   }

@@ -27,7 +27,7 @@ const METHODS = [
   'load',
   'append',
 ] as const;
-const ABORTS = ['before its round', 'in its decider', 'after its decider'] as const;
+const ABORTS = ['before its cycle', 'in its decider', 'after its decider'] as const;
 const CALLERS_PER_CLIENT = 4;
 const CONSTANTS = createConstants();
 
@@ -116,7 +116,7 @@ export class Workload {
       if (call.ifOverdrawn === 'thrown') throw rejection;
       return null;
     };
-    if (abortsAt === 'before its round') setImmediate(abort);
+    if (abortsAt === 'before its cycle') setImmediate(abort);
     try {
       call.outcome = await send(client, call, decider, signal);
     } catch (error) {
