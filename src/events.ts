@@ -1,5 +1,5 @@
 /**
- * `replicated-log/events`: typed JSON events on the client's public API. One definition gives the
+ * `replicated-log/events`: typed JSON events on top of the client. One definition gives the
  * validation, the tags, the filters and the types for appends, decisions, workers and read models.
  */
 import type {
@@ -38,6 +38,7 @@ import {
   type EventFilter,
   type EventReadOptions,
   type Filtered,
+  listInheritedOptions,
   resolveFilter,
   toOwnOptions,
 } from './lib/events/options.ts';
@@ -337,6 +338,11 @@ export class EventLog<Definitions extends EventDefinitions> {
 
   #buildParts<Options extends EventFilter<string>>(consumer: string, options: Options) {
     const codec = this.#codec;
+    const inherited = listInheritedOptions(options);
+    if (inherited.length > 0)
+      emitWarning(
+        `consumer ${consumer}: a worker ignores most options that are inherited or getters of a class; pass ${inherited.join(', ')} in a plain object`,
+      );
     return { codec, tracing: this.#tracing, consumer, ...resolveFilter(codec, options) };
   }
 

@@ -1,4 +1,4 @@
-/** Misspelled options throw, and other unknown options get one warning. */
+/** Misspelled options throw, and other unknown options get one warning. So do values that no request can carry. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { ReplicatedLogClient } from '../../src/client.ts';
@@ -71,6 +71,43 @@ async function start(t: TestContext) {
   };
   return { client, seen, warnings, accepts };
 }
+
+describe('a value of the wrong kind', () => {
+  const makeValue = () => 'k';
+
+  for (const method of ['append', 'decide', 'replayConsumer', 'previewConsumerReplay'] as const) {
+    it(`throws for a function as the key of ${method}, before any request`, async (t) => {
+      const { client, seen } = await start(t);
+      await assert.rejects(CALLS[method](client, { key: makeValue, signal: t.signal }), {
+        name: 'TypeError',
+        message: /got a function as its option 'key'/,
+      });
+      assert.equal(seen.length, 0);
+    });
+  }
+
+  it('throws for an array or a buffer as the key of an append', async (t) => {
+    const { client } = await start(t);
+    for (const key of [['k'], Buffer.from('k')])
+      await assert.rejects(CALLS.append(client, { key }), /key must be a string/);
+  });
+
+  it('warns once of a function as any other option, except a callback', async (t) => {
+    const { accepts } = await start(t);
+    const { mock } = t.mock.method(process, 'emitWarning', () => {});
+    for (const _ of [1, 2]) {
+      await accepts(CALLS.append, { expectedLength: makeValue, onSent: makeValue });
+      await accepts(CALLS.createConsumer, { orderBy: makeValue });
+    }
+    assert.deepEqual(
+      mock.calls.map(({ arguments: [text] }) => String(text).replace(/,.*/, '')),
+      [
+        "append() got a function as its option 'expectedLength'",
+        "createConsumer() got a function as its option 'orderBy'",
+      ],
+    );
+  });
+});
 
 describe('unknown options', () => {
   it('throw if they are misspelled, before any request is sent', async (t) => {

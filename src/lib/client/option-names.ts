@@ -194,17 +194,34 @@ const ALL_OPTIONS = new Set(Object.values(OPTIONS).flatMap((names) => [...names.
 
 /** For each method, the unknown options that a warning has named, each with the result of `findMeant`. */
 const warned = new Map<Method, Map<string, string | null>>();
+const warnedOfFunctions = new Set<string>();
 
 /**
- * Warns once about each option that `method` does not have. Options that are undefined or null are ignored.
- * @throws TypeError for a misspelled option, a filter on `trim`, or any unknown option of a method in `EFFECTS`
+ * Warns once about each option that `method` does not have, and each function in place of a value. Options that are
+ * undefined or null are ignored.
+ * @throws TypeError for a misspelled option, a function as `key`, a filter on `trim`, or any unknown option of a
+ *   method in `EFFECTS`
  */
 export function checkOptionNames(method: Method, options: object): void {
   // `messages.map(append)` passes an index.
   if (typeof options !== 'object') return;
   const known = OPTIONS[method];
-  for (const name in options)
-    if (!known.has(name)) checkUnknown(method, options as Record<string, unknown>, name);
+  const values = options as Record<string, unknown>;
+  for (const name in values) {
+    if (!known.has(name)) checkUnknown(method, values, name);
+    else if (typeof values[name] === 'function') checkFunction(method, name);
+  }
+}
+
+/** JSON omits a function, so a request would silently lack its `expectedLength` or `orderBy`. */
+function checkFunction(method: Method, name: string): void {
+  if (name.startsWith('on')) return;
+  const problem = `${method}() got a function as its option '${name}', and never calls it; pass a value`;
+  // Without its key, a replay would repeat all messages.
+  if (name === 'key') throw new TypeError(problem);
+  if (warnedOfFunctions.has(problem)) return;
+  warnedOfFunctions.add(problem);
+  emitWarning(problem);
 }
 
 function checkUnknown(method: Method, options: Record<string, unknown>, name: string): void {

@@ -212,6 +212,9 @@ export function requireMessages(value: unknown): void {
 
 /** Throws a TypeError if the idempotency key is invalid. */
 export function requireKey(key: string): void {
+  // A function, an array or a buffer has a length and a text too, but no request could carry it.
+  if (Object.prototype.toString.call(key) !== '[object String]')
+    throw new TypeError(`key must be a string; got a value of type ${typeof key}`);
   if (!isIdempotencyKey(key)) {
     throw new TypeError('key must be 1 to 255 printable ASCII characters');
   }

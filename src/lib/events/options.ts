@@ -38,6 +38,17 @@ export function toOwnOptions<Options extends object>(method: Method, options: Op
   };
 }
 
+/**
+ * The options that a worker loses when they are spread. It cannot use `toOwnOptions`: the consumers of released programs
+ * were created without those settings, so they would get 409.
+ */
+export function listInheritedOptions(options: object): string[] {
+  const copy = { ...options };
+  return [...listOptionNames('consume'), 'onFinalFailure'].filter(
+    (name) => !(name in copy) && Reflect.get(options, name) !== undefined,
+  );
+}
+
 /** Returns a copy of `types`, and the options for the client, whose filter includes the types. */
 export function resolveFilter<Options extends EventFilter<string>>(codec: Codec, given: Options) {
   // The client would only warn, and select all types.

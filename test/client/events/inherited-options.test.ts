@@ -1,7 +1,7 @@
-/** Like the client, `EventLog` accepts options that a spread would drop. */
+/** Like the client, `EventLog` accepts options that a spread would drop. Its workers warn of them instead. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { PAID, PLACED, setUp } from './support.ts';
+import { drain, PAID, PLACED, setUp } from './support.ts';
 
 it('an append has the condition that a getter of its options returns', async (t) => {
   const { events } = await setUp(t);
@@ -30,3 +30,36 @@ for (const method of ['readAll', 'tail', 'tailBatches'] as const) {
     assert.equal((value && 'entries' in value ? value.entries[0] : value)?.seq, 3);
   });
 }
+
+for (const method of ['work', 'consume'] as const) {
+  it(`${method} warns of inherited settings, and creates its consumer without them`, async (t) => {
+    const { log, events } = await setUp(t);
+    const { mock } = t.mock.method(process, 'emitWarning', () => {});
+    await drain(log, (signal) => {
+      const options = Object.assign(Object.create({ tags: ['paid'], orderBy: 'order:' }), {
+        signal,
+      });
+      return method === 'work'
+        ? events.work('jobs', options, { paid: () => {} })
+        : events.consume('jobs', options, () => {});
+    });
+    assert.equal(mock.callCount(), 1);
+    assert.match(
+      String(mock.calls[0]?.arguments[0]),
+      /consumer jobs: .* pass orderBy, tags in a plain object/,
+    );
+    assert.equal((await log.consumer('jobs'))?.tags, null);
+  });
+}
+
+it('work does not warn of an instance of a class whose options are its own fields', async (t) => {
+  const { log, events } = await setUp(t);
+  const { mock } = t.mock.method(process, 'emitWarning', () => {});
+  class Options {
+    readonly tags = ['paid'];
+  }
+  await drain(log, (signal) =>
+    events.work('jobs', Object.assign(new Options(), { signal }), { paid: () => {} }),
+  );
+  assert.equal(mock.callCount(), 0);
+});
