@@ -2,24 +2,29 @@
  * `make kubernetes-check`: runs the manual's commands on real pods. Each scenario has a temporary
  * namespace. The cluster needs a default storage class, and 4 GiB of memory for pods.
  *
- *   CONTEXT=name    the context of kubectl; there is no default
- *   IMAGE=name      an image of this checkout that the cluster can run, as after `make image` and
- *                   `kind load docker-image replicated-log`; default: replicated-log
- *   OLD_IMAGE=name  the image of 0.7.0; without it, the upgrade is skipped
- *   ONLY=regex      selects scenarios: self-check, failover, upgrade
+ *   CONTEXT=name         the context of kubectl; there is no default
+ *   IMAGE=name           an image of this checkout that the cluster can run, as after `make image` and
+ *                        `kind load docker-image replicated-log`; default: replicated-log
+ *   PREVIOUS_IMAGE=name  the image of the previous release; without it, `upgrade` is skipped
+ *   OLD_IMAGE=name       the image of 0.7.0; without it, `stalled-upgrade` is skipped
+ *   ONLY=regex           selects scenarios: self-check, failover, upgrade, stalled-upgrade
  */
 import { checkFailover } from './failover.ts';
 import { Namespace } from './namespace.ts';
 import type { Scenario } from './scenario.ts';
 import { checkFixedMaster } from './self-check.ts';
-import { checkUpgrade } from './upgrade.ts';
+import { checkStalledUpgrade, checkUpgrade } from './upgrade.ts';
 
-const { CONTEXT, IMAGE, OLD_IMAGE, ONLY = '' } = process.env;
+const { CONTEXT, IMAGE, PREVIOUS_IMAGE, OLD_IMAGE, ONLY = '' } = process.env;
 const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'self-check': checkFixedMaster,
   failover: checkFailover,
   upgrade: async (context) => {
-    if (OLD_IMAGE) await checkUpgrade(context, OLD_IMAGE);
+    if (PREVIOUS_IMAGE) await checkUpgrade(context, PREVIOUS_IMAGE);
+    else console.log('    skipped: the upgrade on Kubernetes (PREVIOUS_IMAGE is not set)');
+  },
+  'stalled-upgrade': async (context) => {
+    if (OLD_IMAGE) await checkStalledUpgrade(context, OLD_IMAGE);
     else console.log('    skipped: the upgrade from 0.7.0 on Kubernetes (OLD_IMAGE is not set)');
   },
 };
