@@ -7,6 +7,7 @@ import pg from 'pg';
 import { NPM_ENV, runIn } from '../deploy/shop.ts';
 import { copyProject } from '../deploy/tarball.ts';
 import { examplesOf } from '../docs/examples.ts';
+import { findExcerpt } from '../docs/excerpts.ts';
 import { readSection, textOf } from '../docs/pages.ts';
 import { CommandRun } from '../support/command.ts';
 import { newDirectory } from '../support/directory.ts';
@@ -65,6 +66,12 @@ it('the SQL example, from an installed package', async (suite) => {
     writeFileSync(join(directory, 'program.mjs'), source);
     return runIn(directory, 'node --import tsx program.mjs');
   };
+
+  // This project has the PGlite that the page tells users to install.
+  await suite.test("passes docs/build/testing.md's test of a read model", async () => {
+    const output = await runProgram(findExcerpt('docs/build/testing.md', 'Test a read model'));
+    assert.match(output, / pass 1\n/);
+  });
 
   await suite.test('stops without an error before it has reached the log', async () => {
     assert.equal(await runProgram(STOP_WHILE_DOWN), 'stopped\n');
