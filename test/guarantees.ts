@@ -65,6 +65,8 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
       'test/client/python/decide.slow.test.ts: decides again after an exception on a stale history, with the fixed master',
     "A Python decision sees its client's appends":
       "test/client/python/decide.slow.test.ts: sees the client's own append in its first run",
+    'A Python decider sees each entry once':
+      'test/client/python/decide.slow.test.ts: repeats no entry after a read at a node that is behind the previous one',
   },
   'docs/reference/read-models.md#project': {
     '`tx` ends with its handler':

@@ -59,6 +59,11 @@ export const DECISION_BUGS: FeatureBugs = {
       replacement: 'self.needs_confirmation = False',
       guarantee: 'Python confirms a decision that appends nothing',
     },
+    'decide: Python moves its position back at a lagging node': {
+      text: 'new_writer == writer and new_seq >= seq',
+      replacement: 'new_writer == writer',
+      guarantee: 'A Python decider sees each entry once',
+    },
     'decide: Python ignores its own appends': {
       text: 'lacks_write = seq > 0',
       replacement: 'lacks_write = seq < 0',

@@ -53,6 +53,12 @@ export const MASTER_BUGS: Bugs = {
     },
   },
   'core/replication/peer.ts': {
+    'a Suspected secondary keeps its backoff when it responds again': {
+      text: "if (statusBefore !== 'Healthy' || change === 'raised')",
+      replacement: "if (statusBefore === 'Unhealthy' || change === 'raised')",
+      breaks: ['replication-resumes'],
+      test: ['core/master.test.ts', 'reset the backoff of a secondary that was Suspected'],
+    },
     'acks from a closed stream are attributed to the current stream': {
       text: 'return this.#stream?.number === stream;',
       replacement: 'return this.#stream !== null;',

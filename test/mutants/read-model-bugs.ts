@@ -71,6 +71,11 @@ export const READ_MODEL_BUGS: FeatureBugs = {
       replacement: 'return attempt',
       guarantee: 'A rollback without an error is reported',
     },
+    'read models: the checkpoint before a failing event lies inside an append': {
+      text: 'seq: (group.at(-1) as Entry).seq',
+      replacement: 'seq: (group.at(0) as Entry).seq',
+      guarantee: 'A failing event is reported after the earlier appends are applied',
+    },
     'read models: a failing event blocks its whole batch': {
       text: 'groups.length === 1',
       replacement: 'true',
