@@ -8,17 +8,17 @@ const { env } = process;
 
 /** The duration and number of slices. A slice is a short period of load on one target. */
 export interface SliceTimes {
-  readonly rounds: number;
+  readonly repetitions: number;
   /** Unmeasured load before each slice. */
   readonly warmUpMs: number;
   readonly measureMs: number;
-  /** The load on each server in the first round, which only warms it up. */
+  /** The load on each server in the first repetition, which only warms it up. */
   readonly firstMs: number;
 }
 
 const isQuick = isOn('QUICK');
-const full: SliceTimes = { rounds: 5, warmUpMs: 100, measureMs: 300, firstMs: 2000 };
-const quick: SliceTimes = { rounds: 3, warmUpMs: 50, measureMs: 150, firstMs: 600 };
+const full: SliceTimes = { repetitions: 5, warmUpMs: 100, measureMs: 300, firstMs: 2000 };
+const quick: SliceTimes = { repetitions: 3, warmUpMs: 50, measureMs: 150, firstMs: 600 };
 
 /** `tsx` distorts the figures of clients and servers, so it is loaded only where it is needed. */
 const runsTypeScript = Boolean(Reflect.get(process.features, 'typescript'));

@@ -1,4 +1,4 @@
-/** Measures workers in interleaved rounds, and compares their rates with that of ioredis. */
+/** Measures workers in interleaved repetitions, and compares their rates with that of ioredis. */
 import { Comparison, type Contender } from '../measure/compare.ts';
 import { median } from '../measure/statistics.ts';
 import type { Table } from '../report/table.ts';

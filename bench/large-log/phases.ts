@@ -46,7 +46,7 @@ export async function measureLog(log: DiskLog, messages: number): Promise<Figure
   const append = await measureAppends(log, messages - 1);
   const starts: Start[] = [];
   const randomReads: Cost[] = [];
-  for (let round = 1; round < STARTS; round += 1) {
+  for (let repetition = 1; repetition < STARTS; repetition += 1) {
     starts.push(await measureStart(log, firstKey));
     randomReads.push(await measureRandomReads(log, messages));
   }
@@ -66,7 +66,8 @@ export async function measureLog(log: DiskLog, messages: number): Promise<Figure
 /** The median of several restarts. `firstKey` is null if the log is empty. */
 export async function measureStarts(log: DiskLog, firstKey: string | null): Promise<Start> {
   const starts: Start[] = [];
-  for (let round = 0; round < STARTS; round += 1) starts.push(await measureStart(log, firstKey));
+  for (let repetition = 0; repetition < STARTS; repetition += 1)
+    starts.push(await measureStart(log, firstKey));
   return medians(starts);
 }
 

@@ -1,13 +1,13 @@
-/** Compares the cost of operations in interleaved rounds. */
+/** Compares the cost of operations in interleaved repetitions. */
 
 import type { Cell, Table } from '../report/table.ts';
 import { settings } from '../settings.ts';
-import { interleave } from './rounds.ts';
+import { interleave } from './repetitions.ts';
 import { computeRatios, median, type Spread } from './statistics.ts';
 import { readPreciseCpuMs } from './usage.ts';
 
-/** The measured rounds, after one warm-up round. */
-const ROUNDS = settings.isQuick ? 2 : 5;
+/** The measured repetitions, after one warm-up repetition. */
+const REPETITIONS = settings.isQuick ? 2 : 5;
 
 export interface Contender {
   readonly name: string;
@@ -29,19 +29,19 @@ export class Comparison {
   readonly #costs: ReadonlyMap<Contender, readonly Cost[]>;
 
   /**
-   * Runs a slice of `steps` steps per contender and round.
+   * Runs a slice of `steps` steps per contender and repetition.
    * @param operations the number of operations in one step
    */
   static async run(contenders: readonly Contender[], steps: number, operations = 1) {
     const measure = (contender: Contender) => runSlice(contender, steps, operations);
-    return new Comparison(await interleave(contenders, ROUNDS, measure));
+    return new Comparison(await interleave(contenders, REPETITIONS, measure));
   }
 
   private constructor(costs: ReadonlyMap<Contender, readonly Cost[]>) {
     this.#costs = costs;
   }
 
-  /** The per-round ratios of a contender's cost to that of the baseline. */
+  /** The per-repetition ratios of a contender's cost to that of the baseline. */
   ratio(contender: Contender, baseline: Contender, field: keyof Cost = 'cpuUs'): Spread {
     return computeRatios(this.values(contender, field), this.values(baseline, field));
   }
@@ -61,7 +61,7 @@ export class Comparison {
     };
   }
 
-  /** The contender's cost in each round. */
+  /** The contender's cost in each repetition. */
   values(contender: Contender, field: keyof Cost): number[] {
     return (this.#costs.get(contender) ?? []).map((cost) => cost[field]);
   }

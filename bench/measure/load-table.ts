@@ -5,7 +5,7 @@ import { cpus } from 'node:os';
 import type { Cell, Table } from '../report/table.ts';
 import type { Slice } from './load.ts';
 import { computeSpread, median, type Spread } from './statistics.ts';
-import type { Rounds, Target } from './targets.ts';
+import type { Repetitions, Target } from './targets.ts';
 
 /** A process is saturated at this share of a core, and the machine at this share of all cores. */
 const SATURATED_SHARE = 0.9;
@@ -30,19 +30,25 @@ function messagesPerSecond(target: Target, { requests, elapsedMs }: Slice): numb
   return (1000 * requests * target.messages) / elapsedMs;
 }
 
-export function computeThroughput(rounds: Rounds, target: Target): Spread {
-  return computeSpread(slicesOf(rounds, target).map((slice) => messagesPerSecond(target, slice)));
+export function computeThroughput(repetitions: Repetitions, target: Target): Spread {
+  return computeSpread(
+    slicesOf(repetitions, target).map((slice) => messagesPerSecond(target, slice)),
+  );
 }
 
-/** The median of the per-round ratios. Noise within a round affects both targets alike. */
-export function computeRatio(rounds: Rounds, target: Target, baseline: Baseline): Spread | null {
+/** The median of the per-repetition ratios. Noise within a repetition affects both targets alike. */
+export function computeRatio(
+  repetitions: Repetitions,
+  target: Target,
+  baseline: Baseline,
+): Spread | null {
   const reference = baseline(target);
-  const other = [...rounds.keys()].find(
+  const other = [...repetitions.keys()].find(
     ({ kind, variant }) => kind === reference?.kind && variant === reference.variant,
   );
   if (other === undefined) return null;
-  const others = slicesOf(rounds, other);
-  const ratios = slicesOf(rounds, target).map(
+  const others = slicesOf(repetitions, other);
+  const ratios = slicesOf(repetitions, target).map(
     (slice, i) => messagesPerSecond(target, slice) / messagesPerSecond(other, others[i] as Slice),
   );
   return computeSpread(ratios);
@@ -74,14 +80,14 @@ export function saturated(slices: readonly Slice[], cores = cpus().length): stri
 /** One row for each target, one ratio for each baseline. */
 export function loadTable(
   title: string,
-  rounds: Rounds,
+  repetitions: Repetitions,
   baselines: Readonly<Record<string, Baseline>>,
 ): Table {
-  const rows = [...rounds].map(([target, slices]): Cell[] => [
+  const rows = [...repetitions].map(([target, slices]): Cell[] => [
     target.kind,
     target.variant,
-    computeThroughput(rounds, target).median,
-    ...Object.values(baselines).map((baseline) => computeRatio(rounds, target, baseline)),
+    computeThroughput(repetitions, target).median,
+    ...Object.values(baselines).map((baseline) => computeRatio(repetitions, target, baseline)),
     median(slices.map(({ p50 }) => p50)),
     median(slices.map(({ p99 }) => p99)),
     median(slices.map(({ p999 }) => p999)),
@@ -98,8 +104,8 @@ export function loadTable(
   return { title, columns: used(columns), rows: rows.map(used) };
 }
 
-function slicesOf(rounds: Rounds, target: Target): readonly Slice[] {
-  return rounds.get(target) ?? [];
+function slicesOf(repetitions: Repetitions, target: Target): readonly Slice[] {
+  return repetitions.get(target) ?? [];
 }
 
 function sum<T>(values: readonly T[], of: (value: T) => number): number {

@@ -16,9 +16,9 @@ export function computeSpread(values: readonly number[]): Spread {
   return { median: median(values), low: quantile(values, 0.25), high: quantile(values, 0.75) };
 }
 
-/** The spread of the ratios of two lists of samples from the same rounds. */
+/** The spread of the ratios of two lists of samples from the same repetitions. */
 export function computeRatios(values: readonly number[], baseline: readonly number[]): Spread {
-  return computeSpread(values.map((value, round) => value / (baseline[round] as number)));
+  return computeSpread(values.map((value, repetition) => value / (baseline[repetition] as number)));
 }
 
 /** Interpolates linearly between the closest ranks. */

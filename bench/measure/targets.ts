@@ -3,8 +3,8 @@ import type { LibraryName, ProgramSpec } from '../load/programs.ts';
 import type { RequestSpec } from '../load/protocol.ts';
 import type { SliceTimes } from '../settings.ts';
 import type { LoadGenerator, Slice } from './load.ts';
+import { interleave } from './repetitions.ts';
 import { appendRequest } from './requests.ts';
-import { interleave } from './rounds.ts';
 
 export interface Target {
   /** `floor`, `w=3`, `redis` ... */
@@ -24,8 +24,8 @@ export interface Target {
   readonly pids: Readonly<Record<string, number>>;
 }
 
-/** The slices of each target, in the order of the rounds. */
-export type Rounds = ReadonlyMap<Target, readonly Slice[]>;
+/** The slices of each target, in the order of the repetitions. */
+export type Repetitions = ReadonlyMap<Target, readonly Slice[]>;
 
 export interface AppendOptions {
   readonly w?: number;
@@ -62,13 +62,13 @@ export function throughLibrary(
   return { kind: library, variant, port, request: { library, w }, connections, messages: 1, pids };
 }
 
-/** Runs one short slice per target and round. */
+/** Runs one short slice per target and repetition. */
 export function alternate(
   load: LoadGenerator,
   targets: readonly Target[],
   times: SliceTimes,
-): Promise<Rounds> {
-  return interleave(targets, times.rounds, (target, isWarmUp) => {
+): Promise<Repetitions> {
+  return interleave(targets, times.repetitions, (target, isWarmUp) => {
     const { port, isTls = false, request, connections, pids } = target;
     const { warmUpMs } = times;
     const sharing = targets.filter((other) => other.port === port).length;

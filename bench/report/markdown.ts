@@ -5,7 +5,7 @@ import { markdownTable } from './table.ts';
 export function markdownReport(all: readonly Results[]): string {
   return `# Benchmark
 
-All figures in a table come from one run on one machine. A ratio is the median of the per-round ratios, with its
+All figures in a table come from one run on one machine. A ratio is the median of the per-repetition ratios, with its
 quartiles.
 
 ${all.map(section).join('\n')}`;

@@ -21,9 +21,9 @@ export const anywhere: Scenario = {
     const at = (port: number, variant: string) =>
       appending('w=2', { port, pids }, { w: 2, variant });
     const targets = [at(master.port, AT_MASTER), at(other, 'forwarded by another member')];
-    const rounds = await alternate(load, targets, settings.times);
+    const repetitions = await alternate(load, targets, settings.times);
     return {
-      tables: [loadTable(anywhere.shows, rounds, { ratio: variantOf(AT_MASTER) })],
+      tables: [loadTable(anywhere.shows, repetitions, { ratio: variantOf(AT_MASTER) })],
     };
   },
 };

@@ -11,7 +11,7 @@ import type { Scenario } from './scenario.ts';
 
 const MESSAGES = settings.messages;
 const NEW_MESSAGES = 1000;
-const ROUNDS = settings.isQuick ? 1 : 2;
+const REPETITIONS = settings.isQuick ? 1 : 2;
 const MIB = 1024 * 1024;
 const RUNTIME = settings.runtime[0] as string;
 
@@ -34,7 +34,7 @@ export const backup: Scenario = {
     const measure = async (label: string, ...args: string[]) => {
       runs.set(label, [...(runs.get(label) ?? []), await runCommand(...args)]);
     };
-    for (let round = 0; round < ROUNDS; round += 1) {
+    for (let repetition = 0; repetition < REPETITIONS; repetition += 1) {
       await measure('a first backup', 'backup', path, '--nodes', master.url);
       await fill(master, NEW_MESSAGES, 1);
       await measure(

@@ -8,7 +8,7 @@ import type { Scenario } from './scenario.ts';
 import { seriesByKind } from './series.ts';
 
 /**
- * The largest batches use fewer connections. Otherwise a slice would see at most one round of
+ * The largest batches use fewer connections. Otherwise a slice would see at most one wave of
  * responses.
  */
 const SIZES = [
@@ -32,11 +32,11 @@ export const batches: Scenario = {
       ];
     });
     const measureMs = Math.max(settings.times.measureMs, 300);
-    const rounds = await alternate(load, targets, { ...settings.times, measureMs });
+    const repetitions = await alternate(load, targets, { ...settings.times, measureMs });
     const baselines = { 'to Redis': versus('redis') };
     return {
-      tables: [loadTable(batches.shows, rounds, baselines)],
-      series: seriesByKind('batches', targets, (target) => computeThroughput(rounds, target)),
+      tables: [loadTable(batches.shows, repetitions, baselines)],
+      series: seriesByKind('batches', targets, (target) => computeThroughput(repetitions, target)),
     };
   },
 };

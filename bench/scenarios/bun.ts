@@ -19,7 +19,7 @@ export const bun: Scenario = {
       appending('floor', { port: floor.port, pids: { floor: floor.pid } }),
       ...[1, 3].map((w) => appending(`w=${w}`, { port: master.port, pids }, { w })),
     ];
-    const rounds = await alternate(load, targets, settings.times);
-    return { tables: [loadTable(bun.shows, rounds, { 'to node:http': versus('floor') })] };
+    const repetitions = await alternate(load, targets, settings.times);
+    return { tables: [loadTable(bun.shows, repetitions, { 'to node:http': versus('floor') })] };
   },
 };

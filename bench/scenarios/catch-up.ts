@@ -26,7 +26,7 @@ export const catchUp: Scenario = {
 
     const ours: number[] = [];
     const theirs: number[] = [];
-    for (let round = 0; round < settings.repeats; round += 1) {
+    for (let repetition = 0; repetition < settings.repeats; repetition += 1) {
       ours.push(await join(master, newPort));
       if (redis !== null) theirs.push(await syncRedis(redis));
     }

@@ -19,12 +19,12 @@ export const connections: Scenario = {
       const variant = count === 1 ? 'one connection' : `${count} connections`;
       return appending('w=3', cluster, { w: 3, connections: count, variant });
     });
-    const rounds = await alternate(load, targets, settings.times);
+    const repetitions = await alternate(load, targets, settings.times);
     const baselines = { ratio: variantOf('64 connections') };
     return {
-      tables: [loadTable(connections.shows, rounds, baselines)],
+      tables: [loadTable(connections.shows, repetitions, baselines)],
       series: seriesByKind('connections', targets, (target) =>
-        computeSpread((rounds.get(target) ?? []).map(({ p50 }) => p50)),
+        computeSpread((repetitions.get(target) ?? []).map(({ p50 }) => p50)),
       ),
     };
   },

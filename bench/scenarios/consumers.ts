@@ -11,7 +11,7 @@ import type { Scenario } from './scenario.ts';
 
 /** The messages of one slice. */
 const MESSAGES = settings.isQuick ? KEYS : 2 * KEYS;
-/** Consumed before the rounds, because one slice is too short for V8 to optimize a node's code. */
+/** Consumed before the repetitions, because one slice is too short for V8 to optimize a node's code. */
 const WARM_UP_MESSAGES = settings.isQuick ? 1000 : 5 * KEYS;
 const BEHIND_STUCK_KEY = settings.messages / 2;
 

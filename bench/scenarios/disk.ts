@@ -28,9 +28,9 @@ export const disk: Scenario = {
       const { master, pids } = await startCluster(2, options);
       targets.push(appending('w=3', { port: master.port, pids }, { w: 3, variant }));
     }
-    const rounds = await alternate(load, targets, settings.times);
+    const repetitions = await alternate(load, targets, settings.times);
     const baselines = { ratio: variantOf('memory') };
-    return { tables: [loadTable(disk.shows, rounds, baselines), fsync] };
+    return { tables: [loadTable(disk.shows, repetitions, baselines), fsync] };
   },
 };
 

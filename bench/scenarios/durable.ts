@@ -35,12 +35,12 @@ export const durable: Scenario = {
     targets.push(appending('w=3', own, { w: W, variant: SOCKETS }));
     if (redis !== null) targets.push(redisAppending(redis, { variant: SOCKETS }));
     if (nats !== null) targets.push({ ...nats, variant: SOCKETS });
-    const rounds = await alternate(load, targets, settings.times);
+    const repetitions = await alternate(load, targets, settings.times);
     const baselines = {
       'to Redis': versusPeer('redis', 'ioredis'),
       'to NATS': versusPeer('nats', 'nats.js'),
     };
-    return { tables: [loadTable(durable.shows, rounds, baselines)] };
+    return { tables: [loadTable(durable.shows, repetitions, baselines)] };
   },
 };
 

@@ -10,13 +10,13 @@ import { ON_POSTGRES, type System, startSystem } from '../entities/systems.ts';
 import { verifyBalance } from '../entities/wallets.ts';
 import type { Calls } from '../entities/worker.ts';
 import { Application } from '../measure/application.ts';
-import { interleave } from '../measure/rounds.ts';
+import { interleave } from '../measure/repetitions.ts';
 import { computeRatios, median } from '../measure/statistics.ts';
 import type { Cell } from '../report/table.ts';
 import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
 
-const ROUNDS = settings.isQuick ? 1 : 3;
+const REPETITIONS = settings.isQuick ? 1 : 3;
 const SLICE_MS = settings.isQuick ? 200 : 1000;
 const PROCESSES = 3;
 
@@ -70,12 +70,12 @@ export const entities: Scenario = {
     const compared: SystemName[] = names.includes('Emmett') ? ['entities', 'with ids'] : [];
     const rows: Cell[][] = [];
     for (const [label, workload] of Object.entries(ROWS)) {
-      const samples = await interleave(systems, ROUNDS, (system) =>
+      const samples = await interleave(systems, REPETITIONS, (system) =>
         runSlice(system, applications, workload),
       );
       const list = (name: SystemName, field: keyof Sample) =>
         [...samples]
-          .flatMap(([system, rounds]) => (system.name === name ? rounds : []))
+          .flatMap(([system, repetitions]) => (system.name === name ? repetitions : []))
           .map((sample) => sample[field]);
       const rates = names.map((name) => median(list(name, 'perSecond')));
       const ratios = compared.map((name) =>

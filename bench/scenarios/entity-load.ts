@@ -3,7 +3,7 @@
 import { type System, startSystem } from '../entities/systems.ts';
 import type { Calls } from '../entities/worker.ts';
 import { Application } from '../measure/application.ts';
-import { interleave } from '../measure/rounds.ts';
+import { interleave } from '../measure/repetitions.ts';
 import { computeSpread, median } from '../measure/statistics.ts';
 import { readPeakResidentBytes, readResidentBytes } from '../measure/usage.ts';
 import { numberText } from '../report/table.ts';

@@ -6,7 +6,7 @@ import type { Cell } from '../report/table.ts';
 import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
 
-const ROUNDS = settings.isQuick ? 1 : 3;
+const REPETITIONS = settings.isQuick ? 1 : 3;
 /** How many appends must have succeeded after the fault. */
 const APPENDS_AFTER = 10;
 
@@ -37,13 +37,13 @@ const FAULTS: readonly Fault[] = [
 
 export const failover: Scenario = {
   name: 'failover',
-  shows: `the longest append at w=majority during a failover of three members, ${ROUNDS} rounds per fault`,
+  shows: `the longest append at w=majority during a failover of three members, ${REPETITIONS} repetitions per fault`,
   async run() {
     const members = await startMembers(3);
     const rows: Cell[][] = [];
     for (const fault of FAULTS) {
       const times: number[] = [];
-      for (let round = 0; round < ROUNDS; round += 1)
+      for (let repetition = 0; repetition < REPETITIONS; repetition += 1)
         times.push(await longestAppend(members, fault));
       rows.push([fault.name, median(times), Math.max(...times)]);
     }

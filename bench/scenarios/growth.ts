@@ -47,7 +47,7 @@ export const growth: Scenario = {
   },
 };
 
-/** A row from the samples of each log, which were taken in the same rounds. */
+/** A row from the samples of each log, which were taken in the same repetitions. */
 function buildRow(name: string, [short = [], long = []]: number[][]): Cell[] {
   return [name, median(short), median(long), computeRatios(long, short)];
 }
@@ -55,7 +55,7 @@ function buildRow(name: string, [short = [], long = []]: number[][]): Cell[] {
 /** Restarts the logs in turn, and returns what `measure` found after each start, by log. */
 async function afterStarts<Sample>(logs: Logs, measure: (log: OrdinaryLog) => Promise<Sample>) {
   const samples = logs.map((): Sample[] => []);
-  for (let round = 0; round < STARTS; round += 1) {
+  for (let repetition = 0; repetition < STARTS; repetition += 1) {
     for (const [index, log] of logs.entries()) {
       await log.restart();
       samples[index]?.push(await measure(log));

@@ -2,7 +2,7 @@
 import pg from 'pg';
 import { createClient } from '../consumers/log-queue.ts';
 import { startCluster } from '../measure/cluster.ts';
-import { interleave } from '../measure/rounds.ts';
+import { interleave } from '../measure/repetitions.ts';
 import { computeRatios, median } from '../measure/statistics.ts';
 import { startPostgres } from '../peers/postgres.ts';
 import { type Cell, numberText } from '../report/table.ts';
@@ -11,7 +11,7 @@ import { LargeOutbox } from '../transactions/large-outbox.ts';
 import type { Scenario } from './scenario.ts';
 
 /** A slice is one pass. */
-const ROUNDS = settings.isQuick ? 5 : 50;
+const REPETITIONS = settings.isQuick ? 5 : 50;
 /** The due rows of each kind of pass. */
 const PASSES = { 'nothing is due': 0, 'sending 100 rows, and deleting 100': 100 };
 
@@ -29,7 +29,7 @@ export const outboxGrowth: Scenario = {
     await pool.query('CHECKPOINT');
     const rows: Cell[][] = [];
     for (const [name, count] of Object.entries(PASSES)) {
-      const times = await interleave(outboxes, ROUNDS, (outbox) => outbox.measurePass(count));
+      const times = await interleave(outboxes, REPETITIONS, (outbox) => outbox.measurePass(count));
       const [small = [], large = []] = times.values();
       rows.push([name, median(small), median(large), computeRatios(large, small)]);
     }

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
 import { seededRandom } from '../../src/lib/runtime/random.ts';
 import { until } from '../measure/processes.ts';
-import { interleave } from '../measure/rounds.ts';
+import { interleave } from '../measure/repetitions.ts';
 import { computeRatios, median } from '../measure/statistics.ts';
 import { startPostgres } from '../peers/postgres.ts';
 import type { Cell } from '../report/table.ts';
@@ -17,7 +17,7 @@ import {
 } from '../transactions/transactional-queue.ts';
 import type { Scenario } from './scenario.ts';
 
-const ROUNDS = settings.isQuick ? 2 : 3;
+const REPETITIONS = settings.isQuick ? 2 : 3;
 const TRANSACTIONS = 16;
 /** pg-boss's polling interval. Pauses of up to this length meet each phase of its polls equally often. */
 const POLL_MS = 500;
@@ -47,7 +47,7 @@ export const outbox: Scenario = {
 };
 
 async function compareRates(pool: pg.Pool, queues: readonly TransactionalQueue[]): Promise<Cell[]> {
-  const rates = await interleave(queues, ROUNDS, (queue) => measureRate(pool, queue));
+  const rates = await interleave(queues, REPETITIONS, (queue) => measureRate(pool, queue));
   const [ours = [], theirs = []] = rates.values();
   const name = `from ${TRANSACTIONS} transactions to a worker, jobs/s`;
   return [name, median(ours), median(theirs), null, computeRatios(ours, theirs), null];
@@ -88,11 +88,13 @@ async function compareLatencies(
 ): Promise<Cell[]> {
   // All systems get the same pauses.
   const subjects = queues.map((queue) => ({ queue, random: seededRandom(1) }));
-  const samples = await interleave(subjects, ROUNDS, ({ queue, random }, isWarmUp) => {
+  const samples = await interleave(subjects, REPETITIONS, ({ queue, random }, isWarmUp) => {
     const pausesMs = Array.from({ length: isWarmUp ? 0 : COMMITS }, () => POLL_MS * random());
     return measureLatencies(pool, queue, pausesMs);
   });
-  const [ours = [], ...theirs] = [...samples.values()].map((rounds) => rounds.map(computeMean));
+  const [ours = [], ...theirs] = [...samples.values()].map((repetitions) =>
+    repetitions.map(computeMean),
+  );
   const ratios = theirs.map((peer) => computeRatios(peer, ours));
   return ['from a commit to its handler, ms', ...[ours, ...theirs].map(computeMean), ...ratios];
 }

@@ -33,10 +33,10 @@ export const programs: Scenario = {
       if (connections > 64) return libraries;
       return [...libraries, throughLibrary('fetch', { port: master.port, pids }, options)];
     });
-    const rounds = await alternate(load, targets, settings.times);
+    const repetitions = await alternate(load, targets, settings.times);
     const names = ['ioredis', 'nats.js'];
     const baselines = Object.fromEntries(names.map((name) => [`to ${name}`, versus(name)]));
-    return { tables: [loadTable(programs.shows, rounds, baselines)] };
+    return { tables: [loadTable(programs.shows, repetitions, baselines)] };
   },
 };
 

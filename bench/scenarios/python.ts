@@ -1,5 +1,5 @@
 /** The Python client beside Celery. `docs/internals/benchmark.md` describes the method. */
-import { interleave } from '../measure/rounds.ts';
+import { interleave } from '../measure/repetitions.ts';
 import { computeRatios, median } from '../measure/statistics.ts';
 import { findPythonVersion } from '../peers/python.ts';
 import { type PythonQueue, startCelery, startPythonClient } from '../python/systems.ts';
@@ -8,7 +8,7 @@ import type { Cell } from '../report/table.ts';
 import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
 
-const ROUNDS = settings.isQuick ? 2 : 5;
+const REPETITIONS = settings.isQuick ? 2 : 5;
 const SLICE_MS = settings.isQuick ? 150 : 500;
 const EMPTY_JOBS = settings.isQuick ? 128 : 768;
 const WAITING_JOBS = settings.isQuick ? 64 : 256;
@@ -44,8 +44,8 @@ export const python: Scenario = {
     await client.measureDrain(WARM_UP_JOBS, CONCURRENT);
     const rows: Cell[][] = [];
     for (const [name, measure] of Object.entries(ROWS)) {
-      // Each slice has new Python processes with their own lead-in, so it needs no warm-up round.
-      const rates = await interleave(systems, ROUNDS, async (queue, isWarmUp) =>
+      // Each slice has new Python processes with their own lead-in, so it needs no warm-up repetition.
+      const rates = await interleave(systems, REPETITIONS, async (queue, isWarmUp) =>
         isWarmUp ? 0 : measure(queue),
       );
       const [ours = [], ...theirs] = rates.values();

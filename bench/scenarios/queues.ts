@@ -1,6 +1,6 @@
 /** A job queue on one server with a disk, beside BullMQ and pg-boss. `docs/internals/benchmark.md` describes the method. */
 import { drain } from '../consumers/queue.ts';
-import { interleave } from '../measure/rounds.ts';
+import { interleave } from '../measure/repetitions.ts';
 import { computeRatios, median } from '../measure/statistics.ts';
 import type { JobQueue } from '../queues/job-queue.ts';
 import { listColumns, startSystems } from '../queues/systems.ts';
@@ -8,7 +8,7 @@ import type { Cell } from '../report/table.ts';
 import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
 
-const ROUNDS = settings.isQuick ? 2 : 5;
+const REPETITIONS = settings.isQuick ? 2 : 5;
 const SLICE_MS = settings.isQuick ? 150 : 400;
 /** V8 needs thousands of requests to optimize a client or a node. */
 const WARM_UP_MS = 5 * SLICE_MS;
@@ -29,7 +29,7 @@ export const queues: Scenario = {
     const systems = await startSystems(peers);
     const rows: Cell[][] = [];
     for (const [name, measure] of Object.entries(ROWS)) {
-      const rates = await interleave(systems, ROUNDS, async (queue, isWarmUp) => {
+      const rates = await interleave(systems, REPETITIONS, async (queue, isWarmUp) => {
         await queue.clear();
         return measure(queue, isWarmUp ? WARM_UP_MS : SLICE_MS);
       });

@@ -1,5 +1,5 @@
 /** A command, `caughtUp` and a query, beside Emmett's command with an inline projection and the same query. */
-import { interleave } from '../measure/rounds.ts';
+import { interleave } from '../measure/repetitions.ts';
 import { computeRatios, median, quantile } from '../measure/statistics.ts';
 import { startSystem } from '../read-models/systems.ts';
 import { settings } from '../settings.ts';
@@ -38,16 +38,22 @@ export const readModelLatency: Scenario = {
       if (hasOtherFollower) await startApplication({ isProjecting: true });
       subjects.push({ label, application: await startApplication({ isProjecting }) });
     }
-    const samples = await interleave(subjects, settings.times.rounds, async ({ application }) => {
-      const ids = await application.call('createWallets', WALLETS, HISTORY_LENGTH);
-      return application.call('timeCommands', ids, HISTORY_LENGTH, COMMANDS_PER_WALLET);
-    });
+    const samples = await interleave(
+      subjects,
+      settings.times.repetitions,
+      async ({ application }) => {
+        const ids = await application.call('createWallets', WALLETS, HISTORY_LENGTH);
+        return application.call('timeCommands', ids, HISTORY_LENGTH, COMMANDS_PER_WALLET);
+      },
+    );
     const [baseline = []] = samples.values();
-    const rows = [...samples].map(([{ label }, rounds]) => [
+    const rows = [...samples].map(([{ label }, repetitions]) => [
       label,
-      median(rounds.flat()),
-      quantile(rounds.flat(), 0.99),
-      rounds === baseline ? null : computeRatios(baseline.map(median), rounds.map(median)),
+      median(repetitions.flat()),
+      quantile(repetitions.flat(), 0.99),
+      repetitions === baseline
+        ? null
+        : computeRatios(baseline.map(median), repetitions.map(median)),
     ]);
     const columns = ['a command and its query', 'p50 ms', 'p99 ms', 'to Emmett'];
     return { tables: [{ title: readModelLatency.shows, columns, rows }] };

@@ -15,7 +15,7 @@ export const reading: Scenario = {
     const { master } = await startCluster(0);
     await fill(master, messages, 1);
     const times: number[] = [];
-    for (let round = 0; round < settings.repeats; round += 1)
+    for (let repetition = 0; repetition < settings.repeats; repetition += 1)
       times.push((await readAll(master.port, `/messages?limit=${messages}`)).ms);
     const label = `reading ${numberText(messages)} messages in one response, ms`;
     return { tables: [listFigures(reading.shows, { [label]: computeSpread(times) })] };

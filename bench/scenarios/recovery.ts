@@ -18,7 +18,7 @@ export const recovery: Scenario = {
     const ports = secondaries.map(({ port }) => port);
     const times: number[] = [];
     let current = master;
-    for (let round = 0; round < settings.repeats; round += 1) {
+    for (let repetition = 0; repetition < settings.repeats; repetition += 1) {
       await current.kill();
       current = await startMaster(ports);
       const listening = await current.waitForEvent('listening');

@@ -19,9 +19,9 @@ export const secondaries: Scenario = {
     const targets = Object.entries(clusters).map(([variant, { master, pids }]) =>
       appending('w=2', { port: master.port, pids }, { w: 2, variant }),
     );
-    const rounds = await alternate(load, targets, settings.times);
+    const repetitions = await alternate(load, targets, settings.times);
     return {
-      tables: [loadTable(secondaries.shows, rounds, { ratio: variantOf('2 secondaries') })],
+      tables: [loadTable(secondaries.shows, repetitions, { ratio: variantOf('2 secondaries') })],
     };
   },
 };

@@ -19,8 +19,8 @@ export const sizes: Scenario = {
     const { master, pids } = await startCluster(2);
     const cluster = { port: master.port, pids };
     const targets = SIZES.map((size) => appending('w=3', cluster, { ...size, w: 3 }));
-    // Every node retains all messages, so more rounds with large messages would exhaust the memory.
-    const rounds = await alternate(load, targets, { ...settings.times, rounds: 3 });
-    return { tables: [loadTable(sizes.shows, rounds, { ratio: variantOf('100 B') })] };
+    // Every node retains all messages, so more repetitions with large messages would exhaust the memory.
+    const repetitions = await alternate(load, targets, { ...settings.times, repetitions: 3 });
+    return { tables: [loadTable(sizes.shows, repetitions, { ratio: variantOf('100 B') })] };
   },
 };

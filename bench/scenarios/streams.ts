@@ -42,9 +42,9 @@ export const streams: Scenario = {
         request: { library: 'durable-streams' },
       },
     ];
-    const rounds = await alternate(load, targets, settings.times);
+    const repetitions = await alternate(load, targets, settings.times);
     const baselines = { 'to our client': versus('client') };
-    return { tables: [loadTable(streams.shows, rounds, baselines), await memory()] };
+    return { tables: [loadTable(streams.shows, repetitions, baselines), await memory()] };
   },
 };
 
@@ -68,11 +68,11 @@ async function memory(): Promise<Table> {
   const count = settings.messages / 100;
   const resting = () =>
     Promise.all([pids.front, master.pid].map((pid) => restingBytes(pid, REST_MS)));
-  const bytesOf = async (method: string, rounds: number) => {
+  const bytesOf = async (method: string, repetitions: number) => {
     const before = await resting();
     let next = 0;
     const loop = async () => {
-      for (let at = next++; at < rounds * count; at = next++) {
+      for (let at = next++; at < repetitions * count; at = next++) {
         const body = method === 'PUT' ? null : MESSAGE;
         const response = await fetch(`${url}/chats/${at % count}`, {
           method,
@@ -83,7 +83,9 @@ async function memory(): Promise<Table> {
       }
     };
     await Promise.all(Array.from({ length: 64 }, loop));
-    return (await resting()).map((bytes, at) => (bytes - (before[at] as number)) / rounds / count);
+    return (await resting()).map(
+      (bytes, at) => (bytes - (before[at] as number)) / repetitions / count,
+    );
   };
   const rows = [
     ['a stream', ...(await bytesOf('PUT', 1))],

@@ -1,6 +1,6 @@
 /** A small tenant's wait behind the imports of others. `docs/internals/benchmark.md` describes the method. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { interleave } from '../measure/rounds.ts';
+import { interleave } from '../measure/repetitions.ts';
 import { computeRatios, median } from '../measure/statistics.ts';
 import { listColumns } from '../queues/systems.ts';
 import {
@@ -13,7 +13,7 @@ import { numberText } from '../report/table.ts';
 import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
 
-const ROUNDS = settings.isQuick ? 1 : 3;
+const REPETITIONS = settings.isQuick ? 1 : 3;
 const IMPORTS = 20;
 const IMPORT_JOBS = settings.isQuick ? 10 : 250;
 const LARGE_IMPORT_JOBS = settings.isQuick ? 500 : 50_000;
@@ -31,7 +31,7 @@ export const tenants: Scenario = {
     const systems = [log];
     if (peers.has('redis')) systems.push(await startBullMqTenants());
     if (peers.has('postgres')) systems.push(await startPgBossTenants());
-    const waits = await interleave(systems, ROUNDS, (queue, isWarmUp) =>
+    const waits = await interleave(systems, REPETITIONS, (queue, isWarmUp) =>
       measureWait(queue, isWarmUp ? WARM_UP_JOBS : IMPORT_JOBS, LEAD_IN_STARTS),
     );
     const [ours = [], ...theirs] = waits.values();

@@ -5,7 +5,7 @@ import { computeSpread, median } from '../measure/statistics.ts';
 import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
 
-const ROUNDS = settings.isQuick ? 2 : 3;
+const REPETITIONS = settings.isQuick ? 2 : 3;
 
 /** The label of each time that targets/start-log.mjs logs. */
 const STEPS = {
@@ -18,12 +18,12 @@ const STEPS = {
 
 export const testServer: Scenario = {
   name: 'test-server',
-  shows: `the start of a test server, and of an empty node, in ${ROUNDS} alternating rounds`,
+  shows: `the start of a test server, and of an empty node, in ${REPETITIONS} alternating repetitions`,
   async run() {
     buildPackage();
     const emptyNode: number[] = [];
     const tests: TimedLine[] = [];
-    for (let round = 0; round < ROUNDS; round += 1) {
+    for (let repetition = 0; repetition < REPETITIONS; repetition += 1) {
       emptyNode.push(await timeEmptyNode());
       const test = runBuilt('bench/targets/start-log.mjs');
       tests.push(await test.waitForEvent('measured'));

@@ -25,14 +25,14 @@ export const throughput: Scenario = {
     const cluster = { port: master.port, pids };
     const ours = [1, 2, 3].map((w) => appending(`w=${w}`, cluster, { w }));
     const targets = [appending('floor', await startFloor()), ...ours, ...(await startPeers(peers))];
-    const rounds = await alternate(load, targets, settings.times);
+    const repetitions = await alternate(load, targets, settings.times);
     const baselines = { 'to node:http': versus('floor'), 'to Redis': versus('redis') };
     const points = targets.flatMap((target) => {
-      const value = computeRatio(rounds, target, versus('floor'));
+      const value = computeRatio(repetitions, target, versus('floor'));
       return value === null ? [] : [{ label: target.kind, value }];
     });
     return {
-      tables: [loadTable(throughput.shows, rounds, baselines)],
+      tables: [loadTable(throughput.shows, repetitions, baselines)],
       series: [{ panel: 'throughput', name: 'to the floor', points }],
     };
   },

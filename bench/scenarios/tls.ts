@@ -20,8 +20,8 @@ export const tls: Scenario = {
         { w: 3, variant: 'HTTPS on every link', isTls: true },
       ),
     ];
-    const rounds = await alternate(load, targets, settings.times);
-    return { tables: [loadTable(tls.shows, rounds, { ratio: variantOf('HTTP') })] };
+    const repetitions = await alternate(load, targets, settings.times);
+    return { tables: [loadTable(tls.shows, repetitions, { ratio: variantOf('HTTP') })] };
   },
 };
 

@@ -2,7 +2,7 @@
 import { seededRandom } from '../../src/lib/runtime/random.ts';
 import { Latencies } from '../load/latencies.ts';
 import { generateArrivals, type JobTimes, runOpenLoop } from '../load/open-loop.ts';
-import { interleave } from '../measure/rounds.ts';
+import { interleave } from '../measure/repetitions.ts';
 import { computeRatios } from '../measure/statistics.ts';
 import type { JobQueue } from '../queues/job-queue.ts';
 import { listColumns, startSystems } from '../queues/systems.ts';
@@ -17,7 +17,7 @@ interface Load {
   readonly measureMs: number;
 }
 
-const ROUNDS = settings.isQuick ? 2 : 3;
+const REPETITIONS = settings.isQuick ? 2 : 3;
 const SCALE = settings.isQuick ? 0.2 : 1;
 const CONCURRENCY = 10;
 const LOADS: readonly Load[] = [
@@ -43,7 +43,7 @@ export const traffic: Scenario = {
 async function compareLatencies(systems: readonly JobQueue[], load: Load): Promise<Cell[][]> {
   // All systems get the same arrivals.
   const subjects = systems.map((queue) => ({ queue, random: seededRandom(1) }));
-  const samples = await interleave(subjects, ROUNDS, async ({ queue, random }, isWarmUp) =>
+  const samples = await interleave(subjects, REPETITIONS, async ({ queue, random }, isWarmUp) =>
     isWarmUp ? [] : measureSlice(queue, load, random),
   );
   return Object.entries(TIMES).map(([name, field]) => {
@@ -54,10 +54,12 @@ async function compareLatencies(systems: readonly JobQueue[], load: Load): Promi
       return { p50, p99 };
     };
     const all = [...samples.values()];
-    const [ours = [], ...theirs] = all.map((rounds) => rounds.map((jobs) => summarize(jobs).p50));
+    const [ours = [], ...theirs] = all.map((repetitions) =>
+      repetitions.map((jobs) => summarize(jobs).p50),
+    );
     return [
       `${name}, at ${load.perSecond} jobs/s`,
-      ...all.map((rounds) => summarize(rounds.flat())),
+      ...all.map((repetitions) => summarize(repetitions.flat())),
       ...theirs.map((peer) => computeRatios(peer, ours)),
     ];
   });

@@ -209,7 +209,7 @@ export class Consumer {
 
   /**
    * A worker that has no slot for a last or timed-out attempt releases it with all prefetched messages, and pulls
-   * again when it has a slot. That pull must get this attempt, because a round later the worker is busy again.
+   * again when it has a slot. That pull must get this attempt, because a rotation later the worker is busy again.
    */
   #release(message: OpenMessage, wasPrefetched: boolean, now: number): void {
     const releases = (this.#releases.get(message) ?? 0) + 1;

@@ -134,7 +134,7 @@ export class ReadyLag {
 
   /**
    * How long the ready message at `seq` has been due while the workers were never out of work. When keys take
-   * turns, each message is ready for only one round, however far the workers are behind.
+   * turns, each message is ready for only one rotation, however far the workers are behind.
    */
   #measureTurns(seq: number, { now, time }: StatusRequest, log: MeteredLog): number {
     log.access(seq);

@@ -2,7 +2,7 @@
  * The ready messages of one consumer, in the order in which they are delivered. A message that waits for its
  * key's rate is held aside. All times are on the core's monotonic clock.
  *
- * The queue is first in, first out, so order keys take turns. Two kinds of messages need not wait for a round:
+ * The queue is first in, first out, so order keys take turns. Two kinds of messages need not wait for a rotation:
  * - A released message has had its turn without starting, and goes first.
  * - A message that has become due, such as a retry, gets an early turn. Those are limited, so that failing keys
  *   cannot starve the others. The message also keeps its regular place.
@@ -19,7 +19,7 @@ import { DueQueue } from '../core/due-queue.ts';
 import type { MeteredLog } from './metered-log.ts';
 import type { OpenMessage } from './state.ts';
 
-/** The early turns for each regular turn. Those of one round may be taken at once. */
+/** The early turns for each regular turn. Those of one rotation may be taken at once. */
 const EARLY_TURN_RATIO = 1 / 2;
 /** The share of a sweep's extra turns that only early turns may use. */
 const EARLY_RESERVE_SHARE = 1 / 16;
@@ -171,7 +171,7 @@ export class ReadyQueue {
     this.#since = new Map([...this.#since].sort(([a], [b]) => a.seq - b.seq));
     this.#sweep = new Set(this.#since.keys());
     this.#extraTurnsLeft = this.size;
-    // Messages of this sweep have already waited for the early turns of the last round.
+    // Messages of this sweep have already waited for the early turns of the last rotation.
     this.#extraTurnsLeft -= Math.min(this.#earlyTurnsSinceSweep, EARLY_TURN_RATIO * this.size);
     this.#earlyTurnsSinceSweep = 0;
     this.#earlyReserve = Math.floor(EARLY_RESERVE_SHARE * this.size);

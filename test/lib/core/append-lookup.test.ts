@@ -11,7 +11,7 @@ import { DamagedError } from '../../../src/lib/core/log/cold-log.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import { Replica } from '../../../src/lib/core/log/replica.ts';
 import { Condition } from '../../../src/lib/core/tags/condition.ts';
-import { ROUNDS_MAX } from '../../../src/lib/core/tags/condition-search.ts';
+import { PASSES_MAX } from '../../../src/lib/core/tags/condition-search.ts';
 import { countBlocks } from '../../simulator/world/block-meter.ts';
 import { range } from '../../support/range.ts';
 import { Dice, seeds } from '../support.ts';
@@ -167,19 +167,19 @@ describe('a search of conditions', () => {
     assert.deepEqual(condition.check(log, 'L'), conflictAt(1));
   });
 
-  it(`ends after ${ROUNDS_MAX} rounds, although a segment is sealed during each`, (t) => {
+  it(`ends after ${PASSES_MAX} passes, although a segment is sealed during each`, (t) => {
     const { begin, add, log } = createLog([...'abc'], 1, 1);
     const condition = unlessTag('z');
     const { mock } = t.mock.method(condition, 'searchStep');
     const lookup = begin({ conditions: [condition] });
-    const countRounds = () => mock.calls.filter(({ result }) => result).length;
+    const countPasses = () => mock.calls.filter(({ result }) => result).length;
     let grownIn = -1;
     do {
-      if (grownIn === countRounds()) continue;
-      grownIn = countRounds();
+      if (grownIn === countPasses()) continue;
+      grownIn = countPasses();
       for (const letter of 'xy') add(`${log.length}${letter}`);
     } while (lookup.step() !== 'done');
-    assert.equal(countRounds(), ROUNDS_MAX);
+    assert.equal(countPasses(), PASSES_MAX);
   });
 });
 

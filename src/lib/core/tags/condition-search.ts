@@ -9,10 +9,10 @@ import type { Log } from '../log/log.ts';
 import type { Condition } from './condition.ts';
 
 /**
- * A round searches the entries that were appended during the previous one. The second round is the
+ * A pass searches the entries that were appended during the previous one. The second pass is the
  * last, unless it leaves entries that are already cold. The master checks whatever remains.
  */
-export const ROUNDS_MAX = 8;
+export const PASSES_MAX = 8;
 
 export class ConditionSearch {
   readonly #log: Log;
@@ -22,15 +22,15 @@ export class ConditionSearch {
   readonly #blocks = new BlockQueue<Condition>('descending');
   /** The block that was requested last; 0 for none. */
   #loaded = 0;
-  #rounds = 0;
-  /** The log's length and truncations when the current round began. */
+  #passes = 0;
+  /** The log's length and truncations when the current pass began. */
   #length = 0;
   #truncations = 0;
 
   constructor(log: Log, conditions: readonly (Condition | null)[]) {
     this.#log = log;
     this.#conditions = conditions.filter((condition) => condition !== null);
-    this.#beginRound();
+    this.#beginPass();
   }
 
   /** Does one step of one search. */
@@ -49,8 +49,8 @@ export class ConditionSearch {
       [this.#loaded, this.#ready] = next;
       return this.#loaded;
     }
-    if (!this.#needsRound) return 'done';
-    this.#beginRound();
+    if (!this.#needsPass) return 'done';
+    this.#beginPass();
     return 'more';
   }
 
@@ -60,15 +60,15 @@ export class ConditionSearch {
     else if (!condition.searchStep(this.#log)) this.#ready.push(condition);
   }
 
-  get #needsRound(): boolean {
+  get #needsPass(): boolean {
     const { length, coldLength, truncations } = this.#log;
-    if (this.#rounds === ROUNDS_MAX) return false;
+    if (this.#passes === PASSES_MAX) return false;
     if (coldLength > this.#length || truncations !== this.#truncations) return true;
-    return this.#rounds === 1 && length > this.#length;
+    return this.#passes === 1 && length > this.#length;
   }
 
-  #beginRound(): void {
-    this.#rounds += 1;
+  #beginPass(): void {
+    this.#passes += 1;
     this.#length = this.#log.length;
     this.#truncations = this.#log.truncations;
     this.#loaded = 0;
