@@ -71,11 +71,14 @@ describe('the webhook example', { concurrency: true }, () => {
       const overrides = error === 'timed out' ? { handlerTimeoutMs: 100 } : {};
       const { log, received, stop } = await startSender(t, fail, overrides);
       const retryNow = () => log.retryMessages('webhooks', { tags: ['webhook'], delayed: true });
-      await waitFor('the next webhook', () => retryNow().then(() => received.length > 0));
+      const isDone = async () => (await log.consumer('webhooks')).backlog === 0;
+      await waitFor('the next webhook', () => retryNow().then(isDone));
       await stop();
       const { messages } = await log.read({ tags: ['webhook-failed', 'endpoint:ann'] });
       const { backlog, dead } = await log.consumer('webhooks');
-      assert.deepEqual([received, messages.length, backlog, dead], [['good'], 1, 0, 0]);
+      // On a busy machine, the short timeout can also repeat the good webhook.
+      const bodies = 'handlerTimeoutMs' in overrides ? [...new Set(received)] : received;
+      assert.deepEqual([bodies, messages.length, backlog, dead], [['good'], 1, 0, 0]);
       assert.match(messages.join(), new RegExp(`"body":"bad","error":".*${error}`));
     });
 

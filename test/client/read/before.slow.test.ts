@@ -6,6 +6,7 @@ import { EventLog, event } from '../../../src/events.ts';
 import { runCommand } from '../../support/command.ts';
 import { request } from '../../support/http/client.ts';
 import { range } from '../../support/range.ts';
+import { waitFor } from '../../support/wait.ts';
 import { startNodes } from '../layouts.ts';
 import { python, skip } from '../python/support.ts';
 import {
@@ -69,6 +70,8 @@ describe('a read with `before`', () => {
   it('ends with an empty page at or below the start of a trimmed log', async (t) => {
     const { client, read } = await start(t, 8);
     await client.trim(5);
+    // A lagging node would otherwise trim between two reads.
+    await waitFor('the trim', async () => (await client.read()).start === 5);
     for (const tags of [undefined, ['odd']]) {
       assert.deepEqual(await read({ tags, before: 6, last: 3 }), [5]);
       for (const before of [5, 4, 1])
