@@ -12,7 +12,7 @@ const PAUSE_MS_MIN = 500;
 const PAUSE_MS_MAX = 8000;
 
 export class ReadRoute {
-  client: ReplicatedLogClient;
+  #client: ReplicatedLogClient;
   #replaced = new AbortController();
   /** The earliest time of the next return to the master, and the pause before it. */
   #returnAt = 0;
@@ -30,7 +30,7 @@ export class ReadRoute {
     connect: (nodes: readonly string[]) => ReplicatedLogClient,
     probe: (url: string) => Promise<boolean>,
   ) {
-    this.client = client;
+    this.#client = client;
     this.#nodes = client.nodes;
     this.#connect = connect;
     this.#probe = probe;
@@ -43,7 +43,7 @@ export class ReadRoute {
     for (;;) {
       const { signal } = this.#replaced;
       try {
-        return await read(this.client, signal);
+        return await read(this.#client, signal);
       } catch (error) {
         if (!signal.aborted || error !== signal.reason) throw error;
       }
@@ -76,7 +76,7 @@ export class ReadRoute {
 
   #replace(master: string | null): void {
     const others = this.#nodes.filter((url) => url !== master);
-    this.client = this.#connect(master === null ? others : [master, ...others]);
+    this.#client = this.#connect(master === null ? others : [master, ...others]);
     const replaced = this.#replaced;
     this.#replaced = new AbortController();
     replaced.abort();
