@@ -77,17 +77,6 @@ it('a load does not wait for a command that keeps conflicting', async (t) => {
   assert.equal(version, 4);
 });
 
-it('a command warns once after 300 conflicts', async (t) => {
-  const { events, wallets } = await setUp(t);
-  const { mock } = t.mock.method(process, 'emitWarning', () => {});
-  await wallets.decide('a', (_, version) => {
-    if (version < 305) void events.append(change(1));
-    return change(1);
-  });
-  const warnings = mock.calls.map((call) => `${call.arguments[0]}`.match(/\d+ conflicts/)?.[0]);
-  assert.deepEqual(warnings.filter(Boolean), ['300 conflicts']);
-});
-
 /** Returns a function that advances `performance.now`, which otherwise stands still. */
 function stopClock(t: TestContext) {
   let now = Math.ceil(performance.now());
@@ -96,6 +85,19 @@ function stopClock(t: TestContext) {
     now += ms;
   };
 }
+
+it('a command warns once after 300 conflicts', async (t) => {
+  const { events, wallets } = await setUp(t);
+  // On a slow machine, the warning after 10 s of conflicts would come first.
+  stopClock(t);
+  const { mock } = t.mock.method(process, 'emitWarning', () => {});
+  await wallets.decide('a', (_, version) => {
+    if (version < 305) void events.append(change(1));
+    return change(1);
+  });
+  const warnings = mock.calls.map((call) => `${call.arguments[0]}`.match(/\d+ conflicts/)?.[0]);
+  assert.deepEqual(warnings.filter(Boolean), ['300 conflicts']);
+});
 
 it('a burst of slow commands finishes beside a writer that appends regularly', async (t) => {
   const { events, wallets } = await setUp(t);
