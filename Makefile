@@ -8,7 +8,7 @@ BENCH_BUN = $(if $(filter 1,$(PEERS)),BUN="$(BUN)")
 # variables from those inherited from its parent's command line.
 command_line_variables = $(if $(filter 0,$(MAKELEVEL)),$(strip $(foreach name,$(.VARIABLES),$(if $(findstring command,$(origin $(name))),$(name)))))
 
-.PHONY: help up down start stop logs ps acceptance failover-check membership-check streams-check kubernetes-check systemd-check test test-all coverage platforms release-check promises soak simulate worlds mutants fuzz chaos \
+.PHONY: help up down start stop logs ps acceptance failover-check membership-check streams-check kubernetes-check systemd-check test test-all coverage platforms release-check promises soak simulate model worlds mutants fuzz chaos \
 	lint typecheck swarm swarm-down swarm-check bench bench-quick bench-report image package bun print-bun clean
 
 ##@ Start here
@@ -83,6 +83,9 @@ swarm-down: ## remove the stack from the swarm, but keep its volumes
 simulate: node_modules ## run the deterministic simulator: SEEDS=10000 [FROM=1] [SECONDS=60]; trace one seed: SEED=42 TRACE=1; ELECTIONS=1 enables failover
 	@npm run --silent simulate
 
+model: node_modules ## model-check the rules of recovery, elections and membership: ONLY=text FULL=1
+	@npm run --silent model
+
 worlds: node_modules ## model-check elections among three members, within bounds: CANDIDACIES=2 RESTARTS=2 WIPES=1
 	@npm run --silent worlds
 
@@ -109,7 +112,7 @@ membership-check: node_modules ## test joining, promoting and replacing nodes, a
 streams-check: node_modules ## run the Durable Streams conformance suite against a gateway while the master is killed
 	@npm run --silent streams-check
 
-kubernetes-check: node_modules ## run the manual's Kubernetes commands on real pods, in temporary namespaces: CONTEXT=kind-kind [IMAGE=...] [OLD_IMAGE=...]
+kubernetes-check: node_modules ## run the manual's Kubernetes commands on real pods, in temporary namespaces: CONTEXT=kind-kind [IMAGE=...] [PREVIOUS_IMAGE=...] [OLD_IMAGE=...]
 	@npm run --silent kubernetes-check
 
 systemd-check: node_modules ## run the production page's commands under a real systemd, in Docker containers

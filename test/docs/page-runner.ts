@@ -28,7 +28,7 @@ const NOT_RUNNABLE: readonly [RegExp, string][] = [
     'it needs a registry; test/deploy/package.slow.test.ts installs the package',
   ],
   [
-    /^make (?:acceptance|bench|bun|chaos|failover-check|fuzz|kubernetes-check|lint|membership-check|mutants|platforms|promises|release-check|simulate|soak|streams-check|systemd-check|test|worlds)|^npm (?:test|run coverage)|--test /,
+    /^make (?:acceptance|bench|bun|chaos|failover-check|fuzz|kubernetes-check|lint|membership-check|model|mutants|platforms|promises|release-check|simulate|soak|streams-check|systemd-check|test|worlds)|^npm (?:test|run coverage)|--test /,
     'it is a test itself',
   ],
   [/^replicated-log append -$/, 'a changelog only mentions it; it would wait for the end of stdin'],
