@@ -106,14 +106,14 @@ describe('the checker', () => {
   it('does not count a search that stops at its limit as holding', () => {
     const result = search(createCounter(100), 10);
     assert.equal(isAsExpected(result, 'holds'), false);
-    assert.equal(isAsExpected(result, { noViolationWithinStates: 10 }), true);
+    assert.equal(result.verdict, 'inconclusive');
   });
 
   it('accepts a violation only of the expected invariant', () => {
     const result = search(createCounter(10, 4), 100);
     assert.equal(isAsExpected(result, { breaks: 'Allowed' }), true);
     assert.equal(isAsExpected(result, { breaks: 'Another' }), false);
-    assert.equal(isAsExpected(result, { noViolationWithinStates: 100 }), false);
+    assert.equal(isAsExpected(result, 'holds'), false);
   });
 
   it('throws if the model crashes, instead of reporting a violation', () => {

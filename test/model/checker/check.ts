@@ -2,16 +2,14 @@
 import type { Model } from './model.ts';
 import { type Result, search } from './search.ts';
 
-/** Stops a search that a change has made much larger, before it exhausts the memory. */
+/** A search stops here, before it exhausts the memory. Its check then fails as inconclusive. */
 const STATES_MAX = 60_000_000;
 
 export type Expectation<Invariant extends string> =
   /** No reachable state or step violates any invariant. */
   | 'holds'
   /** The shortest counterexample violates this invariant. */
-  | { readonly breaks: Invariant }
-  /** There are too many states to check them all. The search stops at this number. */
-  | { readonly noViolationWithinStates: number };
+  | { readonly breaks: Invariant };
 
 /** A row in a model's table of checks. */
 export interface Row<Config, Invariant extends string> {
@@ -45,25 +43,21 @@ export function defineChecks<Config, Invariant extends string>(
 }
 
 /** Runs the search. An exception in the model propagates, so a crash is never a verdict. */
-export function runCheck({ createModel, expected }: Check): Result {
-  const isBounded = expected !== 'holds' && 'noViolationWithinStates' in expected;
-  return search(createModel(), isBounded ? expected.noViolationWithinStates : STATES_MAX);
+export function runCheck({ createModel }: Check): Result {
+  return search(createModel(), STATES_MAX);
 }
 
 export function isAsExpected(result: Result, expected: Expectation<string>): boolean {
   if (expected === 'holds') return result.verdict === 'holds';
-  if ('noViolationWithinStates' in expected) return result.verdict !== 'breaks';
   return result.verdict === 'breaks' && result.violation.invariant === expected.breaks;
 }
 
 export function formatExpectation(expected: Expectation<string>): string {
-  if (expected === 'holds') return 'holds';
-  if ('breaks' in expected) return `breaks ${expected.breaks}`;
-  return `no violation within ${formatStates(expected.noViolationWithinStates)}`;
+  return expected === 'holds' ? 'holds' : `breaks ${expected.breaks}`;
 }
 
 export function formatResult(result: Result): string {
-  const states = formatStates(result.states);
+  const states = `${result.states.toLocaleString('en-US')} states`;
   switch (result.verdict) {
     case 'holds':
       return `holds in all ${states}, depth ${result.depth}`;
@@ -72,8 +66,4 @@ export function formatResult(result: Result): string {
     case 'breaks':
       return `breaks ${result.violation.invariant} in ${result.path.length} steps, ${states}`;
   }
-}
-
-function formatStates(count: number): string {
-  return `${count.toLocaleString('en-US')} states`;
 }

@@ -50,7 +50,7 @@ export function fillSlot(state: State, master: Node, node: Node): Step {
   return () => describe(state, master, `gives a vacant slot to ${node.name}`);
 }
 
-/** A replacement in one change. Majorities of the two lists intersect only if their size is even. */
+/** A replacement in one change. The majorities of both lists intersect only if n is even. */
 export function replaceDisk(state: State, master: Node, lost: Node, node: Node): Step {
   const { members, vacantSlots, size } = master.list;
   if (!lost.isLost || !has(members, lost) || !mayJoin(state, master, node)) return null;

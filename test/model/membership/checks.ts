@@ -226,7 +226,7 @@ export const MEMBERSHIP_CHECKS = defineChecks('membership', createMembershipMode
     expected: 'holds',
   },
 
-  // Members of a version without member lists use this quorum. It is safe while the list is constant.
+  // Versions without member lists use this quorum. It is safe while the list is constant.
   {
     name: 'an election quorum of n-m+1, and no change',
     config: { electionQuorum: 'n-m+1', members: 4, epochs: 4, changes: 0 },

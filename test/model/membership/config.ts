@@ -61,7 +61,7 @@ export interface Config {
   readonly listAcksNeedEpoch: boolean;
   /** A change waits until the master's epoch start marker is committed. */
   readonly changeWaitsForMarker: boolean;
-  /** A change waits until a majority of the current list stores all that earlier lists committed. */
+  /** A change waits until a majority of the current list stores all committed entries. */
   readonly changeWaitsForCommitted: boolean;
   /** A node joins only when it has all committed entries. Safety does not need this. */
   readonly joinWaitsForCatchUp: boolean;

@@ -4,8 +4,8 @@ import type { Config } from './config.ts';
 import { MASTER, type Node, State } from './state.ts';
 
 /**
- * With `bootstraps`, all disks are empty. Otherwise node a is the master of epoch 1, and all members
- * have acknowledged its list and its epoch start marker.
+ * With `bootstraps`, all disks are empty. Otherwise node a is the master of epoch 1, and all
+ * members have acknowledged its list and its epoch start marker.
  */
 export function createInitialState(config: Config): State {
   const state = new State(config);

@@ -1,6 +1,6 @@
 /**
- * The membership model: whether acknowledged entries survive, and a master can be elected, while the
- * member list changes and disks are lost. Start reading at `next`, which lists every action.
+ * The membership model: whether acknowledged entries survive, and a master can be elected, while
+ * the member list changes and disks are lost. Start reading at `next`, which lists every action.
  */
 import type { Emit, Model, Violation } from '../checker/model.ts';
 import { has, isSubset, NO_NODES } from '../checker/node-set.ts';

@@ -1,6 +1,6 @@
 /**
- * Symmetry reduction: sorts the nodes by a hash of their state, so that most states that differ only
- * in the names of nodes become one. Nodes that tie keep their order, which may leave a few
+ * Symmetry reduction: sorts the nodes by a hash of their state, so that most states that differ
+ * only in the names of nodes become one. Nodes that tie keep their order, which may leave a few
  * equivalent states apart, but never merges different ones.
  */
 import { copyWords } from '../checker/memory.ts';

@@ -1,7 +1,8 @@
 /**
- * Admission lets a member that has lost its disk count again in a cluster with elections. The member
- * may have forgotten a promise to a newer candidate. So the master admits it only after all other
- * secondaries have responded in a round of heartbeats, which shows that none has a newer promise.
+ * Admission lets a member that has lost its disk count again in a cluster with elections. The
+ * member may have forgotten a promise to a newer candidate. So the master admits it only after all
+ * other secondaries have responded in a round of heartbeats, which shows that none has a newer
+ * promise.
  *
  * The implementation has no admission round. It treats a new disk as a new voter, which the
  * membership model checks. The checks here show what is needed without disk ids.

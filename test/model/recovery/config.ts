@@ -88,7 +88,10 @@ export interface Config {
   readonly roundNeedsFreshResponses: boolean;
   /** After the last promise, a candidate has each promise confirmed by the same incarnation. */
   readonly confirmsPromises: boolean;
-  /** A candidate does not count itself as complete if a voter had promised a newer ballot than it. */
+  /**
+   * A candidate does not count itself as complete if a voter's last promise was newer than its
+   * own.
+   */
   readonly detectsStaleDisk: boolean;
 
   // The optional invariants.

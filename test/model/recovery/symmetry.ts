@@ -1,7 +1,7 @@
 /**
  * Symmetry reduction: sorts the interchangeable members by their state, so that most states that
- * differ only in the names of members become one. Members that tie keep their order, which may leave
- * a few equivalent states apart, but never merges different ones.
+ * differ only in the names of members become one. Members that tie keep their order, which may
+ * leave a few equivalent states apart, but never merges different ones.
  */
 import { copyWords } from '../checker/memory.ts';
 import { has, permuteSet, sizeOf } from '../checker/node-set.ts';
