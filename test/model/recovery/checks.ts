@@ -54,6 +54,11 @@ export const RECOVERY_CHECKS = defineChecks('recovery', createRecoveryModel, [
     expected: 'holds',
   },
   {
+    name: 'fixed master that ignores nodes with another log, after too many losses',
+    config: { beyondTolerance: 'forget-acks', checksTakeoverPossible: true },
+    expected: { breaks: 'TakeoverPossible' },
+  },
+  {
     name: 'fixed master, 4 nodes, 2 losses',
     config: { nodes: 4, losses: 2, entries: 1 },
     expected: 'holds',
