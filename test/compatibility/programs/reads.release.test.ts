@@ -156,17 +156,6 @@ print("returned")`;
     await waitFor('a read at the first node', () => run.output.includes('returned'));
   });
 
-  it('a read of log.py with a timeout has waited for it as long as an append', {
-    skip,
-  }, async (t) => {
-    const node = await fakeNode(t, (res) => json(res, 200, []));
-    const program = 'for timeout in (60, 4, 2): Log(nodes[0], nodes[0]).read(timeout=timeout)';
-    await python(t, [node], program).succeeded();
-    // The timeout of a request is 1 s more than its wait.
-    const waits = new Set(node.seen.map(({ headers }) => headers.prefer));
-    assert.deepEqual([...waits], ['wait=3', 'wait=1', 'wait=0']);
-  });
-
   it('a tail of log.py returns to it', { skip }, async (t) => {
     const { nodes, resume } = await startNodes(t);
     // The periodic comparison with a random node must not be what moves the tail.
@@ -179,6 +168,18 @@ for entry in Log(*nodes).follow(): print(entry["message"])`;
     resume();
     await waitFor('the second message', () => run.output === 'a\nb\n');
   });
+});
+
+// Its timeouts are real, so it does not run beside the clusters above.
+it('a read of log.py with a timeout waits for its first node as long as an append', {
+  skip,
+}, async (t) => {
+  const node = await fakeNode(t, (res) => json(res, 200, []));
+  const program = 'for timeout in (60, 4, 2): Log(nodes[0], nodes[0]).read(timeout=timeout)';
+  await python(t, [node], program).succeeded();
+  // The timeout of a request is 1 s more than its wait.
+  const waits = new Set(node.seen.map(({ headers }) => headers.prefer));
+  assert.deepEqual([...waits], ['wait=3', 'wait=1', 'wait=0']);
 });
 
 it("after a pause of the first node, the next read has the program's own append", async (t) => {
