@@ -8,6 +8,8 @@
  */
 import type { Status } from './secondary-health.ts';
 
+export const STATUSES: readonly Status[] = ['Healthy', 'Suspected', 'Unhealthy'];
+
 export interface FailureDetectorConfig {
   /** Consecutive misses that make a secondary Suspected; at least 1. */
   readonly suspectedAfterMisses: number;

@@ -1,7 +1,6 @@
 /** A secondary as reported by `GET /health`. */
 
-export const STATUSES = ['Healthy', 'Suspected', 'Unhealthy'] as const;
-export type Status = (typeof STATUSES)[number];
+export type Status = 'Healthy' | 'Suspected' | 'Unhealthy';
 
 /** A failed replication attempt that left entries undelivered. */
 export interface DeliveryFailure {
