@@ -68,7 +68,8 @@ describe('the webhook example', { concurrency: true }, () => {
 
   for (const [error, fail] of Object.entries(FAILURES))
     it(`gives up after its last attempt with "${error}", and sends the endpoint's next webhook`, async (t) => {
-      const overrides = error === 'timed out' ? { handlerTimeoutMs: 100 } : {};
+      // Fewer attempts allow a timeout that the good webhook does not reach on a busy machine.
+      const overrides = error === 'timed out' ? { handlerTimeoutMs: 2500, maxAttempts: 2 } : {};
       const { log, received, stop } = await startSender(t, fail, overrides);
       const retryNow = () => log.retryMessages('webhooks', { tags: ['webhook'], delayed: true });
       const isDone = async () => (await log.consumer('webhooks')).backlog === 0;
@@ -76,9 +77,7 @@ describe('the webhook example', { concurrency: true }, () => {
       await stop();
       const { messages } = await log.read({ tags: ['webhook-failed', 'endpoint:ann'] });
       const { backlog, dead } = await log.consumer('webhooks');
-      // On a busy machine, the short timeout can also repeat the good webhook.
-      const bodies = 'handlerTimeoutMs' in overrides ? [...new Set(received)] : received;
-      assert.deepEqual([bodies, messages.length, backlog, dead], [['good'], 1, 0, 0]);
+      assert.deepEqual([received, messages.length, backlog, dead], [['good'], 1, 0, 0]);
       assert.match(messages.join(), new RegExp(`"body":"bad","error":".*${error}`));
     });
 
