@@ -3,8 +3,8 @@ import { spawn } from 'node:child_process';
 import { text } from 'node:stream/consumers';
 import type { NamedTest } from './mutant.ts';
 
-/** Well above the deadline of `waitFor`, which is how a test notices that something never happens. */
-const TIMEOUT_MS = 180_000;
+/** Only for a test that hangs. The longest one, the table of writes, takes three minutes on a busy machine. */
+const TIMEOUT_MS = 600_000;
 
 /**
  * Runs its arguments, and kills its process group when they end or its input closes, which also happens if
