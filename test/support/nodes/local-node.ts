@@ -148,7 +148,9 @@ export class LocalNode implements Incarnation {
     this.#isStopping = true;
     if (isGraceful) {
       this.resume();
-      await parts.driver.drain(DRAIN_MS);
+      // A second call closes the driver, which then never ends a leadership transfer.
+      const { driver } = parts;
+      await Promise.race([driver.drain(DRAIN_MS), once(driver.stopping, 'abort')]);
       // Responses are written at the end of a turn.
       await nextTurn();
     }
