@@ -1,4 +1,5 @@
 /** The JavaScript client, `EventLog` and entities. A call that resolves reports success, unless its `status` is `pending`. */
+import assert from 'node:assert/strict';
 import type { ReplicatedLogClient } from '../../../../src/client.ts';
 import {
   type Cell,
@@ -12,6 +13,8 @@ import { connect, createEvents } from './support.ts';
 
 /** More appends than a client sends before it opens a bulk stream. */
 const WARM_UP_APPENDS = 20;
+/** On a busy machine, a command can time out before its append is sent. */
+const ENTITY_ATTEMPTS_MAX = 5;
 
 const ABORT_COLUMNS = [
   ...limitBy('AbortSignal.timeout'),
@@ -86,10 +89,16 @@ function buildEntityRow(
     name: `entity ${name}`,
     columns: ABORT_COLUMNS,
     async run(cell) {
-      const entities = defineEntities(cell);
       // Without a cached state, a command would wait for a linearizable read, and append nothing.
-      for (const id of listEntityIds(cell)) await entities.load(id);
-      return cell.write(() => call(entities, cell).then(() => 'success'));
+      // It also reads after an abort, so each attempt needs its own cache.
+      const caches = Array.from({ length: ENTITY_ATTEMPTS_MAX }, () => defineEntities(cell));
+      for (const entities of caches) for (const id of listEntityIds(cell)) await entities.load(id);
+      return cell.write(async () => {
+        const entities = caches.pop();
+        assert(entities, 'no attempt has reached the master');
+        await call(entities, cell);
+        return 'success';
+      });
     },
   };
 }
