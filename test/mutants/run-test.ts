@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { text } from 'node:stream/consumers';
 import type { NamedTest } from './mutant.ts';
 
-/** Only for a test that hangs. The longest one, the table of writes, takes three minutes on a busy machine. */
+/** Only for a test that hangs. The longest one, the table of writes, takes four minutes on a busy machine. */
 const TIMEOUT_MS = 600_000;
 
 /**
