@@ -4,9 +4,10 @@ import { isDeepStrictEqual } from 'node:util';
 import { dropAddedFields } from './added-fields.ts';
 
 export default Object.assign((value: unknown, message?: string) => assert(value, message), assert, {
-  deepEqual(actual: unknown, expected: unknown, message?: string): void {
+  // Node 26 rejects an `undefined` message with a TypeError, which hides the difference.
+  deepEqual(actual: unknown, expected: unknown, ...message: [string?]): void {
     // `dropAddedFields` supports no circular references.
     if (isDeepStrictEqual(actual, expected)) return;
-    assert.deepEqual(dropAddedFields(actual, expected), expected, message);
+    assert.deepEqual(dropAddedFields(actual, expected), expected, ...message);
   },
 });

@@ -39,8 +39,8 @@ class Resolver {
   }
 
   /** Asserts that the name s2 resolves to this address. */
-  async assertResolvesTo(address: string, message?: string): Promise<void> {
-    assert.deepEqual(await this.cache.resolve('s2'), [at(address)], message);
+  async assertResolvesTo(address: string, ...message: [string?]): Promise<void> {
+    assert.deepEqual(await this.cache.resolve('s2'), [at(address)], ...message);
   }
 
   /** Caches these addresses for a name. */
