@@ -32,9 +32,7 @@ const INPUT = 'from a pipe\nline by line\n';
  */
 function parsedOutput(output: string): string[] {
   return output.split('\n').flatMap((line) => {
-    return line.startsWith('{')
-      ? fieldsOf(JSON.parse(line))
-      : [line.replaceAll(/\d+| -(?= )/g, 'N')];
+    return line.startsWith('{') ? fieldsOf(JSON.parse(line)) : [line.replaceAll(/\d+/g, 'N')];
   });
 }
 
@@ -57,9 +55,9 @@ async function run(
   return started.ended;
 }
 
-/** `health` exits with 0 if only a secondary's response is late, and reports no epoch for it. */
+/** `health` exits with 0 if only a secondary's response is late. Its epoch is then null, or a dash in the table. */
 function mayHaveTimedOut({ code, output }: Ended): boolean {
-  return code !== 0 || output.includes('"epoch":null');
+  return code !== 0 || /"epoch":null| Healthy +- /.test(output);
 }
 
 /** Runs all calls against a new cluster, and returns the exit code and output of each. */
