@@ -30,6 +30,7 @@ const COMMITS = {
   '0.7.0': '12dad72e',
   '0.8.0': 'd1dc3d13',
   '0.9.0': '38f12ce3',
+  '0.10.0': '2c6b5be2',
 } as const;
 
 export type Release = keyof typeof COMMITS;

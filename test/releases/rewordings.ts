@@ -14,22 +14,6 @@ export interface Rewording {
 }
 
 export const REWORDINGS: readonly Rewording[] = [
-  // These two reads race with a lagging secondary, also on the release's own code.
-  {
-    file: 'test/client/conditional-and-ranges.test.ts',
-    texts: {
-      "readAll({ last: 2, readConcern: 'majority' })":
-        "readAll({ last: 2, readConcern: 'majority', minSeq: 3 })",
-    },
-  },
-  {
-    file: 'test/client/events/calls.test.ts',
-    texts: { 'readAll({ from: 13 })': "readAll({ from: 13, readConcern: 'linearizable' })" },
-  },
-  {
-    file: 'test/processes/backup/command.slow.test.ts',
-    texts: { '/retention has overtaken .* seq 1': '/a trim has overtaken .* seq 1' },
-  },
   ...DIFFERENCES.flatMap(({ masks = [] }) => masks),
 ];
 
