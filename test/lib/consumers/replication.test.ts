@@ -55,6 +55,26 @@ describe('a master with consumers', () => {
     harness.ack('s2', 0, { consumers: 0 }).did('put acked');
   });
 
+  it('backs off from a secondary that stores the table, but no entries', () => {
+    const harness = replicated().append('j');
+    for (const failures of [1, 2, 3, 4]) {
+      harness.serverError('s1').expectPeer('s1', { failures });
+      harness
+        .pull()
+        .skip()
+        .tick(harness.now + 1000);
+      assert.match(harness.drain().join(), /open s1#\d+,table s1/);
+      harness.ack('s1', 9, { consumers: failures });
+    }
+    harness.ack('s1', 10).expectPeer('s1', { failures: 0 });
+  });
+
+  it('ends its backoff with the table, if the secondary has all entries', () => {
+    const harness = replicated().pull().serverError('s1').expectPeer('s1', { failures: 1 });
+    harness.tick(harness.now + 1000).ack('s1', 9, { consumers: 1 });
+    harness.expectPeer('s1', { failures: 0 });
+  });
+
   it('responds at once without secondaries', () => {
     new TableHarness({ names: [] }).allUp().put().did('put acked');
   });

@@ -286,7 +286,9 @@ export class Peer {
     } else if (coversFrame || stream.isProbing) {
       this.#retry.acked();
       stream.replicate();
-      if (coversFrame) this.#retry.reset();
+      // A node that cannot store entries may still accept frames without any, such as the side table's.
+      const hasEntries = frame.from <= frame.to;
+      if (coversFrame && (hasEntries || !this.#isBehind)) this.#retry.reset();
     } else {
       this.fail(`ack of length ${ack.length} for a frame up to ${frame.to}`, now, random);
     }
