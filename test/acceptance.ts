@@ -9,6 +9,9 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { ReplicatedLogClient } from '../src/client.ts';
 import { compose } from './chaos/clusters/engine.ts';
 import { dockerIfAvailable } from './failover/check.ts';
@@ -43,8 +46,13 @@ function dockerCluster(): Cluster {
   const project = `replicated-log-acceptance-${process.pid}`;
   const CLUSTER_TOKEN = randomBytes(16).toString('hex');
   const env = { ...process.env, CLUSTER_TOKEN, MASTER_PORT: '0', S1_PORT: '0', S2_PORT: '0' };
+  // Without a name, the master's image belongs to this project. The tag `replicated-log` is the user's.
+  const directory = mkdtempSync(join(tmpdir(), 'acceptance-'));
+  const file = join(directory, 'docker-compose.yml');
+  writeFileSync(file, readFileSync('docker-compose.yml', 'utf8').replace(/^ *image: .*\n/gm, ''));
+  const options = ['-p', project, '-f', file, '--project-directory', '.'];
   const run = (...args: string[]) =>
-    execFileSync(...compose('-p', project, ...args), { env, encoding: 'utf8', stdio: 'pipe' });
+    execFileSync(...compose(...options, ...args), { env, encoding: 'utf8', stdio: 'pipe' });
   return {
     kind: 'Docker containers',
     async start(name) {
@@ -52,7 +60,10 @@ function dockerCluster(): Cluster {
       const port = { master: '8080', s1: '8081', s2: '8082' }[name];
       return `http://${run('port', name, port).trim()}`;
     },
-    cleanUp: () => run('down', '--volumes', '--remove-orphans', '--rmi', 'local', '--timeout', '5'),
+    cleanUp() {
+      run('down', '--volumes', '--remove-orphans', '--rmi', 'local', '--timeout', '5');
+      rmSync(directory, { recursive: true });
+    },
   };
 }
 

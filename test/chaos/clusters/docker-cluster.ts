@@ -17,7 +17,7 @@ import { Cluster, type Link } from './cluster.ts';
 import { compose, docker, retryUntilEffective, run } from './engine.ts';
 
 const PORT = 8080;
-/** The name prefix of all containers and networks. */
+/** The name of the image, and the prefix of all containers and networks. */
 const PROJECT = `replicated-log-chaos-${process.pid}`;
 
 export class DockerCluster extends Cluster {
@@ -111,12 +111,13 @@ export class DockerCluster extends Cluster {
     return this.#logs.get(node) ?? [];
   }
 
-  /** Removes all containers, networks and files, however the run ends. */
+  /** Removes all containers, networks, files and the image, however the run ends. */
   readonly #remove = () => {
     // A paused container cannot be stopped.
     spawnSync('docker', ['unpause', ...this.nodes.map(containerName)], { stdio: 'ignore' });
     const down = this.#compose('down', '--volumes', '--remove-orphans', '--timeout', '1');
     spawnSync(...down, { stdio: 'ignore' });
+    spawnSync('docker', ['rmi', PROJECT], { stdio: 'ignore' });
     rmSync(this.#directory, { recursive: true, force: true });
   };
 
@@ -133,7 +134,8 @@ export class DockerCluster extends Cluster {
     const links = this.links.filter(({ from, to }) => from === node || to === node);
     return {
       build: ROOT,
-      image: 'replicated-log',
+      // The tag `replicated-log` is the user's.
+      image: PROJECT,
       command: [entry],
       init: true,
       healthcheck: { disable: true },
