@@ -72,7 +72,7 @@ package: node_modules ## build the npm package: the replicated-log CLI and the c
 image: ## build the release image, labelled with its version and commit; IMAGE=registry/replicated-log:2
 	@deploy/image.sh
 
-swarm: ## deploy to a Docker swarm (docker swarm init), scale or update it: make swarm MORE_SECONDARIES=2; or FAILOVER=1
+swarm: ## deploy to a Docker swarm (docker swarm init), scale or update it: make swarm MORE_SECONDARIES=2; or FAILOVER=1; settings belong in .env
 	@deploy/swarm.sh up
 
 swarm-down: ## remove the stack from the swarm, but keep its volumes

@@ -1,8 +1,14 @@
 #!/bin/sh
 # Builds the image IMAGE (default: replicated-log). Its labels record the version in package.json, the commit (with
-# `-dirty` if there are uncommitted changes), and the repository URL if it uses https.
+# `-dirty` if there are uncommitted changes), and the repository URL if it uses https. IMAGE comes from the environment,
+# then from .env.
 set -eu
 cd "$(dirname "$0")/.."
+if [ -e .env ]; then
+  . tools/cluster/words.sh
+  . tools/cluster/settings.sh
+  read_env_file IMAGE
+fi
 image=${IMAGE:-replicated-log}
 
 label() { [ -z "$2" ] || echo "--label=org.opencontainers.image.$1=$2"; }

@@ -8,7 +8,9 @@
 set -eu
 cd "$(dirname "$0")/.."
 export STACK=replog-check MASTER_PORT=10180 S1_PORT=10181 S2_PORT=10182 MORE_SECONDARIES=1 DATA_DIR= API_TOKEN=
-export A_PORT=$MASTER_PORT B_PORT=$S1_PORT C_PORT=$S2_PORT READER_PORT=10183
+export A_PORT=$MASTER_PORT B_PORT=$S1_PORT C_PORT=$S2_PORT READER_PORT=10183 FAILOVER= READERS=0 PORT_BASE=
+# The tag `replicated-log` is the user's. With a name on 127.0.0.1, the engine contacts no other registry.
+export IMAGE=127.0.0.1:10189/replicated-log:check
 CLUSTER_TOKEN=$(od -An -N24 -tx1 /dev/urandom | tr -d ' \n')
 export CLUSTER_TOKEN
 master=http://127.0.0.1:$MASTER_PORT
@@ -40,7 +42,6 @@ is_degraded() { request "$master/health" | grep -q '"status":"degraded"'; }
 is_ok() { request "$master/health" | grep -q "\"status\":\"ok\".*\"nodes\":$1"; }
 is_another_master() { [ -n "$(master_container)" ] && [ "$(master_container)" != "$killed" ]; }
 is_stack_removed() { [ -z "$(containers --all)" ]; }
-is_network_removed() { [ -z "$(docker network ls --quiet --filter "label=com.docker.stack.namespace=$STACK")" ]; }
 same_log() { [ "$(request "$1/messages")" = "$(request "$master/messages")" ]; }
 
 clean_up() {
@@ -50,6 +51,7 @@ clean_up() {
   wait_until 'all containers are removed' is_stack_removed
   [ -z "$created_swarm" ] || docker swarm leave --force >/dev/null
   docker volume ls --quiet --filter name="$STACK" | xargs -r docker volume rm >/dev/null 2>&1 || true
+  docker rmi "$IMAGE" >/dev/null 2>&1 || true
   exit "$code"
 }
 
@@ -60,9 +62,10 @@ fi
 trap clean_up EXIT
 trap 'exit 130' INT TERM
 
+deploy/image.sh
 say 'a master and three secondaries'
 deploy/swarm.sh up >/dev/null
-wait_until 'the cluster is ok' is_ok 4
+is_ok 4 || { say 'make swarm has returned before the cluster was ready' >&2; exit 1; }
 
 say 'twenty messages with w=2'
 for number in $(seq 20); do append "message $number" 2 >/dev/null; done
@@ -94,8 +97,6 @@ for port in "$S1_PORT" "$S2_PORT"; do wait_until "the log at port $port matches 
 
 say 'a failover cluster with members a, b and c'
 deploy/swarm.sh down >/dev/null
-wait_until 'all containers are removed' is_stack_removed
-wait_until 'the network is removed' is_network_removed
 export FAILOVER=1 MORE_SECONDARIES=0
 deploy/swarm.sh up >/dev/null
 # Sets `master` to the URL of the current master.

@@ -33,6 +33,11 @@ if (first === 'node' || isOption || isPath) {
   const args = first === 'node' ? rest : [first, ...rest];
   execve(process.execPath, ['node', ...args], process.env);
 }
+if (first === 'master' || first === 'secondary') {
+  const { describeUnusedVolume } = await import('./unused-volume.ts');
+  const warning = describeUnusedVolume('/data', process.env);
+  if (warning !== null) console.error(warning);
+}
 // The CLI derives its program name from argv[1], so the commands that it prints stay runnable.
 process.argv[1] = fileURLToPath(new URL('../../src/cli.ts', import.meta.url));
 await import('../../src/cli.ts');

@@ -13,7 +13,7 @@ import { noTerminal, runInTerminal } from './terminal.ts';
 const hasEngine = spawnSync('docker', ['info']).status === 0;
 export const skip = hasEngine ? noTerminal : 'Docker is not available';
 /** The files that the image build and the make targets need. */
-const FILES = [
+export const PROJECT_FILES = [
   'src',
   'deploy',
   'tools/cluster',
@@ -31,7 +31,7 @@ const COMPOSE_FILES = ['docker-compose.yml', 'docker-compose.failover.yml'];
  */
 export async function clone(t: TestContext) {
   const cwd = fs.mkdtempSync(join(tmpdir(), 'a clone '));
-  for (const name of FILES) fs.cpSync(name, join(cwd, name), { recursive: true });
+  for (const name of PROJECT_FILES) fs.cpSync(name, join(cwd, name), { recursive: true });
   const port = await freePorts(4);
   const project = `replicated-log-typed-${process.pid}-${port}`;
   for (const name of COMPOSE_FILES) {

@@ -26,7 +26,8 @@ const DETERMINISTIC = [
 const AREAS = {
   simulations: ['test/simulator/'],
   releases: ['test/releases/'],
-  docker: ['test/deploy/docker.'],
+  docker: ['test/deploy/docker.', 'test/deploy/starts/compose.'],
+  swarm: ['test/deploy/starts/swarm.'],
   soak: ['test/deploy/docker-variants.', 'test/deploy/git-address.'],
   storage: ['test/lib/storage/', 'test/processes/storage/', 'test/processes/backup/'],
   compatibility: ['test/compatibility/', 'test/processes/upgrades/'],
@@ -42,7 +43,7 @@ const AREAS = {
 type Area = keyof typeof AREAS;
 
 /** Their slow files run apart from others: they keep all cores busy, or add a network, which fails a browser's requests. */
-const EXCLUSIVE: readonly Area[] = ['simulations', 'releases', 'docker', 'soak'];
+const EXCLUSIVE: readonly Area[] = ['simulations', 'releases', 'docker', 'soak', 'swarm'];
 
 /** `make test-all` runs these without coverage, because other tests cover the same lines. */
 const UNCOUNTED = /^test\/(compatibility|deploy|docs|neighbours|platforms)\//;

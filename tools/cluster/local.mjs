@@ -2,7 +2,7 @@
  * Runs the `make up` cluster as local background processes; called by cluster.sh. For each node,
  * .cluster/ contains its pid and environment (NODE.json, which includes tokens) and its log
  * (NODE.log).
- *   local.mjs up | down | ps | runs | start NODE | stop NODE
+ *   local.mjs up | down | ps | runs | directory | start NODE | stop NODE
  */
 import { execFileSync, spawn } from 'node:child_process';
 import * as fs from 'node:fs';
@@ -379,7 +379,12 @@ function ps() {
   }
 }
 
-const COMMANDS = { up, down, start, stop, ps, runs };
+const COMMANDS = { up, down, start, stop, ps, runs, directory };
+
+/** Prints the data directory of the first node; nothing if its log is in memory. */
+function directory() {
+  process.stdout.write(savedState(NAMES[0]).env.DATA_DIR ?? '');
+}
 
 /** Sets exit code 1 if no node is running. */
 function runs() {

@@ -25,9 +25,11 @@ const SLOW_START_MS = 10_000;
 const NAMES = nameNodes(3, false);
 
 export class DemoNodes {
+  /** The parent of the nodes' directories; null if the logs are in memory. */
+  readonly dataDir = process.env.DATA_DIR?.trim() || null;
   readonly #launcher: Launcher<ServerProcess> = new Launcher({
     runtime: { spawn: (entry, environment) => this.#spawn(entry, environment) },
-    disks: process.env.DATA_DIR?.trim() || false,
+    disks: this.dataDir ?? false,
   });
   #supervisors: Promise<void>[] = [];
   readonly #log = new DemoLog(NAMES);

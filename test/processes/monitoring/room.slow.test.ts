@@ -113,12 +113,12 @@ describe('a full log', () => {
     assert.deepEqual(paths, ['/livez', '/readyz', '/readyz?role=master']);
     for (const path of paths) assert.equal((await request(node.url + path)).status, 200, path);
 
-    const swarmWait = /--input-type=module -e '([^']+)'/.exec(readSource('deploy/swarm.sh'))?.[1];
+    const env = { ...process.env, REPLICATED_LOG_NODES: node.url };
     for (const args of [
-      ['--input-type=module', '-e', swarmWait ?? assert.fail(), node.url],
+      [`${ROOT}tools/cluster/caught-up.mjs`],
       [`${ROOT}tools/cluster/ready.mjs`, `master=${new URL(node.url).port}=${node.url}`],
     ]) {
-      const { child } = new CommandRun(t, [process.execPath, ...args], process.env);
+      const { child } = new CommandRun(t, [process.execPath, ...args], env);
       await waitFor(`${args[0]} to succeed`, () => child.exitCode === 0);
     }
   });

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { Call, Command } from '../command.ts';
 import { DemoNodes } from '../demo-nodes.ts';
-import { CommandError, EXIT, UsageError } from '../errors.ts';
+import { CommandError, EXIT, note, UsageError } from '../errors.ts';
 import { printResult } from '../output.ts';
 import { programName } from '../program-name.ts';
 
@@ -20,16 +20,19 @@ export const demo: Command = {
       help: `the master's port; the secondaries use the next two; default ${PORT}`,
     },
   },
-  notes: `Ctrl-C stops the nodes. Their logs are in memory; DATA_DIR=data also stores them on disk under data.
+  notes: `Ctrl-C stops the nodes. Their logs are in memory; DATA_DIR=data also stores them on disk, in data/master, data/s1 and data/s2.
 Other node settings apply too; see replicated-log master --help.`,
 
   async run(call) {
     const port = call.positiveInt('port') ?? PORT;
     await requireFreePorts(port);
+    // Imported lazily, so that other commands do not load the storage.
+    const { listUnusedLogs } = await import('../unused-logs.ts');
+    const warnings = listUnusedLogs(process.env);
     const nodes = new DemoNodes();
     await nodes.start(port);
     const stopped = nodes.stopped();
-    await Promise.race([nodes.ready().then(() => announce(call, nodes.urls)), stopped]);
+    await Promise.race([nodes.ready().then(() => announce(call, nodes, warnings)), stopped]);
     await stopped;
     return EXIT.done;
   },
@@ -52,12 +55,22 @@ async function requireFreePorts(first: number): Promise<void> {
   }
 }
 
-async function announce(call: Call, urls: readonly string[]): Promise<void> {
+async function announce(
+  call: Call,
+  { urls, dataDir }: DemoNodes,
+  warnings: readonly string[],
+): Promise<void> {
+  for (const warning of warnings) note(`warning: ${warning}`);
+  const storage =
+    dataDir === null
+      ? 'The log is in memory; DATA_DIR serves a stored log, or stores a new one.'
+      : `The log is stored in ${dataDir}.`;
   const [page] = urls as [string];
   const name = programName();
   const ports = urls.map((url) => url.replace(/.*:/, ''));
   const nodes = ports[0] === String(PORT) ? '' : ` --nodes ${ports}`;
   const text = `A master and two secondaries are ready. Web UI: ${page}
+${storage}
 In another terminal:
   ${name} append Hello${nodes}
   ${name} tail${nodes}

@@ -1,0 +1,38 @@
+/** Finds logs on disk that `replicated-log demo` does not serve, because its `DATA_DIR` selects others. */
+import { basename, dirname, join, resolve } from 'node:path';
+import { FIXED_MASTER } from '../launcher/topology.ts';
+import { EnvParser } from '../runtime/config/env-parser.ts';
+import { readDataDirectory } from '../runtime/config/paths.ts';
+import { containsLog } from '../storage/directory.ts';
+import { programName } from './program-name.ts';
+
+/** The `DATA_DIR` that the help and the manual suggest. The demo keeps no record of any other. */
+const USUAL_DATA_DIR = 'data';
+/** The first member of `make up FAILOVER=1`. */
+const FIRST_MEMBER = 'a';
+
+/** One warning for each such log, with the command that serves it. */
+export function listUnusedLogs(environment: NodeJS.ProcessEnv): string[] {
+  const { dataDir } = readDataDirectory(new EnvParser(environment));
+  const parents = [resolve(USUAL_DATA_DIR), ...(dataDir === null ? [] : [dataDir])];
+  const candidates = new Set([
+    // `restore` writes the directory of one node, but the demo's nodes have subdirectories.
+    ...(dataDir === null ? [] : [dataDir]),
+    ...parents.flatMap((parent) => [join(parent, FIXED_MASTER), join(parent, FIRST_MEMBER)]),
+  ]);
+  if (dataDir !== null) candidates.delete(join(dataDir, FIXED_MASTER));
+  return [...candidates]
+    .filter(containsLog)
+    .map((path) => `the demo does not use the log in ${path}; to serve it: ${formatStart(path)}`);
+}
+
+function formatStart(path: string): string {
+  const parent = quote(dirname(path));
+  if (basename(path) === FIXED_MASTER) return `DATA_DIR=${parent} ${programName()} demo`;
+  if (basename(path) === FIRST_MEMBER) return `make up WHERE=local FAILOVER=1 DATA_DIR=${parent}`;
+  return `DATA_DIR=${quote(path)} ${programName()} master`;
+}
+
+function quote(path: string): string {
+  return /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
+}

@@ -1,0 +1,22 @@
+/** Clones for a real Docker engine. */
+import { execFileSync } from 'node:child_process';
+import type { TestContext } from 'node:test';
+import { Clone } from './clone.ts';
+
+export function docker(...args: string[]): string {
+  return execFileSync('docker', args, { encoding: 'utf8', stdio: 'pipe' }).trim();
+}
+
+/** The clone's cluster, volumes and images are removed after the test. */
+export async function createRealClone(t: TestContext, target: 'up' | 'swarm'): Promise<Clone> {
+  const clone = new Clone(target, await Clone.reservePorts());
+  t.after(async () => {
+    await clone.stop();
+    await clone.run(`docker volume ls -q --filter name=${clone.name}_ | xargs -r docker volume rm`);
+    await clone.run(
+      `docker images --format '{{.Repository}}' '${clone.name}*' | xargs -r docker rmi`,
+    );
+    clone.removeFiles();
+  });
+  return clone;
+}
