@@ -25,10 +25,10 @@ export async function* splitIntoBatches(
   let length = 0;
   for await (const group of groups) {
     for (const message of group ?? []) {
-      const isFull = batch.length === BATCH_MESSAGES || length + message.length > BATCH_LENGTH;
-      if (isFull && batch.length > 0) yield batch.splice(0);
+      if (length + message.length > BATCH_LENGTH && batch.length > 0) yield batch.splice(0);
       length = (batch.length === 0 ? 0 : length) + message.length;
       batch.push(message);
+      if (batch.length === BATCH_MESSAGES) yield batch.splice(0);
     }
     if (group === null && batch.length > 0) yield batch.splice(0);
   }
@@ -40,17 +40,20 @@ export async function* splitIntoBatches(
  * terminator.
  * @param isDeterministic whether the same input must always produce the same batches. Otherwise
  *   each part ends a batch, so that no line waits for further input
+ * @param read counts the valid lines, which are read ahead of those that are yielded
  * @throws CommandError for a line that is invalid text or too long, before any line of its part is
  *   yielded
  */
 export async function* readInputLines(
   parts: AsyncIterable<Part>,
   isDeterministic: boolean,
+  read = { lines: 0 },
 ): AsyncGenerator<Group> {
   const checked = new InputLines();
   const lines = new InputLines();
   for await (const part of parts) {
-    for await (const chunkLines of readPartLines(part, checked)) for (const _ of chunkLines);
+    for await (const chunkLines of readPartLines(part, checked))
+      for (const _ of chunkLines) read.lines += 1;
     yield* readPartLines(part, lines);
     if (!isDeterministic) yield null;
   }

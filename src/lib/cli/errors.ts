@@ -33,6 +33,8 @@ export const EXIT = {
   interrupted: 130,
   /** The reader of stdout has exited: 128 + SIGPIPE, as a shell reports it for other programs. */
   brokenPipe: 141,
+  /** 128 + SIGTERM. */
+  terminated: 143,
 } as const;
 
 /** Ends the command with this message and exit code. */

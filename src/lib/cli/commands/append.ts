@@ -11,8 +11,9 @@ import { createClient, NODES, suggestDemo, TOKEN_NOTE } from '../cluster.ts';
 import type { Call, Command } from '../command.ts';
 import { markInheritedResult } from '../consume/result-variables.ts';
 import { CommandError, EXIT, note, reportError, UsageError } from '../errors.ts';
+import { reportHeldLines } from '../held-lines.ts';
 import { isFile, partsOfInput } from '../input.ts';
-import { Output, StatusLine } from '../output.ts';
+import { formatCount, Output, StatusLine } from '../output.ts';
 import { programName } from '../program-name.ts';
 import { parseTagFlags, parseUnlessFlags } from '../tags.ts';
 
@@ -38,7 +39,7 @@ export const append: Command = {
     },
     key: {
       value: 'KEY',
-      help: 'an idempotency key: rerunning the command with the same key appends nothing twice',
+      help: 'an idempotency key: rerunning the command with the same key appends nothing twice. The lines of a pipe then wait for a full batch, or for the end of the input',
     },
     'expected-length': {
       value: 'N',
@@ -81,7 +82,24 @@ ${TOKEN_NOTE}`,
     });
     markInheritedResult();
     const appender = new Appender(client, status, { w, waitMs, key, expectedLength, ...terms });
-    const input = selectInput(call, interrupt.signal);
+    const input = selectInput(call, appender, interrupt.signal);
+    const reportFailure = (error: unknown) => {
+      status.clear();
+      const unsent = input.countUnsent();
+      const facts = { stored: appender.stored, unsure: appender.unsure, key };
+      const exitCode = reportError(error, call.isJson, { ...facts, ...(unsent > 0 && { unsent }) });
+      if (call.isJson) return exitCode;
+      if (unsent > 0) note(`${formatCount(unsent, 'line')} of the input read, but not sent`);
+      note(describeOutcome(input, appender, key));
+      return exitCode;
+    };
+    // Synchronous, so that a blocked stdout or node does not delay the exit.
+    process.once('SIGTERM', () => {
+      reportFailure(new CommandError('terminated', EXIT.terminated));
+      process.kill(process.pid, 'SIGTERM');
+      // The OS does not deliver that signal to the first process of a container.
+      process.exit(EXIT.terminated);
+    });
     process.once('SIGINT', () => {
       // Ends the line on which the terminal has echoed ^C.
       if (process.stderr.isTTY) process.stderr.write('\n');
@@ -93,10 +111,7 @@ ${TOKEN_NOTE}`,
       interrupt.signal.throwIfAborted();
       return isAcked ? EXIT.done : EXIT.pending;
     } catch (error) {
-      status.clear();
-      const facts = { stored: appender.stored, unsure: appender.unsure, key };
-      const exitCode = reportError(interrupt.signal.reason ?? error, call.isJson, facts);
-      if (!call.isJson) note(describeOutcome(input, appender, key));
+      const exitCode = reportFailure(interrupt.signal.reason ?? error);
       if (!call.isJson && isSecondResult(error, key)) note(SECOND_RESULT_HINT);
       suggestDemo(call, error);
       return exitCode;
@@ -120,9 +135,11 @@ interface Input {
    * safe.
    */
   readonly isDeterministic: boolean;
+  /** The lines that only this process has: those of a pipe or a terminal that no node has accepted. */
+  countUnsent(): number;
 }
 
-function selectInput(call: Call, signal: AbortSignal): Input {
+function selectInput(call: Call, appender: Appender, signal: AbortSignal): Input {
   const { operands, isLiteral } = call;
   const isStdin = operands.length === 0 || (operands.join() === '-' && !isLiteral);
   if (!isStdin) {
@@ -130,13 +147,19 @@ function selectInput(call: Call, signal: AbortSignal): Input {
     if (/^\{\s*[\w$-]+\s*:[^"]*\}$/.test(operands.join(' '))) {
       note('the shell has removed the double quotes of this JSON: put single quotes around it');
     }
-    return { batches: splitIntoBatches([operands]), count: operands.length, isDeterministic: true };
+    const batches = splitIntoBatches([operands]);
+    return { batches, count: operands.length, isDeterministic: true, countUnsent: () => 0 };
   }
-  const isDeterministic = call.has('key') || isFile();
+  const isPipe = !isFile();
+  const isDeterministic = call.has('key') || !isPipe;
+  const read = { lines: 0 };
+  const batches = splitIntoBatches(readInputLines(partsOfInput(signal), isDeterministic, read));
+  const countUnsent = () => (isPipe ? read.lines - appender.stored - appender.unsure : 0);
   return {
-    batches: splitIntoBatches(readInputLines(partsOfInput(signal), isDeterministic)),
+    batches: isPipe && isDeterministic ? reportHeldLines(batches, countUnsent) : batches,
     count: null,
     isDeterministic,
+    countUnsent,
   };
 }
 
