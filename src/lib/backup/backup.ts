@@ -5,7 +5,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import { hasRetention } from '../client/admin/health.ts';
 import { CancelScope } from '../client/cancel-scope.ts';
-import { allNodesUnreachable, NoAnswerError, ProblemError } from '../client/errors.ts';
+import {
+  allNodesUnreachable,
+  NoAnswerError,
+  ProblemError,
+  preferTlsError,
+} from '../client/errors.ts';
 import type { Transport } from '../client/transport.ts';
 import type { Frame } from '../core/protocol.ts';
 import type { BackupEnd } from '../replication/backup-rules.ts';
@@ -126,7 +131,8 @@ class BackupRun {
   async #tryNodes(): Promise<BackupResult | Error> {
     const { transport, nodes, timeoutMs } = this.#options;
     const { sources, failures } = await listSources(transport, this.#scope, nodes);
-    if (sources.length === 0) return allNodesUnreachable(nodes, failures[0] as NoAnswerError);
+    if (sources.length === 0)
+      return allNodesUnreachable(nodes, failures.reduceRight(preferTlsError));
     this.#hasReachedNode = true;
     this.#hasRetention = sources.some(
       ({ health }) => health.role === 'master' && hasRetention(health.limits),

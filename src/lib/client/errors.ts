@@ -3,6 +3,7 @@
  * response (NoAnswerError): a refused or reset connection, a timeout, a truncated body, or HTML
  * instead of JSON.
  */
+import { describeTlsError } from '../http/outbound/tls-errors.ts';
 import { brandErrors } from './brand.ts';
 import type { LogReset } from './responses.ts';
 
@@ -183,7 +184,15 @@ export function mostSpecificError(previous: unknown, current: unknown): unknown 
     if (error instanceof ProblemError) return error.problem === 'bad-request' ? 0 : 3;
     return error instanceof OtherLogError ? 2 : 1;
   };
-  return previous !== undefined && rankError(previous) > rankError(current) ? previous : current;
+  if (previous === undefined || rankError(previous) < rankError(current)) return current;
+  return rankError(previous) > rankError(current) ? previous : preferTlsError(previous, current);
+}
+
+/** The later of two failures, unless only the earlier one is a TLS error, which no retry repairs. */
+export function preferTlsError<Failure>(previous: Failure, current: Failure): Failure {
+  const hasTlsError = previous instanceof NoAnswerError && describeTlsError(previous) !== null;
+  const isUnexplained = current instanceof NoAnswerError && describeTlsError(current) === null;
+  return hasTlsError && isUnexplained ? previous : current;
 }
 
 /** Builds the error for a non-2xx response with an arbitrary body. */
