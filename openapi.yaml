@@ -1848,6 +1848,13 @@ paths:
           in: header
           description: In a master's poll, its percent-encoded log id. A node with a different log reports that, and is not ready.
           schema: { type: string }
+        - name: Master-Settings
+          in: header
+          description: >-
+            The master's retention, size limits, `DEFAULT_W` and client tokens, encoded as a query string. A token is
+            `unset`, or the first 8 hex digits of its HMAC-SHA-256 of the parameter `salt`. Sent once to each
+            incarnation of a voting node, which responds with `differentSettings`.
+          schema: { type: string }
         - name: Master-Stopping
           in: header
           description: The fixed master is shutting down. The node accepts any master that it has not ignored before.
@@ -4442,6 +4449,22 @@ components:
             heldBy: { $ref: '#/components/schemas/FullLogHolders' }
             lagging: { $ref: '#/components/schemas/FullLogSecondaries' }
             advice: { type: string, minLength: 1 }
+        differentSettings:
+          description: >-
+            Present while a secondary has another retention, size limit, `DEFAULT_W` or client token than the master.
+            The secondary of a fixed master has only tokens. Read replicas and nodes up to 0.10.0 are not compared.
+          type: array
+          minItems: 1
+          items:
+            type: object
+            required: [node, name, value, masterValue]
+            properties:
+              node: { type: string }
+              name: { type: string, examples: [RETAIN_MS, APPEND_TOKEN] }
+              value:
+                description: In ms or bytes. A token is only `set` or `unset`, so two different tokens are both `set`.
+                type: string
+              masterValue: { type: string }
         fenced:
           description: Present if a newer master exists; the status then stays `read-only`
           type: object
@@ -4674,6 +4697,11 @@ components:
           description: The node's entry in its `MEMBERS`, or else its `ADVERTISE_URL`; only if the master is elected
           type: string
           pattern: '^https?://[^/]+$'
+        differentSettings:
+          description: >-
+            The node's values for those of `Master-Settings` that differ, if any. A token is only `set` or `unset`.
+          type: object
+          additionalProperties: { $ref: '#/components/schemas/Name' }
         cannotCall:
           description: Why the member cannot connect to the requesting master; absent if it can
           type: string

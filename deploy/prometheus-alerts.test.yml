@@ -239,6 +239,40 @@ tests:
               summary: "An append is blocked on its write concern"
               description: "The oldest pending append on m:8080 has been waiting for 3m 0s."
               runbook: docs/operate/runbooks.md#wait-too-long
+  - name: ReplicatedLogSettingsDiffer
+    interval: 1m
+    input_series:
+      # The master changes after 20 minutes.
+      - { series: 'replicated_log_secondary_different_settings{instance="a:8080",secondary="b"}', values: "1x19 stale" }
+      - { series: 'replicated_log_secondary_different_settings{instance="c:8080",secondary="b"}', values: "_x21 1x20 0x20" }
+      # A rolling change that takes 25 minutes.
+      - { series: 'replicated_log_secondary_different_settings{instance="a:8080",secondary="d"}', values: "2x25 0x30" }
+    alert_rule_test:
+      - { alertname: ReplicatedLogSettingsDiffer, eval_time: 29m, exp_alerts: [] }
+      - alertname: ReplicatedLogSettingsDiffer
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "secondary": "b"}
+            exp_annotations:
+              summary: "Member b has other settings than the master"
+              description: "Its retention, size limits or DEFAULT_W differ, and will apply to the whole log if it is elected. replicated-log health names them."
+              runbook: docs/operate/runbooks.md#settings-differ
+      - { alertname: ReplicatedLogSettingsDiffer, eval_time: 50m, exp_alerts: [] }
+  - name: ReplicatedLogTimeAhead
+    interval: 1m
+    input_series:
+      - { series: 'replicated_log_time_ahead_seconds{instance="m:8080"}', values: "50x4 600-60x10" }
+    alert_rule_test:
+      - { alertname: ReplicatedLogTimeAhead, eval_time: 4m, exp_alerts: [] }
+      - alertname: ReplicatedLogTimeAhead
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {"severity": "warning"}
+            exp_annotations:
+              summary: "The time of the log is ahead of the master's clock"
+              description: "Consumers with a delayMs deliver no new message until 1970-01-01 00:15:00 +0000 UTC plus their delay."
+              runbook: docs/operate/runbooks.md#time-ahead
+      - { alertname: ReplicatedLogTimeAhead, eval_time: 15m, exp_alerts: [] }
   - name: ReplicatedLogEntriesDiscarded
     interval: 10s
     input_series:

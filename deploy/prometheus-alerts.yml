@@ -146,6 +146,23 @@ groups:
           summary: "An append is blocked on its write concern"
           description: "The oldest pending append on {{ $labels.instance }} has been waiting for {{ $value | humanizeDuration }}."
           runbook: docs/operate/runbooks.md#wait-too-long
+      - alert: ReplicatedLogSettingsDiffer
+        # The range bridges a failover, and `for` outlasts a rolling change of a setting.
+        expr: max by (job, secondary) (max_over_time(replicated_log_secondary_different_settings[2m])) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "Member {{ $labels.secondary }} has other settings than the master"
+          description: "Its retention, size limits or DEFAULT_W differ, and will apply to the whole log if it is elected. replicated-log health names them."
+          runbook: docs/operate/runbooks.md#settings-differ
+      - alert: ReplicatedLogTimeAhead
+        expr: time() + (max by (job) (replicated_log_time_ahead_seconds) > 60)
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The time of the log is ahead of the master's clock"
+          description: "Consumers with a delayMs deliver no new message until {{ $value | humanizeTimestamp }} plus their delay."
+          runbook: docs/operate/runbooks.md#time-ahead
       - alert: ReplicatedLogEntriesDiscarded
         expr: |
           increase(replicated_log_discarded_entries_total[15m]) > 0

@@ -54,6 +54,8 @@ const HEALTHY_NODE = {
   'replicated_log_secondary_status{secondary="s1",status="Unhealthy"}': 0,
   'replicated_log_secondary_lag_entries{secondary="s1"}': 0,
   'replicated_log_secondary_lag_seconds{secondary="s1"}': 0,
+  'replicated_log_secondary_different_settings{secondary="s1"}': 0,
+  replicated_log_time_ahead_seconds: 0,
   replicated_log_oldest_wait_seconds: 0,
   replicated_log_discarded_entries_total: 0,
   replicated_log_damaged_entries: 0,

@@ -13,9 +13,7 @@ export interface Rewording {
   readonly texts: Readonly<Record<string, string>>;
 }
 
-export const REWORDINGS: readonly Rewording[] = [
-  ...DIFFERENCES.flatMap(({ masks = [] }) => masks),
-];
+export const REWORDINGS: readonly Rewording[] = [...DIFFERENCES.flatMap(({ masks = [] }) => masks)];
 
 /** Applies the rewordings to the source of a test file. Throws if one of them matches nothing. */
 export function reword(file: string, source: string, rewordings = REWORDINGS): string {

@@ -2,7 +2,13 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReplicatedLogClient } from '../../client.ts';
-import { createClient, HEALTH_TIMEOUT_MS, optionalNodes, THRESHOLDS } from './cluster.ts';
+import {
+  createClient,
+  HEALTH_TIMEOUT_MS,
+  optionalNodes,
+  requestHealth,
+  THRESHOLDS,
+} from './cluster.ts';
 import { buildClusterView, findMaster, type NodeResponse } from './cluster-view.ts';
 import type { Call } from './command.ts';
 
@@ -53,7 +59,7 @@ class HealthPoll {
   readonly #client: ReplicatedLogClient;
   readonly #optional: ReadonlySet<string>;
   readonly #deadlineMs: number;
-  readonly #latest = new Map<string, NodeResponse['health']>();
+  readonly #latest = new Map<string, NodeResponse>();
   readonly #pending = new Map<string, Promise<void>>();
   readonly #stop = new AbortController();
 
@@ -81,7 +87,7 @@ class HealthPoll {
     const roundEnd = sleep(HEALTH_TIMEOUT_MS, undefined, { ref: false });
     await Promise.race([Promise.all(this.#pending.values()), roundEnd]);
     return this.#client.nodes
-      .map((url) => ({ url, health: this.#latest.get(url) ?? null }))
+      .map((url) => this.#latest.get(url) ?? { url, health: null })
       .filter(({ url, health }) => health !== null || !this.#optional.has(url));
   }
 
@@ -90,8 +96,7 @@ class HealthPoll {
   }
 
   async #request(url: string): Promise<void> {
-    const { signal } = this.#stop;
-    this.#latest.set(url, await this.#client.health(url, { signal }).catch(() => null));
+    this.#latest.set(url, await requestHealth(this.#client, url, this.#stop.signal));
     this.#pending.delete(url);
   }
 }

@@ -7,18 +7,20 @@ import {
   type ClusterView,
   findFollower,
   findMaster,
+  listTlsErrors,
   type NodeResponse,
 } from './cluster-view.ts';
 import type { Call } from './command.ts';
 import { describeRetentionRisk } from './retention-risk.ts';
 import { listRoomWarnings } from './room-lines.ts';
+import { listSettingWarnings } from './setting-warnings.ts';
 import { listTokenWarnings } from './token-warnings.ts';
 
 /** How long the command waits for the list of consumers, in ms. */
 const CONSUMERS_TIMEOUT_MS = 3000;
 
 export interface ClusterReport extends ClusterView {
-  /** Room that is almost used up, the consumers that have used half of the retention, tokens that a node does not require, and the checks that were not possible. */
+  /** Room that is almost used up, the consumers that have used half of the retention, settings that differ, tokens that a node does not require, TLS errors, and the checks that were not possible. */
   readonly warnings: readonly string[];
 }
 
@@ -33,9 +35,14 @@ export async function fetchReport(
   const unlisted = entry && !master ? await fetchMasterOf(call, entry) : undefined;
   const view = buildClusterView(responses, unlisted);
   const { retainMs, retainBytes, retainMessages } = view.limits ?? {};
-  const isUnknown = entry !== undefined && !master && !unlisted;
-  const warnings = listRoomWarnings(view);
-  if (isUnknown) warnings.push("the master's room is not checked: add its URL to --nodes");
+  const known = master ?? unlisted;
+  const isUnknown = entry !== undefined && !known;
+  const tlsErrors = listTlsErrors(responses);
+  const warnings = [...tlsErrors, ...listRoomWarnings(view)];
+  if (known) warnings.push(...listSettingWarnings(known));
+  // After a TLS error, the master is probably listed already.
+  const advice = tlsErrors.length === 0 ? ': add its URL to --nodes' : '';
+  if (isUnknown) warnings.push(`the master's room is not checked${advice}`);
   if (entry && (isUnknown || retainMs || retainBytes || retainMessages))
     warnings.push(...(await checkConsumers(call, entry.url)));
   warnings.push(...(await tokenWarnings));

@@ -10,6 +10,8 @@ type AnyHealth = Health | ReaderHealth;
 export interface NodeResponse {
   readonly url: string;
   readonly health: AnyHealth | null;
+  /** Why the connection has failed, if TLS is the cause. */
+  readonly tlsError?: string | null;
 }
 
 /** A row of the table. Unknown values are null. */
@@ -80,6 +82,13 @@ export function buildClusterView(
     ...(limits && { limits }),
     ...(logFull && { logFull }),
   };
+}
+
+/** One sentence for each node to which a TLS error has prevented the connection. */
+export function listTlsErrors(responses: readonly NodeResponse[]): string[] {
+  return responses.flatMap(({ url, tlsError }) =>
+    tlsError ? `cannot connect to ${url}: ${tlsError}` : [],
+  );
 }
 
 /** A secondary that knows of a master. */
@@ -174,8 +183,9 @@ function summarizeWithoutMaster(
     return `appends are possible: ${secondary.nodeId} forwards them to ${secondary.master.id}`;
   const reporting = responses.flatMap(({ health }) => (health?.reason ? [health] : []));
   const member = reporting.find(hasMismatchReason) ?? reporting[0];
-  const cause = member ? `; ${member.nodeId} reports: ${member.reason}` : '';
-  return `no appends: no master responds${cause}`;
+  const [tlsError] = listTlsErrors(responses);
+  const cause = member ? `${member.nodeId} reports: ${member.reason}` : tlsError;
+  return `no appends: no master responds${cause ? `; ${cause}` : ''}`;
 }
 
 function summarizeMaster(master: MasterHealth): string {

@@ -3,10 +3,12 @@
 import {
   type ClientOptions,
   NoAnswerError,
+  ProblemError,
   ReplicatedLogClient,
   type Retry,
 } from '../../client.ts';
 import { urlOfNode } from '../client/routing/node-pool.ts';
+import { describeTlsError } from '../http/outbound/tls-errors.ts';
 import { EnvParser } from '../runtime/config/env-parser.ts';
 import { addressSpaceProblem } from '../runtime/process/address-space.ts';
 import type { NodeResponse } from './cluster-view.ts';
@@ -89,14 +91,26 @@ export function createClient(
   }
 }
 
+/** Requests the health of one node. Never rejects. */
+export function requestHealth(
+  client: ReplicatedLogClient,
+  url: string,
+  signal?: AbortSignal,
+): Promise<NodeResponse> {
+  return client.health(url, { signal }).then(
+    (health) => ({ url, health }),
+    (error) => {
+      // A node rejects this request only if it is plain HTTP at a TLS port.
+      const isPlainHttp = error instanceof ProblemError && error.problem === 'bad-request';
+      return { url, health: null, tlsError: isPlainHttp ? error.message : describeTlsError(error) };
+    },
+  );
+}
+
 /** Requests the health of every node in parallel. */
 function fetchAllHealth(call: Call): Promise<NodeResponse[]> {
   const client = createClient(call, { timeoutMs: HEALTH_TIMEOUT_MS });
-  return Promise.all(
-    client.nodes.map(async (url) => {
-      return { url, health: await client.health(url).catch(() => null) };
-    }),
-  );
+  return Promise.all(client.nodes.map((url) => requestHealth(client, url)));
 }
 
 /**

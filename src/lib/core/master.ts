@@ -265,7 +265,7 @@ export class Master extends Role {
   }
 
   /** The address of the peer with this number; undefined for a read replica that was removed. */
-  addressOf(secondary: number): Member | undefined {
+  addressOf(secondary: number): Pick<Peer, 'id' | 'url' | 'isMember'> | undefined {
     return this.#cluster.peerAt(secondary);
   }
 

@@ -141,7 +141,12 @@ export interface HeartbeatRequest {
   readonly fixedMaster?: FixedMaster;
   /** Whether the sender is a fixed master that is shutting down, and so may be replaced at once. */
   readonly isStopping?: boolean;
+  /** The sender's settings, which the receiver compares with its own. The core does not read them. */
+  readonly settings?: NodeSettings;
 }
+
+/** Values by the names of their variables; see `runtime/settings-comparison.ts`. */
+export type NodeSettings = Readonly<Record<string, string>>;
 
 /** A fixed master, as it identifies itself to its secondaries. */
 export interface FixedMaster {
@@ -222,6 +227,8 @@ export interface HeartbeatResponse {
   readonly consumers?: TableVersion;
   /** The node's features; see `features.ts`. */
   readonly features?: readonly string[];
+  /** The node's values for the `settings` of the request that differ, if any. */
+  readonly differentSettings?: NodeSettings;
 }
 
 export interface PrepareReply {

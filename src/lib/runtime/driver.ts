@@ -33,6 +33,7 @@ import type {
 import type { Staleness } from '../core/readiness.ts';
 import { type LogEvent, type Rejection, seqFields } from '../core/rejection.ts';
 import { FRAME_MESSAGE_BYTES_MAX } from '../core/replication/frame-end.ts';
+import type { DifferentSetting } from '../core/replication/secondary-health.ts';
 import type { FrameResponse } from '../core/secondary.ts';
 import { TagWatch } from '../core/tags/tag-watch.ts';
 import { sumOfLengths } from '../http/server/request-context.ts';
@@ -58,16 +59,21 @@ import { renderConsumerMetrics } from './metrics/consumer-metrics.ts';
 import { LoopDelay } from './metrics/loop-delay.ts';
 import { MasterCounts } from './metrics/master-counts.ts';
 import { renderMetrics } from './metrics/metrics.ts';
+import type { SettingsComparison } from './settings-comparison.ts';
 import { WakeTimer } from './wake-timer.ts';
 
 /** Larger frames are not cached, and are encoded again for each secondary. */
 const CACHED_FRAME_BYTES_MAX = 1024 * 1024;
+
+type PeerAddress = NonNullable<ReturnType<Master['addressOf']>>;
 
 export interface DriverConfig {
   readonly core: NodeConfig;
   readonly clusterToken: string | null;
   /** Generates the numbers that are compared with the fault rates. Defaults to `Math.random`. */
   readonly faultRandom?: () => number;
+  /** Without it, the node neither sends nor compares settings. */
+  readonly settings?: SettingsComparison;
 }
 
 export function isSameMaster(a: MasterInfo | null, b: MasterInfo | null): boolean {
@@ -250,6 +256,11 @@ export class NodeDriver implements NodePort, NodeEffects {
     return this.core.staleness(this.now(), this.joinRejection);
   }
 
+  differentSettings(): DifferentSetting[] {
+    const secondaries = this.core.activeMaster?.secondaries(this.now()) ?? [];
+    return this.#config.settings?.listDifferences(secondaries) ?? [];
+  }
+
   recordBackup(): void {
     this.#lastBackupAt = Date.now();
   }
@@ -270,6 +281,7 @@ export class NodeDriver implements NodePort, NodeEffects {
       validity,
       isStale: this.staleness() !== null,
       lastBackupAt: this.#lastBackupAt,
+      differentSettings: this.differentSettings(),
     };
     return (
       renderMetrics({ nodeId, node, delay, counts, ...disk, ...state, now: this.now() }) +
@@ -283,7 +295,10 @@ export class NodeDriver implements NodePort, NodeEffects {
     const received = request && { features: [], ...request };
     const response = this.core.heartbeat(received, this.now(), Math.random, from);
     this.after();
-    return response;
+    const differentSettings = request?.settings && this.#config.settings?.compare(request.settings);
+    return differentSettings && !('kind' in response)
+      ? { ...response, differentSettings }
+      : response;
   }
 
   checkCluster(
@@ -332,8 +347,8 @@ export class NodeDriver implements NodePort, NodeEffects {
     return this.core.master as Master;
   }
 
-  #peer(secondary: number): Member {
-    return this.#master.addressOf(secondary) as Member;
+  #peer(secondary: number): PeerAddress {
+    return this.#master.addressOf(secondary) as PeerAddress;
   }
 
   openStream(secondary: number, stream: number): void {
@@ -402,18 +417,21 @@ export class NodeDriver implements NodePort, NodeEffects {
   }
 
   sendHeartbeat(secondary: number, request: HeartbeatRequest, timeoutMs: number): void {
-    const { url } = this.#peer(secondary);
+    const { id, url, isMember } = this.#peer(secondary);
     const master = this.#master;
+    const settings = isMember && this.#config.settings?.buildRequest(id, request.bootId);
     const masterLogId = request.prepare === null ? master.announcedLogId : null;
     const announced = {
       ...request,
       ...(masterLogId !== null && { masterLogId }),
       ...this.#masterFacts,
+      ...(settings && { settings }),
       features: FEATURES,
       ...(this.port > 0 && { port: this.port }),
     };
     sendHeartbeat(url, this.#config.clusterToken, announced, timeoutMs).then((response) => {
       const now = this.now();
+      if (settings && !('reason' in response)) this.#config.settings?.record(id, response);
       if ('reason' in response)
         master.heartbeatMissed(secondary, response.reason, response.isDown, now);
       else if (!master.heartbeatReceived(secondary, { features: [], ...response }, now))

@@ -16,13 +16,14 @@ import { fetchReadIndex } from '../replication/read-index-client.ts';
 import { errorCode } from '../storage/disk.ts';
 import { appendBodyBytesMax } from '../wire/limits.ts';
 import { keepCheckingAddresses } from './address-checks.ts';
+import { keepCheckingClock } from './clock-check.ts';
 import {
   NO_FAULTS,
   readMasterConfig,
   readSecondaryConfig,
   withMemoryLimit,
 } from './config/config.ts';
-import { ConfigError } from './config/env-parser.ts';
+import { ConfigError, EnvParser } from './config/env-parser.ts';
 import { nodeHelp } from './config/help/variables.ts';
 import { checkRetentionFits } from './config/log-size.ts';
 import { isMember, readMemberConfig } from './config/member-config.ts';
@@ -41,6 +42,7 @@ import {
 import { collectGarbageNear, findUsableMemory, readMemoryLimit } from './process/memory-limit.ts';
 import { sizeThreadpool } from './process/threadpool.ts';
 import { seededRandom } from './random.ts';
+import { SettingsComparison } from './settings-comparison.ts';
 
 type Environment = NodeJS.ProcessEnv;
 type Kind = 'master' | 'secondary';
@@ -48,6 +50,8 @@ type Config = ReturnType<typeof readConfig> & { readonly memoryLimitBytes: numbe
 
 /** How many election timeouts a request waits for a master, unless the client sets its own wait. */
 const MASTER_WAIT_TIMEOUTS = 3;
+/** A shorter `RETAIN_MS` without a unit was probably meant as days or seconds. */
+const UNITLESS_RETAIN_MS_MIN = 60_000;
 
 /**
  * Starts the node configured by `env`. `kind` applies only without `MEMBERS` and `JOIN`. The only
@@ -72,7 +76,10 @@ export async function startFrom(
     sizeMemoryBudget(findUsableMemory(memoryLimitBytes), appendBodyBytesMax(messageBytesMax));
     const named = config.core?.secondaries.filter(({ url }) => parseDnsName(url) !== null) ?? [];
     sizeThreadpool(named.length, env);
-    await startNode(config, (logger, replica) => buildRole(config, logger, replica));
+    await startNode(config, (logger, replica) => {
+      warnOfUnitlessRetention(logger, env);
+      return buildRole(config, logger, replica);
+    });
   } catch (error) {
     if (error instanceof ConfigError) exitMisconfigured(...error.problems);
     exitOnStartupError(error);
@@ -133,7 +140,8 @@ export function buildRole(config: Config, logger: Logger, replica: ConsumerRepli
   const master = config.core && { ...config.core, newLogId: randomUUID() };
   const core = { nodeId, bootId, newWriterId: generateWriterId, faults, master, election };
   const faultRandom = seededRandom(faultSeed);
-  const driver = new NodeDriver({ core, clusterToken, faultRandom }, logger, replica);
+  const settings = new SettingsComparison(config, config.core && config);
+  const driver = new NodeDriver({ core, clusterToken, faultRandom, settings }, logger, replica);
   warnOfPlainTokens(logger, config);
   warnOfLargeRetention(logger, config);
 
@@ -160,6 +168,7 @@ export function buildRole(config: Config, logger: Logger, replica: ConsumerRepli
   const facts = { ...roleFacts, ...limits };
   const onListening = (port: number) => {
     driver.port = port;
+    if (master !== null) keepCheckingClock(driver, logger);
     if (election === null) return;
     keepCheckingAddresses(driver, election);
     const url = election.ownUrl;
@@ -196,6 +205,14 @@ function generateWriterId(): string {
 function warnOfLargeRetention(logger: Logger, { core, memoryLimitBytes }: Config): void {
   const advice = core && checkRetentionFits(core, memoryLimitBytes);
   if (advice !== null) logger.warn('retention-exceeds-limit', { advice });
+}
+
+function warnOfUnitlessRetention(logger: Logger, env: Environment): void {
+  const text = new EnvParser(env).text('RETAIN_MS') ?? '';
+  const retainMs = /^\d+$/.test(text) ? Number(text) : 0;
+  if (retainMs === 0 || retainMs >= UNITLESS_RETAIN_MS_MIN) return;
+  const advice = `RETAIN_MS=${text} has no unit, so a master with it deletes messages after ${text} milliseconds: write ${text}d for days, or ${text}ms if that is intended`;
+  logger.warn('retention-without-unit', { retainMs, advice });
 }
 
 /** Warns if this node sends tokens over plain http to another machine. */

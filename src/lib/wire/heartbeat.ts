@@ -86,16 +86,17 @@ function parseSenderState(headers: IncomingHttpHeaders): Partial<HeartbeatReques
 
 type MasterPart = Pick<
   HeartbeatRequest,
-  'intervalMs' | 'fixedMaster' | 'isStopping' | 'masterLogId'
+  'intervalMs' | 'fixedMaster' | 'isStopping' | 'masterLogId' | 'settings'
 >;
 
 function masterHeaders(part: MasterPart): Record<string, string> {
-  const { intervalMs, fixedMaster, isStopping, masterLogId } = part;
+  const { intervalMs, fixedMaster, isStopping, masterLogId, settings } = part;
   return {
     ...(intervalMs !== undefined && { 'heartbeat-interval-ms': String(intervalMs) }),
     ...(fixedMaster && fixedMasterHeaders(fixedMaster)),
     ...(masterLogId && { 'master-log-id': encodeURIComponent(masterLogId) }),
     ...(isStopping && { 'master-stopping': 'true' }),
+    ...(settings && { 'master-settings': String(new URLSearchParams(settings)) }),
   };
 }
 
@@ -113,11 +114,13 @@ function parseMasterPart(headers: IncomingHttpHeaders): MasterPart {
   const intervalMs = parsePosition(String(headers['heartbeat-interval-ms']));
   const fixedMaster = parseFixedMaster(headers);
   const masterLogId = decodeName(headers['master-log-id']);
+  const settings = headers['master-settings'];
   return {
     ...(masterLogId !== null && { masterLogId }),
     ...(intervalMs !== null && { intervalMs }),
     ...(fixedMaster !== null && { fixedMaster }),
     ...(headers['master-stopping'] === 'true' && { isStopping: true }),
+    ...(settings && { settings: Object.fromEntries(new URLSearchParams(String(settings))) }),
   };
 }
 
@@ -187,6 +190,8 @@ const OPTIONAL = {
   consumers: isTableVersion,
   features: (value: unknown) => Array.isArray(value) && value.every(isPeerName),
   list: (value: unknown) => parseMemberList(value) !== null,
+  differentSettings: (value: unknown) =>
+    typeof value === 'object' && value !== null && Object.values(value).every(isPeerName),
 } satisfies { readonly [Name in keyof HeartbeatResponse]?: (value: unknown) => boolean };
 
 function isOrigin(value: unknown): boolean {

@@ -29,6 +29,7 @@ import {
   newDiskCluster,
   startCluster,
   startElected,
+  startMembers,
   startRecovered,
   startSecondary,
 } from '../../support/nodes/local.ts';
@@ -437,11 +438,47 @@ describe('the metrics of the alerts', { concurrency: 4 }, () => {
     },
   );
 
+  defineCase(
+    'count the settings of a member that differ, except for its tokens',
+    { different: 'replicated_log_secondary_different_settings{secondary="c"}' },
+    async (t, metrics) => {
+      const members = await startMembers(t);
+      const master = await members.changeMaster(members.node('a'));
+      await metrics.expect(master, { different: 0 });
+      await members.node('c').kill();
+      await members.start('c', { RETAIN_MS: '45s', DEFAULT_W: 1, API_TOKEN: 'another' });
+      await metrics.until(master, { different: 2 });
+    },
+  );
+
+  defineCase(
+    'report and log the time of the log after a clock that was ahead',
+    { ahead: 'replicated_log_time_ahead_seconds' },
+    async (t, metrics) => {
+      const NODE_OPTIONS = `--import=${import.meta.resolve('./jumping-clock.mjs')}`;
+      const master = await processes.startRecovered(t, [], { NODE_OPTIONS });
+      const isClockAhead = async () => {
+        const { headers } = await fetch(`${master.url}/health`);
+        return Number(headers.get('node-time')) > Date.now() + HOUR_MS;
+      };
+      process.kill(master.pid, 'SIGUSR2');
+      await waitFor('the clock to jump', isClockAhead);
+      await mustAppend(master, { message: 'a' });
+      await metrics.expect(master, { ahead: 0 });
+      process.kill(master.pid, 'SIGUSR2');
+      await metrics.until(master, { ahead: [6000, 7200] });
+      await waitFor('the warning', () => master.events('log-time-ahead').length === 1);
+    },
+    process.platform === 'win32' && 'Windows has no SIGUSR2',
+  );
+
   it('each have a case in this file', () => {
     const used = new Set(listAlertSelectors());
     const covered = [...checkedSelectors].flatMap((selector) => [selector, dropLabels(selector)]);
     const withoutCase = [...used].filter((selector) => !covered.includes(selector));
-    const withoutAlert = [...checkedSelectors].filter((selector) => !used.has(selector));
+    const withoutAlert = [...checkedSelectors].filter(
+      (selector) => !used.has(selector) && !used.has(dropLabels(selector)),
+    );
     assert.deepEqual({ withoutCase, withoutAlert }, { withoutCase: [], withoutAlert: [] });
   });
 });

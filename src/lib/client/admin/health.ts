@@ -2,7 +2,10 @@
  * Types and parser for `GET /health`. Members of a cluster with elections report their role. For
  * other nodes, the presence of `secondaries` identifies the master.
  */
-import type { SecondaryHealth as SecondaryOfMaster } from '../../core/replication/secondary-health.ts';
+import type {
+  DifferentSetting,
+  SecondaryHealth as SecondaryOfMaster,
+} from '../../core/replication/secondary-health.ts';
 
 export type { SecondaryOfMaster };
 
@@ -115,6 +118,8 @@ export interface MasterHealth extends NodeHealth {
   };
   /** Present if a newer master exists. This master has then stepped down permanently. */
   readonly fenced?: { readonly byEpoch: number | null };
+  /** Present while a secondary has another retention, size limit, `DEFAULT_W` or client token. */
+  readonly differentSettings?: readonly DifferentSetting[];
   /** `MAX_LOG_BYTES` and the `RETAIN_*` settings, as far as they are set. */
   readonly limits?: {
     readonly maxLogBytes?: number;

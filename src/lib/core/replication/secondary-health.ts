@@ -51,3 +51,12 @@ export interface SecondaryHealth {
    */
   readonly duplicates?: number;
 }
+
+/** A setting in which a secondary differs from the master. A token's value is `set` or `unset`. */
+export interface DifferentSetting {
+  readonly node: string;
+  /** The name of the variable, such as `RETAIN_MS`. */
+  readonly name: string;
+  readonly value: string;
+  readonly masterValue: string;
+}

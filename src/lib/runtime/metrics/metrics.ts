@@ -7,9 +7,10 @@ import { CLUSTER_STATUSES } from '../../core/master-ports.ts';
 import type { Node } from '../../core/node.ts';
 import { ROLES } from '../../core/node-ports.ts';
 import { STATUSES } from '../../core/replication/failure-detector.ts';
-import type { SecondaryHealth } from '../../core/replication/secondary-health.ts';
+import type { DifferentSetting, SecondaryHealth } from '../../core/replication/secondary-health.ts';
 import { formatMetric, type Sample } from '../../wire/exposition.ts';
 import type { Validity } from '../certificate.ts';
+import { measureTimeAhead } from '../clock-check.ts';
 import type { Scrubber } from '../disk/scrubber.ts';
 import { CONSUMER_METRIC_NAMES } from './consumer-metrics.ts';
 import { type LoopDelay, RESOLUTION_MS } from './loop-delay.ts';
@@ -34,6 +35,7 @@ export interface NodeView {
   readonly isStale: boolean;
   /** In ms since 1970; null before the first backup from this process. */
   readonly lastBackupAt: number | null;
+  readonly differentSettings: readonly DifferentSetting[];
   readonly now: number;
 }
 
@@ -162,6 +164,10 @@ const MASTER_METRICS: Metrics<MasterView> = {
     '1 if appends get 507, because the log has reached its size limit.',
     ({ master }) => Number(master.isLogFull),
   ],
+  replicated_log_time_ahead_seconds: [
+    "How far the time of the newest entry is ahead of the master's clock; 0 if it is not.",
+    ({ node }) => measureTimeAhead(node) / 1000,
+  ],
   replicated_log_appended_messages_total: [
     'Messages appended since the process started.',
     ({ counts }) => counts.messages,
@@ -205,6 +211,14 @@ const MASTER_METRICS: Metrics<MasterView> = {
       secondaries.flatMap(({ id, status }) =>
         stateSet('status', STATUSES, status, { secondary: id }),
       ),
+  ],
+  replicated_log_secondary_different_settings: [
+    "Number of a member's retention settings, size limits and DEFAULT_W that differ from the master's.",
+    perSecondary(
+      ({ id }, { differentSettings }) =>
+        differentSettings.filter(({ node, name }) => node === id && !name.endsWith('_TOKEN'))
+          .length,
+    ),
   ],
   replicated_log_secondary_acked_length: [
     'Log length acknowledged by a secondary.',

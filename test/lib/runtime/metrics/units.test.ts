@@ -35,7 +35,7 @@ import { append, using } from '../../storage/support.ts';
 /** The last words, before any `_total`, of metrics without a unit. Any other metric needs a case. */
 const UNITLESS_WORDS = [
   'appends attempts available clients elections entries frames handovers letters messages',
-  'reads required segments epoch length start',
+  'reads required segments settings epoch length start',
   'full info known limited only paused retention role stale status stopped',
 ].flatMap((words) => words.split(' '));
 /** Nodes round some times to whole ms. */
@@ -80,9 +80,12 @@ function defineCase<Name extends string>(
  * Returns a function that moves the wall clock and the monotonic clock of in-process nodes forward.
  * The clocks keep running, so the upper bound of a duration is measured with `startStopwatch`.
  */
-function mockClocks(t: TestContext): (seconds: number) => void {
+function mockClocks(
+  t: TestContext,
+  clocks: { now(): number }[] = [Date, performance],
+): (seconds: number) => void {
   let offsetMs = 0;
-  for (const clock of [Date, performance] as { now(): number }[]) {
+  for (const clock of clocks) {
     const now = clock.now.bind(clock);
     t.mock.method(clock, 'now', () => now() + offsetMs);
   }
@@ -117,6 +120,7 @@ function renderWith(view: Partial<NodeView>): string {
     validity: null,
     isStale: false,
     lastBackupAt: null,
+    differentSettings: [],
     now: 0,
     ...view,
   });
@@ -182,6 +186,19 @@ describe('the metrics use', () => {
       );
       advance(90);
       expect(await scrape(master), { lag: measure(90) });
+    },
+  );
+
+  defineCase(
+    "seconds for the log's time ahead of the clock",
+    { ahead: 'replicated_log_time_ahead_seconds' },
+    async (t, expect) => {
+      const advance = mockClocks(t, [Date]);
+      const master = await startRecovered(t, []);
+      advance(900);
+      await mustAppend(master, { message: 'a' });
+      advance(-900);
+      expect(await scrape(master), { ahead: [600, 900] });
     },
   );
 
