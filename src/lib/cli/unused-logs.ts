@@ -1,20 +1,25 @@
 /** Finds logs on disk that `replicated-log demo` does not serve, because its `DATA_DIR` selects others. */
+import { homedir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { FIXED_MASTER } from '../launcher/topology.ts';
 import { EnvParser } from '../runtime/config/env-parser.ts';
 import { readDataDirectory } from '../runtime/config/paths.ts';
-import { containsLog } from '../storage/directory.ts';
+import { hasSegment, listPaths } from '../storage/directory.ts';
 import { programName } from './program-name.ts';
 
-/** The `DATA_DIR` that the help and the manual suggest. The demo keeps no record of any other. */
+/** The `DATA_DIR` that the help and the manual suggest. */
 const USUAL_DATA_DIR = 'data';
+/** The demo keeps no record of an earlier `DATA_DIR`, so it looks into this many entries of the current directory. */
+const ENTRIES_MAX = 1000;
 /** The first member of `make up FAILOVER=1`. */
 const FIRST_MEMBER = 'a';
 
 /** One warning for each such log, with the command that serves it. */
 export function listUnusedLogs(environment: NodeJS.ProcessEnv): string[] {
   const { dataDir } = readDataDirectory(new EnvParser(environment));
-  const parents = [resolve(USUAL_DATA_DIR), ...(dataDir === null ? [] : [dataDir])];
+  // macOS asks for a permission before a program may look into Documents and other folders there.
+  const nearby = process.cwd() === homedir() ? [] : listPaths(process.cwd()).slice(0, ENTRIES_MAX);
+  const parents = [resolve(USUAL_DATA_DIR), ...nearby, ...(dataDir === null ? [] : [dataDir])];
   const candidates = new Set([
     // `restore` writes the directory of one node, but the demo's nodes have subdirectories.
     ...(dataDir === null ? [] : [dataDir]),
@@ -22,7 +27,7 @@ export function listUnusedLogs(environment: NodeJS.ProcessEnv): string[] {
   ]);
   if (dataDir !== null) candidates.delete(join(dataDir, FIXED_MASTER));
   return [...candidates]
-    .filter(containsLog)
+    .filter(hasSegment)
     .map((path) => `the demo does not use the log in ${path}; to serve it: ${formatStart(path)}`);
 }
 

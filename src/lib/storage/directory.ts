@@ -4,7 +4,7 @@
  */
 
 import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 import { CAN_SYNC_DIRECTORY } from '../platform/os.ts';
 import {
@@ -376,16 +376,23 @@ export function containsLog(path: string): boolean {
 
 /** The path of the first subdirectory of `path` that has a segment; undefined if there is none. */
 export function findNestedLog(path: string): string | undefined {
-  const list = (folder: string) => {
-    try {
-      return readdirSync(folder).sort();
-    } catch {
-      // A file, or a directory such as `lost+found`.
-      return [];
-    }
-  };
-  const inner = list(path).map((name) => join(path, name));
-  return inner.find((folder) => list(folder).some((name) => parseSegmentName(name) !== null));
+  return listPaths(path).find(hasSegment);
+}
+
+/** Whether `path` is a readable directory with a segment. */
+export function hasSegment(path: string): boolean {
+  return listPaths(path).some((file) => parseSegmentName(basename(file)) !== null);
+}
+
+/** The sorted paths in a directory; none for a file, or an unreadable directory such as `lost+found`. */
+export function listPaths(folder: string): string[] {
+  try {
+    return readdirSync(folder)
+      .sort()
+      .map((name) => join(folder, name));
+  } catch {
+    return [];
+  }
 }
 
 /** Syncs the directory at `path`. */

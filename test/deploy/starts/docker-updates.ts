@@ -9,6 +9,15 @@ type Create = (t: TestContext) => Promise<Clone>;
 export function testComposeUpdates(create: Create): void {
   testSecondLog(create);
 
+  it('starts nothing if COMPOSE_FILE selects the other kind of cluster', async (t) => {
+    const clone = await create(t);
+    const settings = { COMPOSE_FILE: 'docker-compose.failover.yml' };
+    const { code, errors } = await clone.start(settings, '.env', {});
+    assert.notEqual(code, 0);
+    assert.match(errors, /^COMPOSE_FILE selects the failover cluster: set FAILOVER=1/);
+    assert.equal((await clone.run('docker compose ps -q')).output.trim(), '');
+  });
+
   it('keeps a log in memory through a change of a setting on all nodes', async (t) => {
     const clone = await create(t);
     assertSucceeded(await clone.run('make up'));

@@ -19,7 +19,7 @@ const { STACK: name, IMAGE: image = 'replicated-log' } = settings;
 
 const after = (option) => args[args.indexOf(option) + 1];
 const nodeOf = (service) => nodes[service.replace(`${name}_`, '')];
-const isFailover = line.includes('failover.yml');
+const isFailover = `${line} ${settings.COMPOSE_FILE}`.includes('failover.yml');
 const ofKind = isFailover ? ['a', 'b', 'c'] : ['master', 's1', 's2'];
 const named = ofKind.filter((id) => args.includes(id));
 const selected = named.length > 0 ? named : ofKind;

@@ -102,6 +102,17 @@ describe('replicated-log demo', () => {
     },
     { isSample: !isInDepth },
   );
+
+  it('names the log of an earlier demo in any subdirectory', async (t) => {
+    const clone = await createDemo(t);
+    assertSucceeded(await clone.start({ DATA_DIR: 'earlier' }, 'the environment', {}));
+    await clone.stop();
+    const { errors } = await clone.start({}, 'the environment', {});
+    assert.match(
+      errors,
+      /does not use the log in .*earlier\/master; .*DATA_DIR=.*earlier.* demo$/m,
+    );
+  });
 });
 
 describe('a directory that `restore` has written', () => {

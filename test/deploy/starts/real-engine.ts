@@ -1,6 +1,7 @@
 /** Clones for a real Docker engine. */
 import { execFileSync } from 'node:child_process';
 import type { TestContext } from 'node:test';
+import { waitFor } from '../../support/wait.ts';
 import { Clone } from './clone.ts';
 
 export function docker(...args: string[]): string {
@@ -12,7 +13,9 @@ export async function createRealClone(t: TestContext, target: 'up' | 'swarm'): P
   const clone = new Clone(target, await Clone.reservePorts());
   t.after(async () => {
     await clone.stop();
-    await clone.run(`docker volume ls -q --filter name=${clone.name}_ | xargs -r docker volume rm`);
+    // A swarm removes its containers a moment after their tasks.
+    const removal = `docker volume ls -q --filter name=${clone.name}_ | xargs -r docker volume rm`;
+    await waitFor('the volumes to be removed', async () => (await clone.run(removal)).code === 0);
     await clone.run(
       `docker images --format '{{.Repository}}' '${clone.name}*' | xargs -r docker rmi`,
     );

@@ -64,7 +64,7 @@ async function announce(
   const storage =
     dataDir === null
       ? 'The log is in memory; DATA_DIR serves a stored log, or stores a new one.'
-      : `The log is stored in ${dataDir}.`;
+      : `The log is stored in the subdirectories master, s1 and s2 of ${dataDir}.`;
   const [page] = urls as [string];
   const name = programName();
   const ports = urls.map((url) => url.replace(/.*:/, ''));
