@@ -4465,6 +4465,11 @@ components:
                 description: In ms or bytes. A token is only `set` or `unset`, so two different tokens are both `set`.
                 type: string
               masterValue: { type: string }
+        futureLogTime:
+          description: >-
+            The `time` of the newest entry, while that is over a minute ahead of the master's clock. New entries get that
+            time too, so every `delayMs` counts from it.
+          $ref: '#/components/schemas/EntryTime'
         fenced:
           description: Present if a newer master exists; the status then stays `read-only`
           type: object

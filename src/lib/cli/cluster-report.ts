@@ -20,7 +20,7 @@ import { listTokenWarnings } from './token-warnings.ts';
 const CONSUMERS_TIMEOUT_MS = 3000;
 
 export interface ClusterReport extends ClusterView {
-  /** Room that is almost used up, the consumers that have used half of the retention, settings that differ, tokens that a node does not require, TLS errors, and the checks that were not possible. */
+  /** Room that is almost used up, the consumers that have used half of the retention, settings that differ, a log time in the future, tokens that a node does not require, TLS errors, and the checks that were not possible. */
   readonly warnings: readonly string[];
 }
 
@@ -40,6 +40,10 @@ export async function fetchReport(
   const tlsErrors = listTlsErrors(responses);
   const warnings = [...tlsErrors, ...listRoomWarnings(view)];
   if (known) warnings.push(...listSettingWarnings(known));
+  if (known?.futureLogTime)
+    warnings.push(
+      `the log's time is ahead of the master's clock, so consumers with a delay deliver no new message until ${known.futureLogTime}; see docs/operate/runbooks.md#time-ahead`,
+    );
   // After a TLS error, the master is probably listed already.
   const advice = tlsErrors.length === 0 ? ': add its URL to --nodes' : '';
   if (isUnknown) warnings.push(`the master's room is not checked${advice}`);

@@ -3,7 +3,12 @@ import type { MasterHealth } from '../../client.ts';
 import { formatDuration } from './duration.ts';
 
 export function listSettingWarnings({ nodeId, differentSettings = [] }: MasterHealth): string[] {
-  return differentSettings.map(({ node, name, value, masterValue }) => {
+  // The default of the overflow follows the size limit, which is then the cause.
+  const isFollowing = ({ node, name }: (typeof differentSettings)[number]) =>
+    name === 'MAX_OVERFLOW_BYTES' &&
+    differentSettings.some((other) => other.node === node && other.name === 'MAX_LOG_BYTES');
+  const causes = differentSettings.filter((setting) => !isFollowing(setting));
+  return causes.map(({ node, name, value, masterValue }) => {
     // A token is only `set` or `unset`.
     const difference =
       value === masterValue

@@ -18,6 +18,12 @@ export function measureTimeAhead({ log }: Pick<Node, 'log'>): number {
   return Math.max(0, log.newestTime - Date.now());
 }
 
+/** The time of the newest entry in RFC 3339, if this node is the master and that time is far ahead; otherwise null. */
+export function findFutureLogTime(core: Node): string | null {
+  if (core.activeMaster === null || measureTimeAhead(core) <= AHEAD_MS_MAX) return null;
+  return new Date(core.log.newestTime).toISOString();
+}
+
 /** Checks the clock until `stopping` is aborted. */
 export function keepCheckingClock(
   { core, stopping }: { readonly core: Node; readonly stopping: AbortSignal },
@@ -25,11 +31,10 @@ export function keepCheckingClock(
 ): void {
   let checksAhead = 0;
   const check = () => {
-    const aheadMs = core.activeMaster === null ? 0 : measureTimeAhead(core);
-    checksAhead = aheadMs > AHEAD_MS_MAX ? checksAhead + 1 : 0;
+    const logTime = findFutureLogTime(core);
+    checksAhead = logTime === null ? 0 : checksAhead + 1;
     if (checksAhead % CHECKS_PER_WARNING !== 1) return;
-    const logTime = new Date(core.log.newestTime).toISOString();
-    logger.warn('log-time-ahead', { aheadMs, logTime, advice: ADVICE });
+    logger.warn('log-time-ahead', { aheadMs: measureTimeAhead(core), logTime, advice: ADVICE });
   };
   const timer = setInterval(check, CHECK_INTERVAL_MS).unref();
   stopping.addEventListener('abort', () => clearInterval(timer));

@@ -49,6 +49,7 @@ import type { CallerIdentity } from '../replication/stream-route.ts';
 import { fetchTable } from '../replication/table-route.ts';
 import { encodeFrame } from '../wire/frame.ts';
 import type { Validity } from './certificate.ts';
+import { findFutureLogTime } from './clock-check.ts';
 import type { DiskGauge } from './disk/disk-gauge.ts';
 import type { Scrubber } from './disk/scrubber.ts';
 import { identifyFixedMaster } from './fixed-master-identity.ts';
@@ -259,6 +260,10 @@ export class NodeDriver implements NodePort, NodeEffects {
   differentSettings(): DifferentSetting[] {
     const secondaries = this.core.activeMaster?.secondaries(this.now()) ?? [];
     return this.#config.settings?.listDifferences(secondaries) ?? [];
+  }
+
+  futureLogTime(): string | null {
+    return findFutureLogTime(this.core);
   }
 
   recordBackup(): void {

@@ -11,6 +11,7 @@ import { parse } from 'yaml';
 import { DEAD_MAX } from '../../../src/lib/consumers/limits.ts';
 import { APPLICATION_METRIC } from '../../deploy/promtool.ts';
 import { textOf } from '../../docs/pages.ts';
+import { runCommand } from '../../support/command.ts';
 import { damageEntry, indexedSegments, SMALL_SEGMENTS } from '../../support/disk/segment-files.ts';
 import { newTmpfs, withoutTmpfs } from '../../support/disk/tmpfs.ts';
 import { Authority } from '../../support/http/certificates.ts';
@@ -468,6 +469,9 @@ describe('the metrics of the alerts', { concurrency: 4 }, () => {
       process.kill(master.pid, 'SIGUSR2');
       await metrics.until(master, { ahead: [6000, 7200] });
       await waitFor('the warning', () => master.events('log-time-ahead').length === 1);
+      const { logTime } = master.events('log-time-ahead')[0] ?? assert.fail();
+      const report = await runCommand(t, [master], ['health']).succeeded();
+      assert.match(report, new RegExp(`^warning: .*no new message until ${logTime};`, 'm'));
     },
     process.platform === 'win32' && 'Windows has no SIGUSR2',
   );

@@ -49,7 +49,6 @@ describe('`health`', { concurrency: 2 }, () => {
         `RETAIN_BYTES is 1000 on ${other.id}, but unset on ${onMaster}`,
         `RETAIN_MESSAGES is 10 on ${other.id}, but unset on ${onMaster}`,
         `MAX_LOG_BYTES is 2000000000 on ${other.id}, but 1000000000 on ${onMaster}`,
-        `MAX_OVERFLOW_BYTES is 20000000000 on ${other.id}, but 10000000000 on ${onMaster}`,
         `MAX_MESSAGE_BYTES is 100 on ${other.id}, but 1048576 on ${onMaster}`,
         `DEFAULT_W is 1 on ${other.id}, but majority on ${onMaster}`,
         `${other.id} has another API_TOKEN than ${onMaster}`,

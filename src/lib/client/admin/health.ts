@@ -120,6 +120,8 @@ export interface MasterHealth extends NodeHealth {
   readonly fenced?: { readonly byEpoch: number | null };
   /** Present while a secondary has another retention, size limit, `DEFAULT_W` or client token. */
   readonly differentSettings?: readonly DifferentSetting[];
+  /** The `time` of the newest entry, while that is over a minute ahead of the master's clock. Every `delayMs` counts from it. */
+  readonly futureLogTime?: string;
   /** `MAX_LOG_BYTES` and the `RETAIN_*` settings, as far as they are set. */
   readonly limits?: {
     readonly maxLogBytes?: number;
