@@ -1,4 +1,7 @@
 /**
+ * This file exists only so that programs written for 0.10.0 keep working. Add no heuristic to it: no known method is both
+ * exact and linear. The manual's rule is to store a clone of a constant, and `sharing-check.ts` warns of a violation.
+ *
  * Applies consecutive events to a state, and keeps `evolve` from modifying a shared object, such as a
  * constant that an earlier event has put into the state. A copy of the state between two events prevents that.
  *
@@ -10,6 +13,7 @@
  * That can miss a rare branch of a familiar event which stores a constant below the root of a large state.
  */
 import type { AnyEvent } from '../codec.ts';
+import { hasContents, isCollection, listContents } from './contents.ts';
 import { Copier } from './copy-state.ts';
 import type { EvolveProfile } from './evolve-profile.ts';
 
@@ -23,7 +27,7 @@ const ROOT_FIELDS_MAX = 32;
 const PRECAUTIONS_MAX = 16;
 const PRECAUTION_COPIES_SIZE = 200_000;
 
-type Evolve = (state: unknown, event: AnyEvent) => unknown;
+export type Evolve = (state: unknown, event: AnyEvent) => unknown;
 
 export class Replay {
   readonly #evolve: Evolve;
@@ -189,21 +193,4 @@ class SharingCopier extends Copier {
     this.#separatesShared = true;
     return copy;
   }
-}
-
-function isCollection(object: object): object is Map<unknown, unknown> | Set<unknown> {
-  return object instanceof Map || object instanceof Set;
-}
-
-function listContents(object: object): unknown[] {
-  if (object instanceof Date) return [+object];
-  if (isCollection(object)) return [...object.keys(), ...object.values()];
-  return [...Object.keys(object), ...Object.values(object)];
-}
-
-function hasContents(object: object, contents: readonly unknown[]): boolean {
-  const current = listContents(object);
-  return (
-    current.length === contents.length && current.every((item, at) => Object.is(item, contents[at]))
-  );
 }

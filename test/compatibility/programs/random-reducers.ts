@@ -1,0 +1,137 @@
+/** Seeded reducers and histories that use constants, defaults and transforms in every way that a release allows. */
+import { z } from 'zod';
+import { seededRandom } from '../../../src/lib/runtime/random.ts';
+
+interface Review {
+  notes: number[];
+}
+export interface State {
+  items: { n: number }[];
+  review: Review;
+  tasks: Map<number, Review>;
+  labels: Set<number>;
+  access: { admins: number[] };
+  plan: { seats: number } | null;
+  proCount: number;
+}
+
+/** The constants and the schema of one process. Each run needs its own, because a wrong run modifies them. */
+function createConstants() {
+  const PLANS = { free: { seats: 1 }, pro: { seats: 10 } };
+  const plan = z.enum(['free', 'pro']).nullable();
+  const toPlan = (code: 'free' | 'pro' | null) => PLANS[code ?? 'pro'];
+  const schema = z.object({
+    owner: z.string(),
+    step: z.number(),
+    n: z.number(),
+    access: z.object({ admins: z.array(z.number()) }).default({ admins: [] }),
+    plan: plan.transform(toPlan),
+    plans: z.array(plan).transform((codes) => new Set(codes.map(toPlan))),
+  });
+  return { PLANS, schema, EMPTY: createState(), NEW_REVIEW: { notes: [] }, LABELS: new Set([0]) };
+}
+
+function createState(): State {
+  const collections = { items: [], tasks: new Map(), labels: new Set<number>() };
+  return { ...collections, review: { notes: [] }, access: { admins: [] }, plan: null, proCount: 0 };
+}
+
+type Constants = ReturnType<typeof createConstants>;
+export type Fields = z.output<Constants['schema']>;
+/** Modifies the state, or returns a new one. No step modifies a transform's constant. */
+type Step = (state: State, event: Fields, constants: Constants) => State | undefined;
+
+const modify =
+  (change: (...args: Parameters<Step>) => unknown): Step =>
+  (...args) =>
+    void change(...args);
+
+const STEPS = {
+  add: modify(({ items }, { n }) => items.push({ n })),
+  remove: (state, _, { EMPTY }) =>
+    state.items.length > 1 ? { ...state, items: state.items.slice(1) } : EMPTY,
+  reset: (_state, _event, { EMPTY }) => EMPTY,
+  spread: ({ items }, _, { EMPTY }) => ({ ...EMPTY, items }),
+  review: (state, _, { NEW_REVIEW }) => ({ ...state, review: { ...NEW_REVIEW } }),
+  note: modify(({ review }, { n }) => review.notes.push(n)),
+  task: modify(({ tasks }, { n }, { NEW_REVIEW }) => tasks.set(n % 4, NEW_REVIEW)),
+  noteOnTask: modify(({ tasks }, { n }) => tasks.get(n % 4)?.notes.push(n)),
+  resetLabels: (state, _, { LABELS }) => ({ ...state, labels: LABELS }),
+  label: modify(({ labels }, { n }) => labels.add(n % 7)),
+  storeDefault: (state, { access }) => ({ ...state, access }),
+  modifyDefault(state, { access, n }) {
+    access.admins.push(n);
+    return { ...state, access };
+  },
+  promote: modify(({ access }, { n }) => access.admins.push(n)),
+  storePlan: (state, { plan }) => ({ ...state, plan }),
+  comparePlan: (state, { plan }, { PLANS }) => ({
+    ...state,
+    proCount: state.proCount + Number(plan === PLANS.pro),
+  }),
+  findPlan: (state, { plans }, { PLANS }) => ({
+    ...state,
+    proCount: state.proCount + Number(plans.has(PLANS.pro)),
+  }),
+} satisfies Record<string, Step>;
+const NAMES = Object.keys(STEPS) as (keyof typeof STEPS)[];
+
+function selectStep({ step }: Fields): Step {
+  return STEPS[NAMES[step % NAMES.length] as keyof typeof STEPS];
+}
+
+export const TYPES = ['changed', ...NAMES];
+export type Scenario = ReturnType<typeof generateScenario>;
+
+/** @param owners the entities, each of which gets a history */
+export function generateScenario(seed: number, owners: readonly string[]) {
+  const random = seededRandom(seed);
+  const pick = <Item>(items: readonly Item[]) => items[Math.floor(random() * items.length)] as Item;
+  const names = ['add', ...NAMES.filter(() => random() < 0.25)] as typeof NAMES;
+  const mutates = random() < 0.8;
+  // With one type, the step is a number with too many values to look like a branch.
+  const hasOneType = random() < 0.5;
+  const growth = pick([0, 10, 200]);
+  const history = owners.flatMap((owner) => {
+    const shrinks = names.includes('remove');
+    const steps = [
+      ...Array<string>(growth).fill('add'),
+      ...Array<string>(shrinks ? growth : 0).fill('remove'),
+      ...Array.from({ length: 40 }, () => (random() < 0.5 ? 'add' : pick(names))),
+    ];
+    return steps.map((name, n) => ({
+      type: hasOneType ? 'changed' : name,
+      owner,
+      step: n * NAMES.length + NAMES.indexOf(name as 'add'),
+      n,
+      plan: pick(['free', 'pro', null] as const),
+      plans: [pick(['free', 'pro'] as const)],
+    }));
+  });
+  return { names, mutates, history };
+}
+
+/** The rules of an entity, as a process defines them at its start. */
+export function createProgram({ mutates }: Pick<Scenario, 'mutates'>) {
+  const constants = createConstants();
+  const evolve = (state: State, event: Fields): State => {
+    const step = selectStep(event);
+    const own = mutates ? state : structuredClone(state);
+    return step(own, event, constants) ?? own;
+  };
+  return { schema: constants.schema, initial: () => constants.EMPTY, evolve };
+}
+
+/** The correct state: with new constants for each event, nothing is ever shared. */
+export function computeExpected({ history }: Scenario, owner: string): State {
+  const constants = createConstants();
+  let state = createState();
+  for (const stored of history.filter((event) => event.owner === owner)) {
+    const event = constants.schema.parse(stored);
+    const step = selectStep(event);
+    const { EMPTY, NEW_REVIEW, LABELS } = constants;
+    const fresh = { ...constants, ...structuredClone({ EMPTY, NEW_REVIEW, LABELS }) };
+    state = step(state, { ...event, access: structuredClone(event.access) }, fresh) ?? state;
+  }
+  return state;
+}
