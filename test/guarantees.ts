@@ -75,6 +75,10 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
       'test/processes/postgres/read-model/project.slow.test.ts: rejects a COMMIT, also behind another statement',
     '`project` closes the connection of a failed handler':
       'test/processes/postgres/read-model/project.slow.test.ts: closes the connection of each handler that hangs, and rejects its later statements',
+    'A handler that gives up after a rejected statement fails its event':
+      'test/processes/postgres/read-model/project.slow.test.ts: fails an event whose handler gives up after a rejected BEGIN, and applies the earlier events',
+    'An event cannot roll back an earlier one':
+      "test/processes/postgres/read-model/project.slow.test.ts: fails an event that rolls back to an earlier event's savepoint without a savepoint of its own",
     'A caught `query_timeout` fails the event':
       'test/processes/postgres/read-model/project.slow.test.ts: fails an event whose handler has caught a query_timeout',
     '`follow` ends a transaction whose ROLLBACK has timed out':
@@ -135,6 +139,12 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
       'test/client/entities/fairness.slow.test.ts: a busy entity starts no cycle during its pause',
     "Entities do not share a schema's default":
       "test/client/entities/shared-objects.test.ts: evolve may modify a schema's default in the event that has it",
+    "`evolve` recognizes a transform's constant":
+      'test/client/entities/shared-objects.test.ts: evolve recognizes the constant that a transform returns',
+    'Entities do not share the constant of `initial`':
+      'test/client/entities/shared-objects.test.ts: a rare branch may return the constant of initial for a large state',
+    'Commands warn of a stored constant':
+      'test/client/entities/sharing-warning.test.ts: causes the warning within one command of many events',
     'A small state shares no constant':
       'test/client/entities/shared-objects.test.ts: copies a constant that any event stores in a small state',
     'A large state shares no constant of an unfamiliar event':

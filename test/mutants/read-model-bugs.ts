@@ -13,6 +13,16 @@ export const READ_MODEL_BUGS: FeatureBugs = {
       replacement: 'true',
       guarantee: '`tx` cannot end the transaction',
     },
+    'read models: a handler may give up': {
+      text: 'if (this.#hasGivenUp)',
+      replacement: 'if (false)',
+      guarantee: 'A handler that gives up after a rejected statement fails its event',
+    },
+    'read models: savepoints outlive their event': {
+      text: 'hasSavepoint(text)',
+      replacement: 'false',
+      guarantee: 'An event cannot roll back an earlier one',
+    },
     'read models: a query_timeout counts as an SQL error': {
       text: 'findSqlState(error) === undefined',
       replacement: 'false',

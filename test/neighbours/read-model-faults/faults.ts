@@ -33,6 +33,8 @@ export interface Fault {
   readonly hasQueryTimeout?: boolean;
   /** The detached work runs before `follow` sees the failure, as when a request has been waiting for the connection. */
   readonly isPoolBusy?: boolean;
+  /** The handler of `follow` catches the error of its transaction, and returns. */
+  readonly swallowsError?: boolean;
   inject(scene: Scene): Promise<unknown>;
 }
 
@@ -71,6 +73,27 @@ export const FAULTS = {
     hasQueryTimeout: true,
     isPoolBusy: true,
     inject: (scene) => applyBehindLock(scene, scene.ended),
+  },
+  'a caught query_timeout': {
+    needsSessions: true,
+    hasQueryTimeout: true,
+    inject(scene) {
+      let noteTimeout = () => {};
+      const timedOut = new Promise<void>((resolve) => {
+        noteTimeout = resolve;
+      });
+      return applyBehindLock(scene, timedOut).catch(noteTimeout);
+    },
+  },
+  'a swallowed failure': {
+    swallowsError: true,
+    inject: ({ apply }) => apply().then(fail),
+  },
+  'a swallowed query_timeout': {
+    needsSessions: true,
+    hasQueryTimeout: true,
+    swallowsError: true,
+    inject: (scene) => applyBehindLock(scene, scene.reported),
   },
   'a failure inside Promise.all': {
     inject({ tx, apply, detach }) {

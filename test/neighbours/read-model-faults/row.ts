@@ -96,6 +96,8 @@ async function runCell(fault: Fault, library: Library, admin: Postgres.Driver): 
         await library.transact(async (tx, native) => {
           for (const { event } of await take(tx)) await handle(event.n, tx, native);
         });
+      } catch (error) {
+        if (!fault.swallowsError) throw error;
       } finally {
         steps.emit('ended');
         if (fault.isPoolBusy) await Promise.all(detached);

@@ -43,6 +43,7 @@ const VIOLATED: Partial<Record<FaultName, string>> = {
   'a failure inside Promise.all': 'Await each statement',
   'a late statement': 'Await each statement',
   'a long lock, a short query_timeout and a busy pool': 'Keep a `query_timeout`',
+  'a caught query_timeout': 'Catch no `query_timeout`',
   'a long lock': 'Pass the `timeout`',
   'a killed session': 'Use postgres.js 4',
 };

@@ -27,6 +27,11 @@ export function findTransactionControl(sql: string): string | undefined {
   return undefined;
 }
 
+/** Whether one of the statements in `sql` defines a savepoint. */
+export function hasSavepoint(sql: string): boolean {
+  return listLeadingTokens(sql).some(([keyword]) => keyword?.toUpperCase() === 'SAVEPOINT');
+}
+
 /** Returns the first tokens of each statement, without comments. */
 function listLeadingTokens(sql: string): string[][] {
   const lastSemicolon = sql.lastIndexOf(';');

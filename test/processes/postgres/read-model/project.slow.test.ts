@@ -29,6 +29,10 @@ const MISTAKES: Record<string, [(tx: pg.PoolClient) => unknown, RegExp]> = {
     /await each statement/,
   ],
   'sends a BEGIN as an object': [(tx) => tx.query({ text: 'begin' }), /tx rejects BEGIN/],
+  'gives up after a rejected BEGIN': [
+    (tx) => tx.query('BEGIN').catch(() => tx.query('ROLLBACK').catch(() => {})),
+    /tx rejects BEGIN/,
+  ],
   'passes a callback': [(tx) => tx.query('SELECT 1', () => {}), /no callback/],
   'passes a stream': [(tx) => tx.query(new pg.Query('SELECT 1')), /cursor or stream/],
 };
@@ -84,6 +88,36 @@ describe('project', { skip: skipWithoutPostgres, concurrency: 3 }, () => {
       await tx.query(`SAVEPOINT ${tx.escapeIdentifier('a b')}`);
       await rig.insert(tx, [-n]);
       await tx.query('SELECT 1 / 0').catch(() => tx.query('ROLLBACK TO "a b"'));
+    });
+    assert.deepEqual([await rig.catchUp(), rig.errors], [[1, 2], []]);
+  });
+
+  for (const [name, before] of Object.entries({
+    'without a savepoint of its own': 'SELECT 1',
+    'after its own has failed': 'SELECT 1 / 0; SAVEPOINT s',
+    'after it has released its own': 'SAVEPOINT s; RELEASE s',
+  }))
+    test(`fails an event that rolls back to an earlier event's savepoint ${name}`, async (t) => {
+      const rig = await startRig(t, postgres.url);
+      await rig.append([1, 2]);
+      rig.project(async (n, tx) => {
+        if (n === 1) await tx.query('SELECT 1; savepoint s; SAVEPOINT s');
+        if (n === 2 && rig.errors.length === 0) {
+          await tx.query(before).catch(() => {});
+          await tx.query('ROLLBACK TO s');
+        }
+        await rig.insert(tx, [n]);
+      });
+      assert.deepEqual(await rig.catchUp(), [1, 2]);
+      assert.match(rig.errors.join(), /at seq 2: .*savepoint "s" does not exist/);
+    });
+
+  test('keeps the order of statements that are not awaited behind a savepoint', async (t) => {
+    const rig = await startRig(t, postgres.url);
+    await rig.append([1, 2]);
+    rig.project((n, tx) => {
+      const undone = [tx.query('SAVEPOINT s'), rig.insert(tx, [-n]), tx.query('ROLLBACK TO s')];
+      return Promise.all([...undone, rig.insert(tx, [n])]);
     });
     assert.deepEqual([await rig.catchUp(), rig.errors], [[1, 2], []]);
   });
