@@ -8,6 +8,8 @@ import signal
 WAIT_S: float = 3
 # The idle timeout of a tail, in seconds. Nodes send a keep-alive comment every 15 s.
 TAIL_IDLE_S: float = 40
+# How long a node keeps an idle connection if its response does not state that, in seconds.
+_KEEP_ALIVE_S: float = 65
 # Statuses after which another node is tried: 405 from a secondary of a fixed master, 421 from a non-master member.
 WRONG_NODE: tuple[int, ...] = (405, 421)
 # After reads have left a slow node: the timeout of a probe of that node, how long a read waits for a probe that it has

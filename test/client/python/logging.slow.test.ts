@@ -56,6 +56,29 @@ log.consume("jobs", lambda _: stop.set() or 1 / 0, stop=stop)`;
     assert.equal(run.errors.match(/message 1 failed/g)?.length, 1);
   });
 
+  /** Fails a job under the manual's filter for warnings. */
+  const FAIL_ONE = `
+import logging.config, warnings
+logging.config.dictConfig({"version": 1})
+logging.basicConfig()
+warnings.filterwarnings("ignore", "consumer ", RuntimeWarning)
+log, stop = Log(*nodes), threading.Event()
+log.append("job")
+log.consume("jobs", lambda _: stop.set() or 1 / 0, stop=stop)`;
+
+  it('is not disabled by a dictConfig after the import', async (t) => {
+    const run = python(t, [await startRecovered(t, [])], FAIL_ONE);
+    await run.succeeded();
+    assert.match(run.errors, /^WARNING:replicated_log:consumer jobs: attempt 1 of message 1/);
+  });
+
+  it('is replaced by a warning that passes that filter, if it is disabled', async (t) => {
+    const program = `import logging\nlogging.getLogger("replicated_log")${FAIL_ONE}`;
+    const run = python(t, [await startRecovered(t, [])], program);
+    await run.succeeded();
+    assert.match(run.errors, /RuntimeWarning: the logger .* is disabled.*ZeroDivisionError/);
+  });
+
   it('keeps no memory for 100,000 failures', async (t) => {
     // Deliveries from a node would take a minute.
     const program = `

@@ -57,7 +57,10 @@ describe("the manual's production worker", { skip: skip || skipWithoutPostgres }
     );
     const master = await startRecovered(t, []);
     const settings = { NODES: master.url, POSTGRES_PORT: String(postgres.port), ...env };
-    const worker = runPython(t, ['-c', findExample('django')], settings);
+    // A file, because only then do the processes of a pool import the program.
+    const file = join(newDirectory(t), 'worker.py');
+    writeFileSync(file, findExample('django'));
+    const worker = runPython(t, [file], settings);
     const client = clientOf([master]);
     const enqueue = (messages: string[]) => client.append(messages, { tags: ['paid'] });
     return { worker, client, enqueue };
@@ -113,12 +116,34 @@ describe("the manual's production worker", { skip: skip || skipWithoutPostgres }
     assert.equal(worker.errors.match(/message 1 failed/g)?.length, 1);
   });
 
+  it('logs a dead letter although the LOGGING of the project disables existing loggers', async (t) => {
+    const { worker, enqueue } = await startWorker(t, { HAS_LOGGING: '1' });
+    await enqueue(['fail']);
+    await waitFor('the record', () =>
+      /^ERROR:replicated_log:.*no such customer/ms.test(worker.errors),
+    );
+  });
+
+  it('finishes a job that uses a pool of processes', async (t) => {
+    const { enqueue } = await startWorker(t);
+    await enqueue(['pool']);
+    await waitForReceipts(1);
+  });
+
   it('exits with 1 if its token is rejected', async (t) => {
     const node = await fakeNode(t, (res) => json(res, 401, problem(401, 'unauthorized')));
     const { code, errors } = await (await startWorker(t, { NODES: node.url })).worker.ended;
     assert.equal(code, 1);
     assert.match(errors, /HTTP Error 401/);
   });
+});
+
+it("the manual's Python programs start a worker only under the __main__ guard", () => {
+  const pages = ['docs/reference/python.md', 'docs/build/events.md'];
+  const examples = pages.flatMap((page) => examplesOf(textOf(page)));
+  const workers = examples.filter(({ text }) => /^from replicated_log .*\.consume\(/ms.test(text));
+  assert(workers.length > 0);
+  for (const { text } of workers) assert.doesNotMatch(text, /^\S.*\.consume\(/m);
 });
 
 it('async handlers share an httpx client with fewer connections than handlers', {

@@ -1,5 +1,6 @@
 """The job that the manual's production worker imports."""
 
+import multiprocessing
 import sys
 
 from django.db import models
@@ -16,4 +17,8 @@ def send_receipt(delivery: Delivery) -> None:
     if delivery["message"] == "wait":
         print("waiting", flush=True)
         sys.stdin.read()
+    if delivery["message"] == "pool":
+        # As with the default method of Python 3.14, the new process imports the program.
+        with multiprocessing.get_context("spawn").Pool(1) as pool:
+            pool.apply(abs, (1,))
     Receipt.objects.get_or_create(seq=delivery["seq"])

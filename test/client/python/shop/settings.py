@@ -16,5 +16,8 @@ DATABASES = {
     }
 }
 
+if "HAS_LOGGING" in os.environ:
+    LOGGING = {"version": 1}
+
 if "SENTRY_DSN" in os.environ:
     sentry_sdk.init()
