@@ -26,7 +26,11 @@ export interface Cluster {
   failOver(): Promise<void>;
 }
 
-export async function startCluster(t: TestContext): Promise<Cluster> {
+/** With a `DEFAULT_W` of 1, a writer that omits `w` reports a false success. */
+export async function startCluster(
+  t: TestContext,
+  DEFAULT_W: '1' | 'majority' = '1',
+): Promise<Cluster> {
   const proxies = new Map<string, FaultyProxy>();
   const peerUrl = async (port: number, id: string) => {
     const proxy = await new FaultyProxy(port).listen();
@@ -35,7 +39,7 @@ export async function startCluster(t: TestContext): Promise<Cluster> {
     return urlAt(proxy.port);
   };
   const findProxy = ({ id }: Member) => proxies.get(id) as FaultyProxy;
-  const members = await processes.startMembers(t, 3, NO_TIMEOUTS, { peerUrl });
+  const members = await processes.startMembers(t, 3, { ...NO_TIMEOUTS, DEFAULT_W }, { peerUrl });
   const master = await members.waitUntilHealthy();
   const [member, other] = members.others(master) as [Member, Member];
   return {

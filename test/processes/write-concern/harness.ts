@@ -30,7 +30,7 @@ export async function findFailedWrites(t: TestContext, rows: readonly Row[]): Pr
  * write that the new log lacks, or before any majority could have it.
  */
 export async function findFalseSuccesses(t: TestContext, rows: readonly Row[]): Promise<CellRun[]> {
-  const cluster = await startCluster(t);
+  const cluster = await startCluster(t, rows.every((row) => row.usesDefaultW) ? 'majority' : '1');
   const [master, ...survivors] = cluster.nodes;
   const cells = await prepareCells(t, cluster, rows, (row) => [...row.columns, NO_LIMIT]);
 

@@ -37,8 +37,15 @@ describe('every way to write at majority', () => {
   for (const { name, skip } of ROWS) if (skip) it(name, { skip });
 
   it('reports no success for a write that a failover loses', async (t) => {
-    const others = rows.filter((row) => !WEB_UI_ROWS.includes(row));
+    const others = rows.filter((row) => !WEB_UI_ROWS.includes(row) && !row.usesDefaultW);
     assert.deepEqual(describeAll(await findFalseSuccesses(t, others)), []);
+  });
+
+  it('reports no such success if it has no option for w, and the default is majority', {
+    skip: skipWithoutPython,
+  }, async (t) => {
+    const withoutOption = rows.filter((row) => row.usesDefaultW);
+    assert.deepEqual(describeAll(await findFalseSuccesses(t, withoutOption)), []);
   });
 
   // It has its own cluster, because each page would render again for every write of the other rows.

@@ -21,6 +21,8 @@ export interface Row {
   readonly columns: readonly Column[];
   /** How many messages a cell writes; default 1. */
   readonly count?: number;
+  /** Whether the writer has no option for `w`. It then needs a cluster of its own, whose default is `majority`. */
+  readonly usesDefaultW?: boolean;
   /** The reason to skip the row, if its tool is missing. */
   readonly skip?: string | false;
   /** Starts on a healthy cluster, and must call `write` or `waitForTurn` of the cell before it writes. */

@@ -22,8 +22,7 @@ export const CLI_ROWS: readonly Row[] = [
   },
   {
     name: 'CLI append of stdin',
-    // The command has no handler for SIGTERM, so the row above covers that.
-    columns: [...limitBy('--wait'), ...interruptBy('SIGINT')],
+    columns: [...limitBy('--wait'), ...SIGNAL_COLUMNS],
     count: 3,
     run: (cell) => cell.write(() => append(cell, [], `${cell.texts.join('\n')}\n`)),
   },

@@ -53,6 +53,7 @@ export const PYTHON_ROWS: readonly Row[] = [
   {
     name: 'python -m replicated_log append',
     columns: SIGNAL_COLUMNS,
+    usesDefaultW: true,
     skip,
     run: (cell) => cell.write(() => runModule(cell)),
   },
@@ -96,7 +97,6 @@ function startWorker(cell: Cell): Worker {
   return { ended: run.succeeded(), stop: () => run.child.kill('SIGTERM') };
 }
 
-/** The program has no option for `w`, whose default is `majority` with elections. */
 async function runModule(cell: Cell): Promise<Report> {
   const line = [PYTHON, '-Bm', 'replicated_log', 'append', cell.text];
   const env = { PYTHONPATH: PACKAGES, NODES: cell.nodes.map(({ url }) => url).join() };
