@@ -64,7 +64,7 @@ deploy() {
 # --- the deployed log ------------------------------------------------------------------------------
 
 is_deployed() { docker service inspect "${stack}_$1" >/dev/null 2>&1; }
-is_master_on_disk() { docker service inspect "${stack}_master" 2>/dev/null | grep -q 'DATA_DIR=/data'; }
+is_on_disk() { docker service inspect "${stack}_$1" 2>/dev/null | grep -q 'DATA_DIR=/data'; }
 
 # Fails if the deploy would serve another log at the addresses of the deployed one.
 require_same_log() {
@@ -75,7 +75,7 @@ To keep it, omit FAILOVER, or set FAILOVER=0. $removal"
   elif is_deployed a; then
     fail "a failover cluster is deployed, and a fixed master would replace it with another log.
 To keep it, set FAILOVER=1 in .env. $removal"
-  elif [ -z "${DATA_DIR:-}" ] && is_master_on_disk; then
+  elif [ -z "${DATA_DIR:-}" ] && is_on_disk master; then
     fail "the deployed cluster stores its log on disk, and would lose its disks without DATA_DIR.
 To keep it, set DATA_DIR=data in .env. $removal"
   fi
@@ -83,7 +83,7 @@ To keep it, set DATA_DIR=data in .env. $removal"
 
 # A log in memory can move to disks only if they are empty.
 require_no_second_log() {
-  [ -n "${DATA_DIR:-}" ] && is_deployed master && ! is_master_on_disk || return 0
+  [ -n "${DATA_DIR:-}" ] && is_deployed master && ! is_on_disk master || return 0
   ! volume_has_log "${stack}_master" "$image" ||
     fail "the deployed cluster has its log in memory, and the volume ${stack}_master has another log.
 To keep the log in memory, omit DATA_DIR. To lose it and serve the stored log, first run: make swarm-down"
@@ -116,7 +116,7 @@ rolling_update() {
   done
   for node in $running; do
     # A restart loses nothing with a fixed master on disk, and nodes with a new CLUSTER_TOKEN could not catch up yet.
-    if ! is_master_on_disk; then
+    if ! { is_on_disk master && is_on_disk s1 && is_on_disk s2; }; then
       say "Waiting for the other nodes to have the log before updating $node."
       wait_until_caught_up '' --env "EXCEPT=$node"
     fi

@@ -57,6 +57,15 @@ describe('make swarm', () => {
     assert.deepEqual([nodes.master?.image, restarts], ['log:2', ['s1', 's2', 'master']]);
   });
 
+  it('restarts no secondary in memory before a master that was down has its log', async (t) => {
+    const clone = await startWithMessage(await createSwarm(t));
+    const { engine } = clone;
+    Object.assign(engine.nodes.master ?? {}, { image: 'missing', log: [] });
+    clone.engine = engine;
+    assertSucceeded(await clone.run('make swarm DATA_DIR=data'));
+    assert.deepEqual(await clone.read(), ['Kept']);
+  });
+
   it('reports progress and fails at its time limit if a new cluster is not ready', async (t) => {
     const clone = await createSwarm(t);
     clone.engine = { ...clone.engine, isStuck: true };
