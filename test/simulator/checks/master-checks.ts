@@ -199,7 +199,9 @@ export class MasterChecks implements Observer {
     const hasLanded = !part?.hasMore && ack.length >= from + messages.ends.length - 1;
     // A new incarnation gets an immediate attempt instead of a backoff.
     if (!hasLanded || restarts !== restartsBefore || !isOpen) return;
-    const { failures = 0 } = findPeerHealth(machine, master, peer) ?? {};
+    const { failures = 0, lag = 0 } = findPeerHealth(machine, master, peer) ?? {};
+    // A secondary with a full disk can still acknowledge a frame without entries.
+    if (messages.ends.length === 0 && lag > 0) return;
     must(
       'replication-resumes',
       failures === 0,
