@@ -124,11 +124,16 @@ describe("the manual's production worker", { skip: skip || skipWithoutPostgres }
     );
   });
 
-  it('finishes a job that uses a pool of processes', async (t) => {
-    const { enqueue } = await startWorker(t);
-    await enqueue(['pool']);
-    await waitForReceipts(1);
-  });
+  for (const [job, use] of Object.entries({
+    pool: 'uses a spawned',
+    fork: 'terminates a forked',
+  })) {
+    it(`finishes a job that ${use} pool of processes`, async (t) => {
+      const { enqueue } = await startWorker(t);
+      await enqueue([job]);
+      await waitForReceipts(1);
+    });
+  }
 
   it('exits with 1 if its token is rejected', async (t) => {
     const node = await fakeNode(t, (res) => json(res, 401, problem(401, 'unauthorized')));
