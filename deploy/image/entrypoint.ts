@@ -4,6 +4,7 @@
  */
 import { fileURLToPath } from 'node:url';
 import { sharedToken } from './token.ts';
+import { describeUnusedVolume } from './unused-volume.ts';
 
 /** `process.execve`, added in Node 22.15 and missing from our version of @types/node. */
 type Execve = (file: string, args: readonly string[], env: NodeJS.ProcessEnv) => never;
@@ -34,7 +35,6 @@ if (first === 'node' || isOption || isPath) {
   execve(process.execPath, ['node', ...args], process.env);
 }
 if (first === 'master' || first === 'secondary') {
-  const { describeUnusedVolume } = await import('./unused-volume.ts');
   const warning = describeUnusedVolume('/data', process.env);
   if (warning !== null) console.error(warning);
 }
