@@ -41,14 +41,29 @@ function valuesOf(header: unknown): readonly unknown[] | null {
   return 'const' in schema ? [schema.const] : null;
 }
 
+/**
+ * An old schema, plus the fields that came later. The tests of a release may close each object
+ * schema themselves, so an open one is not enough.
+ */
+function withLaterFields(was: unknown, is: unknown): unknown {
+  if (!isPart(was) || !isPart(is)) return was;
+  if (Array.isArray(was)) return was.map((item, index) => withLaterFields(item, is[index]));
+  const both = Object.entries(was).map(([name, value]) => {
+    const kept = withLaterFields(value, is[name]);
+    return [name, name === 'properties' ? { ...(is[name] as Part), ...(kept as Part) } : kept];
+  });
+  return Object.fromEntries(both);
+}
+
 function merged(was: unknown, is: unknown): unknown {
   if (!isPart(was) || !isPart(is) || Array.isArray(was) || '$ref' in was) return was ?? is;
   const both = { ...is, ...was };
   for (const [name, value] of Object.entries(was)) {
     // Programs rely on the old schemas, so those stay. The tests themselves check the headers.
     if (name === 'headers') both[name] = headersOf(value as Part, is[name] as Part);
-    else if (name === 'schemas') both[name] = { ...(is[name] as Part), ...(value as Part) };
-    else if (name !== 'schema') both[name] = merged(value, is[name]);
+    else if (name === 'schemas') {
+      both[name] = { ...(is[name] as Part), ...(withLaterFields(value, is[name]) as Part) };
+    } else if (name !== 'schema') both[name] = merged(value, is[name]);
   }
   return both;
 }

@@ -23,13 +23,15 @@ const LINKED = [
   'examples/log.py',
   'node_modules',
 ];
-/** The internals that the tests mock or inspect. They must be those of the current client. */
+/** The internals that the tests mock or inspect. They must be those of the current code. */
 const MOCKED = [
   'src/lib/client/consume/pull-stream.ts',
   'src/lib/client/line-stream/bulk-stream.ts',
   'src/lib/client/line-stream/process-alive.ts',
   'src/lib/client/line-stream/route-health.ts',
   'src/lib/client/line-stream/stream-opener.ts',
+  'src/lib/events/entities/seen-ids.ts',
+  'src/lib/runtime/metrics/metrics.ts',
 ];
 /** The document against which the tests validate responses. */
 const OPENAPI = 'src/lib/api/openapi.json';
