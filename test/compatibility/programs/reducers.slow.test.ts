@@ -81,5 +81,9 @@ it('computes every state that 0.9.0 or 0.10.0 computes correctly', { skip }, asy
     }
   }
   assert.deepEqual(regressions, []);
-  assert.deepEqual(wrongReleases, new Set(RELEASES), 'the seeds must find a wrong state of each release');
+  assert.deepEqual(
+    wrongReleases,
+    new Set(RELEASES),
+    'the seeds must find a wrong state of each release',
+  );
 });
