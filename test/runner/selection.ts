@@ -34,7 +34,7 @@ const AREAS = {
   clients: ['test/client/', 'test/processes/cli/', 'test/processes/testing/'],
   processes: ['test/processes/', 'test/streams/'],
   browser: ['test/browser/'],
-  manual: ['test/docs/'],
+  manual: ['test/docs/', 'test/course/'],
   deployment: ['test/deploy/'],
   neighbours: ['test/neighbours/'],
   platforms: ['test/platforms/'],
