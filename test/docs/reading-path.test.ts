@@ -1,11 +1,13 @@
-/** Checks the reading path against the sources, and against the tutorial's table of requirements. */
+/** Checks the reading path against the example, the sources, and the tutorial's table of requirements. */
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { anchorsOf, ROOT, rowsUnder, textOf } from './pages.ts';
 
 const PAGE = 'docs/internals/reading-path.md';
-/** A function in the reading path. Captures `name` or `Class.name`, and its file. */
+/** A function of the example or the product. Captures `name` or `Class.name`, and its path. */
+const FUNCTION_LINK = /\[`([\w.#]+)`\]\(\.\.\/\.\.\/((?:examples\/minimal|src\/lib)\/[^)]+)\)/g;
+/** A function of the product. Captures its name, and its file in `src/lib/`. */
 const SOURCE_LINK = /\[`([\w.#]+)`\]\(\.\.\/\.\.\/src\/lib\/([^)]+)\)/g;
 /** A function in the tutorial's table. Also captures the anchor of its section in the reading path. */
 const TABLE_LINK = /\[`([\w.#]+)` in `([^`]+)`\]\(internals\/reading-path\.md#([^)]+)\)/g;
@@ -14,19 +16,19 @@ const OMISSION = /^\/\/ \.\.\.\n/m;
 
 const removeIndentation = (code: string) => code.replace(/^ +/gm, '');
 
-/** The source of an exported function or of a method, up to its closing brace. */
+/** The source of a top-level function or of a method, up to its closing brace. */
 function readFunction(name: string, file: string): string {
   const [owner, method] = name.split('.');
   const pattern = method
     ? `^export class ${owner}\\b.*\\n(?:(?!\\}).*\\n)*?(  (?:get |async )?${method}\\([^]*?^  \\}$)`
-    : `^(export function ${name}\\([^]*?^\\}$)`;
-  const [, source] = new RegExp(pattern, 'm').exec(textOf(`src/lib/${file}`)) ?? [];
+    : `^((?:export )?(?:async )?function ${name}\\([^]*?^\\}$)`;
+  const [, source] = new RegExp(pattern, 'm').exec(textOf(file)) ?? [];
   return source ?? assert.fail(`${file} does not define ${name}`);
 }
 
 describe(PAGE, () => {
   const page = textOf(PAGE);
-  const links = [...page.matchAll(SOURCE_LINK)];
+  const links = [...page.matchAll(FUNCTION_LINK)];
   const excerpts = [...page.matchAll(EXCERPT)];
   assert(excerpts.length > 0);
 
@@ -47,7 +49,16 @@ describe(PAGE, () => {
     for (const [, name = '', file = ''] of links) assert(readFunction(name, file));
   });
 
-  it('has the same functions as the table of requirements, in the sections that the table links to', () => {
+  it('starts each numbered section with the example, and then links to the product', () => {
+    const sections = page.split(/^## /m).filter((section) => /^\d/.test(section));
+    assert(sections.length > 0);
+    for (const section of sections) {
+      const files = [...section.matchAll(FUNCTION_LINK)].map(([, , file]) => file);
+      assert.match(files.join(' '), /^examples\/minimal\/.* src\/lib\//, section.split('\n')[0]);
+    }
+  });
+
+  it('has the same functions of the product as the table of requirements, in the sections that the table links to', () => {
     const anchors = anchorsOf(PAGE);
     const sections = page.split(/^#+ /m).slice(1);
     const inPath = sections.flatMap((section, at) =>
@@ -57,6 +68,20 @@ describe(PAGE, () => {
       ([, , , cell = '']) => cell.replace(TABLE_LINK, '$1 $2 $3').split(', '),
     );
     assert.deepEqual(new Set(inTable), new Set(inPath));
+  });
+});
+
+describe('examples/minimal', () => {
+  const files = readdirSync(`${ROOT}examples/minimal`);
+  const code = files.map((file) => textOf(`examples/minimal/${file}`)).join('');
+
+  it('has about 300 lines, as the pages state', () => {
+    assert(code.split('\n').length < 350);
+  });
+
+  it('imports only Node and its own files', () => {
+    for (const [, source = ''] of code.matchAll(/ from '(.+)';$/gm))
+      assert.match(source, /^(?:node:|\.\/)/);
   });
 });
 
