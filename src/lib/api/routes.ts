@@ -84,6 +84,7 @@ export function nodeRoutes(
       : []),
     {
       ...listRoute(port, masterLength),
+      usage: describeUsage(master !== null),
       ...(master === null && { otherMethods: APPENDS_GO_TO_THE_MASTER }),
     },
     // The master checks the query of a forwarded request.
@@ -99,6 +100,12 @@ export function nodeRoutes(
     ...(hasMaster && faultInjection ? faultRoutes(port) : []),
     ...(isMember ? [...adminRoutes(port), readIndexRoute(port)] : []),
   ];
+}
+
+/** Shown in a 404 or 405, because other implementations of the assignment have other routes. */
+function describeUsage(acceptsAppends: boolean): string {
+  const where = acceptsAppends ? '' : ' at the master';
+  return `to append, POST /messages${where} with JSON such as {"message":"Hello","w":1}; to read, GET /messages`;
 }
 
 /** The routes of a node that is the master or may become it. */

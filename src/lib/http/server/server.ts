@@ -53,6 +53,8 @@ export interface Route {
   readonly handle: (context: RequestContext) => void | Promise<void>;
   /** The detail of a 405 for another method. */
   readonly otherMethods?: string;
+  /** Set on the server's main route: how to use it, for a client that has guessed another route. */
+  readonly usage?: string;
   /**
    * Whether the handler evaluates preconditions itself. Otherwise the router evaluates them as for
    * an existing resource without an entity tag, and the handler returns 404 if the resource does
@@ -286,15 +288,19 @@ class Router {
    */
   #search(method: string | undefined, context: RequestContext): Route {
     const { path } = context;
+    const usage = this.#options.routes.find((route) => route.usage !== undefined)?.usage;
+    const usageHint = usage === undefined ? '' : `; ${usage}`;
     const matches = this.#options.routes.filter((route) => matchPath(route.path, path) !== null);
     if (matches.length === 0) {
       const suggestion = suggestPath(path, this.#options.routes);
       const hint =
-        suggestion === null ? '; /openapi.json lists all routes' : `; did you mean ${suggestion}?`;
+        suggestion === null
+          ? `${usageHint}; /openapi.json lists all routes`
+          : `; did you mean ${suggestion}?`;
       throw new HttpProblem('not-found', `no route matches ${path.slice(0, 100)}${hint}`);
     }
     const route = matches.find((match) => match.method === method);
-    if (route === undefined) throw methodNotAllowed(matches);
+    if (route === undefined) throw methodNotAllowed(matches, usageHint);
     [context.parameter = '', context.secondParameter = ''] = matchPath(route.path, path) ?? [];
     return route;
   }
@@ -340,11 +346,11 @@ function tooManyConnections(limit: number): HttpProblem {
   return new HttpProblem('overloaded', detail, { limit }, { Connection: 'close' });
 }
 
-function methodNotAllowed(matches: readonly Route[]): HttpProblem {
+function methodNotAllowed(matches: readonly Route[], usageHint: string): HttpProblem {
   const methods = matches.flatMap(({ method }) => (method === 'GET' ? ['GET', 'HEAD'] : [method]));
   const allow = methods.join(', ');
   const hint = matches.find((match) => match.otherMethods !== undefined)?.otherMethods;
-  const detail = hint ?? `allowed methods: ${allow}`;
+  const detail = (hint ?? `allowed methods: ${allow}`) + usageHint;
   return new HttpProblem('method-not-allowed', detail, {}, { Allow: allow });
 }
 
