@@ -1657,9 +1657,9 @@ paths:
     parameters:
       - $ref: '#/components/parameters/RequestId'
     get:
-      tags: [secondary]
+      tags: [master, secondary]
       operationId: readFaults
-      summary: Get the faults injected on this secondary
+      summary: Get the faults injected on this node
       security: [{}, { apiToken: [] }]
       responses:
         '200': { $ref: '#/components/responses/Faults' }
@@ -1667,10 +1667,12 @@ paths:
         '404': { $ref: '#/components/responses/NotFound' }
         default: { $ref: '#/components/responses/AnyRequest' }
     put:
-      tags: [secondary]
+      tags: [master, secondary]
       operationId: changeFaults
-      summary: Change the faults injected on this secondary
-      description: Only the faults in the body change. A new delay also applies to frames that are already waiting.
+      summary: Change the faults injected on this node
+      description: |
+        Only the faults in the body change. A new delay also applies to frames that are already waiting. A fixed
+        master receives no frames, so it returns 404 for every fault but `partitionMs`.
       security: [{}, { apiToken: [] }]
       requestBody: { $ref: '#/components/requestBodies/FaultChanges' }
       responses:
@@ -1684,7 +1686,7 @@ paths:
         default: { $ref: '#/components/responses/AnyRequest' }
 
   /secondaries/{id}/faults:
-    description: Requires `FAULT_INJECTION=true`; otherwise 404. The master forwards the request to the named secondary.
+    description: Requires `FAULT_INJECTION=true`; otherwise 404. The master, or any member, forwards the request to the named secondary. With its own id, it serves the request like `/faults`.
     parameters:
       - $ref: '#/components/parameters/RequestId'
       - $ref: '#/components/parameters/SecondaryId'
@@ -1711,6 +1713,14 @@ paths:
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/TokenLacksRight' }
         '404': { $ref: '#/components/responses/NotFound' }
+        '409':
+          description: The secondary runs a version without `partitionMs`, and has changed nothing
+          headers:
+            Cache-Control: { $ref: '#/components/headers/Uncached' }
+            X-Request-Id: { $ref: '#/components/headers/RequestId' }
+          content:
+            application/problem+json:
+              schema: { $ref: '#/components/schemas/OldMemberProblem' }
         '413': { $ref: '#/components/responses/ContentTooLarge' }
         '415': { $ref: '#/components/responses/UnsupportedMediaType' }
         '503': { $ref: '#/components/responses/NoAnswer' }
@@ -2670,7 +2680,7 @@ x-forwarding:
   parameters:
     - name: Replicated-Log-Passed-On
       in: header
-      description: Marks a forwarded request. A node that is not the master returns 421 instead of forwarding it again.
+      description: Marks a forwarded request. A node that is not the master returns 421 instead of forwarding it again. Nodes also send it with `GET /health`, so that an injected partition blocks that request.
       schema: { type: string }
     - name: Replicated-Log-Held-Ms
       in: header
@@ -4427,6 +4437,20 @@ components:
         waiting:
           description: The number of clients that are waiting for acknowledgements
           $ref: '#/components/schemas/Count'
+        blocked:
+          description: >-
+            The seqs that those clients wait for, in order; absent if there are none. Adjacent appends with the same `w`
+            share a range. Only the newest 100 ranges are listed, from the newest 10,000 clients of each `w`.
+          type: array
+          minItems: 1
+          maxItems: 100
+          items:
+            type: object
+            required: [from, to, w]
+            properties:
+              from: { $ref: '#/components/schemas/Position' }
+              to: { $ref: '#/components/schemas/Position' }
+              w: { $ref: '#/components/schemas/Position' }
         secondaries:
           type: array
           items: { $ref: '#/components/schemas/SeenSecondary' }
@@ -4440,6 +4464,7 @@ components:
           $ref: '#/components/schemas/Count'
         damaged: { $ref: '#/components/schemas/DamagedRanges' }
         diskFull: { $ref: '#/components/schemas/DiskFull' }
+        partitionedUntil: { $ref: '#/components/schemas/PartitionedUntil' }
         logFull:
           description: Present while appends get 507, because the log has reached its size limit
           type: object
@@ -4609,6 +4634,7 @@ components:
             reason: { type: string, minLength: 1 }
         damaged: { $ref: '#/components/schemas/DamagedRanges' }
         diskFull: { $ref: '#/components/schemas/DiskFull' }
+        partitionedUntil: { $ref: '#/components/schemas/PartitionedUntil' }
     Features:
       description: The features of the node's version, such as `delays`. Versions up to 0.4.0 omit this.
       type: array
@@ -4628,6 +4654,9 @@ components:
     DiskFull:
       description: Present while this node cannot store entries, because its disk is full
       const: true
+    PartitionedUntil:
+      description: Present while the fault `partitionMs` separates this node from the others; the time at which it heals
+      $ref: '#/components/schemas/EntryTime'
     DamagedRanges:
       description: The entries that this node cannot read from its disk until they are repaired; absent if there are none
       type: array
@@ -4995,6 +5024,15 @@ components:
             Whether to reorder frames: every second frame is delayed until the next has arrived. This demonstrates that
             a message stays invisible until its predecessor arrives.
           type: boolean
+        partitionMs:
+          description: |
+            Partitions the node for this many ms from now; 0 heals it. It then exchanges nothing with other nodes,
+            heartbeats included: their connections are closed without a response. It keeps its log, and clients still
+            reach it, as do requests to `/secondaries/{id}/faults`. A restart also heals it. A response has the
+            remaining time, and omits the field if there is no partition. Versions up to 0.10.0 reject it with 400.
+          type: integer
+          minimum: 0
+          maximum: 3600000
 
     EntityTag: { type: string, pattern: '^"[!#-~]*"$' }
     Preference: { type: string, pattern: '^(wait=[0-9]{1,13}([.][0-9]{1,3})?|respond-async)$' }

@@ -22,6 +22,7 @@ import { AtMaster } from './forward/at-master.ts';
 import { healthRoutes } from './health.ts';
 import { membersRoutes } from './members.ts';
 import { openapiRoute } from './openapi.ts';
+import { withPartitionGate } from './partition-gate.ts';
 import type { NodePort } from './ports.ts';
 import { readEntry } from './read/entry.ts';
 import { type MasterLength, readIndexRoute } from './read/linearizable.ts';
@@ -70,18 +71,17 @@ export function nodeRoutes(
   const { nodeId, faultInjection, master, masterLength } = options;
   const isMember = masterLength !== null;
   const hasMaster = master === null || isMember;
+  const faultOptions = { nodeId, receivesFrames: hasMaster, apiToken: options.apiToken ?? null };
   const atMaster = new AtMaster(port, master?.electionWaitMs ?? null);
   const entry = (context: RequestContext) => {
     const serve = () => readEntry(port, masterLength, master !== null, context);
     const isForMaster = atMaster.usesElections && new URLSearchParams(context.query).has('w');
     return isForMaster ? atMaster.serve(context, { kind: 'wait', serve }) : serve();
   };
-  return [
+  const routes: Route[] = [
     createWebUiRoute(port, options, corsOrigins),
     ...(master === null ? [] : masterRoutes(port, master, atMaster)),
-    ...(master !== null && faultInjection
-      ? secondaryFaultRoutes(port, options.apiToken ?? null)
-      : []),
+    ...(master !== null && faultInjection ? secondaryFaultRoutes(port, faultOptions) : []),
     {
       ...listRoute(port, masterLength),
       usage: describeUsage(master !== null),
@@ -97,9 +97,10 @@ export function nodeRoutes(
     ...healthRoutes(port, nodeId, master && maxOnTimeMs(master.heartbeat)),
     ...(hasMaster ? replicationRoutes(port) : []),
     repairRoute(port),
-    ...(hasMaster && faultInjection ? faultRoutes(port) : []),
+    ...(faultInjection ? faultRoutes(port, faultOptions) : []),
     ...(isMember ? [...adminRoutes(port), readIndexRoute(port)] : []),
   ];
+  return faultInjection ? routes.map((each) => withPartitionGate(port, each)) : routes;
 }
 
 /** Shown in a 404 or 405, because other implementations of the assignment have other routes. */

@@ -176,7 +176,7 @@ export class Appends {
     const rejection = this.#checkWaiterLimit();
     // A duplicate is in the log even though its wait is rejected.
     if (rejection !== null) return isDuplicate ? { ...rejection, appended: true } : rejection;
-    const wait: Waiter = { seq: last, w, concern, deadline, since: now, onEnd };
+    const wait: Waiter = { seq: last, count, w, concern, deadline, since: now, onEnd };
     this.#tracker.add(wait);
     return accepted(wait);
   }

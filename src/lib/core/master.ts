@@ -58,7 +58,7 @@ import { Cluster, type Holders, type Quorum, type StreamFailure } from './replic
 import type { Demand } from './replication/linger.ts';
 import type { Peer } from './replication/peer.ts';
 import { reportsNewerBallot } from './replication/response-validation.ts';
-import type { SecondaryHealth } from './replication/secondary-health.ts';
+import type { BlockedRange, SecondaryHealth } from './replication/secondary-health.ts';
 import { KEEP_ALL, Retention } from './retention.ts';
 import { Role } from './role.ts';
 import type { OpaqueSnapshot } from './side-table.ts';
@@ -216,6 +216,11 @@ export class Master extends Role {
   /** The number of clients waiting for acks. */
   get waiting(): number {
     return this.#tracker.waiting;
+  }
+
+  /** The newest ranges of seqs that those clients wait for. */
+  blockedRanges(): BlockedRange[] {
+    return this.#tracker.blockedRanges();
   }
 
   /** Whether the number of waiting clients has reached `waitingMax`. */
@@ -384,16 +389,17 @@ export class Master extends Role {
     return isBlocked ? { kind: 'rejected', problem: 'old-member', feature: 'tags' } : null;
   }
 
-  /** Waits until the entry at `seq` (1..length) satisfies write concern `w`. */
+  /** Waits until the `count` entries that end at `seq` (1..length) satisfy write concern `w`. */
   await(
     seq: number,
     w: WriteConcern,
     deadline: number,
     now: number,
     onEnd: (end: WaitEnd) => void,
+    count = 1,
   ): Accepted | Rejection {
     const required = nodesRequired(w, this.nodes);
-    const placement = { seq, count: 1, w: required, concern: w, isDuplicate: false };
+    const placement = { seq: seq - count + 1, count, w: required, concern: w, isDuplicate: false };
     return this.#checkReady(required) ?? this.#appends.accept(placement, deadline, now, onEnd);
   }
 

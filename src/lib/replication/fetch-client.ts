@@ -8,7 +8,7 @@ import { readChunks } from '../http/outbound/chunks.ts';
 import { readFrame } from '../wire/frame.ts';
 import { FRAME_LINE_BYTES_MAX } from '../wire/limits.ts';
 import { LineSplitter } from '../wire/lines.ts';
-import { callPeer, describeFailure } from './peer-rpc.ts';
+import { type Caller, callPeer, describeFailure } from './peer-rpc.ts';
 
 /**
  * Calls `onFrame` with each frame until it returns false. Resolves with null if the whole log was
@@ -19,18 +19,18 @@ import { callPeer, describeFailure } from './peer-rpc.ts';
  */
 export function fetchLog(
   url: string,
-  token: string | null,
+  caller: Caller,
   from: number,
   idleTimeoutMs: number,
   onFrame: (frame: Frame) => boolean,
 ): Promise<string | null> {
-  return fetchFrames(`${url}/replicate?from=${from}`, token, idleTimeoutMs, onFrame);
+  return fetchFrames(`${url}/replicate?from=${from}`, caller, idleTimeoutMs, onFrame);
 }
 
 /** As `fetchLog`, for any URL that responds with frames. */
 export async function fetchFrames(
   url: string,
-  token: string | null,
+  caller: Caller,
   idleTimeoutMs: number,
   onFrame: (frame: Frame) => boolean,
 ): Promise<string | null> {
@@ -40,8 +40,9 @@ export async function fetchFrames(
     () => abort.abort(new Error('timed out waiting for data')),
     idleTimeoutMs,
   );
+  const unwatch = caller.partition?.watch((error) => abort.abort(error));
   try {
-    const response = await callPeer(url, token, signal);
+    const response = await callPeer(url, caller, signal);
     // A budget lets consecutive lines reuse one buffer.
     const lines = new LineSplitter(FRAME_LINE_BYTES_MAX, new ByteBudget(FRAME_LINE_BYTES_MAX));
     for await (const chunk of readChunks(response, signal)) {
@@ -56,6 +57,7 @@ export async function fetchFrames(
     return describeFailure(error);
   } finally {
     clearTimeout(idleTimer);
+    unwatch?.();
     abort.abort();
   }
 }

@@ -2,7 +2,7 @@
 import type { HeartbeatRequest, HeartbeatResponse } from '../core/protocol.ts';
 import { heartbeatHeaders, parseHeartbeat } from '../wire/heartbeat.ts';
 import { discardConnection } from './peer-fetch.ts';
-import { describeFailure, requestPeer } from './peer-rpc.ts';
+import { type Caller, describeFailure, requestPeer } from './peer-rpc.ts';
 import { isDown } from './unreachable.ts';
 
 /** Why a heartbeat failed. */
@@ -15,14 +15,14 @@ interface HeartbeatFailure {
 /** Sends a heartbeat to `url`. Resolves with the response or the failure. Never rejects. */
 export async function sendHeartbeat(
   url: string,
-  token: string | null,
+  caller: Caller,
   request: HeartbeatRequest,
   timeoutMs: number,
 ): Promise<HeartbeatResponse | HeartbeatFailure> {
   try {
     const headers = heartbeatHeaders(request);
     const heartbeat = parseHeartbeat(
-      await requestPeer(`${url}/heartbeat`, token, timeoutMs, { headers }),
+      await requestPeer(`${url}/heartbeat`, caller, timeoutMs, { headers }),
     );
     if (heartbeat !== null) return heartbeat;
     discardConnection(url);

@@ -4,7 +4,7 @@
  */
 import type { MemberList } from '../core/member-list.ts';
 import { type Fields, tryParseObject } from '../wire/fields.ts';
-import { describeFailure, PeerRejection, requestPeer } from './peer-rpc.ts';
+import { type Caller, describeFailure, PeerRejection, requestPeer } from './peer-rpc.ts';
 
 /** Identifies an incarnation of a read replica, and where it can be reached. */
 export interface JoinRequest {
@@ -29,14 +29,14 @@ export type JoinOutcome =
 /** Sends the join request to the node at `url`. Never rejects. */
 export async function requestJoin(
   url: string,
-  token: string | null,
+  caller: Caller,
   reader: JoinRequest,
   timeoutMs: number,
 ): Promise<JoinOutcome> {
   const headers = { 'content-type': 'application/json' };
   const init = { method: 'POST', headers, body: JSON.stringify(reader) };
   try {
-    const body = await requestPeer(`${url}/readers`, token, timeoutMs, init);
+    const body = await requestPeer(`${url}/readers`, caller, timeoutMs, init);
     const { joined, master } = tryParseObject(body) ?? {};
     const { id, url: masterUrl = '' } = (master ?? {}) as Fields;
     if (typeof id !== 'string' || typeof masterUrl !== 'string')

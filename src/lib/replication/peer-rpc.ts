@@ -8,7 +8,16 @@ import { sendWithToken } from '../http/outbound/bearer-token.ts';
 import { readChunks } from '../http/outbound/chunks.ts';
 import { describeTlsError } from '../http/outbound/tls-errors.ts';
 import { PEER_RESPONSE_BYTES_MAX } from './limits.ts';
+import type { Partition } from './partition.ts';
 import { discardConnection, fetchPeer, findDnsError } from './peer-fetch.ts';
+
+/** The node that sends a request. */
+export interface Caller {
+  /** The bearer token; null for none. */
+  readonly token: string | null;
+  /** Absent if the request must also pass during an injected partition. */
+  readonly partition?: Partition;
+}
 
 type Call = Omit<RequestInit, 'headers'> & {
   headers?: Readonly<Record<string, string>>;
@@ -17,16 +26,17 @@ type Call = Omit<RequestInit, 'headers'> & {
 
 /**
  * Sends a request to a peer, with the token if there is one. Rejects with a `PeerRejection` for any
- * status but 200. Also rejects if `fetchPeer` fails, on a redirect, and as soon as the signal
- * aborts.
+ * status but 200. Also rejects if `fetchPeer` fails, on a redirect, as soon as the signal
+ * aborts, and if the caller is partitioned.
  */
 export function callPeer(
   url: string,
-  token: string | null,
+  { token, partition }: Caller,
   signal: AbortSignal,
   init: Call = {},
 ): Promise<Response> {
   return new Promise((resolve, reject) => {
+    partition?.throwIfActive();
     // Node 20's `fetch` can lose its signal, so the abort is handled here. If the name is
     // unresolved, that is the reason.
     signal.addEventListener('abort', () => reject(findDnsError(url) ?? signal.reason), {
@@ -42,13 +52,15 @@ export function callPeer(
  */
 export async function requestPeer(
   url: string,
-  token: string | null,
+  caller: Caller,
   timeoutMs: number,
   init: Call = {},
   bytesMax?: number,
 ): Promise<Uint8Array> {
   const signal = AbortSignal.timeout(timeoutMs);
-  return readResponseBody(await callPeer(url, token, signal, init), signal, bytesMax);
+  const body = await readResponseBody(await callPeer(url, caller, signal, init), signal, bytesMax);
+  caller.partition?.throwIfActive();
+  return body;
 }
 
 async function call(url: string, token: string | null, signal: AbortSignal, init: Call) {

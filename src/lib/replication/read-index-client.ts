@@ -6,7 +6,7 @@ import type { MasterInfo } from '../core/node-ports.ts';
 import { TIMER_MS_MAX } from '../http/limits.ts';
 import { HttpProblem } from '../http/problems.ts';
 import { isCount, tryParseObject } from '../wire/fields.ts';
-import { describeFailure, requestPeer } from './peer-rpc.ts';
+import { type Caller, describeFailure, requestPeer } from './peer-rpc.ts';
 
 /** The part of a node that locates the master. */
 interface MasterFinder {
@@ -20,7 +20,7 @@ interface MasterFinder {
  */
 export async function fetchReadIndex(
   node: MasterFinder,
-  token: string | null,
+  caller: Caller,
   timeoutMs: number,
 ): Promise<number> {
   const master = node.core.masterAt(node.now());
@@ -29,7 +29,7 @@ export async function fetchReadIndex(
   // time.
   const waitMs = Math.max(1, Math.min(TIMER_MS_MAX, Math.floor(timeoutMs)));
   try {
-    const body = await requestPeer(`${master.url}/read-index?waitMs=${waitMs}`, token, waitMs);
+    const body = await requestPeer(`${master.url}/read-index?waitMs=${waitMs}`, caller, waitMs);
     const length = tryParseObject(body)?.length;
     if (isCount(length)) return length;
   } catch (error) {

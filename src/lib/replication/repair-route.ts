@@ -14,6 +14,7 @@ import { type RequestContext, readyForMore } from '../http/server/request-contex
 import { encodeFrame } from '../wire/frame.ts';
 import { fetchFrames } from './fetch-client.ts';
 import { loadFrame } from './fetch-route.ts';
+import type { Caller } from './peer-rpc.ts';
 
 /** The entries `from..to` of a log, with the ballot that wrote the last of them. */
 export interface RepairRange extends Ballot {
@@ -70,7 +71,7 @@ function parseRange(parameters: ReadonlyMap<string, string>): RepairRange {
 /** Fetches a range from the node at `url`. Resolves with all of its frames, or with the reason why not. */
 export async function fetchRange(
   url: string,
-  token: string | null,
+  caller: Caller,
   range: RepairRange,
 ): Promise<Frame[] | string> {
   const query = Object.entries(range)
@@ -87,7 +88,7 @@ export async function fetchRange(
   };
   const reason = await fetchFrames(
     `${url}/repair?${query.join('&')}`,
-    token,
+    caller,
     IDLE_TIMEOUT_MS,
     onFrame,
   );

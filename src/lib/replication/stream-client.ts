@@ -10,7 +10,7 @@ import { readChunks } from '../http/outbound/chunks.ts';
 import { parseAck } from '../wire/ack.ts';
 import { LineSplitter } from '../wire/lines.ts';
 import { PEER_RESPONSE_BYTES_MAX, STREAM_END_MS } from './limits.ts';
-import { callPeer, describeFailure, PeerRejection } from './peer-rpc.ts';
+import { type Caller, callPeer, describeFailure, PeerRejection } from './peer-rpc.ts';
 import { FrameBody } from './stream-body.ts';
 
 interface StreamHandlers {
@@ -31,9 +31,11 @@ export class ReplicationStream {
   #isClosed = false;
 
   /** Opens a stream to the secondary at `url`. */
-  constructor(url: string, token: string | null, { onAck, onTaken, onFailed }: StreamHandlers) {
+  constructor(url: string, caller: Caller, { onAck, onTaken, onFailed }: StreamHandlers) {
     this.#body = new FrameBody(() => this.#isClosed || onTaken());
-    this.#replicate(url, token, onAck).catch((error: unknown) => {
+    const unwatch = caller.partition?.watch((error) => this.#abort.abort(error));
+    this.#replicate(url, caller, onAck).catch((error: unknown) => {
+      unwatch?.();
       if (this.#isClosed) return;
       this.abort();
       const problem = error instanceof PeerRejection ? error.problem : null;
@@ -65,9 +67,9 @@ export class ReplicationStream {
   }
 
   /** Sends the request, and reports its acks; rejects when the stream ends for any reason. */
-  async #replicate(url: string, token: string | null, onAck: (ack: Ack) => void): Promise<never> {
+  async #replicate(url: string, caller: Caller, onAck: (ack: Ack) => void): Promise<never> {
     const { signal } = this.#abort;
-    const response = await callPeer(`${url}/replicate`, token, signal, {
+    const response = await callPeer(`${url}/replicate`, caller, signal, {
       method: 'POST',
       headers: { 'content-type': 'application/x-ndjson' },
       body: this.#body.stream,

@@ -6,7 +6,7 @@ import { HttpProblem } from '../http/problems.ts';
 import { type RequestContext, sendJson } from '../http/server/request-context.ts';
 import { FRAME_LINE_BYTES_MAX } from '../wire/limits.ts';
 import { decodeTable, encodeTable, PLAIN_JSON } from '../wire/table-bytes.ts';
-import { describeFailure, requestPeer } from './peer-rpc.ts';
+import { type Caller, describeFailure, requestPeer } from './peer-rpc.ts';
 
 /** The largest table takes seconds on a slow link, unlike a heartbeat. */
 const TIMEOUT_MS_MIN = 5000;
@@ -20,14 +20,14 @@ export function exportTable(node: Role, { res }: RequestContext): void {
 /** Resolves with the table of the node at `url`, or with the reason why not. Never rejects. */
 export async function fetchTable(
   url: string,
-  token: string | null,
+  caller: Caller,
   timeoutMs: number,
 ): Promise<TableSnapshot | string> {
   try {
     const ms = Math.max(timeoutMs, TIMEOUT_MS_MIN);
     const body = await requestPeer(
       `${url}/replicate/consumers`,
-      token,
+      caller,
       ms,
       {},
       FRAME_LINE_BYTES_MAX,

@@ -40,7 +40,9 @@ import { sumOfLengths } from '../http/server/request-context.ts';
 import type { Origin } from '../http/trace.ts';
 import { fetchLog } from '../replication/fetch-client.ts';
 import { sendHeartbeat } from '../replication/heartbeat-client.ts';
+import { Partition } from '../replication/partition.ts';
 import { discardConnection } from '../replication/peer-fetch.ts';
+import type { Caller } from '../replication/peer-rpc.ts';
 import { prefetch } from '../replication/prefetch.ts';
 import { fetchReaders } from '../replication/readers-client.ts';
 import { runProbes } from '../replication/run-probes.ts';
@@ -110,6 +112,9 @@ export class NodeDriver implements NodePort, NodeEffects {
    * currently known master.
    */
   readonly #watchers = new Map<() => void, (master: MasterInfo | null) => boolean>();
+  readonly partition = new Partition((event) => this.logEvent(event));
+  /** This node as the sender of requests to other nodes. */
+  readonly caller: Caller;
   readonly responseTimeoutMs: number;
   readonly consumerViews: ConsumerViews;
   readonly tagWatches: Readonly<Record<ReadConcern, TagWatch>>;
@@ -136,6 +141,7 @@ export class NodeDriver implements NodePort, NodeEffects {
     const core = { ...config.core, master, isVerbose };
     this.#logger = logger;
     this.#config = config;
+    this.caller = { token: config.clusterToken, partition: this.partition };
     this.#counts = new MasterCounts(master?.secondaries ?? []);
     this.responseTimeoutMs = master?.heartbeat.timeoutMs ?? 0;
     this.#clusterGuard = new ClusterGuard(
@@ -213,10 +219,11 @@ export class NodeDriver implements NodePort, NodeEffects {
     const { activeMaster: master } = this.core;
     if (master === null) return this.core.notMasterRejection(now);
     const required = nodesRequired(w, master.nodes);
-    const outcome = master.await(seq, w, deadline, now, (end) => {
+    const onEnd = (end: WaitEnd) => {
       this.#counts.ended(required, end, this.now() - now, appends);
       listener.onWaitEnd(end);
-    });
+    };
+    const outcome = master.await(seq, w, deadline, now, onEnd, Math.max(1, appends));
     this.after();
     return outcome;
   }
@@ -334,12 +341,12 @@ export class NodeDriver implements NodePort, NodeEffects {
     const { activeMaster } = this.core;
     if (activeMaster !== null) return activeMaster.readers(now);
     const master = this.core.masterAt(now);
-    return master === null ? [] : fetchReaders(master.url);
+    return master === null ? [] : fetchReaders(master.url, this.partition);
   }
 
   identify(url: string): ReturnType<typeof sendHeartbeat> {
     const poll = { prepare: null, bootId: null, completeFrom: null, committed: 0 };
-    return sendHeartbeat(url, this.#config.clusterToken, poll, this.responseTimeoutMs);
+    return sendHeartbeat(url, this.caller, poll, this.responseTimeoutMs);
   }
 
   // --- effects requested by the core -------------------------------------------------------------
@@ -361,7 +368,7 @@ export class NodeDriver implements NodePort, NodeEffects {
     const master = this.#master;
     this.#logger.debug('stream-opened', { secondary: id });
     this.#counts.of(id).opened += 1;
-    const opened = new ReplicationStream(url, this.#config.clusterToken, {
+    const opened = new ReplicationStream(url, this.caller, {
       onAck: (ack) => {
         master.acked(secondary, stream, ack, this.now(), Math.random());
         this.flushSoon();
@@ -434,7 +441,7 @@ export class NodeDriver implements NodePort, NodeEffects {
       features: FEATURES,
       ...(this.port > 0 && { port: this.port }),
     };
-    sendHeartbeat(url, this.#config.clusterToken, announced, timeoutMs).then((response) => {
+    sendHeartbeat(url, this.caller, announced, timeoutMs).then((response) => {
       const now = this.now();
       if (settings && !('reason' in response)) this.#config.settings?.record(id, response);
       if ('reason' in response)
@@ -447,22 +454,20 @@ export class NodeDriver implements NodePort, NodeEffects {
 
   fetchLog(secondary: number, fetch: number, from: number): void {
     const { url, id } = this.#peer(secondary);
-    const { clusterToken, core } = this.#config;
-    const timeoutMs = core.master?.recoveryTimeoutMs ?? 0;
+    const timeoutMs = this.#config.core.master?.recoveryTimeoutMs ?? 0;
     const master = this.#master;
     this.#logger.info('fetching-log', { secondary: id, from });
     const onFrame = (frame: Frame) => master.fetched(fetch, frame);
-    fetchLog(url, clusterToken, from, timeoutMs, onFrame).then((reason) => {
+    fetchLog(url, this.caller, from, timeoutMs, onFrame).then((reason) => {
       master.fetchEnded(fetch, reason, this.now());
       this.after();
     });
   }
 
   fetchTable(secondary: number, fetch: number): void {
-    const { clusterToken, core } = this.#config;
     const master = this.#master;
-    const timeoutMs = core.master?.recoveryTimeoutMs ?? 0;
-    fetchTable(this.#peer(secondary).url, clusterToken, timeoutMs).then((outcome) => {
+    const timeoutMs = this.#config.core.master?.recoveryTimeoutMs ?? 0;
+    fetchTable(this.#peer(secondary).url, this.caller, timeoutMs).then((outcome) => {
       master.tableFetched(fetch, outcome, this.now());
       this.after();
     });

@@ -3,7 +3,6 @@
  * later to any known member. `core/election/join-schedule.ts` decides when.
  */
 import { JoinSchedule } from '../core/election/join-schedule.ts';
-import type { Node } from '../core/node.ts';
 import { type JoinOutcome, type JoinRequest, requestJoin } from '../replication/join-client.ts';
 import type { NodeDriver } from './driver.ts';
 import type { Logger } from './logging/logger.ts';
@@ -22,7 +21,6 @@ interface JoinConfig {
    */
   readonly urls: readonly string[];
   readonly reader: JoinRequest;
-  readonly clusterToken: string | null;
   /** The node announces itself again after this long without a heartbeat. */
   readonly silenceMs: number;
 }
@@ -34,7 +32,7 @@ export async function keepJoined(
   logger: Logger,
 ): Promise<void> {
   const { stopping, core } = driver;
-  const announceToAll = announcer(core, config, logger);
+  const announceToAll = announcer(driver, config, logger);
   const schedule = new JoinSchedule(config.silenceMs, config.urls.length > 0, driver.now());
   let pauseMs = PAUSE_MS_MAX;
   while (!stopping.aborted) {
@@ -51,8 +49,8 @@ export async function keepJoined(
  * the join. It resolves with the reason if the join was rejected, and otherwise with null.
  */
 function announcer(
-  core: Node,
-  { urls, reader, clusterToken, silenceMs }: JoinConfig,
+  { core, caller }: NodeDriver,
+  { urls, reader, silenceMs }: JoinConfig,
   logger: Logger,
 ) {
   /** The last outcome logged per address, so that repeats are not logged. */
@@ -64,7 +62,7 @@ function announcer(
   const announceTo = async (at: string, isJoinTarget: boolean): Promise<JoinOutcome> => {
     const { memberList: list } = core;
     const names = isJoinTarget || list === null ? reader : { ...reader, list };
-    const outcome = await requestJoin(at, clusterToken, names, silenceMs);
+    const outcome = await requestJoin(at, caller, names, silenceMs);
     const isFailed = 'reason' in outcome;
     if (!isFailed && !outcome.isJoined) return outcome;
     const fields = isFailed ? { at, reason: outcome.reason } : { at, master: outcome.master };

@@ -150,7 +150,7 @@ export function buildRole(config: Config, logger: Logger, replica: ConsumerRepli
   const options = {
     ...config,
     master: config.core && { ...config, heartbeat: config.core.heartbeat, electionWaitMs },
-    masterLength: election && ((ms: number) => fetchReadIndex(driver, clusterToken, ms)),
+    masterLength: election && ((ms: number) => fetchReadIndex(driver, driver.caller, ms)),
   };
   const { memoryLimitBytes } = config;
   // A read replica has a master's settings, but never applies them.
@@ -180,7 +180,7 @@ export function buildRole(config: Config, logger: Logger, replica: ConsumerRepli
       ...(url ? { url } : {}),
     };
     const urls = join?.urls ?? [];
-    keepJoined(driver, { urls, reader, clusterToken, silenceMs: election.timeoutMs }, logger);
+    keepJoined(driver, { urls, reader, silenceMs: election.timeoutMs }, logger);
   };
   const masterUrls = join?.urls ?? (config.repairUrl === null ? [] : [config.repairUrl]);
   const sources = () => repairSources(driver, nodeId, masterUrls);

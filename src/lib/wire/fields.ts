@@ -89,7 +89,7 @@ const BODIES = {
   'POST /messages': ['message', 'messages', 'w', 'expectedLength', 'tags', 'unless'],
   'POST /appends': ['messages', 'keys', 'key', 'w', 'tags', 'unless'],
   'a line of POST /appends': ['messages', 'keys', 'key', 'w', 'tags', 'unless', 'headers'],
-  'PUT /faults': ['delayMs', 'errorRate', 'errorAfterApplyRate', 'reorder'],
+  'PUT /faults': ['delayMs', 'errorRate', 'errorAfterApplyRate', 'reorder', 'partitionMs'],
   'POST /handover': ['to'],
   'POST /recovery': ['acceptLoss'],
   "'unless'": ['tags', 'after'],

@@ -54,7 +54,7 @@ export const FIXED: ClusterKind = {
   master: FIXED_MASTER,
   lostMax: (members) => Math.floor(members / 2),
   links: ([from, ...secondaries]) => secondaries.map((to) => ({ from: from as string, to })),
-  settings: (node) => (node === FIXED_MASTER ? MASTER_SETTINGS : { FAULT_INJECTION: 'true' }),
+  settings: (node) => (node === FIXED_MASTER ? MASTER_SETTINGS : {}),
 };
 
 /** Members elect the master; read replicas may be promoted. */

@@ -88,7 +88,7 @@ export abstract class Cluster {
 
   /** A node's settings, apart from its identity and its peers. */
   protected settings(node: string): Environment {
-    return { ...this.kind.settings(node), CLUSTER_TOKEN: TOKEN };
+    return { ...this.kind.settings(node), CLUSTER_TOKEN: TOKEN, FAULT_INJECTION: 'true' };
   }
 
   /** Records an unexpected exit or exit code. */

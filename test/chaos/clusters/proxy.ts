@@ -12,8 +12,8 @@
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { FORWARDED } from '../../../src/lib/api/forward/master-retry.ts';
 import { seededRandom } from '../../../src/lib/runtime/random.ts';
+import { FORWARDED } from '../../../src/lib/wire/forwarded.ts';
 import type { Dice } from '../../lib/support.ts';
 import { freePort } from '../../support/nodes/port.ts';
 

@@ -30,7 +30,7 @@ export interface Fault {
   /** The relative probability of this fault. */
   readonly weight: number;
   /** The resource that the fault locks. Only one fault at a time may use a resource of a node. */
-  readonly resource: 'process' | 'links' | 'frames' | 'disk' | 'names' | 'clock';
+  readonly resource: 'process' | 'links' | 'frames' | 'partition' | 'disk' | 'names' | 'clock';
   /** `one`: the master half of the time, otherwise another node. `most`: a random subset. */
   readonly target: 'one' | 'master' | 'secondary' | 'member' | 'reader' | 'most' | 'all';
   readonly appliesTo: (control: NodeControl) => boolean;
@@ -79,6 +79,7 @@ const canRunSecondMaster = (control: NodeControl) => mayBreachInMemory(control) 
  *                   jumps back
  *   second master   a new master starts while the old is frozen  all since the last convergence
  *   injected        a secondary is slow, fails, or drops acks    none
+ *   partition       the fault `partitionMs` of `PUT /faults`     same as freeze
  *   hand over       leadership transfer                          none
  *   wipe            an empty disk, within the fault model        none
  *   add, remove     a read replica is promoted, or a member      none
@@ -103,6 +104,7 @@ export const FAULTS: readonly Fault[] = [
   fault('clock skew', 3, 'clock', 'one', isLocal, skewClock),
   fault('second master', 1, 'process', 'master', canRunSecondMaster, startSecondMaster),
   fault('injected', 2, 'frames', 'secondary', isFixed, inject, () => Object.keys(INJECTED)),
+  fault('partition', 3, 'partition', 'one', always, partition),
   fault('hand over', 2, 'process', 'master', isElected, handOver),
   fault('wipe', 2, 'process', 'one', isElected, wipe),
   fault('add', 4, 'process', 'reader', isElected, changeMembers),
@@ -319,15 +321,42 @@ async function inject(
   [node]: Nodes,
   { variant, dice }: FaultParams,
 ): Promise<Heal | null> {
-  /** Sets the injected faults. False if the node is down, frozen or partitioned. */
+  return setFaults(cluster, node, INJECTED[variant]?.(dice) ?? NONE, NONE);
+}
+
+/** About half of the partitions heal by themselves, before the nemesis ends them. */
+async function partition(
+  control: NodeControl,
+  [node]: Nodes,
+  { dice }: FaultParams,
+): Promise<Heal | null> {
+  const { cluster } = control;
+  const links = cluster.links.filter(({ from, to }) => from === node || to === node);
+  const outages = links.map(({ to }) => control.outage(to, 'partition'));
+  const endOutages = () => {
+    for (const endOutage of outages) endOutage();
+  };
+  const faults = { partitionMs: dice.integer(1, 4000) };
+  const heal = await setFaults(cluster, node, faults, { partitionMs: 0 });
+  if (heal === null) endOutages();
+  return heal && (() => heal().then(endOutages));
+}
+
+/** Sets injected faults, which `cleared` ends. Null if the node is down or frozen. */
+async function setFaults(
+  cluster: Cluster,
+  node: string,
+  faults: object,
+  cleared: object,
+): Promise<Heal | null> {
   const put = (body: object) =>
     call(`${cluster.url(node)}/faults`, { method: 'PUT', body, timeoutMs: 1000 }).then(
       ({ status }) => status === 200,
       () => false,
     );
   const end = () =>
-    waitFor(`${node} to clear its injected faults`, () => put(NONE), INJECTION_END_MS);
-  if (await put(INJECTED[variant]?.(dice) ?? NONE)) return end;
+    waitFor(`${node} to clear its injected faults`, () => put(cleared), INJECTION_END_MS);
+  if (await put(faults)) return end;
   // The node may have applied the request even though the response was lost.
   await end();
   return null;

@@ -167,7 +167,8 @@ export class Nemesis {
     }
     const masters = master === null ? [] : [master];
     if (hits === 'master') return masters;
-    const isSafe = (node: string) => node === spared && ['process', 'links'].includes(place);
+    const isSafe = (node: string) =>
+      node === spared && ['process', 'links', 'partition'].includes(place);
     const others = cluster.nodes.filter((node) => node !== master && !isSafe(node));
     const isMaster = hits === 'one' && dice.chance(0.5) && master !== null;
     return isMaster || others.length === 0 ? masters : [dice.pick(others)];

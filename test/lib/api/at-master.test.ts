@@ -3,13 +3,14 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { describe, it, type TestContext } from 'node:test';
 import { AtMaster, type RequestForMaster } from '../../../src/lib/api/forward/at-master.ts';
-import { FORWARDED } from '../../../src/lib/api/forward/master-retry.ts';
 import { membersRoutes } from '../../../src/lib/api/members.ts';
 import type { NodePort } from '../../../src/lib/api/ports.ts';
 import type { ConfirmEnd } from '../../../src/lib/core/concerns/read-index.ts';
 import { HttpProblem } from '../../../src/lib/http/problems.ts';
 import { type RequestContext, sendJson } from '../../../src/lib/http/server/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../../../src/lib/http/server/server.ts';
+import { Partition } from '../../../src/lib/replication/partition.ts';
+import { FORWARDED } from '../../../src/lib/wire/forwarded.ts';
 import { fakeNode, json } from '../../client/support.ts';
 import { openRaw } from '../../support/http/raw.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
@@ -27,6 +28,7 @@ function fakeMaster(url = '') {
     core,
     now: () => 0,
     stopping: new AbortController().signal,
+    partition: new Partition(() => {}),
     whenMasterChanges: () => () => {},
     confirmMaster(_: number, onEnd: (end: ConfirmEnd) => void) {
       checks.push(onEnd);

@@ -4,6 +4,7 @@ import { describe, it } from 'node:test';
 import { faultRoutes, secondaryFaultRoutes } from '../../../src/lib/api/faults.ts';
 import type { NodePort } from '../../../src/lib/api/ports.ts';
 import { Secondary } from '../../../src/lib/core/secondary.ts';
+import { Partition } from '../../../src/lib/replication/partition.ts';
 import { request } from '../../support/http/client.ts';
 import { serve } from './serve.ts';
 
@@ -20,18 +21,20 @@ function masterOf(secondaries: readonly Address[], readers: readonly Address[] =
 }
 
 /** A node port with this core. */
-const portOf = (core: object) => ({ core, now: () => 0 }) as { core: object } as NodePort;
+const portOf = (core: object) =>
+  ({ core, now: () => 0, partition: new Partition(() => {}) }) as { core: object } as NodePort;
+const OPTIONS = { nodeId: 'self', receivesFrames: true, apiToken: null };
 
 describe('/secondaries/{id}/faults', () => {
   it('forwards to the current secondaries and read replicas, and returns 404 for others', async (t) => {
     const secondary = new Secondary({ nodeId: 's1', bootId: 'B', faults: NO_FAULTS }, () => {});
-    const url = await serve(t, faultRoutes({ core: { secondary } } as unknown as NodePort));
+    const url = await serve(t, faultRoutes(portOf({ secondary }), OPTIONS));
     const [a, b] = [
       { id: 'a', url },
       { id: 'b', url },
     ];
     const port: { core: object } = portOf(masterOf([a]));
-    const node = await serve(t, secondaryFaultRoutes(port as NodePort, null));
+    const node = await serve(t, secondaryFaultRoutes(port as NodePort, OPTIONS));
     const statuses = () =>
       Promise.all(
         ['a', 'b'].map(async (id) => (await request(`${node}/secondaries/${id}/faults`)).status),

@@ -4,12 +4,13 @@ import { createServer, type ServerResponse } from 'node:http';
 import { createInterface } from 'node:readline';
 import { json as readJson } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
-import { FORWARDED } from '../../../src/lib/api/forward/master-retry.ts';
 import { DEFERRED_LINES_BYTES_MAX } from '../../../src/lib/api/limits.ts';
 import { RouteHealth } from '../../../src/lib/client/line-stream/route-health.ts';
 import type { ConfirmEnd } from '../../../src/lib/core/concerns/read-index.ts';
 import type { Rejection } from '../../../src/lib/core/rejection.ts';
 import { readLines } from '../../../src/lib/http/outbound/chunks.ts';
+import { Partition } from '../../../src/lib/replication/partition.ts';
+import { FORWARDED } from '../../../src/lib/wire/forwarded.ts';
 import {
   disableStreamBackoff,
   fakeNode,
@@ -61,6 +62,7 @@ async function memberUnder(t: TestContext, url: string | null, waitMs: number) {
     now: () => clock.nowMs,
     stopping: stop.signal,
     whenHandedOver: () => false,
+    partition: new Partition(() => {}),
     whenMasterChanges: (_: unknown, onChange: () => void) => {
       whenChanged.add(onChange);
       return () => whenChanged.delete(onChange);

@@ -20,7 +20,7 @@ type Fetch = (res: ServerResponse) => void;
 async function fetchAll(url: string, from = 1, idleMs = NEVER_MS) {
   const froms: number[] = [];
   const onFrame = (frame: Frame) => froms.push(frame.from) > 0;
-  return [await fetchLog(url, null, from, idleMs, onFrame), froms] as const;
+  return [await fetchLog(url, { token: null }, from, idleMs, onFrame), froms] as const;
 }
 
 /** Puts the idle timer on a virtual clock. The mock timers of Node 20 ignore `refresh()`. */
@@ -57,7 +57,7 @@ async function fetchOneByOne(t: TestContext, count: number, onFrame: () => void,
     res.write(line(1, 'a'));
   });
   const froms: number[] = [];
-  const outcome = await fetchLog(url, null, 1, IDLE_MS, ({ from }) => {
+  const outcome = await fetchLog(url, { token: null }, 1, IDLE_MS, ({ from }) => {
     onFrame();
     setImmediate(() => {
       if (from < count) response.write(line(from + 1, 'a'));
@@ -95,7 +95,13 @@ describe('fetchLog', () => {
       });
     });
     const froms: number[] = [];
-    const outcome = await fetchLog(url, null, 1, NEVER_MS, ({ from }) => froms.push(from) < 1);
+    const outcome = await fetchLog(
+      url,
+      { token: null },
+      1,
+      NEVER_MS,
+      ({ from }) => froms.push(from) < 1,
+    );
     assert.deepEqual([outcome, froms], [null, [1]]);
     await waitFor('the connection to be closed', () => isClosed);
   });

@@ -44,7 +44,7 @@ function heartbeatHandler(nodeId: string): http.RequestListener {
 
 const POLL = { prepare: null, bootId: null, completeFrom: null, committed: 0 };
 const heartbeatTo = (url: string, timeoutMs = DEADLINE_MS) =>
-  sendHeartbeat(url, null, POLL, timeoutMs);
+  sendHeartbeat(url, { token: null }, POLL, timeoutMs);
 const nodeIdOf = (response: object | string) => (response as { nodeId?: string }).nodeId;
 
 describe('a request to a peer', () => {
@@ -95,10 +95,14 @@ describe('a request to a peer by name', () => {
     assert.equal(findDnsError(`http://well.test:${port}`), null);
     assert.equal(findDnsError(`http://127.0.0.1:${port}`), null);
     const failure = await new Promise<StreamFailure>((resolve) => {
-      new ReplicationStream(url, null, { onAck: () => {}, onTaken: () => {}, onFailed: resolve });
+      new ReplicationStream(
+        url,
+        { token: null },
+        { onAck: () => {}, onTaken: () => {}, onFailed: resolve },
+      );
     });
     assert.equal(failure.reason, 'the name hangs-0.test did not resolve in time');
-    const fetched = await fetchLog(url, null, 1, DEADLINE_MS, () => true);
+    const fetched = await fetchLog(url, { token: null }, 1, DEADLINE_MS, () => true);
     assert.equal(fetched, 'the name hangs-0.test did not resolve in time');
   });
 

@@ -28,7 +28,7 @@ function several(...codes: string[]): Error {
 describe('callPeer', () => {
   it('rejects for a master without a URL, and its later timeout throws nothing', async () => {
     const timeout = new AbortController();
-    await assert.rejects(callPeer('/read-index', null, timeout.signal), TypeError);
+    await assert.rejects(callPeer('/read-index', { token: null }, timeout.signal), TypeError);
     timeout.abort();
     // Node rethrows the error of a listener in the next tick.
     await new Promise(setImmediate);
@@ -92,7 +92,7 @@ describe('readProblem', () => {
 
 describe('sendHeartbeat', () => {
   const outcomeOf = async (url: string, timeoutMs = DEADLINE_MS) => {
-    const response = await sendHeartbeat(url, null, POLL, timeoutMs);
+    const response = await sendHeartbeat(url, { token: null }, POLL, timeoutMs);
     return 'reason' in response ? response : { reason: 'a valid response', isDown: false };
   };
 
@@ -108,11 +108,11 @@ describe('sendHeartbeat', () => {
       seen.push(`${req.url} ${req.headers.authorization}`);
       res.writeHead(req.headers.authorization === `Bearer "${token}"` ? 503 : 401).end();
     });
-    const response = await sendHeartbeat(url, token, POLL, DEADLINE_MS);
+    const response = await sendHeartbeat(url, { token }, POLL, DEADLINE_MS);
     assert.equal('reason' in response && response.reason, 'HTTP 503');
     const reason = await new Promise((resolve) => {
       const onFailed = (failure: { reason: string }) => resolve(failure.reason);
-      new ReplicationStream(url, token, { onAck() {}, onTaken() {}, onFailed }).send([
+      new ReplicationStream(url, { token }, { onAck() {}, onTaken() {}, onFailed }).send([
         Buffer.from('\n'),
       ]);
     });

@@ -28,7 +28,7 @@ describe('fetchReadIndex', () => {
   it("returns the master's length, and clamps waitMs to the timer limit", async (t) => {
     const { requests, finder } = await master(t, (res) => res.end('{"length":42,"epoch":3}'));
     for (const timeoutMs of [60_000.7, 2 ** 31, 1e18]) {
-      assert.equal(await fetchReadIndex(finder, 'sesame', timeoutMs), 42);
+      assert.equal(await fetchReadIndex(finder, { token: 'sesame' }, timeoutMs), 42);
     }
     const longest = '/read-index?waitMs=2147483647';
     const urls = requests.map(({ url }) => url);
@@ -39,7 +39,7 @@ describe('fetchReadIndex', () => {
   it('sends waitMs=1 for a timeout of 0', async (t) => {
     const { requests, finder } = await master(t, (res) => res.end('{"length":0}'));
     // The response may arrive too late; only the request matters here.
-    await fetchReadIndex(finder, null, 0).catch(() => {});
+    await fetchReadIndex(finder, { token: null }, 0).catch(() => {});
     const { url, headers } = requests[0] ?? {};
     assert.deepEqual(
       [url ?? '/read-index?waitMs=1', headers?.authorization],
@@ -49,7 +49,7 @@ describe('fetchReadIndex', () => {
 
   it('rejects if no master is known', async () => {
     const expected = notLinearizable(/^this node knows of no master$/);
-    await assert.rejects(fetchReadIndex(finderOf(null), null, 1000), expected);
+    await assert.rejects(fetchReadIndex(finderOf(null), { token: null }, 1000), expected);
   });
 
   const lengths = ['{"length":-1}', '{"length":"1"}', '{"length":1.5}'];
@@ -57,7 +57,7 @@ describe('fetchReadIndex', () => {
     it(`rejects if the master returns ${text || 'an empty body'}`, async (t) => {
       const { finder } = await master(t, (res) => res.end(text));
       const expected = notLinearizable(/^the master, a, sent an invalid response$/);
-      await assert.rejects(fetchReadIndex(finder, null, DEADLINE_MS), expected);
+      await assert.rejects(fetchReadIndex(finder, { token: null }, DEADLINE_MS), expected);
     });
   }
 
@@ -76,7 +76,7 @@ describe('fetchReadIndex', () => {
       const expected = notLinearizable(
         new RegExp(`^the master, a, has not confirmed the read: ${reason}`),
       );
-      await assert.rejects(fetchReadIndex(finderOf(url), null, timeoutMs), expected);
+      await assert.rejects(fetchReadIndex(finderOf(url), { token: null }, timeoutMs), expected);
     }
   });
 });

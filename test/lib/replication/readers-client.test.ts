@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Partition } from '../../../src/lib/replication/partition.ts';
 import { fetchReaders } from '../../../src/lib/replication/readers-client.ts';
 import { freePort } from '../../support/nodes/port.ts';
 import { serve } from './serve.ts';
+
+const PARTITION = new Partition(() => {});
 
 describe('fetchReaders', () => {
   it("returns the read replicas from the master's /health, even 500 of them", async (t) => {
@@ -14,13 +17,16 @@ describe('fetchReaders', () => {
       res.end(req.url === '/health' ? JSON.stringify({ readers }) : ''),
     );
     const expected = readers.map(({ id, url: at }) => ({ id, url: at }));
-    assert.deepEqual(await fetchReaders(url), expected);
+    assert.deepEqual(await fetchReaders(url, PARTITION), expected);
   });
 
   const bodies = ['{}', '{"readers":1}', '{"readers":[null,1,{"id":"r"},{"url":"http://r:1"}]}'];
   for (const text of ['', '<', 'null', ...bodies]) {
     it(`returns an empty list if the response is ${text || 'empty'}`, async (t) => {
-      assert.deepEqual(await fetchReaders(await serve(t, (_, res) => res.end(text))), []);
+      assert.deepEqual(
+        await fetchReaders(await serve(t, (_, res) => res.end(text)), PARTITION),
+        [],
+      );
     });
   }
 
@@ -28,7 +34,7 @@ describe('fetchReaders', () => {
     const failing = await serve(t, (_, res) => res.writeHead(500).end('{"readers":[]}'));
     const unresponsive = await serve(t, () => {});
     for (const url of [failing, unresponsive, `http://127.0.0.1:${await freePort()}`]) {
-      assert.deepEqual(await fetchReaders(url), []);
+      assert.deepEqual(await fetchReaders(url, PARTITION), []);
     }
   });
 });

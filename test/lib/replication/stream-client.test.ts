@@ -11,11 +11,15 @@ const LINE = [Buffer.from('{"logId":"L","epoch":1,"from":1,"messages":["a"]}\n')
 /** Opens a stream, sends a frame, and records the acks and failures. */
 function open(fake: FakeSecondary) {
   const [lengths, failures]: [number[], StreamFailure[]] = [[], []];
-  const stream = new ReplicationStream(`http://127.0.0.1:${fake.port}`, null, {
-    onAck: ({ length }) => lengths.push(length),
-    onTaken: () => {},
-    onFailed: (failure) => failures.push(failure),
-  });
+  const stream = new ReplicationStream(
+    `http://127.0.0.1:${fake.port}`,
+    { token: null },
+    {
+      onAck: ({ length }) => lengths.push(length),
+      onTaken: () => {},
+      onFailed: (failure) => failures.push(failure),
+    },
+  );
   stream.send(LINE);
   return { stream, reported: { lengths, failures } };
 }

@@ -27,15 +27,15 @@ describe('GET /replicate/consumers', () => {
     };
     assert.equal(JSON.parse((await replicate(node, [frame], headers)).body).consumers, TABLE.count);
     assert.deepEqual(await assertStatus('200 ok', request(url, { headers })), TABLE);
-    assert.deepEqual(await fetchTable(node.url, CLUSTER_TOKEN, DEADLINE_MS), TABLE);
+    assert.deepEqual(await fetchTable(node.url, { token: CLUSTER_TOKEN }, DEADLINE_MS), TABLE);
     await assertStatus('401 unauthorized', request(url));
-    assert.equal(typeof (await fetchTable(node.url, null, DEADLINE_MS)), 'string');
+    assert.equal(typeof (await fetchTable(node.url, { token: null }, DEADLINE_MS)), 'string');
   });
 });
 
 describe('fetchTable', () => {
   it('resolves with a reason if the response is not a table', async (t) => {
     const url = await serve(t, (_, res) => res.end('{"consumers":[]}'));
-    assert.equal(await fetchTable(url, null, DEADLINE_MS), 'the table is invalid');
+    assert.equal(await fetchTable(url, { token: null }, DEADLINE_MS), 'the table is invalid');
   });
 });

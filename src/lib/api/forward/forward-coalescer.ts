@@ -15,7 +15,7 @@ import { fetchPeer } from '../../replication/peer-fetch.ts';
 import { type AppendResult, bodyForOffset } from '../../wire/append-result.ts';
 import type { BulkRequest } from '../../wire/bulk-request.ts';
 import { Coalescer } from '../../wire/coalescer.ts';
-import { FORWARDED } from './master-retry.ts';
+import { FORWARDED } from '../../wire/forwarded.ts';
 
 /**
  * The maximum number of cached senders, one for each master and token. Without `API_TOKEN`, clients

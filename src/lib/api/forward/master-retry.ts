@@ -9,13 +9,11 @@ import type { WaitPreference } from '../../http/headers.ts';
 import { HttpProblem } from '../../http/problems.ts';
 import { toHttpProblem } from '../../http/rejections.ts';
 import type { RequestContext } from '../../http/server/request-context.ts';
+import { FORWARDED } from '../../wire/forwarded.ts';
 import { READ_WAIT_MS } from '../../wire/limits.ts';
 import { confirmLeadership, mayHaveElectedMaster } from '../leadership-check.ts';
 import type { NodePort } from '../ports.ts';
 import { AttemptTimeout } from './attempt-timeout.ts';
-
-/** Marks a forwarded request, which must not be forwarded again. */
-export const FORWARDED = 'replicated-log-passed-on';
 
 /** Problems of a node that is not the master, or soon will not be. The next master may accept the request. */
 export const NOT_MASTER_PROBLEMS = ['not-master', 'no-master', 'fenced', 'shutting-down'];
@@ -124,7 +122,7 @@ export class MasterRetry {
       if (port.core.activeMaster !== null && (await this.#serveHere(request))) return;
       const master = port.core.masterAt(port.now());
       // An unconfirmed master does not forward to itself.
-      if (master !== null && port.core.activeMaster === null) {
+      if (master !== null && port.core.activeMaster === null && !port.partition.isActive) {
         const outcome = await this.#attempt(request, master);
         if (outcome === 'done') return;
         if (outcome === 'pending') continue;
@@ -170,7 +168,9 @@ export class MasterRetry {
       isEndOfPoll: () => pollMs !== null && port.now() - startedAt >= pollMs / 2,
       stopTimeout: () => timeout.stop(),
     };
+    const unwatch = port.partition.watch(() => timeout.close());
     const outcome = await request.forward(attempt).catch(() => 'failed' as const);
+    unwatch();
     timeout.close();
     if (this.#hasDeadline) return outcome;
     // Time spent in an attempt does not count against the timeout, which limits the time without a

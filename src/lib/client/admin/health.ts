@@ -3,6 +3,7 @@
  * other nodes, the presence of `secondaries` identifies the master.
  */
 import type {
+  BlockedRange,
   DifferentSetting,
   SecondaryHealth as SecondaryOfMaster,
 } from '../../core/replication/secondary-health.ts';
@@ -69,6 +70,8 @@ interface NodeHealth extends MemberHealth {
   readonly damaged?: readonly DamagedRange[];
   /** Present while this node cannot store entries, because its disk is full. */
   readonly diskFull?: true;
+  /** Present while the fault `partitionMs` separates this node from the others: when it heals, in ISO 8601. */
+  readonly partitionedUntil?: string;
   /**
    * Present if the cluster has a different log than this node (`node`), or if the members have different
    * logs and none has a quorum (`members`). Nodes up to 0.5.0 omit it.
@@ -103,6 +106,8 @@ export interface MasterHealth extends NodeHealth {
   };
   /** The number of requests waiting for their write concern. */
   readonly waiting: number;
+  /** The seqs that they wait for, as at most 100 ranges, the newest last. Absent if none waits. */
+  readonly blocked?: readonly BlockedRange[];
   readonly secondaries: readonly SecondaryOfMaster[];
   /** The read replicas, if there are any. */
   readonly readers?: readonly SecondaryOfMaster[];

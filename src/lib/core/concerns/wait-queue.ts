@@ -37,6 +37,16 @@ export class WaitQueue<Waiter extends Waiting> {
     return this.#slots.slice(this.#start, this.#upperBound(limit)).filter(isWaiting);
   }
 
+  /** The last active waiters, at most `count`, in order. */
+  last(count: number): Waiter[] {
+    const waiters: Waiter[] = [];
+    for (let slot = this.#slots.length - 1; slot >= 0 && waiters.length < count; slot -= 1) {
+      const waiter = this.#slots[slot] as Waiter;
+      if (isWaiting(waiter)) waiters.push(waiter);
+    }
+    return waiters.reverse();
+  }
+
   /** Call after setting `isOver` on a waiter in this queue. */
   noteRemoval(): void {
     this.size -= 1;

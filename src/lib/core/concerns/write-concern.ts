@@ -5,6 +5,8 @@
  * miscounted. Modelled on `commitment.go` in hashicorp/raft.
  */
 import { majorityOf } from '../quorum.ts';
+import type { BlockedRange } from '../replication/secondary-health.ts';
+import { EXAMINED_WAITERS_MAX, mergeBlockedRanges } from './blocked-ranges.ts';
 import { WaitQueue } from './wait-queue.ts';
 import type { WriteConcern } from './write-concern-value.ts';
 
@@ -24,6 +26,8 @@ export type WaitEnd = 'acked' | 'timeout' | 'stopping' | 'fenced' | 'trimmed';
 /** A client that waits until the entry at `seq` is on `w` nodes. */
 export interface Waiter {
   readonly seq: number;
+  /** The number of entries of the append, which ends at `seq`; default 1. Only for reports. */
+  readonly count?: number;
   /** `concern` as a number of nodes. For `majority` and `all` it follows the cluster size. */
   w: number;
   readonly concern: WriteConcern;
@@ -61,6 +65,11 @@ export class WriteConcernTracker {
     let count = 0;
     for (const waiters of this.#bySeq) count += waiters.size;
     return count;
+  }
+
+  /** The newest ranges of seqs that clients wait for. */
+  blockedRanges(): BlockedRange[] {
+    return mergeBlockedRanges(this.#bySeq.map((waiters) => waiters.last(EXAMINED_WAITERS_MAX)));
   }
 
   /** When the oldest wait began; Infinity if there are no waiters. */

@@ -1,4 +1,4 @@
-/** A secondary as reported by `GET /health`. */
+/** What a master reports about replication in `GET /health`. */
 
 export type Status = 'Healthy' | 'Suspected' | 'Unhealthy';
 
@@ -50,6 +50,13 @@ export interface SecondaryHealth {
    * heartbeat; absent while 0.
    */
   readonly duplicates?: number;
+}
+
+/** Clients wait until the seqs `from` to `to`, inclusive, are on `w` nodes. */
+export interface BlockedRange {
+  readonly from: number;
+  readonly to: number;
+  readonly w: number;
 }
 
 /** A setting in which a secondary differs from the master. A token's value is `set` or `unset`. */

@@ -186,7 +186,7 @@ const TLS = {
 
 const FAULTS = {
   FAULT_INJECTION: flag('both', false, {
-    help: 'enables `/faults` and the next five variables on a secondary, and `/secondaries/{id}/faults` on a master',
+    help: 'enables `/faults`, the next five variables on a secondary, and `/secondaries/{id}/faults` on a master',
   }),
   FAULT_DELAY_MS: duration('secondary', 0, [0, FAULT_DELAY_MS_MAX], {
     help: 'the delay before a frame is applied',

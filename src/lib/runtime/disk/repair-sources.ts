@@ -1,10 +1,10 @@
 /** Finds the nodes from which a damaged segment may be repaired. */
 import { parseOrigin } from '../../http/node-address.ts';
-import { requestPeer } from '../../replication/peer-rpc.ts';
+import { fetchMasterHealth } from '../../replication/health-client.ts';
+import type { Partition } from '../../replication/partition.ts';
 import type { NodeDriver } from '../driver.ts';
 
 const HEALTH_TIMEOUT_MS = 5000;
-const HEALTH_BYTES_MAX = 1024 * 1024;
 
 /**
  * The URLs of all other nodes that this node knows.
@@ -25,14 +25,19 @@ export async function repairSources(
   const masters = [driver.lastMasterUrl ?? '', ...masterUrls].flatMap(
     (url) => parseOrigin(url) ?? [],
   );
-  const others = await Promise.all(masters.map((url) => fetchSecondaryUrls(url, nodeId)));
+  const others = await Promise.all(
+    masters.map((url) => fetchSecondaryUrls(url, nodeId, driver.partition)),
+  );
   return [...new Set([...masters, ...others.flat()])];
 }
 
-async function fetchSecondaryUrls(masterUrl: string, nodeId: string): Promise<string[]> {
+async function fetchSecondaryUrls(
+  masterUrl: string,
+  nodeId: string,
+  partition: Partition,
+): Promise<string[]> {
   try {
-    const url = `${masterUrl}/health`;
-    const body = await requestPeer(url, null, HEALTH_TIMEOUT_MS, {}, HEALTH_BYTES_MAX);
+    const body = await fetchMasterHealth(masterUrl, partition, HEALTH_TIMEOUT_MS);
     const secondaries: { id: string; url: string }[] = JSON.parse(`${body}`).secondaries;
     return secondaries.flatMap(({ id, url }) => (id === nodeId ? [] : (parseOrigin(url) ?? [])));
   } catch {

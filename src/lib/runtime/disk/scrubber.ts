@@ -6,6 +6,7 @@ import { setTimeout } from 'node:timers/promises';
 import { type EpochStart, findEpochStart } from '../../core/log/epochs.ts';
 import { backoffMs } from '../../core/replication/backoff.ts';
 import type { Role } from '../../core/role.ts';
+import type { Caller } from '../../replication/peer-rpc.ts';
 import { fetchRange } from '../../replication/repair-route.ts';
 import { segmentFile } from '../../storage/directory.ts';
 import type { Repairer } from '../../storage/sealed/repair.ts';
@@ -34,7 +35,7 @@ const REPAIR_BACKOFF_MAX_MS = 30_000;
 
 export interface ScrubberOptions {
   readonly core: Role;
-  readonly clusterToken: string | null;
+  readonly caller: Caller;
   /** The URLs of the nodes that may have a good copy. */
   readonly sources: () => Promise<readonly string[]>;
   readonly logger: Logger;
@@ -139,12 +140,12 @@ export class Scrubber {
   }
 
   async #fetch(from: number, to: number): Promise<readonly Entries[]> {
-    const { core, clusterToken, sources } = this.#options;
+    const { core, caller, sources } = this.#options;
     const { epoch, writer } = findEpochStart(core.log.epochs, to) as EpochStart;
     const range = { logId: core.logId as string, epoch, writer, from, to };
     const reasons: string[] = [];
     for (const url of await sources()) {
-      const frames = await fetchRange(url, clusterToken, range);
+      const frames = await fetchRange(url, caller, range);
       if (typeof frames !== 'string') return frames;
       reasons.push(`${url}: ${frames}`);
     }

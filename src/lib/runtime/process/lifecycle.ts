@@ -67,8 +67,8 @@ export async function startNode(
   const storage = await openStorageOrExit(config, logger, () => driver.synced());
   const replica = new ConsumerReplica(storage.journal, storage.restored, randomHashKey());
   const { driver, routes, pages, facts, sources, onListening } = begin(logger, replica);
-  const { core, stopping } = driver;
-  const scrubbing = { core, clusterToken: config.clusterToken, sources, logger, stopping };
+  const { core, caller, stopping } = driver;
+  const scrubbing = { core, caller, sources, logger, stopping };
   driver.scrubber = storage.repairer && new Scrubber(storage.repairer, scrubbing);
   driver.diskGauge = config.dataDir === null ? null : new DiskGauge(config.dataDir);
   driver.validity = config.tls && readValidity(config.tls.certificate);

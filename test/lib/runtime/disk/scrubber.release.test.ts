@@ -38,7 +38,7 @@ async function runScrubber(
   logger.log = (_, event) => void events.push(event);
   await new Scrubber(storage.repairer, {
     core: replica as unknown as Role,
-    clusterToken: null,
+    caller: { token: null },
     sources: async () => [],
     logger,
     stopping: new AbortController().signal,

@@ -330,7 +330,7 @@ describe('the metrics use', () => {
       await using(path, options, async ({ storage }) => {
         const scrubber = new Scrubber(storage.repairer, {
           core: new NodeHarness().node,
-          clusterToken: null,
+          caller: { token: null },
           sources: async () => [],
           logger: new Logger('b', 'error', 'json'),
           stopping: t.signal,
