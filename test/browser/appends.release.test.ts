@@ -16,7 +16,10 @@ import { browserTest, open, skip } from './browser.ts';
 describe('appends from the web UI', { skip, concurrency: 2 }, () => {
   browserTest('show the nodes they wait for, and do not block other appends', async (t) => {
     const { master, startSecond } = await startDegraded(t);
-    const page = await open(t, master, { mode: 'degraded' });
+    const page = await open(t, master, {
+      mode: 'degraded',
+      viewport: { width: 1280, height: 960 },
+    });
     await page.untilStatus('Node s2 is down · writes available');
     // More appends than the browser has connections, so waiting appends must not occupy one.
     for (let i = 1; i <= 8; i += 1) await page.compose(`waits ${i}`, 'all');
@@ -97,13 +100,14 @@ describe('appends from the web UI', { skip, concurrency: 2 }, () => {
     const focused = () =>
       page.evaluate('document.activeElement.id || document.activeElement.innerText.slice(0, 2)');
     const seen: unknown[] = [];
-    for (let i = 0; i < 22; i += 1) {
+    for (let i = 0; i < 28; i += 1) {
       await page.keyboard.press('Tab');
       seen.push(await focused());
     }
-    assert.deepEqual(seen.splice(0, 3), ['skip', 's1', 's2']);
+    const inDiagram = ['cluster-toggle', 'ma', 'Ta', 's1', 'Ta', 's2', 'Ta'];
+    assert.deepEqual(seen.splice(0, 8), ['skip', ...inDiagram]);
     const inLog = ['search', 'place', 's2', 'text', 'w', 'append'];
-    const expected = [...inLog, 'consumers-toggle', 'self-check-start'];
+    const expected = [...inLog, 'self-check-start', 'consumers-toggle'];
     const positions = expected.map((id) => seen.indexOf(id));
     assert.deepEqual(
       positions,
@@ -131,7 +135,7 @@ describe('appends from the web UI', { skip, concurrency: 2 }, () => {
       master: environment,
       secondary: environment,
     });
-    const page = await open(t, master, { mode: 'ok', tolerated: /401/ });
+    const page = await open(t, master, { mode: 'ok', tolerated: /401|503.*s1\/faults/ });
     assert.deepEqual([...new Set(page.requests)], ['GET /', 'GET /health']);
     const enterToken = (token: string) => page.enter('#token', token);
     await page.submit('with a token');

@@ -33,7 +33,7 @@ describe('the cluster status in the web UI', { skip, concurrency: 2 }, () => {
     async (t) => {
       const { master } = await startCluster(t, WITH_FAULTS);
       const page = await open(t, master);
-      await page.button('s2 Healthy no faults').click();
+      await page.click('[data-card="s2"] .node-name');
       const slider = page.locator('#delayMs-s2');
       await slider.waitFor();
       const set = (delayMs: number) => put(`${master.url}/secondaries/s2/faults`, { delayMs });

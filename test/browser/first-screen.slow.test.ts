@@ -8,7 +8,7 @@ import { browserTest, open, skip } from './browser.ts';
 
 const NODE_DOWN = { tolerated: /ERR_|Failed to load|CORS/ };
 const PHONE = { width: 360, height: 740 };
-const selectSecondary = (id: string) => `[data-secondary="${id}"]`;
+const selectSecondary = (id: string) => `[data-card="${id}"]`;
 
 describe('the first screen of the web UI', { skip, concurrency: 3 }, () => {
   browserTest('shows faults from the environment and from other clients on a phone', async (t) => {
@@ -17,10 +17,10 @@ describe('the first screen of the web UI', { skip, concurrency: 3 }, () => {
       secondary: { FAULT_DELAY_MS: 50 },
     });
     const page = await open(t, master, { viewport: PHONE });
-    await page.until(selectSecondary('s1'), 's1 Healthy delay 0.05 s');
+    await page.until(selectSecondary('s1'), /s1 secondary Healthy .* delay\s0.05\ss/);
     await setFaults(s1, { delayMs: 0 });
     await setFaults(s2, { errorRate: 0.001, errorAfterApplyRate: 0.5, reorder: true });
-    await page.until(selectSecondary('s1'), 's1 Healthy no faults');
+    await page.until(selectSecondary('s1'), /s1 secondary Healthy .* no faults/);
     await page.until(selectSecondary('s2'), 'errors 0.1 %, lost acks 50 %, out of order');
     for (const selector of [selectSecondary('s2'), '#memory-only', '#append']) {
       const { x, y, width, height } = (await page.locator(selector).boundingBox()) ?? assert.fail();
@@ -42,7 +42,7 @@ describe('the first screen of the web UI', { skip, concurrency: 3 }, () => {
       });
       const page = await open(t, master, { mode: 'ok' });
       await s2.stop();
-      await page.until(selectSecondary('s2'), `s2 ${status}`);
+      await page.until(selectSecondary('s2'), `s2 secondary ${status}`);
     });
   }
 
@@ -52,10 +52,10 @@ describe('the first screen of the web UI', { skip, concurrency: 3 }, () => {
     const page = await open(t, master, NODE_DOWN);
     for (const { id } of members.others(master)) await page.until(selectSecondary(id), 'no faults');
     await master.kill();
-    await page.until(selectSecondary(master.id), /Unhealthy $/);
+    await page.until(selectSecondary(master.id), /secondary Unhealthy .*Bring back…/);
     for (const { process } of members.others(master)) await setFaults(process, { delayMs: 10 });
-    await page.until('#secondaries', 'Healthy delay 0.01 s');
-    assert.equal(await page.locator('#secondaries button').count(), 2);
+    await page.until('#nodes', 'delay 0.01 s');
+    assert.equal(await page.locator('[data-link]:visible').count(), 2);
   });
 
   browserTest('warns of a log in memory, but not of a log on disk', async (t) => {

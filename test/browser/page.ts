@@ -25,6 +25,10 @@ export function logPage(page: Page) {
     untilStatus: (text: string | RegExp) => until('#mode', text),
     /** Waits until a node's column header contains this text. */
     untilHeader: (id: string, text: string | RegExp) => until(`th[data-node="${id}"]`, text),
+    /** Waits until a node's card in the diagram contains this text. */
+    untilCard: (id: string, text: string | RegExp) => until(`[data-card="${id}"]`, text),
+    /** Waits until the link from the master to a node contains this text. */
+    untilLink: (id: string, text: string | RegExp) => until(`[data-link="${id}"]`, text),
     /** Waits until a message has these states on the nodes, in column order. */
     untilStates(text: string, ...states: string[]) {
       const shown = states.map(
@@ -37,7 +41,9 @@ export function logPage(page: Page) {
     button: (name: string | RegExp) =>
       page.getByRole('button', { name, exact: typeof name === 'string' && /\d$/.test(name) }),
     async compose(text: string, w?: string, state?: string) {
-      await submit(text, w);
+      // The master reports a blocked append before the tab has its response.
+      const response = state === 'waiting' && page.waitForResponse((got) => got.status() === 202);
+      await Promise.all([response, submit(text, w)]);
       await untilAppend(text, state);
     },
     /** Types into a field, and presses Enter. */

@@ -10,23 +10,28 @@ import { browserTest, open, skip } from './browser.ts';
 const PHONE = { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true };
 
 describe('retries in the web UI', { skip, concurrency: 2 }, () => {
-  browserTest('shows failures and the backoff on a phone, and keeps the counter', async (t) => {
+  browserTest('shows failures and the backoff on a phone, and keeps a grey counter', async (t) => {
     const { master, s2 } = await startCluster(t);
     const page = await open(t, master, { ...PHONE, mode: 'ok', bypassCSP: true });
-    const line = '[data-retries="s2"]';
+    const line = '[data-link="s2"]';
     await setFaults(s2, { errorRate: 1 });
     await mustAppend(master, { message: 'retried', w: 2 });
-    await page.until(
-      line,
-      /\d+ failed.*retry in \d\.\d s.*Last failure \(seq 1, backoff .+\): HTTP 500/,
-    );
+    await page.until(line, /retry in \d\.\d s\d+ failed deliver.*HTTP 500/);
+    const failedColour = `getComputedStyle(document.querySelector('${line} .failed')).color`;
+    const colourWhileFailing = await page.evaluate(failedColour);
     const { x, y, width, height } = (await page.locator(line).boundingBox()) ?? assert.fail();
     assert.ok(x + width <= 390 && y + height <= 844, 'the line is on the first screen');
     await assertAccessible(page);
+    await page.emulateMedia({ colorScheme: 'light' });
     await setFaults(s2, { errorRate: 0 });
     await page.untilStates('retried', 'visible', 'visible', 'visible');
     const { failedDeliveries } = (await health(master)).secondaries[1];
-    await page.until(line, new RegExp(`^s2${failedDeliveries} failed.*all delivered.*seq 1`));
+    await page.until(line, new RegExp(`in sync${failedDeliveries} failed`));
+    const grey = await page.evaluate('getComputedStyle(facts).color');
+    assert.notEqual(colourWhileFailing, grey);
+    assert.equal(await page.evaluate(failedColour), grey);
+    await page.openNode('s2');
+    await page.until('#panel', /Last failure \(seq 1, backoff .+\): HTTP 500/);
   });
 
   browserTest('shows the duplicates that a lost ack causes', async (t) => {
@@ -40,6 +45,6 @@ describe('retries in the web UI', { skip, concurrency: 2 }, () => {
       await mustAppend(master, { message: `m${seq}`, w: 1 });
       return (await health(master)).secondaries[0].duplicates > 0;
     });
-    await page.until('[data-retries="s1"]', /[1-9]\d* duplicates? dropped/);
+    await page.untilLink('s1', /[1-9]\d* duplicates? dropped/);
   });
 });

@@ -30,8 +30,9 @@ describe('unknown values in the web UI', { skip, concurrency: 2 }, () => {
     const page = await open(t, master, NODE_DOWN);
     await page.untilStates('a', 'visible', 'visible', 'unknown');
     await page.untilHeader('s2', 'lag ?');
-    await page.until('[data-retries="s2"]', /Last failure \(backoff/);
+    await page.untilCard('s2', 'length unknown');
     await (await page.openNode('s2')).getByText('its length and lag are unknown').waitFor();
+    await page.until('#panel', /Last failure \(backoff/);
     await startSecond();
     await page.untilHeader('s2', 'in sync');
   });

@@ -9,7 +9,9 @@ import { posix } from 'node:path';
 import type { Route } from '../http/server/server.ts';
 import { digest, readSourceFile, staticRoute } from '../http/server/static-response.ts';
 
-const STYLES = ['base', 'log', 'forms', 'side', 'consumers'].map((name) => `styles/${name}.css`);
+const STYLES = ['base', 'log', 'forms', 'side', 'cluster', 'consumers'].map(
+  (name) => `styles/${name}.css`,
+);
 
 /**
  * Node settings that the scripts need before their first request, keyed by `data-` attribute name

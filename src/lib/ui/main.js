@@ -7,10 +7,12 @@ import {
   health,
   isConnected,
   isMaster,
+  isPartitionedMember,
   nodeViews,
   onCluster,
 } from './data/cluster.js';
 import { findEndpoint } from './data/endpoint.js';
+import { isStopped } from './data/faults.js';
 import { monitorHealth, switchEndpoint } from './data/health-monitor.js';
 import { takeSample } from './data/samples.js';
 import { hasFaultInjection } from './data/setup.js';
@@ -18,9 +20,9 @@ import { startStreamsDetection } from './data/streams-log.js';
 import { throttled } from './data/throttle.js';
 import { openCharts } from './views/cluster/cluster-charts.js';
 import { showClusterStatus } from './views/cluster/cluster-status.js';
+import { startDiagram } from './views/cluster/diagram.js';
+import { pollFaults } from './views/cluster/faults.js';
 import { reportChanges } from './views/cluster/history.js';
-import { startRetries } from './views/cluster/retries.js';
-import { startSecondaries } from './views/cluster/secondaries.js';
 import { startSelfCheck } from './views/cluster/self-check.js';
 import { startStorageCard } from './views/cluster/storage-card.js';
 import { runInstructions } from './views/commands.js';
@@ -48,19 +50,22 @@ const MASTER_STALE_MS = 2500;
 
 let discoveryAttempts = 0;
 
-/** Switches to the master if the endpoint is not the master. */
+/** Switches to the master if the endpoint is not the master, and away from a partitioned member. */
 const discoverMaster = throttled(DISCOVERY_INTERVAL_MS, async () => {
+  const isPartitioned = isPartitionedMember();
   // A node writes to the stream every 2 s. A hung master may have been replaced.
-  const isAtLiveMaster = isMaster() && performance.now() - aliveAt < MASTER_STALE_MS;
+  const isAtLiveMaster =
+    !isPartitioned && isMaster() && performance.now() - aliveAt < MASTER_STALE_MS;
   if (isAtLiveMaster) discoveryAttempts = 0;
   // During an election there is no master to find. The endpoint reports the winner immediately.
-  const isElecting = hasElections() && health?.master === null;
+  const isElecting = !isPartitioned && hasElections() && health?.master === null;
   if (!isConnected || isAtLiveMaster || isElecting || document.hidden) return;
   discoveryAttempts += 1;
   // Behind a proxy the master may never be reachable.
   if (discoveryAttempts > FAST_DISCOVERY_ATTEMPTS && discoveryAttempts % 10 > 0) return;
   const found = await findEndpoint();
-  if (found?.isMaster) switchEndpoint(found.url);
+  if (found?.isMaster || (isPartitioned && found?.isPartitioned === false))
+    switchEndpoint(found.url);
 });
 
 /** Shows how to stop a node to try out a failure, or how to restart a node that is down. */
@@ -70,7 +75,7 @@ function showStopHint() {
   );
   const id =
     (hasElections() && health?.role === 'master' ? health.nodeId : others.at(-1)?.id) ?? '';
-  const down = nodeViews().find(({ status }) => status === 'Unhealthy')?.id ?? '';
+  const down = nodeViews().find(isStopped)?.id ?? '';
   const key = `${id} ${down}`;
   const hint = byId('stop-how');
   if (hint.dataset.of === key) return;
@@ -99,8 +104,7 @@ startOutbox();
 startStreamsDetection();
 startTable();
 onCluster(reportChanges);
-startSecondaries();
-startRetries();
+startDiagram();
 startStorageCard();
 onCluster(discoverMaster);
 startComposer();
@@ -110,7 +114,9 @@ startConsumerView();
 if (hasFaultInjection) {
   byId('try').hidden = false;
   onCluster(showStopHint);
+  setInterval(showStopHint, DISCOVERY_INTERVAL_MS);
   startSelfCheck();
+  pollFaults();
 }
 byId('legend-open').addEventListener('click', () => {
   const { content } = /** @type {HTMLTemplateElement} */ (byId('legend'));

@@ -1,11 +1,12 @@
-/** Records the README animation of about twenty seconds: retries, then a failover. */
+/** Records the README animation of about thirty seconds: a blocked append, then a failover. */
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import type { TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { newDirectory } from '../../support/directory.ts';
-import { mustAppend, setFaults } from '../../support/http/client.ts';
+import { mustAppend } from '../../support/http/client.ts';
 import { type Member, type Members, processes } from '../../support/nodes/processes.ts';
+import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
 import { launch } from '../browser.ts';
 import { type LogPage, logPage } from '../page.ts';
 
@@ -14,7 +15,7 @@ export function paletteFilter(colours: number): string {
   return `split[a][b];[a]palettegen=max_colors=${colours}:reserve_transparent=0[p];[b][p]paletteuse=dither=none`;
 }
 
-const VIEWPORT = { width: 1280, height: 720 };
+const VIEWPORT = { width: 1280, height: 800 };
 const CAPTION_STYLE = `
   #caption {
     position: fixed; inset: auto 0 0 0; margin: 0; padding: 14px; font-size: 19px; text-align: center;
@@ -22,7 +23,7 @@ const CAPTION_STYLE = `
   }`;
 const READ_MS = 2000;
 /** The pause between screenshots. Animations would otherwise double the size of the file. */
-const FRAME_MS = 450;
+const FRAME_MS = 900;
 /** How long the last frame is shown before the animation loops. */
 const LAST_MS = 3000;
 
@@ -33,13 +34,19 @@ interface Shot {
 
 /** Runs the scenario on a new cluster, records the web UI, and writes the animation. */
 export async function film(t: TestContext): Promise<void> {
-  const members = await processes.startMembers(t, 3, { STARTED_BY: 'make' });
+  const members = await processes.startMembers(t, 3, {
+    STARTED_BY: 'make',
+    ...SHORT_ELECTION_TIMEOUT,
+    HEARTBEAT_INTERVAL_MS: 750,
+  });
   const master = await members.waitUntilHealthy();
   const messages = ['apples', 'bread', 'tea'].map((item, i) =>
     JSON.stringify({ order: i + 1, item, paid: i !== 1 }),
   );
   await mustAppend(master, { messages, tags: [['paid'], ['open'], ['paid']], w: 'all' });
-  const page = logPage(await (await launch()).newPage({ viewport: VIEWPORT }));
+  const page = logPage(
+    await (await launch()).newPage({ viewport: VIEWPORT, reducedMotion: 'reduce' }),
+  );
   await page.goto(master.url);
   await page.evaluate(`{
     const style = new CSSStyleSheet();
@@ -61,24 +68,27 @@ async function play(members: Members, master: Member, page: LogPage) {
   await page.compose('Hello', 'all', 'acked');
   await sleep(READ_MS);
 
-  await caption(page, `Deliveries to ${slow.id} fail and are retried. An append with w=3 waits.`);
-  await setFaults(slow.process, { errorRate: 1 });
+  await caption(
+    page,
+    `Node ${slow.id} is taken down. The master retries, and an append with w=3 waits.`,
+  );
+  await page.button(`Take down ${slow.id}`).click();
   await page.compose('Needs all three nodes', 'all', 'waiting');
   await page.compose('Two are enough', 'majority');
   await sleep(READ_MS);
-  await setFaults(slow.process, { errorRate: 0 });
+  await page.button(`Bring back ${slow.id}`).click();
   await page.untilAppend('Needs all three nodes', 'acked');
   await page.untilStates('Two are enough', ...everywhere);
 
-  await caption(page, `The master, ${master.id}, is killed. Failover is automatic.`);
-  await master.kill();
-  await page.untilMode('degraded');
+  await caption(page, `The master, ${master.id}, is taken down. The others elect a new one.`);
+  await page.button(`Take down ${master.id}`).click();
+  await page.untilStatus('Failover from');
   await sleep(READ_MS);
   await page.compose('by the new master', 'majority', 'acked');
   await sleep(READ_MS);
 
-  await caption(page, `Node ${master.id} restarts and catches up.`);
-  await master.restart();
+  await caption(page, `Node ${master.id} comes back and catches up.`);
+  await page.button(`Bring back ${master.id}`).click();
   await page.untilStates('by the new master', ...everywhere);
   await page.untilMode('ok');
   // The last frame must show the node in sync.
@@ -87,7 +97,7 @@ async function play(members: Members, master: Member, page: LogPage) {
 
 /** Shows a caption below the page. */
 async function caption(page: LogPage, text: string): Promise<void> {
-  await page.mouse.move(640, 700);
+  await page.mouse.move(640, 780);
   await page.evaluate(`caption.textContent = ${JSON.stringify(text)}`);
   await sleep(READ_MS);
 }

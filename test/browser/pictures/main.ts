@@ -33,19 +33,19 @@ const SHOTS: Readonly<Record<string, Shot>> = {
       await setFaults(s2, { errorRate: 1 });
       await page.openNode('s2');
       await page.compose('Needs all three nodes', 'all', 'waiting');
-      await page.until('[data-secondary="s2"]', 'errors 100 %');
-      await page.until('[data-retries="s2"]', /retry in [1-9]/);
+      await page.untilCard('s2', 'errors 100 %');
+      await page.untilLink('s2', /retry in [1-9]/);
     },
   },
   'page-phone': {
     options: { viewport: { width: 390, height: 844 }, deviceScaleFactor: 2, isMobile: true },
-    play: async ({ master, s2 }, page) => {
+    play: async ({ master }, page) => {
       await mustAppend(master, { ...shopEvents(range(1, 10)), w: 'all' });
-      await setFaults(s2, { errorRate: 1 });
+      await page.button('Take down s2').click();
       await page.compose('for all', 'all', 'waiting');
       await page.compose('for two', 'majority', 'acked');
-      await page.until('[data-secondary="s2"]', 'errors 100 %');
-      await page.until('[data-retries="s2"]', /retry in [1-9]/);
+      await page.untilCard('s2', 'Unhealthy');
+      await page.untilLink('s2', /retry in [1-9]/);
     },
   },
   'page-log': {

@@ -50,13 +50,13 @@ describe('the event list', () => {
     assert.deepEqual(reportHealth(master('ok', s1, s2)), ['Monitoring started.']);
     assert.deepEqual(reportHealth(master('ok', s1, s2)), []);
     assert.deepEqual(reportHealth(master('degraded', s1, secondary('s2', 'Suspected'))), [
-      'Node s2 missed a heartbeat. It is slow or down.',
+      'Node s2 missed a heartbeat: Suspected. It is slow or down.',
     ]);
     const down = [secondary('s1', 'Unhealthy'), secondary('s2', 'Unhealthy')];
     const alone = { ...master('read-only', ...down), quorum: { ...QUORUM, available: 1 } };
     assert.deepEqual(reportHealth(alone), [
-      'Node s1 is down. It will catch up when it is back.',
-      'Node s2 is down. It will catch up when it is back.',
+      'Node s1 is down: Unhealthy. It will catch up when it is back.',
+      'Node s2 is down: Unhealthy. It will catch up when it is back.',
       'Writes are unavailable: the quorum is 2 of 3 nodes, and 1 is up. Reads still work.',
     ]);
     assert.deepEqual(
@@ -117,7 +117,7 @@ describe('the event list', () => {
     assert.deepEqual(asMaster([a, b, c], r1Down), [joined, forgotten]);
     assert.deepEqual(asMaster([a, b, c], r1), []);
     assert.deepEqual(asMaster([a, b, c], r1Down), [
-      'Node r1 is down. It will catch up when it is back.',
+      'Node r1 is down: Unhealthy. It will catch up when it is back.',
     ]);
     assert.deepEqual(asMaster([a, b], r1Down, secondary('c', 'Healthy')), [
       'Node c is no longer a member and can be stopped. The quorum is 2 of 2.',

@@ -75,6 +75,12 @@ export const mastersByEpoch = new Map();
  * {number | null}
  */
 let masterlessSince = null;
+/**
+ * The epoch of an elected master that was last seen partitioned. The other members still report it
+ * until their election timeout ends.
+ * @type {number | null}
+ */
+let partitionedEpoch = null;
 
 /** Calls the listener after each health update and on disconnect. @param {() => void} listener */
 export function onCluster(listener) {
@@ -177,7 +183,8 @@ function updateKnownNodes(current, from) {
 function trackMaster({ role, nodeId, master, length, epoch }) {
   const id = role === 'master' ? nodeId : (master?.id ?? '');
   const at = performance.now();
-  if (id === '') {
+  if (role === 'master') partitionedEpoch = isPartitionedMember() ? epoch : null;
+  if (id === '' || (master?.epoch ?? epoch) === partitionedEpoch) {
     masterlessSince ??= at;
     return;
   }
@@ -212,6 +219,8 @@ function trackMaster({ role, nodeId, master, length, epoch }) {
 export function nodeViews() {
   if (health === null) return [];
   const { nodeId, role, members, master, readers } = health;
+  // The secondary of a fixed master does not report its master.
+  const masterId = hasElections() ? master?.id : lastMaster.id;
   const peers = new Map(listPeers(health).map((peer) => [peer.id, peer]));
   const ids = new Set([...members.map(({ id }) => id), ...knownNodes.keys()]);
   return [...ids].map((id) => {
@@ -219,7 +228,7 @@ export function nodeViews() {
     const peer = peers.get(id) ?? null;
     const isEndpoint = id === nodeId;
     const roleOfPeer = readers.some((reader) => reader.id === id) ? 'reader' : 'secondary';
-    const roleNow = id === master?.id ? 'master' : roleOfPeer;
+    const roleNow = id === masterId ? 'master' : roleOfPeer;
     const fallbackStatus = isDown ? 'Unhealthy' : 'unknown';
     const reportedStatus = isEndpoint ? 'Healthy' : (peer?.status ?? fallbackStatus);
     const status = isConnected ? reportedStatus : fallbackStatus;
@@ -261,6 +270,11 @@ export function healthAgeMs() {
 /** Whether the cluster elects its master. */
 export function hasElections() {
   return isMember || (health !== null && health.members.length > 0);
+}
+
+/** Whether the endpoint is a member that an injected partition separates from the next master. */
+export function isPartitionedMember() {
+  return hasElections() && health?.partitionedUntil !== undefined;
 }
 
 /** Whether the endpoint is the master, according to its last report. */
@@ -377,4 +391,16 @@ export function acksFor(seq) {
     acked: [health.nodeId, ...acked.map(({ id }) => id)],
     pending: behind.map(({ id }) => id),
   };
+}
+
+/**
+ * The largest write concern for which any client waits at this seq; 0 if the master reports none.
+ * @param {number} seq
+ */
+export function blockedW(seq) {
+  const ranges = isConnected ? (health?.blocked ?? []) : [];
+  return Math.max(
+    0,
+    ...ranges.filter(({ from, to }) => from <= seq && seq <= to).map(({ w }) => w),
+  );
 }

@@ -36,8 +36,8 @@ export async function probeNode(url, timeoutMs = PROBE_TIMEOUT_MS) {
 
 /**
  * Returns this cluster's master if it responds, otherwise any of its live nodes, otherwise a node
- * with another log at the serving URL, or null.
- * @returns {Promise<{url: string, isMaster: boolean} | null>}
+ * with another log at the serving URL, or null. A partitioned member comes last among the live nodes.
+ * @returns {Promise<{url: string, isMaster: boolean, isPartitioned?: boolean} | null>}
  */
 export async function findEndpoint() {
   const urls = [...new Set([endpointUrl, servingUrl, masterUrl, ...listedUrls()])].filter(Boolean);
@@ -46,10 +46,14 @@ export async function findEndpoint() {
     const body = bodies[i];
     return body !== null && mayBelongToCluster(body, url) ? [{ ...withDefaults(body), url }] : [];
   });
-  const masters = alive.filter(({ role, fenced }) => role === 'master' && fenced === undefined);
+  const connected = alive.filter(
+    ({ members, partitionedUntil }) => members.length === 0 || !partitionedUntil,
+  );
+  const masters = connected.filter(({ role, fenced }) => role === 'master' && fenced === undefined);
   // A partitioned master may not know yet that it has been replaced.
   masters.sort((a, b) => b.epoch - a.epoch);
-  const best = masters[0] ?? alive[0];
-  if (best !== undefined) return { url: best.url, isMaster: masters.length > 0 };
+  const best = masters[0] ?? connected[0] ?? alive[0];
+  if (best !== undefined)
+    return { url: best.url, isMaster: masters.length > 0, isPartitioned: connected.length === 0 };
   return bodies[urls.indexOf(servingUrl)] === null ? null : { url: servingUrl, isMaster: false };
 }

@@ -48,7 +48,7 @@ export interface Receipt {
 }
 
 export type WriteConcern = import('../../client/responses.ts').WriteConcern;
-export type Faults = import('../../core/faults.ts').Faults;
+export type Faults = import('../../core/faults.ts').Faults & { readonly partitionMs?: number };
 
 /** The fields of an item of `GET /consumers` that the web UI shows. */
 export interface ConsumerStatus {

@@ -13,6 +13,7 @@ import {
   listPeers,
   nodeViews,
 } from '../../data/cluster.js';
+import { isTakenDown } from '../../data/faults.js';
 import { masterUrl } from '../../data/setup.js';
 import { byId, setData, setText } from '../dom.js';
 import { counted, duration, explainError, listed, number } from '../format.js';
@@ -111,6 +112,10 @@ function nonMasterStatus({ role, master, reason, nodeId, logId, stale }) {
     const detail = `${hint}An election is in progress. Appends wait for the new master.${last}${behind}`;
     return { mode: 'no-master', summary: 'No master', detail };
   }
+  if (isTakenDown(master.id)) {
+    const detail = 'The other members get no heartbeats, and will elect a new master.';
+    return { mode: 'no-master', summary: `The master, ${master.id}, is taken down`, detail };
+  }
   if (stale !== undefined) return staleStatus;
   const detail = `Node ${master.id} is the master. Node ${nodeId} forwards appends to it.`;
   return { mode: 'secondary', summary, detail };
@@ -121,7 +126,11 @@ function masterStatus(now) {
   const { quorum, secondaries, fenced, nodeId, reason } = now;
   const are = `${number(quorum.available)} ${quorum.available === 1 ? 'is' : 'are'}`;
   const quorumText = `The quorum is ${number(quorum.required)} of ${counted(quorum.nodes, 'node')}, and ${are} up.`;
-  const down = describeNodes(secondaries, 'Unhealthy', 'is down', 'are down');
+  // To a partitioned master, all other nodes seem to be down.
+  const isPartitioned = now.partitionedUntil !== undefined;
+  const down = isPartitioned
+    ? `Node ${nodeId} is taken down`
+    : describeNodes(secondaries, 'Unhealthy', 'is down', 'are down');
   if (fenced !== undefined) {
     const by = fenced.byEpoch === null ? '' : ` in epoch ${fenced.byEpoch}`;
     const detail = `A newer master was started${by}. Node ${nodeId} rejects all writes.`;
@@ -140,7 +149,9 @@ function masterStatus(now) {
       return { mode: 'ok', summary, detail };
     }
     case 'degraded': {
-      const late = describeNodes(secondaries, 'Suspected', 'is slow', 'are slow');
+      const late = isPartitioned
+        ? ''
+        : describeNodes(secondaries, 'Suspected', 'is slow', 'are slow');
       const summary = `${down}${down && late && ' · '}${late} · writes available`;
       const detail = `${quorumText} Nodes catch up when they return.`;
       return { mode: 'degraded', summary, detail };

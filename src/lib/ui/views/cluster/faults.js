@@ -1,9 +1,10 @@
 /** Fault injection controls for a secondary. The master forwards the settings to it. */
 
 /** @import { Faults } from '../../data/responses.d.ts' */
-import { callApi, ResponseError } from '../../data/api.js';
-import { reorderingNodes } from '../../data/cluster.js';
-import { throttled } from '../../data/throttle.js';
+import { isAuthorized, ResponseError } from '../../data/api.js';
+import { nodeViews, reorderingNodes } from '../../data/cluster.js';
+import { getFaults, isTakenDown, putFaults } from '../../data/faults.js';
+import { sleep, throttled } from '../../data/throttle.js';
 import { element, setNote, setText, smallButton } from '../dom.js';
 import { offerOtherToken } from '../forbidden.js';
 
@@ -18,7 +19,7 @@ const RATE = {
 /**
  * `presets` are common values that get a button. `short` is the label in the summary.
  * @type
- *   {{name: Exclude<keyof Faults, 'reorder'>, label: string, short: string, max: number, step: number, presets: number[], format: (value: number) => string}[]}
+ *   {{name: Exclude<keyof Faults, 'reorder' | 'partitionMs'>, label: string, short: string, max: number, step: number, presets: number[], format: (value: number) => string}[]}
  */
 const FAULT_SLIDERS = [
   {
@@ -40,28 +41,8 @@ const REORDER_DELAY_MS = 5000;
 
 /** How often the faults are polled, in ms. Other clients may change them too. */
 const FAULTS_POLL_MS = 2000;
-/** Longer than the master waits for a secondary, so that only a hung master times out. */
-const FAULTS_TIMEOUT_MS = 6000;
-
-/** @param {string} id */
-function faultsPath(id) {
-  return `/secondaries/${encodeURIComponent(id)}/faults`;
-}
-
-/** @param {string} id @returns {Promise<Faults>} */
-export async function getFaults(id) {
-  const signal = AbortSignal.timeout(FAULTS_TIMEOUT_MS);
-  return (await callApi(faultsPath(id), { signal })).json();
-}
-
-/**
- * @param {string} id @param {Partial<Faults>} faults
- * @param {boolean} [isUnloading] whether the tab is closing @returns {Promise<Faults>}
- */
-export async function putFaults(id, faults, isUnloading = false) {
-  const request = { method: 'PUT', body: faults, keepalive: isUnloading };
-  return (await callApi(faultsPath(id), request)).json();
-}
+/** How often the nodes are checked for a due poll, in ms. */
+const FAULTS_TICK_MS = 500;
 
 /** @type {Map<string, FaultPanel>} */
 const faultPanels = new Map();
@@ -71,6 +52,20 @@ export function getFaultPanel(id) {
   const panel = faultPanels.get(id) ?? new FaultPanel(id);
   faultPanels.set(id, panel);
   return panel;
+}
+
+/**
+ * Polls the nodes that the master reports on, and those that are taken down. It polls one at a time,
+ * so that hung nodes cannot use up the browser's six connections.
+ */
+export async function pollFaults() {
+  for (;;) {
+    for (const { id, status, peer } of nodeViews()) {
+      const isWatched = status !== 'unknown' && (peer !== null || isTakenDown(id));
+      if (isWatched && isAuthorized() && !document.hidden) await getFaultPanel(id).refresh(status);
+    }
+    await sleep(FAULTS_TICK_MS);
+  }
 }
 
 class FaultPanel {
@@ -92,10 +87,12 @@ class FaultPanel {
   #unsent = {};
   #send = throttled(200, () => this.#flush());
   /**
-   * The time of the next poll. Infinity while a change is in flight, or if the secondary has no
-   * fault injection.
+   * The time of the next poll. Infinity while a change is in flight, if the secondary has no
+   * fault injection, or if it is down and has not responded.
    */
   #readAt = 0;
+  /** The node's status at the last refresh. A new status is a reason to poll. */
+  #status = '';
 
   /** @param {string} id */
   constructor(id) {
@@ -118,11 +115,9 @@ class FaultPanel {
 
   /** Shows the node's current faults, unless the user is changing them. @param {string} status */
   async refresh(status) {
-    if (status === 'Unhealthy') {
-      this.#readAt = 0;
-      return this.#disable('The node is down, so its faults cannot be set.');
-    }
-    if (status !== 'Healthy' || performance.now() < this.#readAt) return;
+    if (status !== this.#status) this.#readAt = 0;
+    this.#status = status;
+    if (performance.now() < this.#readAt) return;
     this.#readAt = performance.now() + FAULTS_POLL_MS;
     const changes = this.#changes;
     try {
@@ -134,9 +129,11 @@ class FaultPanel {
       this.root.disabled = false;
       this.#show(faults);
     } catch (error) {
-      if (error instanceof ResponseError && error.status === 404)
-        this.#readAt = Number.POSITIVE_INFINITY;
-      this.#disable(/** @type {Error} */ (error).message);
+      const httpStatus = error instanceof ResponseError ? error.status : 0;
+      const isDown = status !== 'Healthy' && httpStatus === 503;
+      if (isDown || httpStatus === 404) this.#readAt = Number.POSITIVE_INFINITY;
+      const { message } = /** @type {Error} */ (error);
+      this.#disable(isDown ? 'The node is down, so its faults cannot be set.' : message);
     }
   }
 

@@ -11,6 +11,7 @@ import {
   isConnected,
   isLengthKnown,
   isMaster,
+  isPartitionedMember,
   isWritable,
 } from '../../data/cluster.js';
 import { announce, byId, element } from '../dom.js';
@@ -20,7 +21,7 @@ import { clusterStatus, failoverText } from './cluster-status.js';
 const EVENTS_MAX = 50;
 
 /** Adds an event and announces it to screen readers. @param {string} text */
-function addEvent(text) {
+export function addEvent(text) {
   const time = element('time', 'muted', clock.format(new Date()));
   const list = byId('history');
   list.prepend(element('li', '', time, ' ', text));
@@ -67,7 +68,8 @@ export function reportChanges() {
   const watched = readers.filter(({ id, status }) => {
     return status === 'Healthy' || before === null || before.statuses.has(id);
   });
-  const peers = [...secondaries, ...watched];
+  // To a partitioned member all others seem to be down, but they are electing a master.
+  const peers = isPartitionedMember() ? [] : [...secondaries, ...watched];
   // Only the master reports the status of other nodes.
   const statuses = new Map(isMaster() ? [] : before?.statuses);
   for (const { id, status } of peers) statuses.set(id, status);
@@ -133,9 +135,10 @@ function disconnectText({ nodeId, role, members }) {
 
 /** @param {SecondaryHealth} secondary */
 function statusChangeText({ id, status, lag }) {
-  if (status === 'Suspected') return `Node ${id} missed a heartbeat. It is slow or down.`;
+  if (status === 'Suspected')
+    return `Node ${id} missed a heartbeat: Suspected. It is slow or down.`;
   if (status === 'Unhealthy') {
-    return `Node ${id} is down. It will catch up when it is back.`;
+    return `Node ${id} is down: Unhealthy. It will catch up when it is back.`;
   }
   if (!isLengthKnown()) return `Node ${id} is up.`;
   return `Node ${id} is up and ${lag === 0 ? 'in sync' : 'catching up'}.`;

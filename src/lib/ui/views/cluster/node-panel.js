@@ -1,4 +1,4 @@
-/** The panel with a node's state and admin actions, opened from its column header. */
+/** The panel with a node's state and admin actions, opened from its card or its column header. */
 
 /** @import { NodeView } from '../../data/cluster.js' */
 import { callApi, isAuthorized } from '../../data/api.js';
@@ -13,6 +13,7 @@ import {
   nodeViews,
 } from '../../data/cluster.js';
 import { endpointUrl } from '../../data/endpoint.js';
+import { isStopped, isTakenDown } from '../../data/faults.js';
 import { hasFaultInjection, heartbeatOnTimeMs, needsClusterToken } from '../../data/setup.js';
 import { copyableCommand, runInstructions, showCommands } from '../commands.js';
 import { element, setNote, setText, smallButton } from '../dom.js';
@@ -20,6 +21,7 @@ import { offerOtherToken } from '../forbidden.js';
 import { ago, counted, explainError, number, shortened, within } from '../format.js';
 import { openPanel } from '../panel.js';
 import { getFaultPanel } from './faults.js';
+import { duplicatesText, failedDeliveriesText, lastFailureText } from './link-status.js';
 
 /** @param {string} id */
 const memberPath = (id) => `/members/${encodeURIComponent(id)}`;
@@ -56,8 +58,13 @@ function nodeStateText({ role, status, progress, isUnreachable, lastSeenAt, peer
   const length = health?.length ?? 0;
   const sentences = [];
   const { visible, overtaken, buffered, sent } = progress;
+  if (isTakenDown(id))
+    sentences.push('Taken down: it runs, but exchanges nothing with other nodes.');
   if (isUnreachable || progress.isLowerBound) {
-    sentences.push(status === 'Unhealthy' ? 'The node is down.' : 'Its current status is unknown.');
+    if (!isTakenDown(id))
+      sentences.push(
+        status === 'Unhealthy' ? 'The node is down.' : 'Its current status is unknown.',
+      );
     sentences.push(
       lastSeenAt === null
         ? 'Never seen, so its length and lag are unknown.'
@@ -115,6 +122,13 @@ function heartbeatSentences({ status, lastSeenMsAgo, nextAttemptInMs, lastError 
   }
   if (lastError !== null) sentences.push(`Last error: ${explainError(shortened(lastError, 200))}.`);
   return sentences;
+}
+
+/** The counters of the link to a node, and its last failure. @param {NodeView['peer']} peer */
+function deliveriesText(peer) {
+  if (peer === null) return '';
+  const parts = [failedDeliveriesText(peer), duplicatesText(peer), lastFailureText(peer)];
+  return parts.filter((part) => part !== '').join('. ');
 }
 
 /**
@@ -179,6 +193,7 @@ function operationCommands(node) {
 export function openNode(id) {
   const currentNode = () => nodeViews().find((node) => node.id === id);
   const state = element('p', '');
+  const deliveries = element('p', 'note');
   const run = element('div', '');
   const { url = '' } = currentNode() ?? {};
   const link = element('a', { href: `${url}/` }, `Open the web UI of ${id}`);
@@ -188,7 +203,7 @@ export function openNode(id) {
   const hint =
     'Start the nodes with FAULT_INJECTION=true, including the master, to inject delays and errors here.';
   const faults = element('div', '', hasFaultInjection ? getFaultPanel(id).open() : hint);
-  openPanel(id, [state, run, root, faults, commands, link], () => {
+  openPanel(id, [state, deliveries, run, root, faults, commands, link], () => {
     const node = currentNode();
     showCommands(commands, operationCommands(node));
     refresh(node);
@@ -196,7 +211,8 @@ export function openNode(id) {
     faults.hidden = !node?.peer || !isAuthorized();
     if (node === undefined) return setText(state, `Node ${id} is no longer in the cluster.`);
     setText(state, nodeStateText(node));
-    const verb = node.status === 'Unhealthy' ? 'start' : 'stop';
+    setText(deliveries, deliveriesText(node.peer));
+    const verb = isStopped(node) ? 'start' : 'stop';
     if (run.dataset.verb !== verb) {
       run.replaceChildren(
         `To ${verb} this node: `,

@@ -1,21 +1,21 @@
 /**
- * The steps of the self-check. With the last secondary down: (Msg1, w=1) succeeds; (Msg2, w=2)
+ * The steps of the self-check. With one secondary down: (Msg1, w=1) succeeds; (Msg2, w=2)
  * succeeds; (Msg3, w=3) blocks; (Msg4, w=1) succeeds. The secondary then returns and has all four
  * in order. With n nodes, the second and third append use w=n-1 and w=n.
  */
 
-/** @import { Faults, Health } from '../../data/responses.d.ts' */
+/** @import { Health } from '../../data/responses.d.ts' */
 /** @import { TrackedAppend } from '../../data/appends.js' */
-import { callApi } from '../../data/api.js';
+import { callApi, ResponseError } from '../../data/api.js';
 import { append } from '../../data/appends.js';
-import { health, isConnected } from '../../data/cluster.js';
+import { health, isConnected, nodeViews } from '../../data/cluster.js';
+import { isStopped, putFaults, TAKE_DOWN_MS } from '../../data/faults.js';
 import { sleep } from '../../data/throttle.js';
-import { counted, duration, listed, number } from '../format.js';
-import { getFaults, putFaults } from './faults.js';
+import { duration, listed, number } from '../format.js';
 
-/** The injected delay that simulates an outage of the secondary. The check removes it again. */
-const OUTAGE_DELAY_MS = 600_000;
 const CONDITION_TIMEOUT_MS = 20_000;
+/** How long the user may take to start a stopped secondary, in ms. */
+const MANUAL_START_MS = 600_000;
 
 /**
  * `run` resolves with a description of the result, or throws on failure.
@@ -27,22 +27,43 @@ function expect(condition, message) {
   if (!condition) throw new Error(message);
 }
 
+/** Whether the master got no response from the secondary. @param {unknown} error */
+function isNoResponse(error) {
+  return error instanceof ResponseError && error.problem === 'no-answer';
+}
+
+/** Why the self-check cannot start in this state; empty if it can. @param {Health} now */
+export function findSelfCheckObstacle({ secondaries, partitionedUntil, nodeId }) {
+  if (secondaries.length < 2) return 'it needs two secondaries, so that one can be down.';
+  if (partitionedUntil !== undefined) return `bring back ${nodeId} first.`;
+  const down = secondaries.filter(({ status }) => status !== 'Healthy').map(({ id }) => id);
+  if (down.length <= 1) return '';
+  return `only one secondary may be down. Bring back ${listed(down.slice(0, -1))} first.`;
+}
+
 export class SelfCheck {
   /** Stops the check. */
   abort = new AbortController();
+  /** The secondary that is down during the check. */
   victim;
   #nodes;
   #master;
-  /** The victim's faults before the check. @type {Faults | null} */
-  #originalFaults = null;
+  #askToStart;
+  /** Whether the check has taken the victim down. If not, its process is stopped. */
+  #hasTakenDown = false;
   /** @type {TrackedAppend[]} */
   #appends = [];
 
-  /** @param {Health} start */
-  constructor(start) {
-    this.victim = start.secondaries.at(-1)?.id ?? '';
-    this.#nodes = start.quorum.nodes;
-    this.#master = start.nodeId;
+  /**
+   * @param {Health} start
+   * @param {(id: string | null) => void} askToStart asks the user to start a node; null withdraws that
+   */
+  constructor({ secondaries, quorum, nodeId }, askToStart) {
+    const down = secondaries.find(({ status }) => status !== 'Healthy');
+    this.victim = (down ?? secondaries.at(-1))?.id ?? '';
+    this.#nodes = quorum.nodes;
+    this.#master = nodeId;
+    this.#askToStart = askToStart;
   }
 
   /** @returns {Step[]} */
@@ -50,8 +71,7 @@ export class SelfCheck {
     const victim = this.victim;
     const all = this.#nodes;
     return [
-      { title: 'All nodes are up', run: () => this.#allHealthy() },
-      { title: `${victim} goes down (simulated)`, run: () => this.#takeDown() },
+      { title: `${victim} is down, the others are up`, run: () => this.#takeDown() },
       { title: 'Msg1, w=1: acknowledged', run: () => this.#append(1) },
       { title: `Msg2, w=${all - 1}: acknowledged`, run: () => this.#append(all - 1) },
       { title: `Msg3, w=${all}: blocks`, run: () => this.#append(all) },
@@ -62,24 +82,27 @@ export class SelfCheck {
     ];
   }
 
-  /** Restores the faults of the secondary, if they were changed. @param {boolean} [isUnloading] */
+  /** Brings the victim back, if the check has taken it down. @param {boolean} [isUnloading] */
   async restore(isUnloading = false) {
-    const before = this.#originalFaults;
-    this.#originalFaults = null;
-    if (before !== null) await putFaults(this.victim, before, isUnloading);
-  }
-
-  async #allHealthy() {
-    await this.#until('every node to be Healthy and in sync', ({ status, secondaries }) => {
-      return status === 'ok' && secondaries.every(({ lag }) => lag === 0);
-    });
-    return `${counted(this.#nodes, 'node')}, all Healthy and in sync.`;
+    if (!this.#hasTakenDown) return;
+    this.#hasTakenDown = false;
+    await putFaults(this.victim, { partitionMs: 0 }, isUnloading);
   }
 
   async #takeDown() {
-    this.#originalFaults = await getFaults(this.victim);
-    await putFaults(this.victim, { ...this.#originalFaults, delayMs: OUTAGE_DELAY_MS });
-    return 'It receives messages but acknowledges none.';
+    const node = nodeViews().find(({ id }) => id === this.victim);
+    if (node !== undefined && isStopped(node)) return `Leave ${this.victim} stopped until step 6.`;
+    try {
+      // Set first: the tab may close before the response arrives.
+      this.#hasTakenDown = true;
+      await putFaults(this.victim, { partitionMs: TAKE_DOWN_MS });
+      return 'It is partitioned by an injected fault.';
+    } catch (error) {
+      this.#hasTakenDown = false;
+      // A node that has just stopped is only Suspected.
+      if (node?.status === 'Healthy' || !isNoResponse(error)) throw error;
+      return `Leave ${this.victim} stopped until step 6.`;
+    }
   }
 
   /**
@@ -118,8 +141,15 @@ export class SelfCheck {
   }
 
   async #bringBack() {
-    await this.restore();
-    await this.#until(`${this.victim} to be back`, (_, victim) => victim?.status === 'Healthy');
+    const timeoutMs = this.#hasTakenDown ? CONDITION_TIMEOUT_MS : MANUAL_START_MS;
+    if (this.#hasTakenDown) await this.restore();
+    else this.#askToStart(this.victim);
+    await this.#until(
+      `${this.victim} to be back`,
+      (_, victim) => victim?.status === 'Healthy',
+      timeoutMs,
+    );
+    this.#askToStart(null);
     return `${this.victim} is Healthy and catching up.`;
   }
 
@@ -157,8 +187,8 @@ export class SelfCheck {
    * Waits until `condition` is true of the cluster health and the victim's entry in it.
    * @param {string} what @param {(now: Health, victim?: Health['secondaries'][0]) => boolean} condition
    */
-  async #until(what, condition) {
-    const end = performance.now() + CONDITION_TIMEOUT_MS;
+  async #until(what, condition, timeoutMs = CONDITION_TIMEOUT_MS) {
+    const end = performance.now() + timeoutMs;
     for (;;) {
       const now = /** @type {Health} */ (health);
       const victim = now.secondaries.find(({ id }) => id === this.victim);
@@ -166,10 +196,7 @@ export class SelfCheck {
       this.abort.signal.throwIfAborted();
       expect(now.nodeId === this.#master, 'the master changed during the check');
       this.#expectSameMembers(now);
-      expect(
-        performance.now() < end,
-        `timed out after ${duration(CONDITION_TIMEOUT_MS)} waiting for ${what}`,
-      );
+      expect(performance.now() < end, `timed out after ${duration(timeoutMs)} waiting for ${what}`);
       await sleep(50);
     }
   }

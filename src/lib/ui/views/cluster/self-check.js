@@ -4,12 +4,13 @@ import { ResponseError } from '../../data/api.js';
 import { health, isMaster } from '../../data/cluster.js';
 import { untilLogSampled } from '../../data/streams-log.js';
 import { sleep } from '../../data/throttle.js';
+import { runInstructions } from '../commands.js';
 import { announce, byId, element, inputById, setData, setText } from '../dom.js';
 import { offerOtherToken } from '../forbidden.js';
 import { isAppendBlocked, startStreamsWarning } from '../log/streams-warning.js';
 import { followEnd } from '../log/table.js';
 import { closePanel } from '../panel.js';
-import { SelfCheck } from './self-check-steps.js';
+import { findSelfCheckObstacle, SelfCheck } from './self-check-steps.js';
 
 /** The minimum duration of a step, so that the user can follow it in the table. */
 const STEP_MS = 900;
@@ -29,7 +30,7 @@ export function startSelfCheck() {
   addEventListener('keydown', ({ key }) => {
     if (key === 'Escape') running?.abort.abort();
   });
-  // The secondary must not stay delayed after the tab is closed.
+  // The secondary must not stay down after the tab is closed.
   addEventListener('pagehide', () => running?.restore(true).catch(() => {}));
 }
 
@@ -37,10 +38,11 @@ async function runSelfCheck() {
   await untilLogSampled();
   if (running !== null) return;
   if (isAppendBlocked('self-check')) return showVerdict(false, 'Not run: see the warning above.');
-  if (health === null || !isMaster() || health.secondaries.length === 0) {
-    return showVerdict(false, 'Not run: it needs a reachable master and a secondary.');
-  }
-  const check = new SelfCheck(health);
+  if (health === null || !isMaster())
+    return showVerdict(false, 'Not run: it needs a reachable master.');
+  const obstacle = findSelfCheckObstacle(health);
+  if (obstacle !== '') return showVerdict(false, `Not run: ${obstacle}`);
+  const check = new SelfCheck(health, askToStart);
   setRunning(check);
   closePanel();
   followEnd();
@@ -49,10 +51,16 @@ async function runSelfCheck() {
   setRunning(null);
 }
 
+/** Shows the request where the verdict will be. @param {string | null} id null removes it */
+function askToStart(id) {
+  showVerdict(null, id === null ? '' : `Now start ${id}: `);
+  if (id !== null) byId('verdict').append(...runInstructions('start', id));
+}
+
 /** Runs the steps until one fails. @param {SelfCheck} check */
 async function runSteps(check) {
-  const { victim, abort } = check;
-  const steps = check.steps();
+  const { abort } = check;
+  const steps = check.steps().map(({ title, run }, i) => ({ title: `${i + 1}. ${title}`, run }));
   byId('steps').replaceChildren(...steps.map(({ title }) => stepItem(title, 'due')));
   for (const [index, { title, run }] of steps.entries()) {
     /** @param {keyof typeof STEP_ICONS} state @param {...(Node | string)} details */
@@ -74,7 +82,7 @@ async function runSteps(check) {
       return showVerdict(false, abort.signal.aborted ? 'Cancelled.' : `Failed: ${reason}`);
     }
   }
-  showVerdict(true, `Passed: all ${steps.length} steps. ${victim} is restored.`);
+  showVerdict(true, `Passed: all ${steps.length} steps.`);
 }
 
 /** @param {string} title @param {keyof typeof STEP_ICONS} state @param {(Node | string)[]} details */
@@ -112,4 +120,5 @@ function setRunning(check) {
 function showVerdict(hasPassed, text) {
   setData(byId('verdict'), 'passed', String(hasPassed));
   setText(byId('verdict'), text);
+  if (text !== '') byId('verdict').scrollIntoView({ block: 'nearest' });
 }

@@ -1,11 +1,11 @@
 /**
- * Displays the status of this tab's appends: in the row of the message, or above the form if it has
- * no row.
+ * Displays the status of this tab's appends, and of all blocked ones: in the row of the message, or
+ * above the form if it has no row.
  */
 
 /** @import { TrackedAppend } from '../../data/appends.js' */
 import { appendListeners, dismissAppend, retryAppend, trackedAppends } from '../../data/appends.js';
-import { mayAppend, nodesFor } from '../../data/cluster.js';
+import { acksFor, blockedW, mayAppend, nodesFor } from '../../data/cluster.js';
 import { byId, element, setChildren, smallButton } from '../dom.js';
 import { counted, duration, shortened } from '../format.js';
 import { isAppendBlocked } from './streams-warning.js';
@@ -13,8 +13,32 @@ import { isAppendBlocked } from './streams-warning.js';
 /** An append that gets a response within this time, in ms, is shown only in its row. */
 const QUICK_MS = 2000;
 
+/** @param {number} needed @param {{acked: string[], pending: string[]}} acks */
+function waitText(needed, { acked, pending }) {
+  const missing = needed - acked.length;
+  // `acked` includes the master as soon as it has the message, which may not be durable yet.
+  if (missing <= 0) return 'waits for its acknowledgement';
+  const isChoice = missing < pending.length;
+  const nodes = pending.join(isChoice ? ' or ' : ' and ');
+  return `waits for ${missing > 1 && isChoice ? `${missing} of ` : ''}${nodes}`;
+}
+
+/**
+ * The state of the append of a row, and its description. The master reports the blocked appends of
+ * other clients; those of this tab wait without an open request.
+ * @param {number} seq @returns {[string, string]}
+ */
+export function rowStatus(seq) {
+  const tracked = trackedAppends.find(({ seq: last, state, messages }) => {
+    return last === seq || (state === 'waiting' && seq < last && seq > last - messages.length);
+  });
+  const w = tracked?.state === 'waiting' ? 0 : blockedW(seq);
+  if (w > 0) return ['waiting', `w=${w} ${waitText(w, acksFor(seq))}`];
+  return tracked === undefined ? ['', ''] : [tracked.state, appendStatusText(tracked)];
+}
+
 /** Describes the nodes that an append is waiting for, or its outcome. @param {TrackedAppend} tracked */
-export function appendStatusText({
+function appendStatusText({
   needed,
   acked,
   pending,
@@ -27,12 +51,8 @@ export function appendStatusText({
   const all = messages.length === 1 ? '' : `${counted(messages.length, 'message')}, `;
   const prefix = `${all}w=${needed}`;
   switch (state) {
-    case 'waiting': {
-      const missing = needed - acked.length;
-      const isChoice = missing < pending.length;
-      const nodes = pending.join(isChoice ? ' or ' : ' and ');
-      return `${prefix} waits for ${missing > 1 && isChoice ? `${missing} of ` : ''}${nodes}`;
-    }
+    case 'waiting':
+      return `${prefix} ${waitText(needed, { acked, pending })}`;
     case 'acked':
       return `${prefix} ${retryOutcome === '' ? `acknowledged in ${duration(tookMs)}` : retryOutcome}`;
     case 'given-up': {

@@ -3,7 +3,6 @@
 /** @import { NodeView } from '../../data/cluster.js' */
 /** @import { CachedMessage } from '../../data/message-cache.js' */
 import { callApi } from '../../data/api.js';
-import { trackedAppends } from '../../data/appends.js';
 import { mastersByEpoch, messageState, nodeViews, STATE_LABELS } from '../../data/cluster.js';
 import { isDamaged, messageCache } from '../../data/message-cache.js';
 import { copyButton } from '../commands.js';
@@ -12,7 +11,7 @@ import { element, setAttributes, setData, setText } from '../dom.js';
 import { counted, formatTime, number } from '../format.js';
 import { showExcerpt, showFullText } from '../message-text.js';
 import { openPanel } from '../panel.js';
-import { appendStatusText } from './appends.js';
+import { rowStatus } from './appends.js';
 import { tagButton } from './filter-bar.js';
 
 /** More characters than fit in any row. */
@@ -79,9 +78,9 @@ export class Row {
     const master = mastersByEpoch.get(epoch);
     const by = master === undefined ? '' : `: ${master}`;
     setText(this.#epoch, firstSeq === this.seq && firstSeq > 1 ? `epoch ${epoch}${by}` : '');
-    const tracked = trackedAppends.find(({ seq }) => seq === this.seq);
-    setText(this.#note, tracked === undefined ? '' : appendStatusText(tracked));
-    setData(this.root, 'state', tracked?.state ?? '');
+    const [appendState, appendText] = rowStatus(this.seq);
+    setText(this.#note, appendText);
+    setData(this.root, 'state', appendState);
     const { cells } = this.root;
     while (cells.length > 3 + nodes.length) this.root.deleteCell(-1);
     for (const [i, node] of nodes.entries()) {
