@@ -6,7 +6,7 @@
  * - `concerns/write-concern.ts`: the wait for `w` nodes;
  * - `replication/peer.ts`: retries, catch-up and heartbeats, for one secondary.
  *
- * docs/internals/reading-path.md follows one message through them.
+ * docs/internals/reading-path.md explains each of them with a small example.
  */
 import { requireNode } from './lib/runtime/process/node-version.ts';
 

@@ -6,7 +6,7 @@
  * - `log/apply.ts`: de-duplication and total order;
  * - `faults.ts`: injected delays and errors.
  *
- * docs/internals/reading-path.md follows one message through them.
+ * docs/internals/reading-path.md explains each of them with a small example.
  */
 import { requireNode } from './lib/runtime/process/node-version.ts';
 

@@ -20,9 +20,9 @@ const listed = manifest.files
   .map((/** @type {string} */ pattern) => pattern.split('/')[0]);
 const isPacked = (/** @type {string} */ path) => basename(path) !== 'node_modules';
 
-/** The package has no sources and no tests, so a page's links to them become plain paths. */
+/** The package omits the sources, the tests and the minimal example, so links to them become plain paths. */
 function unlinkSources(/** @type {string} */ page) {
-  const link = /\[([^\]]+)\]\((?:\.\.\/)*((?:src|test)\/[^)]+)\)/g;
+  const link = /\[([^\]]+)\]\((?:\.\.\/)*((?:src|test|examples\/minimal)\/[^)]+)\)/g;
   fs.writeFileSync(page, fs.readFileSync(page, 'utf8').replace(link, '$1 (`$2`)'));
 }
 
