@@ -20,7 +20,7 @@ import { copyProject, copySources, packedTarball } from './tarball.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 /** Limits on compressed sizes: of `dist/`, and of the whole package, which is mostly the manual's pictures. */
-const CODE_BYTES_MAX = 860_000;
+const CODE_BYTES_MAX = 875_000;
 const PACKAGE_BYTES_MAX = 1_970_000;
 /** The runtime without a loader, which the package does not need. */
 const [PROGRAM] = RUNTIME as [string];

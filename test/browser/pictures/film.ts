@@ -15,8 +15,11 @@ export function paletteFilter(colours: number): string {
   return `split[a][b];[a]palettegen=max_colors=${colours}:reserve_transparent=0[p];[b][p]paletteuse=dither=none`;
 }
 
-const VIEWPORT = { width: 1280, height: 800 };
-const CAPTION_STYLE = `
+const VIEWPORT = { width: 1120, height: 740 };
+/** The film omits the sidebar, whose changes would make every frame as large as the first. */
+const FILM_STYLE = `
+  main { grid-template-columns: minmax(0, 1fr); }
+  #side { display: none; }
   #caption {
     position: fixed; inset: auto 0 0 0; margin: 0; padding: 14px; font-size: 19px; text-align: center;
     color: #fff; background: #1b2333;
@@ -50,12 +53,14 @@ export async function film(t: TestContext): Promise<void> {
   await page.goto(master.url);
   await page.evaluate(`{
     const style = new CSSStyleSheet();
-    style.replaceSync(${JSON.stringify(CAPTION_STYLE)});
+    style.replaceSync(${JSON.stringify(FILM_STYLE)});
     document.adoptedStyleSheets = [style];
     document.body.appendChild(document.createElement('p')).id = 'caption';
     document.body.style.height = 'calc(100dvh - 56px)';
   }`);
   await page.untilMode('ok');
+  // A viewer without animations shows the first frame.
+  await caption(page, 'Each message gets a row, with a square for each node that stores it.');
   const shots = await record(page, () => play(members, master, page));
   await page.close();
   writeAnimation(shots, newDirectory(t));
@@ -64,7 +69,7 @@ export async function film(t: TestContext): Promise<void> {
 async function play(members: Members, master: Member, page: LogPage) {
   const slow = members.others(master).at(-1) as Member;
   const everywhere = ['visible', 'visible', 'visible'];
-  await caption(page, 'Each message gets a row, with a square for each node that stores it.');
+  await sleep(READ_MS);
   await page.compose('Hello', 'all', 'acked');
   await sleep(READ_MS);
 
@@ -97,7 +102,7 @@ async function play(members: Members, master: Member, page: LogPage) {
 
 /** Shows a caption below the page. */
 async function caption(page: LogPage, text: string): Promise<void> {
-  await page.mouse.move(640, 780);
+  await page.mouse.move(560, 720);
   await page.evaluate(`caption.textContent = ${JSON.stringify(text)}`);
   await sleep(READ_MS);
 }
@@ -127,6 +132,6 @@ function writeAnimation(shots: readonly Shot[], folder: string): void {
     return `file ${i}.png\nduration ${((different[i + 1]?.atMs ?? atMs) - atMs) / 1000}\n`;
   });
   writeFileSync(`${folder}/list`, list.join(''));
-  const output = `-vsync vfr -v error -vf ${paletteFilter(64)} -compression_level 9 -plays 0 -final_delay ${LAST_MS / 1000} -f apng docs/images/page.png`;
+  const output = `-vsync vfr -v error -vf ${paletteFilter(48)} -compression_level 9 -plays 0 -final_delay ${LAST_MS / 1000} -f apng docs/images/page.png`;
   execFileSync('ffmpeg', ['-y', '-f', 'concat', '-i', `${folder}/list`, ...output.split(' ')]);
 }

@@ -21,6 +21,15 @@ import {
  * @property {number} [backoffShare]
  */
 
+/**
+ * Whether the master is retrying a delivery. A node stays at its number of consecutive failures while
+ * there is nothing to send.
+ * @param {SecondaryHealth | null} peer
+ */
+export function isDeliveryFailing(peer) {
+  return isConnected && peer !== null && peer.failures > 0 && peer.lag > 0;
+}
+
 /** @param {NodeView} node @param {string} masterId @returns {LinkStatus} */
 export function linkStatus({ id, peer }, masterId) {
   const isCut = isTakenDown(id) || isTakenDown(masterId);
@@ -28,11 +37,10 @@ export function linkStatus({ id, peer }, masterId) {
     return isCut
       ? { state: 'broken', text: 'partitioned' }
       : { state: 'unknown', text: 'no report' };
-  const { status, lag, failures, nextAttemptInMs, lastFailure } = peer;
+  const { status, lag, nextAttemptInMs, lastFailure } = peer;
   const isHealthy = status === 'Healthy';
   const state = isHealthy && !isCut ? 'retrying' : 'broken';
-  // A node stays at its number of consecutive failures while there is nothing to send.
-  if (failures > 0 && lag > 0) {
+  if (isDeliveryFailing(peer)) {
     const leftMs = Math.max(0, (nextAttemptInMs ?? 0) - healthAgeMs());
     if (leftMs === 0) return { state, text: 'retrying now' };
     const backoffShare = Math.min(1, leftMs / (lastFailure?.backoffMs || 1));

@@ -7,6 +7,7 @@ import {
   duplicatesText,
   failedDeliveriesText,
   failureCauseText,
+  isDeliveryFailing,
   linkStatus,
 } from './link-status.js';
 
@@ -35,6 +36,7 @@ export class Link {
   show(node, masterId) {
     const { state, text, backoffShare = 0 } = linkStatus(node, masterId);
     setData(this.root, 'linkState', state);
+    setData(this.root, 'failing', String(isDeliveryFailing(node.peer)));
     setText(this.#label, text);
     this.#label.style.setProperty('--share', String(backoffShare));
     this.#peer = node.peer ?? this.#peer;
