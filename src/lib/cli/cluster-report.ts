@@ -20,7 +20,7 @@ import { listTokenWarnings } from './token-warnings.ts';
 const CONSUMERS_TIMEOUT_MS = 3000;
 
 export interface ClusterReport extends ClusterView {
-  /** Room that is almost used up, the consumers that have used half of the retention, settings that differ, a log time in the future, tokens that a node does not require, TLS errors, and the checks that were not possible. */
+  /** Room that is almost used up, the consumers that have used half of the retention, settings that differ, a log time in the future, tokens that a node does not require, TLS errors, injected partitions, and the checks that were not possible. */
   readonly warnings: readonly string[];
 }
 
@@ -38,7 +38,7 @@ export async function fetchReport(
   const known = master ?? unlisted;
   const isUnknown = entry !== undefined && !known;
   const tlsErrors = listTlsErrors(responses);
-  const warnings = [...tlsErrors, ...listRoomWarnings(view)];
+  const warnings = [...tlsErrors, ...listPartitions(responses), ...listRoomWarnings(view)];
   if (known) warnings.push(...listSettingWarnings(known));
   if (known?.futureLogTime)
     warnings.push(
@@ -51,6 +51,16 @@ export async function fetchReport(
     warnings.push(...(await checkConsumers(call, entry.url)));
   warnings.push(...(await tokenWarnings));
   return { responses, report: { ...view, warnings } };
+}
+
+function listPartitions(responses: readonly NodeResponse[]): string[] {
+  return responses.flatMap(({ health }) =>
+    health?.partitionedUntil
+      ? [
+          `${health.nodeId} is partitioned by the injected fault partitionMs until ${health.partitionedUntil}`,
+        ]
+      : [],
+  );
 }
 
 /**

@@ -45,6 +45,13 @@ describe('health', { concurrency: 2 }, () => {
     assert.match(await runCommand(t, [node], ['health']).succeeded(), /^ok: /m);
   });
 
+  it('warns of an injected partition', async (t) => {
+    const partitionedUntil = '2030-01-01T00:00:00.000Z';
+    const node = await serveStates(t, [{ ...MASTER, partitionedUntil }]);
+    const output = await runCommand(t, [node], ['health']).succeeded();
+    assert.match(output, /^warning: a is partitioned .* until 2030-01-01T00:00:00.000Z$/m);
+  });
+
   for (const [gap, state] of Object.entries({
     'an election': CANDIDATE,
     'a restart': null,

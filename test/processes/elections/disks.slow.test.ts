@@ -89,6 +89,16 @@ describe('a member that was removed', () => {
 });
 
 describe('POST /recovery', () => {
+  it('is suggested by a master whose other members respond with empty disks', async (t) => {
+    const [, master, ...others] = await processes.startElected(t, { ELECTION_TIMEOUT_MS: 60_000 });
+    await Promise.all(others.map((member) => member.kill()));
+    for (const member of others) member.wipe();
+    await Promise.all(others.map((member) => member.start()));
+    await waitFor('/health to report the lost disks', async () => {
+      return (await health(master)).reason?.endsWith('permanently lost, see POST /recovery');
+    });
+  });
+
   it('recovers a log that no member knows to be complete', {
     skip: missingHistory,
   }, async (t) => {

@@ -140,6 +140,16 @@ describe('a partitioned member', { concurrency: true }, () => {
     await waitFor('the old master to catch up', async () => (await messages(old))[1] === 'during');
   });
 
+  it('does not report lost disks while it is still the master', async (t) => {
+    const [, master] = await startElected(t, { ELECTION_TIMEOUT_MS: 30_000 });
+    await partition(master);
+    const report = await waitFor('the master to be read-only', async () => {
+      const now = await health(master);
+      return now.status === 'read-only' && now;
+    });
+    assert.equal(report.reason, undefined);
+  });
+
   it('forwards no append, and reports that nothing was appended', async (t) => {
     const [, master, member] = await startElected(t);
     // Opens the connections that the member would reuse.
