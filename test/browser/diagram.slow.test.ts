@@ -85,6 +85,15 @@ describe('the diagram of the web UI', { skip, concurrency: 3 }, () => {
     assert.deepEqual(await messages(old), ['before', 'after']);
   });
 
+  browserTest('explains that two members that are taken down leave no quorum', async (t) => {
+    const [, master, other] = await startElected(t);
+    const page = await open(t, master, { mode: 'ok', tolerated: /\/health|503/ });
+    await page.button(`Take down ${other.id}`).click();
+    await page.untilCard(other.id, 'back in');
+    await page.button(`Take down ${master.id}`).click();
+    await page.untilStatus(/No quorum.*Taken down: \w and \w\. An election needs 2 of 3 members/s);
+  });
+
   browserTest('marks the rows of blocked appends of other clients', async (t) => {
     const { master, s2 } = await startCluster(t, WITH_FAULTS);
     const page = await open(t, master, { mode: 'ok' });

@@ -15,7 +15,7 @@ import { findEndpoint } from './data/endpoint.js';
 import { isStopped } from './data/faults.js';
 import { monitorHealth, switchEndpoint } from './data/health-monitor.js';
 import { takeSample } from './data/samples.js';
-import { hasFaultInjection } from './data/setup.js';
+import { hasFaultInjection, startedBy } from './data/setup.js';
 import { startStreamsDetection } from './data/streams-log.js';
 import { throttled } from './data/throttle.js';
 import { openCharts } from './views/cluster/cluster-charts.js';
@@ -82,7 +82,8 @@ function showStopHint() {
   hint.dataset.of = key;
   if (down !== '')
     hint.replaceChildren(`Restart node ${down}: `, ...runInstructions('start', down));
-  else if (id === '') hint.replaceChildren();
+  // Without a command to show, "Take down" is the simpler way.
+  else if (id === '' || startedBy === 'other') hint.replaceChildren();
   else {
     const label = hasElections()
       ? `To watch a failover, stop node ${id}`

@@ -62,6 +62,13 @@ describe('an append tracked by the web UI', () => {
     });
   }
 
+  it('keeps the nodes of its receipt, although an older health report has fewer', async () => {
+    const { reportHealth, append, tracked } = await open(() => ({ status: 201, body: receipt(1) }));
+    await append(['x'], 'all', null);
+    await reportHealth(1, 'master', { secondaries: [{ id: 's1', length: 2 }] });
+    assert.deepEqual(tracked()[0]?.acked, ['master', 's1', 's2']);
+  });
+
   it('follows the current membership, and gives up if w exceeds the number of members', async () => {
     const { requests, reportHealth, append, tracked } = await open(() => ({
       status: 202,

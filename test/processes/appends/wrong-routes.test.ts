@@ -26,6 +26,8 @@ it('a 404 or 405 shows how to append and read, with a body that works', async (t
       example = json;
     }
   }
+  const { detail } = await assertStatus('404 not-found', request(`${master.url}/messages/all`));
+  assert.match(detail, /GET \/messages lists all messages/);
   await assertStatus('201 ok', post(`${master.url}/messages`, JSON.parse(example)));
   assert.deepEqual(await messages(master), ['Hello']);
 });

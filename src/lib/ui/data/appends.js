@@ -201,7 +201,9 @@ function updateFromHealth(tracked) {
   if (tracked.logId !== health?.logId) {
     return markLost(tracked, 'its log no longer exists: no node retained it');
   }
-  if (isMaster() && tracked.seq <= health.length) Object.assign(tracked, acksFor(tracked.seq));
+  // The health report may be older than the receipt of an acknowledged append.
+  if (tracked.state !== 'acked' && isMaster() && tracked.seq <= health.length)
+    Object.assign(tracked, acksFor(tracked.seq));
   // `majority` and `all` refer to the current membership.
   if (tracked.state !== 'acked') tracked.needed = nodesFor(tracked.w);
   const shouldGiveUp = performance.now() >= tracked.giveUpAt || tracked.needed > nodesFor('all');

@@ -75,7 +75,7 @@ function disconnectedStatus() {
 }
 
 /** The status while the endpoint is not the master. @param {Health} now @returns {ClusterStatus} */
-function nonMasterStatus({ role, master, reason, nodeId, logId, stale }) {
+function nonMasterStatus({ role, master, members, quorum, reason, nodeId, logId, stale }) {
   const isReader = role === 'reader';
   const down = describeNodes(nodeViews(), 'Unhealthy', 'is unreachable', 'are unreachable');
   const summary = `Node ${nodeId} is a ${isReader ? 'read replica' : 'secondary'}`;
@@ -104,6 +104,11 @@ function nonMasterStatus({ role, master, reason, nodeId, logId, stale }) {
       masterUrl === '' ? ' (set MASTER_URL to show its address here)' : ` at ${masterUrl}`;
     const detail = `It replicates the master's log. Send appends to the master${where}.`;
     return { mode: 'secondary', summary, detail };
+  }
+  const takenDown = members.map(({ id }) => id).filter(isTakenDown);
+  if (takenDown.length > members.length - quorum.required && takenDown.length > 0) {
+    const detail = `Taken down: ${listed(takenDown)}. An election needs ${quorum.required} of ${counted(members.length, 'member')}. Reads still work.`;
+    return { mode: 'read-only', summary: 'No quorum · writes unavailable', detail };
   }
   if (master === null) {
     const hint = down === '' ? '' : `${down}. `;

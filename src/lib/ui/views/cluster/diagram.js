@@ -66,7 +66,7 @@ function showDiagram() {
   const items = [...diagramNodes.values()].map(({ item }) => item);
   setText(
     vacancy,
-    hasElections() ? 'No master: an election is in progress' : 'The master is unknown',
+    hasElections() ? 'No master until an election succeeds' : 'The master is unknown',
   );
   setChildren(list, master === undefined ? [...items, vacancyItem] : items);
   setData(list, 'density', others.length > ROOMY_LINKS_MAX ? 'dense' : 'roomy');

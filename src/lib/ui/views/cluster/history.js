@@ -11,7 +11,6 @@ import {
   isConnected,
   isLengthKnown,
   isMaster,
-  isPartitionedMember,
   isWritable,
 } from '../../data/cluster.js';
 import { announce, byId, element } from '../dom.js';
@@ -68,8 +67,8 @@ export function reportChanges() {
   const watched = readers.filter(({ id, status }) => {
     return status === 'Healthy' || before === null || before.statuses.has(id);
   });
-  // To a partitioned member all others seem to be down, but they are electing a master.
-  const peers = isPartitionedMember() ? [] : [...secondaries, ...watched];
+  // To a partitioned node, all others seem to be down.
+  const peers = health.partitionedUntil ? [] : [...secondaries, ...watched];
   // Only the master reports the status of other nodes.
   const statuses = new Map(isMaster() ? [] : before?.statuses);
   for (const { id, status } of peers) statuses.set(id, status);

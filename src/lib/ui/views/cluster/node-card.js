@@ -29,8 +29,8 @@ const ROLE_LABELS = {
  * The status in words, and the status whose colour it has.
  * @param {NodeView} node @returns {[string, NodeView['status']]}
  */
-function cardStatus({ id, role, status }) {
-  if (status === 'unknown' && isTakenDown(id)) return ['down', 'Unhealthy'];
+function cardStatus({ id, role, status, peer }) {
+  if (peer === null && id !== health?.nodeId && isTakenDown(id)) return ['down', 'Unhealthy'];
   if (health === null || id !== health.nodeId || !isConnected) return [status, status];
   if (role !== 'master') return health.stale ? ['stale', 'Suspected'] : [status, status];
   if (isWritable()) return ['writable', 'Healthy'];
