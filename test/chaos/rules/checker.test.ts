@@ -353,6 +353,8 @@ checkCases('reports, for guarantees that only a fixed master gives', inMemory, {
     s.append('a', 1).retry('a', 3000).final('a'),
   'false ack: a node listed in acked does not return the message': (s) =>
     s.append('a', 1, TWO).read('s1', []).final('a'),
+  'false ack: the master does not return a message that it has stored': (s) =>
+    s.append('a', 1, ALONE).read(MASTER, []).final('a'),
   'non-monotone read: a node returns less than before': (s) =>
     s.read('s1', ['a', 'b']).read('s1', ['a']),
   'changed text: within one incarnation of a node': (s) => s.read('s1', ['a']).read('s1', ['b']),
@@ -475,6 +477,8 @@ checkCases(
   'allows, with a fixed master',
   inMemory,
   {
+    'a shorter log at a second master that is still recovering': (s) =>
+      s.append('a', 1, ALONE).read(MASTER, [], { incarnation: 2 }).final('a'),
     'a late response to a retry if a node that stored the entry was killed': (s) =>
       s.append('a', 1).kill('s1').retry('a', 3000).final('a'),
     'the loss of an entry that only the killed master stored': (s) =>

@@ -121,13 +121,15 @@ export function nonMonotonicReads(durability: Durability): Finding[] {
 /**
  * A node listed in `acked` returns the entry to every later read in the same incarnation and epoch.
  */
-export function falseAcks({ appends, kills }: History, durability: Durability): Finding[] {
+export function falseAcks({ appends, kills, master }: History, durability: Durability): Finding[] {
   const endsOf = (node: string, isCounted: (kill: History['kills'][number]) => boolean) =>
     kills.filter((kill) => kill.node === node && isCounted(kill)).length;
+  // A second fixed master starts without a kill, and has the old epoch until it has recovered.
+  const masterIn = (node: string, incarnation: number) => (node === master ? incarnation : '');
   const acks = appends.flatMap(({ receipts, firstSentAt }) =>
-    receipts.flatMap(({ acked, epoch, seq, count, at }) =>
+    receipts.flatMap(({ acked, epoch, seq, count, at, incarnation }) =>
       acked.map((node) => ({
-        scope: `${node} ${epoch} ${endsOf(node, ({ to }) => to <= firstSentAt)}`,
+        scope: `${node} ${epoch} ${endsOf(node, ({ to }) => to <= firstSentAt)} ${masterIn(node, incarnation)}`,
         seq: seq + count - 1,
         at,
         what: `a receipt listed ${node}`,
@@ -137,8 +139,8 @@ export function falseAcks({ appends, kills }: History, durability: Durability): 
   const shown = durability
     .readsByEpoch()
     .filter(({ concern }) => concern === 'local')
-    .map(({ node, epoch, length, sentAt, at }) => ({
-      scope: `${node} ${epoch} ${endsOf(node, ({ from }) => from <= at)}`,
+    .map(({ node, incarnation, epoch, length, sentAt, at }) => ({
+      scope: `${node} ${epoch} ${endsOf(node, ({ from }) => from <= at)} ${masterIn(node, incarnation)}`,
       seq: length,
       at: sentAt,
       what: `a read of ${node} started`,
