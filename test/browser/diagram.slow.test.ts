@@ -110,12 +110,17 @@ describe('the diagram of the web UI', { skip, concurrency: 3 }, () => {
     await page.locator('#rows [data-state="waiting"]').first().waitFor({ state: 'detached' });
   });
 
-  browserTest('shows how to start a node whose process has stopped', async (t) => {
-    const { master } = await startDegraded(t, { FAULT_INJECTION: true, STARTED_BY: 'make' });
-    const page = await open(t, master, { mode: 'degraded', tolerated: /503.*\/faults/ });
-    await page.button('Bring back s2').click();
-    await page.until('#panel', 'To start this node: make start NODE=s2');
-  });
+  for (const [STARTED_BY, command] of [
+    ['make', 'make start NODE=s2'],
+    ['compose', 'docker compose up -d --no-recreate s2'],
+  ] as const) {
+    browserTest(`shows the ${STARTED_BY} command that starts a stopped node`, async (t) => {
+      const { master } = await startDegraded(t, { FAULT_INJECTION: true, STARTED_BY });
+      const page = await open(t, master, { mode: 'degraded', tolerated: /(503|404).*\/faults/ });
+      await page.button('Bring back s2').click();
+      await page.until('#panel', `To start this node: ${command}`);
+    });
+  }
 
   browserTest('reports that the token may not take a node down', async (t) => {
     const tokens = { API_TOKEN: 'everything', READ_TOKEN: 'reads', FAULT_INJECTION: true };

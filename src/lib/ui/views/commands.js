@@ -65,7 +65,9 @@ async function copyToClipboard(text) {
 function runCommand(verb, id) {
   if (startedBy === 'make') return `make ${verb} NODE=${id}`;
   const file = isMember ? ' -f docker-compose.failover.yml' : '';
-  return startedBy === 'compose' ? `docker compose${file} ${verb} ${id}` : null;
+  // `start` fails for a node that has never run, as in the self-check.
+  const action = verb === 'start' ? 'up -d --no-recreate' : verb;
+  return startedBy === 'compose' ? `docker compose${file} ${action} ${id}` : null;
 }
 
 /**
