@@ -4,6 +4,7 @@
  *
  *   full       contains the number of free bytes on the disk
  *   sync       the next sync fails, once; `unwritten` then records what did not reach the disk
+ *   remembered the same record after a restart, until the node has rewritten that file
  *   nameless   DNS lookups fail
  *   clock      contains the offset of the wall clock, in ms
  *
@@ -15,10 +16,11 @@ import { syncBuiltinESMExports } from 'node:module';
 import { Socket } from 'node:net';
 
 const query = new URL(import.meta.url).searchParams;
-const [full, sync, unwritten, nameless, clock] = [
+const [full, sync, unwritten, remembered, nameless, clock] = [
   'full',
   'sync',
   'unwritten',
+  'remembered',
   'nameless',
   'clock',
 ].map((name) => `${query.get('state')}/${name}`);
@@ -53,8 +55,19 @@ function setFreeBytes(free) {
   }
 }
 
+/** The inode whose sync failed in the previous incarnation, if any. */
+const unwrittenIno =
+  fs.existsSync(remembered) && JSON.parse(fs.readFileSync(remembered, 'utf8')).ino;
+
 fs.writeSync = function writeOnDisk(fd, bytes, offset, length, position) {
-  const free = fs.fstatSync(fd).isFile() ? freeBytes() : null;
+  const stats = fs.fstatSync(fd);
+  // Without room for a copy, a node rewrites that file in place. That needs no space, and makes
+  // its pages dirty again, so a power loss no longer discards them.
+  if (stats.ino === unwrittenIno && position + length <= stats.size) {
+    consumeTrigger(remembered);
+    return writeSync(fd, bytes, offset, length, position);
+  }
+  const free = stats.isFile() ? freeBytes() : null;
   if (free === null) return writeSync(fd, bytes, offset, length, position);
   if (free === 0) throw systemError('ENOSPC', 'write');
   const written = writeSync(fd, bytes, offset, Math.min(length, free), position);
