@@ -58,6 +58,14 @@ describe('Master: with a disk', () => {
     assert.deepEqual([harness.master.waiting, harness.master.committed], [0, 1]);
   });
 
+  it('reports an append as blocked until it is durable on its own disk', () => {
+    const { harness, sync } = onDisk();
+    harness.append('a', { w: 1 });
+    assert.deepEqual(harness.master.blockedRanges(), [{ from: 1, to: 1, w: 1 }]);
+    sync();
+    assert.deepEqual(harness.master.blockedRanges(), []);
+  });
+
   it('does not count itself toward w until the log that it took over is durable', () => {
     const journal = new ManualDisk(2);
     journal.durableLength = 1;
