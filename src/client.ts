@@ -105,7 +105,7 @@ import { NodePool, urlOfNode } from './lib/client/routing/node-pool.ts';
 import type { TagFilter } from './lib/client/tags.ts';
 import { copyFilter } from './lib/client/tags.ts';
 import { Transport } from './lib/client/transport.ts';
-import { READ_WAIT_MS, TAIL_COMMENT_MS } from './lib/wire/limits.ts';
+import { READ_WAIT_MS, TAIL_COMMENT_MS } from './lib/protocol/limits.ts';
 
 // Users also construct these types in their tests, so any new field must be optional.
 export type { HandoverOptions, Successor } from './lib/client/admin/handover.ts';

@@ -14,8 +14,8 @@ import {
   preferredType,
   requireContentType,
 } from '../../src/lib/http/headers.ts';
-import { HttpProblem } from '../../src/lib/http/problems.ts';
 import { parsePosition, parseQuery, timeParameter } from '../../src/lib/http/server/query.ts';
+import { HttpProblem } from '../../src/lib/protocol/problems.ts';
 import { parseAck } from '../../src/lib/wire/ack.ts';
 import { parseAppend, parseW, parseWText } from '../../src/lib/wire/append-body.ts';
 import { parseEventId } from '../../src/lib/wire/event-id.ts';

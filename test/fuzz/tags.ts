@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { isTagString, splitTags } from '../../src/lib/core/tags/tags.ts';
+import { isTagString, splitTags } from '../../src/lib/protocol/tags/tags.ts';
 import { readAppend, readBulk } from '../../src/lib/wire/append-body.ts';
 import { parseFilterQuery, tagsField } from '../../src/lib/wire/tags.ts';
 import { halfValid, json, text } from './arbitraries.ts';

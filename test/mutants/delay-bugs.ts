@@ -104,7 +104,7 @@ export const DELAY_BUGS: Bugs = {
       breaks: ['reset-is-exact', 'matches-are-delivered', 'keys-in-order', 'backlog-is-exact'],
     },
   },
-  'consumers/settings.ts': {
+  'protocol/consumers/settings.ts': {
     'delays: a nack ignores the setting retryMs': {
       text: 'const doubled = retryMs * 2',
       replacement: 'const doubled = 1000 * 2',

@@ -275,7 +275,7 @@ export const MASTER_BUGS: Bugs = {
       ],
     },
   },
-  'core/replication/backoff.ts': {
+  'protocol/outbound/backoff.ts': {
     'the backoff is not capped': {
       text: 'return random * Math.min(maxMs, baseMs * 2 ** doublings);',
       replacement: 'return random * Math.max(maxMs, baseMs * 2 ** doublings);',

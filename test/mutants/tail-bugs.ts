@@ -47,13 +47,13 @@ export const TAIL_BUGS: Bugs = {
       breaks: ['tail-matches-log'],
     },
   },
-  'core/concerns/read-concern.ts': {
+  'protocol/reads/read-concern.ts': {
     'a tail with read concern majority receives uncommitted entries': {
       text: "return concern === 'majority' ? Math.min(committed, length) : length;",
       replacement: 'return Math.max(committed, length, Number(concern.length < 0));',
       breaks: ['committed-is-final'],
       test: [
-        'core/concerns/read-concern.test.ts',
+        'protocol/reads/read-concern.test.ts',
         'shows uncommitted entries to a local read, but not to a majority read',
       ],
     },

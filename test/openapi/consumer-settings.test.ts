@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { SETTING_NAMES, SETTINGS } from '../../src/lib/consumers/settings.ts';
+import { SETTING_NAMES, SETTINGS } from '../../src/lib/protocol/consumers/settings.ts';
 import { textOf } from '../docs/pages.ts';
 
 const { schemas } = JSON.parse(textOf('src/lib/api/openapi.json')).components;

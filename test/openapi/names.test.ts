@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { it } from 'node:test';
-import { PROBLEMS } from '../../src/lib/http/problems.ts';
+import { PROBLEMS } from '../../src/lib/protocol/problems.ts';
 import { ROOT, textOf } from '../docs/pages.ts';
 import { DOCUMENT, objects } from './document.ts';
 

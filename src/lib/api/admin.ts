@@ -4,10 +4,10 @@
  */
 import type { HandoverEnd } from '../core/election/handover.ts';
 import type { MasterInfo } from '../core/node-ports.ts';
-import { HttpProblem } from '../http/problems.ts';
 import { isBrowser } from '../http/server/csrf.ts';
 import { type RequestContext, sendJson } from '../http/server/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server/server.ts';
+import { HttpProblem } from '../protocol/problems.ts';
 import { type BodyOf, badRequest, type Fields, parseJson, requireObject } from '../wire/fields.ts';
 import { readJsonBody } from './json-body.ts';
 import { SMALL_BODY_BYTES_MAX } from './limits.ts';

@@ -11,12 +11,13 @@ import type { ServerResponse } from 'node:http';
 import { getTable } from '../consumers/replica.ts';
 import { type EpochStart, endOfStart, findEpochStart, WHOLE_LIST } from '../core/log/epochs.ts';
 import type { Role } from '../core/role.ts';
-import { HttpProblem } from '../http/problems.ts';
 import { toHttpProblem } from '../http/rejections.ts';
 import { isClosed } from '../http/server/closed.ts';
 import { positiveParameter } from '../http/server/query.ts';
 import { type RequestContext, readyForMore, writeAll } from '../http/server/request-context.ts';
 import { type Route, route } from '../http/server/server.ts';
+import { NDJSON } from '../protocol/appends/bulk-request.ts';
+import { HttpProblem } from '../protocol/problems.ts';
 import {
   type BackupEnd,
   checkBackupEnd,
@@ -24,7 +25,6 @@ import {
   listBaseEpochs,
 } from '../replication/backup-rules.ts';
 import { loadFrame } from '../replication/fetch-route.ts';
-import { NDJSON } from '../wire/bulk-request.ts';
 import { encodeFrame } from '../wire/frame.ts';
 import { BACKUPS_MAX } from './limits.ts';
 import type { NodePort } from './ports.ts';

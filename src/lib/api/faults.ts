@@ -6,10 +6,10 @@
  */
 
 import type { Member } from '../core/member-list.ts';
-import { HttpProblem } from '../http/problems.ts';
 import { decodePathSegment } from '../http/server/query.ts';
 import { type RequestContext, sendJson } from '../http/server/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../http/server/server.ts';
+import { HttpProblem } from '../protocol/problems.ts';
 import {
   callPeer,
   describeFailure,

@@ -4,9 +4,9 @@
  */
 
 import { requireContentType } from '../http/headers.ts';
-import { HttpProblem } from '../http/problems.ts';
 import { readBody } from '../http/server/body.ts';
 import type { RequestContext } from '../http/server/request-context.ts';
+import { HttpProblem } from '../protocol/problems.ts';
 import { toUtf8 } from '../wire/fields.ts';
 import { isUnquoted } from '../wire/json-hints.ts';
 import { SMALL_BODY_BYTES_MAX } from './limits.ts';

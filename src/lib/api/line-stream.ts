@@ -3,17 +3,17 @@
  * stream. Each result is a line of the response, and is written as soon as it is known.
  */
 
-import { BUFFER_FREE_BYTES } from '../http/byte-buffer.ts';
 import { BODY_TIMEOUT_MS } from '../http/limits.ts';
 import { memoryBudget } from '../http/memory-budget.ts';
-import { HttpProblem } from '../http/problems.ts';
 import { tooSlow } from '../http/server/body.ts';
 import { onImmediate } from '../http/server/immediate-queue.ts';
 import { type RequestContext, STREAMED } from '../http/server/request-context.ts';
 import { Reservation } from '../http/server/reservation.ts';
-import { type AppendResult, resultLine } from '../wire/append-result.ts';
-import { NDJSON } from '../wire/bulk-request.ts';
-import { LineSplitter, LineTooLong } from '../wire/lines.ts';
+import { type AppendResult, resultLine } from '../protocol/appends/append-result.ts';
+import { NDJSON } from '../protocol/appends/bulk-request.ts';
+import { BUFFER_FREE_BYTES } from '../protocol/encoding/byte-buffer.ts';
+import { LineSplitter, LineTooLong } from '../protocol/encoding/lines.ts';
+import { HttpProblem } from '../protocol/problems.ts';
 import { rejection } from './append/bulk-append.ts';
 
 /**

@@ -4,7 +4,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import { RESTORED_PREFIX } from '../core/log-id.ts';
+import { RESTORED_PREFIX } from '../protocol/cluster/log-id.ts';
 import { LogCopier } from '../storage/copy-log.ts';
 import { Directory } from '../storage/directory.ts';
 import {

@@ -4,12 +4,12 @@ import { CancelScope } from '../client/cancel-scope.ts';
 import { NoAnswerError } from '../client/errors.ts';
 import { type Transport, toClientError } from '../client/transport.ts';
 import type { Frame } from '../core/protocol.ts';
-import { ByteBudget } from '../http/byte-buffer.ts';
-import { readChunks } from '../http/outbound/chunks.ts';
+import { ByteBudget } from '../protocol/encoding/byte-buffer.ts';
+import { LineSplitter } from '../protocol/encoding/lines.ts';
+import { FRAME_LINE_BYTES_MAX } from '../protocol/limits.ts';
+import { readChunks } from '../protocol/outbound/chunks.ts';
 import type { BackupEnd } from '../replication/backup-rules.ts';
 import { readFrame } from '../wire/frame.ts';
-import { FRAME_LINE_BYTES_MAX } from '../wire/limits.ts';
-import { LineSplitter } from '../wire/lines.ts';
 
 /** How long to wait for the health of further nodes after one has responded, in ms. */
 const HEALTH_GRACE_MS = 1000;

@@ -8,7 +8,7 @@ import {
   type Retry,
 } from '../../client.ts';
 import { urlOfNode } from '../client/routing/node-pool.ts';
-import { describeTlsError } from '../http/outbound/tls-errors.ts';
+import { describeTlsError } from '../protocol/outbound/tls-errors.ts';
 import { EnvParser } from '../runtime/config/env-parser.ts';
 import { addressSpaceProblem } from '../runtime/process/address-space.ts';
 import type { NodeResponse } from './cluster-view.ts';

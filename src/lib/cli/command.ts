@@ -1,6 +1,6 @@
 /** Command definitions. One option table per command drives both argument parsing and `--help`. */
 import { parseArgs } from 'node:util';
-import { isDate, parseTime, UNITS_MS } from '../http/parse-time.ts';
+import { isDate, parseTime, UNITS_MS } from '../protocol/encoding/parse-time.ts';
 import { formatColumns, wrapText } from '../runtime/config/help/columns.ts';
 import { didYouMean } from './did-you-mean.ts';
 import { parseDuration } from './duration.ts';

@@ -11,7 +11,7 @@ import { ConsumerRequests } from '../client/consume/requests.ts';
 import { NodePool } from '../client/routing/node-pool.ts';
 import { copyFilter, matchesFilter, type TagFilter } from '../client/tags.ts';
 import { Transport } from '../client/transport.ts';
-import { describeMatches as describeSorted } from '../consumers/difference-text.ts';
+import { describeMatches as describeSorted } from '../protocol/consumers/difference-text.ts';
 import { findToken } from './cluster.ts';
 import type { Call } from './command.ts';
 import { note, UsageError } from './errors.ts';

@@ -4,7 +4,7 @@
  * stripped from every line, since concatenated files may each have a mark. If the input has no LF
  * at all, CR ends a line, as in "CSV (Macintosh)".
  */
-import { MESSAGE_BYTES_CEILING } from '../wire/limits.ts';
+import { MESSAGE_BYTES_CEILING } from '../protocol/limits.ts';
 import { CommandError, EXIT } from './errors.ts';
 
 const NEWLINE = 0x0a; // \n

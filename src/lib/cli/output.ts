@@ -1,7 +1,7 @@
 /** CLI output: results go to stdout, everything else to stderr. */
 import { once } from 'node:events';
 import type { Entry } from '../../client.ts';
-import { BACKLOG_MAX } from '../consumers/limits.ts';
+import { BACKLOG_MAX } from '../protocol/consumers/limits.ts';
 import { escapeControls, printableJson } from '../runtime/logging/printable.ts';
 import type { Call, Options } from './command.ts';
 import { formatDistance } from './duration.ts';

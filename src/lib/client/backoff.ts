@@ -3,7 +3,7 @@
  * because a call that retries without limit, such as an append while there is no master, would
  * otherwise stall silently.
  */
-import { backoffMs } from '../core/replication/backoff.ts';
+import { backoffMs } from '../protocol/outbound/backoff.ts';
 import type { CancelScope } from './cancel-scope.ts';
 import { ElectionError, type NoAnswerError, type ProblemError, retryAfterMs } from './errors.ts';
 import type { StallWarning } from './stall-warning.ts';

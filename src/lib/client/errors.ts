@@ -3,7 +3,7 @@
  * response (NoAnswerError): a refused or reset connection, a timeout, a truncated body, or HTML
  * instead of JSON.
  */
-import { describeTlsError } from '../http/outbound/tls-errors.ts';
+import { describeTlsError } from '../protocol/outbound/tls-errors.ts';
 import { brandErrors } from './brand.ts';
 import type { LogReset } from './responses.ts';
 

@@ -2,7 +2,7 @@
  * Notices options that a call does not have. Ignoring `unles` would store a duplicate, so a misspelled option throws.
  * Any other only gets a warning, because programs pass one object to several calls, with fields of their own.
  */
-import { SETTING_NAMES, SETTINGS, type SettingName } from '../consumers/settings.ts';
+import { SETTING_NAMES, SETTINGS, type SettingName } from '../protocol/consumers/settings.ts';
 import type { HandoverOptions } from './admin/handover.ts';
 import type { ChangeOptions } from './admin/members.ts';
 import type { PendingOptions, RetryOptions } from './consume/pending.ts';

@@ -1,8 +1,8 @@
 /** The options of the client and its calls, with their validation and defaults. */
 
-import type { ReadConcern as ShownConcern } from '../core/concerns/read-concern.ts';
-import { isIdempotencyKey } from '../core/keys/key-rules.ts';
-import { READ_WAIT_MS } from '../wire/limits.ts';
+import { isIdempotencyKey } from '../protocol/appends/key-rules.ts';
+import { READ_WAIT_MS } from '../protocol/limits.ts';
+import type { ReadConcern as ShownConcern } from '../protocol/reads/read-concern.ts';
 import type { Retry } from './backoff.ts';
 import type { LogReset, WriteConcern } from './responses.ts';
 import type { TagFilter, Tags, Unless } from './tags.ts';

@@ -1,5 +1,5 @@
 /** Types and parsers for the responses about entries: receipts, entries and tail resets. */
-import type { WriteConcern } from '../core/concerns/write-concern-value.ts';
+import type { WriteConcern } from '../protocol/appends/write-concern-value.ts';
 
 export type { WriteConcern };
 

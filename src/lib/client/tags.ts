@@ -3,13 +3,13 @@
  * which would reject a whole bulk request for one invalid append.
  */
 
+import { splitEventId } from '../protocol/reads/event-id-format.ts';
 import {
   hasListPerMessage,
   type TagErrors,
   validateFilter,
   validateTagList,
-} from '../core/tags/validation.ts';
-import { splitEventId } from '../wire/event-id-format.ts';
+} from '../protocol/tags/validation.ts';
 
 /**
  * Selects messages by their tags. `['a', 'b']` matches a message that has both tags, and

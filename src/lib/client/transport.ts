@@ -3,12 +3,12 @@
  * response counts as no response.
  */
 
-import { backoffMs } from '../core/replication/backoff.ts';
-import { sendWithToken } from '../http/outbound/bearer-token.ts';
-import { readChunks } from '../http/outbound/chunks.ts';
-import { oneShotBody } from '../http/outbound/one-shot-body.ts';
-import { describeTlsError } from '../http/outbound/tls-errors.ts';
-import { withoutQuotes } from '../http/quoted-string.ts';
+import { withoutQuotes } from '../protocol/encoding/quoted-string.ts';
+import { backoffMs } from '../protocol/outbound/backoff.ts';
+import { sendWithToken } from '../protocol/outbound/bearer-token.ts';
+import { readChunks } from '../protocol/outbound/chunks.ts';
+import { oneShotBody } from '../protocol/outbound/one-shot-body.ts';
+import { describeTlsError } from '../protocol/outbound/tls-errors.ts';
 import { Backoff, type RetryOptions } from './backoff.ts';
 import { CancelScope } from './cancel-scope.ts';
 import {

@@ -10,9 +10,9 @@ import type { ConfirmEnd } from '../core/concerns/read-index.ts';
 import type { Master } from '../core/master.ts';
 import type { Node } from '../core/node.ts';
 import type { Rejection } from '../core/rejection.ts';
+import { MAJORITY_WAIT_MS } from '../protocol/consumers/limits.ts';
 import type { Consumer } from './consumer.ts';
 import { type Coordinator, getCoordinator } from './coordinator.ts';
-import { MAJORITY_WAIT_MS } from './limits.ts';
 
 const NOT_REPLICATED: Rejection = { kind: 'rejected', problem: 'not-replicated' };
 

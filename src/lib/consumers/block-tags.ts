@@ -8,7 +8,7 @@
 import type { Log } from '../core/log/log.ts';
 import type { ChunkTags } from '../core/tags/chunk-tags.ts';
 import type { TagSearch } from '../core/tags/tag-search.ts';
-import type { TagFilter } from '../core/tags/tags.ts';
+import type { TagFilter } from '../protocol/tags/tags.ts';
 
 const CACHE_BYTES = 4 * 1024 * 1024;
 /** The memory of a cached block without its tags, roughly. */

@@ -4,7 +4,8 @@
  */
 
 import type { Rejection } from '../core/rejection.ts';
-import type { TagFilter } from '../core/tags/tags.ts';
+import type { SettingsRequest, SortedFilter } from '../protocol/consumers/settings.ts';
+import type { TagFilter } from '../protocol/tags/tags.ts';
 import { type Command, noSuchConsumer } from './access.ts';
 import type { Consumer } from './consumer.ts';
 import type { Coordinator } from './coordinator.ts';
@@ -12,7 +13,6 @@ import type { Metered } from './metered-log.ts';
 import { ReplayPlan, type ReplayRequest } from './replay.ts';
 import type { ResetRequest } from './reset.ts';
 import { beginSelection } from './searches.ts';
-import type { SettingsRequest, SortedFilter } from './settings.ts';
 import type { ConsumerState } from './state.ts';
 import { DEAD, DELAYED, type OpenMessage } from './state.ts';
 

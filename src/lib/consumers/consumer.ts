@@ -9,16 +9,17 @@
  */
 
 import { DamagedError } from '../core/log/cold-log.ts';
-import type { BlockTags } from './block-tags.ts';
-import type { Delivery, DeliveryId, Settled, Settlement, Snooze } from './delivery.ts';
-import { DueTimes } from './due-times.ts';
 import {
   DEAD_MAX,
   ERROR_LENGTH_MAX,
   OPEN_MAX,
   TURN_KEYS_MAX,
   TURN_RELEASES_MAX,
-} from './limits.ts';
+} from '../protocol/consumers/limits.ts';
+import { computeRetryDelay } from '../protocol/consumers/settings.ts';
+import type { BlockTags } from './block-tags.ts';
+import type { Delivery, DeliveryId, Settled, Settlement, Snooze } from './delivery.ts';
+import { DueTimes } from './due-times.ts';
 import { Matches } from './matches.ts';
 import type { MeteredLog } from './metered-log.ts';
 import { NO_SUCCESSOR } from './order-keys.ts';
@@ -27,7 +28,6 @@ import { RateLimits } from './rate-limits.ts';
 import { ReadyLag } from './ready-lag.ts';
 import { ReadyQueue } from './ready-queue.ts';
 import { ConsumerRetention } from './retention.ts';
-import { computeRetryDelay } from './settings.ts';
 import {
   type ConsumerState,
   createOpenMessage,

@@ -13,23 +13,14 @@ import type { MasterService, ServiceHost } from '../core/master-service.ts';
 import type { Prepare } from '../core/protocol.ts';
 import { damageRejection, type Rejection } from '../core/rejection.ts';
 import { NO_VERSION } from '../core/side-table.ts';
-import { BackgroundWork } from './background-work.ts';
-import { BlockTags } from './block-tags.ts';
-import { Consumer, type ConsumerHost } from './consumer.ts';
-import type { Settlement, Snooze } from './delivery.ts';
-import { explainDifference } from './difference-text.ts';
-import { deriveIdPrefix, isOpenIdempotencyKey } from './idempotency-keys.ts';
+import { explainDifference } from '../protocol/consumers/difference-text.ts';
 import {
   CONSUMERS_MAX,
   OPEN_GUARANTEED,
   TABLE_ERRORS_LENGTH_MAX,
   TABLE_OPEN_MAX,
   TABLE_PAUSED_TAGS_LENGTH_MAX,
-} from './limits.ts';
-import type { MeteredLog } from './metered-log.ts';
-import type { ReplayPlan } from './replay.ts';
-import type { ConsumerReplica } from './replica.ts';
-import { buildReset, findEarlierReset, type ResetRequest, resolveTarget } from './reset.ts';
+} from '../protocol/consumers/limits.ts';
 import {
   type ConsumerSettings,
   DEFAULT_SETTINGS,
@@ -38,7 +29,16 @@ import {
   type SettingsRequest,
   type SortedFilter,
   type TableFeature,
-} from './settings.ts';
+} from '../protocol/consumers/settings.ts';
+import { BackgroundWork } from './background-work.ts';
+import { BlockTags } from './block-tags.ts';
+import { Consumer, type ConsumerHost } from './consumer.ts';
+import type { Settlement, Snooze } from './delivery.ts';
+import { deriveIdPrefix, isOpenIdempotencyKey } from './idempotency-keys.ts';
+import type { MeteredLog } from './metered-log.ts';
+import type { ReplayPlan } from './replay.ts';
+import type { ConsumerReplica } from './replica.ts';
+import { buildReset, findEarlierReset, type ResetRequest, resolveTarget } from './reset.ts';
 import { type ConsumerState, DEAD, findFloor, listNeededFeatures } from './state.ts';
 import { encodeDefinition } from './stored-definition.ts';
 import { newState } from './table.ts';

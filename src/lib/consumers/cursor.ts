@@ -3,10 +3,10 @@
  * is counted once, and subtracted when the position passes it, so the backlog is known without a search.
  */
 
-import type { TagFilter } from '../core/tags/tags.ts';
-import { BACKLOG_MAX } from './limits.ts';
+import { BACKLOG_MAX } from '../protocol/consumers/limits.ts';
+import { createFilter } from '../protocol/consumers/settings.ts';
+import type { TagFilter } from '../protocol/tags/tags.ts';
 import type { MeteredLog } from './metered-log.ts';
-import { createFilter } from './settings.ts';
 import type { ConsumerState } from './state.ts';
 
 /** The most matches that one step of a search returns. */

@@ -4,10 +4,10 @@
  * only what has entered or left the window.
  */
 
-import type { TagFilter } from '../core/tags/tags.ts';
-import { BACKLOG_MAX } from './limits.ts';
+import { BACKLOG_MAX } from '../protocol/consumers/limits.ts';
+import type { SortedFilter } from '../protocol/consumers/settings.ts';
+import type { TagFilter } from '../protocol/tags/tags.ts';
 import type { MeteredLog } from './metered-log.ts';
-import type { SortedFilter } from './settings.ts';
 import { type ConsumerState, DELAYED, READY } from './state.ts';
 
 const counts = new WeakMap<ConsumerState, DelayedCount>();

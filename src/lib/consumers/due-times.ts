@@ -8,9 +8,9 @@
  */
 
 import { DueQueue } from '../core/due-queue.ts';
-import { DELAY_MS_MAX, NACK_DELAY_MS_MAX } from './limits.ts';
+import { DELAY_MS_MAX, NACK_DELAY_MS_MAX } from '../protocol/consumers/limits.ts';
+import { computeRetryDelay } from '../protocol/consumers/settings.ts';
 import type { MeteredLog } from './metered-log.ts';
-import { computeRetryDelay } from './settings.ts';
 import type { ConsumerState, OpenMessage } from './state.ts';
 
 /** The timer fires at most this often, in ms. */

@@ -5,8 +5,9 @@
  *
  * Other systems store these keys, so the derivation must never change.
  */
-import { halfSipHash } from '../core/keys/half-sip-hash.ts';
+
 import { type EpochStart, findEpochStart } from '../core/log/epochs.ts';
+import { halfSipHash } from '../protocol/encoding/half-sip-hash.ts';
 import type { ConsumerState } from './state.ts';
 
 const ALPHABET = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';

@@ -1,9 +1,9 @@
 /** The key of a message under `orderBy`, and the filter for the messages of one key. */
 
-import type { HashKey } from '../core/keys/half-sip-hash.ts';
 import type { Rejection } from '../core/rejection.ts';
-import { hashTag, splitTags, TagFilter } from '../core/tags/tags.ts';
-import type { ConsumerSettings } from './settings.ts';
+import type { ConsumerSettings } from '../protocol/consumers/settings.ts';
+import type { HashKey } from '../protocol/encoding/half-sip-hash.ts';
+import { hashTag, splitTags, TagFilter } from '../protocol/tags/tags.ts';
 
 /** Rejects a key that no message of this consumer can have. */
 export function checkOrderKey({ orderBy }: ConsumerSettings, key: string | null): Rejection | null {

@@ -3,7 +3,7 @@
  * those that wait for their order key. A restart replaces the cursor and the keys, so do not keep either.
  */
 
-import type { TagFilter } from '../core/tags/tags.ts';
+import type { TagFilter } from '../protocol/tags/tags.ts';
 import { Cursor } from './cursor.ts';
 import type { DueTimes } from './due-times.ts';
 import type { MeteredLog } from './metered-log.ts';

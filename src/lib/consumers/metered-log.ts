@@ -8,7 +8,7 @@
 import { DamagedError, unlessDamaged } from '../core/log/cold-log.ts';
 import type { Log } from '../core/log/log.ts';
 import { TagSearch } from '../core/tags/tag-search.ts';
-import type { TagFilter } from '../core/tags/tags.ts';
+import type { TagFilter } from '../protocol/tags/tags.ts';
 import type { BlockTags } from './block-tags.ts';
 
 /** The work of one turn. Handling one message counts as 1. */

@@ -3,9 +3,9 @@
 import type { AgeIndex } from '../core/log/age-index.ts';
 import { CHUNK_BYTES } from '../core/log/chunk.ts';
 import type { RetentionLimits } from '../core/retention.ts';
+import type { ConsumerSettings } from '../protocol/consumers/settings.ts';
 import type { Consumer } from './consumer.ts';
 import type { Metered, MeteredLog } from './metered-log.ts';
-import type { ConsumerSettings } from './settings.ts';
 import { findFloor } from './state.ts';
 
 export interface OldestStatus {

@@ -5,10 +5,10 @@
  */
 
 import { DueQueue } from '../core/due-queue.ts';
-import { TagFilter } from '../core/tags/tags.ts';
+import { BACKLOG_MAX, TURN_KEYS_MAX } from '../protocol/consumers/limits.ts';
+import { TagFilter } from '../protocol/tags/tags.ts';
 import type { BlockTags } from './block-tags.ts';
 import { findKeyTag, KeyFilter } from './key-filter.ts';
-import { BACKLOG_MAX, TURN_KEYS_MAX } from './limits.ts';
 import type { MeteredLog } from './metered-log.ts';
 import type { ConsumerState } from './state.ts';
 

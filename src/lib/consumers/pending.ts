@@ -1,10 +1,10 @@
 /** Lists a consumer's pending messages, on any node, as of the request. */
 
-import type { TagFilter } from '../core/tags/tags.ts';
+import { createFilter } from '../protocol/consumers/settings.ts';
+import type { TagFilter } from '../protocol/tags/tags.ts';
 import { KeyFilter } from './key-filter.ts';
 import type { Metered } from './metered-log.ts';
 import { beginSelection } from './searches.ts';
-import { createFilter } from './settings.ts';
 import { type ConsumerState, DEAD, DELAYED, IN_FLIGHT, type OpenMessage } from './state.ts';
 
 export const PENDING_STATES = [

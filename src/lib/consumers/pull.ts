@@ -9,13 +9,13 @@
 import { DamagedError } from '../core/log/cold-log.ts';
 import type { Master } from '../core/master.ts';
 import type { Rejection } from '../core/rejection.ts';
-import type { TagFilter } from '../core/tags/tags.ts';
+import { hasRateLimit } from '../protocol/consumers/settings.ts';
+import type { TagFilter } from '../protocol/tags/tags.ts';
 import { awaitMajority, noSuchConsumer } from './access.ts';
 import type { Consumer } from './consumer.ts';
 import { type Coordinator, getCoordinator } from './coordinator.ts';
 import type { Delivery, DeliveryId, Settled, Settlement } from './delivery.ts';
 import type { MeteredLog } from './metered-log.ts';
-import { hasRateLimit } from './settings.ts';
 
 /** A pull that has a message takes more for at most this part of the ack timeout. */
 const COLLECT_SHARE_MAX = 0.1;

@@ -4,7 +4,7 @@
  * takeover is taken.
  */
 
-import { RATE_KEYS_MAX } from './limits.ts';
+import { RATE_KEYS_MAX } from '../protocol/consumers/limits.ts';
 import type { ConsumerState } from './state.ts';
 
 /**

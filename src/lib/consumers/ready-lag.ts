@@ -5,9 +5,9 @@
  */
 
 import { unlessDamaged } from '../core/log/cold-log.ts';
-import type { TagFilter } from '../core/tags/tags.ts';
+import { OPEN_MAX } from '../protocol/consumers/limits.ts';
+import type { TagFilter } from '../protocol/tags/tags.ts';
 import type { DueTimes } from './due-times.ts';
-import { OPEN_MAX } from './limits.ts';
 import type { Matches } from './matches.ts';
 import type { MeteredLog } from './metered-log.ts';
 import type { RateLimits } from './rate-limits.ts';

@@ -6,10 +6,10 @@
 
 import type { Replica } from '../core/log/replica.ts';
 import type { Rejection } from '../core/rejection.ts';
+import { BACKLOG_MAX } from '../protocol/consumers/limits.ts';
 import type { Consumer } from './consumer.ts';
 import { hashToPrefix } from './idempotency-keys.ts';
 import { checkOrderKey, KeyFilter } from './key-filter.ts';
-import { BACKLOG_MAX } from './limits.ts';
 import type { MeteredLog } from './metered-log.ts';
 import { addReplayedRange, clipReplayedRanges } from './replayed-ranges.ts';
 import { deriveKeySalt, type ResetRequest, rememberRequest, resolveTarget } from './reset.ts';

@@ -1,8 +1,9 @@
 /** A replica whose side table has the consumers. */
-import type { HashKey } from '../core/keys/half-sip-hash.ts';
+
 import { type Journal, MEMORY } from '../core/log/journal.ts';
 import { Replica, type Restored } from '../core/log/replica.ts';
 import type { Role } from '../core/role.ts';
+import type { HashKey } from '../protocol/encoding/half-sip-hash.ts';
 import { ConsumerTable, type TableStore } from './table.ts';
 
 export interface ConsumerJournal extends Journal {

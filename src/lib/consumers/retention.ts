@@ -3,11 +3,11 @@
  * `trim-gate.ts` decides how far. After `Paused` or a `DamagedError`, the next call continues.
  */
 
-import { TagFilter } from '../core/tags/tags.ts';
-import { BACKLOG_MAX } from './limits.ts';
+import { BACKLOG_MAX } from '../protocol/consumers/limits.ts';
+import type { SortedFilter } from '../protocol/consumers/settings.ts';
+import { TagFilter } from '../protocol/tags/tags.ts';
 import type { Matches } from './matches.ts';
 import type { MeteredLog } from './metered-log.ts';
-import type { SortedFilter } from './settings.ts';
 import type { ConsumerState, OpenMessage } from './state.ts';
 
 /** What retention may do to its consumer. */

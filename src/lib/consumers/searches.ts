@@ -1,6 +1,7 @@
 /** Searches of the log that continue over several turns. */
-import type { TagFilter } from '../core/tags/tags.ts';
-import { BACKLOG_MAX } from './limits.ts';
+
+import { BACKLOG_MAX } from '../protocol/consumers/limits.ts';
+import type { TagFilter } from '../protocol/tags/tags.ts';
 import type { Metered, MeteredLog } from './metered-log.ts';
 
 /** Counts the matches from a seq on. */

@@ -13,7 +13,7 @@ import {
   pickSettings,
   type SortedFilter,
   type TableFeature,
-} from './settings.ts';
+} from '../protocol/consumers/settings.ts';
 
 // The statuses of an open message. The numbers are stored in `consumers.json` and sent in frames.
 

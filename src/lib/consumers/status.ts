@@ -1,9 +1,9 @@
 /** Computes what `GET /consumers` reports, from the replicated state and the log, on any node. */
 
 import { unlessDamaged } from '../core/log/cold-log.ts';
+import { BACKLOG_MAX } from '../protocol/consumers/limits.ts';
 import { Consumer, type ConsumerHost } from './consumer.ts';
 import type { DelayedCount } from './delayed-count.ts';
-import { BACKLOG_MAX } from './limits.ts';
 import type { MeteredLog } from './metered-log.ts';
 import type { ConsumerState } from './state.ts';
 

@@ -3,7 +3,6 @@
  * of the features that the consumer needs. An older version therefore accepts a table exactly if it can run it.
  */
 
-import { ALTERNATIVES_MAX, brokenTagRule, TAGS_MAX } from '../core/tags/tags.ts';
 import {
   type ConsumerSettings,
   DEFAULT_SETTINGS,
@@ -15,7 +14,8 @@ import {
   type SettingName,
   type SettingRule,
   type TableFeature,
-} from './settings.ts';
+} from '../protocol/consumers/settings.ts';
+import { ALTERNATIVES_MAX, brokenTagRule, TAGS_MAX } from '../protocol/tags/tags.ts';
 import type { Definition } from './state.ts';
 
 export interface StoredDefinition extends Omit<Definition, 'settings' | 'features'> {

@@ -3,8 +3,8 @@
  * Changes accumulate until a stream can send them, so one version covers many pulls.
  */
 
-import { lacksFeature } from '../core/features.ts';
 import { NO_VERSION, type TableSource } from '../core/side-table.ts';
+import { lacksFeature } from '../protocol/cluster/features.ts';
 import type { Consumer } from './consumer.ts';
 import { buildChange, type ConsumerChange } from './state.ts';
 import type { ConsumerTable, TableUpdate } from './table.ts';

@@ -11,9 +11,9 @@
  */
 
 import { type Ballot, isSameBallot } from '../core/ballot.ts';
-import { FEATURES, type Feature, lacksFeature } from '../core/features.ts';
 import type { EpochStart } from '../core/log/epochs.ts';
 import type { SideTable, TableVersion } from '../core/side-table.ts';
+import { FEATURES, type Feature, lacksFeature } from '../protocol/cluster/features.ts';
 import {
   applyChange,
   buildChange,

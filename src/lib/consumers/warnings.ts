@@ -2,9 +2,14 @@
 
 import type { AgeIndex } from '../core/log/age-index.ts';
 import type { ServiceHost } from '../core/master-service.ts';
+import {
+  DEAD_MAX,
+  OPEN_GUARANTEED,
+  OPEN_MAX,
+  TABLE_OPEN_MAX,
+} from '../protocol/consumers/limits.ts';
 import type { Consumer } from './consumer.ts';
 import type { Snooze } from './delivery.ts';
-import { DEAD_MAX, OPEN_GUARANTEED, OPEN_MAX, TABLE_OPEN_MAX } from './limits.ts';
 
 /** Each kind of warning is logged at most this often for one consumer, in ms. */
 export const WARNING_INTERVAL_MS = 60_000;

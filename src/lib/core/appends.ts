@@ -4,10 +4,10 @@
  * if `w` nodes have stored its entries, and otherwise waits for their acks.
  */
 
+import { bytesOfKey } from '../protocol/appends/key-rules.ts';
+import type { WriteConcern } from '../protocol/appends/write-concern-value.ts';
 import type { WaitEnd, Waiter, WriteConcernTracker } from './concerns/write-concern.ts';
-import type { WriteConcern } from './concerns/write-concern-value.ts';
 import { compareWithRun, type KeyLookup, type Original } from './keys/key-lookup.ts';
-import { bytesOfKey } from './keys/key-rules.ts';
 import { measureMessages } from './log/log.ts';
 import type { PackedMessages } from './log/messages.ts';
 import type { Replica } from './log/replica.ts';

@@ -3,7 +3,7 @@
  * It feeds health and readiness; `election/election-timer.ts` decides when to campaign. All times
  * are in ms.
  */
-import { lacksFeature } from './features.ts';
+import { lacksFeature } from '../protocol/cluster/features.ts';
 import type { HeartbeatRequest } from './protocol.ts';
 
 export class MasterContact {

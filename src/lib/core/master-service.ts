@@ -2,7 +2,7 @@
  * The port to a service of the master: the rules that change the side table (`side-table.ts`). Each candidate
  * creates its own service, which must be as deterministic as the core.
  */
-import type { Feature } from './features.ts';
+import type { Feature } from '../protocol/cluster/features.ts';
 import type { Prepare } from './protocol.ts';
 import type { LogEvent } from './rejection.ts';
 import { ALLOW_ALL_TRIMS, type TrimPermission } from './retention.ts';

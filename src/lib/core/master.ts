@@ -13,6 +13,9 @@
  * of a newer master.
  */
 
+import type { WriteConcern } from '../protocol/appends/write-concern-value.ts';
+import { lacksFeature } from '../protocol/cluster/features.ts';
+import type { BlockedRange, SecondaryHealth } from '../protocol/cluster/secondary-health.ts';
 import { type Accepted, type AppendRequest, Appends } from './appends.ts';
 import {
   type CheckKind,
@@ -27,14 +30,12 @@ import {
   type Waiter,
   WriteConcernTracker,
 } from './concerns/write-concern.ts';
-import type { WriteConcern } from './concerns/write-concern-value.ts';
 import { Drain } from './drain.ts';
 import { withSafeWriteConcern } from './election/append-admission.ts';
 import { ListedVoters } from './election/listed-voters.ts';
 import { type ChangeRequest, MemberChanges } from './election/member-changes.ts';
 import { isUnreachableByMajority, unreachableReason } from './election/one-way-partition.ts';
 import { QuorumCheck } from './election/quorum-check.ts';
-import { lacksFeature } from './features.ts';
 import { Applier } from './log/apply.ts';
 import { unlessDamaged } from './log/cold-log.ts';
 import { hasTags } from './log/messages.ts';
@@ -58,7 +59,6 @@ import { Cluster, type Holders, type Quorum, type StreamFailure } from './replic
 import type { Demand } from './replication/linger.ts';
 import type { Peer } from './replication/peer.ts';
 import { reportsNewerBallot } from './replication/response-validation.ts';
-import type { BlockedRange, SecondaryHealth } from './replication/secondary-health.ts';
 import { KEEP_ALL, Retention } from './retention.ts';
 import { Role } from './role.ts';
 import type { OpaqueSnapshot } from './side-table.ts';

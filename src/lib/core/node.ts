@@ -9,6 +9,7 @@
  *   either    -> secondary   a newer ballot, too few promises, or loss of quorum
  */
 
+import { FEATURES, lacksFeature } from '../protocol/cluster/features.ts';
 import { type Ballot, compareBallots, isSameBallot } from './ballot.ts';
 import type { ConfirmEnd } from './concerns/read-index.ts';
 import { Abdication } from './election/abdication.ts';
@@ -20,7 +21,6 @@ import { MasterReachability } from './election/master-reachability.ts';
 import { type MembersConfig, Membership } from './election/membership.ts';
 import { ElectionStats } from './election/stats.ts';
 import type { FaultRolls } from './faults.ts';
-import { FEATURES, lacksFeature } from './features.ts';
 import { FollowedMaster } from './followed-master.ts';
 import { Applier } from './log/apply.ts';
 import { Replica } from './log/replica.ts';

@@ -4,11 +4,11 @@
  * the same result as if it had been sent alone.
  */
 
+import type { WriteConcern } from '../protocol/appends/write-concern-value.ts';
 import type { AppendLookup, LookupRequest } from './append-lookup.ts';
 import type { Accepted, AppendRequest } from './appends.ts';
 import type { ConfirmEnd } from './concerns/read-index.ts';
 import { nodesRequired, type WaitEnd, type Waiter } from './concerns/write-concern.ts';
-import type { WriteConcern } from './concerns/write-concern-value.ts';
 import { messageText, type PackedMessages, sliceMessages } from './log/messages.ts';
 import type { Master } from './master.ts';
 import type { Node } from './node.ts';

@@ -1,8 +1,8 @@
 /**
- * The rejections that the core returns and the events that it logs. `http/problems.ts` maps
+ * The rejections that the core returns and the events that it logs. `protocol/problems.ts` maps
  * rejections to HTTP responses.
  */
-import type { Feature } from './features.ts';
+import type { Feature } from '../protocol/cluster/features.ts';
 import type { DamagedError } from './log/cold-log.ts';
 import type { Frame } from './protocol.ts';
 import type { FullLogCause } from './retention.ts';

@@ -2,8 +2,9 @@
  * The port to a side table: state that every node keeps beside its log, and that the master replicates in
  * frames of its own. The core orders the table's versions and recovers the newest, but never reads its content.
  */
+
+import type { Feature } from '../protocol/cluster/features.ts';
 import { type Ballot, compareBallots } from './ballot.ts';
-import type { Feature } from './features.ts';
 
 /** The count of a table that a node does not have. */
 export const NO_VERSION = -1;

@@ -4,7 +4,7 @@ import { formatValue } from '../client/arguments.ts';
 import { formatError, readProperty } from '../client/consume/error-text.ts';
 import { createUnreportedFailure, type FinalContext } from '../client/consume/final-failure.ts';
 import { FINAL_FAILURE, type InternalOptions } from '../client/consume/work-options.ts';
-import { isIntegerIn, SETTINGS } from '../consumers/settings.ts';
+import { isIntegerIn, SETTINGS } from '../protocol/consumers/settings.ts';
 
 type JobHandler = (job: Delivery) => unknown;
 

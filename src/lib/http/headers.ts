@@ -1,9 +1,9 @@
 /** Parses request headers as their RFCs define them. No header is assumed to be well-formed. */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
-import { isIdempotencyKey, KEY_LENGTH_MAX } from '../core/keys/key-rules.ts';
-import { HttpProblem } from './problems.ts';
-import { unquote, withoutQuotes } from './quoted-string.ts';
+import { isIdempotencyKey, KEY_LENGTH_MAX } from '../protocol/appends/key-rules.ts';
+import { unquote, withoutQuotes } from '../protocol/encoding/quoted-string.ts';
+import { HttpProblem } from '../protocol/problems.ts';
 
 /** Throws a 415 unless the body is uncompressed UTF-8 of type `expected`. */
 export function requireContentType(req: IncomingMessage, expected: string): void {

@@ -2,7 +2,7 @@
  * The memory that the requests of this process may use together. It has three fixed shares, so that
  * paused readers cannot take the memory of uploads or of the blocks that other readers need.
  */
-import { BUFFER_FREE_BYTES, ByteBudget } from './byte-buffer.ts';
+import { BUFFER_FREE_BYTES, ByteBudget } from '../protocol/encoding/byte-buffer.ts';
 import {
   BLOCKS_BYTES_MAX,
   BODIES_BYTES_MAX,

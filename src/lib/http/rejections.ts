@@ -1,7 +1,8 @@
 /** Turns the core's rejections into problems. */
-import { MAJORITY_WAIT_MS } from '../consumers/limits.ts';
+
 import type { Rejection } from '../core/rejection.ts';
-import { HttpProblem } from './problems.ts';
+import { MAJORITY_WAIT_MS } from '../protocol/consumers/limits.ts';
+import { HttpProblem } from '../protocol/problems.ts';
 
 /** Converts a rejection of the core into a problem. */
 export function toHttpProblem(rejection: Rejection): HttpProblem {

@@ -4,7 +4,7 @@
  */
 import type { Decision, Tags } from '../../client.ts';
 import { copyTags } from '../client/tags.ts';
-import { BATCH_MESSAGES_MAX } from '../wire/limits.ts';
+import { BATCH_MESSAGES_MAX } from '../protocol/limits.ts';
 
 /** Even if each character is escaped, a name fits into an index entry. */
 const NAME_LENGTH_MAX = 255;

@@ -1,5 +1,5 @@
 /** Decides which sent rows to send again when the cluster has another log than before, or a shorter one. */
-import { RESTORED_PREFIX } from '../core/log-id.ts';
+import { RESTORED_PREFIX } from '../protocol/cluster/log-id.ts';
 import type { Progress, RelayStore, Row } from './relay-store.ts';
 
 /** The result of a linearizable read. */

@@ -7,7 +7,6 @@ import { rewind } from '../consumers/coordinator.ts';
 import { type ConsumerState, releaseIfInFlight } from '../consumers/state.ts';
 import { buildSnapshot, ConsumerTable, type TableSnapshot } from '../consumers/table.ts';
 import { type Ballot, ballotsCompatible, NO_BALLOT } from '../core/ballot.ts';
-import { halfSipHash } from '../core/keys/half-sip-hash.ts';
 import {
   countStarts,
   type EpochStart,
@@ -18,6 +17,7 @@ import type { Log } from '../core/log/log.ts';
 import type { Replica } from '../core/log/replica.ts';
 import type { Frame } from '../core/protocol.ts';
 import type { Rejection } from '../core/rejection.ts';
+import { halfSipHash } from '../protocol/encoding/half-sip-hash.ts';
 
 /** The last entry of a backup, with the ballot that wrote it. An empty backup has epoch 0. */
 export interface BackupEnd extends Ballot {

@@ -3,11 +3,11 @@
  * the master applies the frames. Every failure has the same meaning: the log was not fully read.
  */
 import type { Frame } from '../core/protocol.ts';
-import { ByteBudget } from '../http/byte-buffer.ts';
-import { readChunks } from '../http/outbound/chunks.ts';
+import { ByteBudget } from '../protocol/encoding/byte-buffer.ts';
+import { LineSplitter } from '../protocol/encoding/lines.ts';
+import { FRAME_LINE_BYTES_MAX } from '../protocol/limits.ts';
+import { readChunks } from '../protocol/outbound/chunks.ts';
 import { readFrame } from '../wire/frame.ts';
-import { FRAME_LINE_BYTES_MAX } from '../wire/limits.ts';
-import { LineSplitter } from '../wire/lines.ts';
 import { type Caller, callPeer, describeFailure } from './peer-rpc.ts';
 
 /**

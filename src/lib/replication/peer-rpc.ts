@@ -4,9 +4,9 @@
  */
 import { EPOCH_MAX } from '../core/ballot.ts';
 import { REQUEST_TIMED_OUT } from '../core/replication/peer-ports.ts';
-import { sendWithToken } from '../http/outbound/bearer-token.ts';
-import { readChunks } from '../http/outbound/chunks.ts';
-import { describeTlsError } from '../http/outbound/tls-errors.ts';
+import { sendWithToken } from '../protocol/outbound/bearer-token.ts';
+import { readChunks } from '../protocol/outbound/chunks.ts';
+import { describeTlsError } from '../protocol/outbound/tls-errors.ts';
 import { PEER_RESPONSE_BYTES_MAX } from './limits.ts';
 import type { Partition } from './partition.ts';
 import { discardConnection, fetchPeer, findDnsError } from './peer-fetch.ts';

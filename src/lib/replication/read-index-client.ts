@@ -4,7 +4,7 @@
  */
 import type { MasterInfo } from '../core/node-ports.ts';
 import { TIMER_MS_MAX } from '../http/limits.ts';
-import { HttpProblem } from '../http/problems.ts';
+import { HttpProblem } from '../protocol/problems.ts';
 import { isCount, tryParseObject } from '../wire/fields.ts';
 import { type Caller, describeFailure, requestPeer } from './peer-rpc.ts';
 

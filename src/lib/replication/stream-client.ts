@@ -6,9 +6,9 @@
 
 import type { Ack } from '../core/protocol.ts';
 import type { StreamFailure } from '../core/replication/cluster.ts';
-import { readChunks } from '../http/outbound/chunks.ts';
+import { LineSplitter } from '../protocol/encoding/lines.ts';
+import { readChunks } from '../protocol/outbound/chunks.ts';
 import { parseAck } from '../wire/ack.ts';
-import { LineSplitter } from '../wire/lines.ts';
 import { PEER_RESPONSE_BYTES_MAX, STREAM_END_MS } from './limits.ts';
 import { type Caller, callPeer, describeFailure, PeerRejection } from './peer-rpc.ts';
 import { FrameBody } from './stream-body.ts';

@@ -7,15 +7,15 @@ import type { MemberList } from '../core/member-list.ts';
 import type { Frame, HeartbeatRequest, HeartbeatResponse, Sender } from '../core/protocol.ts';
 import type { Rejection } from '../core/rejection.ts';
 import type { FrameResponse, Secondary } from '../core/secondary.ts';
-import { ByteBudget } from '../http/byte-buffer.ts';
 import { requireContentType } from '../http/headers.ts';
-import { HttpProblem } from '../http/problems.ts';
 import { toHttpProblem } from '../http/rejections.ts';
 import { type RequestContext, STREAMED } from '../http/server/request-context.ts';
+import { ByteBudget } from '../protocol/encoding/byte-buffer.ts';
+import { LineSplitter, LineTooLong } from '../protocol/encoding/lines.ts';
+import { FRAME_LINE_BYTES_MAX } from '../protocol/limits.ts';
+import { HttpProblem } from '../protocol/problems.ts';
 import { encodeAck } from '../wire/ack.ts';
 import { readFrame } from '../wire/frame.ts';
-import { FRAME_LINE_BYTES_MAX } from '../wire/limits.ts';
-import { LineSplitter, LineTooLong } from '../wire/lines.ts';
 import { FRAME_LINE_STALL_MS, FRAME_LINES_BYTES_MAX, FRAMES_PENDING_MAX } from './limits.ts';
 
 /** The incarnation of the node that sent a request. */

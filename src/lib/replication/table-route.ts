@@ -2,9 +2,9 @@
 import { getTable } from '../consumers/replica.ts';
 import type { TableSnapshot } from '../consumers/table.ts';
 import type { Role } from '../core/role.ts';
-import { HttpProblem } from '../http/problems.ts';
 import { type RequestContext, sendJson } from '../http/server/request-context.ts';
-import { FRAME_LINE_BYTES_MAX } from '../wire/limits.ts';
+import { FRAME_LINE_BYTES_MAX } from '../protocol/limits.ts';
+import { HttpProblem } from '../protocol/problems.ts';
 import { decodeTable, encodeTable, PLAIN_JSON } from '../wire/table-bytes.ts';
 import { type Caller, describeFailure, requestPeer } from './peer-rpc.ts';
 

@@ -1,6 +1,6 @@
 /** A seeded random number generator, and secret hash keys. */
 import { randomInt } from 'node:crypto';
-import type { HashKey } from '../core/keys/half-sip-hash.ts';
+import type { HashKey } from '../protocol/encoding/half-sip-hash.ts';
 
 /**
  * Returns a deterministic generator of numbers in [0, 1) (mulberry32, T. Ettinger, public domain).

@@ -7,10 +7,10 @@
  * voting node, so that no request can obtain a digest.
  */
 import { createHmac, randomUUID } from 'node:crypto';
-import type { WriteConcern } from '../core/concerns/write-concern-value.ts';
 import type { HeartbeatResponse, NodeSettings } from '../core/protocol.ts';
-import type { DifferentSetting } from '../core/replication/secondary-health.ts';
 import { KEEP_ALL } from '../core/retention.ts';
+import type { WriteConcern } from '../protocol/appends/write-concern-value.ts';
+import type { DifferentSetting } from '../protocol/cluster/secondary-health.ts';
 import type { MasterCore, NodeConfig } from './config/config.ts';
 
 /** In hex digits: enough to find a mistake, and too few to identify a token. */

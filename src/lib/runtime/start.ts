@@ -11,10 +11,10 @@ import type { Member } from '../core/member-list.ts';
 import { isLoopback } from '../http/loopback.ts';
 import { sizeMemoryBudget } from '../http/memory-budget.ts';
 import { bypassProxy } from '../http/outbound/no-proxy.ts';
+import { appendBodyBytesMax } from '../protocol/limits.ts';
 import { parseDnsName } from '../replication/peer-fetch.ts';
 import { fetchReadIndex } from '../replication/read-index-client.ts';
 import { errorCode } from '../storage/disk.ts';
-import { appendBodyBytesMax } from '../wire/limits.ts';
 import { keepCheckingAddresses } from './address-checks.ts';
 import { keepCheckingClock } from './clock-check.ts';
 import {

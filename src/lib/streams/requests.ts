@@ -3,7 +3,7 @@
  * stream.
  */
 import { isUtf8 } from 'node:buffer';
-import { isDate } from '../http/parse-time.ts';
+import { isDate } from '../protocol/encoding/parse-time.ts';
 import type { Append, Create, Limits, Offset, Producer } from './commands.ts';
 import { badRequest, type Outcome, RequestError } from './outcome.ts';
 import { parsePreconditions } from './preconditions.ts';

@@ -3,10 +3,11 @@
  * bytes (`json-fast-path.ts`). Any other body is parsed in full, with the same result.
  */
 
-import type { WriteConcern } from '../core/concerns/write-concern-value.ts';
-import { isIdempotencyKey } from '../core/keys/key-rules.ts';
 import { type PackedMessages, packMessages } from '../core/log/messages.ts';
-import { HttpProblem } from '../http/problems.ts';
+import { isIdempotencyKey } from '../protocol/appends/key-rules.ts';
+import type { WriteConcern } from '../protocol/appends/write-concern-value.ts';
+import { BATCH_MESSAGES_MAX, MESSAGE_BYTES_CEILING } from '../protocol/limits.ts';
+import { HttpProblem } from '../protocol/problems.ts';
 import { findDuplicateWithin } from './duplicate-keys.ts';
 import {
   badRequest,
@@ -21,7 +22,6 @@ import {
   tryParseObject,
 } from './fields.ts';
 import { findMessages } from './json-fast-path.ts';
-import { BATCH_MESSAGES_MAX, MESSAGE_BYTES_CEILING } from './limits.ts';
 import { parseBulkTags, parseConditions, parseTags, Unless } from './tags.ts';
 
 /** The options of an append; null for those that the body omits. */

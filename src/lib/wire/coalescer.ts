@@ -3,7 +3,7 @@
  * write is sent without lingering, together with the others from the same turn of the event loop.
  * Later writes are collected while that group is in flight. Order is preserved within a lane.
  */
-import { BATCH_MESSAGES_MAX } from './limits.ts';
+import { BATCH_MESSAGES_MAX } from '../protocol/limits.ts';
 
 /**
  * The maximum bytes of one coalesced group; many proxies limit bodies to 1 MiB. A larger item is

@@ -1,13 +1,13 @@
 /** Parses the requests with which an operator inspects and repairs a consumer. */
 
 import type { RetryRequest } from '../consumers/commands.ts';
-import { DEAD_MAX } from '../consumers/limits.ts';
 import { PENDING_STATES, type PendingQuery, type PendingState } from '../consumers/pending.ts';
 import type { ReplayRequest } from '../consumers/replay.ts';
 import type { ResetRequest, ResetTarget } from '../consumers/reset.ts';
-import { type SortedFilter, sortFilter } from '../consumers/settings.ts';
-import { brokenTagRule } from '../core/tags/tags.ts';
 import { parsePosition, parseQuery, positiveParameter, requireTime } from '../http/server/query.ts';
+import { DEAD_MAX } from '../protocol/consumers/limits.ts';
+import { type SortedFilter, sortFilter } from '../protocol/consumers/settings.ts';
+import { brokenTagRule } from '../protocol/tags/tags.ts';
 import { parseFlag, parseFrom, parseList } from './consumer-requests.ts';
 import { badRequest, describeType, isSeq, requireObject } from './fields.ts';
 import { parseFilter, parseFilterQuery } from './tags.ts';

@@ -1,8 +1,8 @@
 /** Parses the requests of workers, and encodes delivery ids. */
 
 import type { DeliveryId, Nack, Snooze } from '../consumers/delivery.ts';
-import { DELAY_MS_MAX, IN_FLIGHT_MAX, NACK_DELAY_MS_MAX } from '../consumers/limits.ts';
 import type { PollOptions, PullRequest } from '../consumers/pull.ts';
+import { DELAY_MS_MAX, IN_FLIGHT_MAX, NACK_DELAY_MS_MAX } from '../protocol/consumers/limits.ts';
 import {
   isIntegerIn,
   SETTING_NAMES,
@@ -11,9 +11,9 @@ import {
   type SettingRule,
   type SettingsRequest,
   sortFilter,
-} from '../consumers/settings.ts';
-import { brokenTagRule } from '../core/tags/tags.ts';
-import { HttpProblem } from '../http/problems.ts';
+} from '../protocol/consumers/settings.ts';
+import { HttpProblem } from '../protocol/problems.ts';
+import { brokenTagRule } from '../protocol/tags/tags.ts';
 import { badRequest, describeType, type Fields, isSeq, requireObject } from './fields.ts';
 import { parseFilter } from './tags.ts';
 

@@ -13,8 +13,8 @@ import { type Ballot, NO_BALLOT } from '../core/ballot.ts';
 import type { LogView } from '../core/concerns/tail-cursor.ts';
 import { type EpochStart, endOfStart, findEpochStart } from '../core/log/epochs.ts';
 import type { LogPosition, NameDigests } from '../core/log/log-position.ts';
-import { HttpProblem } from '../http/problems.ts';
-import { splitEventId } from './event-id-format.ts';
+import { HttpProblem } from '../protocol/problems.ts';
+import { splitEventId } from '../protocol/reads/event-id-format.ts';
 
 /** The length of a log id's digest, at six bits per character. It must be unique among all logs. */
 const LOG_DIGEST_LENGTH = 8;

@@ -3,13 +3,14 @@
  * Unknown fields from a client are an error. Only named own properties are read, so a `__proto__`
  * in a body has no effect.
  */
-import { SETTING_NAMES } from '../consumers/settings.ts';
+
 import { EPOCH_MAX } from '../core/ballot.ts';
-import { HttpProblem } from '../http/problems.ts';
+import { SETTING_NAMES } from '../protocol/consumers/settings.ts';
+import { PEER_NAME_LENGTH_MAX } from '../protocol/limits.ts';
+import { HttpProblem } from '../protocol/problems.ts';
 import { findDuplicateName } from './duplicate-keys.ts';
 import { jsonHintFor } from './json-hints.ts';
 import { isWithinJsonLimits } from './json-limits.ts';
-import { PEER_NAME_LENGTH_MAX } from './limits.ts';
 
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 

@@ -4,9 +4,9 @@
  * properties.
  */
 
-import { KEY_LENGTH_MAX } from '../core/keys/key-rules.ts';
 import type { LogKeys } from '../core/keys/log-keys.ts';
-import { FRAME_MESSAGES_ACCEPTED_MAX } from './limits.ts';
+import { KEY_LENGTH_MAX } from '../protocol/appends/key-rules.ts';
+import { FRAME_MESSAGES_ACCEPTED_MAX } from '../protocol/limits.ts';
 
 /** The end of the messages and the start of the keys. */
 export const KEYS_START = Buffer.from('],"keys":{');

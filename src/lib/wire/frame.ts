@@ -7,11 +7,16 @@
 import type { TableUpdate } from '../consumers/table.ts';
 import { EPOCH_MAX, isEpoch } from '../core/ballot.ts';
 import type { EntryKeys } from '../core/keys/idempotency.ts';
-import { isIdempotencyKey } from '../core/keys/key-rules.ts';
 import { isTime, type PackedMessages, packMessages, type TimeRun } from '../core/log/messages.ts';
 import type { EntryTrace, Frame, OutgoingFrame } from '../core/protocol.ts';
 import { parsePosition } from '../http/server/query.ts';
 import { parseTrace } from '../http/trace.ts';
+import { isIdempotencyKey } from '../protocol/appends/key-rules.ts';
+import {
+  FRAME_JOINED_BYTES_MAX,
+  FRAME_MESSAGES_ACCEPTED_MAX,
+  JSON_CONTAINERS_MAX,
+} from '../protocol/limits.ts';
 import { parseTableUpdate } from './consumer-table.ts';
 import {
   badRequest,
@@ -28,11 +33,6 @@ import { epochsJson, parseEpochs } from './frame-epochs.ts';
 import { encodeKeys, type FoundKeys, findKeys, KEYS_START } from './frame-keys.ts';
 import { findMessages } from './json-fast-path.ts';
 import { isWithinJsonLimits } from './json-limits.ts';
-import {
-  FRAME_JOINED_BYTES_MAX,
-  FRAME_MESSAGES_ACCEPTED_MAX,
-  JSON_CONTAINERS_MAX,
-} from './limits.ts';
 import { decodeTable, ESCAPED_JSON, encodeTable } from './table-bytes.ts';
 import { parseFrameTags } from './tags.ts';
 

@@ -15,8 +15,8 @@ import type {
   PrepareReply,
 } from '../core/protocol.ts';
 import { parseOrigin } from '../http/node-address.ts';
-import { HttpProblem } from '../http/problems.ts';
 import { parsePosition } from '../http/server/query.ts';
+import { HttpProblem } from '../protocol/problems.ts';
 import { isTableVersion } from './consumer-table.ts';
 import {
   badRequest,

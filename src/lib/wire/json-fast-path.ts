@@ -6,10 +6,10 @@
 import { isUtf8 } from 'node:buffer';
 import type { PackedMessages } from '../core/log/messages.ts';
 import { NO_TEXT, TextScanner } from '../core/log/text-scanner.ts';
+import { JSON_CONTAINERS_MAX } from '../protocol/limits.ts';
 import { findFieldNames, hasFewCommas } from './duplicate-keys.ts';
 import type { Fields } from './fields.ts';
 import { isWithinJsonLimits } from './json-limits.ts';
-import { JSON_CONTAINERS_MAX } from './limits.ts';
 
 const QUOTE = 0x22; // "
 const COMMA = 0x2c; // ,

@@ -3,7 +3,7 @@
  * MiB of `[[[[...]]]]` take 3 GB and block the process for 13 s. Valid requests and frames have
  * long strings in short arrays, so a large body with many small values is rejected.
  */
-import { JSON_CONTAINERS_MAX, JSON_COUNTED_BYTES, JSON_MEMBERS_MAX } from './limits.ts';
+import { JSON_CONTAINERS_MAX, JSON_COUNTED_BYTES, JSON_MEMBERS_MAX } from '../protocol/limits.ts';
 
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;

@@ -1,14 +1,14 @@
 /** Parses the tags, filters and conditions of requests, and encodes the tags of responses and frames. */
 import { Condition } from '../core/tags/condition.ts';
-import { isTagString, TagFilter } from '../core/tags/tags.ts';
+import { parsePosition } from '../http/server/query.ts';
+import { HttpProblem } from '../protocol/problems.ts';
+import { isTagString, TagFilter } from '../protocol/tags/tags.ts';
 import {
   hasListPerMessage,
   type TagErrors,
   validateFilter,
   validateTagList,
-} from '../core/tags/validation.ts';
-import { HttpProblem } from '../http/problems.ts';
-import { parsePosition } from '../http/server/query.ts';
+} from '../protocol/tags/validation.ts';
 import { ID_DIGESTS, parseEventId } from './event-id.ts';
 import { badRequest, describeType, isCount, isWithin, requireObject } from './fields.ts';
 

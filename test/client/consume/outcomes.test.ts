@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { runInNewContext } from 'node:vm';
 import { build } from 'esbuild';
 import { type Handler, PermanentError, Snooze } from '../../../src/client.ts';
-import { DELAY_MS_MAX } from '../../../src/lib/consumers/limits.ts';
+import { DELAY_MS_MAX } from '../../../src/lib/protocol/consumers/limits.ts';
 import { waitFor } from '../../support/wait.ts';
 import { deliver, scriptedNode } from './fake-node.ts';
 import { gate, startWorker } from './support.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Entry, ReplicatedLogClient } from '../../../src/client.ts';
-import { continuesPosition } from '../../../src/lib/wire/event-id-format.ts';
+import { continuesPosition } from '../../../src/lib/protocol/reads/event-id-format.ts';
 import { startProxy } from '../../support/http/http-proxy.ts';
 import { startElected, startRecovered } from '../../support/nodes/local.ts';
 import { NEVER_MS } from '../../support/time.ts';

@@ -8,7 +8,7 @@ import {
   DEFAULT_SETTINGS,
   pickSettings,
   type SettingName,
-} from '../../../src/lib/consumers/settings.ts';
+} from '../../../src/lib/protocol/consumers/settings.ts';
 import { startMaster } from '../../support/nodes/local.ts';
 import { waitFor } from '../../support/wait.ts';
 import { deliver, INFO, scriptedNode } from '../consume/fake-node.ts';

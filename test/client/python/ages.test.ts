@@ -1,7 +1,7 @@
 /** In `examples/log.py`, an age means the time of the call, however long the call retries. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseAge } from '../../../src/lib/http/parse-time.ts';
+import { parseAge } from '../../../src/lib/protocol/encoding/parse-time.ts';
 import { fakeNode, type Handler, inTurn, json, rejectWith } from '../support.ts';
 import { python, skip } from './support.ts';
 

@@ -6,9 +6,9 @@ import { AtMaster, type RequestForMaster } from '../../../src/lib/api/forward/at
 import { membersRoutes } from '../../../src/lib/api/members.ts';
 import type { NodePort } from '../../../src/lib/api/ports.ts';
 import type { ConfirmEnd } from '../../../src/lib/core/concerns/read-index.ts';
-import { HttpProblem } from '../../../src/lib/http/problems.ts';
 import { type RequestContext, sendJson } from '../../../src/lib/http/server/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../../../src/lib/http/server/server.ts';
+import { HttpProblem } from '../../../src/lib/protocol/problems.ts';
 import { Partition } from '../../../src/lib/replication/partition.ts';
 import { FORWARDED } from '../../../src/lib/wire/forwarded.ts';
 import { fakeNode, json } from '../../client/support.ts';

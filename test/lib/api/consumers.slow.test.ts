@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { CONSUMERS_MAX, DEAD_MAX } from '../../../src/lib/consumers/limits.ts';
 import { memoryBudget, sizeMemoryBudget } from '../../../src/lib/http/memory-budget.ts';
+import { CONSUMERS_MAX, DEAD_MAX } from '../../../src/lib/protocol/consumers/limits.ts';
 import {
   append,
   assertStatus,

@@ -8,7 +8,7 @@ import { DEFERRED_LINES_BYTES_MAX } from '../../../src/lib/api/limits.ts';
 import { RouteHealth } from '../../../src/lib/client/line-stream/route-health.ts';
 import type { ConfirmEnd } from '../../../src/lib/core/concerns/read-index.ts';
 import type { Rejection } from '../../../src/lib/core/rejection.ts';
-import { readLines } from '../../../src/lib/http/outbound/chunks.ts';
+import { readLines } from '../../../src/lib/protocol/outbound/chunks.ts';
 import { Partition } from '../../../src/lib/replication/partition.ts';
 import { FORWARDED } from '../../../src/lib/wire/forwarded.ts';
 import {

@@ -10,7 +10,7 @@ import {
   PULL_RESULT_BYTES_MAX,
 } from '../../../src/lib/api/limits.ts';
 import { memoryBudget, sizeMemoryBudget } from '../../../src/lib/http/memory-budget.ts';
-import { PULL_LINE_BYTES_MAX } from '../../../src/lib/wire/pull-stream.ts';
+import { PULL_LINE_BYTES_MAX } from '../../../src/lib/protocol/consumers/pull-stream.ts';
 import {
   assertStatus,
   type HasUrl,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { InputLines } from '../../../src/lib/cli/lines.ts';
-import { MESSAGE_BYTES_CEILING } from '../../../src/lib/wire/limits.ts';
+import { MESSAGE_BYTES_CEILING } from '../../../src/lib/protocol/limits.ts';
 
 const utf16 = (text: string) => Buffer.from(text, 'utf16le');
 

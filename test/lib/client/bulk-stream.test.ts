@@ -11,7 +11,7 @@ import {
   PAUSE_MS_MAX,
   type Post,
 } from '../../../src/lib/client/line-stream/bulk-stream.ts';
-import { oneShotBody } from '../../../src/lib/http/outbound/one-shot-body.ts';
+import { oneShotBody } from '../../../src/lib/protocol/outbound/one-shot-body.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
 import { serve } from '../replication/serve.ts';
 

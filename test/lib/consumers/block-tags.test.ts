@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { BlockTags } from '../../../src/lib/consumers/block-tags.ts';
 import { KeyFilter } from '../../../src/lib/consumers/key-filter.ts';
-import { TagFilter } from '../../../src/lib/core/tags/tags.ts';
+import { TagFilter } from '../../../src/lib/protocol/tags/tags.ts';
 import { CachingColdLog } from './caching-cold-log.ts';
 import { ConsumerHarness } from './consumer-harness.ts';
 

@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { COUNT_ENTRIES, COUNT_INTERVAL_MS } from '../../../src/lib/consumers/background-work.ts';
-import { BACKLOG_MAX } from '../../../src/lib/consumers/limits.ts';
 import {
   catchStop,
   LOADS_MAX,
@@ -11,8 +10,9 @@ import {
   Paused,
   STEPS_MAX,
 } from '../../../src/lib/consumers/metered-log.ts';
-import type { ConsumerSettings } from '../../../src/lib/consumers/settings.ts';
 import { DamagedError } from '../../../src/lib/core/log/cold-log.ts';
+import { BACKLOG_MAX } from '../../../src/lib/protocol/consumers/limits.ts';
+import type { ConsumerSettings } from '../../../src/lib/protocol/consumers/settings.ts';
 import { CachingColdLog } from './caching-cold-log.ts';
 import { ConsumerHarness, consumerOf, repeat, seqsOf } from './consumer-harness.ts';
 

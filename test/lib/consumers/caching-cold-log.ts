@@ -1,6 +1,6 @@
 /** Sealed segments with a small block cache and an exact tag index, which count the work of their readers. */
 import { DamagedError, type TagSpan } from '../../../src/lib/core/log/cold-log.ts';
-import { splitTags, type TagFilter } from '../../../src/lib/core/tags/tags.ts';
+import { splitTags, type TagFilter } from '../../../src/lib/protocol/tags/tags.ts';
 import { SimColdLog } from '../../simulator/world/sim-cold-log.ts';
 
 export class CachingColdLog extends SimColdLog {

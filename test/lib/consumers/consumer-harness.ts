@@ -9,7 +9,6 @@ import type { Consumer } from '../../../src/lib/consumers/consumer.ts';
 import { Coordinator } from '../../../src/lib/consumers/coordinator.ts';
 import { DelayedCount } from '../../../src/lib/consumers/delayed-count.ts';
 import type { Delivery, DeliveryId, Settlement } from '../../../src/lib/consumers/delivery.ts';
-import { DELAY_MS_MAX } from '../../../src/lib/consumers/limits.ts';
 import {
   type MessageStatus,
   readMessageStatus,
@@ -24,14 +23,6 @@ import { beginListing, type Pending } from '../../../src/lib/consumers/pending.t
 import { type ConsumerJournal, ConsumerReplica } from '../../../src/lib/consumers/replica.ts';
 import type { ResetRequest, ResetTarget } from '../../../src/lib/consumers/reset.ts';
 import {
-  type ConsumerSettings,
-  DEFAULT_SETTINGS,
-  pickSettings,
-  SETTINGS,
-  type SettingFields,
-  type SortedFilter,
-} from '../../../src/lib/consumers/settings.ts';
-import {
   type ConsumerCounts,
   completeCount,
   copyConsumer,
@@ -39,11 +30,20 @@ import {
 } from '../../../src/lib/consumers/status.ts';
 import type { TableSnapshot, TableStore } from '../../../src/lib/consumers/table.ts';
 import { readWorkerStatus, type WorkerStatus } from '../../../src/lib/consumers/worker-status.ts';
-import type { Feature } from '../../../src/lib/core/features.ts';
 import type { ColdLog } from '../../../src/lib/core/log/cold-log.ts';
 import { MEMORY } from '../../../src/lib/core/log/journal.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import type { LogEvent, Rejection } from '../../../src/lib/core/rejection.ts';
+import type { Feature } from '../../../src/lib/protocol/cluster/features.ts';
+import { DELAY_MS_MAX } from '../../../src/lib/protocol/consumers/limits.ts';
+import {
+  type ConsumerSettings,
+  DEFAULT_SETTINGS,
+  pickSettings,
+  SETTINGS,
+  type SettingFields,
+  type SortedFilter,
+} from '../../../src/lib/protocol/consumers/settings.ts';
 import {
   parsePendingQuery,
   parseReplay,

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { MeteredLog, Paused, WORK_MAX } from '../../../src/lib/consumers/metered-log.ts';
 import {
   BACKLOG_MAX,
   DEAD_MAX,
@@ -13,8 +14,7 @@ import {
   RETRY_MAX_MS,
   TABLE_ERRORS_LENGTH_MAX,
   TABLE_OPEN_MAX,
-} from '../../../src/lib/consumers/limits.ts';
-import { MeteredLog, Paused, WORK_MAX } from '../../../src/lib/consumers/metered-log.ts';
+} from '../../../src/lib/protocol/consumers/limits.ts';
 import { ConsumerHarness, consumerOf, repeat, seqsOf } from './consumer-harness.ts';
 
 const BY_KEY = { orderBy: 'k:' };

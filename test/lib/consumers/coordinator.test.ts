@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { CONSUMERS_MAX } from '../../../src/lib/consumers/limits.ts';
 import { WORK_MAX } from '../../../src/lib/consumers/metered-log.ts';
 import { DamagedError } from '../../../src/lib/core/log/cold-log.ts';
+import { CONSUMERS_MAX } from '../../../src/lib/protocol/consumers/limits.ts';
 import { SimColdLog } from '../../simulator/world/sim-cold-log.ts';
 import { ConsumerHarness, consumerOf, repeat } from './consumer-harness.ts';
 

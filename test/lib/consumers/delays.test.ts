@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { TIMER_MAX_MS } from '../../../src/lib/consumers/due-times.ts';
-import { DELAY_MS_MAX, RETRY_MAX_MS } from '../../../src/lib/consumers/limits.ts';
-import { computeRetryDelay } from '../../../src/lib/consumers/settings.ts';
+import { DELAY_MS_MAX, RETRY_MAX_MS } from '../../../src/lib/protocol/consumers/limits.ts';
+import { computeRetryDelay } from '../../../src/lib/protocol/consumers/settings.ts';
 import { range } from '../../support/range.ts';
 import { CachingColdLog } from './caching-cold-log.ts';
 import {

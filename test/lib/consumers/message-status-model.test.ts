@@ -11,7 +11,7 @@ import { it } from 'node:test';
 import { deriveIdPrefix } from '../../../src/lib/consumers/idempotency-keys.ts';
 import { WORK_MAX } from '../../../src/lib/consumers/metered-log.ts';
 import type { Pending } from '../../../src/lib/consumers/pending.ts';
-import type { ConsumerSettings } from '../../../src/lib/consumers/settings.ts';
+import type { ConsumerSettings } from '../../../src/lib/protocol/consumers/settings.ts';
 import { Dice, seeds } from '../support.ts';
 import { CachingColdLog } from './caching-cold-log.ts';
 import { ConsumerHarness, settingsOf } from './consumer-harness.ts';

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { runRead } from '../../../src/lib/consumers/access.ts';
-import { MAJORITY_WAIT_MS } from '../../../src/lib/consumers/limits.ts';
 import { readMessageStatus } from '../../../src/lib/consumers/message-status.ts';
 import { MeteredLog } from '../../../src/lib/consumers/metered-log.ts';
 import { DamagedError } from '../../../src/lib/core/log/cold-log.ts';
+import { MAJORITY_WAIT_MS } from '../../../src/lib/protocol/consumers/limits.ts';
 import { CachingColdLog } from './caching-cold-log.ts';
 import { ConsumerHarness, consumerOf } from './consumer-harness.ts';
 import { consuming, electedWith, RequestHarness } from './request-harness.ts';

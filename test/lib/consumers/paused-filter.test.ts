@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { BACKLOG_MAX, TABLE_PAUSED_TAGS_LENGTH_MAX } from '../../../src/lib/consumers/limits.ts';
 import { beginFilterPreview } from '../../../src/lib/consumers/preview.ts';
-import type { SortedFilter } from '../../../src/lib/consumers/settings.ts';
-import { TagFilter } from '../../../src/lib/core/tags/tags.ts';
+import {
+  BACKLOG_MAX,
+  TABLE_PAUSED_TAGS_LENGTH_MAX,
+} from '../../../src/lib/protocol/consumers/limits.ts';
+import type { SortedFilter } from '../../../src/lib/protocol/consumers/settings.ts';
+import { TagFilter } from '../../../src/lib/protocol/tags/tags.ts';
 import { decodeTable, encodeTable, PLAIN_JSON } from '../../../src/lib/wire/table-bytes.ts';
 import { ConsumerHarness, consumerOf, repeat } from './consumer-harness.ts';
 

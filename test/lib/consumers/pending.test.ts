@@ -4,7 +4,7 @@ import {
   ERROR_LENGTH_MAX,
   IN_FLIGHT_MAX,
   TABLE_ERRORS_LENGTH_MAX,
-} from '../../../src/lib/consumers/limits.ts';
+} from '../../../src/lib/protocol/consumers/limits.ts';
 import { CachingColdLog } from './caching-cold-log.ts';
 import { ConsumerHarness, consumerOf } from './consumer-harness.ts';
 

@@ -4,12 +4,12 @@ import { runCommand } from '../../../src/lib/consumers/access.ts';
 import { deleteConsumer } from '../../../src/lib/consumers/commands.ts';
 import type { Consumer } from '../../../src/lib/consumers/consumer.ts';
 import { getCoordinator } from '../../../src/lib/consumers/coordinator.ts';
-import { OPEN_MAX } from '../../../src/lib/consumers/limits.ts';
 import { Paused } from '../../../src/lib/consumers/metered-log.ts';
 import type { PullWait } from '../../../src/lib/consumers/pull.ts';
 import { explainStop } from '../../../src/lib/consumers/warnings.ts';
 import { DamagedError } from '../../../src/lib/core/log/cold-log.ts';
 import type { Prepare } from '../../../src/lib/core/protocol.ts';
+import { OPEN_MAX } from '../../../src/lib/protocol/consumers/limits.ts';
 import { consuming, type RequestHarness, type TestPull } from './request-harness.ts';
 
 const NOTHING = { expired: [], superseded: [], skipped: 0, isStopped: false };

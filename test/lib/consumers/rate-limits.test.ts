@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { RATE_KEYS_MAX, RATE_MAX } from '../../../src/lib/consumers/limits.ts';
 import { PRUNE_INTERVAL_MS, SLACK_MS } from '../../../src/lib/consumers/rate-limits.ts';
+import { RATE_KEYS_MAX, RATE_MAX } from '../../../src/lib/protocol/consumers/limits.ts';
 import { range } from '../../support/range.ts';
 import { ConsumerHarness, consumerOf, repeat } from './consumer-harness.ts';
 import { consuming } from './request-harness.ts';

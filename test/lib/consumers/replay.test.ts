@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { deriveIdempotencyKey } from '../../../src/lib/consumers/idempotency-keys.ts';
-import { BACKLOG_MAX, OPEN_MAX } from '../../../src/lib/consumers/limits.ts';
 import { catchStop, MeteredLog, Paused } from '../../../src/lib/consumers/metered-log.ts';
 import { beginPreview } from '../../../src/lib/consumers/preview.ts';
 import { EARLIER_SALTS_MAX } from '../../../src/lib/consumers/replay.ts';
+import { BACKLOG_MAX, OPEN_MAX } from '../../../src/lib/protocol/consumers/limits.ts';
 import { CachingColdLog } from './caching-cold-log.ts';
 import { ConsumerHarness, consumerOf, NO_SETTLEMENT, repeat } from './consumer-harness.ts';
 

@@ -7,7 +7,7 @@ import { getCoordinator } from '../../../src/lib/consumers/coordinator.ts';
 import type { Delivery } from '../../../src/lib/consumers/delivery.ts';
 import { MeteredLog } from '../../../src/lib/consumers/metered-log.ts';
 import { type PollOptions, Pull, type PullRequest } from '../../../src/lib/consumers/pull.ts';
-import type { ConsumerSettings } from '../../../src/lib/consumers/settings.ts';
+import type { ConsumerSettings } from '../../../src/lib/protocol/consumers/settings.ts';
 import { NodeHarness } from '../core/node-harness.ts';
 import { settingsOf } from './consumer-harness.ts';
 

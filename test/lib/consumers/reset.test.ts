@@ -6,10 +6,10 @@ import { runCommand } from '../../../src/lib/consumers/access.ts';
 import { resetConsumer, setPaused } from '../../../src/lib/consumers/commands.ts';
 import { getCoordinator } from '../../../src/lib/consumers/coordinator.ts';
 import { deriveIdempotencyKey } from '../../../src/lib/consumers/idempotency-keys.ts';
-import { BACKLOG_MAX, TABLE_OPEN_MAX } from '../../../src/lib/consumers/limits.ts';
 import { beginPreview } from '../../../src/lib/consumers/preview.ts';
 import type { PullWait } from '../../../src/lib/consumers/pull.ts';
 import { RESETS_KEPT, resolveTarget } from '../../../src/lib/consumers/reset.ts';
+import { BACKLOG_MAX, TABLE_OPEN_MAX } from '../../../src/lib/protocol/consumers/limits.ts';
 import { ConsumerHarness, consumerOf, NO_SETTLEMENT, repeat, seqsOf } from './consumer-harness.ts';
 import { consuming, type RequestHarness } from './request-harness.ts';
 

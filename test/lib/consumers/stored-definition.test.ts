@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { isStoredSettings } from '../../../src/lib/consumers/stored-definition.ts';
 import {
   DEFAULT_SETTINGS,
   SETTING_NAMES,
   SETTINGS,
   type SettingRule,
   sortFilter,
-} from '../../../src/lib/consumers/settings.ts';
-import { isStoredSettings } from '../../../src/lib/consumers/stored-definition.ts';
+} from '../../../src/lib/protocol/consumers/settings.ts';
 import { consumerOf } from './consumer-harness.ts';
 
 /** Released versions reject any other settings in these formats, so a new setting needs a new feature. */

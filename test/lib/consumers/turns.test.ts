@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { TURN_KEYS_MAX, TURN_RELEASES_MAX } from '../../../src/lib/consumers/limits.ts';
 import { WORK_MAX } from '../../../src/lib/consumers/metered-log.ts';
-import type { ConsumerSettings } from '../../../src/lib/consumers/settings.ts';
 import { DamagedError } from '../../../src/lib/core/log/cold-log.ts';
+import { TURN_KEYS_MAX, TURN_RELEASES_MAX } from '../../../src/lib/protocol/consumers/limits.ts';
+import type { ConsumerSettings } from '../../../src/lib/protocol/consumers/settings.ts';
 import { seededRandom } from '../../../src/lib/runtime/random.ts';
 import { CachingColdLog } from './caching-cold-log.ts';
 import { ConsumerHarness, consumerOf, type Delivery, repeat, seqsOf } from './consumer-harness.ts';

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { explainStop, WARNING_INTERVAL_MS } from '../../../src/lib/consumers/warnings.ts';
 import {
   DEAD_MAX,
   OPEN_GUARANTEED,
   OPEN_MAX,
   TABLE_OPEN_MAX,
-} from '../../../src/lib/consumers/limits.ts';
-import { explainStop, WARNING_INTERVAL_MS } from '../../../src/lib/consumers/warnings.ts';
+} from '../../../src/lib/protocol/consumers/limits.ts';
 import { type ConsumerHarness, consumerOf } from './consumer-harness.ts';
 
 const listWarnings = ({ events }: ConsumerHarness) =>

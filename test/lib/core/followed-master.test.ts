@@ -1,8 +1,8 @@
 /** What a node derives from its master's heartbeats: staleness, and which senders it ignores. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { FEATURES } from '../../../src/lib/core/features.ts';
 import type { HeartbeatRequest } from '../../../src/lib/core/protocol.ts';
+import { FEATURES } from '../../../src/lib/protocol/cluster/features.ts';
 import { NodeHarness } from './node-harness.ts';
 
 const POLL = { prepare: null, bootId: null, completeFrom: null, committed: 0 };

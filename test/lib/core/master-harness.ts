@@ -13,7 +13,6 @@ import { Coordinator } from '../../../src/lib/consumers/coordinator.ts';
 import { ConsumerReplica } from '../../../src/lib/consumers/replica.ts';
 import type { Accepted } from '../../../src/lib/core/appends.ts';
 import type { WaitEnd, Waiter } from '../../../src/lib/core/concerns/write-concern.ts';
-import type { WriteConcern } from '../../../src/lib/core/concerns/write-concern-value.ts';
 import type { EpochStart } from '../../../src/lib/core/log/epochs.ts';
 import type { Journal } from '../../../src/lib/core/log/journal.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
@@ -30,7 +29,8 @@ import type {
 import type { LogEvent, Rejection } from '../../../src/lib/core/rejection.ts';
 import type { StreamFailure } from '../../../src/lib/core/replication/cluster.ts';
 import { REQUEST_TIMED_OUT } from '../../../src/lib/core/replication/peer-ports.ts';
-import type { SecondaryHealth } from '../../../src/lib/core/replication/secondary-health.ts';
+import type { WriteConcern } from '../../../src/lib/protocol/appends/write-concern-value.ts';
+import type { SecondaryHealth } from '../../../src/lib/protocol/cluster/secondary-health.ts';
 import { Transcript } from './transcript.ts';
 
 export const NEVER = Number.POSITIVE_INFINITY;

@@ -9,7 +9,6 @@ import { Coordinator } from '../../../src/lib/consumers/coordinator.ts';
 import { ConsumerReplica } from '../../../src/lib/consumers/replica.ts';
 import type { AppendRequest } from '../../../src/lib/core/appends.ts';
 import type { WaitEnd } from '../../../src/lib/core/concerns/write-concern.ts';
-import type { WriteConcern } from '../../../src/lib/core/concerns/write-concern-value.ts';
 import type { HandoverEnd } from '../../../src/lib/core/election/handover.ts';
 import type { ChangeRequest } from '../../../src/lib/core/election/member-changes.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
@@ -26,6 +25,7 @@ import type {
   Sender,
 } from '../../../src/lib/core/protocol.ts';
 import type { Rejection } from '../../../src/lib/core/rejection.ts';
+import type { WriteConcern } from '../../../src/lib/protocol/appends/write-concern-value.ts';
 import { frameOf } from './fixtures.ts';
 import { ManualDisk } from './log/manual-disk.ts';
 import { BaseHarness, MASTER } from './master-harness.ts';

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { AppendLookup } from '../../../src/lib/core/append-lookup.ts';
 import type { ConfirmEnd } from '../../../src/lib/core/concerns/read-index.ts';
-import type { WriteConcern } from '../../../src/lib/core/concerns/write-concern-value.ts';
 import type { ColdLog } from '../../../src/lib/core/log/cold-log.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
@@ -15,6 +14,7 @@ import {
 } from '../../../src/lib/core/placement.ts';
 import type { Rejection } from '../../../src/lib/core/rejection.ts';
 import { Condition } from '../../../src/lib/core/tags/condition.ts';
+import type { WriteConcern } from '../../../src/lib/protocol/appends/write-concern-value.ts';
 import { SealingDisk } from './log/sealing-disk.ts';
 import { type HarnessOptions, MasterHarness, NEVER } from './master-harness.ts';
 import { filterOf } from './tags/support.ts';

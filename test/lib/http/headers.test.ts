@@ -11,7 +11,7 @@ import {
   preferredType,
   requireContentType,
 } from '../../../src/lib/http/headers.ts';
-import type { HttpProblem } from '../../../src/lib/http/problems.ts';
+import type { HttpProblem } from '../../../src/lib/protocol/problems.ts';
 
 function request(headers: Record<string, string | string[]>): IncomingMessage {
   const headersDistinct = Object.fromEntries(

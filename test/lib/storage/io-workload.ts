@@ -10,7 +10,7 @@ import type { Ballot } from '../../../src/lib/core/ballot.ts';
 import { DamagedError } from '../../../src/lib/core/log/cold-log.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import { TagSearch } from '../../../src/lib/core/tags/tag-search.ts';
-import { TagFilter } from '../../../src/lib/core/tags/tags.ts';
+import { TagFilter } from '../../../src/lib/protocol/tags/tags.ts';
 import { Directory, segmentFile } from '../../../src/lib/storage/directory.ts';
 import type { StorageError } from '../../../src/lib/storage/disk.ts';
 import { COLUMN } from '../../../src/lib/storage/sealed/segment-index.ts';

@@ -12,7 +12,7 @@ import { DamagedError } from '../../../src/lib/core/log/cold-log.ts';
 import type { EpochStart } from '../../../src/lib/core/log/epochs.ts';
 import { packMessages, type TimeRun } from '../../../src/lib/core/log/messages.ts';
 import { Replica } from '../../../src/lib/core/log/replica.ts';
-import { TagFilter } from '../../../src/lib/core/tags/tags.ts';
+import { TagFilter } from '../../../src/lib/protocol/tags/tags.ts';
 import { indexFile, segmentFile } from '../../../src/lib/storage/directory.ts';
 import { EXIT_DAMAGED, type StorageError } from '../../../src/lib/storage/disk.ts';
 import { COLUMN } from '../../../src/lib/storage/sealed/segment-index.ts';

@@ -1,7 +1,7 @@
 /** The time that the reset dialog shows is the time that the node uses. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseTime } from '../../../src/lib/http/parse-time.ts';
+import { parseTime } from '../../../src/lib/protocol/encoding/parse-time.ts';
 import { openPage } from './page.ts';
 
 const NOW = Date.parse('2026-12-24T23:10:00Z');

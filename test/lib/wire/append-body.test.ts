@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { BATCH_MESSAGES_MAX } from '../../../src/lib/protocol/limits.ts';
 import { parseAppend, parseW, parseWText } from '../../../src/lib/wire/append-body.ts';
-import { BATCH_MESSAGES_MAX } from '../../../src/lib/wire/limits.ts';
 import { each, itRejects } from './rejection-tables.ts';
 
 describe('parseAppend', () => {

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { DEFAULT_SETTINGS } from '../../../src/lib/consumers/settings.ts';
+import { DEFAULT_SETTINGS } from '../../../src/lib/protocol/consumers/settings.ts';
 import { parseAck } from '../../../src/lib/wire/ack.ts';
 import { parseRetry } from '../../../src/lib/wire/consumer-operations.ts';
 import {

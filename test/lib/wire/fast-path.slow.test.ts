@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Frame } from '../../../src/lib/core/protocol.ts';
-import { HttpProblem } from '../../../src/lib/http/problems.ts';
+import { HttpProblem } from '../../../src/lib/protocol/problems.ts';
 import { type AppendBody, parseAppend, readAppend } from '../../../src/lib/wire/append-body.ts';
 import { parseJson } from '../../../src/lib/wire/fields.ts';
 import { parseFrame, readFrame } from '../../../src/lib/wire/frame.ts';

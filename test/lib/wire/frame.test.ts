@@ -6,9 +6,9 @@ import { type EpochStart, WHOLE_LIST } from '../../../src/lib/core/log/epochs.ts
 import { Log } from '../../../src/lib/core/log/log.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import type { OutgoingFrame } from '../../../src/lib/core/protocol.ts';
+import { FRAME_JOINED_BYTES_MAX } from '../../../src/lib/protocol/limits.ts';
 import { parseJson } from '../../../src/lib/wire/fields.ts';
 import { encodeFrame, parseFrame } from '../../../src/lib/wire/frame.ts';
-import { FRAME_JOINED_BYTES_MAX } from '../../../src/lib/wire/limits.ts';
 import { Dice, seeds, textOf } from '../support.ts';
 
 /** A minimal frame with the first message of a log of these messages. */

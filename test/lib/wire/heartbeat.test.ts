@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { EPOCH_MAX } from '../../../src/lib/core/ballot.ts';
 import type { HeartbeatRequest } from '../../../src/lib/core/protocol.ts';
+import { PEER_NAME_LENGTH_MAX } from '../../../src/lib/protocol/limits.ts';
 import {
   heartbeatHeaders,
   heartbeatJson,
   parseHeartbeat,
   parseHeartbeatRequest,
 } from '../../../src/lib/wire/heartbeat.ts';
-import { PEER_NAME_LENGTH_MAX } from '../../../src/lib/wire/limits.ts';
 import { Dice, preparing, seeds } from '../support.ts';
 import { bytes, each, formatValue, itRejects, json } from './rejection-tables.ts';
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { isWithinJsonLimits } from '../../../src/lib/wire/json-limits.ts';
 import {
   JSON_CONTAINERS_MAX,
   JSON_COUNTED_BYTES,
   JSON_MEMBERS_MAX,
-} from '../../../src/lib/wire/limits.ts';
+} from '../../../src/lib/protocol/limits.ts';
+import { isWithinJsonLimits } from '../../../src/lib/wire/json-limits.ts';
 
 const isWithinLimits = (text: string) => isWithinJsonLimits(Buffer.from(text));
 /** Pads the JSON to the size from which its values are counted. */

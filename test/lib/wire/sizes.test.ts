@@ -11,9 +11,6 @@ import { Log } from '../../../src/lib/core/log/log.ts';
 import { frameEnd } from '../../../src/lib/core/replication/frame-end.ts';
 import { FRAME_EPOCHS_MAX } from '../../../src/lib/core/replication/outgoing-stream.ts';
 import { BODIES_BYTES_MAX } from '../../../src/lib/http/limits.ts';
-import { FRAME_LINES_BYTES_MAX } from '../../../src/lib/replication/limits.ts';
-import { readAppend } from '../../../src/lib/wire/append-body.ts';
-import { encodeFrame, readFrame } from '../../../src/lib/wire/frame.ts';
 import {
   appendBodyBytesMax,
   BATCH_MESSAGES_MAX,
@@ -22,7 +19,10 @@ import {
   JSON_ESCAPE_FACTOR,
   MESSAGE_BYTES_CEILING,
   PEER_NAME_LENGTH_MAX,
-} from '../../../src/lib/wire/limits.ts';
+} from '../../../src/lib/protocol/limits.ts';
+import { FRAME_LINES_BYTES_MAX } from '../../../src/lib/replication/limits.ts';
+import { readAppend } from '../../../src/lib/wire/append-body.ts';
+import { encodeFrame, readFrame } from '../../../src/lib/wire/frame.ts';
 
 const LONGEST_KEY = '"'.repeat(255);
 /**

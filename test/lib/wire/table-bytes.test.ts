@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ConsumerReplica } from '../../../src/lib/consumers/replica.ts';
-import { DEFAULT_SETTINGS } from '../../../src/lib/consumers/settings.ts';
 import type { TableSnapshot } from '../../../src/lib/consumers/table.ts';
 import { WHOLE_LIST } from '../../../src/lib/core/log/epochs.ts';
-import { ALTERNATIVES_MAX, TAG_BYTES_MAX, TAGS_MAX } from '../../../src/lib/core/tags/tags.ts';
+import { DEFAULT_SETTINGS } from '../../../src/lib/protocol/consumers/settings.ts';
+import { ALTERNATIVES_MAX, TAG_BYTES_MAX, TAGS_MAX } from '../../../src/lib/protocol/tags/tags.ts';
 import { parseSettingsRequest } from '../../../src/lib/wire/consumer-requests.ts';
 import { encodeFrame, parseFrame, readFrame } from '../../../src/lib/wire/frame.ts';
 import {

@@ -9,7 +9,7 @@ import {
   appendBodyBytesMax,
   BATCH_MESSAGES_MAX,
   MESSAGE_BYTES_CEILING,
-} from '../../../src/lib/wire/limits.ts';
+} from '../../../src/lib/protocol/limits.ts';
 import { health, waitForLength } from '../../support/http/client.ts';
 import { kill, processes } from '../../support/nodes/processes.ts';
 

@@ -8,7 +8,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parse } from 'yaml';
-import { DEAD_MAX } from '../../../src/lib/consumers/limits.ts';
+import { DEAD_MAX } from '../../../src/lib/protocol/consumers/limits.ts';
 import { APPLICATION_METRIC } from '../../deploy/promtool.ts';
 import { textOf } from '../../docs/pages.ts';
 import { runCommand } from '../../support/command.ts';

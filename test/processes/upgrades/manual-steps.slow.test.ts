@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { it } from 'node:test';
 import { EventLog, event, InvalidEventError } from '../../../src/events.ts';
-import { pickSettings, type SettingName } from '../../../src/lib/consumers/settings.ts';
+import { pickSettings, type SettingName } from '../../../src/lib/protocol/consumers/settings.ts';
 import { listEvents, setUp } from '../../client/events/support.ts';
 import { clientOf } from '../../client/support.ts';
 import { readSection } from '../../docs/pages.ts';

@@ -15,7 +15,7 @@ import {
 } from '../../../src/lib/consumers/state.ts';
 import type { Log } from '../../../src/lib/core/log/log.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
-import { TagFilter } from '../../../src/lib/core/tags/tags.ts';
+import { TagFilter } from '../../../src/lib/protocol/tags/tags.ts';
 import type { Received } from '../clients/pull-server.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';

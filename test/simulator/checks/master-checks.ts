@@ -15,8 +15,8 @@ import type {
   Prepare,
 } from '../../../src/lib/core/protocol.ts';
 import type { Rejection } from '../../../src/lib/core/rejection.ts';
-import type { SecondaryHealth } from '../../../src/lib/core/replication/secondary-health.ts';
 import type { FrameResponse } from '../../../src/lib/core/secondary.ts';
+import type { SecondaryHealth } from '../../../src/lib/protocol/cluster/secondary-health.ts';
 import { TIMES, WAITING_MAX } from '../world/config.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';

@@ -4,8 +4,8 @@
  */
 
 import type { Ballot } from '../../../src/lib/core/ballot.ts';
-import type { WriteConcern } from '../../../src/lib/core/concerns/write-concern-value.ts';
 import type { EpochStart } from '../../../src/lib/core/log/epochs.ts';
+import type { WriteConcern } from '../../../src/lib/protocol/appends/write-concern-value.ts';
 
 /** The smallest number of nodes that is more than half. */
 export function majorityOf(nodes: number): number {

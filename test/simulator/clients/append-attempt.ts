@@ -7,7 +7,6 @@ import type { Disposition } from '../../../src/lib/core/append-queue.ts';
 import type { Accepted, AppendRequest } from '../../../src/lib/core/appends.ts';
 import type { ConfirmEnd } from '../../../src/lib/core/concerns/read-index.ts';
 import type { WaitEnd, Waiter } from '../../../src/lib/core/concerns/write-concern.ts';
-import type { WriteConcern } from '../../../src/lib/core/concerns/write-concern-value.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
 import type { Node } from '../../../src/lib/core/node.ts';
@@ -21,6 +20,7 @@ import {
   type WaitListener,
 } from '../../../src/lib/core/placement.ts';
 import type { Rejection } from '../../../src/lib/core/rejection.ts';
+import type { WriteConcern } from '../../../src/lib/protocol/appends/write-concern-value.ts';
 import { AttemptChecks, needsLeadershipCheck } from '../checks/attempt-checks.ts';
 import { must } from '../checks/invariant-ids.ts';
 import { AppendServer, MeteredLookup, type ServedRequest } from '../world/append-server.ts';

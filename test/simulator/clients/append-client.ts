@@ -6,9 +6,9 @@
  * With workloads, some requests are pipelined behind another, and some reuse the key of another.
  */
 import type { Accepted } from '../../../src/lib/core/appends.ts';
-import type { WriteConcern } from '../../../src/lib/core/concerns/write-concern-value.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
+import type { WriteConcern } from '../../../src/lib/protocol/appends/write-concern-value.ts';
 import { isResult } from '../checks/consumer-checks.ts';
 import { mustEqual } from '../checks/invariant-ids.ts';
 import type { Operation } from '../checks/linearizer.ts';

@@ -13,10 +13,10 @@ import {
 import type { Consumer } from '../../../src/lib/consumers/consumer.ts';
 import { getTable } from '../../../src/lib/consumers/replica.ts';
 import type { ResetRequest, ResetTarget } from '../../../src/lib/consumers/reset.ts';
-import type { SettingsRequest } from '../../../src/lib/consumers/settings.ts';
 import type { ConsumerState } from '../../../src/lib/consumers/state.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
 import type { Rejection } from '../../../src/lib/core/rejection.ts';
+import type { SettingsRequest } from '../../../src/lib/protocol/consumers/settings.ts';
 import type { Model } from '../checks/definition-checks.ts';
 import { must } from '../checks/invariant-ids.ts';
 import { idAt } from '../checks/log-checks.ts';

@@ -6,8 +6,8 @@
 import { runCommand } from '../../../src/lib/consumers/access.ts';
 import { deleteConsumer, putConsumer } from '../../../src/lib/consumers/commands.ts';
 import { getCoordinator } from '../../../src/lib/consumers/coordinator.ts';
-import { DEFAULT_SETTINGS } from '../../../src/lib/consumers/settings.ts';
 import type { Master } from '../../../src/lib/core/master.ts';
+import { DEFAULT_SETTINGS } from '../../../src/lib/protocol/consumers/settings.ts';
 import type { Machine } from '../world/machine.ts';
 import type { ConsumerWorkload } from './consumer-workers.ts';
 

@@ -12,8 +12,8 @@ import {
   Paused,
 } from '../../../src/lib/consumers/metered-log.ts';
 import type { ReplayRequest } from '../../../src/lib/consumers/replay.ts';
-import type { SortedFilter } from '../../../src/lib/consumers/settings.ts';
-import { TagFilter } from '../../../src/lib/core/tags/tags.ts';
+import type { SortedFilter } from '../../../src/lib/protocol/consumers/settings.ts';
+import { TagFilter } from '../../../src/lib/protocol/tags/tags.ts';
 import type { Model } from '../checks/definition-checks.ts';
 import { must } from '../checks/invariant-ids.ts';
 import { matchesFilter } from '../checks/oracle.ts';

@@ -7,7 +7,7 @@ import type { Log } from '../../../src/lib/core/log/log.ts';
 import type { Rejection } from '../../../src/lib/core/rejection.ts';
 import { type After, Condition } from '../../../src/lib/core/tags/condition.ts';
 import { TagSearch } from '../../../src/lib/core/tags/tag-search.ts';
-import { TagFilter } from '../../../src/lib/core/tags/tags.ts';
+import { TagFilter } from '../../../src/lib/protocol/tags/tags.ts';
 import type { Observer, SentAppends } from '../checks/checker.ts';
 import { must, mustEqual } from '../checks/invariant-ids.ts';
 import { idAt, textAt } from '../checks/log-checks.ts';

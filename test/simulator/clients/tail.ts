@@ -5,11 +5,14 @@
  * committed entries is never reset by a truncation while the durability guarantee holds.
  */
 
-import { type ReadConcern, visibleLengthFor } from '../../../src/lib/core/concerns/read-concern.ts';
 import { TailCursor } from '../../../src/lib/core/concerns/tail-cursor.ts';
 import type { Log } from '../../../src/lib/core/log/log.ts';
 import type { LogPosition } from '../../../src/lib/core/log/log-position.ts';
 import type { Node } from '../../../src/lib/core/node.ts';
+import {
+  type ReadConcern,
+  visibleLengthFor,
+} from '../../../src/lib/protocol/reads/read-concern.ts';
 import { seededRandom } from '../../../src/lib/runtime/random.ts';
 import type { Observer } from '../checks/checker.ts';
 import { must, mustEqual } from '../checks/invariant-ids.ts';

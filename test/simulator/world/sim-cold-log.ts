@@ -3,7 +3,6 @@
  * tests of the core decide when a prefetch completes and which blocks are damaged.
  */
 import assert from 'node:assert/strict';
-import { bytesOfKey } from '../../../src/lib/core/keys/key-rules.ts';
 import type { LogKeys } from '../../../src/lib/core/keys/log-keys.ts';
 import {
   type Chunk,
@@ -17,6 +16,7 @@ import type { TagSpan } from '../../../src/lib/core/log/cold-log.ts';
 import { type ColdBlock, type ColdLog, DamagedError } from '../../../src/lib/core/log/cold-log.ts';
 import { WHOLE_LIST } from '../../../src/lib/core/log/epochs.ts';
 import type { Log } from '../../../src/lib/core/log/log.ts';
+import { bytesOfKey } from '../../../src/lib/protocol/appends/key-rules.ts';
 import { isCached, recordLoad } from './block-meter.ts';
 import { roundTrip } from './frames.ts';
 

@@ -1,16 +1,17 @@
 /** The one form in which a node handles appends. Every route decodes its request into it; a single append has one key. */
-import type { WriteConcern } from '../../core/concerns/write-concern-value.ts';
-import { isIdempotencyKey } from '../../core/keys/key-rules.ts';
+
 import type { PackedMessages } from '../../core/log/messages.ts';
 import { parsePrefer, type WaitPreference } from '../../http/headers.ts';
-import { HttpProblem } from '../../http/problems.ts';
-import { unquote } from '../../http/quoted-string.ts';
 import type { RequestContext } from '../../http/server/request-context.ts';
 import type { Origin } from '../../http/trace.ts';
+import type { AppendResult } from '../../protocol/appends/append-result.ts';
+import { AFTER_KEY } from '../../protocol/appends/bulk-request.ts';
+import { isIdempotencyKey } from '../../protocol/appends/key-rules.ts';
+import type { ResultOf } from '../../protocol/appends/result-of.ts';
+import type { WriteConcern } from '../../protocol/appends/write-concern-value.ts';
+import { unquote } from '../../protocol/encoding/quoted-string.ts';
+import { HttpProblem } from '../../protocol/problems.ts';
 import type { BulkBody } from '../../wire/append-body.ts';
-import type { AppendResult } from '../../wire/append-result.ts';
-import { AFTER_KEY } from '../../wire/bulk-request.ts';
-import type { ResultOf } from '../../wire/result-of.ts';
 import type { Unless } from '../../wire/tags.ts';
 import { parseResultOf } from './result-inputs.ts';
 

@@ -5,10 +5,10 @@
 
 import { type RequestContext, send } from '../../http/server/request-context.ts';
 import { type Route, route } from '../../http/server/server.ts';
+import { parseProblemName, resultLine } from '../../protocol/appends/append-result.ts';
+import { NDJSON } from '../../protocol/appends/bulk-request.ts';
+import { APPEND_BODY_BYTES_MAX } from '../../protocol/limits.ts';
 import { readBulk } from '../../wire/append-body.ts';
-import { parseProblemName, resultLine } from '../../wire/append-result.ts';
-import { NDJSON } from '../../wire/bulk-request.ts';
-import { APPEND_BODY_BYTES_MAX } from '../../wire/limits.ts';
 import { readJsonBody } from '../json-body.ts';
 import { PLACED_NOTICE_MS } from '../limits.ts';
 import { RESULT_HEADERS } from '../line-stream.ts';

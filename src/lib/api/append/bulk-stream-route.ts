@@ -4,11 +4,11 @@
  */
 
 import { HEADER_BYTES_MAX } from '../../http/limits.ts';
-import { HttpProblem } from '../../http/problems.ts';
 import type { RequestContext } from '../../http/server/request-context.ts';
 import { isRequestId, type Origin, parseTrace } from '../../http/trace.ts';
+import { APPEND_BODY_BYTES_MAX } from '../../protocol/limits.ts';
+import { HttpProblem } from '../../protocol/problems.ts';
 import { type BulkBody, type LineHeaders, readBulkLine } from '../../wire/append-body.ts';
-import { APPEND_BODY_BYTES_MAX } from '../../wire/limits.ts';
 import { DEFERRED_LINES_BYTES_MAX, DEFERRED_LINES_MAX } from '../limits.ts';
 import { LineStreamRequest } from '../line-stream.ts';
 import { buildBulkAppend, parseAppendHeaders, rejection } from './bulk-append.ts';

@@ -2,7 +2,7 @@
 import type { Accepted } from '../../core/appends.ts';
 import type { WaitEnd } from '../../core/concerns/write-concern.ts';
 import type { Master } from '../../core/master.ts';
-import { HttpProblem } from '../../http/problems.ts';
+import { HttpProblem } from '../../protocol/problems.ts';
 import type { NodePort } from '../ports.ts';
 
 /** The body of a successful append; for a batch it includes `count`. */

@@ -1,10 +1,10 @@
-/** Decodes the preferences of `wire/result-of.ts` for the core. */
+/** Decodes the preferences of `protocol/appends/result-of.ts` for the core. */
 import { unescape as percentDecode } from 'node:querystring';
 import { parseSeqOfKey } from '../../consumers/idempotency-keys.ts';
 import type { ResultInputs } from '../../core/result-input.ts';
 import { splitPreferencesAsSent } from '../../http/headers.ts';
+import type { ResultOf } from '../../protocol/appends/result-of.ts';
 import { badRequest } from '../../wire/fields.ts';
-import type { ResultOf } from '../../wire/result-of.ts';
 
 /** Null if the appends are no results. Throws a 400 if `result-of` has no valid value. */
 export function parseResultOf(header: string | string[] | undefined): ResultOf | null {

@@ -3,10 +3,10 @@
 import { newKey } from '../../client/append/idempotency-key.ts';
 import type { WaitEnd } from '../../core/concerns/write-concern.ts';
 import type { PlacementClient, PlacementRejection, StoredAppends } from '../../core/placement.ts';
-import { HttpProblem } from '../../http/problems.ts';
 import { toHttpProblem } from '../../http/rejections.ts';
 import { onImmediate } from '../../http/server/immediate-queue.ts';
 import type { Origin } from '../../http/trace.ts';
+import { HttpProblem } from '../../protocol/problems.ts';
 import { tooLarge } from '../../wire/append-body.ts';
 import type { NodePort } from '../ports.ts';
 import {

@@ -1,11 +1,11 @@
 /** `POST /messages`: decodes one message or one batch, and encodes its result as the whole response. */
 import { hasCondition, parseIdempotencyKey, type WaitPreference } from '../../http/headers.ts';
-import { problemHeaders } from '../../http/problems.ts';
 import { type RequestContext, send, sendJson } from '../../http/server/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../../http/server/server.ts';
+import { findHeader } from '../../protocol/appends/append-result.ts';
+import { appendBodyBytesMax, MESSAGE_BYTES_CEILING } from '../../protocol/limits.ts';
+import { problemHeaders } from '../../protocol/problems.ts';
 import { readAppend } from '../../wire/append-body.ts';
-import { findHeader } from '../../wire/append-result.ts';
-import { appendBodyBytesMax, MESSAGE_BYTES_CEILING } from '../../wire/limits.ts';
 import { readJsonBody } from '../json-body.ts';
 import { type LocalResult, parseAppendHeaders, type ResultSink } from './bulk-append.ts';
 import type { AppendPipeline } from './submit.ts';

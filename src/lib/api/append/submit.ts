@@ -5,9 +5,9 @@
 import { AppendLookup } from '../../core/append-lookup.ts';
 import { AppendQueue, type Disposition } from '../../core/append-queue.ts';
 import { copyMessages } from '../../core/log/messages.ts';
-import { HttpProblem } from '../../http/problems.ts';
 import { onImmediate } from '../../http/server/immediate-queue.ts';
 import type { RequestContext } from '../../http/server/request-context.ts';
+import { HttpProblem } from '../../protocol/problems.ts';
 import { prefetch } from '../../replication/prefetch.ts';
 import { ForwardCoalescer } from '../forward/forward-coalescer.ts';
 import { isForwarded } from '../forward/master-retry.ts';

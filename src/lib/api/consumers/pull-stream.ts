@@ -5,12 +5,16 @@
 import type { Delivery, DeliveryId } from '../../consumers/delivery.ts';
 import type { PullReport } from '../../consumers/pull.ts';
 import { responseAllowance } from '../../http/memory-budget.ts';
-import { HttpProblem } from '../../http/problems.ts';
 import type { RequestContext } from '../../http/server/request-context.ts';
+import {
+  PULL_LINE_BYTES_MAX,
+  PULL_LINE_WAIT_MS,
+  PULL_PONG,
+} from '../../protocol/consumers/pull-stream.ts';
+import { HttpProblem } from '../../protocol/problems.ts';
 import { readCancel } from '../../wire/append-body.ts';
 import { parsePullLine } from '../../wire/consumer-requests.ts';
 import { parseJson } from '../../wire/fields.ts';
-import { PULL_LINE_BYTES_MAX, PULL_LINE_WAIT_MS, PULL_PONG } from '../../wire/pull-stream.ts';
 import { rejection } from '../append/bulk-append.ts';
 import { PULL_LINES_MAX, PULL_RESULT_BYTES_MAX } from '../limits.ts';
 import { LineStreamRequest } from '../line-stream.ts';

@@ -20,17 +20,18 @@ import { type MessageStatus, readMessageStatus } from '../../consumers/message-s
 import type { Metered } from '../../consumers/metered-log.ts';
 import { getTable } from '../../consumers/replica.ts';
 import { findEarlierReset } from '../../consumers/reset.ts';
-import { listSettingFeatures, type SettingFields } from '../../consumers/settings.ts';
 import type { ConsumerState } from '../../consumers/state.ts';
-import { FEATURES } from '../../core/features.ts';
 import type { Rejection } from '../../core/rejection.ts';
 import { parseIdempotencyKey, requireContentType } from '../../http/headers.ts';
-import { HttpProblem } from '../../http/problems.ts';
 import { toHttpProblem } from '../../http/rejections.ts';
 import { decodePathSegment, parsePosition, parseQuery } from '../../http/server/query.ts';
 import { type RequestContext, sendJson } from '../../http/server/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../../http/server/server.ts';
-import { NDJSON } from '../../wire/bulk-request.ts';
+import { NDJSON } from '../../protocol/appends/bulk-request.ts';
+import { FEATURES } from '../../protocol/cluster/features.ts';
+import type { NeededFeatures } from '../../protocol/consumers/older-versions.ts';
+import { listSettingFeatures, type SettingFields } from '../../protocol/consumers/settings.ts';
+import { HttpProblem } from '../../protocol/problems.ts';
 import {
   parseNewFilter,
   parsePendingQuery,
@@ -46,7 +47,6 @@ import {
   parseSettingsRequest,
 } from '../../wire/consumer-requests.ts';
 import { parseJson, requireObject } from '../../wire/fields.ts';
-import type { NeededFeatures } from '../../wire/older-versions.ts';
 import { parseFilterQuery } from '../../wire/tags.ts';
 import type { AtMaster, RequestForMaster } from '../forward/at-master.ts';
 import { readJsonBody } from '../json-body.ts';

@@ -4,9 +4,9 @@
  */
 
 import { parsePrefer, type WaitPreference } from '../../http/headers.ts';
-import { HttpProblem } from '../../http/problems.ts';
 import { requireOpen, whenClosed } from '../../http/server/closed.ts';
 import type { RequestContext } from '../../http/server/request-context.ts';
+import { HttpProblem } from '../../protocol/problems.ts';
 import { confirmUnlessReplaced, usesElections } from '../leadership-check.ts';
 import type { NodePort } from '../ports.ts';
 import { requireMaster } from '../ports.ts';

@@ -11,9 +11,9 @@ import {
 import { CancelScope } from '../../client/cancel-scope.ts';
 import { onImmediate } from '../../http/server/immediate-queue.ts';
 import type { Origin } from '../../http/trace.ts';
+import { type AppendResult, bodyForOffset } from '../../protocol/appends/append-result.ts';
+import type { BulkRequest } from '../../protocol/appends/bulk-request.ts';
 import { fetchPeer } from '../../replication/peer-fetch.ts';
-import { type AppendResult, bodyForOffset } from '../../wire/append-result.ts';
-import type { BulkRequest } from '../../wire/bulk-request.ts';
 import { Coalescer } from '../../wire/coalescer.ts';
 import { FORWARDED } from '../../wire/forwarded.ts';
 

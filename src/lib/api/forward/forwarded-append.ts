@@ -6,15 +6,15 @@
 
 import { newKey } from '../../client/append/idempotency-key.ts';
 import { joinMessages, sliceMessages } from '../../core/log/messages.ts';
-import { splitTags } from '../../core/tags/tags.ts';
 import { CONDITIONS } from '../../http/headers.ts';
-import { quote } from '../../http/quoted-string.ts';
 import { toHttpProblem } from '../../http/rejections.ts';
+import { bodyForOffset, parseProblemName } from '../../protocol/appends/append-result.ts';
+import { AFTER_KEY, type BulkRequest, NDJSON } from '../../protocol/appends/bulk-request.ts';
+import { formatResultOf } from '../../protocol/appends/result-of.ts';
+import { quote } from '../../protocol/encoding/quoted-string.ts';
+import { splitTags } from '../../protocol/tags/tags.ts';
 import { discardConnection } from '../../replication/peer-fetch.ts';
 import { isDown } from '../../replication/unreachable.ts';
-import { bodyForOffset, parseProblemName } from '../../wire/append-result.ts';
-import { AFTER_KEY, type BulkRequest, NDJSON } from '../../wire/bulk-request.ts';
-import { formatResultOf } from '../../wire/result-of.ts';
 import {
   type BulkAppend,
   type LocalResult,

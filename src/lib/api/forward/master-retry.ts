@@ -6,11 +6,11 @@
 import { CancelScope } from '../../client/cancel-scope.ts';
 import type { MasterInfo } from '../../core/node-ports.ts';
 import type { WaitPreference } from '../../http/headers.ts';
-import { HttpProblem } from '../../http/problems.ts';
 import { toHttpProblem } from '../../http/rejections.ts';
 import type { RequestContext } from '../../http/server/request-context.ts';
+import { READ_WAIT_MS } from '../../protocol/limits.ts';
+import { HttpProblem } from '../../protocol/problems.ts';
 import { FORWARDED } from '../../wire/forwarded.ts';
-import { READ_WAIT_MS } from '../../wire/limits.ts';
 import { confirmLeadership, mayHaveElectedMaster } from '../leadership-check.ts';
 import type { NodePort } from '../ports.ts';
 import { AttemptTimeout } from './attempt-timeout.ts';

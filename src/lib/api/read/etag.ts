@@ -1,6 +1,7 @@
 /** The entity tags of pages, which conditional reads, appends and trims compare. */
-import type { ReadConcern } from '../../core/concerns/read-concern.ts';
+
 import { findEpochStart } from '../../core/log/epochs.ts';
+import type { ReadConcern } from '../../protocol/reads/read-concern.ts';
 import type { LogView } from '../ports.ts';
 import type { SeqRange } from './scan.ts';
 

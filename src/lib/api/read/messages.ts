@@ -2,13 +2,14 @@
  * `GET /messages`, which is the same on every node. It parses the request, waits until the node has
  * the entries that the request requires, and then sends a page or a tail.
  */
-import { type ReadConcern, visibleLengthFor } from '../../core/concerns/read-concern.ts';
+
 import { requireConditions } from '../../http/headers.ts';
-import { HttpProblem } from '../../http/problems.ts';
 import { countParameter, positiveParameter, timeParameter } from '../../http/server/query.ts';
 import type { RequestContext } from '../../http/server/request-context.ts';
 import { type Route, route } from '../../http/server/server.ts';
-import { NDJSON } from '../../wire/bulk-request.ts';
+import { NDJSON } from '../../protocol/appends/bulk-request.ts';
+import { HttpProblem } from '../../protocol/problems.ts';
+import { type ReadConcern, visibleLengthFor } from '../../protocol/reads/read-concern.ts';
 import { parseFilterQuery } from '../../wire/tags.ts';
 import type { LogView, NodePort } from '../ports.ts';
 import { sendFilteredPage } from './filtered-page.ts';

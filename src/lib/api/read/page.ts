@@ -5,11 +5,11 @@
  * So a page proves that it is complete: a list by its closing bracket, and NDJSON by `Log-Last-Seq`.
  */
 import type { ServerResponse } from 'node:http';
-import { type ReadConcern, visibleLengthFor } from '../../core/concerns/read-concern.ts';
 import type { Log } from '../../core/log/log.ts';
 import { matchesEtag, requireConditions } from '../../http/headers.ts';
 import { responseAllowance } from '../../http/memory-budget.ts';
 import type { HeaderList, RequestContext } from '../../http/server/request-context.ts';
+import { type ReadConcern, visibleLengthFor } from '../../protocol/reads/read-concern.ts';
 import { formatPosition } from '../../wire/event-id.ts';
 import type { LogView } from '../ports.ts';
 import { describeBlock } from './block-lease.ts';

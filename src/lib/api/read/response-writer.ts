@@ -8,7 +8,6 @@
 import type { ServerResponse } from 'node:http';
 import type { Chunk } from '../../core/log/chunk.ts';
 import type { Log } from '../../core/log/log.ts';
-import { BUFFER_FREE_BYTES } from '../../http/byte-buffer.ts';
 import { JOINED_BYTES_MAX } from '../../http/limits.ts';
 import { memoryBudget, responseAllowance } from '../../http/memory-budget.ts';
 import { isClosed } from '../../http/server/closed.ts';
@@ -20,6 +19,7 @@ import {
   writeCompleteHead,
 } from '../../http/server/request-context.ts';
 import { Reservation } from '../../http/server/reservation.ts';
+import { BUFFER_FREE_BYTES } from '../../protocol/encoding/byte-buffer.ts';
 import { BlockLease } from './block-lease.ts';
 import { COPIED_CHUNK_BYTES } from './limits.ts';
 import { hasReadTime, yieldToOthers } from './read-queue.ts';

@@ -12,7 +12,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { BlockInfo, TagSpan } from '../../core/log/cold-log.ts';
 import type { Log } from '../../core/log/log.ts';
 import { TagSearch } from '../../core/tags/tag-search.ts';
-import type { TagFilter } from '../../core/tags/tags.ts';
+import type { TagFilter } from '../../protocol/tags/tags.ts';
 import { SEARCH_SLICE_MS } from '../limits.ts';
 import { BlockLease, describeBlock, prefetchInOrder } from './block-lease.ts';
 import {

@@ -5,18 +5,18 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { ReadEnd } from '../../core/concerns/read-barrier.ts';
-import { type ReadConcern, visibleLengthFor } from '../../core/concerns/read-concern.ts';
 import { TailCursor } from '../../core/concerns/tail-cursor.ts';
 import type { Log } from '../../core/log/log.ts';
 import type { LogPosition, Reset } from '../../core/log/log-position.ts';
-import type { TagFilter } from '../../core/tags/tags.ts';
 import {
   type HeaderList,
   type RequestContext,
   STREAMED,
 } from '../../http/server/request-context.ts';
+import { TAIL_COMMENT_MS } from '../../protocol/limits.ts';
+import { type ReadConcern, visibleLengthFor } from '../../protocol/reads/read-concern.ts';
+import type { TagFilter } from '../../protocol/tags/tags.ts';
 import { buildEventId, formatPosition, ID_DIGESTS, parseEventId } from '../../wire/event-id.ts';
-import { TAIL_COMMENT_MS } from '../../wire/limits.ts';
 import type { LogView, NodePort } from '../ports.ts';
 import { describeBlock } from './block-lease.ts';
 import { LineEncoder, MatchEncoder } from './encoders.ts';

@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { ProblemError, type Receipt, type WriteConcern } from '../../../client.ts';
-import { isIdempotencyKey } from '../../core/keys/key-rules.ts';
+import { isIdempotencyKey } from '../../protocol/appends/key-rules.ts';
 import { printableJson } from '../../runtime/logging/printable.ts';
 import { Appender } from '../appender.ts';
 import { readInputLines, splitIntoBatches } from '../batches.ts';

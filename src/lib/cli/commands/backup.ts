@@ -2,7 +2,7 @@
 import type { BackupOptions, BackupReport, BackupResult } from '../../backup/backup.ts';
 import { BackupRejection } from '../../backup/errors.ts';
 import { Transport } from '../../client/transport.ts';
-import { UNITS_MS } from '../../http/parse-time.ts';
+import { UNITS_MS } from '../../protocol/encoding/parse-time.ts';
 import { createClient, findToken, NODES, THRESHOLDS, TOKEN_NOTE } from '../cluster.ts';
 import type { Command } from '../command.ts';
 import { CommandError, EXIT, note, UsageError } from '../errors.ts';

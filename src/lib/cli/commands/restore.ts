@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { BackupRejection } from '../../backup/errors.ts';
 import type { RestoreRequest, RestoreResult } from '../../backup/restore.ts';
-import { RESTORED_PREFIX } from '../../core/log-id.ts';
+import { RESTORED_PREFIX } from '../../protocol/cluster/log-id.ts';
 import type { Command } from '../command.ts';
 import { CommandError, EXIT, note, UsageError } from '../errors.ts';
 import { runUntilSignal } from '../interruptible.ts';

@@ -7,7 +7,7 @@ import { accessSync, closeSync, constants, openSync, readSync, unlinkSync } from
 import { tmpdir } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import { PermanentError, Snooze } from '../../../client.ts';
-import { UNITS_MS } from '../../http/parse-time.ts';
+import { UNITS_MS } from '../../protocol/encoding/parse-time.ts';
 import { parseDuration } from '../duration.ts';
 
 /** How much of the file is read. It is enough for the longest error of a dead letter. */

@@ -6,7 +6,7 @@ import type {
   BlockedRange,
   DifferentSetting,
   SecondaryHealth as SecondaryOfMaster,
-} from '../../core/replication/secondary-health.ts';
+} from '../../protocol/cluster/secondary-health.ts';
 
 export type { SecondaryOfMaster };
 

@@ -1,6 +1,7 @@
 /** Turns pending appends into bulk requests: consecutive messages with the same options share one. */
-import { quote } from '../../http/quoted-string.ts';
-import { AFTER_KEY, type BulkRequest } from '../../wire/bulk-request.ts';
+
+import { AFTER_KEY, type BulkRequest } from '../../protocol/appends/bulk-request.ts';
+import { quote } from '../../protocol/encoding/quoted-string.ts';
 import type { PendingAppend } from './pending-append.ts';
 
 /**

@@ -4,14 +4,12 @@
  * every encoding. It makes one attempt; its callers retry.
  */
 
-import { readLines } from '../../http/outbound/chunks.ts';
-import { IS_BROWSER } from '../../http/outbound/one-shot-body.ts';
 import {
   type AppendResult,
   parseProblemName,
   type ResultBody,
   readResultLine,
-} from '../../wire/append-result.ts';
+} from '../../protocol/appends/append-result.ts';
 import {
   AFTER_KEY,
   type BulkRequest,
@@ -20,7 +18,9 @@ import {
   encodeLine,
   encodeSingle,
   NDJSON,
-} from '../../wire/bulk-request.ts';
+} from '../../protocol/appends/bulk-request.ts';
+import { readLines } from '../../protocol/outbound/chunks.ts';
+import { IS_BROWSER } from '../../protocol/outbound/one-shot-body.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { NoAnswerError } from '../errors.ts';
 import type { BulkStream, Post, StreamOptions } from '../line-stream/bulk-stream.ts';

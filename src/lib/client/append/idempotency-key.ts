@@ -1,6 +1,6 @@
 /**
  * Generates idempotency keys: version 4 UUIDs with a random prefix and a counter in their last digits. Nodes store
- * consecutive keys as a range (`core/keys/key-encoding.ts`).
+ * consecutive keys as a range (`protocol/appends/key-encoding.ts`).
  *
  * A key is unique, but no secret: it reveals the next keys of its process, and a writer who uses one of those first makes
  * that append fail or count as a duplicate.

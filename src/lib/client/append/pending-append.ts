@@ -5,7 +5,7 @@
  */
 
 import type { AsyncResource } from 'node:async_hooks';
-import { BATCH_MESSAGES_MAX } from '../../wire/limits.ts';
+import { BATCH_MESSAGES_MAX } from '../../protocol/limits.ts';
 import { ASYNC_HOOKS } from '../builtins.ts';
 import { warnOnRejection } from '../callbacks.ts';
 import { listenTo } from '../cancel-scope.ts';

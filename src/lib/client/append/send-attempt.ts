@@ -9,8 +9,8 @@ import {
   bodyForOffset,
   findHeader,
   parseProblemName,
-} from '../../wire/append-result.ts';
-import type { BulkRequest } from '../../wire/bulk-request.ts';
+} from '../../protocol/appends/append-result.ts';
+import type { BulkRequest } from '../../protocol/appends/bulk-request.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { buildProblemError, type ProblemError, retryAfterMs } from '../errors.ts';
 import { type Receipt, readReceipt } from '../responses.ts';

@@ -11,7 +11,7 @@
  * ones. So the queue sends it again without a wait, which the master accepts, and a poll waits for the write concern.
  */
 
-import { BATCH_MESSAGES_MAX } from '../../wire/limits.ts';
+import { BATCH_MESSAGES_MAX } from '../../protocol/limits.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { type NoAnswerError, ProblemError, retryAfterMs } from '../errors.ts';
 import { isProcessKeptAlive } from '../line-stream/process-alive.ts';

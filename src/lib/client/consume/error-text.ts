@@ -1,5 +1,5 @@
 /** Describes anything that a handler may throw, for dead letters and warnings. */
-import { ERROR_LENGTH_MAX } from '../../consumers/limits.ts';
+import { ERROR_LENGTH_MAX } from '../../protocol/consumers/limits.ts';
 
 /** The most causes that a text includes. It also ends a cycle. */
 const CAUSES_MAX = 3;

@@ -8,7 +8,7 @@
  *
  * The worker counts by its own `maxAttempts`, because another worker may change the consumer's at any time.
  */
-import { ERROR_LENGTH_MAX } from '../../consumers/limits.ts';
+import { ERROR_LENGTH_MAX } from '../../protocol/consumers/limits.ts';
 import { formatError } from './error-text.ts';
 import type { Delivery, HandlerContext } from './types.ts';
 import type { FinalFailureOptions } from './work-options.ts';

@@ -1,7 +1,7 @@
 /** Lets a worker of `work` wait for room in a full log. If it ended, each restart would run its handlers again. */
-import { bytesOfKey } from '../../core/keys/key-rules.ts';
-import { backoffMs } from '../../core/replication/backoff.ts';
-import { sizeOfTags } from '../../core/tags/tags.ts';
+import { bytesOfKey } from '../../protocol/appends/key-rules.ts';
+import { backoffMs } from '../../protocol/outbound/backoff.ts';
+import { sizeOfTags } from '../../protocol/tags/tags.ts';
 import type { CancelScope } from '../cancel-scope.ts';
 import { parseMessages } from '../decide.ts';
 import { ProblemError } from '../errors.ts';

@@ -1,5 +1,5 @@
 /** The errors with which a handler chooses what happens to its message, and how a worker recognizes them. */
-import { DELAY_MS_MAX } from '../../consumers/limits.ts';
+import { DELAY_MS_MAX } from '../../protocol/consumers/limits.ts';
 import { brandErrors } from '../brand.ts';
 
 /**

@@ -1,6 +1,11 @@
 /** What the client does if a master or a member lacks a feature of consumers. */
 
-import { NACK_DELAY_MS_MAX } from '../../consumers/limits.ts';
+import type { Feature } from '../../protocol/cluster/features.ts';
+import { NACK_DELAY_MS_MAX } from '../../protocol/consumers/limits.ts';
+import {
+  findMissingFeature,
+  type NeededFeatures,
+} from '../../protocol/consumers/older-versions.ts';
 import {
   DEFAULT_SETTINGS,
   listSettingFeatures,
@@ -8,9 +13,7 @@ import {
   SETTING_NAMES,
   SETTINGS,
   type SettingFields,
-} from '../../consumers/settings.ts';
-import type { Feature } from '../../core/features.ts';
-import { findMissingFeature, type NeededFeatures } from '../../wire/older-versions.ts';
+} from '../../protocol/consumers/settings.ts';
 import { ProblemError } from '../errors.ts';
 import type { Settlement } from './pull.ts';
 

@@ -1,5 +1,5 @@
 /** The acks, nacks, snoozes, extensions and releases that a worker has not sent yet. */
-import { IN_FLIGHT_MAX, NACK_DELAY_MS_MAX } from '../../consumers/limits.ts';
+import { IN_FLIGHT_MAX, NACK_DELAY_MS_MAX } from '../../protocol/consumers/limits.ts';
 import { formatError, readProperty } from './error-text.ts';
 import type { Nack, Settlement, Snoozed } from './pull.ts';
 

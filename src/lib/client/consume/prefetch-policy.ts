@@ -14,7 +14,7 @@
  * - The master paces the deliveries of a consumer that has a rate limit. A message that waited in the worker would
  *   start too close to the next one, so the worker then holds only what it can start.
  */
-import { IN_FLIGHT_MAX } from '../../consumers/limits.ts';
+import { IN_FLIGHT_MAX } from '../../protocol/consumers/limits.ts';
 import type { Fetched } from './queue.ts';
 import type { ConsumerInfo, Delivery } from './types.ts';
 

@@ -4,7 +4,7 @@
  * A stream may be cut while a result is on its way. The worker then repeats the pull as a plain request that
  * names the lost one, whose messages the master releases.
  */
-import { type AppendResult, findHeader } from '../../wire/append-result.ts';
+import { type AppendResult, findHeader } from '../../protocol/appends/append-result.ts';
 import {
   encodePullLine,
   type LinePoll,
@@ -12,7 +12,7 @@ import {
   PULL_LINE_WAIT_MS,
   PULL_PONG,
   PULL_STREAM,
-} from '../../wire/pull-stream.ts';
+} from '../../protocol/consumers/pull-stream.ts';
 import { utf8Length } from '../append/bulk-sender.ts';
 import type { CancelScope } from '../cancel-scope.ts';
 import type { Post } from '../line-stream/bulk-stream.ts';

@@ -1,6 +1,6 @@
 /** Appends the result of a handler exactly once, under the idempotency key of its message. */
 
-import { formatResultOf } from '../../wire/result-of.ts';
+import { formatResultOf } from '../../protocol/appends/result-of.ts';
 import { markResult, unmarkResult } from '../append/result-marks.ts';
 import { parseMessages } from '../decide.ts';
 import { ProblemError } from '../errors.ts';

@@ -3,7 +3,7 @@
  * succeed while a majority takes longer than the client's `timeoutMs`. A master that has not
  * responded therefore gets its own limit for that wait, until it responds within `timeoutMs` again.
  */
-import { MAJORITY_WAIT_MS } from '../../consumers/limits.ts';
+import { MAJORITY_WAIT_MS } from '../../protocol/consumers/limits.ts';
 import { NoAnswerError } from '../errors.ts';
 import { isUnsent } from '../transport.ts';
 

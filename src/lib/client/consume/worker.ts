@@ -10,8 +10,8 @@
  * `prefetch-policy.ts` decides how many messages a fetch requests, and which of them the worker keeps.
  */
 
-import { describeMatches, formatFilterCommand } from '../../consumers/difference-text.ts';
-import { findFixedDifference } from '../../consumers/settings.ts';
+import { describeMatches, formatFilterCommand } from '../../protocol/consumers/difference-text.ts';
+import { findFixedDifference } from '../../protocol/consumers/settings.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { NoAnswerError, ProblemError } from '../errors.ts';
 import { noteLongCall } from '../line-stream/process-alive.ts';

@@ -5,9 +5,10 @@
  * after a ping on the stream was faster than the same ping in a separate request. The pull
  * stream of a worker works in the same way, and counts each pull as one append.
  */
-import { readLines } from '../../http/outbound/chunks.ts';
-import { type AppendResult, readResultLine } from '../../wire/append-result.ts';
-import { encodeCancel, encodeLines } from '../../wire/bulk-request.ts';
+
+import { type AppendResult, readResultLine } from '../../protocol/appends/append-result.ts';
+import { encodeCancel, encodeLines } from '../../protocol/appends/bulk-request.ts';
+import { readLines } from '../../protocol/outbound/chunks.ts';
 import { afterRealMs } from '../real-timers.ts';
 
 /** Cancels an append that does not exist, so its only effect is the blank line in response. */

@@ -1,8 +1,8 @@
 /** Streaming parsers for entries: `application/x-ndjson` lines and `text/event-stream` events. */
 
-import { readChunks } from '../../http/outbound/chunks.ts';
-import { FRAME_LINE_BYTES_MAX } from '../../wire/limits.ts';
-import { LineSplitter } from '../../wire/lines.ts';
+import { LineSplitter } from '../../protocol/encoding/lines.ts';
+import { FRAME_LINE_BYTES_MAX } from '../../protocol/limits.ts';
+import { readChunks } from '../../protocol/outbound/chunks.ts';
 import { NoAnswerError } from '../errors.ts';
 import { nextTurn } from '../real-timers.ts';
 import { type Entry, type LogReset, readEntry, readReset } from '../responses.ts';

@@ -3,7 +3,7 @@
  * backup. A node cannot distinguish that from its own lag, so it sends nothing, possibly until its
  * log is as long again. A linearizable read can: its result includes every committed entry.
  */
-import { splitEventId } from '../../wire/event-id-format.ts';
+import { splitEventId } from '../../protocol/reads/event-id-format.ts';
 import type { CancelScope } from '../cancel-scope.ts';
 import type { LogReset } from '../responses.ts';
 import type { Transport } from '../transport.ts';

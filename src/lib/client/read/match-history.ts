@@ -1,5 +1,5 @@
 /** The committed entries that match a filter. An update reads only the new ones, where that is safe. */
-import { continuesPosition } from '../../wire/event-id-format.ts';
+import { continuesPosition } from '../../protocol/reads/event-id-format.ts';
 import { TrimmedError } from '../errors.ts';
 import type { Entry } from '../responses.ts';
 import type { ReadEnd } from './read-failover.ts';

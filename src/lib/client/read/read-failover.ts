@@ -1,7 +1,7 @@
 /**
  * Reads with failover: the next node is tried when one fails, lags too far, or is slow to respond.
  */
-import { visibleLengthFor } from '../../core/concerns/read-concern.ts';
+import { visibleLengthFor } from '../../protocol/reads/read-concern.ts';
 import type { CancelScope } from '../cancel-scope.ts';
 import {
   allNodesUnreachable,

@@ -4,7 +4,7 @@
  * polled in turn for their log length: one small request per interval, and none while entries
  * arrive.
  */
-import { type ReadConcern, visibleLengthFor } from '../../core/concerns/read-concern.ts';
+import { type ReadConcern, visibleLengthFor } from '../../protocol/reads/read-concern.ts';
 import type { CancelScope } from '../cancel-scope.ts';
 import { ProblemError } from '../errors.ts';
 import type { Transport } from '../transport.ts';

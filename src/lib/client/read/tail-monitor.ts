@@ -3,7 +3,7 @@
  * preferred node is back, or the cluster has lost the tail's position. The first check that reaches
  * a verdict closes the connection, which also ends the other checks.
  */
-import type { ReadConcern } from '../../core/concerns/read-concern.ts';
+import type { ReadConcern } from '../../protocol/reads/read-concern.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { NoAnswerError } from '../errors.ts';
 import type { NodePool } from '../routing/node-pool.ts';

@@ -5,7 +5,7 @@
  * in turn.
  */
 
-import { TAIL_COMMENT_MS } from '../../wire/limits.ts';
+import { TAIL_COMMENT_MS } from '../../protocol/limits.ts';
 import type { CancelScope } from '../cancel-scope.ts';
 import { isBadRequest, isRetryable, LogResetError, NoAnswerError } from '../errors.ts';
 import { noteLongCall } from '../line-stream/process-alive.ts';

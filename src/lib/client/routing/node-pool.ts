@@ -6,7 +6,7 @@
  * unreachable from the client, or lead to another host. So the client calls only its configured
  * URLs, and never sends its token elsewhere.
  */
-import { BLOCKED_PORT_RULE, isBlockedPort } from '../../http/outbound/blocked-ports.ts';
+import { BLOCKED_PORT_RULE, isBlockedPort } from '../../protocol/outbound/blocked-ports.ts';
 import type { Health, KnownMaster } from '../admin/health.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { ReadRouter } from '../read/read-router.ts';

@@ -1,5 +1,5 @@
 /** Summarizes the waiting clients for `GET /health`, within fixed limits of size and work. */
-import type { BlockedRange } from '../replication/secondary-health.ts';
+import type { BlockedRange } from '../../protocol/cluster/secondary-health.ts';
 
 /** How many ranges a master reports. */
 export const BLOCKED_RANGES_MAX = 100;

@@ -3,7 +3,11 @@
  * reuses `WriteConcernTracker` as a cluster of two, with the visible length as one node and the
  * committed length as the other. Wake-ups can be spurious, so callers must check again.
  */
-import { type ReadConcern, type VisibleLengths, visibleLengthFor } from './read-concern.ts';
+import {
+  type ReadConcern,
+  type VisibleLengths,
+  visibleLengthFor,
+} from '../../protocol/reads/read-concern.ts';
 import { type WaitEnd, type Waiter, WriteConcernTracker } from './write-concern.ts';
 
 /** Why a read stopped waiting. A truncation of the log also ends the wait with `timeout`. */

@@ -3,6 +3,8 @@
  * client has received, from this node or another, are no longer in the log, the cursor resets to
  * the first seq that may differ.
  */
+
+import type { ReadConcern } from '../../protocol/reads/read-concern.ts';
 import { countStarts } from '../log/epochs.ts';
 import type { Log } from '../log/log.ts';
 import {
@@ -12,7 +14,6 @@ import {
   type NameDigests,
   type Reset,
 } from '../log/log-position.ts';
-import type { ReadConcern } from './read-concern.ts';
 
 /** A node's log. The object stays valid when the log is truncated or replaced. */
 export interface LogView {

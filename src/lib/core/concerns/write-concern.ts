@@ -4,11 +4,12 @@
  * lengths instead of counting acks, so a duplicate ack or a node that restarts empty cannot be
  * miscounted. Modelled on `commitment.go` in hashicorp/raft.
  */
+
+import type { WriteConcern } from '../../protocol/appends/write-concern-value.ts';
+import type { BlockedRange } from '../../protocol/cluster/secondary-health.ts';
 import { majorityOf } from '../quorum.ts';
-import type { BlockedRange } from '../replication/secondary-health.ts';
 import { EXAMINED_WAITERS_MAX, mergeBlockedRanges } from './blocked-ranges.ts';
 import { WaitQueue } from './wait-queue.ts';
-import type { WriteConcern } from './write-concern-value.ts';
 
 /** The number of nodes that `w` requires in a cluster of `nodes`. */
 export function nodesRequired(w: WriteConcern, nodes: number): number {

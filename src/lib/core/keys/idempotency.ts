@@ -15,9 +15,7 @@
  * a whole range of new keys. There is no state per client: keys in any order are exact, and cost
  * one run each at worst.
  */
-import { firstWhere } from '../binary-search.ts';
-import { type HashKey, halfSipHash } from './half-sip-hash.ts';
-import { BLOCK_RUNS, type Block, doubled, growKeys, newBlock } from './key-block.ts';
+
 import {
   encodeKey,
   haveSameStem,
@@ -27,8 +25,11 @@ import {
   readLastDigit,
   UUID_LENGTH,
   UuidText,
-} from './key-encoding.ts';
-import { KEY_LENGTH_MAX, RUN_BYTES } from './key-rules.ts';
+} from '../../protocol/appends/key-encoding.ts';
+import { KEY_LENGTH_MAX, RUN_BYTES } from '../../protocol/appends/key-rules.ts';
+import { type HashKey, halfSipHash } from '../../protocol/encoding/half-sip-hash.ts';
+import { firstWhere } from '../binary-search.ts';
+import { BLOCK_RUNS, type Block, doubled, growKeys, newBlock } from './key-block.ts';
 import { KeyTable } from './key-table.ts';
 import { KeyTail } from './key-tail.ts';
 

@@ -1,5 +1,5 @@
 /** The newest keyed entry of a log, which decides whether the next entry joins its run. */
-import { hasNextDigit, stemBound } from './key-encoding.ts';
+import { hasNextDigit, stemBound } from '../../protocol/appends/key-encoding.ts';
 
 /**
  * How an entry is linked to the previous entry: by the same key (a batch), by the next UUID (a

@@ -3,9 +3,10 @@
  * older entries, the cold log returns the blocks that may have a key. Those blocks are loaded, and
  * their keys are compared with it.
  */
+
+import type { HashKey } from '../../protocol/encoding/half-sip-hash.ts';
 import type { ColdLog } from '../log/cold-log.ts';
 import type { Log } from '../log/log.ts';
-import type { HashKey } from './half-sip-hash.ts';
 import { type EntryKeys, type KeyedRun, KeyIndex, type KeyVisitor } from './idempotency.ts';
 
 /** The keys of a log; see `KeyIndex`. A read of old keys may throw a `DamagedError`. */

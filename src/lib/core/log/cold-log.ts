@@ -4,9 +4,9 @@
  * call `prefetch` first, so that they do not block the process.
  */
 
-import type { HashKey } from '../keys/half-sip-hash.ts';
+import type { HashKey } from '../../protocol/encoding/half-sip-hash.ts';
+import type { TagFilter } from '../../protocol/tags/tags.ts';
 import type { KeyVisitor } from '../keys/idempotency.ts';
-import type { TagFilter } from '../tags/tags.ts';
 import type { Chunk } from './chunk.ts';
 
 /** Consecutive entries that are loaded together. A block never splits a keyed append. */

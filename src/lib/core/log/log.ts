@@ -12,10 +12,10 @@
  * `ColdLog`. Reading those may throw a `DamagedError`; changing the log never does.
  */
 
+import type { HashKey } from '../../protocol/encoding/half-sip-hash.ts';
+import { haveSameTags, sizeOfTags, type TagFilter } from '../../protocol/tags/tags.ts';
 import { type Ballot, ballotMatches } from '../ballot.ts';
 import { firstWhere } from '../binary-search.ts';
-import type { HashKey } from '../keys/half-sip-hash.ts';
-import { haveSameTags, sizeOfTags, type TagFilter } from '../tags/tags.ts';
 import { type Chunk, fill, newChunk, newestTimestamp, shortened, sizeBefore } from './chunk.ts';
 import { type ColdLog, type DamagedError, type TagSpan, unlessDamaged } from './cold-log.ts';
 import { countStarts, type EpochStart, findEpochStart, startsAfterTrim } from './epochs.ts';

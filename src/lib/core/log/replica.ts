@@ -4,8 +4,8 @@
  * happen if the journal has no space for it.
  */
 
+import type { HashKey } from '../../protocol/encoding/half-sip-hash.ts';
 import { type Ballot, ballotMatches, compareBallots, NO_BALLOT, newerBallot } from '../ballot.ts';
-import type { HashKey } from '../keys/half-sip-hash.ts';
 import type { EntryKeys } from '../keys/idempotency.ts';
 import { createLogKeys, type LogKeys } from '../keys/log-keys.ts';
 import type { MemberStore } from '../member-list.ts';

@@ -12,13 +12,13 @@
  * chosen. `held-messages.ts` has the rules for logs that begin at different seqs.
  */
 
+import { backoffMs } from '../../protocol/outbound/backoff.ts';
 import { type Ballot, compareBallots, NO_BALLOT, newerBallot, nextBallot } from '../ballot.ts';
 import type { Applier } from '../log/apply.ts';
 import type { Replica } from '../log/replica.ts';
 import { describeDifferentLogs } from '../log-mismatch.ts';
 import type { Frame, HeartbeatResponse, Prepare } from '../protocol.ts';
 import type { LogEvent } from '../rejection.ts';
-import { backoffMs } from '../replication/backoff.ts';
 import type { Peer } from '../replication/peer.ts';
 import { type PeerConfig, REQUEST_TIMED_OUT } from '../replication/peer-ports.ts';
 import { followsLiveMaster } from '../replication/response-validation.ts';

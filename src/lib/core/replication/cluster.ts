@@ -4,7 +4,7 @@
  * acknowledged an entry, whether there is a quorum, and whether two ids lead to the same node.
  */
 
-import { lacksFeature } from '../features.ts';
+import { lacksFeature } from '../../protocol/cluster/features.ts';
 import type { Replica } from '../log/replica.ts';
 import type { Member } from '../member-list.ts';
 import type { Ack, HeartbeatResponse, Prepare } from '../protocol.ts';

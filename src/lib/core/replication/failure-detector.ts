@@ -6,7 +6,7 @@
  * Every failure counts as one miss, whether it is a refused connection, a reset, a timeout or a
  * malformed response.
  */
-import type { Status } from './secondary-health.ts';
+import type { Status } from '../../protocol/cluster/secondary-health.ts';
 
 export const STATUSES: readonly Status[] = ['Healthy', 'Suspected', 'Unhealthy'];
 

@@ -5,6 +5,7 @@
  * window of consecutive frames.
  */
 
+import type { Status } from '../../protocol/cluster/secondary-health.ts';
 import { type DamagedError, unlessDamaged } from '../log/cold-log.ts';
 import {
   countStarts,
@@ -20,7 +21,6 @@ import { LINGER, lingerMs } from './linger.ts';
 import { PauseDetector } from './pause-detector.ts';
 import type { PeerContext } from './peer-ports.ts';
 import type { Progress, ProgressAtSend } from './progress.ts';
-import type { Status } from './secondary-health.ts';
 
 /**
  * The maximum number of epochs in a frame. A longer list is split across frames, and only the last

@@ -9,8 +9,9 @@
  *   PROBE, REPLICATE   a stream is open (`outgoing-stream.ts`)
  */
 
+import { type Feature, lacksFeature } from '../../protocol/cluster/features.ts';
+import type { SecondaryHealth, Status } from '../../protocol/cluster/secondary-health.ts';
 import { type Ballot, isSameBallot } from '../ballot.ts';
-import { type Feature, lacksFeature } from '../features.ts';
 import type { Replica } from '../log/replica.ts';
 import type {
   Ack,
@@ -34,7 +35,6 @@ import {
   validateHeartbeat,
 } from './response-validation.ts';
 import { RetryState } from './retry-state.ts';
-import type { SecondaryHealth, Status } from './secondary-health.ts';
 
 /**
  * The variable part of a heartbeat request. `handover` is the ballot of the master that transfers

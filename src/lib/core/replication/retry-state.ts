@@ -2,9 +2,10 @@
  * The retry state of replication to one secondary: consecutive failures, the last error, and when
  * to retry.
  */
+
+import type { DeliveryFailure } from '../../protocol/cluster/secondary-health.ts';
+import { backoffMs } from '../../protocol/outbound/backoff.ts';
 import { type LogEvent, seqFields } from '../rejection.ts';
-import { backoffMs } from './backoff.ts';
-import type { DeliveryFailure } from './secondary-health.ts';
 
 type SeqRange = Pick<DeliveryFailure, 'from' | 'to'>;
 

@@ -3,8 +3,8 @@
  * the newest message to the oldest. It is extended only when a search needs it, so an append only
  * copies bytes. It is freed with its chunk, so there is no dictionary of tags to trim or truncate.
  */
-import { type HashKey, halfSipHash } from '../keys/half-sip-hash.ts';
-import { TAG_OVERHEAD_BYTES } from './tags.ts';
+import { type HashKey, halfSipHash } from '../../protocol/encoding/half-sip-hash.ts';
+import { TAG_OVERHEAD_BYTES } from '../../protocol/tags/tags.ts';
 
 /**
  * A chunk in memory with this many tags takes no more tagged messages. This bounds one step of a

@@ -3,12 +3,13 @@
  * checks it in the step that assigns the seq. A long search can run ahead of that step, which then
  * checks only the entries that were appended meanwhile.
  */
+
+import { splitTags, type TagFilter } from '../../protocol/tags/tags.ts';
 import type { DamagedError } from '../log/cold-log.ts';
 import type { Log } from '../log/log.ts';
 import { comparePosition, type LogPosition, type NameDigests } from '../log/log-position.ts';
 import type { Rejection } from '../rejection.ts';
 import { TagSearch } from './tag-search.ts';
-import { splitTags, type TagFilter } from './tags.ts';
 
 /** A bare seq, or a position that also identifies the log; null for the start of the log. */
 export type After =

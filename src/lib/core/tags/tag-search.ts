@@ -3,10 +3,11 @@
  * chunk in memory or one block on disk, or several consecutive ones if the index shows that they
  * have no match. A caller that must not stall the process yields between steps.
  */
+
+import type { TagFilter } from '../../protocol/tags/tags.ts';
 import type { TagSpan } from '../log/cold-log.ts';
 import type { Log } from '../log/log.ts';
 import { placesMatching } from './index-match.ts';
-import type { TagFilter } from './tags.ts';
 
 /** Comparing the tags of this many messages is cheaper than listing the messages of a common tag. */
 const FEW_CANDIDATES = 32;

@@ -3,9 +3,10 @@
  * new entry's tags are looked up once. A watcher that waits for other tags adds no cost to an
  * append.
  */
+
+import { splitTags, type TagFilter } from '../../protocol/tags/tags.ts';
 import { unlessDamaged } from '../log/cold-log.ts';
 import type { Log } from '../log/log.ts';
-import { splitTags, type TagFilter } from './tags.ts';
 
 /** If more entries become visible at once, all watchers are woken and search the log in steps. */
 const ENTRIES_MAX = 20_000;

@@ -1,5 +1,5 @@
 /** Reads new events into the cached states of a cycle's entities. */
-import { continuesPosition } from '../../wire/event-id-format.ts';
+import { continuesPosition } from '../../protocol/reads/event-id-format.ts';
 import type { CommandIds } from './command-ids.ts';
 import type { Cycle } from './cycle.ts';
 import type { Entity } from './entity.ts';

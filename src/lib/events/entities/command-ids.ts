@@ -4,7 +4,7 @@
  * no outcome is reported without that read or an append that such an event would have rejected.
  */
 import type { Entry } from '../../../client.ts';
-import { ALTERNATIVES_MAX } from '../../core/tags/tags.ts';
+import { ALTERNATIVES_MAX } from '../../protocol/tags/tags.ts';
 import { isPromise, mapInOrder } from '../awaitable.ts';
 import type { Command } from './command.ts';
 import { buildIdTag, readDuplicateReceipt, readHashWord } from './command-tags.ts';

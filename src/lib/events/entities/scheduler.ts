@@ -9,7 +9,7 @@ import { ConflictThrottle } from '../../client/decision-warnings.ts';
 import { nextTurn, sleepRealMs } from '../../client/real-timers.ts';
 import { emitWarning } from '../../client/stall-warning.ts';
 import { isRenderEnd } from '../../client/static-render.ts';
-import { ALTERNATIVES_MAX } from '../../core/tags/tags.ts';
+import { ALTERNATIVES_MAX } from '../../protocol/tags/tags.ts';
 import type { Command } from './command.ts';
 import type { CycleParts } from './cycle.ts';
 import type { Entity } from './entity.ts';

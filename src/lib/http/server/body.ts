@@ -3,10 +3,10 @@
  * budget.
  */
 
-import { ByteBuffer, TooManyBytes } from '../byte-buffer.ts';
+import { ByteBuffer, TooManyBytes } from '../../protocol/encoding/byte-buffer.ts';
+import { HttpProblem } from '../../protocol/problems.ts';
 import { BODY_TIMEOUT_MS } from '../limits.ts';
 import { memoryBudget } from '../memory-budget.ts';
-import { HttpProblem } from '../problems.ts';
 import { type BodySink, BufferedRequest } from './buffered-request.ts';
 import { onImmediate } from './immediate-queue.ts';
 import type { RequestContext } from './request-context.ts';

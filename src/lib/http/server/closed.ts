@@ -3,7 +3,7 @@
  * `await` of a handler, and a plain listener that is added afterwards is never called.
  */
 import type { ServerResponse } from 'node:http';
-import { HttpProblem } from '../problems.ts';
+import { HttpProblem } from '../../protocol/problems.ts';
 
 /** Whether the response can no longer be sent. Its socket is destroyed a moment before it is. */
 export function isClosed(res: ServerResponse): boolean {

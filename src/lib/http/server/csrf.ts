@@ -12,7 +12,7 @@
 import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import { hostname } from 'node:os';
-import { HttpProblem } from '../problems.ts';
+import { HttpProblem } from '../../protocol/problems.ts';
 
 /** Domain suffixes of local networks, under which an outsider cannot register a name. */
 const LOCAL_SUFFIXES = [

@@ -1,7 +1,7 @@
 /** Parses query parameters. Unknown and repeated parameters are rejected. */
 
-import { parseTime } from '../parse-time.ts';
-import { HttpProblem } from '../problems.ts';
+import { parseTime } from '../../protocol/encoding/parse-time.ts';
+import { HttpProblem } from '../../protocol/problems.ts';
 
 export const EMPTY_QUERY: ReadonlyMap<string, string> = new Map();
 /** Each occurrence is one alternative of a filter. */

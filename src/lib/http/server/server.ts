@@ -6,6 +6,7 @@
 import http from 'node:http';
 import https from 'node:https';
 import type { Socket } from 'node:net';
+import { HttpProblem } from '../../protocol/problems.ts';
 import { hasBearerToken, preferredType, requireConditions } from '../headers.ts';
 import {
   CLIENT_STALL_MS,
@@ -16,7 +17,6 @@ import {
   KEEP_ALIVE_DEFAULT,
   TCP_KEEP_ALIVE_MS,
 } from '../limits.ts';
-import { HttpProblem } from '../problems.ts';
 import { chooseRequestId } from '../trace.ts';
 import { BufferedRequest, RequestClass } from './buffered-request.ts';
 import { ConnectionLimit, type OnLimitReached } from './connection-limit.ts';

@@ -6,7 +6,7 @@
 import { CancelScope } from '../../client/cancel-scope.ts';
 import { formatError } from '../../client/consume/error-text.ts';
 import { emitWarning } from '../../client/stall-warning.ts';
-import { backoffMs } from '../../core/replication/backoff.ts';
+import { backoffMs } from '../../protocol/outbound/backoff.ts';
 import { type Driver, findSqlState, SERIALIZATION_FAILURE } from '../database.ts';
 import { isPoolEnded, listenToErrors } from '../pool.ts';
 import type { Applier } from './applier.ts';

@@ -6,7 +6,11 @@ import {
   TrimmedError,
 } from '../../../client.ts';
 import type { TagLists } from '../../client/tags.ts';
-import { continuesPosition, isSameEntry, splitEventId } from '../../wire/event-id-format.ts';
+import {
+  continuesPosition,
+  isSameEntry,
+  splitEventId,
+} from '../../protocol/reads/event-id-format.ts';
 import type { Checkpoint } from './checkpoint-store.ts';
 import { ReadModelError } from './error.ts';
 

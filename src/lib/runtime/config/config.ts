@@ -4,9 +4,9 @@
  */
 
 import { totalmem } from 'node:os';
-import type { WriteConcern } from '../../core/concerns/write-concern-value.ts';
 import type { Faults } from '../../core/faults.ts';
 import type { MasterConfig } from '../../core/master-ports.ts';
+import type { WriteConcern } from '../../protocol/appends/write-concern-value.ts';
 import { readCertificateFiles } from '../certificate.ts';
 import { logMemoryWithin } from '../process/memory-limit.ts';
 import { type Environment, EnvParser } from './env-parser.ts';

@@ -4,7 +4,7 @@
  * as empty. Env files are often not processed by a shell, so quotes around a value, and a byte
  * order mark or `export` before a name, are stripped.
  */
-import { withoutQuotes } from '../../http/quoted-string.ts';
+import { withoutQuotes } from '../../protocol/encoding/quoted-string.ts';
 import { printableJson } from '../logging/printable.ts';
 import { SETTINGS, type SettingName } from './settings.ts';
 

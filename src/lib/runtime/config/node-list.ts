@@ -1,8 +1,8 @@
 /** Parses the node lists `SECONDARIES` and `MEMBERS`. */
 
 import { isNodeId, NODE_ID_RULE, parsePort } from '../../http/node-address.ts';
-import { BLOCKED_PORT_RULE, isBlockedPort } from '../../http/outbound/blocked-ports.ts';
-import { withoutQuotes } from '../../http/quoted-string.ts';
+import { withoutQuotes } from '../../protocol/encoding/quoted-string.ts';
+import { BLOCKED_PORT_RULE, isBlockedPort } from '../../protocol/outbound/blocked-ports.ts';
 import type { EnvParser } from './env-parser.ts';
 
 /** The maximum size of a `{first..last}` range, so that a typo cannot list a million nodes. */

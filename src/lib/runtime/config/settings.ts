@@ -4,8 +4,8 @@
  * docs are derived from it.
  */
 import { KEEP_ALIVE_DEFAULT, TIMER_MS_MAX } from '../../http/limits.ts';
+import { MESSAGE_BYTES_CEILING } from '../../protocol/limits.ts';
 import { FAULT_DELAY_MS_MAX } from '../../wire/faults.ts';
-import { MESSAGE_BYTES_CEILING } from '../../wire/limits.ts';
 import { LOG_LEVELS } from '../logging/logger.ts';
 import {
   duration,

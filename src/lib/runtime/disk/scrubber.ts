@@ -4,8 +4,8 @@
  */
 import { setTimeout } from 'node:timers/promises';
 import { type EpochStart, findEpochStart } from '../../core/log/epochs.ts';
-import { backoffMs } from '../../core/replication/backoff.ts';
 import type { Role } from '../../core/role.ts';
+import { backoffMs } from '../../protocol/outbound/backoff.ts';
 import type { Caller } from '../../replication/peer-rpc.ts';
 import { fetchRange } from '../../replication/repair-route.ts';
 import { segmentFile } from '../../storage/directory.ts';

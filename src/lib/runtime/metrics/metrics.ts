@@ -7,7 +7,7 @@ import { CLUSTER_STATUSES } from '../../core/master-ports.ts';
 import type { Node } from '../../core/node.ts';
 import { ROLES } from '../../core/node-ports.ts';
 import { STATUSES } from '../../core/replication/failure-detector.ts';
-import type { DifferentSetting, SecondaryHealth } from '../../core/replication/secondary-health.ts';
+import type { DifferentSetting, SecondaryHealth } from '../../protocol/cluster/secondary-health.ts';
 import { formatMetric, type Sample } from '../../wire/exposition.ts';
 import type { Validity } from '../certificate.ts';
 import { measureTimeAhead } from '../clock-check.ts';

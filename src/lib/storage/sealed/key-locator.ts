@@ -3,8 +3,8 @@
  * indexes and by the lookup tables. A new key almost never has a candidate, so it loads no block.
  */
 import { firstWhere } from '../../core/binary-search.ts';
-import { type HashKey, halfSipHash } from '../../core/keys/half-sip-hash.ts';
-import { KEY_LENGTH_MAX } from '../../core/keys/key-rules.ts';
+import { KEY_LENGTH_MAX } from '../../protocol/appends/key-rules.ts';
+import { type HashKey, halfSipHash } from '../../protocol/encoding/half-sip-hash.ts';
 import type { IndexReader } from './index-reader.ts';
 import { computeShard, keyPrefixLength, NO_COUNTER, parseCounter, RANGE_ROW } from './key-parts.ts';
 import type { Place } from './lookup-table.ts';

@@ -5,9 +5,10 @@
  * fingerprints only select the blocks that may have a key; the keys in those blocks are then
  * compared with it.
  */
-import { type HashKey, halfSipHash } from '../../core/keys/half-sip-hash.ts';
+
 import type { KeyVisitor } from '../../core/keys/idempotency.ts';
-import { UUID_LENGTH } from '../../core/keys/key-encoding.ts';
+import { UUID_LENGTH } from '../../protocol/appends/key-encoding.ts';
+import { type HashKey, halfSipHash } from '../../protocol/encoding/half-sip-hash.ts';
 import { BLOCK_BITS, SHARDS } from './hash-rows.ts';
 
 /** The least and the greatest counter of the keys with this prefix. */

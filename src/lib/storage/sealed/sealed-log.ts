@@ -5,12 +5,12 @@
 
 import { randomInt } from 'node:crypto';
 import { firstWhere } from '../../core/binary-search.ts';
-import type { HashKey } from '../../core/keys/half-sip-hash.ts';
 import { newestTimestamp } from '../../core/log/chunk.ts';
 import type { TagSpan } from '../../core/log/cold-log.ts';
 import { type ColdLog, type DamagedError, unlessDamaged } from '../../core/log/cold-log.ts';
 import type { LogEvent } from '../../core/rejection.ts';
-import type { TagFilter } from '../../core/tags/tags.ts';
+import type { HashKey } from '../../protocol/encoding/half-sip-hash.ts';
+import type { TagFilter } from '../../protocol/tags/tags.ts';
 import { type Directory, indexFile, segmentFile } from '../directory.ts';
 import type { Segment } from '../segments.ts';
 import { BlockPrefetcher } from './block-prefetcher.ts';

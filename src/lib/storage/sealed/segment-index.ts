@@ -3,11 +3,12 @@
  * reading it. An index is derived data. It is built from the entries while they are still in
  * memory, and rebuilt from the segment if its file is lost.
  */
-import type { HashKey } from '../../core/keys/half-sip-hash.ts';
+
 import type { KeyVisitor } from '../../core/keys/idempotency.ts';
 import type { LogKeys } from '../../core/keys/log-keys.ts';
 import type { Chunk } from '../../core/log/chunk.ts';
 import type { Log } from '../../core/log/log.ts';
+import type { HashKey } from '../../protocol/encoding/half-sip-hash.ts';
 import { buildKeyParts, type KeyRange } from './key-parts.ts';
 import type { PlacedRecord, SegmentLayout } from './segment-layout.ts';
 import { asBytes } from './typed-bytes.ts';

@@ -1,10 +1,10 @@
 /** Finds the blocks of sealed segments that may match a filter, by the lookup tables. */
 
 import { firstWhere } from '../../core/binary-search.ts';
-import type { HashKey } from '../../core/keys/half-sip-hash.ts';
 import { type TagSpan, unlessDamaged } from '../../core/log/cold-log.ts';
 import { placesMatching } from '../../core/tags/index-match.ts';
-import type { TagFilter } from '../../core/tags/tags.ts';
+import type { HashKey } from '../../protocol/encoding/half-sip-hash.ts';
+import type { TagFilter } from '../../protocol/tags/tags.ts';
 import { BLOCK_MAX, TAG_SHARD } from './hash-rows.ts';
 import type { BlockWindow, LookupTable } from './lookup-table.ts';
 import type { LookupTables, Membership } from './lookup-tables.ts';

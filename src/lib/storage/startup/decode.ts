@@ -4,10 +4,10 @@
  * people edit files, so a checksum alone guarantees nothing.
  */
 import { isUtf8 } from 'node:buffer';
-import { isIdempotencyKey } from '../../core/keys/key-rules.ts';
 import { isTime } from '../../core/log/messages.ts';
 import { NO_TEXT, TextScanner } from '../../core/log/text-scanner.ts';
-import { isTagString } from '../../core/tags/tags.ts';
+import { isIdempotencyKey } from '../../protocol/appends/key-rules.ts';
+import { isTagString } from '../../protocol/tags/tags.ts';
 import { isCount } from '../../wire/fields.ts';
 import { crc32 } from '../crc32.ts';
 import {

@@ -3,7 +3,7 @@
  * records still give the segment's epochs, so the node can start. All its entries count as one
  * damaged block until they are fetched from another node.
  */
-import type { HashKey } from '../../core/keys/half-sip-hash.ts';
+import type { HashKey } from '../../protocol/encoding/half-sip-hash.ts';
 import type { SegmentName } from '../directory.ts';
 import type { SegmentIndex } from '../sealed/segment-index.ts';
 import { SegmentLayout } from '../sealed/segment-layout.ts';

@@ -1,6 +1,6 @@
 /**
  * Resolves a typed time for display, because a node responds only with the seq. The node validates
- * the input (`http/parse-time.ts`), and a test compares the two.
+ * the input (`protocol/encoding/parse-time.ts`), and a test compares the two.
  */
 
 const TYPED_UNITS_MS = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };

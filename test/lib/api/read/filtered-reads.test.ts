@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { packMessages } from '../../../../src/lib/core/log/messages.ts';
-import { TAIL_COMMENT_MS } from '../../../../src/lib/wire/limits.ts';
+import { TAIL_COMMENT_MS } from '../../../../src/lib/protocol/limits.ts';
 import { assertStatus, request } from '../../../support/http/client.ts';
 import { type EventReader, follow } from '../../../support/http/events.ts';
 import { range } from '../../../support/range.ts';

@@ -19,7 +19,7 @@ import { createLogKeys } from '../../../../src/lib/core/keys/log-keys.ts';
 import { DamagedError } from '../../../../src/lib/core/log/cold-log.ts';
 import { Log } from '../../../../src/lib/core/log/log.ts';
 import { packMessages } from '../../../../src/lib/core/log/messages.ts';
-import type { TagFilter } from '../../../../src/lib/core/tags/tags.ts';
+import type { TagFilter } from '../../../../src/lib/protocol/tags/tags.ts';
 import { parseFilterQuery } from '../../../../src/lib/wire/tags.ts';
 import { SimColdLog } from '../../../simulator/world/sim-cold-log.ts';
 import { range } from '../../../support/range.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ReadBarrier } from '../../../../src/lib/core/concerns/read-barrier.ts';
-import type { ReadConcern } from '../../../../src/lib/core/concerns/read-concern.ts';
 import type { Waiter } from '../../../../src/lib/core/concerns/write-concern.ts';
+import type { ReadConcern } from '../../../../src/lib/protocol/reads/read-concern.ts';
 import { Transcript } from '../transcript.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { ReadConcern } from '../../../../src/lib/core/concerns/read-concern.ts';
 import { TailCursor } from '../../../../src/lib/core/concerns/tail-cursor.ts';
 import { Log } from '../../../../src/lib/core/log/log.ts';
 import type { LogPosition } from '../../../../src/lib/core/log/log-position.ts';
 import { packMessages } from '../../../../src/lib/core/log/messages.ts';
+import type { ReadConcern } from '../../../../src/lib/protocol/reads/read-concern.ts';
 
 const DIGESTS = { log: (name: string) => name, writer: (name: string) => name };
 

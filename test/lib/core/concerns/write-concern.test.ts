@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { WriteConcernTracker } from '../../../../src/lib/core/concerns/write-concern.ts';
-import type { WriteConcern } from '../../../../src/lib/core/concerns/write-concern-value.ts';
+import type { WriteConcern } from '../../../../src/lib/protocol/appends/write-concern-value.ts';
 import { Dice, seeds } from '../../support.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;

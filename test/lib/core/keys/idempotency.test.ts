@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { halfSipHash } from '../../../../src/lib/core/keys/half-sip-hash.ts';
 import { KeyIndex } from '../../../../src/lib/core/keys/idempotency.ts';
 import {
   isIdempotencyKey,
   KEY_LENGTH_MAX,
   RUN_BYTES,
-} from '../../../../src/lib/core/keys/key-rules.ts';
+} from '../../../../src/lib/protocol/appends/key-rules.ts';
+import { halfSipHash } from '../../../../src/lib/protocol/encoding/half-sip-hash.ts';
 import { Dice, seeds } from '../../support.ts';
 import { withoutMemory } from '../log/out-of-memory.ts';
 

@@ -1,13 +1,13 @@
 /** UUID keys that count up are stored as ranges, and every lookup stays exact. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { halfSipHash } from '../../../../src/lib/core/keys/half-sip-hash.ts';
 import {
   type EntryKeys,
   type KeyedRun,
   KeyIndex,
 } from '../../../../src/lib/core/keys/idempotency.ts';
-import { bytesOfKey } from '../../../../src/lib/core/keys/key-rules.ts';
+import { bytesOfKey } from '../../../../src/lib/protocol/appends/key-rules.ts';
+import { halfSipHash } from '../../../../src/lib/protocol/encoding/half-sip-hash.ts';
 import { Dice, seeds } from '../../support.ts';
 import { withoutMemory } from '../log/out-of-memory.ts';
 

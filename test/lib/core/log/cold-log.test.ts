@@ -1,11 +1,11 @@
 /** A replica whose older entries and keys are read through a `ColdLog`. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { bytesOfKey } from '../../../../src/lib/core/keys/key-rules.ts';
 import { DamagedError, unlessDamaged } from '../../../../src/lib/core/log/cold-log.ts';
 import { Log } from '../../../../src/lib/core/log/log.ts';
 import { packMessages } from '../../../../src/lib/core/log/messages.ts';
 import { Replica } from '../../../../src/lib/core/log/replica.ts';
+import { bytesOfKey } from '../../../../src/lib/protocol/appends/key-rules.ts';
 import { seededRandom } from '../../../../src/lib/runtime/random.ts';
 import { range } from '../../../support/range.ts';
 import { messagesOf } from '../../support.ts';

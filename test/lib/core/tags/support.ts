@@ -2,7 +2,7 @@
 import type { Log } from '../../../../src/lib/core/log/log.ts';
 import { type PackedMessages, packMessages } from '../../../../src/lib/core/log/messages.ts';
 import { TagSearch } from '../../../../src/lib/core/tags/tag-search.ts';
-import { TagFilter } from '../../../../src/lib/core/tags/tags.ts';
+import { TagFilter } from '../../../../src/lib/protocol/tags/tags.ts';
 
 export const WRITER = { epoch: 1, writer: 'W' };
 

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { HttpProblem } from '../../../../src/lib/http/problems.ts';
 import {
   parsePosition,
   parseQuery,
@@ -9,6 +8,7 @@ import {
 } from '../../../../src/lib/http/server/query.ts';
 import { sendJson } from '../../../../src/lib/http/server/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../../../../src/lib/http/server/server.ts';
+import { HttpProblem } from '../../../../src/lib/protocol/problems.ts';
 import { serve } from '../../api/serve.ts';
 
 describe('the router', () => {

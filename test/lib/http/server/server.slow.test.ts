@@ -21,9 +21,9 @@ import {
   type Route,
   route,
 } from '../../../../src/lib/http/server/server.ts';
+import { FRAME_LINE_BYTES_MAX } from '../../../../src/lib/protocol/limits.ts';
 import { FRAME_LINE_STALL_MS } from '../../../../src/lib/replication/limits.ts';
 import { Logger } from '../../../../src/lib/runtime/logging/logger.ts';
-import { FRAME_LINE_BYTES_MAX } from '../../../../src/lib/wire/limits.ts';
 import { openRaw, type RawConnection } from '../../../support/http/raw.ts';
 import { DEADLINE_MS, waitFor } from '../../../support/wait.ts';
 import { serveSecondary } from '../../replication/secondary-server.ts';

@@ -3,8 +3,8 @@ import { describe, it } from 'node:test';
 import {
   explainDifference,
   formatFilterCommand,
-} from '../../../src/lib/consumers/difference-text.ts';
-import { settingsOf } from './consumer-harness.ts';
+} from '../../../../src/lib/protocol/consumers/difference-text.ts';
+import { settingsOf } from '../../consumers/consumer-harness.ts';
 
 describe('consumer-differs', () => {
   it('names the consumer and both filters, and ends with the command', () => {

@@ -1,7 +1,7 @@
 /** The fallback between the quoted and unquoted forms of a bearer token. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { sendWithToken } from '../../../../src/lib/http/outbound/bearer-token.ts';
+import { sendWithToken } from '../../../../src/lib/protocol/outbound/bearer-token.ts';
 
 const FORMS = ['secret', '"secret"', "'secret'"] as const;
 const PAIRS = [...FORMS.map((form) => ['secret', form] as const), ['"secret"', 'secret'] as const];

@@ -1,5 +1,5 @@
 /** Recognizes that a node has rejected a consumer request only because its version is too old. */
-import type { Feature } from '../core/features.ts';
+import type { Feature } from '../cluster/features.ts';
 
 /** The features of the last version whose 400 has no `features`. */
 const UNANNOUNCED: readonly Feature[] = ['tags', 'consumers', 'epoch-keys', 'delays'];

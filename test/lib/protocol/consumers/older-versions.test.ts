@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { FEATURES, type Feature } from '../../../src/lib/core/features.ts';
-import { findMissingFeature } from '../../../src/lib/wire/older-versions.ts';
+import { FEATURES, type Feature } from '../../../../src/lib/protocol/cluster/features.ts';
+import { findMissingFeature } from '../../../../src/lib/protocol/consumers/older-versions.ts';
 
 it('finds the feature that the sender of a problem lacks', () => {
   const future = 'future' as Feature;

@@ -7,9 +7,9 @@ import {
   haveSameTags,
   isTagString,
   sizeOfTags,
-} from '../../../../src/lib/core/tags/tags.ts';
+} from '../../../../src/lib/protocol/tags/tags.ts';
 import { range } from '../../../support/range.ts';
-import { filterOf } from './support.ts';
+import { filterOf } from '../../core/tags/support.ts';
 
 describe('a tag', () => {
   it('may have 1 to 255 bytes of UTF-8', () => {

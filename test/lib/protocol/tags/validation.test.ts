@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { ALTERNATIVES_MAX, TAGS_MAX } from '../../../../src/lib/core/tags/tags.ts';
+import { ALTERNATIVES_MAX, TAGS_MAX } from '../../../../src/lib/protocol/tags/tags.ts';
 import {
   hasListPerMessage,
   type TagErrors,
   validateFilter,
   validateTagList,
-} from '../../../../src/lib/core/tags/validation.ts';
+} from '../../../../src/lib/protocol/tags/validation.ts';
 
 const ERRORS: TagErrors = {
   notList: () => new Error('not a list'),

@@ -3,7 +3,7 @@
  * around the value. Nodes accept a token with or without quotes, but older versions accept only the
  * form that they loaded. So a request with a rejected token is retried with the other forms.
  */
-import { withoutQuotes } from '../quoted-string.ts';
+import { withoutQuotes } from '../encoding/quoted-string.ts';
 
 type Headers = Readonly<Record<string, string>>;
 type Form = (token: string) => string;

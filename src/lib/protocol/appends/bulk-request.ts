@@ -2,8 +2,9 @@
  * An outgoing bulk request and its three encodings: `POST /messages` for a single append, the JSON body of `POST /appends`,
  * and a line of a bulk stream. `append-body.ts` decodes them.
  */
-import type { WriteConcern } from '../core/concerns/write-concern-value.ts';
-import { quote } from '../http/quoted-string.ts';
+
+import { quote } from '../encoding/quoted-string.ts';
+import type { WriteConcern } from './write-concern-value.ts';
 
 /** Names an idempotency key that the log must have, or the request is rejected with 412 `out-of-order`. */
 export const AFTER_KEY = 'log-after-key';

@@ -3,8 +3,8 @@
  * request and the manual's table are derived from it.
  */
 
-import type { Feature } from '../core/features.ts';
-import { TagFilter } from '../core/tags/tags.ts';
+import type { Feature } from '../cluster/features.ts';
+import { TagFilter } from '../tags/tags.ts';
 import {
   DELAY_MS_MAX,
   IN_FLIGHT_MAX,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { halfSipHash } from '../../../../src/lib/core/keys/half-sip-hash.ts';
+import { halfSipHash } from '../../../../src/lib/protocol/encoding/half-sip-hash.ts';
 
 describe('halfSipHash', () => {
   it('matches the reference vectors: key 00..07, input 00, 00 01, ...', () => {

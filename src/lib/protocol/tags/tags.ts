@@ -3,7 +3,7 @@
  * empty if there are none. Memory, frames and the disk all use that form. A tag has no character
  * that JSON escapes, so a tag string needs no escaping.
  */
-import { type HashKey, halfSipHash } from '../keys/half-sip-hash.ts';
+import { type HashKey, halfSipHash } from '../encoding/half-sip-hash.ts';
 
 export const TAGS_MAX = 16;
 export const TAG_BYTES_MAX = 255;

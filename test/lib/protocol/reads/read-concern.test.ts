@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { visibleLengthFor } from '../../../../src/lib/core/concerns/read-concern.ts';
+import { visibleLengthFor } from '../../../../src/lib/protocol/reads/read-concern.ts';
 
 describe('visibleLengthFor', () => {
   it('shows uncommitted entries to a local read, but not to a majority read', () => {

@@ -5,8 +5,8 @@ import {
   ByteBudget,
   ByteBuffer,
   TooManyBytes,
-} from '../../../src/lib/http/byte-buffer.ts';
-import { Dice, seeds } from '../support.ts';
+} from '../../../../src/lib/protocol/encoding/byte-buffer.ts';
+import { Dice, seeds } from '../../support.ts';
 
 describe('ByteBuffer', () => {
   it('returns the concatenation of its chunks, for 200 random splits', () => {

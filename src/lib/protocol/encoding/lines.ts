@@ -2,7 +2,7 @@
  * Splits a byte stream into lines. Each line has a size limit, and splitters can share a memory
  * budget.
  */
-import { type ByteBudget, ByteBuffer, TooManyBytes } from '../http/byte-buffer.ts';
+import { type ByteBudget, ByteBuffer, TooManyBytes } from './byte-buffer.ts';
 
 const NEWLINE = 0x0a;
 

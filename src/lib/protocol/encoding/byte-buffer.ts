@@ -3,7 +3,7 @@
  * chunk costs about 300 bytes: 16 MiB sent byte by byte would take 5 GB. So chunks are copied into
  * one buffer that grows by doubling. Buffers of the same kind also share a memory budget.
  */
-import { HttpProblem } from './problems.ts';
+import { HttpProblem } from '../problems.ts';
 
 /**
  * The bytes that each body, line or response may buffer even if the budget is exhausted, so that

@@ -1,7 +1,7 @@
 /** The messages for TLS errors. test/processes/http/tls.slow.test.ts provokes the real errors. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { describeTlsError } from '../../../../src/lib/http/outbound/tls-errors.ts';
+import { describeTlsError } from '../../../../src/lib/protocol/outbound/tls-errors.ts';
 import { describeFailure } from '../../../../src/lib/replication/peer-rpc.ts';
 
 const coded = (code: string, more = {}) => Object.assign(new Error(code), { code, ...more });
